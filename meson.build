@@ -20,6 +20,10 @@ add_project_arguments(cpp.get_supported_arguments(
 if cpp.get_id() == 'clang'
   # A precompiled header is told from its content: times would make one out of a compiler cache useless.
   add_project_arguments('-Xclang', '-fno-pch-timestamp', language: 'cpp')
+  if get_option('debug') and not get_option('debug_variables')
+    # Backtraces and profiles need lines alone; types and variables cost much of a build's time.
+    add_project_arguments('-gline-tables-only', language: 'cpp')
+  endif
 endif
 if cpp.has_link_argument('-fuse-ld=lld')
   add_project_link_arguments('-fuse-ld=lld', language: 'cpp')

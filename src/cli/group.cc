@@ -15,7 +15,7 @@ namespace mq::cli {
 namespace {
 using Clock = std::chrono::steady_clock;
 
-std::string quoted(std::string_view text) {
+std::string inQuotes(std::string_view text) {
   std::string json;
   appendJsonBytes(json, asBytes(text));
   return json;
@@ -47,8 +47,8 @@ int runList(const Arguments& arguments) {
   for (const ListedGroup& group : listGroups(client)) {
     if (auto state = arguments.text("state"); state && *state != group.state) continue;
     if (json) {
-      out.write(fmt::format("{{\"group\":{},\"state\":{},\"type\":{},\"protocolType\":{}}}\n", quoted(group.name),
-                            quoted(group.state), quoted(group.type), quoted(group.protocolType)));
+      out.write(fmt::format("{{\"group\":{},\"state\":{},\"type\":{},\"protocolType\":{}}}\n", inQuotes(group.name),
+                            inQuotes(group.state), inQuotes(group.type), inQuotes(group.protocolType)));
     } else {
       auto orNone = [](const std::string& text) { return text.empty() ? std::string("-") : text; };
       table.row({group.name, orNone(group.state), orNone(group.type), orNone(group.protocolType)});
@@ -120,8 +120,8 @@ std::string lagJson(const Moment& moment, const TopicPartition& at, const Partit
   return fmt::format(
       "{{\"group\":{},\"topic\":{},\"partition\":{},\"committed\":{},\"end\":{},\"lag\":{},\"lagSeconds\":{},"
       "\"member\":{}}}",
-      quoted(moment.view.name), quoted(at.topic), at.partition, orNull(lag.committed), orNull(lag.end),
-      orNull(lag.records), secondsJson(lag.ms), moment.owners.contains(at) ? quoted(owner) : "null");
+      inQuotes(moment.view.name), inQuotes(at.topic), at.partition, orNull(lag.committed), orNull(lag.end),
+      orNull(lag.records), secondsJson(lag.ms), moment.owners.contains(at) ? inQuotes(owner) : "null");
 }
 
 std::string totalText(const TotalLag& total) {
@@ -133,13 +133,13 @@ std::string totalText(const TotalLag& total) {
 std::string membersJson(const GroupView& view) {
   std::string json = "[";
   for (const GroupMember& member : view.members) {
-    json +=
-        fmt::format("{}{{\"id\":{},\"instance\":{},\"clientId\":{},\"host\":{},\"assigned\":{{",
-                    json.size() > 1 ? "," : "", quoted(member.id), member.instance ? quoted(*member.instance) : "null",
-                    quoted(member.clientId), quoted(member.host));
+    json += fmt::format("{}{{\"id\":{},\"instance\":{},\"clientId\":{},\"host\":{},\"assigned\":{{",
+                        json.size() > 1 ? "," : "", inQuotes(member.id),
+                        member.instance ? inQuotes(*member.instance) : "null", inQuotes(member.clientId),
+                        inQuotes(member.host));
     bool first = true;
     for (const auto& [topic, partitions] : member.assigned) {
-      json += fmt::format("{}{}:[{}]", first ? "" : ",", quoted(topic), fmt::join(partitions, ","));
+      json += fmt::format("{}{}:[{}]", first ? "" : ",", inQuotes(topic), fmt::join(partitions, ","));
       first = false;
     }
     json += "}}";
@@ -159,8 +159,8 @@ int runDescribe(const Arguments& arguments) {
       std::string line = fmt::format(
           "{{\"group\":{},\"state\":{},\"type\":{},\"protocol\":{},\"coordinator\":{},\"lag\":{},\"lagSeconds\":{},"
           "\"members\":{},\"partitions\":[",
-          quoted(name), quoted(view.state), quoted(view.type), quoted(view.protocol), view.coordinator, total.records,
-          secondsJson(total.ms), membersJson(view));
+          inQuotes(name), inQuotes(view.state), inQuotes(view.type), inQuotes(view.protocol), view.coordinator,
+          total.records, secondsJson(total.ms), membersJson(view));
       bool firstLag = true;
       for (const auto& [at, lag] : moment.lags) {
         line += (firstLag ? "" : ",") + lagJson(moment, at, lag);
@@ -236,8 +236,8 @@ int runHistory(const Arguments& arguments) {
     if (arguments.has("json")) {
       out.write(
           fmt::format("{{\"group\":{},\"began\":{},\"ended\":{},\"generation\":{},\"members\":{},\"reason\":{}}}\n",
-                      quoted(view.name), rebalance.beganMs, isOver ? std::to_string(rebalance.endedMs) : "null",
-                      rebalance.generation, rebalance.members, quoted(rebalance.reason)));
+                      inQuotes(view.name), rebalance.beganMs, isOver ? std::to_string(rebalance.endedMs) : "null",
+                      rebalance.generation, rebalance.members, inQuotes(rebalance.reason)));
       continue;
     }
     uint64_t took = static_cast<uint64_t>(std::max<int64_t>(0, rebalance.endedMs - rebalance.beganMs));
@@ -280,7 +280,7 @@ int runWatch(const Arguments& arguments) {
       if (json) {
         line = fmt::format(
             "{{\"time\":{},\"group\":{},\"state\":{},\"members\":{},\"lag\":{},\"lagSeconds\":{},\"unknown\":{}}}\n",
-            quoted(now), quoted(words[0]), quoted(moment.view.state), moment.view.members.size(), total.records,
+            inQuotes(now), inQuotes(words[0]), inQuotes(moment.view.state), moment.view.members.size(), total.records,
             secondsJson(total.ms), total.unknown);
       } else if (redraw) {
         out.write("\x1b[H\x1b[2J");

@@ -10,7 +10,7 @@
 namespace mq::cli {
 namespace {
 
-std::string quoted(std::string_view text) {
+std::string inQuotes(std::string_view text) {
   std::string json;
   appendJsonBytes(json, asBytes(text));
   return json;
@@ -43,8 +43,8 @@ int runList(const Arguments& arguments) {
     // Brokers count an id that has begun no transaction as one that began in 1970.
     if (filter.durationFilter >= 0 && row.state == "Empty") continue;
     if (json) {
-      out.write(fmt::format("{{\"id\":{},\"state\":{},\"producer\":{},\"coordinator\":{}}}\n", quoted(row.id),
-                            quoted(row.state), row.producerId, row.coordinator));
+      out.write(fmt::format("{{\"id\":{},\"state\":{},\"producer\":{},\"coordinator\":{}}}\n", inQuotes(row.id),
+                            inQuotes(row.state), row.producerId, row.coordinator));
     } else {
       table.row({row.id, row.state, std::to_string(row.producerId), std::to_string(row.coordinator)});
     }
@@ -64,11 +64,11 @@ int runDescribe(const Arguments& arguments) {
       std::string partitions;
       for (const TopicPartition& at : view->partitions)
         partitions += fmt::format("{}{{\"topic\":{},\"partition\":{}}}", partitions.empty() ? "" : ",",
-                                  quoted(at.topic), at.partition);
+                                  inQuotes(at.topic), at.partition);
       out.write(
           fmt::format("{{\"id\":{},\"state\":{},\"producer\":{},\"epoch\":{},\"timeoutMs\":{},\"startedMs\":{},"
                       "\"coordinator\":{},\"partitions\":[{}]}}\n",
-                      quoted(id), quoted(view->state), view->producerId, view->epoch, view->timeoutMs,
+                      inQuotes(id), inQuotes(view->state), view->producerId, view->epoch, view->timeoutMs,
                       orNull(view->startedMs), view->coordinator, partitions));
       continue;
     }
@@ -99,7 +99,7 @@ int runProducers(const Arguments& arguments) {
       out.write(
           fmt::format("{{\"topic\":{},\"partition\":{},\"producer\":{},\"epoch\":{},\"lastSequence\":{},"
                       "\"lastMs\":{},\"openFrom\":{},\"coordinatorEpoch\":{}}}\n",
-                      quoted(producer.at.topic), producer.at.partition, state.producerId, state.producerEpoch,
+                      inQuotes(producer.at.topic), producer.at.partition, state.producerId, state.producerEpoch,
                       orNull(state.lastSequence), orNull(state.lastTimestamp), orNull(state.currentTxnStartOffset),
                       orNull(state.coordinatorEpoch)));
     } else {
@@ -127,8 +127,8 @@ int runHanging(const Arguments& arguments) {
     if (arguments.has("json")) {
       out.write(fmt::format(
           "{{\"topic\":{},\"partition\":{},\"producer\":{},\"epoch\":{},\"lastMs\":{},\"openFrom\":{},\"id\":{}}}\n",
-          quoted(at.topic), at.partition, state.producerId, state.producerEpoch, orNull(state.lastTimestamp),
-          state.currentTxnStartOffset, row.id.empty() ? "null" : quoted(row.id)));
+          inQuotes(at.topic), at.partition, state.producerId, state.producerEpoch, orNull(state.lastTimestamp),
+          state.currentTxnStartOffset, row.id.empty() ? "null" : inQuotes(row.id)));
     } else {
       table.row({at.topic, std::to_string(at.partition), std::to_string(state.producerId),
                  std::to_string(state.producerEpoch), ageText(state.lastTimestamp, now),

@@ -1,13 +1,13 @@
 # One program per folder that has scenarios; each file of the folder is a test. See scenario.h.
 scenario_lib = static_library('scenario', 'scenario.cc')
 
-controller_scenario = executable('controller_scenario', 'controller_scenario.cc', link_with: scenario_lib,
+controller_scenario = executable('controller_scenario', 'controller_scenario.cc', link_with: scenario_lib, cpp_args: '-O0',
   dependencies: controller_dep)
 foreach name : ['topics', 'partitions', 'configs', 'brokers', 'space', 'elections', 'unclean', 'reassignment', 'racks', 'racks_uneven']
   test('scenario controller ' + name, controller_scenario, args: files('controller' / name + '.txt'), suite: 'scenario')
 endforeach
 
-groups_scenario = executable('groups_scenario', 'groups_scenario.cc', link_with: scenario_lib,
+groups_scenario = executable('groups_scenario', 'groups_scenario.cc', link_with: scenario_lib, cpp_args: '-O0',
   dependencies: [coordinator_dep, wire_dep, metadata_dep])
 foreach name : ['joining', 'rebalancing', 'time', 'static', 'offsets', 'expiry', 'administration', 'restart',
               'consumer', 'consumer_rules', 'consumer_static', 'consumer_offsets', 'consumer_pace', 'migration', 'migration_rules',
@@ -15,13 +15,13 @@ foreach name : ['joining', 'rebalancing', 'time', 'static', 'offsets', 'expiry',
   test('scenario groups ' + name, groups_scenario, args: files('groups' / name + '.txt'), suite: 'scenario')
 endforeach
 
-transactions_scenario = executable('transactions_scenario', 'transactions_scenario.cc', link_with: scenario_lib,
+transactions_scenario = executable('transactions_scenario', 'transactions_scenario.cc', link_with: scenario_lib, cpp_args: '-O0',
   dependencies: [coordinator_dep, wire_dep, metadata_dep])
 foreach name : ['producer-ids', 'classic', 'epochs', 'waiting', 'time', 'restart', 'administration']
   test('scenario transactions ' + name, transactions_scenario, args: files('transactions' / name + '.txt'), suite: 'scenario')
 endforeach
 
-raft_scenario = executable('raft_scenario', 'raft_scenario.cc', link_with: scenario_lib, dependencies: raft_dep)
+raft_scenario = executable('raft_scenario', 'raft_scenario.cc', link_with: scenario_lib, cpp_args: '-O0', dependencies: raft_dep)
 foreach name : ['election', 'prevote', 'log_matching', 'figure7', 'commitment', 'durability', 'membership', 'observers', 'snapshot',
               'transfer', 'reads', 'bounds', 'contradictions']
   test('scenario raft ' + name, raft_scenario, args: files('raft' / name + '.txt'), suite: 'scenario')
