@@ -18,7 +18,7 @@ void confirm(const Arguments& arguments, const std::string& question) {
   if (arguments.has("yes")) return;
   if (!isatty(STDIN_FILENO) || !stderrIsTerminal())
     fail(exitUsage, "{} --yes says so where nobody can be asked", question);
-  fmt::print(stderr, "{} [y/N] ", question);
+  fmt::print(stderr, "{} [y/N] ", oneLine(question));
   std::fflush(stderr);
   char answer[16] = {};
   if (!std::fgets(answer, sizeof answer, stdin) || (answer[0] != 'y' && answer[0] != 'Y'))
@@ -27,7 +27,7 @@ void confirm(const Arguments& arguments, const std::string& question) {
 
 void Outcome::add(std::string_view what, Error error, const std::optional<std::string>& message) {
   if (error == Error::none) return;
-  fmt::print(stderr, "mq: {}: {}\n", what, describeError(error, message));
+  complain(fmt::format("{}: {}", what, describeError(error, message)));
   if (exitCode_ == exitDone) exitCode_ = exitCodeOf(error);
 }
 

@@ -63,7 +63,7 @@ int runBrokers(const Arguments& arguments) {
     if (id >= 0 && !live.contains(id))
       table.row({std::to_string(id), "not alive", "-", "0", std::to_string(load.replicas)});
   }
-  table.print(out);
+  table.print(out, arguments);
   out.flush();
   return exitDone;
 }
@@ -293,7 +293,7 @@ std::vector<Command> brokerCommands() {
       {.path = "broker", .summary = "Show brokers, take their leaderships, let them go"},
       {.path = "broker list",
        .summary = "List the brokers and what they hold",
-       .flags = withBrokerFlags({}),
+       .flags = withBrokerFlags(withTableFlags({})),
        .examples = {{"mq broker list", "all that are alive, and those that should be"}},
        .run = runBrokers},
       {.path = "broker describe",

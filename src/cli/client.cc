@@ -12,7 +12,9 @@
 #include <cstdlib>
 #include <cstring>
 
-#include "runtime/socket.h"
+#include "base/address.h"
+#include "cli/output.h"
+#include "cli/profiles.h"
 #include "version.h"
 #include "wire/api.h"
 #include "wire/api_versions_request.h"
@@ -40,14 +42,15 @@ struct Client::Connection {
   std::map<int16_t, wire::VersionRange> versions;
   Buffer answer;
   std::chrono::milliseconds timeout;
+  std::string clientId;
+  bool showsRequests = false;
 
   ~Connection() {
     if (descriptor >= 0) ::close(descriptor);
   }
 
   [[noreturn]] void broken(std::string_view doing, std::string_view reason) const {
-    fail(exitFailed, "{}: {} ({}); is it up, and is this the right address? -b HOST:PORT names another", address,
-         reason, doing);
+    fail(exitFailed, "{}: {} ({}); is it up, and is this the right address?", address, reason, doing);
   }
 
   void wait(short events, Clock::time_point deadline, std::string_view doing) const {
@@ -133,7 +136,9 @@ struct Client::Connection {
     header.requestApiKey = key;
     header.requestApiVersion = version;
     header.correlationId = ++correlation;
-    header.clientId = "mq";
+    header.clientId = clientId;
+    if (showsRequests)
+      complain(fmt::format("{}: {} v{}, {} bytes", address, wire::findApi(key)->name, version, body.size()));
     Buffer frame(4);
     auto encoded = wire::encodeRequestHeader(header, frame);
     if (!encoded) fail(exitFailed, "{}", encoded.failure().message);
@@ -189,20 +194,23 @@ std::vector<Flag> withBrokerFlags(std::vector<Flag> own) {
   own.push_back({.name = "brokers",
                  .shortNames = "b",
                  .value = "HOST:PORT,...",
-                 .help = "where to ask first (default: $MQ_BROKERS, else localhost:9092)",
+                 .help = "where to ask first (default: $MQ_BROKERS, a profile, localhost:9092)",
                  .aliases = "bootstrap-server"});
   own.push_back(
       {.name = "request-timeout", .value = "MS", .help = "for a connection and for each answer (default 10000)"});
+  own.push_back(
+      {.name = "profile", .value = "PROFILE", .help = "take brokers and properties from it (mq help profiles)"});
+  own.push_back({.name = "property",
+                 .shortNames = "X",
+                 .value = "KEY=VALUE",
+                 .help = "a property of the client; -X list names them, -X dump shows what is set",
+                 .repeats = true});
+  own.push_back({.name = "verbose", .shortNames = "v", .help = "show each request on stderr"});
   return own;
 }
 
-ClientOptions clientOptions(const Arguments& arguments) {
-  ClientOptions options;
-  std::string list = arguments.text("brokers", "");
-  if (list.empty()) {
-    const char* variable = std::getenv(std::string(kBrokersVariable).c_str());
-    list = variable && *variable ? variable : "localhost:9092";
-  }
+std::vector<std::string> brokerAddresses(const std::string& list) {
+  std::vector<std::string> addresses;
   for (size_t from = 0; from <= list.size();) {
     size_t to = std::min(list.find(',', from), list.size());
     std::string item = list.substr(from, to - from);
@@ -210,9 +218,19 @@ ClientOptions clientOptions(const Arguments& arguments) {
     if (item.empty()) continue;
     // A bare host means Kafka's port.
     bool bare = item.find(':') == std::string::npos || (item.front() == '[' && item.back() == ']');
-    options.brokers.push_back(bare ? item + ":9092" : item);
+    addresses.push_back(bare ? item + ":9092" : item);
+    if (auto parsed = Address::parse(addresses.back()); !parsed)
+      fail(exitUsage, "--brokers: {}", parsed.failure().message);
   }
-  if (options.brokers.empty()) fail(exitUsage, "--brokers names no broker");
+  if (addresses.empty()) fail(exitUsage, "--brokers names no broker");
+  return addresses;
+}
+
+ClientOptions clientOptions(const Arguments& arguments) {
+  ClientOptions options{.brokers = brokerAddresses(findDestination(arguments.text("brokers"), {}).profile.brokers)};
+  for (const std::string& property : arguments.all("property"))
+    if (property.starts_with("client.id=")) options.clientId = property.substr(property.find('=') + 1);
+  options.showsRequests = arguments.has("verbose") && !arguments.command().flag("verbose")->isForLibrary;
   if (auto ms = arguments.number("request-timeout", 1, 3'600'000)) options.timeout = std::chrono::milliseconds(*ms);
   return options;
 }
@@ -222,12 +240,28 @@ Client::~Client() = default;
 
 std::string Client::where() const { return current_ ? current_->address : options_.brokers.front(); }
 
+std::string Client::suggest(std::string_view words) const {
+  return fmt::format("mq {} -b {}", words, shellWord(fmt::format("{}", fmt::join(options_.brokers, ","))));
+}
+
+std::map<int16_t, wire::VersionRange> Client::versions(int32_t broker) {
+  versionOf(wire::kApiVersionsKey, 0, 0, broker);
+  return current_->versions;
+}
+
+wire::MetadataResponse Client::brokers() {
+  const std::vector<std::string> none;
+  return metadata(&none);
+}
+
 Client::Connection& Client::open(const std::string& address) {
   auto& slot = connections_[address];
   if (slot) return *slot;
   auto connection = std::make_unique<Connection>();
   connection->address = address;
   connection->timeout = options_.timeout;
+  connection->clientId = options_.clientId;
+  connection->showsRequests = options_.showsRequests;
   std::string reason;
   if (!connection->connect(&reason)) {
     connections_.erase(address);
@@ -239,11 +273,10 @@ Client::Connection& Client::open(const std::string& address) {
 }
 
 int16_t Client::versionOf(int16_t apiKey, int16_t min, int16_t max, int32_t broker) {
-  static const std::vector<std::string> none;
-  if (broker == kController && controller_ < 0) metadata(&none);
+  if (broker == kController && controller_ < 0) brokers();
   int32_t id = broker == kController ? controller_ : broker;
   if (id >= 0) {
-    if (!addresses_.contains(id)) metadata(&none);
+    if (!addresses_.contains(id)) brokers();
     auto found = addresses_.find(id);
     if (found == addresses_.end()) fail(exitNotFound, "broker {} is not in the cluster", id);
     current_ = &open(found->second);
@@ -258,6 +291,7 @@ int16_t Client::versionOf(int16_t apiKey, int16_t min, int16_t max, int32_t brok
         problems += (problems.empty() ? "" : "; ") + error.message;
       }
     }
+    if (!current_ && problems.ends_with('?')) fail(exitFailed, "{} -b HOST:PORT names another", problems);
     if (!current_) fail(exitFailed, "{}; -b HOST:PORT names another broker, 'mq serve' starts one", problems);
   }
   auto served = current_->versions.find(apiKey);

@@ -21,12 +21,14 @@ namespace mq::cli {
 struct ClientOptions {
   std::vector<std::string> brokers;           // HOST:PORT, tried in order
   std::chrono::milliseconds timeout{10'000};  // of a connection attempt and of one answer, each
+  std::string clientId = "mq";
+  bool showsRequests = false;  // a line on stderr for each
 };
 
 // The flags that every command which talks to a broker has, and their reading.
-inline constexpr std::string_view kBrokersVariable = "MQ_BROKERS";
 std::vector<Flag> withBrokerFlags(std::vector<Flag> own);
 ClientOptions clientOptions(const Arguments& arguments);
+std::vector<std::string> brokerAddresses(const std::string& list);  // of "HOST[:PORT],...", or a usage error
 
 class Client {
  public:
@@ -57,8 +59,11 @@ class Client {
   // The version that call() would use; -1: the broker does not serve the request at all.
   int16_t versionOf(int16_t apiKey, int16_t min, int16_t max, int32_t broker = kAnyBroker);
 
+  std::map<int16_t, wire::VersionRange> versions(int32_t broker = kAnyBroker);  // all that it serves, by API key
+
   // Metadata of all topics or of those named. Cached until refresh() for brokers and controller.
   wire::MetadataResponse metadata(const std::vector<std::string>* topics);
+  wire::MetadataResponse brokers();  // the same, of no topic
 
   // The broker that keeps a group or a transactional id, remembered until it says that it does not. Waits for one
   // within the timeout, and ends the command when there is none.
@@ -78,6 +83,8 @@ class Client {
 
   std::chrono::milliseconds timeout() const { return options_.timeout; }
   std::string where() const;  // "127.0.0.1:9092", the broker last spoken to
+  // "mq WORDS -b ADDRESS", for the end of a message: pasted, it reaches the same cluster.
+  std::string suggest(std::string_view words) const;
 
  private:
   struct Connection;

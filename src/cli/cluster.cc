@@ -126,8 +126,9 @@ int runQuorum(const Arguments& arguments) {
   Client client(clientOptions(arguments));
   Quorum quorum = readQuorum(client);
   Output out;
-  out.write(fmt::format("leader {}, term {}, {} entries committed\n", quorum.state->leaderId, quorum.state->leaderEpoch,
-                        quorum.state->highWatermark));
+  if (isForPeople(arguments))
+    out.write(fmt::format("leader {}, term {}, {} entries committed\n", quorum.state->leaderId,
+                          quorum.state->leaderEpoch, quorum.state->highWatermark));
   Table table({"NODE", "ROLE", "LAG", "DIRECTORY"}, {true, false, true, false});
   auto rows = [&](const auto& replicas, const char* role) {
     for (const auto& replica : replicas) {
@@ -140,7 +141,7 @@ int runQuorum(const Arguments& arguments) {
   };
   rows(quorum.state->currentVoters, "voter");
   rows(quorum.state->observers, "observer");
-  table.print(out);
+  table.print(out, arguments);
   out.flush();
   return exitDone;
 }
@@ -200,7 +201,7 @@ std::vector<Command> clusterCommands() {
        .run = runHealth},
       {.path = "cluster quorum",
        .summary = "Show who votes on the metadata and how far each node has come",
-       .flags = withBrokerFlags({}),
+       .flags = withBrokerFlags(withTableFlags({})),
        .run = runQuorum},
       {.path = "cluster join",
        .summary = "Let a node vote on the metadata",

@@ -1,5 +1,6 @@
 #include "cli/command.h"
 
+#include <fcntl.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -11,7 +12,9 @@
 #include <CLI/CLI.hpp>
 
 #include "base/check.h"
+#include "cli/help_text.h"
 #include "cli/output.h"
+#include "cli/profiles.h"
 #include "config/setting.h"
 
 namespace mq::cli {
@@ -31,64 +34,16 @@ std::string flagSpec(const Flag& flag) {
   return spec;
 }
 
-std::string usageLine(const Command& command) {
-  std::string line = fmt::format("mq {}", command.path);
-  if (!command.flags.empty()) line += " [OPTIONS]";
-  for (const Positional& p : command.positionals) {
-    std::string name = fmt::format("{}{}", p.name, p.repeats ? "..." : "");
-    line += p.required ? fmt::format(" {}", name) : fmt::format(" [{}]", name);
-  }
-  return line;
-}
-
-// Wraps at word boundaries; every line after the first starts with `indent` spaces.
-void wrap(std::string& out, std::string_view text, int indent, int width) {
-  int column = indent;
-  bool first = true;
-  size_t from = 0;
-  while (from < text.size()) {
-    if (text[from] == '\n') {
-      out += '\n';
-      out.append(static_cast<size_t>(indent), ' ');
-      column = indent;
-      first = true;
-      ++from;
-      continue;
-    }
-    size_t to = text.find_first_of(" \n", from);
-    if (to == std::string_view::npos) to = text.size();
-    std::string_view word = text.substr(from, to - from);
-    if (!word.empty()) {
-      if (!first && column + 1 + static_cast<int>(word.size()) > width) {
-        out += '\n';
-        out.append(static_cast<size_t>(indent), ' ');
-        column = indent;
-      } else if (!first) {
-        out += ' ';
-        ++column;
-      }
-      out += word;
-      column += static_cast<int>(word.size());
-      first = false;
-    }
-    from = to < text.size() && text[to] == ' ' ? to + 1 : to;
-  }
-  out += '\n';
-}
-
-std::vector<std::string_view> subcommandsOf(std::string_view path) {
-  std::vector<std::string_view> names;
-  std::string prefix = path.empty() ? "" : fmt::format("{} ", path);
-  for (const Command& command : allCommands()) {
-    if (!command.path.starts_with(prefix)) continue;
-    std::string_view rest = command.path.substr(prefix.size());
-    if (!rest.empty() && rest.find(' ') == std::string_view::npos) names.push_back(rest);
-  }
-  return names;
+// A descriptor that the caller has closed would be taken by the first socket, and our output sent to the broker. Opened
+// the wrong way round, it fails as a closed one does.
+void holdStandardDescriptors() {
+  for (int descriptor : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO})
+    if (fcntl(descriptor, F_GETFD) < 0) ::open("/dev/null", descriptor == STDIN_FILENO ? O_WRONLY : O_RDONLY);
 }
 
 [[noreturn]] void unknownWord(std::string_view path, std::string_view word) {
-  std::vector<std::string_view> names = subcommandsOf(path);
+  std::vector<std::string_view> names;
+  for (const Command* command : commandsBelow(path)) names.push_back(command->name());
   std::string_view near = nearest(word, names);
   std::string prefix = path.empty() ? "mq" : fmt::format("mq {}", path);
   if (!near.empty()) fail(exitUsage, "there is no '{} {}'; did you mean '{} {}'?", prefix, word, prefix, near);
@@ -103,10 +58,21 @@ std::string_view nearest(std::string_view word, std::span<const std::string_view
   return beginning == candidates.end() ? std::string_view() : *beginning;
 }
 
+const Flag* Command::flag(std::string_view name) const {
+  auto found = std::ranges::find(flags, name, &Flag::name);
+  return found == flags.end() ? nullptr : &*found;
+}
+
+void Arguments::set(std::string_view flag, std::vector<std::string> values) {
+  std::string name(known(flag).name);
+  if (values.empty())
+    flags_.erase(name);
+  else
+    flags_[name] = std::move(values);
+}
+
 const Flag& Arguments::known(std::string_view flag) const {
-  for (const Flag& row : command_.flags) {
-    if (row.name == flag) return row;
-  }
+  if (const Flag* row = command_.flag(flag)) return *row;
   checkFailed(__FILE__, __LINE__, "the command has this flag", fmt::format("{} --{}", command_.path, flag));
 }
 
@@ -172,56 +138,13 @@ const Command* findCommand(std::string_view path) {
   return nullptr;
 }
 
-std::string helpText(const Command& command, int width) {
-  std::string out = fmt::format("mq {} - ", command.path);
-  wrap(out, command.summary, 2, width);
-  if (command.run) out += fmt::format("\nusage: {}\n", usageLine(command));
-  if (!command.details.empty()) {
-    out += '\n';
-    wrap(out, command.details, 0, width);
+std::vector<const Command*> commandsBelow(std::string_view path) {
+  std::vector<const Command*> below;
+  for (const Command& command : allCommands()) {
+    size_t space = command.path.rfind(' ');
+    if (command.path.substr(0, space == std::string_view::npos ? 0 : space) == path) below.push_back(&command);
   }
-  std::vector<std::string_view> names = subcommandsOf(command.path);
-  if (!names.empty()) {
-    out += "\ncommands:\n";
-    for (std::string_view name : names) {
-      out += fmt::format("  {:<16}", name);
-      wrap(out, findCommand(fmt::format("{} {}", command.path, name))->summary, 18, width);
-    }
-  }
-  auto row = [&](const std::string& left, std::string_view help) {
-    out += fmt::format("  {:<28}", left);
-    if (left.size() > 27) out += fmt::format("\n{:30}", "");
-    wrap(out, help, 30, std::max(width, 50));
-  };
-  if (!command.positionals.empty()) {
-    out += "\narguments:\n";
-    for (const Positional& p : command.positionals) row(std::string(p.name), p.help);
-  }
-  if (!command.flags.empty()) {
-    out += "\noptions:\n";
-    for (const Flag& flag : command.flags) {
-      std::string left = flag.shortNames.empty() ? "    " : fmt::format("-{}, ", flag.shortNames[0]);
-      left += fmt::format("--{}", flag.name);
-      if (!flag.value.empty()) left += fmt::format(" {}", flag.value);
-      row(left, flag.help);
-    }
-  }
-  if (!command.examples.empty()) {
-    out += "\nexamples:\n";
-    for (const auto& [line, what] : command.examples) out += fmt::format("  {}\n      {}\n", line, what);
-  }
-  return out;
-}
-
-std::string overviewText(int width) {
-  std::string out =
-      "mq - a distributed log that speaks Kafka's protocol\n\nusage: mq COMMAND [OPTIONS] [ARGUMENTS]\n\ncommands:\n";
-  for (std::string_view name : subcommandsOf("")) {
-    out += fmt::format("  {:<12}", name);
-    wrap(out, findCommand(name)->summary, 14, width);
-  }
-  out += "\n'mq COMMAND --help' or 'mq help COMMAND' tells more.\n";
-  return out;
+  return below;
 }
 
 class CommandLine {
@@ -240,14 +163,14 @@ class CommandLine {
       }
       command = found;
       path = longer;
-      if (command->run && subcommandsOf(path).empty()) {
+      if (command->run && commandsBelow(path).empty()) {
         ++at;
         break;
       }
     }
     std::vector<std::string> rest(words.begin() + static_cast<ptrdiff_t>(at), words.end());
-    bool help =
-        std::find_if(rest.begin(), rest.end(), [](auto& w) { return w == "--help" || w == "-h"; }) != rest.end();
+    auto asks = [&](std::string_view flag) { return std::ranges::find(rest, flag) < std::ranges::find(rest, "--"); };
+    const bool help = asks("--help") || asks("-h");
     if (!command) {
       if (!rest.empty() && rest[0] == "--version")
         command = findCommand("version"), rest.clear();
@@ -256,9 +179,13 @@ class CommandLine {
       else
         fail(exitUsage, "'{}' is not a command; 'mq --help' lists them", rest[0]);
     }
-    if (help) return print(helpText(*command, terminalWidth()), exitDone);
+    if (help) return print((asks("--help") ? helpText : shortHelpText)(*command, terminalWidth()), exitDone);
     if (!command->run) return print(helpText(*command, terminalWidth()), exitUsage);
-    return command->run(parse(*command, rest));
+    Arguments arguments = parse(*command, rest);
+    if (command->flag("no-headers")) settleTableFlags(arguments);
+    if (command->flag("profile") && !applyDestination(arguments)) return exitDone;
+    countPositionals(*command, arguments);
+    return command->run(arguments);
   }
 
  private:
@@ -280,7 +207,7 @@ class CommandLine {
       if (!flag.value.empty()) option->type_size(1)->expected(1, times)->allow_extra_args(false);
       options.emplace_back(&flag, option);
     }
-    std::vector<std::string> extra;
+
     std::reverse(words.begin(), words.end());  // CLI11 takes its words last first
     try {
       app.allow_extras();
@@ -304,19 +231,22 @@ class CommandLine {
       arguments.flags_[std::string(flag->name)] =
           flag->value.empty() ? std::vector<std::string>{""} : option->results();
     }
+    return arguments;
+  }
+
+  static void countPositionals(const Command& command, const Arguments& arguments) {
     size_t required = 0, most = 0;
     for (const Positional& p : command.positionals) {
       required += p.required;
       most = p.repeats ? SIZE_MAX : most + 1;
     }
     if (arguments.positionals_.size() < required) {
-      fail(exitUsage, "{} is missing\nusage: {}", command.positionals[arguments.positionals_.size()].name,
+      fail(exitUsage, "{} is missing; usage: {}", command.positionals[arguments.positionals_.size()].name,
            usageLine(command));
     }
     if (arguments.positionals_.size() > most) {
-      fail(exitUsage, "'{}' is one argument too many\nusage: {}", arguments.positionals_[most], usageLine(command));
+      fail(exitUsage, "'{}' is one argument too many; usage: {}", arguments.positionals_[most], usageLine(command));
     }
-    return arguments;
   }
 
   [[noreturn]] static void refuseFlag(const Command& command, std::string_view word) {
@@ -331,19 +261,24 @@ class CommandLine {
 };
 
 int runCommandLine(int argc, char** argv) {
+  holdStandardDescriptors();
   std::vector<std::string> words(argv + 1, argv + argc);
   try {
     int code = CommandLine::run(words);
-    if (std::fflush(stdout) != 0) {
+    if (std::fflush(stdout) != 0 || std::ferror(stdout)) {
       if (errno == EPIPE) return exitPipe;
       fail(exitFailed, "cannot write to stdout: {}", strerror(errno));
     }
     return code;
   } catch (const CommandError& error) {
-    if (!error.message.empty()) fmt::print(stderr, "mq: {}\n", error.message);
+    if (!error.message.empty()) complain(error.message);
     return error.exitCode;
   } catch (const kj::Exception& error) {
-    fmt::print(stderr, "mq: {}\n", error.getDescription().cStr());
+    complain(error.getDescription().cStr());
+    return exitFailed;
+  } catch (const std::system_error& error) {  // of std::filesystem, and of fmt where stderr takes nothing
+    if (error.code() == std::errc::broken_pipe) return exitPipe;
+    complain(error.what());
     return exitFailed;
   }
 }

@@ -34,6 +34,7 @@ struct Flag {
   std::string_view help;
   bool repeats = false;
   std::string_view aliases = "";  // more long names, separated by spaces
+  bool isForLibrary = false;      // its values go to librdkafka, which judges them
 };
 
 struct Positional {
@@ -53,6 +54,9 @@ struct Command {
   std::vector<Flag> flags = {};
   std::vector<std::pair<std::string_view, std::string_view>> examples = {};  // command line, what it does
   int (*run)(const Arguments&) = nullptr;
+
+  std::string_view name() const { return path.substr(path.rfind(' ') + 1); }  // "create"
+  const Flag* flag(std::string_view name) const;                              // null: it has none of that name
 };
 
 // What was given on the command line. Asking for a flag that the row does not have is our mistake (MQ_CHECK).
@@ -69,6 +73,7 @@ class Arguments {
   const std::vector<std::string>& positionals() const { return positionals_; }
   std::optional<std::string> positional(size_t index) const;
   const Command& command() const { return command_; }
+  void set(std::string_view flag, std::vector<std::string> values);  // as if typed instead; none: as if not given
 
  private:
   friend class CommandLine;
@@ -91,8 +96,7 @@ int exitCodeOf(Error error);  // what a broker's answer means for a script
 
 const std::vector<Command>& allCommands();  // sorted by path; cli/commands.cc lists the rows
 const Command* findCommand(std::string_view path);
-std::string helpText(const Command& command, int width);
-std::string overviewText(int width);
+std::vector<const Command*> commandsBelow(std::string_view path);  // one word longer; of "": the top ones
 
 int runCommandLine(int argc, char** argv);
 

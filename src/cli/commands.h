@@ -15,13 +15,17 @@ std::vector<Command> benchCommands();
 std::vector<Command> brokerCommands();
 std::vector<Command> clusterCommands();
 std::vector<Command> configCommands();
+std::vector<Command> debugCommands();
+std::vector<Command> diskCommands();
 std::vector<Command> featureCommands();
 std::vector<Command> groupChangeCommands();
 std::vector<Command> groupCommands();
 std::vector<Command> leaderCommands();
 std::vector<Command> logCommands();
+std::vector<Command> profileCommands();
 std::vector<Command> reassignCommands();
 std::vector<Command> topicCommands();
+std::vector<Command> trimCommands();
 std::vector<Command> txnChangeCommands();
 std::vector<Command> txnCommands();
 

@@ -65,7 +65,7 @@ int runFeatures(const Arguments& arguments) {
     }
     table.row({name, std::to_string(row.level), text.empty() ? "-" : text});
   }
-  table.print(out);
+  table.print(out, arguments);
   out.flush();
   return silent.empty() ? exitDone : exitFailed;
 }
@@ -111,7 +111,7 @@ std::vector<Command> featureCommands() {
        .summary = "Show what the cluster may be told to do otherwise, and what its brokers support",
        .details = "LEVEL is what is in force (0: off), SUPPORTED what the brokers know; where they differ, each with "
                   "its brokers.",
-       .flags = withBrokerFlags({}),
+       .flags = withBrokerFlags(withTableFlags({})),
        .run = runFeatures},
       {.path = "cluster finalize",
        .summary = "Put a level of a feature into force",

@@ -7,19 +7,12 @@
 #include "cli/commands.h"
 #include "cli/group_admin.h"
 #include "cli/group_lag.h"
-#include "cli/json_record.h"
 #include "cli/kafka_client.h"
 #include "cli/output.h"
 
 namespace mq::cli {
 namespace {
 using Clock = std::chrono::steady_clock;
-
-std::string inQuotes(std::string_view text) {
-  std::string json;
-  appendJsonBytes(json, asBytes(text));
-  return json;
-}
 
 template <class T>
 std::string orNull(const std::optional<T>& number) {
@@ -47,14 +40,14 @@ int runList(const Arguments& arguments) {
   for (const ListedGroup& group : listGroups(client)) {
     if (auto state = arguments.text("state"); state && *state != group.state) continue;
     if (json) {
-      out.write(fmt::format("{{\"group\":{},\"state\":{},\"type\":{},\"protocolType\":{}}}\n", inQuotes(group.name),
-                            inQuotes(group.state), inQuotes(group.type), inQuotes(group.protocolType)));
+      out.write(fmt::format("{{\"group\":{},\"state\":{},\"type\":{},\"protocolType\":{}}}\n", jsonText(group.name),
+                            jsonText(group.state), jsonText(group.type), jsonText(group.protocolType)));
     } else {
       auto orNone = [](const std::string& text) { return text.empty() ? std::string("-") : text; };
       table.row({group.name, orNone(group.state), orNone(group.type), orNone(group.protocolType)});
     }
   }
-  if (!json) table.print(out);
+  if (!json) table.print(out, arguments);
   out.flush();
   return exitDone;
 }
@@ -105,14 +98,14 @@ void tellProblems(const Moment& moment) {
   }
 }
 
-void printLags(Output& out, const Moment& moment) {
+void printLags(Output& out, const Arguments& arguments, const Moment& moment) {
   Table table({"TOPIC", "PARTITION", "COMMITTED", "END", "LAG", "SECONDS", "MEMBER"},
               {false, true, true, true, true, true, false});
   for (const auto& [at, lag] : moment.lags) {
     table.row({at.topic, std::to_string(at.partition), orDash(lag.committed), orDash(lag.end), orDash(lag.records),
                secondsText(lag.ms), ownerOf(moment, at)});
   }
-  table.print(out);
+  table.print(out, arguments);
 }
 
 std::string lagJson(const Moment& moment, const TopicPartition& at, const PartitionLag& lag) {
@@ -120,8 +113,8 @@ std::string lagJson(const Moment& moment, const TopicPartition& at, const Partit
   return fmt::format(
       "{{\"group\":{},\"topic\":{},\"partition\":{},\"committed\":{},\"end\":{},\"lag\":{},\"lagSeconds\":{},"
       "\"member\":{}}}",
-      inQuotes(moment.view.name), inQuotes(at.topic), at.partition, orNull(lag.committed), orNull(lag.end),
-      orNull(lag.records), secondsJson(lag.ms), moment.owners.contains(at) ? inQuotes(owner) : "null");
+      jsonText(moment.view.name), jsonText(at.topic), at.partition, orNull(lag.committed), orNull(lag.end),
+      orNull(lag.records), secondsJson(lag.ms), moment.owners.contains(at) ? jsonText(owner) : "null");
 }
 
 std::string totalText(const TotalLag& total) {
@@ -134,12 +127,12 @@ std::string membersJson(const GroupView& view) {
   std::string json = "[";
   for (const GroupMember& member : view.members) {
     json += fmt::format("{}{{\"id\":{},\"instance\":{},\"clientId\":{},\"host\":{},\"assigned\":{{",
-                        json.size() > 1 ? "," : "", inQuotes(member.id),
-                        member.instance ? inQuotes(*member.instance) : "null", inQuotes(member.clientId),
-                        inQuotes(member.host));
+                        json.size() > 1 ? "," : "", jsonText(member.id),
+                        member.instance ? jsonText(*member.instance) : "null", jsonText(member.clientId),
+                        jsonText(member.host));
     bool first = true;
     for (const auto& [topic, partitions] : member.assigned) {
-      json += fmt::format("{}{}:[{}]", first ? "" : ",", inQuotes(topic), fmt::join(partitions, ","));
+      json += fmt::format("{}{}:[{}]", first ? "" : ",", jsonText(topic), fmt::join(partitions, ","));
       first = false;
     }
     json += "}}";
@@ -159,7 +152,7 @@ int runDescribe(const Arguments& arguments) {
       std::string line = fmt::format(
           "{{\"group\":{},\"state\":{},\"type\":{},\"protocol\":{},\"coordinator\":{},\"lag\":{},\"lagSeconds\":{},"
           "\"members\":{},\"partitions\":[",
-          inQuotes(name), inQuotes(view.state), inQuotes(view.type), inQuotes(view.protocol), view.coordinator,
+          jsonText(name), jsonText(view.state), jsonText(view.type), jsonText(view.protocol), view.coordinator,
           total.records, secondsJson(total.ms), membersJson(view));
       bool firstLag = true;
       for (const auto& [at, lag] : moment.lags) {
@@ -172,9 +165,9 @@ int runDescribe(const Arguments& arguments) {
       out.write(
           fmt::format("group        {}\nstate        {}\ntype         {}\nprotocol     {}\ncoordinator  {}\n"
                       "members      {}\nlag          {}\n\n",
-                      name, view.state, view.type, view.protocol.empty() ? "-" : view.protocol, view.coordinator,
-                      view.members.size(), totalText(total)));
-      printLags(out, moment);
+                      oneLine(name), view.state, view.type, view.protocol.empty() ? "-" : oneLine(view.protocol),
+                      view.coordinator, view.members.size(), totalText(total)));
+      printLags(out, arguments, moment);
     }
     first = false;
     tellProblems(moment);
@@ -198,7 +191,7 @@ int runMembers(const Arguments& arguments) {
     Table table({"MEMBER", "INSTANCE", "CLIENT", "HOST", "PARTITIONS"});
     for (const GroupMember& member : view.members)
       table.row({member.id, member.instance.value_or("-"), member.clientId, member.host, assignedText(member)});
-    table.print(out);
+    table.print(out, arguments);
   }
   out.flush();
   return exitDone;
@@ -212,7 +205,7 @@ int runLag(const Arguments& arguments) {
   if (arguments.has("json")) {
     for (const auto& [at, lag] : moment.lags) out.write(lagJson(moment, at, lag) + "\n");
   } else {
-    printLags(out, moment);
+    printLags(out, arguments, moment);
   }
   out.flush();
   tellProblems(moment);
@@ -236,8 +229,8 @@ int runHistory(const Arguments& arguments) {
     if (arguments.has("json")) {
       out.write(
           fmt::format("{{\"group\":{},\"began\":{},\"ended\":{},\"generation\":{},\"members\":{},\"reason\":{}}}\n",
-                      inQuotes(view.name), rebalance.beganMs, isOver ? std::to_string(rebalance.endedMs) : "null",
-                      rebalance.generation, rebalance.members, inQuotes(rebalance.reason)));
+                      jsonText(view.name), rebalance.beganMs, isOver ? std::to_string(rebalance.endedMs) : "null",
+                      rebalance.generation, rebalance.members, jsonText(rebalance.reason)));
       continue;
     }
     uint64_t took = static_cast<uint64_t>(std::max<int64_t>(0, rebalance.endedMs - rebalance.beganMs));
@@ -245,7 +238,7 @@ int runHistory(const Arguments& arguments) {
                std::to_string(rebalance.generation), isOver ? std::to_string(rebalance.members) : "-",
                rebalance.reason});
   }
-  if (!arguments.has("json")) table.print(out);
+  if (!arguments.has("json")) table.print(out, arguments);
   out.flush();
   fmt::print(stderr, "mq: {} remembers group '{}' since {}\n", client.where(), view.name, isoTime(view.historySinceMs));
   return exitDone;
@@ -280,13 +273,13 @@ int runWatch(const Arguments& arguments) {
       if (json) {
         line = fmt::format(
             "{{\"time\":{},\"group\":{},\"state\":{},\"members\":{},\"lag\":{},\"lagSeconds\":{},\"unknown\":{}}}\n",
-            inQuotes(now), inQuotes(words[0]), inQuotes(moment.view.state), moment.view.members.size(), total.records,
+            jsonText(now), jsonText(words[0]), jsonText(moment.view.state), moment.view.members.size(), total.records,
             secondsJson(total.ms), total.unknown);
       } else if (redraw) {
         out.write("\x1b[H\x1b[2J");
         out.write(fmt::format("{}  {}  {}, {} members, {}\n\n", now, words[0], moment.view.state,
                               moment.view.members.size(), totalText(total)));
-        printLags(out, moment);
+        printLags(out, arguments, moment);
       } else {
         line =
             fmt::format("{} {} {} members, {}\n", now, moment.view.state, moment.view.members.size(), totalText(total));
@@ -326,8 +319,8 @@ std::vector<Command> groupCommands() {
       {.path = "group", .summary = "Show, move, save and delete consumer groups"},
       {.path = "group list",
        .summary = "List groups",
-       .flags = withBrokerFlags(
-           {{.name = "state", .value = "STATE", .help = "only those in this state: Stable, Empty, ..."}, kJson}),
+       .flags = withBrokerFlags(withTableFlags(
+           {{.name = "state", .value = "STATE", .help = "only those in this state: Stable, Empty, ..."}})),
        .run = runList},
       {.path = "group describe",
        .summary = "Show state, members, offsets and lag",
@@ -338,13 +331,13 @@ std::vector<Command> groupCommands() {
       {.path = "group members",
        .summary = "Show the members of a group and what each reads",
        .positionals = {kGroup},
-       .flags = withBrokerFlags({kJson}),
+       .flags = withBrokerFlags(withTableFlags({})),
        .run = runMembers},
       {.path = "group lag",
        .summary = "Show how far a group is behind, in records and in seconds",
        .details = kLagDetails,
        .positionals = {kGroup, kTopics},
-       .flags = withBrokerFlags({kJson}),
+       .flags = withBrokerFlags(withTableFlags({})),
        .examples = {{"mq group lag billing -J | jq 'select(.lagSeconds > 60)'", "partitions a minute behind"}},
        .run = runLag},
       {.path = "group history",
@@ -354,7 +347,7 @@ std::vector<Command> groupCommands() {
            "stderr. What began while another rebalance was going on is part of that one's reason. Other brokers than "
            "mq do not tell.",
        .positionals = {kGroup},
-       .flags = withBrokerFlags({kJson}),
+       .flags = withBrokerFlags(withTableFlags({})),
        .run = runHistory},
       {.path = "group watch",
        .summary = "Show a group's lag again and again",

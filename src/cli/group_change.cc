@@ -71,7 +71,7 @@ void printMoves(const Arguments& arguments, const std::string& group, const Stor
                  std::to_string(to.offset), isNew ? "new" : fmt::format("{:+}", to.offset - from->second.offset)});
     }
   }
-  if (!arguments.has("json")) table.print(out);
+  if (!arguments.has("json")) table.print(out, arguments);
   out.flush();
 }
 
@@ -284,22 +284,22 @@ std::vector<Command> groupChangeCommands() {
        .details = seekDetails,
        .positionals = {kGroup,
                        {.name = "TARGET", .help = "TOPIC=POINT or TOPIC:0,3=POINT; one or more", .repeats = true}},
-       .flags = withBrokerFlags({kDryRun, kJson}),
+       .flags = withBrokerFlags(withTableFlags({kDryRun})),
        .examples = {{"mq group seek billing orders=@-1h payments:3=1042", "an hour back, and to one offset"}},
        .run = runSeek},
       {.path = "group reset",
        .summary = "Move a whole group to one point",
        .details = resetDetails,
        .positionals = {kGroup},
-       .flags = withBrokerFlags({{.name = "to", .value = "POINT", .help = "where to"},
-                                 {.name = "topic",
-                                  .shortNames = "t",
-                                  .value = "TOPIC[:N,...]",
-                                  .help = "only this topic or these partitions (default: all the group has committed)",
-                                  .repeats = true},
-                                 kReallyDo,
-                                 kDryRun,
-                                 kJson}),
+       .flags = withBrokerFlags(
+           withTableFlags({{.name = "to", .value = "POINT", .help = "where to"},
+                           {.name = "topic",
+                            .shortNames = "t",
+                            .value = "TOPIC[:N,...]",
+                            .help = "only this topic or these partitions (default: all the group has committed)",
+                            .repeats = true},
+                           kReallyDo,
+                           kDryRun})),
        .examples = {{"mq group reset billing --to @2026-11-28T00:00Z", "prints the plan and asks"},
                     {"mq group reset billing -t orders --to start --execute", "in a script"}},
        .run = runReset},

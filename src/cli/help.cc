@@ -2,6 +2,7 @@
 #include <cstdio>
 
 #include "cli/commands.h"
+#include "cli/help_text.h"
 #include "cli/output.h"
 #include "version.h"
 
@@ -16,8 +17,16 @@ int runHelp(const Arguments& arguments) {
     return exitDone;
   }
   const Command* command = findCommand(path);
-  if (!command) fail(exitUsage, "there is no 'mq {}'; 'mq help' lists the commands", path);
-  std::fputs(helpText(*command, terminalWidth()).c_str(), stdout);
+  const Command* topic = findHelpTopic(path);
+  if (!command && !topic) {
+    std::vector<std::string_view> names;
+    for (const auto* rows : {&allCommands(), &helpTopics()})
+      for (const Command& row : *rows) names.push_back(row.path);
+    if (std::string_view near = nearest(path, names); !near.empty())
+      fail(exitUsage, "there is no help on '{}'; did you mean 'mq help {}'?", path, near);
+    fail(exitUsage, "there is no help on '{}'; 'mq help' lists what there is", path);
+  }
+  std::fputs((command ? helpText(*command, terminalWidth()) : topicText(*topic, terminalWidth())).c_str(), stdout);
   return exitDone;
 }
 
@@ -30,8 +39,9 @@ int runVersion(const Arguments&) {
 
 Command helpCommand() {
   return {.path = "help",
-          .summary = "Explain a command",
-          .positionals = {{.name = "COMMAND", .help = "such as 'topic create'", .required = false, .repeats = true}},
+          .summary = "Explain a command, or what commands have in common",
+          .positionals =
+              {{.name = "NAME", .help = "such as 'topic create' or 'offsets'", .required = false, .repeats = true}},
           .run = runHelp};
 }
 

@@ -24,12 +24,12 @@ void onLog(const rd_kafka_t*, int level, const char* facility, const char* text)
 
 std::vector<Flag> withKafkaFlags(std::vector<Flag> own) {
   own = withBrokerFlags(std::move(own));
-  own.push_back({.name = "property",
-                 .shortNames = "X",
-                 .value = "KEY=VALUE",
-                 .help = "any librdkafka property; comes last, so it wins",
-                 .repeats = true});
-  own.push_back({.name = "verbose", .shortNames = "v", .help = "show what librdkafka logs"});
+  for (Flag& flag : own) {
+    if (flag.name == "property")
+      flag.help = "any librdkafka property, which wins; -X list names them, -X dump shows what is set";
+    if (flag.name == "verbose") flag.help = "show what librdkafka logs";
+    flag.isForLibrary = flag.name == "property" || flag.name == "verbose";
+  }
   return own;
 }
 

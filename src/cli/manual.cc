@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "cli/command.h"
+#include "cli/help_text.h"
 
 namespace mq::cli {
 namespace {
@@ -46,22 +46,29 @@ std::string flagTerm(const Flag& flag) {
   return term;
 }
 
-std::string listed(std::string_view prefix) {
+std::string entry(const Command& command, int chapter) {
+  return fmt::format("*{}*({})\n\t{}.\n\n", pageName(command.path), chapter, escaped(command.summary));
+}
+
+std::string listed(std::string_view path) {
   std::string out;
-  for (const Command& command : allCommands()) {
-    if (!command.path.starts_with(prefix)) continue;
-    std::string_view rest = command.path.substr(prefix.size());
-    if (rest.empty() || rest.find(' ') != std::string_view::npos) continue;
-    out += fmt::format("*{}*(1)\n\t{}.\n\n", pageName(command.path), escaped(command.summary));
-  }
+  for (const Command* command : commandsBelow(path)) out += entry(*command, 1);
   return out;
 }
 
-std::string pageOf(const Command& command) {
+std::string terms(const Command& command) {
+  std::string out;
+  for (const Positional& p : command.positionals)
+    out += fmt::format("\n_{}_\n\t{}\n", escaped(p.name), escaped(p.help));
+  return out;
+}
+
+// Chapter 1 for a command, 7 for a topic of the help.
+std::string pageOf(const Command& command, int chapter) {
   std::string name = pageName(command.path);
   std::string summary(command.summary);
   summary[0] = static_cast<char>(std::tolower(static_cast<unsigned char>(summary[0])));
-  std::string page = fmt::format("{}(1)\n\n# NAME\n\n{} - {}\n", name, name, escaped(summary));
+  std::string page = fmt::format("{}({})\n\n# NAME\n\n{} - {}\n", name, chapter, name, escaped(summary));
   if (command.run != nullptr) {
     page += fmt::format("\n# SYNOPSIS\n\n*mq {}*", command.path);
     if (!command.flags.empty()) page += " \\[options]";
@@ -72,12 +79,8 @@ std::string pageOf(const Command& command) {
     page += "\n";
   }
   if (!command.details.empty()) page += "\n# DESCRIPTION\n\n" + paragraphs(command.details);
-  if (command.run == nullptr) page += "\n# COMMANDS\n\n" + listed(fmt::format("{} ", command.path));
-  if (!command.positionals.empty()) {
-    page += "\n# ARGUMENTS\n";
-    for (const Positional& p : command.positionals)
-      page += fmt::format("\n_{}_\n\t{}\n", escaped(p.name), escaped(p.help));
-  }
+  if (command.run == nullptr && chapter == 1) page += "\n# COMMANDS\n\n" + listed(command.path);
+  if (!command.positionals.empty()) page += (chapter == 1 ? "\n# ARGUMENTS\n" : "\n# TERMS\n") + terms(command);
   if (!command.flags.empty()) {
     page += "\n# OPTIONS\n";
     for (const Flag& flag : command.flags) {
@@ -103,23 +106,11 @@ std::string overview() {
       "mq(1)\n\n# NAME\n\nmq - a distributed log that speaks Kafka's protocol\n\n# SYNOPSIS\n\n*mq* _COMMAND_ "
       "\\[options] \\[arguments]\n\n# COMMANDS\n\n";
   page += listed("");
-  page +=
-      "# EXIT CODES\n\n"
-      "*0*\n\tDone.\n\n"
-      "*1*\n\tFailed: at least one record was not delivered, or the work could not be done.\n\n"
-      "*2*\n\tThe command line is wrong.\n\n"
-      "*3*\n\tA filter matched nothing, or a time limit passed.\n\n"
-      "*4*\n\tDenied.\n\n"
-      "*5*\n\tNot found.\n\n"
-      "*6*\n\tExists already, or conflicts.\n\n"
-      "*10*\n\tUnhealthy: something is damaged.\n\n"
-      "*130*\n\tInterrupted.\n\n"
-      "*141*\n\tThe reader of the output went away.\n\n"
-      "# ENVIRONMENT\n\n"
-      "*MQ\\_BROKERS*\n\tWhere to ask first, when *--brokers* is not given: HOST:PORT,...\n\n"
-      "*NO\\_COLOR*\n\tNo colours.\n\n"
-      "*MQ\\_CFG\\_*_NAME_\n\tA setting of *mq serve*, see *mq.toml*(5).\n\n"
-      "# SEE ALSO\n\n*mq.toml*(5)\n";
+  page += "# TOPICS\n\n";
+  for (const Command& topic : helpTopics()) page += entry(topic, 7);
+  page += "# EXIT CODES\n" + terms(*findHelpTopic("exit-codes"));
+  page += "\n# ENVIRONMENT\n" + terms(*findHelpTopic("environment"));
+  page += "\n# SEE ALSO\n\n*mq.toml*(5), *mq-delivery*(7)\n";
   return page;
 }
 
@@ -128,7 +119,8 @@ std::string overview() {
 std::map<std::string, std::string> manualPages() {
   std::map<std::string, std::string> pages;
   pages["mq.1.scd"] = overview();
-  for (const Command& command : allCommands()) pages[pageName(command.path) + ".1.scd"] = pageOf(command);
+  for (const Command& command : allCommands()) pages[pageName(command.path) + ".1.scd"] = pageOf(command, 1);
+  for (const Command& topic : helpTopics()) pages[pageName(topic.path) + ".7.scd"] = pageOf(topic, 7);
   return pages;
 }
 

@@ -5,7 +5,7 @@
 
 namespace mq::cli {
 
-// File name ("mq-topic-create.1.scd") to content: one for each command and group, and mq.1.scd.
+// File name ("mq-topic-create.1.scd") to content: one for each command, group and help topic, and mq.1.scd.
 std::map<std::string, std::string> manualPages();
 
 }  // namespace mq::cli

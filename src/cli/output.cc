@@ -61,6 +61,11 @@ void Output::flush() {
     }
     ssize_t written = ::write(STDOUT_FILENO, left.data(), std::min(left.size(), piece));
     if (written < 0 && errno == EINTR) continue;
+    if (written < 0 && errno == EAGAIN) {  // whoever shares our stdout has made it non-blocking
+      pollfd item{STDOUT_FILENO, POLLOUT, 0};
+      ::poll(&item, 1, 100);
+      continue;
+    }
     if (written < 0) {
       int error = errno;
       if (error == EPIPE) throw CommandError{exitPipe, ""};
@@ -71,36 +76,43 @@ void Output::flush() {
   }
 }
 
-Table::Table(std::vector<std::string> head, std::vector<bool> numeric) : numeric_(std::move(numeric)) {
-  numeric_.resize(head.size());
-  rows_.push_back(std::move(head));
+int printLine(std::string_view text) {
+  Output out;
+  out.write(fmt::format("{}\n", text));
+  out.flush();
+  return exitDone;
 }
 
-void Table::row(std::vector<std::string> cells) {
-  cells.resize(rows_[0].size());
-  rows_.push_back(std::move(cells));
+void complain(std::string_view message) { std::fputs(fmt::format("mq: {}\n", oneLine(message)).c_str(), stderr); }
+
+std::string oneLine(std::string_view text) {
+  std::string escaped, line;
+  appendEscaped(escaped, asBytes(text));
+  for (char c : escaped) line += c == '\n' ? "\\n" : c == '\t' ? "\\t" : std::string_view(&c, 1);
+  return line;
 }
 
-void Table::print(Output& out) const {
-  std::vector<size_t> widths(rows_[0].size());
-  for (const auto& row : rows_) {
-    for (size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], row[i].size());
-  }
-  for (const auto& row : rows_) {
-    std::string line;
-    for (size_t i = 0; i < row.size(); ++i) {
-      if (i) line += "  ";
-      line += numeric_[i] ? fmt::format("{:>{}}", row[i], widths[i]) : fmt::format("{:<{}}", row[i], widths[i]);
-    }
-    line.erase(line.find_last_not_of(' ') + 1);
-    out.write(line + "\n");
-  }
+std::string shellWord(std::string_view text) {
+  auto isPlain = [](unsigned char c) { return std::isalnum(c) || std::string_view("._-/:,@+").contains(c); };
+  if (!text.empty() && std::ranges::all_of(text, isPlain)) return std::string(text);
+  std::string word = "'";
+  for (char c : text) word += c == '\'' ? "'\\''" : std::string_view(&c, 1);
+  return word + "'";
+}
+
+std::string jsonText(std::string_view text) {
+  std::string json;
+  appendJsonBytes(json, asBytes(text));
+  return json;
 }
 
 void appendEscaped(std::string& into, Bytes bytes) {
   bool text = isUtf8(bytes);
-  for (uint8_t byte : bytes) {
-    if (byte == '\t' || byte == '\n' || (byte >= 0x20 && byte < 0x7F) || (byte >= 0x80 && text)) {
+  for (size_t i = 0; i < bytes.size(); ++i) {
+    const uint8_t byte = bytes[i];
+    if (text && byte == 0xC2 && bytes[i + 1] < 0xA0) {  // U+0080 to U+009F: terminals obey these too
+      into += fmt::format("\\xc2\\x{:02x}", bytes[++i]);
+    } else if (byte == '\t' || byte == '\n' || (byte >= 0x20 && byte < 0x7F) || (byte >= 0x80 && text)) {
       into += static_cast<char>(byte);
     } else {
       into += fmt::format("\\x{:02x}", byte);

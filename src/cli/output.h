@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "cli/command.h"
 
 namespace mq::cli {
 
@@ -43,11 +44,25 @@ class Table {
   explicit Table(std::vector<std::string> head, std::vector<bool> numeric = {});
   void row(std::vector<std::string> cells);
   void print(Output& out) const;
+  void print(Output& out, const Arguments& arguments) const;  // as the flags of withTableFlags() say
 
  private:
   std::vector<std::vector<std::string>> rows_;
   std::vector<bool> numeric_;
 };
+
+std::vector<Flag> withTableFlags(std::vector<Flag> own);  // --format, -J, --no-headers
+void settleTableFlags(Arguments& arguments);              // checks them, and makes -J and --format json the same
+bool isForPeople(const Arguments& arguments);             // whether other lines may stand around the table
+
+// To stdout, at once. They return exitDone, for commands that end with them.
+int printTable(const Table& table, const Arguments& arguments);
+int printLine(std::string_view text);
+void complain(std::string_view message);  // "mq: message" as one line on stderr; never throws
+
+std::string oneLine(std::string_view text);    // as appendEscaped(), newlines and tabs too
+std::string shellWord(std::string_view text);  // quoted if a shell would make something else of it
+std::string jsonText(std::string_view text);   // a JSON string, or {"base64":"..."} when it is no UTF-8
 
 // For a terminal: bytes that do not print as \xHH. Text that is no UTF-8 is escaped byte by byte.
 void appendEscaped(std::string& into, Bytes bytes);

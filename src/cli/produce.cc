@@ -443,7 +443,7 @@ int runProduce(const Arguments& arguments) {
   InputOptions options = inputOptions(arguments);
   std::optional<std::string> topic = arguments.positional(0);
   if (!topic && options.framing != Framing::json)
-    fail(exitUsage, "TOPIC is missing (only -J brings its own)\nusage: mq produce TOPIC [FILE...]");
+    fail(exitUsage, "TOPIC is missing (only -J brings its own); usage: mq produce TOPIC [FILE...]");
   std::vector<std::string> files(arguments.positionals().begin() + (topic ? 1 : 0), arguments.positionals().end());
   if (files.empty()) files.push_back("-");
 

@@ -181,7 +181,7 @@ int runStatus(const Arguments& arguments) {
     }
   }
   if (count > 0)
-    table.print(out);
+    table.print(out, arguments);
   else
     fmt::print(stderr, "mq: nothing is under way\n");
   out.flush();
@@ -261,7 +261,7 @@ std::vector<Command> reassignCommands() {
        .run = runMove},
       {.path = "reassign status",
        .summary = "Show the reassignments under way",
-       .flags = withBrokerFlags({}),
+       .flags = withBrokerFlags(withTableFlags({})),
        .run = runStatus},
       {.path = "reassign cancel",
        .summary = "Go back to the replicas before a reassignment",

@@ -16,6 +16,7 @@
 #include "cli/commands.h"
 #include "cli/json_record.h"
 #include "cli/output.h"
+#include "cli/small_files.h"
 #include "config/broker_settings.h"
 #include "runtime/process.h"
 #include "runtime/tasks.h"
@@ -27,21 +28,6 @@ extern char** environ;
 
 namespace mq::cli {
 namespace {
-
-std::string readWhole(const std::string& path) {
-  int descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (descriptor < 0) fail(exitUsage, "--config {}: {}", path, strerror(errno));
-  std::string text;
-  char piece[16384];
-  ssize_t got;
-  while ((got = ::read(descriptor, piece, sizeof piece)) > 0 && text.size() < (4 << 20))
-    text.append(piece, static_cast<size_t>(got));
-  int error = errno;
-  ::close(descriptor);
-  if (got < 0) fail(exitUsage, "--config {}: {}", path, strerror(error));
-  if (text.size() >= (4 << 20)) fail(exitUsage, "--config {}: more than 4 MiB is no configuration", path);
-  return text;
-}
 
 struct FlagSetting {
   std::string_view flag;
@@ -62,7 +48,7 @@ config::BrokerConfig loadConfig(const Arguments& arguments, const std::string& t
   config::StartInput input;
   if (auto path = arguments.text("config")) {
     input.tomlPath = *path;
-    input.toml = readWhole(*path);
+    input.toml = readSmallFile(*path);
   }
   for (char** at = environ; *at; ++at) {
     std::string_view entry = *at;
@@ -87,12 +73,10 @@ config::BrokerConfig loadConfig(const Arguments& arguments, const std::string& t
     input.flags.push_back({set.substr(0, equals), set.substr(equals + 1), "--set"});
   }
   auto loaded = config::BrokerConfig::load(input);
-  std::string problems;
   if (!loaded) {
-    for (const config::Problem& problem : loaded.error())
-      problems += (problems.empty() ? "" : "\nmq: ") + problem.toString();
+    for (const config::Problem& problem : loaded.error()) complain(problem.toString());
+    throw CommandError{exitUsage, ""};
   }
-  if (!problems.empty()) fail(exitUsage, "{}", problems);
   return std::move(*loaded);
 }
 
@@ -114,26 +98,6 @@ LogStyle styleOf(config::LogFormat format) {
   }
   return LogStyle::byTerminal;
 }
-
-// --dev: gone when the process ends, however it ends in order.
-class TemporaryDirectory {
- public:
-  explicit TemporaryDirectory(bool wanted) {
-    if (!wanted) return;
-    const char* base = std::getenv("TMPDIR");
-    path_ = fmt::format("{}/mq-dev-XXXXXX", base && *base ? base : "/tmp");
-    if (!mkdtemp(path_.data()))
-      fail(exitFailed, "--dev: cannot make a temporary directory {}: {}", path_, strerror(errno));
-  }
-  ~TemporaryDirectory() {
-    std::error_code ignored;  // a leftover in the system's temporary directory harms nobody
-    if (!path_.empty()) std::filesystem::remove_all(path_, ignored);
-  }
-  const std::string& path() const { return path_; }
-
- private:
-  std::string path_;
-};
 
 bool isLoopback(const std::string& host) { return host == "localhost" || host == "::1" || host.starts_with("127."); }
 
@@ -235,15 +199,16 @@ class Announcement {
 
 int runServe(const Arguments& arguments) {
   auto begin = std::chrono::steady_clock::now();
-  TemporaryDirectory temporary(arguments.has("dev") && !arguments.has("check-config"));
-  config::BrokerConfig loaded = loadConfig(arguments, temporary.path().empty() ? "." : temporary.path());
+  std::optional<TemporaryDirectory> temporary;
+  if (arguments.has("dev") && !arguments.has("check-config")) temporary.emplace("mq-dev");
+  config::BrokerConfig loaded = loadConfig(arguments, temporary ? temporary->path() : ".");
   const config::BrokerSettings& settings = loaded.settings();
   if (arguments.has("check-config")) {
     fmt::print("the configuration is good\n");
     return exitDone;
   }
   std::string directory = absolutePath(settings.dataDir);
-  bool isThrownAway = directory == temporary.path();  // --dev with a --data-dir keeps that one
+  bool isThrownAway = temporary && directory == temporary->path();  // --dev with a --data-dir keeps that one
   auto log = stderrLogger(levelOf(settings.logDetail), styleOf(settings.logFormat));
   std::vector<std::string> open;
   for (const auto* listeners : {&settings.listeners, &settings.httpListen}) {

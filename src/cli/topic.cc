@@ -80,7 +80,7 @@ int runList(const Arguments& arguments) {
       table.row({topic.name.value_or(""), std::to_string(topic.partitions.size()), std::to_string(replicas)});
     }
   }
-  if (!arguments.has("json")) table.print(out);
+  if (!arguments.has("json")) table.print(out, arguments);
   out.flush();
   return exitDone;
 }
@@ -137,7 +137,7 @@ int runDescribe(const Arguments& arguments) {
                  has ? std::to_string(start) : "?", has ? std::to_string(end) : "?",
                  has ? std::to_string(end - start) : "?"});
     }
-    table.print(out);
+    table.print(out, arguments);
   }
   out.flush();
   return outcome.exitCode();
@@ -254,7 +254,7 @@ int runOffsets(const Arguments& arguments) {
     if (!at.empty()) row.push_back(std::to_string(at[partition].from));
     table.row(row);
   }
-  table.print(out);
+  table.print(out, arguments);
   out.flush();
   return exitDone;
 }
@@ -289,8 +289,8 @@ std::vector<Command> topicCommands() {
        .run = runCreate},
       {.path = "topic list",
        .summary = "List topics",
-       .flags = withBrokerFlags({{.name = "internal", .shortNames = "i", .help = "also internal topics"},
-                                 {.name = "json", .shortNames = "J", .help = "JSON lines"}}),
+       .flags =
+           withBrokerFlags(withTableFlags({{.name = "internal", .shortNames = "i", .help = "also internal topics"}})),
        .run = runList},
       {.path = "topic describe",
        .summary = "Show partitions, leaders, offsets and settings",
@@ -317,8 +317,9 @@ std::vector<Command> topicCommands() {
       {.path = "topic offsets",
        .summary = "Show the first and the next offset of each partition",
        .positionals = {kTopic},
-       .flags = withBrokerFlags({{.name = "at", .value = "POINT", .help = "also where this is: @TIME, -N, +N"},
-                                 {.name = "read-uncommitted", .help = "the end includes open transactions"}}),
+       .flags = withBrokerFlags(
+           withTableFlags({{.name = "at", .value = "POINT", .help = "also where this is: @TIME, -N, +N"},
+                           {.name = "read-uncommitted", .help = "the end includes open transactions"}})),
        .run = runOffsets},
   };
 }

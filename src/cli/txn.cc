@@ -2,19 +2,12 @@
 #include <algorithm>
 
 #include "cli/commands.h"
-#include "cli/json_record.h"
 #include "cli/offset_range.h"
 #include "cli/output.h"
 #include "cli/txn_admin.h"
 
 namespace mq::cli {
 namespace {
-
-std::string inQuotes(std::string_view text) {
-  std::string json;
-  appendJsonBytes(json, asBytes(text));
-  return json;
-}
 
 // "3 m 2 s", or "-" for a moment that is none.
 std::string ageText(int64_t since, int64_t now) {
@@ -43,13 +36,13 @@ int runList(const Arguments& arguments) {
     // Brokers count an id that has begun no transaction as one that began in 1970.
     if (filter.durationFilter >= 0 && row.state == "Empty") continue;
     if (json) {
-      out.write(fmt::format("{{\"id\":{},\"state\":{},\"producer\":{},\"coordinator\":{}}}\n", inQuotes(row.id),
-                            inQuotes(row.state), row.producerId, row.coordinator));
+      out.write(fmt::format("{{\"id\":{},\"state\":{},\"producer\":{},\"coordinator\":{}}}\n", jsonText(row.id),
+                            jsonText(row.state), row.producerId, row.coordinator));
     } else {
       table.row({row.id, row.state, std::to_string(row.producerId), std::to_string(row.coordinator)});
     }
   }
-  if (!json) table.print(out);
+  if (!json) table.print(out, arguments);
   out.flush();
   return exitDone;
 }
@@ -64,11 +57,11 @@ int runDescribe(const Arguments& arguments) {
       std::string partitions;
       for (const TopicPartition& at : view->partitions)
         partitions += fmt::format("{}{{\"topic\":{},\"partition\":{}}}", partitions.empty() ? "" : ",",
-                                  inQuotes(at.topic), at.partition);
+                                  jsonText(at.topic), at.partition);
       out.write(
           fmt::format("{{\"id\":{},\"state\":{},\"producer\":{},\"epoch\":{},\"timeoutMs\":{},\"startedMs\":{},"
                       "\"coordinator\":{},\"partitions\":[{}]}}\n",
-                      inQuotes(id), inQuotes(view->state), view->producerId, view->epoch, view->timeoutMs,
+                      jsonText(id), jsonText(view->state), view->producerId, view->epoch, view->timeoutMs,
                       orNull(view->startedMs), view->coordinator, partitions));
       continue;
     }
@@ -99,7 +92,7 @@ int runProducers(const Arguments& arguments) {
       out.write(
           fmt::format("{{\"topic\":{},\"partition\":{},\"producer\":{},\"epoch\":{},\"lastSequence\":{},"
                       "\"lastMs\":{},\"openFrom\":{},\"coordinatorEpoch\":{}}}\n",
-                      inQuotes(producer.at.topic), producer.at.partition, state.producerId, state.producerEpoch,
+                      jsonText(producer.at.topic), producer.at.partition, state.producerId, state.producerEpoch,
                       orNull(state.lastSequence), orNull(state.lastTimestamp), orNull(state.currentTxnStartOffset),
                       orNull(state.coordinatorEpoch)));
     } else {
@@ -108,7 +101,7 @@ int runProducers(const Arguments& arguments) {
                  orDash(state.currentTxnStartOffset)});
     }
   }
-  if (!arguments.has("json")) table.print(out);
+  if (!arguments.has("json")) table.print(out, arguments);
   out.flush();
   return outcome.exitCode();
 }
@@ -127,15 +120,15 @@ int runHanging(const Arguments& arguments) {
     if (arguments.has("json")) {
       out.write(fmt::format(
           "{{\"topic\":{},\"partition\":{},\"producer\":{},\"epoch\":{},\"lastMs\":{},\"openFrom\":{},\"id\":{}}}\n",
-          inQuotes(at.topic), at.partition, state.producerId, state.producerEpoch, orNull(state.lastTimestamp),
-          state.currentTxnStartOffset, row.id.empty() ? "null" : inQuotes(row.id)));
+          jsonText(at.topic), at.partition, state.producerId, state.producerEpoch, orNull(state.lastTimestamp),
+          state.currentTxnStartOffset, row.id.empty() ? "null" : jsonText(row.id)));
     } else {
       table.row({at.topic, std::to_string(at.partition), std::to_string(state.producerId),
                  std::to_string(state.producerEpoch), ageText(state.lastTimestamp, now),
                  std::to_string(state.currentTxnStartOffset), row.id.empty() ? "-" : row.id});
     }
   }
-  if (!arguments.has("json") && !hanging.empty()) table.print(out);
+  if (!arguments.has("json") && !hanging.empty()) table.print(out, arguments);
   out.flush();
   if (hanging.empty() && outcome.exitCode() == exitDone) fmt::print(stderr, "mq: nothing hangs\n");
   if (!hanging.empty()) {
@@ -159,13 +152,13 @@ std::vector<Command> txnCommands() {
       {.path = "txn", .summary = "Show and end transactions"},
       {.path = "txn list",
        .summary = "List transactional ids and how far the transaction of each is",
-       .flags = withBrokerFlags({{.name = "state",
-                                  .value = "STATE",
-                                  .help = "only in this state: Ongoing, CompleteCommit, ...",
-                                  .repeats = true},
-                                 {.name = "older-than", .value = "SECONDS", .help = "only those that began longer ago"},
-                                 {.name = "pattern", .value = "REGEX", .help = "only ids that it matches as a whole"},
-                                 kJson}),
+       .flags = withBrokerFlags(
+           withTableFlags({{.name = "state",
+                            .value = "STATE",
+                            .help = "only in this state: Ongoing, CompleteCommit, ...",
+                            .repeats = true},
+                           {.name = "older-than", .value = "SECONDS", .help = "only those that began longer ago"},
+                           {.name = "pattern", .value = "REGEX", .help = "only ids that it matches as a whole"}})),
        .examples = {{"mq txn list --state Ongoing --older-than 60", "what has been open for more than a minute"}},
        .run = runList},
       {.path = "txn describe",
@@ -179,7 +172,7 @@ std::vector<Command> txnCommands() {
            "OPEN FROM is the first offset of the open transaction: readers of committed records wait in front of "
            "the lowest of a partition. LAST is how long ago the producer wrote.",
        .positionals = {kSelections},
-       .flags = withBrokerFlags({{.name = "open", .help = "only those with an open transaction"}, kJson}),
+       .flags = withBrokerFlags(withTableFlags({{.name = "open", .help = "only those with an open transaction"}})),
        .examples = {{"mq txn producers --open orders", "who holds up the readers of orders"}},
        .run = runProducers},
       {.path = "txn hanging",
@@ -187,11 +180,10 @@ std::vector<Command> txnCommands() {
        .details = "Readers of committed records wait for them for ever. Looked at are those whose producer has written "
                   "nothing for --older-than seconds. Ends with 10 if there are any.",
        .positionals = {kSelections},
-       .flags =
-           withBrokerFlags({{.name = "older-than",
-                             .value = "SECONDS",
-                             .help = "silent for so long (default 900, the longest that a transaction may be open)"},
-                            kJson}),
+       .flags = withBrokerFlags(
+           withTableFlags({{.name = "older-than",
+                            .value = "SECONDS",
+                            .help = "silent for so long (default 900, the longest that a transaction may be open)"}})),
        .run = runHanging},
   };
 }

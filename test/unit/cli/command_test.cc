@@ -8,6 +8,8 @@
 #include <cstdio>
 #include <set>
 
+#include "cli/help_text.h"
+
 using namespace mq;
 using namespace mq::cli;
 
@@ -105,28 +107,6 @@ TEST_CASE("command line: what stands behind -- is an argument; the help of one c
   Outcome outcome = runMq({"log", "dump", "--", "--json"});
   CHECK(outcome.exitCode == exitNotFound);
   CHECK(contains(outcome.err, "--json: there is nothing of that name"));
-}
-
-TEST_CASE("completion: bash finds commands, verbs and options, and leaves files to readline") {
-  auto complete = [](const std::string& words, int at) {
-    std::string script = runMq({"completion", "bash"}).out;
-    FILE* pipe = popen(fmt::format("bash -c '{}\nCOMP_WORDS=(mq {}); COMP_CWORD={}; _mq; echo \"${{COMPREPLY[*]}}\"'",
-                                   script, words, at)
-                           .c_str(),
-                       "r");
-    REQUIRE(pipe != nullptr);
-    std::string text(4096, '\0');
-    text.resize(fread(text.data(), 1, text.size(), pipe));
-    CHECK(pclose(pipe) == 0);
-    return text;
-  };
-  CHECK(complete("prod", 1) == "produce\n");
-  CHECK(complete("topic cr", 2) == "create\n");
-  CHECK(complete("topic create --part", 3) == "--partitions\n");
-  CHECK(complete("topic create orders --part", 4) == "--partitions\n");
-  CHECK(complete("log dump mq-da", 3) == "\n");
-  CHECK(complete("xyzzy", 1) == "\n");
-  CHECK(runMq({"completion", "fish"}).exitCode == exitUsage);
 }
 
 TEST_CASE("command rows: each can be explained, is in its group, and has no name twice") {

@@ -1,0 +1,22 @@
+// What `-h`, `--help` and `mq help` print, out of the rows. Widths are columns, 20 or more; only examples, which must
+// stay fit to paste, and single words are ever longer.
+#pragma once
+#include <string>
+#include <vector>
+
+#include "cli/command.h"
+
+namespace mq::cli {
+
+std::string usageLine(const Command& command);                 // "mq topic create [OPTIONS] TOPIC..."
+std::string helpText(const Command& command, int width);       // all that its manual page says
+std::string shortHelpText(const Command& command, int width);  // one screen
+std::string overviewText(int width);
+
+// What several commands have in common, for `mq help NAME` and mq-NAME(7): rows without a function, whose positionals
+// are the terms that they explain.
+const std::vector<Command>& helpTopics();
+const Command* findHelpTopic(std::string_view name);  // null: there is none
+std::string topicText(const Command& topic, int width);
+
+}  // namespace mq::cli

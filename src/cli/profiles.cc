@@ -1,0 +1,242 @@
+#include "cli/profiles.h"
+
+#include <sys/stat.h>
+#include <toml++/toml.h>
+#include <unistd.h>
+
+#include <filesystem>
+#include <sstream>
+
+#include <kj/common.h>
+#include <librdkafka/rdkafka.h>
+
+#include "cli/admin.h"
+#include "cli/secrets.h"
+#include "cli/small_files.h"
+
+namespace mq::cli {
+namespace {
+namespace fs = std::filesystem;
+
+// Properties that are other spellings of a flag.
+constexpr std::pair<const char*, const char*> kFlagProperties[] = {{"brokers", "brokers"},
+                                                                   {"bootstrap.servers", "brokers"},
+                                                                   {"metadata.broker.list", "brokers"},
+                                                                   {"request-timeout", "request-timeout"}};
+
+const char* flagOf(std::string_view key) {
+  for (auto [property, flag] : kFlagProperties)
+    if (key == property) return flag;
+  return nullptr;
+}
+
+std::optional<std::string> variable(const char* name) {
+  const char* value = std::getenv(name);
+  return value && *value ? std::optional<std::string>(value) : std::nullopt;
+}
+
+bool isThere(const fs::path& path) { return ::access(path.c_str(), F_OK) == 0; }
+std::string textOrNothing(const std::string& path) { return isThere(path) ? readSmallFile(path) : ""; }
+std::string usePath() { return fs::path(profilesPath()).replace_filename("current-profile"); }
+
+void store(const std::string& path, std::string_view text) {
+  std::error_code ignored;  // the write tells
+  fs::create_directories(fs::path(path).parent_path(), ignored);
+  replacePrivateFile(path, text);
+}
+
+toml::table readTable(const std::string& path) {
+  try {
+    return toml::parse(textOrNothing(path), path);
+  } catch (const toml::parse_error& error) {
+    fail(exitUsage, "{}:{}: {}", path, error.source().begin.line, error.description());
+  }
+}
+
+[[noreturn]] void refuse(const std::string& path, const toml::node& at, std::string_view what) {
+  fail(exitUsage, "{}:{}: {}; see: mq help profiles", path, at.source().begin.line, what);
+}
+
+// TOML takes an unquoted client.id for a table client.
+void readProperties(const std::string& path, const std::string& prefix, const toml::table& table, Profile& into) {
+  for (const auto& [key, node] : table) {
+    std::string name = prefix + std::string(key.str());
+    if (node.is_table())
+      readProperties(path, name + ".", *node.as_table(), into);
+    else if (node.is_string())
+      into.properties[name] = node.as_string()->get();
+    else if (node.is_integer())
+      into.properties[name] = std::to_string(node.as_integer()->get());
+    else if (node.is_boolean())
+      into.properties[name] = node.as_boolean()->get() ? "true" : "false";
+    else
+      refuse(path, node, name + " takes text, a whole number, true or false");
+  }
+}
+
+std::string textOf(const toml::table& table) {
+  std::ostringstream text;
+  text << toml::toml_formatter(table, toml::format_flags::allow_unicode_strings) << '\n';
+  return text.str();
+}
+
+std::optional<std::string> projectFile() {
+  std::error_code error;
+  for (fs::path at = fs::current_path(error); !error; at = at.parent_path()) {
+    // What another user has left in /tmp must not redirect us.
+    struct stat status{};
+    fs::path file = at / ".mq.toml";
+    if (::stat(file.c_str(), &status) == 0 && S_ISREG(status.st_mode) &&
+        (status.st_uid == geteuid() || status.st_uid == 0))
+      return file;
+    if (isThere(at / ".git") || at == at.root_path()) break;
+  }
+  return std::nullopt;
+}
+
+Destination byProfile(const std::string& name, std::string_view by) {
+  return {profileNamed(name), fmt::format("profile '{}', by {}", name, by)};
+}
+
+Destination byProject(const std::string& path) {
+  toml::table table = readTable(path);
+  if (table.size() == 1) {
+    if (const auto* name = table["profile"].as_string()) return byProfile(name->get(), path);
+    if (const auto* brokers = table["brokers"].as_string()) return {{brokers->get()}, path};
+  }
+  refuse(path, table, "a project file holds either profile = \"NAME\" or brokers = \"HOST:PORT,...\"");
+}
+
+void listProperties(bool withLibrary) {
+  for (auto [property, flag] : kFlagProperties) std::printf("%-22s as --%s\n", property, flag);
+  std::printf("%-22s the name that brokers are told (default mq)\n", "client.id");
+  if (withLibrary) rd_kafka_conf_properties_show(stdout);
+}
+}  // namespace
+
+std::string profilesPath() {
+  return variable("XDG_CONFIG_HOME").value_or(variable("HOME").value_or("") + "/.config") + "/mq/profiles.toml";
+}
+
+std::map<std::string, Profile> readProfiles() {
+  const std::string path = profilesPath();
+  std::map<std::string, Profile> profiles;
+  for (const auto& [name, entry] : readTable(path)) {
+    if (!entry.is_table()) refuse(path, entry, "a profile begins with [NAME]");
+    Profile& profile = profiles[std::string(name.str())];
+    for (const auto& [key, node] : *entry.as_table()) {
+      if (key == "brokers" && node.is_string())
+        profile.brokers = node.as_string()->get();
+      else if (key == "properties" && node.is_table())
+        readProperties(path, "", *node.as_table(), profile);
+      else
+        refuse(path, node, fmt::format("{}: a profile has brokers (text) and properties (a table)", key.str()));
+    }
+    if (profile.brokers.empty()) refuse(path, entry, fmt::format("profile '{}' has no brokers", name.str()));
+  }
+  return profiles;
+}
+
+Profile profileNamed(const std::string& name) {
+  auto found = readProfiles().extract(name);
+  if (!found) fail(exitNotFound, "there is no profile '{}' in {}; see: mq profile list", name, profilesPath());
+  return std::move(found.mapped());
+}
+
+void addProfile(const std::string& name, const Profile& profile) {
+  toml::table properties, entry{{"brokers", profile.brokers}};
+  for (const auto& [key, value] : profile.properties) properties.insert(key, value);
+  if (!properties.empty()) entry.insert("properties", std::move(properties));
+  std::string before = textOrNothing(profilesPath());
+  store(profilesPath(), before + (before.empty() ? "" : "\n") + textOf(toml::table{{name, std::move(entry)}}));
+}
+
+void removeProfile(const std::string& name) {
+  toml::table table = readTable(profilesPath());
+  table.erase(name);
+  store(profilesPath(), textOf(table));
+}
+
+ProfileUse readProfileUse() {
+  ProfileUse use;
+  std::istringstream lines(textOrNothing(usePath()));
+  std::getline(lines, use.current);
+  std::getline(lines, use.previous);
+  return use;
+}
+
+void writeProfileUse(const ProfileUse& use) { store(usePath(), fmt::format("{}\n{}\n", use.current, use.previous)); }
+
+Destination findDestination(const std::optional<std::string>& brokers, const std::optional<std::string>& profile) {
+  if (profile) {
+    Destination destination = byProfile(*profile, "the command line");
+    if (brokers) destination.profile.brokers = *brokers;
+    return destination;
+  }
+  if (brokers) return {{*brokers}, "--brokers"};
+  if (auto list = variable("MQ_BROKERS")) return {{*list}, "MQ_BROKERS"};
+  if (auto name = variable("MQ_PROFILE")) return byProfile(*name, "MQ_PROFILE");
+  if (auto path = projectFile()) return byProject(*path);
+  if (ProfileUse use = readProfileUse(); !use.current.empty()) return byProfile(use.current, "mq profile use");
+  return {{"localhost:9092"}, "the default"};
+}
+
+std::string destinationText(const Destination& destination) {
+  std::string text = fmt::format("# from {}\nbrokers={}\n", destination.reason, destination.profile.brokers);
+  for (const auto& [key, value] : destination.profile.properties)
+    text += fmt::format("{}={}\n", key, isSecretName(key) ? kHidden : value);
+  return text;
+}
+
+void checkProperty(const std::string& key, const std::string& value) {
+  if (flagOf(key)) return;
+  rd_kafka_conf_t* conf = rd_kafka_conf_new();
+  KJ_DEFER(rd_kafka_conf_destroy(conf));
+  char error[512];
+  if (rd_kafka_conf_set(conf, key.c_str(), value.c_str(), error, sizeof error) != RD_KAFKA_CONF_OK)
+    fail(exitUsage, "-X {}: {}; see: mq produce -X list", key, error);
+}
+
+bool applyDestination(Arguments& arguments) {
+  const bool usesLibrary = arguments.command().flag("property")->isForLibrary;
+  auto becomesFlag = [&](const std::string& key, const std::string& value) {
+    const char* flag = flagOf(key);
+    if (flag && !arguments.has(flag)) arguments.set(flag, {value});
+    return flag != nullptr;
+  };
+  const auto given = arguments.all("property");
+  if (std::ranges::count(given, "list") > 0) {
+    listProperties(usesLibrary);
+    return false;
+  }
+  std::vector<std::string> typed, merged;
+  for (const std::string& text : given) {
+    if (text == "dump") continue;
+    if (auto [key, value] = keyValue(text, "-X"); !becomesFlag(key, value)) typed.push_back(text);
+  }
+  Destination destination = findDestination(arguments.text("brokers"), arguments.text("profile"));
+  arguments.set("brokers", {destination.profile.brokers});
+  auto& properties = destination.profile.properties;
+  for (const auto& [key, value] : properties)
+    if (!becomesFlag(key, value)) merged.push_back(key + "=" + value);
+  for (const std::string& text : typed) {  // in their order and last: librdkafka has several names for one thing
+    auto [key, value] = keyValue(text, "-X");
+    properties[key] = value;
+    merged.push_back(text);
+  }
+  arguments.set("property", std::move(merged));
+  if (std::ranges::count(given, "dump") > 0) {
+    if (auto timeout = arguments.text("request-timeout")) properties["request-timeout"] = *timeout;
+    std::fputs(destinationText(destination).c_str(), stdout);
+    return false;
+  }
+  if (usesLibrary) return true;
+  for (const auto& [key, value] : properties) {
+    checkProperty(key, value);
+    if (key == "security.protocol" && strcasecmp(value.c_str(), "plaintext") != 0)
+      fail(exitUsage, "security.protocol={}: this command speaks neither TLS nor SASL; nothing was sent", value);
+  }
+  return true;
+}
+
+}  // namespace mq::cli
