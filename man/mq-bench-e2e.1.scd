@@ -37,13 +37,16 @@ _TOPIC_
 	of the producer (default none)
 
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
-	where to ask first (default: $MQ\_BROKERS, else localhost:9092)
+	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
 
 *--request-timeout* MS
 	for a connection and for each answer (default 10000)
 
+*--profile* PROFILE
+	take brokers and properties from it (mq help profiles)
+
 *-X*, *--property* KEY=VALUE
-	any librdkafka property; comes last, so it wins (may be repeated)
+	any librdkafka property, which wins; -X list names them, -X dump shows what is set (may be repeated)
 
 *-v*, *--verbose*
 	show what librdkafka logs

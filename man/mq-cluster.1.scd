@@ -6,6 +6,9 @@ mq-cluster - show the cluster and change its quorum
 
 # COMMANDS
 
+*mq-cluster-api-versions*(1)
+	List the requests that a broker serves, with their versions.
+
 *mq-cluster-features*(1)
 	Show what the cluster may be told to do otherwise, and what its brokers support.
 
@@ -14,6 +17,9 @@ mq-cluster - show the cluster and change its quorum
 
 *mq-cluster-health*(1)
 	Say whether every partition has its leader and replicas.
+
+*mq-cluster-id*(1)
+	Print the cluster's id.
 
 *mq-cluster-info*(1)
 	Show the cluster's id and size.

@@ -26,10 +26,19 @@ _FILE_
 	check and say what would happen, change nothing
 
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
-	where to ask first (default: $MQ\_BROKERS, else localhost:9092)
+	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
 
 *--request-timeout* MS
 	for a connection and for each answer (default 10000)
+
+*--profile* PROFILE
+	take brokers and properties from it (mq help profiles)
+
+*-X*, *--property* KEY=VALUE
+	a property of the client; -X list names them, -X dump shows what is set (may be repeated)
+
+*-v*, *--verbose*
+	show each request on stderr
 
 # EXAMPLES
 

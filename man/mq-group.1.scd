@@ -6,6 +6,9 @@ mq-group - show, move, save and delete consumer groups
 
 # COMMANDS
 
+*mq-group-clone*(1)
+	Make a new group with the offsets of another.
+
 *mq-group-delete*(1)
 	Delete groups and what they have committed.
 
@@ -23,6 +26,9 @@ mq-group - show, move, save and delete consumer groups
 
 *mq-group-import*(1)
 	Commit offsets from JSON lines.
+
+*mq-group-kick*(1)
+	Remove a member without waiting for its session to end.
 
 *mq-group-lag*(1)
 	Show how far a group is behind, in records and in seconds.

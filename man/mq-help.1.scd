@@ -2,16 +2,16 @@ mq-help(1)
 
 # NAME
 
-mq-help - explain a command
+mq-help - explain a command, or what commands have in common
 
 # SYNOPSIS
 
-*mq help* \[_COMMAND_...]
+*mq help* \[_NAME_...]
 
 # ARGUMENTS
 
-_COMMAND_
-	such as 'topic create'
+_NAME_
+	such as 'topic create' or 'offsets'
 
 # SEE ALSO
 

@@ -49,6 +49,9 @@ SIGTERM or Ctrl-C answers what is pending, flushes and stops; a second one stops
 *--check-config*
 	check the settings and stop
 
+*--print-config*
+	print each setting and where it comes from, and stop
+
 *--dev*
 	a temporary directory, topics made on first use; data is thrown away at the end
 

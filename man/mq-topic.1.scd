@@ -18,11 +18,17 @@ mq-topic - create, list, describe, alter and delete topics
 *mq-topic-describe*(1)
 	Show partitions, leaders, offsets and settings.
 
+*mq-topic-empty*(1)
+	Delete all records and keep the topic.
+
 *mq-topic-list*(1)
 	List topics.
 
 *mq-topic-offsets*(1)
 	Show the first and the next offset of each partition.
+
+*mq-topic-trim*(1)
+	Delete the oldest records.
 
 
 # SEE ALSO

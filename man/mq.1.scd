@@ -20,13 +20,19 @@ mq - a distributed log that speaks Kafka's protocol
 	Show the cluster and change its quorum.
 
 *mq-completion*(1)
-	Print a script that completes commands and options.
+	Print the completion script for a shell.
 
 *mq-config*(1)
 	Show, explain and change settings of topics and brokers.
 
 *mq-consume*(1)
 	Print the records of a topic, alone or as a member of a group.
+
+*mq-debug*(1)
+	Collect what helps to find a fault.
+
+*mq-disk*(1)
+	Measure a disk.
 
 *mq-doctor*(1)
 	Look at a cluster from here, and say what is wrong and what to do.
@@ -35,7 +41,7 @@ mq - a distributed log that speaks Kafka's protocol
 	Show, move, save and delete consumer groups.
 
 *mq-help*(1)
-	Explain a command.
+	Explain a command, or what commands have in common.
 
 *mq-leader*(1)
 	Change which replica leads.
@@ -45,6 +51,9 @@ mq - a distributed log that speaks Kafka's protocol
 
 *mq-produce*(1)
 	Write records from stdin or files to a topic.
+
+*mq-profile*(1)
+	Name clusters and switch between them.
 
 *mq-reassign*(1)
 	Change which brokers hold replicas.
@@ -61,49 +70,81 @@ mq - a distributed log that speaks Kafka's protocol
 *mq-version*(1)
 	Print the version.
 
+# TOPICS
+
+*mq-intro*(7)
+	The first records.
+
+*mq-offsets*(7)
+	Points and ranges in a partition.
+
+*mq-json*(7)
+	Records as JSON lines.
+
+*mq-tables*(7)
+	The forms of --format.
+
+*mq-profiles*(7)
+	How a command finds its cluster.
+
+*mq-exit-codes*(7)
+	What a script can branch on.
+
+*mq-environment*(7)
+	Variables that commands read.
+
 # EXIT CODES
 
-*0*
-	Done.
+_0_
+	done
 
-*1*
-	Failed: at least one record was not delivered, or the work could not be done.
+_1_
+	failed: at least one record was not delivered, or the work could not be done
 
-*2*
-	The command line is wrong.
+_2_
+	the command line is wrong
 
-*3*
-	A filter matched nothing, or a time limit passed.
+_3_
+	a filter matched nothing, or a time limit passed
 
-*4*
-	Denied.
+_4_
+	denied
 
-*5*
-	Not found.
+_5_
+	not found
 
-*6*
-	Exists already, or conflicts.
+_6_
+	exists already, conflicts, or differs
 
-*10*
-	Unhealthy: something is damaged.
+_10_
+	unhealthy: something is damaged or missing
 
-*130*
-	Interrupted.
+_130, 143_
+	ended by SIGINT, by SIGTERM
 
-*141*
-	The reader of the output went away.
+_141_
+	the reader of the output went away; nothing is said
 
 # ENVIRONMENT
 
-*MQ\_BROKERS*
-	Where to ask first, when *--brokers* is not given: HOST:PORT,...
+_MQ\_BROKERS_
+	HOST:PORT,... to ask first
 
-*NO\_COLOR*
-	No colours.
+_MQ\_PROFILE_
+	the profile to use
 
-*MQ\_CFG\_*_NAME_
-	A setting of *mq serve*, see *mq.toml*(5).
+_XDG\_CONFIG\_HOME_
+	holds mq/profiles.toml (default ~/.config)
+
+_VISUAL, EDITOR_
+	the editor of mq profile edit
+
+_NO\_COLOR_
+	no colours
+
+_MQ\_CFG\_NAME_
+	a setting of mq serve: MQ\_CFG\_NUM\_PARTITIONS=3
 
 # SEE ALSO
 
-*mq.toml*(5)
+*mq.toml*(5), *mq-delivery*(7)

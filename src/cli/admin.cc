@@ -25,9 +25,11 @@ void confirm(const Arguments& arguments, const std::string& question) {
     fail(exitFailed, "nothing was changed");
 }
 
-void Outcome::add(std::string_view what, Error error, const std::optional<std::string>& message) {
+void Outcome::add(std::string_view what, Error error, const std::optional<std::string>& message,
+                  std::string_view suggestion) {
   if (error == Error::none) return;
-  complain(fmt::format("{}: {}", what, describeError(error, message)));
+  complain(
+      fmt::format("{}: {}{}{}", what, describeError(error, message), suggestion.empty() ? "" : "; see: ", suggestion));
   if (exitCode_ == exitDone) exitCode_ = exitCodeOf(error);
 }
 

@@ -22,7 +22,8 @@ inline constexpr Flag kJson = {.name = "json", .shortNames = "J", .help = "JSON 
 // One line to stderr for each item that failed; the exit code is that of the first.
 class Outcome {
  public:
-  void add(std::string_view what, Error error, const std::optional<std::string>& message);
+  void add(std::string_view what, Error error, const std::optional<std::string>& message,
+           std::string_view suggestion = "");
   int exitCode() const { return exitCode_; }
 
  private:

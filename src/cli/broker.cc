@@ -161,7 +161,7 @@ int runDescribe(const Arguments& arguments) {
       coming += stays && !isInSync && view.moving.contains(name);
     }
   }
-  if (!broker && holds == 0) fail(exitNotFound, "there is no broker {}; mq broker list shows all", id);
+  if (!broker && holds == 0) fail(exitNotFound, "there is no broker {}; see: {}", id, client.suggest("broker list"));
   const bool isAlive = view.alive.contains(id);
   std::string state = isAlive ? "alive" : broker ? "not alive" : "not registered";
   if (isAlive && isDrained(client, id)) state += ", drained";
@@ -200,9 +200,8 @@ int runDrain(const Arguments& arguments) {
     fmt::print(stderr, "mq: broker {} leads nothing any more\n", id);
     return exitDone;
   }
-  fmt::print(stderr,
-             "mq: broker {} still leads {} partitions that no other in-sync replica can lead: mq cluster health\n", id,
-             leads);
+  fmt::print(stderr, "mq: broker {} still leads {} partitions that no other in-sync replica can lead; see: {}\n", id,
+             leads, client.suggest("cluster health"));
   return exitNothing;
 }
 
@@ -246,7 +245,8 @@ int runDecommission(const Arguments& arguments) {
   ClusterView view = viewCluster(client);
   std::set<TopicPartition> held = heldBy(view, id);
   const bool isRegistered = findBroker(client, id).has_value();
-  if (!isRegistered && held.empty()) fail(exitNotFound, "there is no broker {}; mq broker list shows all", id);
+  if (!isRegistered && held.empty())
+    fail(exitNotFound, "there is no broker {}; see: {}", id, client.suggest("broker list"));
   if (view.alive.contains(id) && view.alive.size() == 1)
     fail(exitConflict, "broker {} cannot go: it is the only one that is alive", id);
   Assignment plan = planAway(view, id);
@@ -280,8 +280,10 @@ int runDecommission(const Arguments& arguments) {
   }
   if (!view.alive.contains(id)) return isRegistered ? unregister(client, id) : int{exitDone};
   fmt::print(stderr, "mq: broker {} holds and leads nothing any more. What is left to do:\n", id);
-  if (isVoter(client, id)) fmt::print(stderr, "mq:   mq cluster leave {} --yes (it votes on the metadata)\n", id);
-  fmt::print(stderr, "mq:   stop its process\nmq:   mq broker decommission {} --yes (takes it off the list)\n", id);
+  if (isVoter(client, id))
+    fmt::print(stderr, "mq:   take its vote: {}\n", client.suggest(fmt::format("cluster leave {} --yes", id)));
+  fmt::print(stderr, "mq:   stop its process\nmq:   take it off the list: {}\n",
+             client.suggest(fmt::format("broker decommission {} --yes", id)));
   return exitDone;
 }
 

@@ -10,6 +10,7 @@
 #include "cli/partition_admin.h"
 #include "wire/add_raft_voter_request.h"
 #include "wire/add_raft_voter_response.h"
+#include "wire/api.h"
 #include "wire/describe_quorum_request.h"
 #include "wire/describe_quorum_response.h"
 #include "wire/metadata_request.h"
@@ -30,6 +31,13 @@ int runInfo(const Arguments& arguments) {
     partitions += topic.partitions.size();
     internal += topic.isInternal;
   }
+  if (!isForPeople(arguments)) {
+    Table table({"CLUSTER", "BROKERS", "TOPICS", "INTERNAL TOPICS", "PARTITIONS"}, {false, true, true, true, true});
+    table.row({metadata.clusterId.value_or(""), std::to_string(metadata.brokers.size()),
+               std::to_string(metadata.topics.size() - internal), std::to_string(internal),
+               std::to_string(partitions)});
+    return printTable(table, arguments);
+  }
   Output out;
   out.write(fmt::format("cluster     {}\nbrokers     {}\ntopics      {} and {} internal ones, {} partitions\n",
                         metadata.clusterId.value_or("(not told)"), metadata.brokers.size(),
@@ -38,11 +46,31 @@ int runInfo(const Arguments& arguments) {
   return exitDone;
 }
 
+int runId(const Arguments& arguments) {
+  Client client(clientOptions(arguments));
+  auto id = client.brokers().clusterId;
+  if (!id) fail(exitFailed, "{} does not tell the id of its cluster", client.where());
+  return printLine(oneLine(*id));
+}
+
+int runApiVersions(const Arguments& arguments) {
+  const auto broker = static_cast<int32_t>(arguments.number("broker", 0, INT32_MAX).value_or(Client::kAnyBroker));
+  Client client(clientOptions(arguments));
+  Table table({"KEY", "NAME", "MIN", "MAX"}, {true, false, true, true});
+  for (auto [key, range] : client.versions(broker)) {
+    const wire::Api* api = wire::findApi(key);
+    table.row({std::to_string(key), std::string(api ? api->name : "?"), std::to_string(range.first),
+               std::to_string(range.last)});
+  }
+  return printTable(table, arguments);
+}
+
 struct Health {
+  std::string unreachable;           // why no broker could be asked
   std::vector<std::string> offline;  // partitions without a leader
   std::vector<std::string> lacking;  // replicas missing in the ISR
   std::set<int32_t> away;            // brokers that hold replicas and are not alive
-  bool isWell() const { return offline.empty() && lacking.empty() && away.empty(); }
+  bool isWell() const { return unreachable.empty() && offline.empty() && lacking.empty() && away.empty(); }
 };
 
 Health healthOf(const wire::MetadataResponse& metadata) {
@@ -66,30 +94,58 @@ Health healthOf(const wire::MetadataResponse& metadata) {
   return health;
 }
 
-void print(Output& out, const char* what, const std::vector<std::string>& lines) {
+void append(std::string& text, const char* what, const std::vector<std::string>& lines) {
   constexpr size_t kShown = 10;
   if (lines.empty()) return;
-  out.write(fmt::format("{} {}\n", lines.size(), what));
-  for (size_t i = 0; i < std::min(lines.size(), kShown); ++i) out.write("  " + lines[i] + "\n");
-  if (lines.size() > kShown) out.write(fmt::format("  ... and {} more\n", lines.size() - kShown));
+  text += fmt::format("{} {}\n", lines.size(), what);
+  for (size_t i = 0; i < std::min(lines.size(), kShown); ++i) text += "  " + lines[i] + "\n";
+  if (lines.size() > kShown) text += fmt::format("  ... and {} more\n", lines.size() - kShown);
+}
+
+std::string textOf(const Health& health, bool isJson) {
+  if (isJson) {
+    std::string line = fmt::format(R"({{"healthy":{},"reachable":{})", health.isWell(), health.unreachable.empty());
+    if (health.unreachable.empty())
+      line += fmt::format(R"(,"brokersAway":[{}],"offline":{},"lacking":{})", fmt::join(health.away, ","),
+                          health.offline.size(), health.lacking.size());
+    return line + "}\n";
+  }
+  if (health.isWell()) return "healthy: every partition has a leader and all of its replicas\n";
+  if (!health.unreachable.empty()) return health.unreachable + "\n";
+  std::string text;
+  if (!health.away.empty()) text += fmt::format("brokers that are not alive: {}\n", fmt::join(health.away, ", "));
+  append(text, "partitions are offline", health.offline);
+  append(text, "partitions lack replicas", health.lacking);
+  return text;
 }
 
 int runHealth(const Arguments& arguments) {
-  Client client(clientOptions(arguments));
-  const Clock::time_point deadline =
-      Clock::now() + std::chrono::seconds(arguments.number("wait", 0, 86400).value_or(0));
-  Health health = healthOf(client.metadata(nullptr));
-  while (!health.isWell() && Clock::now() < deadline) {
-    std::this_thread::sleep_for(kPause);
-    health = healthOf(client.metadata(nullptr));
-  }
+  ClientOptions options = clientOptions(arguments);
+  std::optional<std::chrono::milliseconds> limit;
+  if (auto seconds = arguments.number("wait", 0, 86400)) limit = std::chrono::seconds(*seconds);
+  const bool watches = arguments.has("watch"), endsWhenWell = !watches || arguments.has("exit-when-healthy");
+  if (!limit && arguments.has("exit-when-healthy")) limit = std::chrono::minutes(5);
+  const bool waits = watches || limit;
+  const Clock::time_point deadline = limit ? Clock::now() + *limit : Clock::time_point::max();
+  if (limit) options.timeout = std::min(options.timeout, *limit + std::chrono::seconds(1));
   Output out;
-  if (health.isWell()) out.write("healthy: every partition has a leader and all of its replicas\n");
-  if (!health.away.empty()) out.write(fmt::format("brokers that are not alive: {}\n", fmt::join(health.away, ", ")));
-  print(out, "partitions are offline", health.offline);
-  print(out, "partitions lack replicas", health.lacking);
-  out.flush();
-  return health.isWell() ? exitDone : exitUnhealthy;
+  for (std::string shown;; std::this_thread::sleep_for(kPause)) {
+    Health health;
+    try {
+      health =
+          healthOf(Client(options).metadata(nullptr));  // anew: the broker of last time may be the one that is gone
+    } catch (const CommandError& error) {
+      if (!waits) throw;
+      health.unreachable = error.message;
+    }
+    const bool ends = !waits || (health.isWell() && endsWhenWell) || Clock::now() >= deadline;
+    if (std::string text = textOf(health, arguments.has("json")); (ends || watches) && text != shown) {
+      shown = text;
+      out.write(text);
+      out.flush();
+    }
+    if (ends) return health.isWell() ? exitDone : exitUnhealthy;
+  }
 }
 
 // --- the quorum
@@ -152,8 +208,8 @@ int changeQuorum(const Arguments& arguments, bool joins) {
   Quorum quorum = readQuorum(client);
   const auto* replica = quorum.find(id);
   if (!replica)
-    fail(exitNotFound,
-         "node {} does not have the metadata log: start it with --controllers; mq cluster quorum shows all", id);
+    fail(exitNotFound, "node {} does not have the metadata log: start it with --controllers; see: {}", id,
+         client.suggest("cluster quorum"));
   Outcome outcome;
   std::string what = fmt::format("node {}", id);
   if (arguments.has("dry-run")) {
@@ -191,12 +247,25 @@ std::vector<Command> clusterCommands() {
       {.path = "cluster", .summary = "Show the cluster and change its quorum"},
       {.path = "cluster info",
        .summary = "Show the cluster's id and size",
-       .flags = withBrokerFlags({}),
+       .flags = withBrokerFlags(withTableFlags({})),
        .run = runInfo},
+      {.path = "cluster id", .summary = "Print the cluster's id", .flags = withBrokerFlags({}), .run = runId},
+      {.path = "cluster api-versions",
+       .summary = "List the requests that a broker serves, with their versions",
+       .flags = withBrokerFlags(
+           withTableFlags({{.name = "broker", .value = "ID", .help = "which (default: the first that answers)"}})),
+       .examples = {{"mq cluster api-versions | grep Produce", "how old a producer may be"}},
+       .run = runApiVersions},
       {.path = "cluster health",
        .summary = "Say whether every partition has its leader and replicas",
-       .details = "Exits with 10 when something is missing, and names it.",
-       .flags = withBrokerFlags({{.name = "wait", .value = "SECONDS", .help = "until it is healthy, at most so long"}}),
+       .details = "Exits with 10 when something is missing, and names it. While it waits or watches, a cluster that "
+                  "does not answer counts as unhealthy.",
+       .flags = withBrokerFlags({{.name = "wait", .value = "SECONDS", .help = "until it is healthy, at most so long"},
+                                 {.name = "exit-when-healthy",
+                                  .shortNames = "e",
+                                  .help = "wait until it is healthy (default: at most five minutes)"},
+                                 {.name = "watch", .shortNames = "w", .help = "go on, and print each change"},
+                                 kJson}),
        .examples = {{"mq cluster health --wait 60", "behind a restart"}},
        .run = runHealth},
       {.path = "cluster quorum",

@@ -11,9 +11,10 @@ const std::vector<Command>& allCommands() {
         completionCommand(), consumeCommand(), doctorCommand(),  helpCommand(),
         produceCommand(),    serveCommand(),   versionCommand(),
     };
-    for (auto group : {benchCommands(), brokerCommands(), clusterCommands(), configCommands(), featureCommands(),
-                       groupCommands(), groupChangeCommands(), leaderCommands(), logCommands(), reassignCommands(),
-                       topicCommands(), txnChangeCommands(), txnCommands(), profileCommands()})
+    for (auto group :
+         {benchCommands(), brokerCommands(), clusterCommands(), configCommands(), featureCommands(), groupCommands(),
+          groupChangeCommands(), leaderCommands(), logCommands(), reassignCommands(), topicCommands(),
+          txnChangeCommands(), txnCommands(), debugCommands(), diskCommands(), profileCommands(), trimCommands()})
       all.insert(all.end(), group.begin(), group.end());
     std::sort(all.begin(), all.end(), [](const Command& a, const Command& b) { return a.path < b.path; });
     return all;

@@ -1,9 +1,11 @@
-// `mq config get|list|set|explain`: settings of topics and brokers, with where each value comes from.
+// `mq config ...`: settings of topics and brokers, with where each value comes from.
 #include <algorithm>
+#include <sstream>
 
 #include "cli/admin.h"
 #include "cli/commands.h"
 #include "cli/output.h"
+#include "cli/small_files.h"
 #include "config/broker_settings.h"
 #include "config/topic_settings.h"
 #include "wire/describe_configs_request.h"
@@ -17,6 +19,14 @@ namespace {
 struct Resource {
   int8_t type = kBrokerResource;
   std::string name;  // topic, node id, or empty: the default of all brokers
+  std::string flags() const {
+    return type == kTopicResource ? "-t " + name : name.empty() ? "--all-brokers" : "--broker " + name;
+  }
+  // Of the values that are set on this one itself.
+  config::Source ownSource() const {
+    if (type == kTopicResource) return config::Source::dynamicTopic;
+    return name.empty() ? config::Source::dynamicDefaultBroker : config::Source::dynamicBroker;
+  }
   std::string describe() const {
     if (type == kTopicResource) return fmt::format("topic '{}'", name);
     return name.empty() ? "all brokers" : fmt::format("broker {}", name);
@@ -37,8 +47,7 @@ Resource resourceOf(const Arguments& arguments, Client& client) {
   if (auto broker = arguments.number("broker", 0, INT32_MAX)) return {kBrokerResource, std::to_string(*broker)};
   if (arguments.has("all-brokers")) return {kBrokerResource, ""};
   // Nothing said: the broker we talk to, if there is only one.
-  static const std::vector<std::string> none;
-  auto metadata = client.metadata(&none);
+  auto metadata = client.brokers();
   if (metadata.brokers.size() != 1) fail(exitUsage, "which one? --topic TOPIC, --broker ID or --all-brokers");
   return {kBrokerResource, std::to_string(metadata.brokers[0].nodeId)};
 }
@@ -80,7 +89,8 @@ int runGet(const Arguments& arguments) {
   for (const std::string& key : arguments.positionals()) {
     auto found = std::find_if(result.configs.begin(), result.configs.end(), [&](auto& c) { return c.name == key; });
     if (found == result.configs.end()) {
-      fmt::print(stderr, "mq: {} has no setting '{}'; mq config list shows them\n", resource.describe(), key);
+      complain(fmt::format("{} has no setting '{}'; see: {}", resource.describe(), key,
+                           client.suggest("config list " + resource.flags())));
       exitCode = exitNotFound;
     } else {
       out.write(found->value.value_or("") + "\n");
@@ -94,19 +104,17 @@ int runList(const Arguments& arguments) {
   Client client(clientOptions(arguments));
   Resource resource = resourceOf(arguments, client);
   auto result = describe(client, resource, std::nullopt);
-  Output out;
   Table table({"KEY", "VALUE", "FROM"});
   for (const auto& config : result.configs) {
     if (arguments.has("changed") && config.configSource == 5) continue;
     table.row(
         {config.name, config.isSensitive ? "(secret)" : config.value.value_or(""), sourceName(config.configSource)});
   }
-  table.print(out);
-  out.flush();
-  return exitDone;
+  return printTable(table, arguments);
 }
 
-int runSet(const Arguments& arguments) {
+int change(const Arguments& arguments, const std::vector<std::string>& assignments,
+           const std::vector<std::string>& unset) {
   Client client(clientOptions(arguments));
   Resource resource = resourceOf(arguments, client);
   wire::IncrementalAlterConfigsRequest request;
@@ -114,11 +122,11 @@ int runSet(const Arguments& arguments) {
   auto& row = request.resources.emplace_back();
   row.resourceType = resource.type;
   row.resourceName = resource.name;
-  for (const std::string& text : arguments.positionals()) {
+  for (const std::string& text : assignments) {
     auto [key, value] = keyValue(text, "mq config set");
     row.configs.push_back({.name = key, .configOperation = 0, .value = value, .unknownTags = {}});
   }
-  for (const std::string& key : arguments.all("delete")) {
+  for (const std::string& key : unset) {
     row.configs.push_back({.name = key, .configOperation = 1, .value = std::nullopt, .unknownTags = {}});
   }
   if (row.configs.empty()) fail(exitUsage, "nothing to set: give KEY=VALUE or -d KEY");
@@ -129,13 +137,71 @@ int runSet(const Arguments& arguments) {
     outcome.add(resource.describe(), result.errorCode, result.errorMessage);
     if (result.errorCode != Error::none) continue;
     std::string verb = request.validateOnly ? "would set" : "set";
-    for (const std::string& text : arguments.positionals())
-      out.write(fmt::format("{} {} {}\n", verb, resource.describe(), text));
-    for (const std::string& key : arguments.all("delete"))
+    for (const std::string& text : assignments) out.write(fmt::format("{} {} {}\n", verb, resource.describe(), text));
+    for (const std::string& key : unset)
       out.write(fmt::format("{} {} {} to its default\n", verb, resource.describe(), key));
   }
   out.flush();
   return outcome.exitCode();
+}
+
+int runSet(const Arguments& arguments) { return change(arguments, arguments.positionals(), arguments.all("delete")); }
+int runUnset(const Arguments& arguments) { return change(arguments, {}, arguments.positionals()); }
+
+int runExport(const Arguments& arguments) {
+  Client client(clientOptions(arguments));
+  Resource resource = resourceOf(arguments, client);
+  auto result = describe(client, resource, std::nullopt);
+  Output out;
+  for (const auto& config : result.configs) {
+    if (!arguments.has("all") && config.configSource != static_cast<int8_t>(resource.ownSource())) continue;
+    out.write(config.isSensitive || !config.value ? fmt::format("# {} is not told\n", config.name)
+                                                  : fmt::format("{}={}\n", config.name, *config.value));
+  }
+  out.flush();
+  return exitDone;
+}
+
+std::vector<std::string> readAssignments(const std::string& path) {
+  std::istringstream text(readSmallFile(path));
+  std::vector<std::string> lines;
+  size_t number = 1;
+  for (std::string line; std::getline(text, line); ++number) {
+    if (line.ends_with('\r')) line.pop_back();
+    if (line.empty() || line.starts_with('#')) continue;
+    keyValue(line, fmt::format("{}:{}: a line", path, number));
+    lines.push_back(line);
+  }
+  return lines;
+}
+
+int runImport(const Arguments& arguments) {
+  auto assignments = readAssignments(*arguments.positional(0));
+  return assignments.empty() ? printLine("nothing to set") : change(arguments, assignments, {});
+}
+
+int runDiff(const Arguments& arguments) {
+  auto assignments = readAssignments(*arguments.positional(0));
+  Client client(clientOptions(arguments));
+  auto result = describe(client, resourceOf(arguments, client), std::nullopt);
+  Table table({"KEY", "IN FORCE", "IN FILE"});
+  bool differs = false;
+  for (const std::string& text : assignments) {
+    auto [key, value] = keyValue(text, "a line");
+    auto found = std::ranges::find_if(result.configs, [&](const auto& config) { return config.name == key; });
+    if (found != result.configs.end() && (found->isSensitive || found->value == value)) continue;
+    table.row({key, found == result.configs.end() ? "-" : found->value.value_or("-"), value});
+    differs = true;
+  }
+  if (differs) printTable(table, arguments);
+  return differs ? exitConflict : exitDone;
+}
+
+int runLint(const Arguments& arguments) {
+  Arguments serve(*findCommand("serve"));
+  serve.set("config", arguments.positionals());
+  serve.set("check-config", {""});
+  return serve.command().run(serve);
 }
 
 // The documentation of our tables; the value and its layers from the broker, if one answers.
@@ -193,6 +259,7 @@ int runExplain(const Arguments& arguments) {
 }  // namespace
 
 std::vector<Command> configCommands() {
+  const Positional lines = {.name = "FILE", .help = "KEY=VALUE lines and # comments; - is stdin"};
   return {
       {.path = "config", .summary = "Show, explain and change settings of topics and brokers"},
       {.path = "config get",
@@ -203,7 +270,8 @@ std::vector<Command> configCommands() {
        .run = runGet},
       {.path = "config list",
        .summary = "List settings with their values and where these come from",
-       .flags = withResourceFlags({{.name = "changed", .help = "only those that are not at their default"}}),
+       .flags =
+           withResourceFlags(withTableFlags({{.name = "changed", .help = "only those that are not at their default"}})),
        .run = runList},
       {.path = "config set",
        .summary = "Change settings",
@@ -213,6 +281,32 @@ std::vector<Command> configCommands() {
             kDryRun}),
        .examples = {{"mq config set -t orders retention.ms=86400000", "keep a day"}},
        .run = runSet},
+      {.path = "config unset",
+       .summary = "Put settings back to their defaults",
+       .positionals = {{.name = "KEY", .help = "such as retention.ms", .repeats = true}},
+       .flags = withResourceFlags({kDryRun}),
+       .run = runUnset},
+      {.path = "config export",
+       .summary = "Print what was set as KEY=VALUE lines",
+       .flags = withResourceFlags({{.name = "all", .help = "also defaults and what a broker was started with"}}),
+       .examples = {{"mq config export -t orders | mq config import -t payments -",
+                     "the same settings for another topic"}},
+       .run = runExport},
+      {.path = "config import",
+       .summary = "Set all that a file names, or nothing",
+       .positionals = {lines},
+       .flags = withResourceFlags({kDryRun}),
+       .run = runImport},
+      {.path = "config diff",
+       .summary = "Show which values of a file are not in force",
+       .details = "Values are compared as text, secrets not at all. Exit code 6: some differ.",
+       .positionals = {lines},
+       .flags = withResourceFlags(withTableFlags({})),
+       .run = runDiff},
+      {.path = "config lint",
+       .summary = "Check a node's configuration file as a start would",
+       .positionals = {{.name = "FILE", .help = "settings in TOML; - is stdin"}},
+       .run = runLint},
       {.path = "config explain",
        .summary = "Say what a setting does, what it may be, and what is in force and why",
        .positionals = {{.name = "KEY", .help = "such as retention.ms"}},

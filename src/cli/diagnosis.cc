@@ -250,34 +250,41 @@ class Doctor {
 
   void topics() {
     std::vector<std::string> single, strict, internal;
+    std::string internalNames, loosen;
     const size_t brokers = facts_.nodes.size();
     for (const TopicFacts& topic : facts_.topics) {
       if (topic.partitions.empty()) continue;
       const size_t replicas = topic.partitions.front().replicas.size();
       if (topic.isInternal) {
-        if (replicas < std::min(brokers, kInternalReplicas))
+        if (replicas < std::min(brokers, kInternalReplicas)) {
           internal.push_back(fmt::format("{}: {} replicas of {} brokers", topic.name, replicas, brokers));
+          internalNames += " " + topic.name;
+        }
         continue;
       }
       if (replicas == 1 && brokers > 1) {
         single.push_back(topic.name);
       } else if (replicas > 1 && needed(topic, replicas) == replicas) {
+        if (strict.empty()) loosen = fmt::format("topic alter {} -c min.insync.replicas={}", topic.name, replicas - 1);
         strict.push_back(
             fmt::format("{}: min.insync.replicas {}, and {} replicas", topic.name, topic.minInSync, replicas));
       }
     }
+    auto widen = [&](const std::string& names) {
+      return command(fmt::format("reassign plan{} --replicas {}", names, std::min(brokers, kInternalReplicas))) +
+             " | " + command("reassign apply");
+    };
     if (!internal.empty())
       warning("internal-replicas", "groups or transactions would be lost, or stand still, with a broker",
-              std::move(internal), "give them more: " + command("reassign move TOPIC --to 1,2,3"));
+              std::move(internal), "give them more: " + widen(internalNames));
     if (!single.empty())
       warning(
           "single-replica",
           fmt::format("{} topics have one replica: what a broker holds of them is gone with its disk", single.size()),
-          std::move(single), "give them more: " + command("reassign move TOPIC --to 1,2,3"));
+          single, "give them more; the first: " + widen(" " + single.front()));
     if (!strict.empty())
       warning("min-isr-is-all", fmt::format("{} topics refuse acks=all as soon as one broker is away", strict.size()),
-              std::move(strict),
-              "ask for less than there are: " + command("topic alter TOPIC -c min.insync.replicas=N"));
+              std::move(strict), "ask for less than there are; the first: " + command(loosen));
   }
 
   const Facts& facts_;

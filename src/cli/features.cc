@@ -80,7 +80,8 @@ int runFinalize(const Arguments& arguments) {
     int16_t level = -1;
     auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), level);
     if (error != std::errc() || end != text.data() + text.size() || level < 0)
-      fail(exitUsage, "{}: '{}' is no level; mq cluster features shows them", name, text);
+      fail(exitUsage, "{}: '{}' is no level; see: {}", name, text,
+           Client(clientOptions(arguments)).suggest("cluster features"));
     auto& update = request.featureUpdates.emplace_back();
     update.feature = name;
     update.maxVersionLevel = level;

@@ -147,8 +147,8 @@ GroupView describeGroup(Client& client, const std::string& name, bool withHistor
 }
 
 void noSuchGroup(const Client& client, const std::string& name) {
-  fail(exitNotFound, "group '{}' does not exist on {} ({} {}); those that do: mq group list -b {}", name,
-       client.where(), kafkaName(Error::groupIdNotFound), static_cast<int>(Error::groupIdNotFound), client.where());
+  fail(exitNotFound, "group '{}' does not exist on {} ({} {}); those that do: {}", name, client.where(),
+       kafkaName(Error::groupIdNotFound), static_cast<int>(Error::groupIdNotFound), client.suggest("group list"));
 }
 
 StoredOffsets storedOffsets(Client& client, const std::string& group) {

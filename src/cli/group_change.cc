@@ -1,4 +1,4 @@
-// `mq group seek|reset|delete|delete-offsets|export|import`: changing and saving what groups have committed.
+// `mq group seek|reset|delete|delete-offsets|export|import|clone|kick`: changing groups, and saving their offsets.
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -17,17 +17,13 @@
 #include "cli/output.h"
 #include "wire/delete_groups_request.h"
 #include "wire/delete_groups_response.h"
+#include "wire/leave_group_request.h"
+#include "wire/leave_group_response.h"
 #include "wire/offset_delete_request.h"
 #include "wire/offset_delete_response.h"
 
 namespace mq::cli {
 namespace {
-
-OffsetPoint pointOf(const std::string& text, std::string_view where) {
-  auto range = parseOffsetRange(text, wallClockMs());
-  if (!range || range->to) fail(exitUsage, "{}: {}", where, range ? "one point, not a range" : range.failure().message);
-  return range->from;
-}
 
 // Where the partitions of a topic are to go. A point beyond the end is the end.
 void resolve(Client& client, const TopicSelection& selection, const OffsetPoint& point, StoredOffsets& into) {
@@ -230,13 +226,14 @@ int runImport(const Arguments& arguments) {
   auto name = arguments.text("group");
   std::map<std::string, StoredOffsets> groups;
   constexpr size_t kLineBytesMax = 1 << 20;
-  std::string from = arguments.positional(0).value_or("stdin");
+  const bool isFile = arguments.positional(0).value_or("-") != "-";
+  std::string from = isFile ? *arguments.positional(0) : "stdin";
   kj::AutoCloseFd file;
-  if (arguments.positional(0)) {
+  if (isFile) {
     file = kj::AutoCloseFd(::open(from.c_str(), O_RDONLY | O_CLOEXEC));
     if (file.get() < 0) fail(exitFailed, "cannot read {}: {}", from, strerror(errno));
   }
-  Input input(arguments.positional(0) ? file.get() : STDIN_FILENO, from, {.recordBytesMax = kLineBytesMax});
+  Input input(isFile ? file.get() : STDIN_FILENO, from, {.recordBytesMax = kLineBytesMax});
   for (InputRecord record; input.next(record);) {
     if (record.oversize == 0 && (!record.value || record.value->empty())) continue;
     auto line = record.oversize > 0
@@ -260,6 +257,40 @@ int runImport(const Arguments& arguments) {
   }
   out.flush();
   return outcome.exitCode();
+}
+
+int runClone(const Arguments& arguments) {
+  const std::string from = *arguments.positional(0), to = *arguments.positional(1);
+  Client client(clientOptions(arguments));
+  StoredOffsets offsets = storedOffsets(client, from);
+  if (offsets.empty()) fail(exitNothing, "group '{}' has committed nothing", describeGroup(client, from).name);
+  if (findGroup(client, to))
+    fail(exitConflict, "group '{}' exists; see: {}", to, client.suggest("group describe " + shellWord(to)));
+  Outcome outcome;
+  printMoves(arguments, to, {}, arguments.has("dry-run") ? offsets : storeOffsets(client, to, offsets, outcome));
+  if (arguments.has("dry-run")) complain("nothing was changed (--dry-run)");
+  return outcome.exitCode();
+}
+
+int runKick(const Arguments& arguments) {
+  const std::string name = *arguments.positional(0), id = *arguments.positional(1);
+  Client client(clientOptions(arguments));
+  GroupView group = describeGroup(client, name);
+  auto member =
+      std::ranges::find_if(group.members, [&](const GroupMember& one) { return one.id == id || one.instance == id; });
+  if (member == group.members.end())
+    fail(exitNotFound, "group '{}' has no member '{}'; see: {}", name, id,
+         client.suggest("group members " + shellWord(name)));
+  const std::string what = oneLine(fmt::format("{} from group '{}'", nameOf(*member), name));
+  if (arguments.has("dry-run")) return printLine("would remove " + what);
+  confirm(arguments, fmt::format("remove {}?", what));
+  wire::LeaveGroupRequest request{
+      .groupId = name,
+      .members = {{.memberId = member->id, .groupInstanceId = member->instance, .reason = "mq group kick"}}};
+  auto response = client.callCoordinator(name, request, [](const auto& answer) { return answer.errorCode; });
+  Outcome outcome;
+  outcome.add(what, response.members.empty() ? response.errorCode : response.members[0].errorCode, std::nullopt);
+  return outcome.exitCode() == exitDone ? printLine("removed " + what) : outcome.exitCode();
 }
 
 const Positional kGroup = {.name = "GROUP", .help = "the group"};
@@ -334,6 +365,18 @@ std::vector<Command> groupChangeCommands() {
                     {"jq -c '{topic,partition,offset:(.offset+1)}' batch.jsonl | mq group import -g billing",
                      "commit by hand what mq consume -J --no-commit has printed"}},
        .run = runImport},
+      {.path = "group clone",
+       .summary = "Make a new group with the offsets of another",
+       .positionals = {kGroup, {.name = "NAME", .help = "of the new group"}},
+       .flags = withBrokerFlags(withTableFlags({kDryRun})),
+       .examples = {{"mq group clone billing billing-trial", "try a new consumer from the same place"}},
+       .run = runClone},
+      {.path = "group kick",
+       .summary = "Remove a member without waiting for its session to end",
+       .details = "Its partitions go to the others. A member that still runs joins again.",
+       .positionals = {kGroup, {.name = "MEMBER", .help = "its member id or instance id"}},
+       .flags = withBrokerFlags({kYes, kDryRun}),
+       .run = runKick},
   };
 }
 

@@ -4,6 +4,7 @@
 #include <charconv>
 #include <ctime>
 
+#include "cli/output.h"
 #include "wire/list_offsets_request.h"
 #include "wire/list_offsets_response.h"
 
@@ -247,6 +248,12 @@ std::map<int32_t, int64_t> listOffsets(Client& client, const std::string& topic,
     if (!offsets.contains(index)) fail(exitNotFound, "topic '{}' has no partition {}", topic, index);
   }
   return offsets;
+}
+
+OffsetPoint pointOf(const std::string& text, std::string_view where) {
+  auto range = parseOffsetRange(text, wallClockMs());
+  if (!range || range->to) fail(exitUsage, "{}: {}", where, range ? "one point, not a range" : range.failure().message);
+  return range->from;
 }
 
 std::map<int32_t, PartitionBounds> resolveBounds(Client& client, const std::string& topic,

@@ -33,6 +33,9 @@ struct OffsetRange {
 enum class OffsetsOf { log, group };
 Result<OffsetRange> parseOffsetRange(std::string_view text, int64_t nowMs, OffsetsOf whose = OffsetsOf::log);
 
+// One point, as of now; anything else is a usage error that names `where`.
+OffsetPoint pointOf(const std::string& text, std::string_view where);
+
 enum class Read { committed, uncommitted };
 
 struct PartitionBounds {

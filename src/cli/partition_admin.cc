@@ -31,7 +31,8 @@ std::map<int32_t, Load> loadsOf(const Assignment& assignment) {
 }
 
 // What keeps the moves from their end, as far as one can see from here.
-void explain(const ClusterView& view, const Moves& moves, const std::set<TopicPartition>& partitions) {
+void explain(const Client& client, const ClusterView& view, const Moves& moves,
+             const std::set<TopicPartition>& partitions) {
   size_t shown = 0;
   for (const auto& topic : moves) {
     for (const auto& partition : topic.partitions) {
@@ -45,7 +46,8 @@ void explain(const ClusterView& view, const Moves& moves, const std::set<TopicPa
                  away.empty() ? "" : fmt::format("; not alive: {}", fmt::join(away, ",")));
     }
   }
-  if (shown > kShown) fmt::print(stderr, "mq: ... and {} more; mq reassign status shows all\n", shown - kShown);
+  if (shown > kShown)
+    fmt::print(stderr, "mq: ... and {} more; see: {}\n", shown - kShown, client.suggest("reassign status"));
 }
 
 }  // namespace
@@ -57,7 +59,7 @@ std::vector<TopicPartition> partitionsOf(Client& client, const std::vector<std::
     std::vector<std::string> names = {selection.topic};
     auto metadata = client.metadata(&names);
     if (metadata.topics.empty() || metadata.topics[0].errorCode != Error::none)
-      fail(exitNotFound, "there is no topic '{}'; mq topic list shows all", selection.topic);
+      fail(exitNotFound, "there is no topic '{}'; see: {}", selection.topic, client.suggest("topic list"));
     if (selection.partitions.empty())
       for (const auto& partition : metadata.topics[0].partitions)
         selection.partitions.push_back(partition.partitionIndex);
@@ -163,7 +165,7 @@ bool waitForMoves(Client& client, const std::set<TopicPartition>& partitions, Cl
     if (left == 0) return true;
     if (Clock::now() >= deadline) {
       if (shows) fmt::print(stderr, "\n");
-      explain(viewCluster(client), moves, partitions);
+      explain(client, viewCluster(client), moves, partitions);
       return false;
     }
     std::this_thread::sleep_for(kPause);

@@ -40,7 +40,8 @@ int runPlan(const Arguments& arguments) {
   ClusterView view = viewCluster(client);
   if (wish.to)
     for (int32_t id : *wish.to)
-      if (!view.alive.contains(id)) fail(exitNotFound, "broker {} is not alive; mq broker list shows all", id);
+      if (!view.alive.contains(id))
+        fail(exitNotFound, "broker {} is not alive; see: {}", id, client.suggest("broker list"));
   auto plan = planReassignment(view.alive, view.assigned, wish);
   if (!plan) fail(exitConflict, "{}", plan.failure().message);
   Output out;
@@ -77,23 +78,24 @@ std::string readPlan(const std::string& path) {
 
 // Ends the command unless every partition is there and every broker that gets a replica is alive: all or nothing, as
 // far as it can be known before.
-void check(const ClusterView& view, const Assignment& plan) {
+void check(const Client& client, const ClusterView& view, const Assignment& plan) {
   for (const auto& [partition, replicas] : plan) {
     auto now = view.assigned.find(partition);
     if (now == view.assigned.end())
-      fail(exitNotFound, "there is no partition {}; nothing was moved; mq topic list shows all", partition.text());
+      fail(exitNotFound, "there is no partition {}; nothing was moved; see: {}", partition.text(),
+           client.suggest("topic list"));
     for (int32_t node : replicas) {
       bool hasIt = std::ranges::find(now->second, node) != now->second.end();
       if (!hasIt && !view.alive.contains(node))
-        fail(exitNotFound, "{}: broker {} is not alive; nothing was moved; mq broker list shows all", partition.text(),
-             node);
+        fail(exitNotFound, "{}: broker {} is not alive; nothing was moved; see: {}", partition.text(), node,
+             client.suggest("broker list"));
     }
   }
 }
 
 int apply(Client& client, const Assignment& plan, const Arguments& arguments) {
   ClusterView view = viewCluster(client);
-  check(view, plan);
+  check(client, view, plan);
   Assignment changed;
   std::vector<Move> moves;
   std::set<TopicPartition> waited;
@@ -122,7 +124,7 @@ int apply(Client& client, const Assignment& plan, const Arguments& arguments) {
   }
   if (waited.empty()) return exitDone;
   if (!wait) {
-    fmt::print(stderr, "mq: under way; mq reassign status shows how far it is\n");
+    fmt::print(stderr, "mq: under way; see: {}\n", client.suggest("reassign status"));
     return exitDone;
   }
   if (!waitForMoves(client, waited, deadline)) return exitNothing;

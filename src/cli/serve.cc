@@ -200,9 +200,16 @@ class Announcement {
 int runServe(const Arguments& arguments) {
   auto begin = std::chrono::steady_clock::now();
   std::optional<TemporaryDirectory> temporary;
-  if (arguments.has("dev") && !arguments.has("check-config")) temporary.emplace("mq-dev");
+  if (arguments.has("dev") && !arguments.has("check-config") && !arguments.has("print-config"))
+    temporary.emplace("mq-dev");
   config::BrokerConfig loaded = loadConfig(arguments, temporary ? temporary->path() : ".");
   const config::BrokerSettings& settings = loaded.settings();
+  if (arguments.has("print-config")) {
+    Table table({"KEY", "VALUE", "FROM"});
+    for (const config::Entry& entry : loaded.describe())
+      table.row({entry.name, entry.secret ? "(secret)" : entry.value, entry.where.empty() ? "default" : entry.where});
+    return printTable(table, arguments);
+  }
   if (arguments.has("check-config")) {
     fmt::print("the configuration is good\n");
     return exitDone;
@@ -306,6 +313,7 @@ Command serveCommand() {
             .value = "ID@HOST:PORT,...",
             .help = "the controllers of the cluster (default this node)"},
            {.name = "check-config", .help = "check the settings and stop"},
+           {.name = "print-config", .help = "print each setting and where it comes from, and stop"},
            {.name = "dev", .help = "a temporary directory, topics made on first use; data is thrown away at the end"}},
       .examples = {{"mq serve", "a durable node on 127.0.0.1:9092"},
                    {"mq serve --dev --listen 127.0.0.1:19092", "a playground"},

@@ -102,6 +102,8 @@ std::vector<std::pair<std::string, std::string>> overridesOf(Client& client, con
 }
 
 int runDescribe(const Arguments& arguments) {
+  if (!isForPeople(arguments) && arguments.positionals().size() > 1)
+    fail(exitUsage, "the bare table is of one topic at a time");
   Client client(clientOptions(arguments));
   Output out;
   auto metadata = client.metadata(&arguments.positionals());
@@ -109,7 +111,8 @@ int runDescribe(const Arguments& arguments) {
   bool first = true;
   for (auto& topic : metadata.topics) {
     std::string name = topic.name.value_or("");
-    outcome.add(fmt::format("topic '{}'", name), topic.errorCode, std::nullopt);
+    outcome.add(fmt::format("topic '{}' on {}", name, client.where()), topic.errorCode, std::nullopt,
+                client.suggest("topic list"));
     if (topic.errorCode != Error::none) continue;
     std::sort(topic.partitions.begin(), topic.partitions.end(),
               [](auto& a, auto& b) { return a.partitionIndex < b.partitionIndex; });
@@ -121,11 +124,13 @@ int runDescribe(const Arguments& arguments) {
     auto ends = listOffsets(client, name, led, -1, Read::uncommitted);
     if (!first) out.write("\n");
     first = false;
-    out.write(
-        fmt::format("topic       {}\nid          {}\npartitions  {}\n", name, topic.topicId, topic.partitions.size()));
-    for (const auto& [key, value] : overridesOf(client, name))
-      out.write(fmt::format("config      {}={}\n", key, value));
-    out.write("\n");
+    if (isForPeople(arguments)) {
+      out.write(fmt::format("topic       {}\nid          {}\npartitions  {}\n", name, topic.topicId,
+                            topic.partitions.size()));
+      for (const auto& [key, value] : overridesOf(client, name))
+        out.write(fmt::format("config      {}={}\n", key, value));
+      out.write("\n");
+    }
     Table table({"PARTITION", "LEADER", "EPOCH", "REPLICAS", "IN SYNC", "START", "END", "RECORDS"},
                 {true, true, true, false, false, true, true, true});
     for (const auto& partition : topic.partitions) {
@@ -207,7 +212,8 @@ int runDelete(const Arguments& arguments) {
                                      wire::DeleteTopicsRequest::kVersionMax, Client::kController);
   for (const auto& topic : metadata.topics) {
     std::string name = topic.name.value_or("");
-    outcome.add(fmt::format("topic '{}'", name), topic.errorCode, std::nullopt);
+    outcome.add(fmt::format("topic '{}' on {}", name, client.where()), topic.errorCode, std::nullopt,
+                client.suggest("topic list"));
     if (topic.errorCode != Error::none) continue;
     list += fmt::format("{}{} ({} partitions)", list.empty() ? "" : ", ", name, topic.partitions.size());
     if (version >= 6)
@@ -241,9 +247,7 @@ int runOffsets(const Arguments& arguments) {
   std::vector<std::string> head = {"PARTITION", "START", "END", "RECORDS"};
   std::map<int32_t, PartitionBounds> at;
   if (auto point = arguments.text("at")) {
-    auto range = parseOffsetRange(*point, wallClockMs());
-    if (!range || range->to) fail(exitUsage, "--at: {}", range ? "one point, not a range" : range.failure().message);
-    at = resolveBounds(client, topic, partitions, *range, false, read);
+    at = resolveBounds(client, topic, partitions, {.from = pointOf(*point, "--at")}, false, read);
     head.push_back("AT");
   }
   Table table(head, {true, true, true, true, true});
@@ -285,7 +289,7 @@ std::vector<Command> topicCommands() {
                                   .repeats = true},
                                  {.name = "if-not-exists", .help = "a topic that is there already is no error"},
                                  kDryRun}),
-       .examples = {{"mq topic create orders -p 12 -c retention.ms=86400000", "twelve partitions, kept for a day"}},
+       .examples = {{"mq topic create invoices -p 12 -c retention.ms=86400000", "twelve partitions, kept for a day"}},
        .run = runCreate},
       {.path = "topic list",
        .summary = "List topics",
@@ -295,7 +299,7 @@ std::vector<Command> topicCommands() {
       {.path = "topic describe",
        .summary = "Show partitions, leaders, offsets and settings",
        .positionals = {kTopics},
-       .flags = withBrokerFlags({}),
+       .flags = withBrokerFlags(withTableFlags({})),
        .run = runDescribe},
       {.path = "topic alter",
        .summary = "Change settings or add partitions",

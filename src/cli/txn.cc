@@ -52,7 +52,7 @@ int runDescribe(const Arguments& arguments) {
   Output out;
   for (const std::string& id : arguments.positionals()) {
     auto view = findTransaction(client, id);
-    if (!view) fail(exitNotFound, "there is no transactional id '{}'; mq txn list shows all", id);
+    if (!view) fail(exitNotFound, "there is no transactional id '{}'; see: {}", id, client.suggest("txn list"));
     if (arguments.has("json")) {
       std::string partitions;
       for (const TopicPartition& at : view->partitions)
@@ -133,8 +133,8 @@ int runHanging(const Arguments& arguments) {
   if (hanging.empty() && outcome.exitCode() == exitDone) fmt::print(stderr, "mq: nothing hangs\n");
   if (!hanging.empty()) {
     const auto& [at, leader, state] = hanging.front().producer;
-    fmt::print(stderr, "mq: end one with: mq txn abort --producer {} {}:{}\n", state.producerId, at.topic,
-               at.partition);
+    fmt::print(stderr, "mq: end one with: {}\n",
+               client.suggest(fmt::format("txn abort --producer {} {}:{}", state.producerId, at.topic, at.partition)));
   }
   return outcome.exitCode() != exitDone ? outcome.exitCode() : hanging.empty() ? exitDone : exitUnhealthy;
 }

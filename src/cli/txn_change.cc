@@ -40,7 +40,7 @@ int abortIds(const Arguments& arguments) {
   std::string text;
   for (const std::string& id : arguments.positionals()) {
     auto view = findTransaction(client, id);
-    if (!view) fail(exitNotFound, "there is no transactional id '{}'; mq txn list shows all", id);
+    if (!view) fail(exitNotFound, "there is no transactional id '{}'; see: {}", id, client.suggest("txn list"));
     if (view->state != "Ongoing")
       fail(exitConflict, "transactional id '{}' has no open transaction: it is in {}", id, view->state);
     text += fmt::format("{}'{}' ({} partitions)", text.empty() ? "" : ", ", id, view->partitions.size());
@@ -63,7 +63,8 @@ int abortOnPartitions(const Arguments& arguments, int64_t producerId) {
   std::vector<TopicSelection> selections;
   for (const std::string& word : arguments.positionals()) selections.push_back(parseSelection(word, "TOPIC:N"));
   if (selections.empty())
-    fail(exitUsage, "--producer takes the partitions, too: mq txn abort --producer {} TOPIC:N", producerId);
+    fail(exitUsage, "--producer takes the partitions, too, as TOPIC:N; see: {}",
+         client.suggest("txn producers --open"));
   auto producers = listProducers(client, selections, outcome);
   std::erase_if(producers, [&](const ProducerView& producer) {
     return producer.state.producerId != producerId || !producer.isOpen();
@@ -80,8 +81,8 @@ int abortOnPartitions(const Arguments& arguments, int64_t producerId) {
       for (const ProducerView& producer : producers) {
         if (std::binary_search(view->partitions.begin(), view->partitions.end(), producer.at))
           fail(exitConflict,
-               "the coordinator has {} in the transaction of '{}': mq txn abort {} (--force to go past it)",
-               producer.at.text(), view->id, view->id);
+               "the coordinator has {} in the transaction of '{}' (--force goes past it); end it with: {}",
+               producer.at.text(), view->id, client.suggest("txn abort " + shellWord(view->id)));
       }
     }
   }

@@ -1,0 +1,47 @@
+mq-cluster-api-versions(1)
+
+# NAME
+
+mq-cluster-api-versions - list the requests that a broker serves, with their versions
+
+# SYNOPSIS
+
+*mq cluster api-versions* \[options]
+
+# OPTIONS
+
+*--broker* ID
+	which (default: the first that answers)
+
+*--format* text|json|yaml|csv
+	the form of the table (default text)
+
+*-J*, *--json*
+	JSON lines
+
+*--no-headers*
+	leave out the names of the columns
+
+*-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
+	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
+
+*--request-timeout* MS
+	for a connection and for each answer (default 10000)
+
+*--profile* PROFILE
+	take brokers and properties from it (mq help profiles)
+
+*-X*, *--property* KEY=VALUE
+	a property of the client; -X list names them, -X dump shows what is set (may be repeated)
+
+*-v*, *--verbose*
+	show each request on stderr
+
+# EXAMPLES
+
+*mq cluster api-versions | grep Produce*
+	how old a producer may be
+
+# SEE ALSO
+
+*mq*(1), *mq-cluster*(1)

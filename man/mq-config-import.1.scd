@@ -1,0 +1,47 @@
+mq-config-import(1)
+
+# NAME
+
+mq-config-import - set all that a file names, or nothing
+
+# SYNOPSIS
+
+*mq config import* \[options] _FILE_
+
+# ARGUMENTS
+
+_FILE_
+	KEY=VALUE lines and \# comments; - is stdin
+
+# OPTIONS
+
+*--dry-run*
+	check and say what would happen, change nothing
+
+*-t*, *--topic* TOPIC
+	of this topic
+
+*--broker* ID
+	of this broker
+
+*--all-brokers*
+	the cluster-wide default of all brokers
+
+*-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
+	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
+
+*--request-timeout* MS
+	for a connection and for each answer (default 10000)
+
+*--profile* PROFILE
+	take brokers and properties from it (mq help profiles)
+
+*-X*, *--property* KEY=VALUE
+	a property of the client; -X list names them, -X dump shows what is set (may be repeated)
+
+*-v*, *--verbose*
+	show each request on stderr
+
+# SEE ALSO
+
+*mq*(1), *mq-config*(1), *mq.toml*(5)

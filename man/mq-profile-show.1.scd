@@ -1,0 +1,18 @@
+mq-profile-show(1)
+
+# NAME
+
+mq-profile-show - show a profile, without its secrets
+
+# SYNOPSIS
+
+*mq profile show* \[_PROFILE_]
+
+# ARGUMENTS
+
+_PROFILE_
+	default: what is in force here
+
+# SEE ALSO
+
+*mq*(1), *mq-profile*(1)
