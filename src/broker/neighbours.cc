@@ -32,6 +32,11 @@ void Neighbours::serve(kj::Own<Listener> socket, controller::Controller& control
   handlers.mayEnter = [&shard = first_, coordinators, &controller](const coordinator::EntryRequest& request) {
     return coordinator::mayEnterHere(shard, coordinators, *controller.image(), request);
   };
+  handlers.copy = [&shard = first_, coordinators](const replica::CopyRequest& request) {
+    const uint32_t owner = replica::shardOf(request.id, shard.count());
+    return shard.call(owner,
+                      [partitions = coordinators[owner].partitions, request] { return partitions->copy(request); });
+  };
   for (const OnShard& shard : shards_) handlers.replication.push_back(shard.server);
   server_ = std::make_unique<peer::Server>(first_, kj::mv(socket), self_, std::move(handlers), peer::ServerOptions());
 }
@@ -92,6 +97,13 @@ kj::Promise<Result<void>> Neighbours::mayEnter(NodeId node, coordinator::EntryRe
   if (link == nullptr)
     return Result<void>(failure(Error::coordinatorNotAvailable, "no address is known of node {}", node));
   return link->mayEnter(request, limit);
+}
+
+kj::Promise<Result<Buffer>> Neighbours::copy(NodeId node, const replica::CopyRequest& request) {
+  constexpr Duration kCopyWithin = 10s;
+  peer::Link* link = links_.bulk(node);
+  if (link == nullptr) return Result<Buffer>(failure(Error::networkException, "no address is known of node {}", node));
+  return link->copy(request, kCopyWithin);
 }
 
 std::optional<Uuid> Neighbours::directoryOf(NodeId node) const {

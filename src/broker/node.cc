@@ -230,11 +230,14 @@ class Node::Impl {
   Co<void> connectReplication() {
     for (uint32_t i = 0; i < first_.count(); ++i) {
       co_await first_.call(i, [this, parts = parts_[i]](Shard& shard) {
-        parts->partitions.connect({.leaders = &parts->links,
-                                   .propose = [client = controller::ControllerClient(shard, *controller_)](
-                                                  controller::AlterPartitionsRequest request) mutable {
-                                     return client.alterPartitions(std::move(request));
-                                   }});
+        controller::ControllerClient client(shard, *controller_);
+        replica::Peers peers{.leaders = &parts->links};
+        peers.propose = [client](auto request) mutable { return client.alterPartitions(std::move(request)); };
+        peers.withdraw = [client](auto request) mutable { return client.withdrawReplicas(std::move(request)); };
+        peers.copy = [this, &shard](NodeId node, replica::CopyRequest request) {
+          return shard.call(0, [this, node, request] { return neighbours_->copy(node, request); });
+        };
+        parts->partitions.connect(std::move(peers));
       });
     }
   }

@@ -576,6 +576,9 @@ class Controller::Impl final : public StateMachine {
   kj::Promise<Result<Answered>> performOne(const AlterPartitionsRequest& r) {
     return plan(&Planner::alterPartitions, r);
   }
+  kj::Promise<Result<Answered>> performOne(const WithdrawReplicasRequest& r) {
+    return plan(&Planner::withdrawReplicas, r);
+  }
   kj::Promise<Result<Answered>> performOne(const ElectLeadersRequest& r) { return plan(&Planner::electLeaders, r); }
   kj::Promise<Result<Answered>> performOne(const AlterReassignmentsRequest& r) {
     return plan(&Planner::alterReassignments, r);

@@ -103,6 +103,7 @@ class ControllerClient {
   kj::Promise<Result<ProducerIdBlock>> allocateProducerIds();
   kj::Promise<Result<RegisteredBroker>> registerBroker(BrokerRegistration registration);
   kj::Promise<Result<AlterPartitionsResponse>> alterPartitions(AlterPartitionsRequest request);
+  kj::Promise<Result<AlterPartitionsResponse>> withdrawReplicas(WithdrawReplicasRequest request);
   kj::Promise<ElectLeadersResponse> electLeaders(ElectLeadersRequest request);
   kj::Promise<AlterReassignmentsResponse> alterReassignments(AlterReassignmentsRequest request);
 

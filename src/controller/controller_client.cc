@@ -123,4 +123,8 @@ kj::Promise<Result<AlterPartitionsResponse>> ControllerClient::alterPartitions(A
   return resulting<AlterPartitionsResponse>(ask(std::move(request)));
 }
 
+kj::Promise<Result<AlterPartitionsResponse>> ControllerClient::withdrawReplicas(WithdrawReplicasRequest request) {
+  return resulting<AlterPartitionsResponse>(ask(std::move(request)));
+}
+
 }  // namespace mq::controller

@@ -63,6 +63,7 @@ class Planner {
 
   // planner_partitions.cc
   Plan<AlterPartitionsResponse> alterPartitions(Now now, const AlterPartitionsRequest& request) const;
+  Plan<AlterPartitionsResponse> withdrawReplicas(Now now, const WithdrawReplicasRequest& request) const;
   Plan<ElectLeadersResponse> electLeaders(Now now, const ElectLeadersRequest& request) const;
   Plan<AlterReassignmentsResponse> alterReassignments(Now now, const AlterReassignmentsRequest& request) const;
 

@@ -85,6 +85,38 @@ Plan<AlterPartitionsResponse> Planner::alterPartitions(Now now, const AlterParti
   return plan;
 }
 
+Plan<AlterPartitionsResponse> Planner::withdrawReplicas(Now now, const WithdrawReplicasRequest& request) const {
+  Plan<AlterPartitionsResponse> plan;
+  config::BrokerSettings settings = effective(now.image).settings();
+  Elections elections(now.image, settings);
+  auto others = [&](NodeId node) { return node == request.broker ? MayLead::no : mayLead(now.image, node); };
+  Decided decided;
+  auto withdraw = [&](const WithdrawReplicasRequest::Partition& asked) -> Result<void> {
+    const Broker* broker = now.image.broker(request.broker);
+    if (!broker || broker->epoch != request.brokerEpoch) return Error::staleBrokerEpoch;
+    const Partition* present = now.image.partition(asked.id);
+    if (!present || !has(present->replicas, request.broker)) return Error::notLeaderOrFollower;
+    if (now.space == Space::none) return noSpace();
+    TopicRef topic = now.image.topic(asked.id.topic);
+    const PartitionRules rules = elections.rulesOf(*topic, present->replicas.size());
+    if (!asked.isDamaged && (!has(present->isr, request.broker) || present->isr.size() <= rules.minInSync))
+      return failure(Error::notEnoughReplicas, "in sync are {}", fmt::join(present->isr, ","));
+    Partition next = *present;
+    Elections::doubt(next, request.broker, true);
+    if (!Elections::elect(next, others, rules))
+      return failure(Error::eligibleLeadersNotAvailable,
+                     "no other replica that holds all committed records is alive: start one, or accept the loss with "
+                     "mq topic alter {} -c unclean.leader.election.enable=true",
+                     topic->name);
+    Elections::setLeader(next, next.leader);
+    decided[{topic->name, asked.id.partition}] = std::move(next);
+    return {};
+  };
+  for (const auto& asked : request.partitions) plan.response.partitions.push_back({asked.id, withdraw(asked)});
+  plan.records = recordsOf(now.image, std::move(decided));
+  return plan;
+}
+
 Plan<ElectLeadersResponse> Planner::electLeaders(Now now, const ElectLeadersRequest& request) const {
   Plan<ElectLeadersResponse> plan;
   config::BrokerSettings settings = effective(now.image).settings();

@@ -179,6 +179,19 @@ struct AlterPartitionsResponse {
   std::vector<Partition> partitions;
 };
 
+// A broker asks not to be counted on for these partitions: it leaves their ISRs, others lead them, and each gets a new
+// leader epoch, in which nothing counts that it said before. Answered with an AlterPartitionsResponse; refused where
+// nobody else can lead.
+struct WithdrawReplicasRequest {
+  struct Partition {
+    TopicIdPartition id;
+    bool isDamaged = false;  // it will begin anew, empty. Else it has no space, and goes only where enough others stay
+  };
+  NodeId broker = kNoNode;
+  int64_t brokerEpoch = -1;
+  std::vector<Partition> partitions;
+};
+
 // ElectLeaders (KIP-460).
 struct ElectLeadersRequest {
   std::vector<TopicPartition> partitions;
@@ -250,10 +263,11 @@ struct EnsureTopicsResponse {
 
 // All of them as one, for the way to the controller of another node.
 struct AllocateProducerIdsRequest {};
-using Request = std::variant<CreateTopicsRequest, DeleteTopicsRequest, CreatePartitionsRequest, AlterConfigsRequest,
-                             UpdateFeaturesRequest, EnsureTopicsRequest, AllocateProducerIdsRequest, BrokerRegistration,
-                             BrokerHeartbeat, AlterPartitionsRequest, ElectLeadersRequest, AlterReassignmentsRequest,
-                             UnregisterBrokerRequest, ChangeVoterRequest, DescribeQuorumRequest>;
+using Request =
+    std::variant<CreateTopicsRequest, DeleteTopicsRequest, CreatePartitionsRequest, AlterConfigsRequest,
+                 UpdateFeaturesRequest, EnsureTopicsRequest, AllocateProducerIdsRequest, BrokerRegistration,
+                 BrokerHeartbeat, AlterPartitionsRequest, ElectLeadersRequest, AlterReassignmentsRequest,
+                 UnregisterBrokerRequest, ChangeVoterRequest, DescribeQuorumRequest, WithdrawReplicasRequest>;
 using Response =
     std::variant<CreateTopicsResponse, DeleteTopicsResponse, CreatePartitionsResponse, AlterConfigsResponse,
                  EnsureTopicsResponse, ProducerIdBlock, RegisteredBroker, BrokerState, AlterPartitionsResponse,

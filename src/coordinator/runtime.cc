@@ -123,6 +123,10 @@ Co<Result<void>> Runtime::load() {
     while (left.size() >= record::Layout::kHeaderBytes) {
       record::BatchView batch(left);
       if (batch.sizeBytes() > left.size()) break;
+      if (!batch.crcOk()) {
+        if ((partition = partitions_.find(options_.partition))) partition->suspect(at);
+        co_return failure(Error::corruptMessage, "the batch at offset {} has a wrong checksum", at);
+      }
       if (batch.nextOffset() > at) apply(left.first(batch.sizeBytes()));
       at = std::max(at, batch.nextOffset());
       left = left.subspan(batch.sizeBytes());

@@ -27,6 +27,7 @@ struct Request {
     obsolete13 @13 :Void;
     changeVoter @14 :ChangeVoterRequest;
     describeQuorum @15 :Void;
+    withdrawReplicas @16 :WithdrawReplicasRequest;
   }
 }
 
@@ -263,6 +264,16 @@ struct AlterPartitionsResponse {
   struct Partition {
     id @0 :TopicIdPartition;
     status @1 :Status;
+  }
+}
+
+struct WithdrawReplicasRequest {
+  broker @0 :Int32;
+  brokerEpoch @1 :Int64;
+  partitions @2 :List(Partition);
+  struct Partition {
+    id @0 :TopicIdPartition;
+    isDamaged @1 :Bool;
   }
 }
 

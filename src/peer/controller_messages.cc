@@ -465,6 +465,21 @@ AlterPartitionsRequest read(schema::AlterPartitionsRequest::Reader request) {
                 })};
           })};
 }
+void write(schema::WithdrawReplicasRequest::Builder into, const WithdrawReplicasRequest& request) {
+  into.setBroker(request.broker.value());
+  into.setBrokerEpoch(request.brokerEpoch);
+  fill(into.initPartitions(countOf(request.partitions)), request.partitions, [](auto item, const auto& partition) {
+    write(item.initId(), partition.id);
+    item.setIsDamaged(partition.isDamaged);
+  });
+}
+WithdrawReplicasRequest read(schema::WithdrawReplicasRequest::Reader request) {
+  return {.broker = NodeId(atLeast(0, request.getBroker())),
+          .brokerEpoch = request.getBrokerEpoch(),
+          .partitions = listOf(request.getPartitions(), [](auto item) {
+            return WithdrawReplicasRequest::Partition{read(item.getId()), item.getIsDamaged()};
+          })};
+}
 void write(schema::AlterPartitionsResponse::Builder into, const AlterPartitionsResponse& response) {
   fill(into.initPartitions(countOf(response.partitions)), response.partitions,
        [](schema::AlterPartitionsResponse::Partition::Builder item,
@@ -639,6 +654,7 @@ void write(schema::Request::Builder into, const controller::Request& request) {
                    change.setIsVoter(asked.isVoter);
                  },
                  [&](const DescribeQuorumRequest&) { into.setDescribeQuorum(); },
+                 [&](const WithdrawReplicasRequest& asked) { write(into.initWithdrawReplicas(), asked); },
              },
              request);
 }
@@ -666,6 +682,7 @@ controller::Request read(schema::Request::Reader request) {
           .id = NodeId(change.getId()), .directory = asUuid(change.getDirectory()), .isVoter = change.getIsVoter()};
     }
     case Kind::DESCRIBE_QUORUM: return DescribeQuorumRequest{};
+    case Kind::WITHDRAW_REPLICAS: return read(request.getWithdrawReplicas());
   }
   KJ_FAIL_REQUIRE("a request of a kind that is not known");
 }

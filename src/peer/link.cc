@@ -11,6 +11,7 @@
 #include "peer/handshake.h"
 #include "peer/peer.capnp.h"
 #include "peer/raft_messages.h"
+#include "peer/replication_messages.h"
 #include "runtime/tasks.h"
 
 namespace mq::peer {
@@ -123,6 +124,20 @@ class Link::Impl {
     auto call = up_->services.mayEnterRequest();
     write(call.initRequest(), request);
     co_return co_await statusOf(kLost, limit, call.send());
+  }
+
+  Co<Result<Buffer>> copy(const replica::CopyRequest& request, Duration limit) {
+    if (!isUp()) co_return failure(Error::networkException, "{}", whyAway());
+    auto call = up_->services.copyRequest();
+    write(call.initRequest(), request);
+    try {
+      auto answer = co_await answerOf(limit, call.send());
+      if (auto status = readStatus(answer.getStatus()); !status) co_return status.failure();
+      auto batches = answer.getBatches();
+      co_return Buffer(batches.begin(), batches.end());
+    } catch (...) {
+      co_return Failure(Error::networkException, describe(caughtException()));
+    }
   }
 
  private:
@@ -283,6 +298,10 @@ kj::Promise<Result<void>> Link::writeMarker(const coordinator::MarkerRequest& re
 }
 kj::Promise<Result<void>> Link::mayEnter(const coordinator::EntryRequest& request, Duration limit) {
   return impl_->mayEnter(request, limit);
+}
+
+kj::Promise<Result<Buffer>> Link::copy(const replica::CopyRequest& request, Duration limit) {
+  return impl_->copy(request, limit);
 }
 
 }  // namespace mq::peer

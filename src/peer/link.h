@@ -16,6 +16,7 @@
 #include "coordinator/remote.h"
 #include "peer/identity.h"
 #include "raft/messages.h"
+#include "replica/replication.h"
 #include "runtime/shard.h"
 
 namespace mq::peer {
@@ -73,6 +74,8 @@ class Link {
   // As coordinator::RemoteCoordinators has them.
   kj::Promise<Result<void>> writeMarker(const coordinator::MarkerRequest& request, Duration limit);
   kj::Promise<Result<void>> mayEnter(const coordinator::EntryRequest& request, Duration limit);
+  // Never rejected: networkException when there was no answer.
+  kj::Promise<Result<Buffer>> copy(const replica::CopyRequest& request, Duration limit);
 
  private:
   class Impl;

@@ -9,6 +9,7 @@ $Cxx.namespace("mq::peer::schema");
 using Raft = import "raft.capnp";
 using Controller = import "controller.capnp";
 using Coordinator = import "coordinator.capnp";
+using CopyRequest = import "replication.capnp".CopyRequest;
 
 struct Hello {
   protocol @0 :UInt16;  # grows only when a node must not talk to an older one any more
@@ -39,4 +40,5 @@ interface Services {
   ask @4 (request :Controller.Request) -> (answer :Controller.Answer);
   writeMarker @5 (request :Coordinator.MarkerRequest) -> (status :Controller.Status);
   mayEnter @6 (request :Coordinator.EntryRequest) -> (status :Controller.Status);
+  copy @7 (request :CopyRequest) -> (status :Controller.Status, batches :Data);
 }

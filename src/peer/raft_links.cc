@@ -36,7 +36,7 @@ Link* RaftLinks::control(NodeId node) {
   return peer == peers_.end() ? nullptr : &peer->second->control;
 }
 
-const Link* RaftLinks::bulk(NodeId node) const {
+Link* RaftLinks::bulk(NodeId node) const {
   auto peer = peers_.find(node);
   return peer == peers_.end() ? nullptr : &peer->second->bulk;
 }

@@ -22,7 +22,7 @@ class RaftLinks {
   // To a node that is not known, or away: dropped, as raft expects.
   void send(const raft::Message& message);
   Link* control(NodeId node);  // nullptr: not known. Gone with the next setPeers() that does not name it
-  const Link* bulk(NodeId node) const;
+  Link* bulk(NodeId node) const;
 
  private:
   struct Pair {

@@ -61,3 +61,11 @@ struct Followed {
 struct FollowResponse {
   partitions @0 :List(Followed);
 }
+
+# Of Services.copy.
+struct CopyRequest {
+  topicHigh @0 :UInt64;
+  topicLow @1 :UInt64;
+  partition @2 :Int32;
+  from @3 :Int64;
+}

@@ -123,4 +123,13 @@ std::vector<replica::DurableReport> read(capnp::List<schema::DurableReport>::Rea
   return result;
 }
 
+void write(schema::CopyRequest::Builder into, const replica::CopyRequest& request) {
+  writeId(into, request.id);
+  into.setFrom(request.from.value());
+}
+
+replica::CopyRequest read(schema::CopyRequest::Reader request) {
+  return {readId(request), offsetAtLeast(0, request.getFrom())};
+}
+
 }  // namespace mq::peer

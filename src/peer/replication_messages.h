@@ -20,4 +20,7 @@ std::vector<replica::Followed> read(schema::FollowResponse::Reader response);
 void write(capnp::List<schema::DurableReport>::Builder into, const std::vector<replica::DurableReport>& reports);
 std::vector<replica::DurableReport> read(capnp::List<schema::DurableReport>::Reader reports);
 
+void write(schema::CopyRequest::Builder into, const replica::CopyRequest& request);
+replica::CopyRequest read(schema::CopyRequest::Reader request);
+
 }  // namespace mq::peer

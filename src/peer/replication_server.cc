@@ -205,7 +205,8 @@ class ReplicationServer::Impl {
     }
     auto replaced = kj::newPromiseAndFulfiller<void>();
     auto conversation = std::make_shared<std::optional<Conversation>>();
-    conversation->emplace(shard_, makeSession_({caller.identity.node, caller.identity.incarnation}));
+    conversation->emplace(shard_,
+                          makeSession_({caller.identity.node, caller.identity.incarnation, caller.callerShard}));
     Session session{caller.identity.directory, stream->peer().toString(), conversation, kj::mv(replaced.fulfiller)};
     ++figures_.accepted;
     Connection connection(shard_, kj::mv(stream), options_.messageBytesMax, kj::heap<Interface>(conversation),

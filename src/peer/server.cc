@@ -12,6 +12,7 @@
 #include "peer/handshake.h"
 #include "peer/peer.capnp.h"
 #include "peer/raft_messages.h"
+#include "peer/replication_messages.h"
 #include "runtime/tasks.h"
 
 namespace mq::peer {
@@ -22,6 +23,7 @@ std::optional<NodeId> nameOf(const controller::Request& request) {
   if (auto* broker = std::get_if<controller::BrokerRegistration>(&request)) return broker->id;
   if (auto* beat = std::get_if<controller::BrokerHeartbeat>(&request)) return beat->id;
   if (auto* asked = std::get_if<controller::AlterPartitionsRequest>(&request)) return asked->broker;
+  if (auto* asked = std::get_if<controller::WithdrawReplicasRequest>(&request)) return asked->broker;
   return std::nullopt;
 }
 
@@ -105,6 +107,17 @@ class ServicesOf final : public schema::Services::Server {
     heard_ = shard_.now();
     if (!handlers_.mayEnter) return Server::mayEnter(context);
     return performed(context, handlers_.mayEnter);
+  }
+
+  kj::Promise<void> copy(CopyContext context) override {
+    heard_ = shard_.now();
+    if (!handlers_.copy) return Server::copy(context);
+    auto copied = kj::newPromiseAndFulfiller<Result<Buffer>>();
+    tasks_.add(settle(handlers_.copy(read(context.getParams().getRequest())), kj::mv(copied.fulfiller)));
+    return copied.promise.then([context](Result<Buffer>&& batches) mutable {
+      if (!batches) return writeStatus(context.initResults().initStatus(), batches.failure());
+      if (!batches->empty()) context.initResults().setBatches({batches->data(), batches->size()});
+    });
   }
 
  private:

@@ -27,6 +27,7 @@ struct FollowerId {
   NodeId node = kNoNode;
   Uuid incarnation;
   uint64_t session = 0;  // a later session has a larger number
+  int32_t shard = 0;
 };
 
 class Followers {

@@ -52,6 +52,8 @@ void Partition::setAssignment(const metadata::Partition& assignment) {
   leader_ = assignment.leader;
   leaderEpoch_ = assignment.leaderEpoch;
   replicas_ = assignment.replicas;
+  isInSync_ = std::ranges::count(assignment.isr, self_) > 0;
+  callHealer();
   if (isLeader()) {
     const Instant now = shard_.now();
     if (isNews) {
@@ -149,7 +151,10 @@ kj::Promise<Result<Produced>> Partition::append(MutableBytes batch, Acks acks,
     const uint64_t reign = self->reign_;
     Result<storage::Appended> appended =
         co_await self->log_->append({batch, origin, self->leaderEpoch_, recordErrors, guard});
-    if (!appended) co_return appended.failure();
+    if (!appended) {
+      self->appendFailed(appended.failure());
+      co_return appended.failure();
+    }
     Produced produced{appended->offsets.first, appended->logAppendTime, self->logStart()};
     if (acks == Acks::none) co_return produced;
     if (auto why = self->lost(reign)) co_return *why;
@@ -256,8 +261,6 @@ void Partition::wentOffline(const std::string&) {
   watcher_.changed(*this);
 }
 
-void Partition::foundDamage(OffsetRange) {}
-
 Offset Partition::readableEnd(Isolation isolation) const {
   return isolation == Isolation::readCommitted ? lastStableOffset() : highWatermark_;
 }
@@ -299,9 +302,11 @@ Fetched Partition::fetch(const Fetch& request) {
   if (request.from >= upTo || (request.bytesMax == 0 && !request.firstBatchWhole)) return fetched;
   Result<storage::LogSlice> slice = log_->read(request.from, request.bytesMax, upTo, request.firstBatchWhole);
   if (!slice) {
-    fetched.error = slice.errorCode();
+    const bool isBeingMended = slice.errorCode() == Error::corruptMessage && replicas_.size() > 1 && !isBeyondRepair_;
+    fetched.error = isBeingMended ? Error::kafkaStorageError : slice.errorCode();
     return fetched;
   }
+  noteRead(request.from);
   if (request.isolation == Isolation::readCommitted && slice->file) fetched.aborted = abortedIn(*slice, upTo);
   fetched.file = std::move(slice->file);
   fetched.position = slice->position;

@@ -114,6 +114,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
     virtual void readable(Partition& partition, uint64_t bytes) = 0;  // about so many more
     virtual void changed(Partition& partition) = 0;                   // deleted, offline, another leader or epoch
     virtual void startMoved(Partition& partition) = 0;                // followers are to follow
+    virtual void ails(Partition& partition) = 0;                      // see ails()
     // A leader with followers:
     virtual void written(Partition& partition) = 0;       // its log end moved
     virtual void lags(Partition& partition) = 0;          // an in-sync follower is behind, or something is proposed
@@ -133,6 +134,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   LeaderEpoch leaderEpoch() const { return leaderEpoch_; }
   int32_t partitionEpoch() const { return followers_.partitionEpoch(); }
   NodeId leader() const { return leader_; }
+  const std::vector<NodeId>& replicas() const { return replicas_; }
   Offset logStart() const;
   Offset logEnd() const;
   Offset highWatermark() const { return highWatermark_; }
@@ -210,6 +212,20 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   // cut first says followAnew() when that is done.
   kj::Promise<Next> replicate(Followed news, std::shared_ptr<void> buffer);
 
+  // --- damage and lack of space (Healer)
+
+  bool ails() const;  // in a way that other replicas can help with
+  // As those of storage::Log.
+  void suspect(Offset offset);
+  std::vector<OffsetRange> damage() const;
+  kj::Promise<storage::Mended> mend(Offset first, Buffer copy);
+  kj::Promise<Result<Buffer>> copy(Offset from);  // see CopyRequest
+  // Until then readers that meet damage are told to try again (KAFKA_STORAGE_ERROR), from then on CORRUPT_MESSAGE.
+  void setBeyondRepair(bool is) { isBeyondRepair_ = is; }
+  // While it is held back it names no place: nobody may come to count on a log that is about to be given up.
+  void holdBack(bool held);
+  bool takeLackOfSpace() { return std::exchange(lacksSpace_, false); }
+
   // --- the owner's side (Partitions)
   // A cut that is under way comes to its end first: until then the partition stays what it was, a follower.
   void setAssignment(const metadata::Partition& assignment);
@@ -240,6 +256,9 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   EpochEnd boundaryOf(LeaderEpoch epoch) const;
   bool isFollower() const { return !stopped_ && leader_ != self_ && leader_ != kNoNode; }
   void endWaits();
+  void callHealer();
+  void noteRead(Offset from);
+  void appendFailed(const Failure& why);
   void lookAtFollowers(bool mayEnter);
   OffsetRange wantedOfFollowers() const;
   void setHighWatermark(Offset next);
@@ -267,7 +286,16 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   NodeId leader_ = kNoNode;
   LeaderEpoch leaderEpoch_ = kNoLeaderEpoch;
   std::vector<NodeId> replicas_;
+  bool isInSync_ = false;
   config::TopicSettings settings_;
+
+  // Health.
+  bool isHeldBack_ = false;
+  bool isBeyondRepair_ = false;
+  bool lacksSpace_ = false;
+  uint32_t repeatedReads_ = 0;
+  Offset lastRead_{-1};
+  Instant handOverAfter_;
 
   // As leader.
   uint64_t reign_ = 0;    // grows when leadership is lost: what waited in an earlier one will not come to be

@@ -10,7 +10,7 @@ constexpr Duration kCutAgainAfter = 1s;
 }  // namespace
 
 std::optional<FollowPlace> Partition::followPlace() const {
-  if (!isFollower() || isCutting_ || log_->offlineReason()) return std::nullopt;
+  if (!isFollower() || isCutting_ || isHeldBack_ || log_->offlineReason()) return std::nullopt;
   return FollowPlace{.id = id_,
                      .leaderEpoch = leaderEpoch_,
                      .from = log_->end(),
@@ -58,6 +58,7 @@ kj::Promise<Partition::Next> Partition::replicate(Followed news, std::shared_ptr
       }
       self->shard_.log().warning("replication-failed", "{}: {} {}", self->name_, appended.failure().error,
                                  appended.failure().message);
+      self->appendFailed(appended.failure());
       return Next::later;
     }
     self->followHighWatermark();

@@ -104,6 +104,7 @@ std::optional<std::vector<NodeId>> Partition::wantedInSync(
     Duration lagMax, const std::function<bool(NodeId, const Uuid&)>& mayEnter) const {
   const Instant now = shard_.now();
   if (stopped_ || !isLeader() || !followers_.mayPropose() || now < proposeAfter_) return std::nullopt;
+  if (offlineReason()) return std::nullopt;  // they seem to lag since we serve nothing, and one of them is to take over
   auto wanted = followers_.wanted(now, lagMax, wantedOfFollowers(), mayEnter);
   // With a proposal of which nobody knows, any other one brings the partition epoch that settles it.
   if (wanted == followers_.inSync() && !followers_.isUndecided()) return std::nullopt;

@@ -31,6 +31,7 @@ Partitions::~Partitions() noexcept { close(); }
 void Partitions::close() {
   subscription_ = nullptr;
   stopWaiting();
+  healer_ = nullptr;
   following_ = nullptr;
   inSync_ = nullptr;
   while (!sessions_.empty()) {
@@ -63,7 +64,10 @@ void Partitions::connect(Peers peers) {
                          .backoff = backoff},
         find);
   }
+  if (peers_.copy)
+    healer_ = std::make_unique<Healer>(shard_, self_, static_cast<Healer::Home&>(*this), peers_.copy, peers_.withdraw);
   for (auto& [id, partition] : partitions_) {
+    if (partition->ails()) ails(*partition);
     if (following_) following_->update(*partition, false);
     if (partition->isInSyncWatched()) inSync_->watch(id);
   }
@@ -178,7 +182,7 @@ kj::Promise<void> Partitions::open(TopicIdPartition id, TopicPartition name) {
   return run(*this, id, std::move(name));
 }
 
-void Partitions::drop(const metadata::Topic& topic, int32_t index, Error why) {
+void Partitions::drop(const metadata::Topic& topic, int32_t index, Error why, storage::Removal how) {
   TopicIdPartition id{topic.id, index};
   if (shardOf(id, shard_.count()) != shard_.index()) return;
   if (following_) following_->drop(id);
@@ -191,17 +195,43 @@ void Partitions::drop(const metadata::Topic& topic, int32_t index, Error why) {
     partition->stop(failure(why, "{}-{} {}", topic.name, index,
                             why == Error::unknownTopicOrPartition ? "was deleted" : "is not held here any more"));
   }
-  tasks_.add(remove(id, {topic.name, index}));
+  tasks_.add(remove(id, {topic.name, index}, how));
 }
 
-kj::Promise<void> Partitions::remove(TopicIdPartition id, TopicPartition name) {
+Co<void> Partitions::remove(TopicIdPartition id, TopicPartition name, storage::Removal how) {
   removing_.insert(id);
-  return logs_.remove(name, id.topic).then([this, id] {
-    removing_.erase(id);
-    // It may have been given to us again.
-    metadata::TopicRef topic = image_->topic(id.topic);
-    if (topic && isHeldHere(topic->partition(id.partition))) take(*topic, id.partition);
-  });
+  while (!logs_.offlineReason()) {
+    try {
+      co_await logs_.remove(name, id.topic, how);
+      break;
+    } catch (...) {
+      if (!isNoSpace(caughtException())) throw;
+    }
+    co_await shard_.after(1s);
+  }
+  removing_.erase(id);
+  // It may have been given to us again.
+  metadata::TopicRef topic = image_->topic(id.topic);
+  if (topic && isHeldHere(topic->partition(id.partition))) take(*topic, id.partition);
+}
+
+// Of a directory that has failed nothing is trusted, and nothing is moved: the node ends.
+void Partitions::ails(Partition& partition) {
+  if (healer_ && !logs_.offlineReason()) healer_->ails(partition);
+}
+
+void Partitions::refill(const TopicIdPartition& id) {
+  if (logs_.offlineReason()) return;
+  ++refills_;
+  shard_.log().warning("replica-refilled", "{} is damaged here and is copied anew from node {}", find(id)->name(),
+                       image_->partition(id)->leader);
+  drop(*image_->topic(id.topic), id.partition, Error::notLeaderOrFollower, storage::Removal::quarantine);
+}
+
+kj::Promise<Result<Buffer>> Partitions::copy(const CopyRequest& request) {
+  Partition* partition = find(request.id);
+  if (!partition) return Result<Buffer>(whyMissing(request.id));
+  return partition->copy(request.from);
 }
 
 kj::Promise<void> Partitions::whenOpened() {
@@ -227,7 +257,7 @@ std::vector<Partitions::Usage> Partitions::usage() const {
 }
 
 Partitions::Counts Partitions::counts() const {
-  Counts counts{.held = partitions_.size() + failed_.size(), .offline = failed_.size()};
+  Counts counts{.held = partitions_.size() + failed_.size(), .offline = failed_.size(), .refills = refills_};
   for (const auto& [id, partition] : partitions_) {
     counts.led += partition->isLeader();
     counts.offline += partition->offlineReason().has_value();
@@ -383,7 +413,7 @@ void Partitions::durableHere(Partition& partition) {
 }
 
 kj::Own<FollowerSession> Partitions::serveFollower(Follower who) {
-  FollowerId id{.node = who.node, .incarnation = who.incarnation, .session = ++lastSession_};
+  FollowerId id{.node = who.node, .incarnation = who.incarnation, .session = ++lastSession_, .shard = who.shard};
   auto session = kj::heap<ServedFollower>(shard_, static_cast<ServedFollower::Home&>(*this), id);
   if (stopping_) {
     session->end("the node is stopping");
@@ -404,7 +434,8 @@ void Partitions::hearNoMore(const TopicIdPartition& id, ServedFollower& session)
 void Partitions::recognised(ServedFollower& session) {
   auto sessions = sessions_;
   for (auto& [number, other] : sessions) {
-    if (other->who().node == session.who().node && number < session.who().session)
+    if (other->who().node == session.who().node && other->who().shard == session.who().shard &&
+        number < session.who().session)
       other->end("the node has opened another session");
   }
 }

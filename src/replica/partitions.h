@@ -11,6 +11,7 @@
 #include "metadata/image.h"
 #include "metrics/registry.h"
 #include "replica/following.h"
+#include "replica/healer.h"
 #include "replica/in_sync.h"
 #include "replica/partition.h"
 #include "replica/reader.h"
@@ -37,9 +38,11 @@ struct WaitOn {
 struct Peers {
   LeaderSessions* leaders = nullptr;  // null: nothing is followed
   ProposeInSync propose;              // none: the in-sync replicas stay as they are
+  CopyFrom copy;                      // none: nothing is healed
+  Withdraw withdraw;
 };
 
-class Partitions final : private Partition::Watcher, private ServedFollower::Home {
+class Partitions final : private Partition::Watcher, private ServedFollower::Home, private Healer::Home {
  public:
   Partitions(Shard& shard, NodeId self, config::BrokerConfig config, storage::LogShard& logs,
              controller::MetadataFeed& feed, metrics::Registry& metrics);
@@ -51,6 +54,7 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
   void connect(Peers peers);
   // A session of a follower on this shard. The session may outlive this object, and is over then.
   kj::Own<FollowerSession> serveFollower(Follower who);
+  kj::Promise<Result<Buffer>> copy(const CopyRequest& request);
 
   // Null: this node holds no replica of it, or it is not on this shard, or it is still being opened. The pointer is
   // good until the end of the turn; what it returns as a promise is good for longer.
@@ -97,8 +101,9 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
   struct Counts {
     size_t held = 0;
     size_t led = 0;
-    size_t offline = 0;  // cannot be served: damaged, could not be opened, or the directory failed
-    uint64_t bytes = 0;  // of their logs
+    size_t offline = 0;    // cannot be served: damaged, could not be opened, or the directory failed
+    uint64_t bytes = 0;    // of their logs
+    uint64_t refills = 0;  // since the start
   };
   Counts counts() const;
 
@@ -122,6 +127,8 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
   void readable(Partition& partition, uint64_t bytes) override;
   void changed(Partition& partition) override;
   void startMoved(Partition& partition) override;
+  void ails(Partition& partition) override;
+  void refill(const TopicIdPartition& id) override;
   void written(Partition& partition) override;
   void lags(Partition& partition) override;
   void hasCandidate(Partition& partition) override;
@@ -140,8 +147,8 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
 
   void follow(const metadata::ImageRef& image, const metadata::Delta& delta);
   void take(const metadata::Topic& topic, int32_t index);
-  void drop(const metadata::Topic& topic, int32_t index, Error why);
-  kj::Promise<void> remove(TopicIdPartition id, TopicPartition name);
+  void drop(const metadata::Topic& topic, int32_t index, Error why, storage::Removal how = storage::Removal::unlink);
+  Co<void> remove(TopicIdPartition id, TopicPartition name, storage::Removal how = storage::Removal::unlink);
   void applySettings(const std::string& topic);
   kj::Promise<void> open(TopicIdPartition id, TopicPartition name);
   config::TopicSettings settingsOf(std::string_view topic) const;
@@ -181,6 +188,8 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
   Peers peers_;
   std::unique_ptr<InSync> inSync_;
   std::unique_ptr<Following> following_;
+  std::unique_ptr<Healer> healer_;
+  uint64_t refills_ = 0;
   Tasks tasks_;
   kj::Own<void> subscription_;  // last: follow() is not called once this is gone
 };

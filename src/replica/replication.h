@@ -74,6 +74,14 @@ struct FollowResponse {
   std::shared_ptr<void> buffer;  // the follower's side: what `bytes` lie in
 };
 
+// Any replica may ask any other for committed batches, to mend its own with. The answer: whole batches with good
+// checksums from the one that holds `from` on, none at the high watermark; corruptMessage when that one is bad there
+// too.
+struct CopyRequest {
+  TopicIdPartition id;
+  Offset from;
+};
+
 // The follower's way to one shard of its leader: implemented by peer/. Belongs to its shard. What is called arrives in
 // the order of the calls.
 class LeaderSession {
@@ -98,11 +106,12 @@ class LeaderSessions {
 struct Follower {
   NodeId node = kNoNode;
   Uuid incarnation;
+  int32_t shard = 0;  // its own: unless both nodes have equally many, several of them follow one of ours
 };
 
 // The leader's side of a session: implemented by replica/ (Partitions::serveFollower), called by peer/ on the shard
 // that the session is of, in the order in which the follower called. follow() rejects once the session is over (another
-// one of the same node, another incarnation, silence, the end of the process); its promise must be gone before the
+// one of the same shard, another incarnation, silence, the end of the process); its promise must be gone before the
 // session is.
 class FollowerSession {
  public:

@@ -68,6 +68,9 @@ void ServedFollower::take(const FollowRequest& request) {
     auto [found, isFirst] = places_.try_emplace(place.id);
     Kept& kept = found->second;
     if (isFirst || kept.place.leaderEpoch != place.leaderEpoch) kept.toldHighWatermark = kept.toldStart = Offset(-1);
+    if (kept.isAwaited && kept.place.from == place.from) {  // it could not use what it got
+      if (Partition* partition = home_->partitionOf(place.id)) partition->suspect(place.from);
+    }
     kept.place = place;
     kept.isNew = true;
     kept.isAwaited = false;

@@ -31,7 +31,7 @@ class ServedFollower final : public FollowerSession {
     virtual const metadata::Image& image() const = 0;
     virtual void hear(const TopicIdPartition& id, ServedFollower& session) = 0;
     virtual void hearNoMore(const TopicIdPartition& id, ServedFollower& session) = 0;
-    virtual void recognised(ServedFollower& session) = 0;  // earlier sessions of its node are over
+    virtual void recognised(ServedFollower& session) = 0;  // earlier sessions of its shard are over
     virtual void forget(ServedFollower& session) = 0;      // it is being destroyed
   };
 

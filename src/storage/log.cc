@@ -67,6 +67,8 @@ uint64_t Log::sizeBytes() const {
   return segments_.empty() ? 0 : sealedBytes_ + segments_.rbegin()->second.segment->size();
 }
 
+bool Log::hasSpace() const { return home_.writable; }
+
 LeaderEpoch Log::lastEpoch() const { return epochs_.latest().value_or(kNoLeaderEpoch); }
 
 void Log::setSettings(const config::TopicSettings& settings) {
@@ -309,7 +311,7 @@ void Log::advanceStart(Offset start, kj::Own<kj::PromiseFulfiller<Result<Offset>
     epochsDirty_ = true;
     startSideWork();
   }
-  while (!damaged_.empty() && damaged_.begin()->second <= start_) damaged_.erase(damaged_.begin());
+  while (!damaged_.empty() && damaged_.begin()->second.offsets.end <= start_) damaged_.erase(damaged_.begin());
   if (observer_ != nullptr) {
     tasks_.add(kj::evalLater([this, start] {
       if (observer_ != nullptr) observer_->startMoved(start);

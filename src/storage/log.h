@@ -39,6 +39,7 @@
 #include "runtime/file.h"
 #include "runtime/tasks.h"
 #include "storage/clean_job.h"
+#include "storage/damage.h"
 #include "storage/leader_epochs.h"
 #include "storage/producer_state.h"
 #include "storage/recovery.h"
@@ -103,6 +104,12 @@ struct ProducerView {  // as DescribeProducers lists it
   Offset transactionStart{-1};
 };
 
+enum class Mended : uint8_t {
+  done,
+  unfit,  // the copy is too short, or other bytes than were here
+  later,  // the log is busy, or the damage is not below the high watermark
+};
+
 // What the replica above wants to know. Called in a turn of the log's shard, never from inside a call into the log.
 class LogObserver {
  public:
@@ -133,6 +140,8 @@ class Log final : private Syncable {
   size_t segmentCount() const { return segments_.size(); }
   LeaderEpoch lastEpoch() const;                                                // of the last batch; -1: none
   const std::optional<std::string>& offlineReason() const { return offline_; }  // set: unusable, and why
+
+  bool hasSpace() const;  // false at the free-disk floor
 
   void setSettings(const config::TopicSettings& settings);  // takes effect with the next append
   // Where the replica's high watermark is: segments at or above it are never deleted, transactions whose marker is not
@@ -192,6 +201,12 @@ class Log final : private Syncable {
   // Deletes what retention.ms and retention.bytes allow now. The directory calls it regularly.
   void enforceRetention();
 
+  // A reader could not use what lies at this offset: the scrubber looks there first. Cheap, and may be wrong.
+  void suspect(Offset offset);
+  std::vector<OffsetRange> damage() const;  // found and not mended, ascending
+  // Writes another replica's committed batches, from `first` on, over the damage that begins there.
+  kj::Promise<Mended> mend(Offset first, Buffer copy);
+
   // What happened to it since it was opened; the gauges are as of the last refreshMetrics().
   metrics::PartitionMetrics& metrics() { return metrics_; }
   void refreshMetrics();
@@ -231,7 +246,7 @@ class Log final : private Syncable {
     WallMs lastAppend = kNoTimestamp;
     int64_t rollAfterMs = 0;
     WallMs firstTimestamp = kNoTimestamp;  // of its first batch, once it was asked for
-    uint64_t replacement = 0;              // by which clean it was put here; 0: none
+    uint64_t replacement = 0;              // by which clean or mend it was last changed; 0: none
   };
   using Segments = std::map<Offset, Held>;
 
@@ -294,18 +309,19 @@ class Log final : private Syncable {
 
   // scrubbing
   struct ScrubTarget {
-    uint64_t replacement = 0;
+    std::pair<uint64_t, uint64_t> version;  // another one after a cut, a compaction or a mend
     std::string path;
     std::string directory;
     SegmentFacts facts;
     uint32_t indexInterval = 0;
-    bool indexesChecked = false;
+    bool checksIndexes = false;
   };
-  std::optional<Offset> firstSealed() const;
-  std::optional<Offset> sealedAfter(Offset base) const;
-  std::optional<ScrubTarget> sealedForScrub(Offset base) const;
+  std::optional<Offset> segmentAfter(Offset base, bool orActive) const;
+  std::optional<ScrubTarget> scrubTarget(Offset offset);  // the segment that holds it; nullopt: not now
+  bool isUnchanged(const ScrubTarget& target);            // but for appends
   void indexesScrubbed(const SegmentFacts& facts, const IndexCounts& counts);
-  void damageFound(const SegmentFacts& facts, OffsetRange batch, const std::string& problem);
+  void damageFound(const ScrubTarget& target, const Damage& damage);
+  Co<Mended> mendNow(Offset first, std::shared_ptr<const Buffer> copy);
 
   // compaction
   struct CleanRange {
@@ -372,7 +388,7 @@ class Log final : private Syncable {
   metrics::PartitionMetrics metrics_;
   std::set<Offset> checking_;         // segments whose indexes a job looks at
   std::set<Offset> checkFailed_;      // and those where it failed
-  std::map<Offset, Offset> damaged_;  // batches that scrubbing found: first → end
+  std::map<Offset, Damage> damaged_;  // what scrubbing found, by first offset
 
   std::deque<std::unique_ptr<Pending>> pending_;
   std::vector<Queued> writes_;
@@ -411,7 +427,7 @@ class Log final : private Syncable {
   Offset syncedStable_{0};
   Offset cleanedTo_{0};              // everything below has been compacted once
   uint64_t cleanEpoch_;              // changes with every cut; unlike that of any other log of the shard
-  uint64_t replacements_ = 0;        // cleans' groups put in place
+  uint64_t replacements_ = 0;        // cleans' groups put in place, and mends
   std::optional<Offset> gapsBelow_;  // what the file `compacted` says, once it was asked for
   // Segments with these bases are about to be replaced: nobody else may touch them.
   std::optional<OffsetRange> replacing_;

@@ -247,6 +247,11 @@ void Log::sequence(std::unique_ptr<Pending> pending) {
 Result<void> Log::queueBatch(std::unique_ptr<Pending>& pending, MutableBytes bytes, bool last) {
   const Origin origin = pending->request.origin;
   record::BatchView batch(bytes);
+  // A follower takes what its leader took, when segments may have been larger.
+  if (origin != Origin::replica && bytes.size() > static_cast<uint64_t>(settings_.segmentBytes)) {
+    return failure(Error::recordListTooLarge, "a batch of {} bytes does not fit into a segment of {}", bytes.size(),
+                   settings_.segmentBytes);
+  }
   // First, since a roll writes what is queued, and if that fails producer state and offsets go back.
   // A log without segments may start within the first batch that its leader has: then it holds the whole of it.
   const bool isFirst = origin == Origin::replica && segments_.empty() && batch.baseOffset().value() >= 0 &&
@@ -389,10 +394,6 @@ std::optional<Failure> Log::noteGaps(Offset below) {
 
 // `batch`: from the base that a new segment would have to its last offset.
 std::optional<Failure> Log::makeRoom(uint64_t bytes, OffsetRange batch) {
-  if (bytes > static_cast<uint64_t>(settings_.segmentBytes)) {
-    return failure(Error::recordListTooLarge, "a batch of {} bytes does not fit into a segment of {}", bytes,
-                   settings_.segmentBytes);
-  }
   try {
     if (!segments_.empty()) ensureIndexes(*segments_.rbegin()->second.segment);
     if (!segments_.empty() && !mustRoll(segments_.rbegin()->second, bytes, batch.end)) return std::nullopt;

@@ -434,11 +434,12 @@ void LogDirectory::State::noteMarks(std::vector<std::pair<TopicPartition, Offset
   if (marksChanged && !writing) tasks.add(stored().catch_([](kj::Exception&&) {}));
 }
 
-Co<void> LogDirectory::State::removePartition(TopicPartition name, TopicId topic) {
+Co<void> LogDirectory::State::removePartition(TopicPartition name, TopicId topic, Removal how) {
   auto at = listed.find(name);
   bool isListed = at != listed.end() && at->second == topic;
   bool isOpen = open.contains(name) && open.at(name).topic == topic;
   if (isListed || isOpen) {
+    if (how == Removal::quarantine) co_await quarantine(nameOf(name), "is damaged");
     bool renamed = co_await renameDurably(nameOf(name), deletedName(topic, std::to_string(name.partition)));
     listed.erase(name);
     forgetOffsets(name);
@@ -507,8 +508,9 @@ Co<void> LogDirectory::State::writeChanges() {
     if (clean) changed.push_back({path(kCleanedFile), encodeCheckpoint(cleaned)});
     // Starts before the list: a listed partition without its start would show deleted records.
     if (start) changed.push_back({path(kStartsFile), encodeCheckpoint(starts)});
-    if (list) changed.push_back({path(kListFile), encodeList(listed)});
+    // Marks too: one that outlived its partition would make the next log of that name look cut short.
     if (mark) changed.push_back({path(kMarksFile), encodeCheckpoint(marks)});
+    if (list) changed.push_back({path(kListFile), encodeList(listed)});
     std::optional<kj::Exception> failed;
     for (int attempt = 0; attempt < 2; ++attempt) {
       failed.reset();
@@ -602,7 +604,7 @@ Co<void> LogDirectory::State::unlinkDirectory(std::string name) {
   });
 }
 
-Co<void> LogDirectory::State::quarantine(std::string name) {
+Co<void> LogDirectory::State::quarantine(std::string name, std::string_view why) {
   std::string to = co_await shard.run(Pool::sync, [&files = shard.files(), root = options.path, name] {
     std::string aside = root + "/" + std::string(kQuarantine);
     files.makeDirectory(aside);
@@ -614,7 +616,7 @@ Co<void> LogDirectory::State::quarantine(std::string name) {
     files.syncDirectory(root);
     return target;
   });
-  if (!to.empty()) shard.log().warning("quarantine", "{} is not known to this node: moved to {}", path(name), to);
+  if (!to.empty()) shard.log().warning("quarantine", "{} {}: moved to {}", path(name), why, to);
 }
 
 // A stop in the middle of the recovery that an unclean stop asked for: the rest of it is still to be done.

@@ -11,7 +11,7 @@
 //   cleaner-offset-checkpoint         how far compacted logs are compacted; without it that begins anew
 //   clean-shutdown                    there after a clean stop; removed durably before anything else is written
 //   reserve                           space that is given up when the disk is full at start
-//   quarantine/                       partition directories that nobody knows: moved aside, never deleted
+//   quarantine/                       partition directories that are unknown or damaged: moved aside, never deleted
 //   <topic>-<partition>/              a log; renamed to <topic id>-<partition>-delete when it is deleted
 //
 // LogDirectory lives on shard 0, which writes the files above; they are shared by all shards, so changes are posted to
@@ -59,6 +59,8 @@ struct DirectoryUsage {
   uint64_t totalBytes = 0;  // of the file system
   uint64_t availableBytes = 0;
 };
+
+enum class Removal : uint8_t { unlink, quarantine };  // what becomes of the files
 
 class ShardLogs;
 
@@ -110,6 +112,7 @@ class LogShard {
     uint64_t recoveredLogs = 0;
     uint64_t cutBytes = 0;        // by recovery, kept as .cut
     uint64_t damagedBatches = 0;  // found by scrubbing
+    uint64_t mendedBatches = 0;   // of these
     uint64_t scrubbedBytes = 0;
     uint64_t deletedSegments = 0;
     uint64_t refusedForSpace = 0;
@@ -144,7 +147,7 @@ class LogShard {
   // Deletes a partition's data for good: what is in flight fails with UNKNOWN_TOPIC_OR_PARTITION, the directory is
   // renamed, the list synced (then this resolves), the files unlinked off the loop. Fine if there are no files. Also
   // for a partition that is not open.
-  kj::Promise<void> remove(TopicPartition name, TopicId topic);
+  kj::Promise<void> remove(TopicPartition name, TopicId topic, Removal how = Removal::unlink);
 
   bool writable() const;  // false at the free-disk floor
   const std::optional<std::string>& offlineReason() const;

@@ -41,7 +41,7 @@ struct LogDirectory::State {
   Co<void> leave(uint32_t shard, std::vector<TopicPartition> closed);
   Co<OpenTicket> prepareOpen(TopicPartition name, TopicId topic);
   kj::Promise<void> list(TopicPartition name, TopicId topic);
-  Co<void> removePartition(TopicPartition name, TopicId topic);
+  Co<void> removePartition(TopicPartition name, TopicId topic, Removal how = Removal::unlink);
   kj::Promise<void> storeStart(TopicPartition name, Offset start);
   kj::Promise<void> storeMark(TopicPartition name, Offset mark);
   kj::Promise<void> storeCleaned(TopicPartition name, Offset cleanedTo);
@@ -64,7 +64,7 @@ struct LogDirectory::State {
   Co<void> trim(uint64_t bytes);
   size_t unrecovered() const;
   Co<void> unlinkDirectory(std::string name);
-  Co<void> quarantine(std::string name);
+  Co<void> quarantine(std::string name, std::string_view why = "is not known to this node");
   Co<bool> renameDurably(std::string from, std::string to);
   Co<void> discard(std::string directory, std::string as);
   std::optional<TopicId> topicOf(const std::string& directory) const;

@@ -81,9 +81,9 @@ Result<LogSlice> Log::read(Offset from, uint32_t bytesMax, Offset upTo, bool atL
   if (!damaged_.empty()) {
     auto bad = damaged_.upper_bound(from);
     if (bad != damaged_.end()) upper = std::min(upper, bad->first);
-    if (bad != damaged_.begin() && std::prev(bad)->second > from) {
+    if (bad != damaged_.begin() && std::prev(bad)->second.offsets.end > from) {
       return failure(Error::corruptMessage, "the batch [{}, {}) of {} is damaged on disk", std::prev(bad)->first,
-                     std::prev(bad)->second, name_);
+                     std::prev(bad)->second.offsets.end, name_);
     }
   }
   if (from >= upper || segments_.empty()) return LogSlice{.file = nullptr, .base = from, .end = from};
@@ -97,7 +97,10 @@ Result<LogSlice> Log::read(Offset from, uint32_t bytesMax, Offset upTo, bool atL
                                  .upper = std::min(upper, segment.end()),
                                  .bytesMax = bytesMax,
                                  .atLeastOneBatch = atLeastOne});
-      if (!found) return found.failure();
+      if (!found) {
+        suspect(from);
+        return found.failure();
+      }
       Slice& slice = *found;
       if (slice.length == 0 && slice.firstBatchBytes == 0) continue;
       return LogSlice{.file = slice.length > 0 ? std::move(slice.file) : nullptr,
@@ -213,52 +216,6 @@ Co<Result<TimestampedOffset>> Log::timeLookUp(int64_t timestamp) {
   }
   if (!found) co_return TimestampedOffset{};
   co_return TimestampedOffset{.offset = found->offset, .timestamp = found->timestamp, .epoch = found->epoch};
-}
-
-// --- scrubbing
-
-std::optional<Offset> Log::firstSealed() const {
-  if (segments_.size() < 2) return std::nullopt;
-  return segments_.begin()->first;
-}
-
-std::optional<Offset> Log::sealedAfter(Offset base) const {
-  auto at = segments_.upper_bound(base);
-  if (at == segments_.end() || std::next(at) == segments_.end()) return std::nullopt;
-  return at->first;
-}
-
-std::optional<Log::ScrubTarget> Log::sealedForScrub(Offset base) const {
-  auto at = segments_.find(base);
-  if (at == segments_.end() || std::next(at) == segments_.end() || replacing_) return std::nullopt;
-  const Segment& segment = *at->second.segment;
-  return ScrubTarget{.replacement = at->second.replacement,
-                     .path = segment.path(),
-                     .directory = context_.directory,
-                     .facts = segment.facts(),
-                     .indexInterval = context_.indexIntervalBytes,
-                     .indexesChecked = segment.indexesChecked()};
-}
-
-void Log::indexesScrubbed(const SegmentFacts& facts, const IndexCounts& counts) {
-  auto at = segments_.find(facts.base);
-  if (at == segments_.end() || at->second.segment->indexesChecked() || at->second.segment->size() != facts.size) return;
-  if (!counts.mended.empty()) {
-    home_.shard.log().warning("index-mended", "indexes of {} were mended: {}", at->second.segment->path(),
-                              counts.mended);
-  }
-  at->second.segment->adoptIndexes(counts);
-}
-
-void Log::damageFound(const SegmentFacts& facts, OffsetRange batch, const std::string& problem) {
-  auto at = segments_.find(facts.base);
-  if (at == segments_.end() || at->second.segment->size() != facts.size) return;
-  batch.end = std::min(batch.end, facts.end);
-  if (batch.end <= start_ || !damaged_.emplace(batch.first, batch.end).second) return;
-  ++home_.figures.damagedBatches;
-  home_.shard.log().error("batch-damaged", "{} {}: offsets [{}, {}) are not served any more",
-                          at->second.segment->path(), problem, batch.first, batch.end);
-  if (observer_ != nullptr) observer_->foundDamage(batch);
 }
 
 }  // namespace mq::storage

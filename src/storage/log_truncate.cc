@@ -75,6 +75,7 @@ Co<void> Log::truncateNow(Offset offset, kj::Own<kj::PromiseFulfiller<Result<voi
     if (holder.end() > offset && holder.base() < offset) {
       auto batch = holder.read({.offset = offset, .upper = holder.end(), .bytesMax = 1, .atLeastOneBatch = true});
       if (!batch) {
+        suspect(offset);
         failed = batch.failure();
       } else if (batch->length > 0) {
         offset = std::min(offset, batch->base);
@@ -98,6 +99,8 @@ Co<void> Log::truncateNow(Offset offset, kj::Own<kj::PromiseFulfiller<Result<voi
   durableEnd_ = std::min(durableEnd_, end_);
   highWatermark_ = std::min(highWatermark_, end_);
   held_.reset();
+  damaged_.erase(damaged_.lower_bound(end_), damaged_.end());
+  for (auto& [first, damage] : damaged_) damage.offsets.end = std::min(damage.offsets.end, end_);
   dropWaiters(end_, truncated(name_, offset));
   try {
     co_await removeSegmentsFrom(segments_.empty() || segments_.begin()->first < end_ ? end_

@@ -2,135 +2,127 @@
 
 #include <algorithm>
 
-#include "record/batch.h"
+#include "storage/damage.h"
 #include "storage/log.h"
-#include "storage/segment_scan.h"
 #include "storage/shard_logs.h"
 
 namespace mq::storage {
 namespace {
 
-constexpr uint64_t kPieceBytes = 1_MiB;
-
-struct Piece {
-  uint64_t next = 0;  // where the next piece begins
-  Offset nextOffset;
-  std::vector<OffsetRange> damaged;
-  std::vector<std::string> problems;
-};
-
-// From `at` on, about kPieceBytes: whole batches.
-Piece readPiece(const File& log, Offset base, uint64_t at, Offset nextOffset, uint64_t size) {
-  Piece piece{.next = at, .nextOffset = nextOffset, .damaged = {}, .problems = {}};
-  uint64_t stop = std::min(size, at + kPieceBytes);
-  while (piece.next < stop) {
-    // A scan ends at the first bad batch; its header tells where the next one is.
-    uint64_t from = piece.next;
-    ScanResult scan = scanSegment(log, base, {.from = from, .nextOffset = piece.nextOffset, .sizeMax = size},
-                                  [&](const record::BatchView& batch, uint64_t position) {
-                                    piece.next = position + batch.sizeBytes();
-                                    piece.nextOffset = batch.nextOffset();
-                                  });
-    if (scan.stop == ScanStop::end) break;
-    uint8_t header[record::Layout::kHeaderBytes];
-    uint64_t bad = scan.validEnd;
-    bool whole = bad + sizeof header <= size && log.read(bad, header) == sizeof header;
-    record::BatchView batch{Bytes(header)};
-    bool walkable = whole && scan.stop == ScanStop::badCrc && batch.baseOffset() >= scan.nextOffset &&
-                    bad + batch.sizeBytes() <= size;
-    piece.problems.push_back(fmt::format("at byte {}, offset {}: {}", bad, scan.nextOffset, scan.problem));
-    if (!walkable) {  // where the next batch begins is not known
-      piece.damaged.push_back({scan.nextOffset, Offset(INT64_MAX)});
-      piece.next = size;
-      break;
-    }
-    piece.damaged.push_back({batch.baseOffset(), batch.nextOffset()});
-    piece.next = bad + batch.sizeBytes();
-    piece.nextOffset = batch.nextOffset();
-  }
-  return piece;
-}
+constexpr uint32_t kPieceBytes = 1_MiB;
+constexpr Duration kSuspectEvery = 100ms;
 
 }  // namespace
 
-Scrubber::Scrubber(ShardLogs& logs) : logs_(logs), tasks_(logs.shard.log(), "scrub-failed") { restart(); }
-
-void Scrubber::restart() {
-  tasks_.cancelAll();
-  if (logs_.tuning.scrubBytesPerSecond > 0) tasks_.add(run());
+Scrubber::Scrubber(ShardLogs& logs)
+    : logs_(logs), passes_(logs.shard.log(), "scrub-failed"), looks_(logs.shard.log(), "scrub-failed") {
+  restart();
 }
 
-void Scrubber::stop() { tasks_.cancelAll(); }
+void Scrubber::restart() {
+  passes_.cancelAll();
+  if (logs_.tuning.scrubBytesPerSecond > 0) passes_.add(run());
+}
+
+void Scrubber::stop() {
+  passes_.cancelAll();
+  looks_.cancelAll();
+}
+
+Log* Scrubber::find(const TopicPartition& name) {
+  auto found = logs_.logs.find(name);
+  return found == logs_.logs.end() ? nullptr : found->second.get();
+}
 
 Co<void> Scrubber::run() {
+  Instant activeAt = logs_.shard.now() + logs_.options.scrubActiveEvery;
   while (true) {
-    Instant began = logs_.shard.now();
+    const Instant began = logs_.shard.now();
+    const bool active = began >= activeAt;
+    if (active) activeAt = began + logs_.options.scrubActiveEvery;
     // Logs and segments come and go while this goes on: always the next by name.
-    std::optional<TopicPartition> last;
-    while (true) {
-      auto at = last ? logs_.logs.upper_bound(*last) : logs_.logs.begin();
-      if (at == logs_.logs.end()) break;
-      last = at->first;
-      for (std::optional<Offset> base = at->second->firstSealed(); base;) {
+    for (auto at = logs_.logs.begin(); at != logs_.logs.end();) {
+      const TopicPartition name = at->first;
+      for (auto base = at->second->segmentAfter(Offset(-1), active); base;) {
         try {
-          co_await scrub(*last, *base);
-        } catch (...) {
-          kj::Exception reason = caughtException();  // most likely the segment was deleted meanwhile
-          logs_.shard.log().debug("scrub-failed", "{} at {}: {}", *last, *base, describe(reason));
+          co_await scrub(name, *base, Pace::bounded);
+        } catch (...) {  // most likely the segment was deleted meanwhile
+          logs_.shard.log().debug("scrub-failed", "{} at {}: {}", name, *base, describe(caughtException()));
         }
-        auto again = logs_.logs.find(*last);
-        base = again == logs_.logs.end() ? std::nullopt : again->second->sealedAfter(*base);
+        Log* log = find(name);
+        base = log ? log->segmentAfter(*base, active) : std::nullopt;
       }
+      at = logs_.logs.upper_bound(name);
     }
     co_await logs_.shard.after(std::max<Duration>(logs_.options.scrubPassMin - (logs_.shard.now() - began), 100ms));
   }
 }
 
-Co<void> Scrubber::scrub(TopicPartition name, Offset base) {
-  uint64_t at = 0;
-  Offset nextOffset = base;
-  std::optional<uint64_t> replacement;
-  while (true) {
-    auto found = logs_.logs.find(name);
-    if (found == logs_.logs.end() || found->second->unusable()) co_return;
-    Log& log = *found->second;
-    auto target = log.sealedForScrub(base);
-    if (!target || at >= target->facts.size) co_return;
-    if (replacement.value_or(target->replacement) != target->replacement) co_return;  // compacted meanwhile
-    replacement = target->replacement;
-    auto busy = log.scrubbing_;
-    Instant began = logs_.shard.now();
-    struct Outcome {
-      std::optional<IndexCounts> indexes;
-      Piece piece;
-    };
-    Outcome outcome =
-        co_await logs_.shard.run(Pool::background, [&system = logs_.shard.files(), target = *target, at, nextOffset] {
-          Outcome done;
-          if (!target.indexesChecked) {
-            done.indexes = checkIndexes(system, target.directory, target.facts, target.indexInterval);
-          }
-          FileRef file = system.open(target.path, OpenMode::read);
-          done.piece = readPiece(*file, target.facts.base, at, nextOffset, target.facts.size);
-          return done;
+// The segment that holds the offset, as long as it is now.
+Co<void> Scrubber::scrub(TopicPartition name, Offset offset, Pace pace) {
+  Log* log = find(name);
+  auto target = log ? log->scrubTarget(offset) : std::nullopt;
+  if (!target) co_return;
+  auto isUnchanged = [&] { return (log = find(name)) != nullptr && log->isUnchanged(*target); };
+  for (SegmentPlace at{0, target->facts.base}; at.position < target->facts.size && isUnchanged();) {
+    const Instant began = logs_.shard.now();
+    auto busy = log->scrubbing_;
+    const bool indexes = pace == Pace::bounded && at.position == 0 && target->checksIndexes;
+    auto [counts, piece] =
+        co_await logs_.shard.run(Pool::background, [&system = logs_.shard.files(), target = *target, at, indexes] {
+          std::optional<IndexCounts> counts;
+          if (indexes) counts = checkIndexes(system, target.directory, target.facts, target.indexInterval);
+          const bool dense = target.facts.base >= gapsBelow(system, target.directory);
+          return std::pair(counts,
+                           checkPiece(*system.open(target.path, OpenMode::read), target.facts, at, kPieceBytes, dense));
         });
     busy = nullptr;
-    found = logs_.logs.find(name);
-    if (found == logs_.logs.end()) co_return;
-    if (outcome.indexes) found->second->indexesScrubbed(target->facts, *outcome.indexes);
-    const Piece& piece = outcome.piece;
-    for (size_t i = 0; i < piece.damaged.size(); ++i) {
-      found->second->damageFound(target->facts, piece.damaged[i], piece.problems[i]);
-    }
-    uint64_t bytes = piece.next - at;
+    if (!isUnchanged()) co_return;
+    if (counts) log->indexesScrubbed(target->facts, *counts);
+    for (const Damage& damage : piece.damage) log->damageFound(*target, damage);
+    const uint64_t bytes = piece.next.position - at.position;
     logs_.figures.scrubbedBytes += bytes;
     at = piece.next;
-    nextOffset = piece.nextOffset;
-    Duration due = Duration(
-        static_cast<int64_t>(static_cast<double>(bytes) * 1e9 / static_cast<double>(logs_.tuning.scrubBytesPerSecond)));
-    Duration spent = logs_.shard.now() - began;
-    if (due > spent) co_await logs_.shard.after(due - spent);
+    if (pace == Pace::atOnce) continue;
+    const Duration due(static_cast<int64_t>(bytes * 1'000'000'000 / logs_.tuning.scrubBytesPerSecond));
+    if (Duration spent = logs_.shard.now() - began; due > spent) co_await logs_.shard.after(due - spent);
   }
+}
+
+// --- suspects
+
+void Scrubber::suspect(const TopicPartition& name, Offset offset) {
+  auto [at, isNew] = suspects_.try_emplace(name, offset);
+  at->second = std::min(at->second, offset);
+  if (isNew && suspects_.size() == 1) looks_.add(lookAtSuspects());
+}
+
+Co<void> Scrubber::lookAtSuspects() {
+  for (auto at = suspects_.begin(); !suspects_.empty(); at = suspects_.erase(at)) {
+    co_await logs_.shard.after(kSuspectEvery);
+    if (at == suspects_.end()) at = suspects_.begin();
+    const auto [name, offset] = *at;
+    try {
+      // Only a walk from the beginning of the segment knows which batch is the bad one.
+      if (!co_await looksGood(name, offset)) co_await scrub(name, offset, Pace::atOnce);
+    } catch (...) {
+      logs_.shard.log().warning("scrub-failed", "{} at {}: {}", name, offset, describe(caughtException()));
+    }
+  }
+}
+
+// What a reader gets there. Damage that is known already is no news.
+Co<bool> Scrubber::looksGood(TopicPartition name, Offset offset) {
+  Log* log = find(name);
+  auto holdsIt = [&](OffsetRange known) { return known.first <= offset && offset < known.end; };
+  if (!log || !log->scrubTarget(offset) || std::ranges::any_of(log->damage(), holdsIt)) co_return true;
+  auto slice = log->read(offset, kPieceBytes, log->end(), true);
+  if (!slice || !slice->file) co_return slice.errorCode() != Error::corruptMessage;
+  co_return co_await logs_.shard.run(Pool::background, [slice = *slice] {
+    const uint64_t end = slice.position + slice.length;
+    return scanSegment(*slice.file, slice.base, {.from = slice.position, .nextOffset = slice.base, .sizeMax = end})
+               .validEnd == end;
+  });
 }
 
 }  // namespace mq::storage

@@ -1,13 +1,16 @@
-// Scrubber: reads the sealed segments of one shard's logs over and over, at a bounded rate, and takes the checksum of
-// every batch, so that a bit that flips on the disk is found here and not by a consumer.
+// Scrubber: reads the segments of one shard's logs over and over, at a bounded rate, and takes the checksum of every
+// batch, so that a bit that flips on the disk is found here and not by a consumer.
 //
 // A batch that fails is not served from then on (Log::read answers CORRUPT_MESSAGE for it, what lies around stays
 // readable), named in the log with file and offset, counted, and told to the log's observer, who may fetch it from a
 // replica. On its way the indexes of segments that nobody has used yet are checked.
 //
-// One pass takes as long as Tuning::scrubBytesPerSecond says; passes begin at least Options::scrubPassMin apart.
-// Reading happens on Pool::background. Belongs to its shard.
+// One pass takes as long as Tuning::scrubBytesPerSecond says; passes begin at least Options::scrubPassMin apart, and
+// take the active segments along every Options::scrubActiveEvery. Suspects are looked at beside the passes, also when
+// there are none. Reading happens on Pool::background. Belongs to its shard.
 #pragma once
+#include <map>
+
 #include "runtime/shard.h"
 #include "runtime/tasks.h"
 
@@ -21,13 +24,19 @@ class Scrubber {
   explicit Scrubber(ShardLogs& logs);
   void restart();  // the rate is another
   void stop();
+  void suspect(const TopicPartition& name, Offset offset);  // as Log::suspect; of one log the lowest is kept
 
  private:
+  enum class Pace { bounded, atOnce };
+  Log* find(const TopicPartition& name);
   Co<void> run();
-  Co<void> scrub(TopicPartition name, Offset base);
+  Co<void> scrub(TopicPartition name, Offset offset, Pace pace);
+  Co<void> lookAtSuspects();
+  Co<bool> looksGood(TopicPartition name, Offset offset);
 
   ShardLogs& logs_;
-  Tasks tasks_;
+  std::map<TopicPartition, Offset> suspects_;  // the one that is being looked at, too
+  Tasks passes_, looks_;
 };
 
 }  // namespace mq::storage

@@ -137,7 +137,8 @@ class Segment {
   Result<Slice> read(const ReadWish& wish);
   // Position of the first batch that reaches `offset` (holds it, or is the next one); size() if there is none.
   Result<uint64_t> positionOf(Offset offset);
-  SegmentView view();  // flushes index entries first
+  void forgetReaders() { hints_ = {}; }  // where they stopped was learned from headers that have been mended since
+  SegmentView view();                    // flushes index entries first
   // Aborted transactions of this segment that overlap [first, end), appended in marker order. True: later segments need
   // not be asked. The entries must be there: see transactionsChecked().
   bool collectAborted(Offset first, Offset end, std::vector<AbortedTransaction>& into);

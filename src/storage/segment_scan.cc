@@ -208,7 +208,7 @@ ScanResult scanSegment(const File& log, Offset base, const ScanOptions& options,
   size_t ahead = options.checkCrc ? kScanPiece : 16 << 10;
   Buffer large;
 
-  while (result.validEnd < end) {
+  while (result.validEnd < std::min(end, options.until)) {
     uint64_t position = result.validEnd;
     uint64_t left = end - position;
     Bytes bytes = window.at(position, std::min<uint64_t>(Layout::kHeaderBytes, left), ahead);

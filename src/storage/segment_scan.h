@@ -38,6 +38,7 @@ struct ScanOptions {
   uint64_t sizeMax = UINT64_MAX;  // nothing behind this position is looked at
   bool checkCrc = true;           // false: headers only; the records are not read
   bool dense = false;             // no gaps between batches: true for a log that was never compacted
+  uint64_t until = UINT64_MAX;    // no batch is begun at or behind this position
 };
 
 struct ScanResult {

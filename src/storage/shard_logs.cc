@@ -129,11 +129,11 @@ Co<void> ShardLogs::openNow(TopicPartition name, TopicId topic, config::TopicSet
   answer.fulfill(Result<Log*>(opened));
 }
 
-kj::Promise<void> ShardLogs::remove(TopicPartition name, TopicId topic) {
-  return detached(tasks_, removeNow(std::move(name), topic));
+kj::Promise<void> ShardLogs::remove(TopicPartition name, TopicId topic, Removal how) {
+  return detached(tasks_, removeNow(std::move(name), topic, how));
 }
 
-Co<void> ShardLogs::removeNow(TopicPartition name, TopicId topic) {
+Co<void> ShardLogs::removeNow(TopicPartition name, TopicId topic, Removal how) {
   auto at = logs.find(name);
   if (at != logs.end() && at->second->topic() == topic) {
     std::unique_ptr<Log> log = std::move(at->second);
@@ -141,7 +141,8 @@ Co<void> ShardLogs::removeNow(TopicPartition name, TopicId topic) {
     sentMarks_.erase(name);
     co_await log->abandon();
   }
-  co_await shard.call(0, [&directory = directory_, name, topic] { return directory.removePartition(name, topic); });
+  co_await shard.call(
+      0, [&directory = directory_, name, topic, how] { return directory.removePartition(name, topic, how); });
 }
 
 kj::Promise<void> ShardLogs::close() { return closeNow(); }
@@ -194,6 +195,8 @@ void ShardLogs::tellDirty(uint32_t percent) {
   shard.post(0,
              [&directory = directory_, index = shard.index(), percent] { directory.dirtyPercents[index] = percent; });
 }
+
+void ShardLogs::suspect(const TopicPartition& name, Offset offset) { scrubber_->suspect(name, offset); }
 
 size_t ShardLogs::uncleanable() const { return compactor_->uncleanable(); }
 
@@ -351,7 +354,9 @@ std::vector<Log*> LogShard::logs() {
   return all;
 }
 
-kj::Promise<void> LogShard::remove(TopicPartition name, TopicId topic) { return logs_->remove(std::move(name), topic); }
+kj::Promise<void> LogShard::remove(TopicPartition name, TopicId topic, Removal how) {
+  return logs_->remove(std::move(name), topic, how);
+}
 bool LogShard::writable() const { return logs_->writable; }
 const std::optional<std::string>& LogShard::offlineReason() const { return logs_->offline; }
 void LogShard::onOffline(std::function<void(const std::string& reason)> call) {

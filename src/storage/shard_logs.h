@@ -33,7 +33,7 @@ class ShardLogs {
 
   // --- for LogShard
   kj::Promise<Result<Log*>> open(TopicPartition name, TopicId topic, config::TopicSettings settings);
-  kj::Promise<void> remove(TopicPartition name, TopicId topic);
+  kj::Promise<void> remove(TopicPartition name, TopicId topic, Removal how);
   kj::Promise<void> close();
 
   size_t uncleanable() const;
@@ -58,6 +58,7 @@ class ShardLogs {
   void giveClean(bool cleaned);
   void tellDirty(uint32_t percent);  // the dirty part of the dirtiest log
 
+  void suspect(const TopicPartition& name, Offset offset);
   void flushAtEndOfTurn(Log& log);
   void forget(Log& log);
 
@@ -83,7 +84,7 @@ class ShardLogs {
  private:
   Co<void> openNow(TopicPartition name, TopicId topic, config::TopicSettings settings,
                    kj::PromiseFulfiller<Result<Log*>>& answer);
-  Co<void> removeNow(TopicPartition name, TopicId topic);
+  Co<void> removeNow(TopicPartition name, TopicId topic, Removal how);
   Co<void> closeNow();
   Co<void> storeMarksRegularly();
   Co<void> syncPageCacheRegularly();

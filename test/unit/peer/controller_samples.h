@@ -97,7 +97,11 @@ class ControllerSamples {
                                          .mayChangeFactor = flag()};
       case 12: return UnregisterBrokerRequest{node()};
       case 13: return ChangeVoterRequest{.id = node(), .directory = id(), .isVoter = flag()};
-      default: return DescribeQuorumRequest{};
+      case 14: return DescribeQuorumRequest{};
+      default:
+        return WithdrawReplicasRequest{node(), number(), some<WithdrawReplicasRequest::Partition>([&] {
+                                         return WithdrawReplicasRequest::Partition{idPartition(), flag()};
+                                       })};
     }
   }
 

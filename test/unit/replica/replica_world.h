@@ -13,6 +13,7 @@
 
 #include "../storage/log_fixture.h"
 #include "controller/metadata_feed.h"
+#include "controller/planner.h"
 #include "metadata/record.h"
 #include "replica/partitions.h"
 #include "sim_world.h"
@@ -118,6 +119,7 @@ class ReplicaWorld {
       input.flags.push_back({std::move(name), std::move(value), "t"});
     };
     set("min.insync.replicas", std::to_string(topic_.minInSyncReplicas));
+    set("log.retention.ms", "-1");
     set("compression.type", "producer");
     set("durability", topic_.durability == config::Durability::fsync ? "fsync" : "page-cache");
     set("replica.lag.time.max.ms", "2000");
@@ -127,7 +129,10 @@ class ReplicaWorld {
     KJ_REQUIRE(config.has_value());
     it.partitions = std::make_unique<Partitions>(shard, NodeId(id), *config, *it.logs, *it.feed, *it.metrics);
     it.partitions->connect(
-        {.leaders = &it, .propose = [this](controller::AlterPartitionsRequest request) { return propose(request); }});
+        {.leaders = &it,
+         .propose = [this](controller::AlterPartitionsRequest request) { return propose(request); },
+         .copy = [this, id](NodeId from, CopyRequest request) { return copy(id, from.value(), request); },
+         .withdraw = [this](controller::WithdrawReplicasRequest request) { return withdraw(request); }});
     registerBroker(id);
   }
   Co<void> stop(int id) {
@@ -158,6 +163,11 @@ class ReplicaWorld {
   void heal() { cuts_.clear(); }
   bool isCut(int a, int b) const { return cuts_.contains(std::minmax(a, b)); }
   bool reportsAreLost = false;
+  Co<Result<Buffer>> copy(int to, int from, CopyRequest request) {
+    co_await shard.after(kLink);
+    if (isCut(to, from) || !node(from).partitions) co_return Error::networkException;
+    co_return co_await node(from).partitions->copy(request);
+  }
 
   // --- metadata: what the controller has committed
 
@@ -240,6 +250,15 @@ class ReplicaWorld {
     controller::AlterPartitionsResponse response;
     response.partitions.push_back({asked.id, result});
     return response;
+  }
+  Co<Result<controller::AlterPartitionsResponse>> withdraw(controller::WithdrawReplicasRequest request) {
+    co_await shard.after(kLink);
+    if (answers == Answers::lose) co_return Error::requestTimedOut;
+    auto plan = controller::Planner({}).withdrawReplicas({*image_, shard.random()}, request);
+    commit(plan.records);
+    state = *image_->partition(kPartition);
+    if (answers == Answers::takeAndLose) co_return Error::requestTimedOut;
+    co_return plan.response;
   }
   // To the one that waits.
   void answer(bool refuse) { waiting_->fulfill(Result<controller::AlterPartitionsResponse>(decide(refuse))); }
@@ -352,6 +371,7 @@ template <class Body>
 void withReplicas(int nodes, Body body, config::TopicSettings settings = {}, bool lead = true) {
   sim::SimWorld world({.seed = 1});
   sim::SimNode& node = world.addNode();
+  node.disk().setCapacity(1'000'000'000);
   bool done = false;
   world.run([&]() -> Co<void> {
     node.start(1, [&](Shard& shard) -> Co<void> {

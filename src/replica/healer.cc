@@ -1,0 +1,138 @@
+#include "replica/healer.h"
+
+#include <algorithm>
+
+#include "record/batch.h"
+
+namespace mq::replica {
+namespace {
+
+using storage::Mended;
+
+constexpr Duration kRoundEvery = 1s;
+constexpr int kUncommittedRoundsMax = 3;   // before the followers that cannot get past it leave the ISR
+constexpr size_t kPatchBytesMax = 16_MiB;  // with more damage in one place the replica is refilled
+
+Offset endOf(Bytes batches) {
+  Offset end{-1};
+  for (auto next = record::nextBatch(batches); next.kind == record::NextBatch::Kind::whole;
+       next = record::nextBatch(batches)) {
+    end = record::BatchView(next.batch).nextOffset();
+    batches = batches.subspan(next.sizeBytes);
+  }
+  return end;
+}
+
+}  // namespace
+
+Healer::Healer(Shard& shard, NodeId self, Home& home, CopyFrom copy, Withdraw withdraw)
+    : shard_(shard),
+      self_(self),
+      home_(home),
+      copy_(std::move(copy)),
+      withdraw_(std::move(withdraw)),
+      tasks_(shard.log(), "healer-failed") {}
+
+void Healer::ails(Partition& partition) {
+  const bool isNew = cases_.try_emplace(partition.id(), Case{partition.shared_from_this()}).second;
+  if (isNew && cases_.size() == 1) tasks_.add(serve());
+}
+
+Co<void> Healer::serve() {
+  co_await kj::evalLater([] {});  // not from within the partition
+  while (!cases_.empty()) {
+    controller::WithdrawReplicasRequest request{.broker = self_};
+    try {
+      for (auto& [id, ailing] : cases_) {
+        Partition& partition = *ailing.partition;
+        if (partition.offlineReason()) ailing.needsRefill = true;
+        if (!ailing.needsRefill) co_await mend(ailing);
+        if (ailing.needsRefill) partition.holdBack(true);
+        if (partition.takeLackOfSpace() || ailing.needsRefill) request.partitions.push_back({id, ailing.needsRefill});
+      }
+      if (!request.partitions.empty()) co_await withdraw(std::move(request));
+    } catch (...) {
+      shard_.log().warning("healing-failed", "{}", describe(caughtException()));
+    }
+    co_await shard_.after(kRoundEvery);
+    for (auto at = cases_.begin(); at != cases_.end();) {
+      Partition* now = home_.partitionOf(at->first);
+      if (now && now != at->second.partition.get()) at->second = {now->shared_from_this()};
+      at = now && now->ails() ? std::next(at) : cases_.erase(at);
+    }
+  }
+}
+
+Co<void> Healer::mend(Case& ailing) {
+  Partition& partition = *ailing.partition;
+  bool isLost = false;
+  for (OffsetRange damage : partition.damage()) {
+    if (damage.first >= partition.highWatermark()) {  // a follower's is cut or committed soon
+      if (partition.isLeader() && ++ailing.uncommittedRounds > kUncommittedRoundsMax) ailing.needsRefill = true;
+      break;
+    }
+    size_t others = 0, unfit = 0, damaged = 0;
+    Result<Mended> outcome = Mended::later;
+    for (NodeId node : std::vector(partition.replicas())) {
+      if (node == self_ || (outcome && *outcome == Mended::done)) continue;
+      outcome = co_await mendFrom(node, partition, damage);
+      ++others;
+      unfit += outcome && *outcome == Mended::unfit;
+      damaged += outcome.errorCode() == Error::corruptMessage;
+    }
+    if (outcome && *outcome == Mended::done) continue;
+    ailing.needsRefill |= unfit > 0;
+    isLost |= damaged == others;
+  }
+  partition.setBeyondRepair(isLost);
+  if (isLost) tell(ailing, "the same batch is damaged at every replica");
+}
+
+Co<Result<Mended>> Healer::mendFrom(NodeId node, Partition& partition, OffsetRange damage) {
+  Buffer copy;
+  // The log may start within the batch.
+  for (Offset from = std::max(damage.first, partition.logStart()); from < damage.end && copy.size() < kPatchBytesMax;) {
+    Result<Buffer> more = co_await copy_(node, {partition.id(), from});
+    if (!more) co_return more.failure();
+    const Offset end = endOf(*more);
+    if (end <= from) co_return Mended::later;
+    from = end;
+    copy.insert(copy.end(), more->begin(), more->end());
+    if (Mended outcome = co_await partition.mend(damage.first, copy); outcome != Mended::unfit) co_return outcome;
+  }
+  co_return copy.empty() ? Mended::later : Mended::unfit;
+}
+
+// Without an answer the replicas stay held back, and the next round asks again.
+Co<void> Healer::withdraw(controller::WithdrawReplicasRequest request) {
+  const metadata::Broker* self = home_.image().broker(self_);
+  if (self == nullptr) co_return;
+  request.brokerEpoch = self->epoch;
+  auto answer = co_await withdraw_(std::move(request));
+  if (!answer) co_return;
+  for (const auto& each : answer->partitions) {
+    auto found = cases_.find(each.id);
+    if (found != cases_.end() && home_.partitionOf(each.id) == found->second.partition.get())
+      withdrawn(found->second, each.result);
+  }
+}
+
+void Healer::withdrawn(Case& ailing, const Result<void>& outcome) {
+  Partition& partition = *ailing.partition;
+  if (!ailing.needsRefill) {
+    if (outcome) shard_.log().warning("replica-withdrawn", "{}: no space here, the others go on", partition.name());
+  } else if (!outcome) {
+    ailing.needsRefill = false;
+    partition.holdBack(false);
+    tell(ailing, fmt::format("{} {}", outcome.failure().error, outcome.failure().message));
+  } else if (home_.image().partition(partition.id())->leader != self_) {  // else an unclean election came between
+    home_.refill(partition.id());
+  }
+}
+
+void Healer::tell(Case& ailing, std::string why) {
+  if (std::exchange(ailing.told, why) != why)
+    shard_.log().error("replica-not-healed", "{}: {}", ailing.partition->name(), why);
+}
+
+}  // namespace mq::replica

@@ -1,0 +1,84 @@
+// Partition: what is wrong with it, and what it gives to others with which something is.
+#include <algorithm>
+
+#include "record/batch.h"
+#include "replica/partition.h"
+
+namespace mq::replica {
+namespace {
+
+constexpr uint32_t kCopyBytes = 1_MiB;
+constexpr uint32_t kRepeatsSuspect = 2;
+constexpr Duration kHandOverEvery = 30s;  // where all disks are full, leadership must not go round and round
+
+// Of the whole batches with good checksums at the beginning.
+size_t goodBytes(Bytes batches) {
+  for (size_t good = 0;;) {
+    record::NextBatch next = record::nextBatch(batches.subspan(good));
+    if (next.kind != record::NextBatch::Kind::whole || !record::BatchView(next.batch).crcOk()) return good;
+    good += next.sizeBytes;
+  }
+}
+
+}  // namespace
+
+bool Partition::ails() const {
+  return isHeldBack_ || (replicas_.size() > 1 && (offlineReason() || lacksSpace_ || !damage().empty()));
+}
+
+void Partition::callHealer() {
+  if (!stopped_ && ails()) watcher_.ails(*this);
+}
+
+void Partition::foundDamage(OffsetRange) { callHealer(); }
+
+std::vector<OffsetRange> Partition::damage() const { return log_ ? log_->damage() : std::vector<OffsetRange>(); }
+
+void Partition::suspect(Offset offset) {
+  if (log_) log_->suspect(offset);
+}
+
+// Bytes are sent unread, and the protocol has no word for a bad checksum; but a reader that meets one asks again.
+void Partition::noteRead(Offset from) {
+  repeatedReads_ = from == std::exchange(lastRead_, from) ? repeatedReads_ + 1 : 0;
+  if (repeatedReads_ >= kRepeatsSuspect) suspect(from);
+}
+
+kj::Promise<storage::Mended> Partition::mend(Offset first, Buffer copy) {
+  if (!log_) return storage::Mended::later;
+  return log_->mend(first, std::move(copy));
+}
+
+void Partition::holdBack(bool held) {
+  if (std::exchange(isHeldBack_, held) != held && !stopped_) watcher_.followAnew(*this);
+}
+
+void Partition::appendFailed(const Failure& why) {
+  if (why.error != Error::kafkaStorageError || stopped_ || !isInSync_ || log_->hasSpace()) return;
+  if (isLeader()) {
+    if (shard_.now() < handOverAfter_) return;
+    handOverAfter_ = shard_.now() + kHandOverEvery;
+  }
+  lacksSpace_ = true;
+  callHealer();
+}
+
+kj::Promise<Result<Buffer>> Partition::copy(Offset from) {
+  if (stopped_ || isCutting_) return Result<Buffer>(Error::notLeaderOrFollower);
+  Result<storage::LogSlice> slice = log_->read(from, kCopyBytes, highWatermark_, true);
+  if (!slice) return Result<Buffer>(slice.failure());
+  if (!slice->file) return Result<Buffer>(Buffer());
+  auto read = [slice = *slice] {
+    Buffer bytes(slice.length);
+    bytes.resize(slice.file->read(slice.position, bytes));
+    bytes.resize(goodBytes(bytes));
+    return bytes;
+  };
+  return shard_.run(Pool::read, read).then([self = shared_from_this(), from](Buffer&& bytes) -> Result<Buffer> {
+    if (!bytes.empty()) return std::move(bytes);
+    self->suspect(from);
+    return Error::corruptMessage;
+  });
+}
+
+}  // namespace mq::replica

@@ -1,0 +1,188 @@
+#include <doctest/doctest.h>
+
+#include "replica_world.h"
+
+namespace mq::replica {
+namespace {
+
+constexpr int kBatches = 6;  // of five records each
+
+std::string segmentOf(int node) { return fmt::format("/n{}/t-0/00000000000000000000.log", node); }
+std::string bytesOf(ReplicaWorld& w, int node) { return w.shard.files().readFile(segmentOf(node), 1_MiB); }
+bool isInQuarantine(ReplicaWorld& w, int node) {
+  return w.shard.files().exists(fmt::format("/n{}/quarantine/t-0", node));
+}
+size_t batchBytes() { return storage::makeBatch({.records = 5, .valueBytes = 20}).size(); }
+
+void flip(ReplicaWorld& w, int node, size_t batch, size_t byte = 70) {
+  const size_t at = batch * batchBytes() + byte;
+  const uint8_t flipped = bytesOf(w, node).at(at) ^ 0x10;
+  w.shard.files().open(segmentOf(node), OpenMode::readWrite)->write(at, Bytes(&flipped, 1));
+}
+
+Co<void> fill(ReplicaWorld& w) {
+  for (int i = 0; i < kBatches; ++i) w.produce(1, 5);
+  co_await w.sleep(1s);
+}
+
+// With its only segment gone while it was down.
+Co<void> comeBackDamaged(ReplicaWorld& w, int node) {
+  co_await w.stop(node);
+  w.shard.files().remove(segmentOf(node));
+  w.start(node);
+  co_await w.opened();
+}
+
+Error read(ReplicaWorld& w, int node, int64_t from) {
+  return w.partition(node).fetch({.from = Offset(from), .bytesMax = 1_MiB, .followerMayServe = true}).error;
+}
+
+}  // namespace
+
+TEST_CASE("Healer: a flipped bit in any field is mended in place, at leader and follower, and nobody moves") {
+  withReplicas(3, [](ReplicaWorld& w) -> Co<void> {
+    co_await fill(w);
+    REQUIRE(w.log(1).roll());
+    REQUIRE(w.log(2).roll());
+    for (int node : {1, 2}) w.node(node).directory->tune({.freeBytesMin = 0});
+    const std::string good = bytesOf(w, 3);
+    for (size_t byte = 0; byte < 70; ++byte) {
+      if (byte >= 12 && byte < 16) continue;  // the leader epoch, of which only another replica knows better
+      flip(w, 1, byte % kBatches, byte);
+      flip(w, 2, (byte + 3) % kBatches, byte);
+      co_await w.sleep(12s);
+      CHECK_MESSAGE((bytesOf(w, 1) == good && bytesOf(w, 2) == good), byte);
+    }
+    CHECK(w.state.partitionEpoch == 1);
+    CHECK(w.content(1) == w.content(3));
+  });
+}
+
+TEST_CASE("Healer: two replicas that are damaged in different places mend each other") {
+  withReplicas(2, [](ReplicaWorld& w) -> Co<void> {
+    co_await fill(w);
+    const std::string good = bytesOf(w, 1);
+    w.shard.files().open(segmentOf(1), OpenMode::readWrite)->write(100, Buffer(2 * batchBytes(), 0));
+    flip(w, 2, 4);
+    for (int node : {1, 2})
+      for (int i = 0; i < 3; ++i) read(w, node, 0);  // as a consumer that meets a bad checksum
+    co_await w.sleep(4s);
+    CHECK((bytesOf(w, 1) == good && bytesOf(w, 2) == good));
+    CHECK(w.state.partitionEpoch == 1);
+  });
+}
+
+TEST_CASE("Healer: readers try again while there is hope, and hear of it when no replica has the batch") {
+  withReplicas(2, [](ReplicaWorld& w) -> Co<void> {
+    co_await fill(w);
+    for (int node : {1, 2}) flip(w, node, 2);
+    w.isolate(1);
+    w.partition(1).suspect(Offset(0));
+    co_await w.sleep(500ms);
+    CHECK(read(w, 1, 10) == Error::kafkaStorageError);
+    w.heal();
+    co_await w.sleep(10s);
+    CHECK(read(w, 1, 10) == Error::corruptMessage);
+    CHECK(read(w, 1, 15) == Error::none);
+    CHECK(!(isInQuarantine(w, 1) || isInQuarantine(w, 2)));
+  });
+}
+
+TEST_CASE("Healer: a leader's bad batch does not spread, and the follower that refuses it gets it mended") {
+  withReplicas(3, [](ReplicaWorld& w) -> Co<void> {
+    w.isolate(3);
+    w.setIsr({1, 2});
+    co_await fill(w);
+    flip(w, 1, 3);
+    w.heal();
+    CHECK(co_await w.within(5s, [&] { return w.isr() == "1 2 3"; }));
+    CHECK((bytesOf(w, 1) == bytesOf(w, 2) && bytesOf(w, 3) == bytesOf(w, 2)));
+  });
+}
+
+TEST_CASE("Healer: a leader with a bad batch that nobody else has got hands over") {
+  withReplicas(3, [](ReplicaWorld& w) -> Co<void> {
+    co_await fill(w);
+    w.answers = ReplicaWorld::Answers::refuse;  // the ISR stays
+    w.isolate(1);
+    auto sent = w.produce(1, 5);
+    co_await w.sleep(100ms);
+    flip(w, 1, kBatches);
+    w.heal();
+    co_await w.sleep(10s);
+    CHECK(sent.error() == Error::notLeaderOrFollower);
+    CHECK(w.state.leader == NodeId(2));
+    CHECK(bytesOf(w, 1) == bytesOf(w, 2));
+  });
+}
+
+TEST_CASE("Healer: where the good copy is other bytes, the replica is refilled and its files are kept") {
+  withReplicas(2, [](ReplicaWorld& w) -> Co<void> {
+    w.isolate(1);
+    for (int node : {1, 2}) {  // as compaction leaves them
+      Buffer batch = storage::makeBatch({.records = 5, .valueBytes = 20u * node});
+      record::setLeaderEpoch(batch, LeaderEpoch(1));
+      CHECK((co_await w.log(node).append({.bytes = batch, .origin = storage::Origin::replica})).has_value());
+    }
+    w.heal();
+    co_await fill(w);
+    flip(w, 1, 0);
+    w.partition(1).suspect(Offset(0));
+    co_await w.sleep(5s);
+    CHECK(isInQuarantine(w, 1));
+    CHECK(bytesOf(w, 1) == bytesOf(w, 2));
+    CHECK(w.isr() == "2 1");
+  });
+}
+
+TEST_CASE("Healer: a log that is shorter than its durable mark is given up only when that is known to be committed") {
+  withReplicas(3, [](ReplicaWorld& w) -> Co<void> {
+    co_await fill(w);
+    w.answers = ReplicaWorld::Answers::lose;
+    co_await comeBackDamaged(w, 1);
+    co_await w.sleep(3s);
+    CHECK(!isInQuarantine(w, 1));
+    w.answers = ReplicaWorld::Answers::takeAndLose;
+    co_await w.sleep(3s);
+    CHECK(w.isr() == "2 3");
+    CHECK(!isInQuarantine(w, 1));
+    w.answers = ReplicaWorld::Answers::take;
+    CHECK(co_await w.within(5s, [&] { return w.isr() == "2 3 1"; }));
+    CHECK(isInQuarantine(w, 1));
+    CHECK(bytesOf(w, 1) == bytesOf(w, 2));
+  });
+}
+
+TEST_CASE("Healer: the last replica that was in sync gives up nothing") {
+  withReplicas(2, [](ReplicaWorld& w) -> Co<void> {
+    w.isolate(2);
+    w.setIsr({1});
+    co_await fill(w);
+    co_await comeBackDamaged(w, 1);
+    w.heal();
+    co_await w.sleep(10s);
+    CHECK(w.isr() == "1");
+    CHECK(!isInQuarantine(w, 1));
+    CHECK(read(w, 1, 0) == Error::kafkaStorageError);
+  });
+}
+
+TEST_CASE("Healer: a leader without space hands over, holds nobody up, and comes back with its log") {
+  withReplicas(3, [](ReplicaWorld& w) -> Co<void> {
+    co_await fill(w);
+    w.node(1).directory->tune({.freeBytesMin = UINT64_MAX, .freePercentMin = 100});
+    co_await w.sleep(2s);
+    auto refused = w.produce(1, 5);
+    co_await w.sleep(100ms);
+    CHECK(refused.error() == Error::kafkaStorageError);
+    REQUIRE(w.state.leader == NodeId(2));
+    auto sent = w.produce(2, 5);
+    co_await w.sleep(1500ms);
+    CHECK(sent.error() == Error::none);
+    w.node(1).directory->tune({.freeBytesMin = 0});
+    CHECK(co_await w.within(5s, [&] { return w.isr() == "2 3 1"; }));
+    CHECK(!isInQuarantine(w, 1));
+  });
+}
+
+}  // namespace mq::replica
