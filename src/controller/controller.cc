@@ -427,10 +427,11 @@ class Controller::Impl final : public StateMachine {
     Instant balanceAt = shard_.now() + balanceEvery();
     while (leadsIn_ == term && !isStopping_) {
       co_await fenceGone();
-      // Who is drained by now, or was and leads again since nobody else could.
-      if (isLeading_ && std::exchange(drainedAt_, decided_->offset()) != decided_->offset() &&
-          planner_.hasDrained(*decided_))
-        std::ignore = co_await decide([&](Now now) { return planner_.drain(now); });
+      if (isLeading_ && std::exchange(reviewedAt_, decided_->offset()) != decided_->offset()) {
+        std::ignore = co_await decide([&](Now now) { return planner_.electUnclean(now); });
+        // Who is drained by now, or was and leads again since nobody else could.
+        if (planner_.hasDrained(*decided_)) std::ignore = co_await decide([&](Now now) { return planner_.drain(now); });
+      }
       if (settings_.leaderRebalance && shard_.now() >= balanceAt) {
         balanceAt = shard_.now() + balanceEvery();
         if (isLeading_) {
@@ -761,9 +762,9 @@ class Controller::Impl final : public StateMachine {
   ImageRef decided_;           // leading: with what is on its way
   std::deque<Decided> queue_;  // leading: that, by index
   bool isPublishing_ = false, isStopping_ = false;
-  bool isLeading_ = false;  // and has taken up its office
-  int64_t leadsIn_ = 0;     // term; 0: does not lead
-  int64_t drainedAt_ = -1;  // leading: the image that was looked at for drained brokers
+  bool isLeading_ = false;   // and has taken up its office
+  int64_t leadsIn_ = 0;      // term; 0: does not lead
+  int64_t reviewedAt_ = -1;  // leading: the image in which leaders were last held against the settings
   size_t performing_ = 0;
   kj::Own<kj::PromiseFulfiller<void>> idle_;  // stop() waits for them
   std::map<NodeId, Instant> heard_;           // leading: when each broker's session was renewed

@@ -15,12 +15,6 @@ void insert(std::vector<NodeId>& nodes, NodeId node) {
   if (!has(nodes, node)) nodes.push_back(node);
 }
 
-// While the ISR is large enough the high watermark moves on, and who is not in it falls behind.
-void trimEligible(Partition& partition, const PartitionRules& rules) {
-  if (partition.isr.size() >= rules.minInSync) partition.eligibleLeaders.clear();
-  std::erase_if(partition.eligibleLeaders, [&](NodeId node) { return has(partition.isr, node); });
-}
-
 }  // namespace
 
 bool isDrained(const metadata::Image& image, NodeId node) {
@@ -42,6 +36,12 @@ MayLead mayLead(const metadata::Image& image, NodeId node) {
   return broker ? mayLead(image, *broker) : MayLead::no;
 }
 
+void Elections::trimEligible(Partition& partition, const PartitionRules& rules) {
+  if (partition.isr.size() >= rules.minInSync) partition.eligibleLeaders.clear();
+  std::erase_if(partition.eligibleLeaders,
+                [&](NodeId node) { return has(partition.isr, node) || !has(partition.replicas, node); });
+}
+
 void Elections::setLeader(Partition& partition, NodeId leader) {
   if (leader == kNoNode && partition.leader != kNoNode) partition.lastKnownEligible = {partition.leader};
   if (leader != kNoNode) partition.lastKnownEligible.clear();
@@ -58,10 +58,12 @@ void Elections::leave(Partition& partition, NodeId broker, const PartitionRules&
 }
 
 void Elections::doubt(Partition& partition, NodeId broker, bool lostAll) {
-  if (partition.replicas.size() == 1 && !lostAll) return;  // what it has is all there is
+  if (partition.replicationFactor() == 1 && partition.isr == std::vector{broker} && !lostAll)
+    return;  // what it has is all there is
   std::erase(partition.isr, broker);
   std::erase(partition.eligibleLeaders, broker);
   if (partition.leader == broker) setLeader(partition, kNoNode);
+  if (lostAll) std::erase(partition.lastKnownEligible, broker);
 }
 
 bool Elections::elect(Partition& partition, const Judge& judge, const PartitionRules& rules) {
@@ -89,7 +91,9 @@ bool Elections::elect(Partition& partition, const Judge& judge, const PartitionR
     return true;
   }
   if (rules.unclean) {
-    if (NodeId node = best(partition.replicas); node != kNoNode) {
+    NodeId node = best(partition.lastKnownEligible);  // who led last lacks least
+    if (node == kNoNode) node = best(partition.replicas);
+    if (node != kNoNode) {
       partition.isr = {node};
       partition.eligibleLeaders.clear();
       setLeader(partition, node);
@@ -134,7 +138,6 @@ bool Elections::finishReassignment(Partition& partition, const Judge& judge, con
   PartitionRules fewer = rules;
   fewer.minInSync = std::min(rules.minInSync, target.size());
   setInSync(partition, partition.isr, fewer);
-  std::erase_if(partition.eligibleLeaders, [&](NodeId node) { return !has(target, node); });
   std::erase_if(partition.lastKnownEligible, [&](NodeId node) { return !has(target, node); });
   if (!has(target, partition.leader)) {
     setLeader(partition, kNoNode);
@@ -170,7 +173,7 @@ std::vector<metadata::Record> Elections::change(const Wanted& wanted, const Edit
       if (!wanted(now)) continue;
       Partition next = now;
       if (!settings) settings = settingsOf(*topic);
-      edit(next, rulesOf(*settings, now.replicas.size()));
+      edit(next, rulesOf(*settings, now.replicationFactor()));
       changes.add(*topic, i, std::move(next));
     }
   }
@@ -181,7 +184,9 @@ void PartitionChanges::add(const metadata::Topic& topic, int32_t index, Partitio
   const Partition& now = *topic.partition(index);
   if (next == now && !always) return;
   next.partitionEpoch = now.partitionEpoch + 1;
-  if (next.leaderEpoch > now.leaderEpoch) next.leaderEpoch = now.leaderEpoch + 1;  // whoever led in between
+  // A replica that goes deletes its log: should it be added again, nothing may count that it said before.
+  const bool losesReplica = std::ranges::any_of(now.replicas, [&](NodeId node) { return !has(next.replicas, node); });
+  if (losesReplica || next.leaderEpoch > now.leaderEpoch) next.leaderEpoch = now.leaderEpoch + 1;
   if (topic.id != topic_ || index != next_) {
     records_.push_back(metadata::PartitionsRecord{topic.id, index, {}, {}});
     topic_ = topic.id;

@@ -54,6 +54,8 @@ class Elections {
   static void setLeader(metadata::Partition& partition, NodeId leader);
   // The leader's proposal was found right.
   static void setInSync(metadata::Partition& partition, std::vector<NodeId> isr, const PartitionRules& rules);
+  // While the ISR is large enough the high watermark moves on, and who is not in it falls behind.
+  static void trimEligible(metadata::Partition& partition, const PartitionRules& rules);
   // Ends a reassignment when all its new replicas are in sync. False: it goes on, or there is none.
   static bool finishReassignment(metadata::Partition& partition, const Judge& judge, const PartitionRules& rules);
 

@@ -55,6 +55,8 @@ class Planner {
   Plan<Result<BrokerState>> heartbeat(Now now, const BrokerHeartbeat& beat) const;
   Plan<std::monostate> fence(Now now, const std::vector<NodeId>& brokers) const;
   Plan<Result<void>> unregisterBroker(Now now, const UnregisterBrokerRequest& request) const;
+  // Partitions without a leader whose topics have come to allow an unclean one.
+  Plan<std::monostate> electUnclean(Now now) const;
   // What drained brokers lead goes to others, where another may lead it.
   static bool hasDrained(const metadata::Image& image);
   Plan<std::monostate> drain(Now now) const;
@@ -74,6 +76,8 @@ class Planner {
   config::BrokerConfig effective(const metadata::Image& image) const;
 
  private:
+  std::vector<metadata::Record> withEligibleTrimmed(Now now, std::vector<metadata::Record> configs) const;
+
   PlannerOptions options_;
 };
 

@@ -188,6 +188,18 @@ Plan<Result<void>> Planner::unregisterBroker(Now now, const UnregisterBrokerRequ
   return {{}, {metadata::RemoveBrokerRecord{request.id.value(), {}}}};
 }
 
+Plan<std::monostate> Planner::electUnclean(Now now) const {
+  if (now.space == Space::none) return {};
+  config::BrokerSettings settings = effective(now.image).settings();
+  auto alive = [&](NodeId node) { return mayLead(now.image, node); };
+  return {{},
+          Elections(now.image, settings)
+              .change([](const Partition& partition) { return partition.leader == kNoNode; },
+                      [&](Partition& partition, const PartitionRules& rules) {
+                        Elections::elect(partition, alive, rules);
+                      })};
+}
+
 bool Planner::hasDrained(const Image& image) {
   return std::ranges::any_of(image.brokers(), [&](const auto& row) { return isDrained(image, row.first); });
 }

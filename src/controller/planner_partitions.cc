@@ -70,7 +70,7 @@ Plan<AlterPartitionsResponse> Planner::alterPartitions(Now now, const AlterParti
       if (auto ok = checkProposal(now.image, request.broker, *present, asked); !ok) return ok;
       if (now.space == Space::none) return noSpace();
       Partition next = *present;
-      PartitionRules rules = elections.rulesOf(*topic, next.replicas.size());
+      PartitionRules rules = elections.rulesOf(*topic, next.replicationFactor());
       std::vector<NodeId> isr;
       for (const InSyncReplica& member : asked.isr) isr.push_back(member.node);
       Elections::setInSync(next, std::move(isr), rules);
@@ -98,7 +98,7 @@ Plan<AlterPartitionsResponse> Planner::withdrawReplicas(Now now, const WithdrawR
     if (!present || !has(present->replicas, request.broker)) return Error::notLeaderOrFollower;
     if (now.space == Space::none) return noSpace();
     TopicRef topic = now.image.topic(asked.id.topic);
-    const PartitionRules rules = elections.rulesOf(*topic, present->replicas.size());
+    const PartitionRules rules = elections.rulesOf(*topic, present->replicationFactor());
     if (!asked.isDamaged && (!has(present->isr, request.broker) || present->isr.size() <= rules.minInSync))
       return failure(Error::notEnoughReplicas, "in sync are {}", fmt::join(present->isr, ","));
     Partition next = *present;
@@ -117,6 +117,20 @@ Plan<AlterPartitionsResponse> Planner::withdrawReplicas(Now now, const WithdrawR
   return plan;
 }
 
+// A leader that hears of a lower minimum commits without those that were eligible, so they go with the same entry.
+std::vector<metadata::Record> Planner::withEligibleTrimmed(Now now, std::vector<metadata::Record> configs) const {
+  auto isMinimum = [](const metadata::Record& record) {
+    return std::get<metadata::ConfigRecord>(record).name == "min.insync.replicas";
+  };
+  if (std::ranges::none_of(configs, isMinimum)) return configs;
+  auto next = metadata::apply(std::make_shared<const Image>(now.image), configs, now.index, now.image.epoch()).image;
+  config::BrokerSettings settings = effective(*next).settings();
+  auto hasEligible = [](const Partition& partition) { return !partition.eligibleLeaders.empty(); };
+  std::ranges::move(Elections(*next, settings).change(hasEligible, Elections::trimEligible),
+                    std::back_inserter(configs));
+  return configs;
+}
+
 Plan<ElectLeadersResponse> Planner::electLeaders(Now now, const ElectLeadersRequest& request) const {
   Plan<ElectLeadersResponse> plan;
   config::BrokerSettings settings = effective(now.image).settings();
@@ -125,7 +139,7 @@ Plan<ElectLeadersResponse> Planner::electLeaders(Now now, const ElectLeadersRequ
   auto elect = [&](const metadata::Topic& topic, int32_t index) -> Result<void> {
     const Partition& present = *topic.partition(index);
     Partition next = present;
-    PartitionRules rules = elections.rulesOf(topic, next.replicas.size());
+    PartitionRules rules = elections.rulesOf(topic, next.replicationFactor());
     if (request.unclean) {
       if (present.leader != kNoNode)
         return failure(Error::electionNotNeeded, "Leader election not needed for topic partition.");
@@ -184,14 +198,14 @@ Plan<AlterReassignmentsResponse> Planner::alterReassignments(Now now, const Alte
       if (!has(next.adding, node)) back.push_back(node);
     for (NodeId node : next.isr)
       if (has(back, node)) isr.push_back(node);
-    if (isr.empty() && next.eligibleLeaders.empty())
+    auto takesOver = [&](NodeId node) { return has(back, node) && alive(node) != MayLead::no; };
+    if (isr.empty() && std::ranges::none_of(next.eligibleLeaders, takesOver))
       return failure(Error::invalidReplicaAssignment,
                      "Of the replicas before the reassignment none is in sync: it cannot be cancelled now.");
     next.replicas = back;
     next.adding.clear();
     next.removing.clear();
     next.directories.clear();
-    std::erase_if(next.eligibleLeaders, [&](NodeId node) { return !has(back, node); });
     Elections::setInSync(next, isr, rules);
     if (next.leader != kNoNode && !has(back, next.leader)) Elections::setLeader(next, kNoNode);
     Elections::elect(next, alive, rules);
@@ -234,7 +248,6 @@ Plan<AlterReassignmentsResponse> Planner::alterReassignments(Now now, const Alte
     next.adding = adding;
     next.removing = removing;
     next.directories.clear();
-    std::erase_if(next.eligibleLeaders, [&](NodeId node) { return !has(all, node); });
     Elections::setInSync(next, isr, rules);
     if (next.leader != kNoNode && !has(all, next.leader)) Elections::setLeader(next, kNoNode);
     Elections::elect(next, alive, rules);
@@ -252,7 +265,7 @@ Plan<AlterReassignmentsResponse> Planner::alterReassignments(Now now, const Alte
       if (decided.contains(key)) return failure(Error::invalidRequest, "The partition is named twice.");
       if (now.space != Space::plenty && asked.replicas) return noSpace();
       Partition next = *present;
-      PartitionRules rules = elections.rulesOf(*topic, next.replicas.size());
+      PartitionRules rules = elections.rulesOf(*topic, next.replicationFactor());
       if (auto ok = asked.replicas ? reassign(next, *asked.replicas, rules) : cancel(next, rules); !ok) return ok;
       decided.emplace(std::move(key), std::move(next));
       return {};

@@ -34,6 +34,9 @@ struct Partition {
   std::vector<NodeId> adding;  // of a reassignment under way
   std::vector<NodeId> removing;
   std::vector<Uuid> directories;  // one per replica; empty: not told
+
+  // Those that are being added do not count: a reassignment changes it only when all its replicas are in sync.
+  size_t replicationFactor() const { return replicas.size() - adding.size(); }
   friend bool operator==(const Partition&, const Partition&) = default;
 };
 using PartitionRef = std::shared_ptr<const Partition>;

@@ -52,6 +52,7 @@ void Partition::setAssignment(const metadata::Partition& assignment) {
   leader_ = assignment.leader;
   leaderEpoch_ = assignment.leaderEpoch;
   replicas_ = assignment.replicas;
+  adding_ = assignment.adding;
   isInSync_ = std::ranges::count(assignment.isr, self_) > 0;
   callHealer();
   if (isLeader()) {

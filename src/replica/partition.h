@@ -251,7 +251,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   Error unserved(LeaderEpoch currentLeaderEpoch) const;
   Error epochProblem(LeaderEpoch currentLeaderEpoch) const;
   std::optional<Failure> lost(uint64_t reign) const;
-  size_t inSyncNeeded() const { return config::inSyncNeeded(settings_, replicas_.size()); }
+  size_t inSyncNeeded() const { return config::inSyncNeeded(settings_, replicas_.size() - adding_.size()); }
   // Where the records of an epoch end here, of our leader epoch or an earlier one; -1: nothing is known of it.
   EpochEnd boundaryOf(LeaderEpoch epoch) const;
   bool isFollower() const { return !stopped_ && leader_ != self_ && leader_ != kNoNode; }
@@ -286,6 +286,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   NodeId leader_ = kNoNode;
   LeaderEpoch leaderEpoch_ = kNoLeaderEpoch;
   std::vector<NodeId> replicas_;
+  std::vector<NodeId> adding_;
   bool isInSync_ = false;
   config::TopicSettings settings_;
 

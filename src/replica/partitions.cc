@@ -96,6 +96,10 @@ void Partitions::follow(const metadata::ImageRef& image, const metadata::Delta& 
     config_ = controller::configOf(self_, started_, *image);
     for (auto& [id, partition] : partitions_) partition->setSettings(settingsOf(partition->name().topic));
   }
+  // Settings first: a smaller ISR must not meet a min.insync.replicas that was raised before it.
+  for (const metadata::ConfigResource& resource : delta.configs) {
+    if (resource.type == metadata::ResourceType::topic) applySettings(resource.name);
+  }
   for (const metadata::TopicRef& topic : delta.deleted) {
     for (int32_t i = 0; i < topic->partitionCount(); ++i) drop(*topic, i, Error::unknownTopicOrPartition);
   }
@@ -104,9 +108,6 @@ void Partitions::follow(const metadata::ImageRef& image, const metadata::Delta& 
   }
   for (const metadata::Delta::ChangedTopic& changed : delta.changed) {
     for (int32_t i : changed.partitions) take(*changed.after, i);
-  }
-  for (const metadata::ConfigResource& resource : delta.configs) {
-    if (resource.type == metadata::ResourceType::topic) applySettings(resource.name);
   }
   if (!delta.brokers.empty()) {
     auto sessions = sessions_;  // one may end

@@ -15,9 +15,13 @@
 //   isr TOPIC-P=1,2,3 [by=ID] [old|future|stale]  proposed by the leader, of the present epochs unless said otherwise
 //   elect [unclean] all|TOPIC-P ...
 //   reassign [same] TOPIC-P=1,2|cancel ...  same: the replication factor may not change
-//   drain                             what drained brokers lead goes to others (alter broker:ID set
-//   broker.drained=true) unregister ID, balance show TOPIC                        its partitions, in short image prints
-//   the whole image
+//   withdraw TOPIC-P ID damaged|full  that replica is not to be counted on
+//   drain                             what drained brokers lead goes to others
+//   review                            leaders for partitions whose topics allow an unclean one
+//   unregister ID
+//   balance
+//   show TOPIC                        its partitions, in short
+//   image                             prints the whole image
 //
 // Topic ids are printed as #1, #2, ... in the order of their creation.
 #include <fmt/ranges.h>
@@ -115,6 +119,8 @@ class ControllerWorld {
     if (verb == "fence") return fence(words);
     if (verb == "beat") return beat(words);
     if (verb == "isr") return inSync(words);
+    if (verb == "withdraw") return withdraw(words);
+    if (verb == "review") return quietly(planner_.electUnclean(now()).records);
     if (verb == "elect") return elect(words);
     if (verb == "reassign") return reassign(words);
     if (verb == "drain") return quietly(planner_.drain(now()).records);
@@ -340,6 +346,18 @@ class ControllerWorld {
   static TopicPartition partitionOf(std::string_view word) {
     size_t dash = word.rfind('-');
     return {std::string(word.substr(0, dash)), numberOf(word.substr(dash + 1))};
+  }
+
+  std::string withdraw(const Words& words) {
+    const NodeId node(numberOf(words[1]));
+    auto plan = planner_.withdrawReplicas(
+        now(), {node, image_->broker(node)->epoch, {{idOf(words[0]), words[2] == "damaged"}}});
+    return done({plan.response.partitions[0].result, plan.records});
+  }
+
+  TopicIdPartition idOf(const std::string& name) {
+    TopicPartition partition = partitionOf(name);
+    return {image_->topic(partition.topic)->id, partition.partition};
   }
 
   std::string inSync(const Words& words) {
