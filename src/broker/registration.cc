@@ -68,9 +68,10 @@ Co<Result<controller::BrokerState>> Registration::beatOnce(Duration limit) {
 
 Co<void> Registration::beat() {
   bool wasFenced = false;
-  while (true) {
-    co_await shard_.after(*interval_);
-    if (wantsStop_) continue;  // leave() speaks
+  for (Instant next = shard_.now() + *interval_;;) {
+    co_await shard_.after(std::max<Duration>(next - shard_.now(), 1ms));
+    next = shard_.now() + *interval_;  // a slow answer does not put off the next one
+    if (wantsStop_) continue;          // leave() speaks
     auto state = co_await beatOnce(*interval_ * 4);
     if (state) {
       if (state->isFenced != std::exchange(wasFenced, state->isFenced))

@@ -206,6 +206,7 @@ class Controller::Impl final : public StateMachine {
 
   void peersChanged() {
     if (isLeading_) tasks_.add(fenceGone());
+    if (driver_ && !isStopping_ && peers_->refusedAt(leader())) driver_->leaderGone();
   }
 
   NodeId leader() const { return driver_ ? driver_->core().leader() : kNoNode; }
@@ -438,7 +439,11 @@ class Controller::Impl final : public StateMachine {
           std::ignore = co_await decide([&](Now now) { return planner_.balance(now); });
         }
       }
+      const Instant due = shard_.now() + kWatchEvery;
       co_await shard_.after(kWatchEvery);
+      // While this process stood still it could not hear anybody.
+      if (shard_.now() - due > sessionTimeout() / 4)
+        for (auto& [id, heard] : heard_) heard = shard_.now();
     }
   }
   Duration balanceEvery() const { return std::chrono::seconds(settings_.leaderImbalanceCheckSeconds); }

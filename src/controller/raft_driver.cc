@@ -76,6 +76,12 @@ class RaftDriver::Impl {
     driveSoon();
   }
 
+  void leaderGone() {
+    core_.tick(shard_.now());
+    core_.leaderGone();
+    driveSoon();
+  }
+
   Space lastSpace() const { return space_; }
   Co<Space> space() {
     if (space_ != Space::plenty && !isStopping_) {
@@ -410,6 +416,7 @@ Result<void> RaftDriver::transfer(NodeId node) {
   return impl_->change([&](raft::Core& core) { return core.transfer(node); });
 }
 void RaftDriver::receive(raft::Message message) { impl_->receive(std::move(message)); }
+void RaftDriver::leaderGone() { impl_->leaderGone(); }
 const raft::Core& RaftDriver::core() const { return impl_->core(); }
 kj::Promise<void> RaftDriver::stop() { return impl_->stop(); }
 kj::Promise<kj::Exception> RaftDriver::failed() { return impl_->failed(); }

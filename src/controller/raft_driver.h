@@ -69,6 +69,7 @@ class RaftDriver {
   Result<raft::Position> removeMember(NodeId node);
   Result<void> transfer(NodeId node);
   void receive(raft::Message message);
+  void leaderGone();
 
   // How much the log's disk took last, and, while that was little, what it takes now.
   Space lastSpace() const;

@@ -200,7 +200,7 @@ class Link::Impl {
       // the same moment do not come back at the same.
       if (wasUp && shard_.now() - begin > options_.retryMax) pause = options_.retryMin;
       co_await shard_.after(pause / 2 + Duration(shard_.random().below(static_cast<uint64_t>(pause.count() / 2 + 1))));
-      pause = std::min(pause * 2, options_.retryMax);
+      pause = std::min(pause * 2, isTurnedAway_ ? options_.refusedRetryMax : options_.retryMax);
     }
   }
 

@@ -27,8 +27,9 @@ struct LinkOptions {
   Duration pingTimeout = 3s;  // without an answer for so long, the other side counts as gone
   Duration retryMin = 50ms;   // between two attempts: doubles from the one to the other
   Duration retryMax = 2s;
-  size_t messageBytesMax = 24_MiB;  // of what is asked, and of what the other side answers
-  size_t postedBytesMax = 32_MiB;   // posted and not answered yet
+  Duration refusedRetryMax = 200ms;  // where the host is there and nobody listens: a process is about to start
+  size_t messageBytesMax = 24_MiB;   // of what is asked, and of what the other side answers
+  size_t postedBytesMax = 32_MiB;    // posted and not answered yet
 };
 
 class Link {

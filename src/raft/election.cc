@@ -9,6 +9,16 @@ void Core::setElectionTimer() {
   electionAt_ = now_ + options_.electionTimeout + Duration(random_.below(timeout));
 }
 
+// All hear of it at about the same moment, so they ask in the order of their ids and do not split the vote.
+void Core::leaderGone() {
+  if (state_ != State::follower || leader_.id == kNoNode) return;
+  Duration wait = options_.heartbeat / 2;
+  for (const Member& member : members_.latest().members)
+    if (member.isVoter && member.replica.id < self_.id && member.replica != leader_) wait += options_.heartbeat;
+  electionAt_ = std::min(electionAt_, now_ + wait);
+  leader_ = Replica();
+}
+
 bool Core::hasLiveLeader() const {
   return state_ == State::leader || (leader_.id != kNoNode && now_ - heardAt_ < options_.electionTimeout);
 }

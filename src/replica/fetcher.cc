@@ -7,6 +7,7 @@
 namespace mq::replica {
 namespace {
 
+constexpr Duration kFirstPause = 20ms;  // acknowledgements wait for us
 constexpr Duration kConnectWithin = 10s;
 constexpr Duration kAnswerWithin = 30s;  // beyond the time that the leader may wait
 
@@ -101,7 +102,8 @@ void Fetcher::sendReports(uint32_t shard) {
 // --- the lines
 
 Co<void> Fetcher::serve() {
-  for (;;) {
+  for (Duration pause = kFirstPause;; pause *= 2) {
+    const Instant began = shard_.now();
     try {
       uint32_t shards = co_await shard_.within(kConnectWithin, sessions_.shardsOf(leader_));
       for (uint32_t i = 0; i < std::max(shards, 1u); ++i) {
@@ -116,7 +118,8 @@ Co<void> Fetcher::serve() {
       shard_.log().debug("leader-lost", "node {}: {}", leader_, describe(caughtException()));
     }
     lines_.clear();
-    co_await shard_.after(options_.backoff);
+    pause = std::min(shard_.now() - began > options_.backoff ? kFirstPause : pause, options_.backoff);
+    co_await shard_.after(pause);
   }
 }
 

@@ -24,6 +24,6 @@ endforeach
 
 raft_scenario = executable('raft_scenario', 'raft_scenario.cc', link_with: scenario_lib, cpp_args: '-O0', dependencies: raft_dep)
 foreach name : ['election', 'prevote', 'log_matching', 'figure7', 'commitment', 'durability', 'membership', 'observers', 'snapshot',
-              'transfer', 'reads', 'bounds', 'contradictions']
+              'transfer', 'reads', 'bounds', 'contradictions', 'leader_gone']
   test('scenario raft ' + name, raft_scenario, args: files('raft' / name + '.txt'), suite: 'scenario')
 endforeach

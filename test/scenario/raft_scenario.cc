@@ -4,6 +4,7 @@
 //         [uncommitted=BYTES] [tail=BYTES] [chunk=BYTES]
 //   log N terms=1,1,4 [term=T] [vote=V]   starts N anew with this log
 //   timeout N              N's clock, and only its, goes on to what it waits for
+//   gone N                 N hears that its leader's process has ended
 //   elect N                timeout N and settle, without a word
 //   run MS                 time passes for all; messages arrive at once
 //   sleep N,N MS           time passes for some; messages wait
@@ -136,6 +137,10 @@ class RaftWorld {
     }
     if (verb == "propose") return propose(node, command);
     if (verb == "change") return change(node, command);
+    if (verb == "gone") {
+      node.core->leaderGone();
+      return answer(node, Result<void>());
+    }
     if (verb == "transfer") return answer(node, node.core->transfer(nodeOf(*command.take("to"))));
     if (verb == "read") return answer(node, node.core->read(static_cast<ReadId>(numberOf(*command.take("id")))));
     if (verb == "compact") return compact(node, command);

@@ -22,6 +22,7 @@ namespace {
 constexpr int16_t kTopicIdsFrom = 13;
 constexpr int16_t kFollowersFrom = 11;  // a client may be sent to a replica near it (KIP-392)
 constexpr int16_t kCurrentLeaderFrom = 12;
+constexpr int16_t kEndpointsFrom = 16;
 constexpr int16_t kZstdFrom = 10;                // earlier clients cannot read it (KIP-110)
 constexpr size_t kDecompressHereMax = 64 << 10;  // more goes off the loop
 constexpr uint8_t kLz4Bit = 1 << static_cast<int>(record::Codec::lz4);
@@ -479,6 +480,8 @@ Response answer(Request& request, Plan& plan) {
     }
     previous = &asked;
     response.responses.back().partitions.push_back(describe(plan, item));
+    if (plan.version >= kEndpointsFrom)
+      addEndpoint(request, response.responses.back().partitions.back().currentLeader.leaderId, response.nodeEndpoints);
     errors |= item.found.error != Error::none;
     if (item.bytes() > 0) request.server.countFetched(item.id, item.bytes());
     if (item.found.length > 0 && !item.isPlain) {

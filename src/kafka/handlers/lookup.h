@@ -1,5 +1,6 @@
 // Finding what a request names, in the image the shard has now.
 #pragma once
+#include <algorithm>
 #include <string_view>
 
 #include "kafka/request.h"
@@ -30,6 +31,15 @@ auto atOwner(Server& server, const TopicIdPartition& id, Fn fn) {
   using Promise = decltype(fn(partitions));
   if (owner == server.shard().index()) return Promise(fn(partitions));
   return Promise(server.shard().call(owner, [&partitions, fn = std::move(fn)]() mutable { return fn(partitions); }));
+}
+
+// Tells in a Produce or Fetch response where a new leader is, so that the client need not ask first (KIP-951).
+template <class Endpoints>
+void addEndpoint(Request& request, int32_t leader, Endpoints& endpoints) {
+  if (leader < 0 || std::ranges::count(endpoints, leader, &Endpoints::value_type::nodeId) > 0) return;
+  const metadata::Broker* broker = request.server.image().broker(NodeId(leader));
+  if (auto at = broker ? request.server.endpoint(*broker, request.session) : std::nullopt)
+    endpoints.push_back({.nodeId = leader, .host = at->host, .port = at->port, .rack = at->rack});
 }
 
 // Topics whose name belongs to us: their records are state of coordinators.

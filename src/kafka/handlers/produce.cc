@@ -164,6 +164,7 @@ Response answer(Request& request, int16_t acks, wire::ProduceResponse& response)
   for (const auto& topic : response.responses) {
     for (const auto& partition : topic.partitionResponses) {
       if (partition.errorCode != Error::none && first == Error::none) first = partition.errorCode;
+      addEndpoint(request, partition.currentLeader.leaderId, response.nodeEndpoints);
     }
   }
   if (first != Error::none) request.server.metrics(request.api).errors.add();
