@@ -303,6 +303,18 @@ Settings marked live can be changed while the broker runs.
 
 	Allowed: a whole number, at least 1. Default: 1000.
 
+*leader.replication.throttled.rate*
+	Bytes per second that this broker sends to replicas that are not in sync and that a reassignment
+	adds, or of which leader.replication.throttled.replicas names the leader.
+
+	Allowed: a whole number, at least 1. Default: 9223372036854775807. Live.
+
+*follower.replication.throttled.rate*
+	Bytes per second that this broker fetches for replicas that are not in sync and that a reassignment
+	adds, or that follower.replication.throttled.replicas names.
+
+	Allowed: a whole number, at least 1. Default: 9223372036854775807. Live.
+
 # CONSUMER GROUPS
 
 *offsets.topic.num.partitions*

@@ -228,10 +228,11 @@ class Node::Impl {
   }
 
   Co<void> connectReplication() {
+    auto throttles = std::make_shared<replica::Throttles>();
     for (uint32_t i = 0; i < first_.count(); ++i) {
-      co_await first_.call(i, [this, parts = parts_[i]](Shard& shard) {
+      co_await first_.call(i, [this, parts = parts_[i], throttles](Shard& shard) {
         controller::ControllerClient client(shard, *controller_);
-        replica::Peers peers{.leaders = &parts->links};
+        replica::Peers peers{.leaders = &parts->links, .throttles = throttles};
         peers.propose = [client](auto request) mutable { return client.alterPartitions(std::move(request)); };
         peers.withdraw = [client](auto request) mutable { return client.withdrawReplicas(std::move(request)); };
         peers.copy = [this, &shard](NodeId node, replica::CopyRequest request) {

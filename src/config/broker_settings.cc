@@ -278,6 +278,18 @@ constexpr Setting kReplication[] = {
      .min = 1,
      .sim = {10, 1000},
      .doc = "Pause of a follower when its leader cannot be reached, or refuses a partition."},
+    {.name = "leader.replication.throttled.rate",
+     .field = &kField<&B::leaderThrottledRate>,
+     .min = 1,
+     .change = Change::live,
+     .doc = "Bytes per second that this broker sends to replicas that are not in sync and that a reassignment adds, or "
+            "of which leader.replication.throttled.replicas names the leader."},
+    {.name = "follower.replication.throttled.rate",
+     .field = &kField<&B::followerThrottledRate>,
+     .min = 1,
+     .change = Change::live,
+     .doc = "Bytes per second that this broker fetches for replicas that are not in sync and that a reassignment adds, "
+            "or that follower.replication.throttled.replicas names."},
 };
 
 constexpr Setting kGroups[] = {

@@ -115,6 +115,8 @@ struct BrokerSettings {
   int32_t replicaFetchWaitMaxMs = 500;
   int32_t replicaFetchBytesMax = 10485760;  // of one answer
   int32_t replicaFetchBackoffMs = 1000;
+  int64_t leaderThrottledRate = INT64_MAX;  // bytes per second
+  int64_t followerThrottledRate = INT64_MAX;
 
   // Consumer groups.
   int32_t offsetsTopicPartitions = 50;

@@ -71,6 +71,26 @@ void Fetcher::nameLater(const TopicIdPartition& id) {
   }));
 }
 
+void Fetcher::nameWhenPaid(const TopicIdPartition& id) {
+  throttled_.push_back(id);
+  if (throttled_.size() == 1) tasks_.add(releaseThrottled());
+}
+
+Co<void> Fetcher::releaseThrottled() {
+  while (!throttled_.empty()) {
+    co_await shard_.after(std::max<Duration>(options_.throttle.delay(shard_.now()), 1ms));
+    bool isPaid = options_.throttle.delay(shard_.now()) == 0s;
+    std::erase_if(throttled_, [&](const TopicIdPartition& id) {
+      Line* line = lineOf(id);
+      Partition* partition = find_(id);
+      if (line == nullptr || partition == nullptr || !line->places.contains(id)) return true;
+      if (partition->isThrottled(partition->self()) && !std::exchange(isPaid, false)) return false;
+      name(*line, id);
+      return true;
+    });
+  }
+}
+
 void Fetcher::wake(Line& line) {
   if (line.waiting) line.waiting->fulfill();
   line.waiting = nullptr;
@@ -164,14 +184,19 @@ Co<void> Fetcher::take(Line& line, FollowResponse response) {
     if (!line.places.contains(id) || line.toName.contains(id)) continue;
     Partition* partition = find_(id);
     if (partition == nullptr) continue;
+    const bool isThrottled = partition->isThrottled(partition->self());
+    if (isThrottled) options_.throttle.spend(news.bytes.size(), shard_.now());
     const uint64_t number = followed_[id];
-    appends.push_back(
-        partition->replicate(std::move(news), response.buffer).then([this, &line, id, number](Partition::Next next) {
-          auto found = followed_.find(id);
-          if (found == followed_.end() || found->second != number) return;
-          if (next == Partition::Next::ask) line.toName.insert(id);
-          if (next == Partition::Next::later) nameLater(id);
-        }));
+    appends.push_back(partition->replicate(std::move(news), response.buffer)
+                          .then([this, &line, id, number, isThrottled](Partition::Next next) {
+                            auto found = followed_.find(id);
+                            if (found == followed_.end() || found->second != number) return;
+                            if (next == Partition::Next::ask && isThrottled &&
+                                options_.throttle.delay(shard_.now()) > 0s)
+                              return nameWhenPaid(id);
+                            if (next == Partition::Next::ask) line.toName.insert(id);
+                            if (next == Partition::Next::later) nameLater(id);
+                          }));
   }
   auto all = kj::heapArrayBuilder<kj::Promise<void>>(appends.size());
   for (auto& append : appends) all.add(kj::mv(append));

@@ -7,6 +7,7 @@
 //
 // A lost session tears all lines down; after a back-off they are opened anew, and everything is named again.
 #pragma once
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -15,6 +16,7 @@
 
 #include "replica/partition.h"
 #include "replica/replication.h"
+#include "replica/throttle.h"
 #include "runtime/shard.h"
 #include "runtime/tasks.h"
 
@@ -26,6 +28,7 @@ class Fetcher {
     Duration waitMax;
     uint32_t bytesMax;
     Duration backoff;
+    Throttle& throttle;
   };
   using Find = std::function<Partition*(const TopicIdPartition&)>;
 
@@ -59,6 +62,8 @@ class Fetcher {
   Line* lineOf(const TopicIdPartition& id);
   void name(Line& line, const TopicIdPartition& id);
   void nameLater(const TopicIdPartition& id);
+  void nameWhenPaid(const TopicIdPartition& id);
+  Co<void> releaseThrottled();
   void reportLater(Line& line);
   void sendReports(uint32_t shard);
   static void wake(Line& line);
@@ -71,7 +76,8 @@ class Fetcher {
   std::map<TopicIdPartition, uint64_t>
       followed_;  // with the number of the follow(): an answer to an earlier one is old
   uint64_t lastFollow_ = 0;
-  Lines lines_;  // none: no connection
+  std::deque<TopicIdPartition> throttled_;  // to be named, one after the other
+  Lines lines_;                             // none: no connection
   Tasks tasks_;
 };
 

@@ -38,6 +38,12 @@ void Followers::setReplicas(const std::vector<NodeId>& replicas, Instant now) {
 
 bool Followers::isInSync(NodeId node) const { return std::ranges::find(isr_, node) != isr_.end(); }
 
+bool Followers::serves(NodeId node, Offset from) const {
+  auto found = others_.find(node);
+  return found != others_.end() && found->second.isLive && found->second.start <= from &&
+         from <= found->second.position;
+}
+
 bool Followers::placed(const FollowerId& who, Offset position, OffsetRange durable, Instant now) {
   auto found = others_.find(who.node);
   if (found == others_.end() || who.session < found->second.session) return false;

@@ -49,6 +49,8 @@ class Followers {
   const std::vector<NodeId>& inSync() const { return isr_; }
   int32_t partitionEpoch() const { return partitionEpoch_; }
   bool isReplica(NodeId node) const { return node == self_ || others_.contains(node); }
+  bool isInSync(NodeId node) const;
+  bool serves(NodeId node, Offset from) const;  // it is heard of, and its log reaches there
   bool isAlone() const { return others_.empty(); }
   // The least durable end over all that count, `own` being ours; -1 while one of them has not been heard of.
   Offset durableEnd(Offset own) const;
@@ -108,7 +110,6 @@ class Followers {
   bool lags(const Other& other, Instant now, Duration lagMax) const {
     return !isCurrent(other) && now - other.caughtUp > lagMax;
   }
-  bool isInSync(NodeId node) const;
   bool enters(NodeId node, const Other& other, OffsetRange log) const {
     return other.isLive && other.durable >= log.end && other.start >= log.first && !isInSync(node);
   }

@@ -53,6 +53,7 @@ void Partition::setAssignment(const metadata::Partition& assignment) {
   leaderEpoch_ = assignment.leaderEpoch;
   replicas_ = assignment.replicas;
   adding_ = assignment.adding;
+  const bool wasInSync = isInSync_;
   isInSync_ = std::ranges::count(assignment.isr, self_) > 0;
   callHealer();
   if (isLeader()) {
@@ -76,7 +77,7 @@ void Partition::setAssignment(const metadata::Partition& assignment) {
     if (isNews) leaderHighWatermark_ = leaderStart_ = Offset(-1);
   }
   // A new replica that heard of it before us has named its place already, and waits for us.
-  if (isNews || (hasOthers && isLeader())) watcher_.changed(*this);
+  if (isNews || wasInSync != isInSync_ || (hasOthers && isLeader())) watcher_.changed(*this);
 }
 
 void Partition::setSettings(const config::TopicSettings& settings) {
@@ -270,7 +271,9 @@ Fetched Partition::fetch(const Fetch& request) {
   Fetched fetched;
   fetched.leaderEpoch = leaderEpoch_;
   fetched.leader = leader_;
-  const bool asFollower = request.followerMayServe && isFollower() && !isCutting_;
+  // Who was sent here for its rack goes back when we fall behind.
+  const bool asFollower =
+      request.followerMayServe && isFollower() && !isCutting_ && (isInSync_ || request.rack.empty());
   fetched.error = epochProblem(request.currentLeaderEpoch);
   if (fetched.error == Error::none && leader_ != self_ && !asFollower) fetched.error = Error::notLeaderOrFollower;
   if (fetched.error == Error::none && log_->offlineReason()) fetched.error = Error::kafkaStorageError;
@@ -297,6 +300,11 @@ Fetched Partition::fetch(const Fetch& request) {
     // The leader may have it, and the reader would begin anew somewhere else (KIP-392).
     const bool isAhead = asFollower && request.from > log_->end();
     fetched.error = isAhead ? Error::offsetNotAvailable : Error::offsetOutOfRange;
+    return fetched;
+  }
+  fetched.readFrom = nearerReplica(request);
+  if (fetched.readFrom != kNoNode) {
+    isReadElsewhere_ = true;
     return fetched;
   }
   Offset upTo = request.isolation == Isolation::readCommitted ? fetched.lastStableOffset : fetched.highWatermark;

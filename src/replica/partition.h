@@ -53,6 +53,7 @@ struct Fetch {
   Isolation isolation = Isolation::readUncommitted;
   LeaderEpoch currentLeaderEpoch = kNoLeaderEpoch;  // the client's idea; checked unless -1 (KIP-320)
   LeaderEpoch lastFetchedEpoch = kNoLeaderEpoch;    // for divergence checks; -1: none
+  std::string rack;                                 // the consumer's; empty: not told
   bool followerMayServe = false;                    // a consumer that may read from a replica near it (KIP-392)
 };
 
@@ -78,6 +79,10 @@ struct Fetched {
   } diverging;                               // set: the reader must truncate
   LeaderEpoch leaderEpoch = kNoLeaderEpoch;  // ours; sent with NOT_LEADER_OR_FOLLOWER and FENCED_LEADER_EPOCH
   NodeId leader = kNoNode;
+  NodeId readFrom = kNoNode;  // instead of bytes: a replica in the consumer's rack
+
+  // The consumer has to act: it hears of this at once, and each time.
+  bool isUrgent() const { return error != Error::none || diverging.end.value() >= 0 || readFrom != kNoNode; }
 };
 
 // Special timestamps of ListOffsets.
@@ -115,6 +120,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
     virtual void changed(Partition& partition) = 0;                   // deleted, offline, another leader or epoch
     virtual void startMoved(Partition& partition) = 0;                // followers are to follow
     virtual void ails(Partition& partition) = 0;                      // see ails()
+    virtual bool isInRack(NodeId node, const std::string& rack) const = 0;
     // A leader with followers:
     virtual void written(Partition& partition) = 0;       // its log end moved
     virtual void lags(Partition& partition) = 0;          // an in-sync follower is behind, or something is proposed
@@ -133,6 +139,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   bool isLeader() const { return leader_ == self_; }
   LeaderEpoch leaderEpoch() const { return leaderEpoch_; }
   int32_t partitionEpoch() const { return followers_.partitionEpoch(); }
+  NodeId self() const { return self_; }
   NodeId leader() const { return leader_; }
   const std::vector<NodeId>& replicas() const { return replicas_; }
   Offset logStart() const;
@@ -187,6 +194,11 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   Followed follow(const FollowerId& who, const FollowPlace& place, bool isNew, uint32_t bytesMax, bool firstBatchWhole);
   void report(const FollowerId& who, const DurableReport& report);
   void followerGone(const FollowerId& who);
+  // Consumers were sent to a follower, so a new high watermark is worth an answer of its own.
+  bool isReadElsewhere() const { return isReadElsewhere_; }
+
+  // Whether the bytes for that replica, this one or one that it leads, count against this node's Throttle.
+  bool isThrottled(NodeId replica) const;
 
   // --- the in-sync replicas (InSync)
 
@@ -259,6 +271,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   void callHealer();
   void noteRead(Offset from);
   void appendFailed(const Failure& why);
+  NodeId nearerReplica(const Fetch& request) const;
   void lookAtFollowers(bool mayEnter);
   OffsetRange wantedOfFollowers() const;
   void setHighWatermark(Offset next);
@@ -303,6 +316,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   Offset epochStart_{0};  // our log's end when the leader epoch began
   Followers followers_;
   bool isWatched_ = false;
+  bool isReadElsewhere_ = false;
   Instant proposeAfter_;
 
   // As follower.

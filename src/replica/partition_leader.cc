@@ -59,6 +59,24 @@ void Partition::followerGone(const FollowerId& who) {
   lookAtFollowers(false);
 }
 
+// One that is in sync never is: acknowledgements would wait.
+bool Partition::isThrottled(NodeId replica) const {
+  if (replica == self_ ? isInSync_ : followers_.isInSync(replica)) return false;
+  const auto& listed = replica == self_ ? settings_.followerThrottledReplicas : settings_.leaderThrottledReplicas;
+  auto namesUs = [us = fmt::format("{}:{}", name_.partition, self_)](const auto& item) {
+    return item == "*" || item == us;
+  };
+  return std::ranges::count(adding_, replica) > 0 || std::ranges::any_of(listed, namesUs);
+}
+
+// KIP-392.
+NodeId Partition::nearerReplica(const Fetch& request) const {
+  if (request.rack.empty() || !isLeader() || watcher_.isInRack(self_, request.rack)) return kNoNode;
+  for (NodeId node : followers_.inSync())
+    if (watcher_.isInRack(node, request.rack) && followers_.serves(node, request.from)) return node;
+  return kNoNode;
+}
+
 // --- deletions: acknowledged when no in-sync replica would show the records again if it led
 
 kj::Promise<void> Partition::whenAllBeginAt(Offset start) {

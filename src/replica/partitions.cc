@@ -50,6 +50,7 @@ void Partitions::connect(Peers peers) {
   const config::BrokerSettings& settings = config_.settings();
   const Duration backoff = std::chrono::milliseconds(settings.replicaFetchBackoffMs);
   peers_ = std::move(peers);
+  tuneThrottles();
   auto find = [this](const TopicIdPartition& id) { return this->find(id); };
   inSync_ = std::make_unique<InSync>(
       shard_,
@@ -61,7 +62,8 @@ void Partitions::connect(Peers peers) {
         shard_, *peers_.leaders,
         Fetcher::Options{.waitMax = std::chrono::milliseconds(settings.replicaFetchWaitMaxMs),
                          .bytesMax = static_cast<uint32_t>(settings.replicaFetchBytesMax),
-                         .backoff = backoff},
+                         .backoff = backoff,
+                         .throttle = peers_.throttles->follower},
         find);
   }
   if (peers_.copy)
@@ -94,6 +96,7 @@ void Partitions::follow(const metadata::ImageRef& image, const metadata::Delta& 
   if (inSync_) inSync_->setImage(image);
   if (controller::changesConfigOf(self_, delta)) {
     config_ = controller::configOf(self_, started_, *image);
+    tuneThrottles();
     for (auto& [id, partition] : partitions_) partition->setSettings(settingsOf(partition->name().topic));
   }
   // Settings first: a smaller ISR must not meet a min.insync.replicas that was raised before it.
@@ -114,6 +117,16 @@ void Partitions::follow(const metadata::ImageRef& image, const metadata::Delta& 
     for (auto& [number, session] : sessions) session->brokersChanged();
   }
   checkOpened();
+}
+
+void Partitions::tuneThrottles() {
+  peers_.throttles->leader.setRate(config_.settings().leaderThrottledRate);
+  peers_.throttles->follower.setRate(config_.settings().followerThrottledRate);
+}
+
+bool Partitions::isInRack(NodeId node, const std::string& rack) const {
+  const metadata::Broker* broker = image_->broker(node);
+  return broker != nullptr && broker->rack == rack;
 }
 
 config::TopicSettings Partitions::settingsOf(std::string_view topic) const {
@@ -359,7 +372,7 @@ void Partitions::endReader(uint64_t token) {
 void Partitions::readable(Partition& partition, uint64_t bytes) {
   Audience* audience = audienceOf(partition.id());
   if (!audience) return;
-  tellFollowers(partition.id(), false);
+  tellFollowers(partition.id(), partition.isReadElsewhere());
   for (uint64_t token : audience->readers) readers_.at(token).readable(partition.id(), bytes);
   std::vector<uint64_t> due;
   for (uint64_t token : audience->waits) {

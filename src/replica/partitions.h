@@ -40,6 +40,7 @@ struct Peers {
   ProposeInSync propose;              // none: the in-sync replicas stay as they are
   CopyFrom copy;                      // none: nothing is healed
   Withdraw withdraw;
+  std::shared_ptr<Throttles> throttles = std::make_shared<Throttles>();  // the same for all shards
 };
 
 class Partitions final : private Partition::Watcher, private ServedFollower::Home, private Healer::Home {
@@ -106,6 +107,7 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
     uint64_t refills = 0;  // since the start
   };
   Counts counts() const;
+  const Throttles& throttles() const { return *peers_.throttles; }
 
   // Resolves when every partition of the present image is open or has failed to open.
   kj::Promise<void> whenOpened();
@@ -129,6 +131,7 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
   void startMoved(Partition& partition) override;
   void ails(Partition& partition) override;
   void refill(const TopicIdPartition& id) override;
+  bool isInRack(NodeId node, const std::string& rack) const override;
   void written(Partition& partition) override;
   void lags(Partition& partition) override;
   void hasCandidate(Partition& partition) override;
@@ -137,6 +140,7 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
 
   Partition* partitionOf(const TopicIdPartition& id) override { return find(id); }
   const metadata::Image& image() const override { return *image_; }
+  Throttle& sendThrottle() override { return peers_.throttles->leader; }
   void hear(const TopicIdPartition& id, ServedFollower& session) override;
   void hearNoMore(const TopicIdPartition& id, ServedFollower& session) override;
   void recognised(ServedFollower& session) override;
@@ -149,6 +153,7 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
   void take(const metadata::Topic& topic, int32_t index);
   void drop(const metadata::Topic& topic, int32_t index, Error why, storage::Removal how = storage::Removal::unlink);
   Co<void> remove(TopicIdPartition id, TopicPartition name, storage::Removal how = storage::Removal::unlink);
+  void tuneThrottles();
   void applySettings(const std::string& topic);
   kj::Promise<void> open(TopicIdPartition id, TopicPartition name);
   config::TopicSettings settingsOf(std::string_view topic) const;

@@ -88,8 +88,7 @@ std::vector<Reader::Found> Reader::look(uint64_t bytesMax, Fn fetch) {
     if (fetched.length > 0) first = false;
     bytesMax -= std::min<uint64_t>(bytesMax, fetched.length);
     Offset end = request.isolation == Isolation::readCommitted ? fetched.lastStableOffset : fetched.highWatermark;
-    bool hasAll =
-        fetched.error == Error::none && fetched.diverging.end.value() < 0 && fetched.length == 0 && request.from >= end;
+    bool hasAll = !fetched.isUrgent() && fetched.length == 0 && request.from >= end;
     if (hasAll) {
       kept.isDue = false;
       due_.erase(at);

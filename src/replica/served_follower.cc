@@ -105,6 +105,7 @@ void ServedFollower::report(const std::vector<DurableReport>& reports) {
 
 FollowResponse ServedFollower::look(uint32_t bytesMax) {
   isUrgent_ = false;
+  heldFor_ = 0s;
   FollowResponse response;
   uint32_t left = bytesMax;
   bool isFirst = true;
@@ -116,7 +117,11 @@ FollowResponse ServedFollower::look(uint32_t bytesMax) {
       notDue(kept);
       continue;
     }
-    Followed news = partition->follow(who_, kept.place, kept.isNew, std::min(left, kPartitionBytesMax), isFirst);
+    Throttle* throttle = partition->isThrottled(who_.node) ? &home_->sendThrottle() : nullptr;
+    if (throttle && heldFor_ == 0s) heldFor_ = throttle->delay(shard_.now());
+    const bool isHeld = throttle && heldFor_ > 0s;
+    Followed news = partition->follow(who_, kept.place, kept.isNew, isHeld ? 0 : std::min(left, kPartitionBytesMax),
+                                      isFirst && !isHeld);
     if (news.error == Error::unknownLeaderEpoch) {
       notDue(kept);
       continue;
@@ -131,12 +136,14 @@ FollowResponse ServedFollower::look(uint32_t bytesMax) {
       isNews_ = true;
       isFirst = false;
       left -= std::min(left, news.length);
+      if (throttle) throttle->spend(news.length, shard_.now());
     } else if (kept.place.from >= partition->logEnd()) {
       bool isQuiet = news.highWatermark == kept.toldHighWatermark && news.logStart == kept.toldStart;
       if (isQuiet) {
         notDue(kept);
         continue;
       }
+      isNews_ |= partition->isReadElsewhere();
       isNews_ |= kept.toldStart.value() >= 0 && news.logStart != kept.toldStart;  // somebody may wait for that
     } else {
       continue;  // there is more than fits, or its indexes are being looked at
@@ -195,7 +202,7 @@ Co<FollowResponse> ServedFollower::serve(FollowRequest request) {
         co_return response;
       }
     }
-    if (home_ != nullptr) co_await wait(left);
+    if (home_ != nullptr) co_await wait(heldFor_ > 0s ? std::min(left, heldFor_) : left);
   }
 }
 

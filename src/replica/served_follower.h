@@ -17,6 +17,7 @@
 #include "replica/followers.h"
 #include "replica/partition.h"
 #include "replica/replication.h"
+#include "replica/throttle.h"
 #include "runtime/shard.h"
 
 namespace mq::replica {
@@ -29,6 +30,7 @@ class ServedFollower final : public FollowerSession {
     virtual ~Home() = default;
     virtual Partition* partitionOf(const TopicIdPartition& id) = 0;  // null: not here, or not yet
     virtual const metadata::Image& image() const = 0;
+    virtual Throttle& sendThrottle() = 0;
     virtual void hear(const TopicIdPartition& id, ServedFollower& session) = 0;
     virtual void hearNoMore(const TopicIdPartition& id, ServedFollower& session) = 0;
     virtual void recognised(ServedFollower& session) = 0;  // earlier sessions of its shard are over
@@ -80,6 +82,7 @@ class ServedFollower final : public FollowerSession {
   Due due_;                // in the order of service
   bool isUrgent_ = false;  // since the last look
   bool isNews_ = false;
+  Duration heldFor_{0};   // by the throttle, at the last look
   bool isAsked_ = false;  // a follow() is being served
   Instant lastAsked_;
   kj::Own<kj::PromiseFulfiller<void>> waiting_;

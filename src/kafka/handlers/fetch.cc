@@ -25,6 +25,7 @@ constexpr int16_t kCurrentLeaderFrom = 12;
 constexpr int16_t kEndpointsFrom = 16;
 constexpr int16_t kZstdFrom = 10;                // earlier clients cannot read it (KIP-110)
 constexpr size_t kDecompressHereMax = 64 << 10;  // more goes off the loop
+constexpr size_t kRackBytesMax = 255;            // it is kept with each partition of a session
 constexpr uint8_t kLz4Bit = 1 << static_cast<int>(record::Codec::lz4);
 constexpr uint8_t kZstdBit = 1 << static_cast<int>(record::Codec::zstd);
 
@@ -46,6 +47,7 @@ struct Item {
 struct Plan {
   int16_t version;
   replica::Isolation isolation;
+  std::string rack;
   uint64_t bytesMin;
   uint64_t bytesMax;
   std::vector<Item> items;
@@ -76,6 +78,7 @@ replica::Fetch fetchOf(const FetchWish& asked, const Plan& plan) {
           .isolation = plan.isolation,
           .currentLeaderEpoch = asked.currentLeaderEpoch,
           .lastFetchedEpoch = asked.lastFetchedEpoch,
+          .rack = plan.rack,
           .followerMayServe = plan.version >= kFollowersFrom};
 }
 
@@ -252,9 +255,7 @@ uint64_t bytesFound(const Plan& plan) {
 
 // Something that the client should hear of without waiting.
 bool isUrgent(const Plan& plan) {
-  return std::ranges::any_of(plan.items, [](const Item& item) {
-    return item.found.error != Error::none || item.found.diverging.end.value() >= 0;
-  });
+  return std::ranges::any_of(plan.items, [](const Item& item) { return item.found.isUrgent(); });
 }
 
 // Waits at owners under one token. Ends them all when it goes, since a remote one does not notice that nobody waits.
@@ -423,6 +424,7 @@ wire::FetchResponse::PartitionData describe(const Plan& plan, Item& item) {
   wire::FetchResponse::PartitionData data;
   data.partitionIndex = item.asked().partition;
   data.errorCode = found.error;
+  data.preferredReadReplica = found.readFrom.value();
   bool failed = found.error != Error::none;  // then Kafka tells no offsets either
   data.highWatermark = failed ? -1 : found.highWatermark.value();
   data.lastStableOffset = failed ? -1 : found.lastStableOffset.value();
@@ -453,8 +455,8 @@ wire::FetchResponse::PartitionData describe(const Plan& plan, Item& item) {
 bool isNews(Item& item) {
   FetchSession::Entry& entry = *item.entry;
   const replica::Fetched& found = item.found;
-  bool news = !entry.told || item.bytes() > 0 || found.error != Error::none || found.diverging.end.value() >= 0 ||
-              entry.highWatermark != found.highWatermark || entry.logStart != found.logStart;
+  bool news = !entry.told || item.bytes() > 0 || found.isUrgent() || entry.highWatermark != found.highWatermark ||
+              entry.logStart != found.logStart;
   entry.told = found.error == Error::none;  // an error is repeated, and so is the news that it is over
   entry.highWatermark = found.highWatermark;
   entry.logStart = found.logStart;
@@ -572,6 +574,7 @@ kj::Promise<Response> fetch(Request& request, wire::FetchRequest asked) {
   auto bytesMax = std::min(std::max(asked.maxBytes, 0), request.server.settings().fetchBytesMax);
   Plan todo{.version = request.version,
             .isolation = static_cast<replica::Isolation>(asked.isolationLevel),
+            .rack = asked.rackId.substr(0, kRackBytesMax),
             .bytesMin = std::min(static_cast<uint64_t>(std::max(asked.minBytes, 0)), static_cast<uint64_t>(bytesMax)),
             .bytesMax = static_cast<uint64_t>(bytesMax)};
   if (auto planned = plan(request, asked, todo); !planned) return refuse(request, planned.failure().error);

@@ -177,6 +177,7 @@ class ReplicaWorld {
     broker.id = NodeId(id);
     broker.incarnation = node(id).incarnation;
     broker.epoch = node(id).epoch;
+    broker.rack = fmt::format("rack{}", id);
     commit({metadata::recordOf(broker)});
   }
   void fence(int id, bool fenced) {

@@ -654,4 +654,65 @@ TEST_CASE("The node stops while its followers and leaders talk to it") {
   });
 }
 
+TEST_CASE("A consumer is sent to the replica in its rack while that is in sync, and sees news there at once (B77)") {
+  withReplicas(3, [](ReplicaWorld& w) -> Co<void> {
+    auto at = [](const char* rack) {
+      return Fetch{.from = Offset(0), .bytesMax = 1000, .rack = rack, .followerMayServe = true};
+    };
+    co_await w.sleep(100ms);
+    for (const char* rack : {"", "rack1", "elsewhere"}) CHECK(w.partition(1).fetch(at(rack)).readFrom == kNoNode);
+    w.node(1).partitions->look(7, {.named = {{.id = kPartition, .fetch = at("rack3")}}}, 1000);
+    CHECK(w.node(1).partitions->look(7, {}, 1000).at(0).fetched.readFrom == NodeId(3));  // each time
+    w.produce(1, 5);
+    CHECK(co_await w.within(100ms, [&] { return w.partition(3).fetch(at("rack3")).length > 0; }));
+    w.isolate(3);
+    co_await w.sleep(6s);
+    CHECK(w.partition(3).fetch(at("rack3")).error == Error::notLeaderOrFollower);
+    CHECK(w.partition(1).fetch(at("rack3")).length > 0);
+  });
+}
+
+TEST_CASE("Throttles: a replica that is added or listed catches up at the rate, and holds up no acknowledgement") {
+  for (std::string side : {"leader", "follower"}) {
+    for (bool isListed : {false, true}) {
+      withReplicas(
+          3,
+          [&](ReplicaWorld& w) -> Co<void> {
+            auto setRate = [&](const char* rate) {
+              w.commit({metadata::ConfigRecord{4, "", side + ".replication.throttled.rate", rate, {}}});
+            };
+            w.lead(1, {1, 2}, {1, 2});
+            setRate("1000000");
+            if (isListed)
+              w.commit({metadata::ConfigRecord{2, "t", side + ".replication.throttled.replicas", "0:1,0:2,0:3", {}}});
+            co_await w.opened();
+            for (int i = 0; i < 100; ++i) w.produce(1, 1, Acks::all, 100'000);
+            co_await w.sleep(1s);
+            CHECK(w.partition(1).highWatermark() == Offset(100));
+            if (!isListed) w.state.adding = {NodeId(3)};
+            w.lead(1, {1, 2}, {1, 2, 3});
+            co_await w.sleep(4500ms);
+            CHECK(w.partition(3).logEnd() == Offset(50));
+            setRate("1");
+            co_await w.sleep(5s);
+            CHECK(w.isr() == "1 2");
+            setRate("1000000000");
+            CHECK(co_await w.within(1s, [&] { return w.isr() == "1 2 3"; }));
+          },
+          {}, false);
+    }
+  }
+}
+
+TEST_CASE("min.insync.replicas: replicas that are being added do not raise it") {
+  withReplicas(3, [](ReplicaWorld& w) -> Co<void> {
+    w.isolate(1);
+    w.state.adding = {NodeId(2), NodeId(3)};
+    w.lead(1, {1});
+    auto sent = w.produce(1, 1);
+    co_await w.sleep(100ms);
+    CHECK(sent.error() == Error::none);
+  });
+}
+
 }  // namespace mq::replica
