@@ -493,6 +493,12 @@ Settings marked live can be changed while the broker runs.
 
 	Allowed: a whole number, at least 1. Default: 300.
 
+*leader.hot.bytes.per.second*
+	A broker is hot when clients write and read more than this at the partitions it leads, and half as
+	much again as at the average broker. Balancing then moves its busiest leaderships to other replicas.
+
+	Allowed: a whole number, at least 1. Default: 10485760. Live.
+
 # METRICS
 
 *metrics.series.max*

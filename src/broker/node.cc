@@ -135,7 +135,7 @@ class Node::Impl {
     if (isBroker()) {
       co_await startServers();
       acceptor_->start();
-      co_await registration_->serve();
+      co_await registration_->serve([this]() -> kj::Promise<controller::BrokerLoad> { return load(); });
     }
     phase_ = Phase::serving;
 
@@ -241,6 +241,16 @@ class Node::Impl {
         parts->partitions.connect(std::move(peers));
       });
     }
+  }
+
+  Co<controller::BrokerLoad> load() {
+    controller::BrokerLoad sum;
+    for (uint32_t i = 0; i < first_.count(); ++i) {
+      auto part = co_await first_.call(i, [parts = parts_[i]] { return parts->partitions.load(); });
+      sum.bytesPerSecond += part.bytesPerSecond;
+      std::ranges::move(part.hottest, std::back_inserter(sum.hottest));
+    }
+    co_return sum;
   }
 
   std::vector<coordinator::CoordinatorShard> coordinatorsOfShards() {

@@ -9,6 +9,7 @@ namespace {
 
 constexpr Duration kRetryEvery = 100ms;
 constexpr Duration kRegisterWithin = 10s;
+constexpr Duration kMeasureEvery = 2s;
 constexpr Duration kTellEvery = 5s;
 
 bool isFinal(Error error) { return error == Error::inconsistentClusterId || error == Error::invalidRegistration; }
@@ -45,8 +46,9 @@ kj::Promise<void> Registration::begin() {
   return run(*this);
 }
 
-kj::Promise<void> Registration::serve() {
+kj::Promise<void> Registration::serve(Measure measure) {
   if (!interval_) return kj::READY_NOW;
+  tasks_.add(watchLoad(std::move(measure)));
   auto run = [](Registration& self) -> Co<void> {
     self.tasks_.add(self.beat());
     while (true) {
@@ -59,11 +61,24 @@ kj::Promise<void> Registration::serve() {
 }
 
 Co<Result<controller::BrokerState>> Registration::beatOnce(Duration limit) {
-  controller::BrokerHeartbeat beat{
-      .id = broker_.id, .epoch = epoch_, .offset = controller_.image()->offset(), .wantsStop = wantsStop_};
+  controller::BrokerHeartbeat beat{.id = broker_.id,
+                                   .epoch = epoch_,
+                                   .offset = controller_.image()->offset(),
+                                   .wantsStop = wantsStop_,
+                                   .load = load_};
   auto answer = co_await controller_.ask(beat, limit);
   if (!answer) co_return answer.failure();
   co_return std::get<controller::BrokerState>(answer->response);
+}
+
+Co<void> Registration::watchLoad(Measure measure) {
+  using controller::BrokerLoad;
+  while (true) {
+    co_await shard_.after(kMeasureEvery);
+    load_ = co_await measure();
+    std::ranges::sort(load_.hottest, std::greater(), &BrokerLoad::Partition::bytesPerSecond);
+    load_.hottest.resize(std::min(load_.hottest.size(), BrokerLoad::kHottestMax));
+  }
 }
 
 Co<void> Registration::beat() {

@@ -23,7 +23,9 @@ class Registration {
   // when it never will.
   kj::Promise<void> begin();
   // Resolves when the controller counts it as alive: it may lead from now on.
-  kj::Promise<void> serve();
+  // `measure` is asked now and then, apart from the heartbeats: those must not wait for a busy shard.
+  using Measure = std::function<kj::Promise<controller::BrokerLoad>()>;
+  kj::Promise<void> serve(Measure measure);
   // Resolves when what it led is led by others, as far as there are any, or when `limit` has passed.
   kj::Promise<void> leave(Duration limit);
   void stop();
@@ -31,6 +33,7 @@ class Registration {
 
  private:
   Co<void> beat();
+  Co<void> watchLoad(Measure measure);
   Co<Result<controller::BrokerState>> beatOnce(Duration limit);
 
   Shard& shard_;
@@ -39,6 +42,7 @@ class Registration {
   const std::optional<Duration> interval_;
   int64_t epoch_ = -1;
   bool wantsStop_ = false;
+  controller::BrokerLoad load_;
   Tasks tasks_;
 };
 

@@ -449,6 +449,12 @@ constexpr Setting kCluster[] = {
      .min = 1,
      .sim = {1, 60},
      .doc = "How often that is looked at."},
+    {.name = "leader.hot.bytes.per.second",
+     .field = &kField<&B::leaderHotBytesPerSecond>,
+     .min = 1,
+     .change = Change::live,
+     .doc = "A broker is hot when clients write and read more than this at the partitions it leads, and half as much "
+            "again as at the average broker. Balancing then moves its busiest leaderships to other replicas."},
 };
 
 constexpr Setting kMetrics[] = {

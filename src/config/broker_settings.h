@@ -155,6 +155,7 @@ struct BrokerSettings {
   bool drained = false;  // read by the controller, of the dynamic values
   bool leaderRebalance = true;
   int32_t leaderImbalanceCheckSeconds = 300;
+  int64_t leaderHotBytesPerSecond = 10485760;
 
   // Metrics.
   int32_t metricsSeriesMax = 50000;  // of one scrape

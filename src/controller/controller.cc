@@ -27,6 +27,7 @@ namespace {
 
 constexpr Duration kWatchEvery = 100ms;
 constexpr Duration kRetryEvery = 50ms;
+constexpr Duration kRatesSettleWithin = 30s;  // at a new leader, which counts from nothing
 constexpr Duration kJoinEvery = 1s;
 constexpr Duration kJoinWithin = 1s;
 constexpr Duration kHandOverWithin = 1s;
@@ -408,6 +409,7 @@ class Controller::Impl final : public StateMachine {
     queue_.clear();
     isLeading_ = true;
     heard_.clear();
+    loads_.clear();
     // Who is known to be dead does not get the time of a session.
     for (const auto& [id, broker] : committed_->brokers()) {
       auto refused = peers_ && id != options_.node ? peers_->refusedAt(id) : std::nullopt;
@@ -435,9 +437,11 @@ class Controller::Impl final : public StateMachine {
       }
       if (settings_.leaderRebalance && shard_.now() >= balanceAt) {
         balanceAt = shard_.now() + balanceEvery();
-        if (isLeading_) {
-          std::ignore = co_await decide([&](Now now) { return planner_.balance(now); });
-        }
+        std::ignore = co_await decide([&](Now now) {
+          auto plan = planner_.balance(now, loads_);
+          if (!plan.records.empty()) balanceAt = std::max(balanceAt, shard_.now() + kRatesSettleWithin);
+          return plan;
+        });
       }
       const Instant due = shard_.now() + kWatchEvery;
       co_await shard_.after(kWatchEvery);
@@ -576,7 +580,10 @@ class Controller::Impl final : public StateMachine {
   }
   kj::Promise<Result<Answered>> performOne(const BrokerHeartbeat& r) {
     const metadata::Broker* broker = decided_->broker(r.id);
-    if (broker && broker->epoch == r.epoch) heard_[r.id] = shard_.now();
+    if (broker && broker->epoch == r.epoch) {
+      heard_[r.id] = shard_.now();
+      loads_[r.id] = r.load;
+    }
     return plan(&Planner::heartbeat, r);
   }
   kj::Promise<Result<Answered>> performOne(const AlterPartitionsRequest& r) {
@@ -773,6 +780,7 @@ class Controller::Impl final : public StateMachine {
   size_t performing_ = 0;
   kj::Own<kj::PromiseFulfiller<void>> idle_;  // stop() waits for them
   std::map<NodeId, Instant> heard_;           // leading: when each broker's session was renewed
+  Loads loads_;                               // leading: as they told then
   std::map<NodeId, Address> addresses_, toldPeers_;
   kj::ForkedPromise<void> published_ = kj::Promise<void>(kj::READY_NOW).fork();  // the latest; ends after those before
   std::multimap<int64_t, kj::Own<kj::PromiseFulfiller<bool>>> undecided_;

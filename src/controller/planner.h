@@ -38,6 +38,8 @@ struct Now {
   int64_t index = image.offset() + 1;  // of the entry that the records will be in
 };
 
+using Loads = std::map<NodeId, BrokerLoad>;
+
 class Planner {
  public:
   explicit Planner(PlannerOptions options) : options_(std::move(options)) {}
@@ -60,8 +62,9 @@ class Planner {
   // What drained brokers lead goes to others, where another may lead it.
   static bool hasDrained(const metadata::Image& image);
   Plan<std::monostate> drain(Now now) const;
-  // Leaders back to their preferred replicas, some at a time.
-  Plan<std::monostate> balance(Now now) const;
+
+  // planner_balance.cc: leaders away from hot brokers and back to their preferred replicas, some at a time.
+  Plan<std::monostate> balance(Now now, const Loads& loads) const;
 
   // planner_partitions.cc
   Plan<AlterPartitionsResponse> alterPartitions(Now now, const AlterPartitionsRequest& request) const;

@@ -15,8 +15,6 @@ using metadata::Record;
 
 namespace {
 
-constexpr size_t kBalancedAtOnce = 1000;  // partitions; each is without a leader for a moment
-
 bool has(const std::vector<NodeId>& nodes, NodeId node) { return std::ranges::find(nodes, node) != nodes.end(); }
 
 void append(std::vector<Record>& records, std::vector<Record> more) {
@@ -215,24 +213,6 @@ Plan<std::monostate> Planner::drain(Now now) const {
       [&](Partition& partition, const PartitionRules& rules) {
         Elections::elect(partition, alive, rules);  // it stays in sync
       });
-  return plan;
-}
-
-Plan<std::monostate> Planner::balance(Now now) const {
-  if (now.space != Space::plenty) return {};
-  config::BrokerSettings settings = effective(now.image).settings();
-  Elections elections(now.image, settings);
-  size_t moved = 0;
-  Plan<std::monostate> plan;
-  plan.records = elections.change(
-      [&](const Partition& partition) {
-        NodeId preferred = partition.replicas.front();
-        if (partition.leader == preferred || partition.leader == kNoNode || !partition.adding.empty() ||
-            !has(partition.isr, preferred) || mayLead(now.image, preferred) != MayLead::yes)
-          return false;
-        return ++moved <= kBalancedAtOnce;
-      },
-      [](Partition& partition, const PartitionRules&) { Elections::electThis(partition, partition.replicas.front()); });
   return plan;
 }
 

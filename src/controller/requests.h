@@ -141,12 +141,24 @@ struct RegisteredBroker {
   int64_t epoch = -1;
 };
 
+// What clients have written and read of late at the partitions that a broker leads.
+struct BrokerLoad {
+  struct Partition {
+    TopicIdPartition id;
+    int64_t bytesPerSecond = 0;
+  };
+  static constexpr size_t kHottestMax = 100;
+  int64_t bytesPerSecond = 0;  // of all
+  std::vector<Partition> hottest;
+};
+
 // From a registered broker, several times within its session: without, it is fenced.
 struct BrokerHeartbeat {
   NodeId id = kNoNode;
   int64_t epoch = -1;      // of its registration
   int64_t offset = 0;      // of its image
   bool wantsStop = false;  // asks for its leaderships to be moved
+  BrokerLoad load;
 };
 struct BrokerState {
   bool isFenced = false;

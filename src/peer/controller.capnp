@@ -238,6 +238,12 @@ struct BrokerHeartbeat {
   epoch @1 :Int64;
   offset @2 :Int64;
   wantsStop @3 :Bool;
+  bytesPerSecond @4 :Int64;
+  hottest @5 :List(Hot);
+  struct Hot {
+    id @0 :TopicIdPartition;
+    bytesPerSecond @1 :Int64;
+  }
 }
 struct BrokerState {
   isFenced @0 :Bool;

@@ -428,12 +428,21 @@ void write(schema::BrokerHeartbeat::Builder into, const BrokerHeartbeat& beat) {
   into.setEpoch(beat.epoch);
   into.setOffset(beat.offset);
   into.setWantsStop(beat.wantsStop);
+  into.setBytesPerSecond(beat.load.bytesPerSecond);
+  fill(into.initHottest(countOf(beat.load.hottest)), beat.load.hottest,
+       [](schema::BrokerHeartbeat::Hot::Builder item, const controller::BrokerLoad::Partition& hot) {
+         write(item.initId(), hot.id);
+         item.setBytesPerSecond(hot.bytesPerSecond);
+       });
 }
 BrokerHeartbeat read(schema::BrokerHeartbeat::Reader beat) {
   return {.id = NodeId(atLeast(0, beat.getId())),
           .epoch = beat.getEpoch(),
           .offset = beat.getOffset(),
-          .wantsStop = beat.getWantsStop()};
+          .wantsStop = beat.getWantsStop(),
+          .load = {beat.getBytesPerSecond(), listOf(beat.getHottest(), [](schema::BrokerHeartbeat::Hot::Reader item) {
+                     return controller::BrokerLoad::Partition{read(item.getId()), item.getBytesPerSecond()};
+                   })}};
 }
 
 void write(schema::AlterPartitionsRequest::Builder into, const AlterPartitionsRequest& request) {

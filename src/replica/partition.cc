@@ -157,6 +157,7 @@ kj::Promise<Result<Produced>> Partition::append(MutableBytes batch, Acks acks,
       self->appendFailed(appended.failure());
       co_return appended.failure();
     }
+    self->bytesIn_.add(batch.size(), self->shard_.now());
     Produced produced{appended->offsets.first, appended->logAppendTime, self->logStart()};
     if (acks == Acks::none) co_return produced;
     if (auto why = self->lost(reign)) co_return *why;
@@ -316,6 +317,7 @@ Fetched Partition::fetch(const Fetch& request) {
     return fetched;
   }
   noteRead(request.from);
+  bytesOut_.add(slice->length, shard_.now());
   if (request.isolation == Isolation::readCommitted && slice->file) fetched.aborted = abortedIn(*slice, upTo);
   fetched.file = std::move(slice->file);
   fetched.position = slice->position;

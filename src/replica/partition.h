@@ -30,6 +30,7 @@
 #include "metrics/registry.h"
 #include "record/validate.h"
 #include "replica/followers.h"
+#include "replica/rate.h"
 #include "replica/replication.h"
 #include "runtime/file.h"
 #include "runtime/shard.h"
@@ -142,11 +143,15 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   NodeId self() const { return self_; }
   NodeId leader() const { return leader_; }
   const std::vector<NodeId>& replicas() const { return replicas_; }
+  size_t replicationFactor() const { return replicas_.size() - adding_.size(); }
+  size_t inSyncNeeded() const { return config::inSyncNeeded(settings_, replicationFactor()); }
   Offset logStart() const;
   Offset logEnd() const;
   Offset highWatermark() const { return highWatermark_; }
   Offset lastStableOffset() const;
   uint64_t sizeBytes() const;
+  const Rate& bytesIn() const { return bytesIn_; }    // from producers, as sent
+  const Rate& bytesOut() const { return bytesOut_; }  // to consumers, as stored
   // Set: every call answers KAFKA_STORAGE_ERROR, for this reason.
   const std::optional<std::string>& offlineReason() const;
 
@@ -263,7 +268,6 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   Error unserved(LeaderEpoch currentLeaderEpoch) const;
   Error epochProblem(LeaderEpoch currentLeaderEpoch) const;
   std::optional<Failure> lost(uint64_t reign) const;
-  size_t inSyncNeeded() const { return config::inSyncNeeded(settings_, replicas_.size() - adding_.size()); }
   // Where the records of an epoch end here, of our leader epoch or an earlier one; -1: nothing is known of it.
   EpochEnd boundaryOf(LeaderEpoch epoch) const;
   bool isFollower() const { return !stopped_ && leader_ != self_ && leader_ != kNoNode; }
@@ -331,6 +335,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   uint64_t readableBytes_ = 0;   // of the log when the high watermark last moved
   std::deque<Waiting> waiting_;  // by end, ascending
   std::deque<Waiting> deletions_;
+  Rate bytesIn_, bytesOut_;
   metrics::Registration shown_;
 };
 

@@ -262,18 +262,37 @@ void Partitions::checkOpened() {
 }
 
 std::vector<Partitions::Usage> Partitions::usage() const {
+  const Instant now = shard_.now();
   std::vector<Usage> rows;
   rows.reserve(partitions_.size());
   for (const auto& [id, partition] : partitions_) {
-    rows.push_back({partition->name(), id, partition->sizeBytes(), partition->offlineReason().has_value()});
+    rows.push_back({partition->name(), id, partition->sizeBytes(), partition->offlineReason().has_value(),
+                    partition->bytesIn().perSecond(now), partition->bytesOut().perSecond(now)});
   }
   return rows;
+}
+
+controller::BrokerLoad Partitions::load() const {
+  const Instant now = shard_.now();
+  controller::BrokerLoad load;
+  for (const auto& [id, partition] : partitions_) {
+    const int64_t rate = partition->bytesIn().perSecond(now) + partition->bytesOut().perSecond(now);
+    if (rate == 0 || !partition->isLeader()) continue;
+    load.bytesPerSecond += rate;
+    load.hottest.push_back({id, rate});
+  }
+  return load;
 }
 
 Partitions::Counts Partitions::counts() const {
   Counts counts{.held = partitions_.size() + failed_.size(), .offline = failed_.size(), .refills = refills_};
   for (const auto& [id, partition] : partitions_) {
     counts.led += partition->isLeader();
+    if (partition->isLeader()) {
+      const size_t inSync = partition->followers().inSync().size();
+      counts.underReplicated += inSync < partition->replicationFactor();
+      counts.underMinInSync += inSync < partition->inSyncNeeded();
+    }
     counts.offline += partition->offlineReason().has_value();
     counts.bytes += partition->sizeBytes();
   }

@@ -97,11 +97,14 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
     TopicIdPartition id;
     uint64_t bytes = 0;
     bool offline = false;
+    int64_t bytesIn = 0, bytesOut = 0;  // per second
   };
   std::vector<Usage> usage() const;
+  controller::BrokerLoad load() const;  // this shard's part of it
   struct Counts {
     size_t held = 0;
     size_t led = 0;
+    size_t underReplicated = 0, underMinInSync = 0;  // of those that are led
     size_t offline = 0;    // cannot be served: damaged, could not be opened, or the directory failed
     uint64_t bytes = 0;    // of their logs
     uint64_t refills = 0;  // since the start

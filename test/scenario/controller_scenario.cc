@@ -19,7 +19,7 @@
 //   drain                             what drained brokers lead goes to others
 //   review                            leaders for partitions whose topics allow an unclean one
 //   unregister ID
-//   balance
+//   balance [TOPIC-P=MB ...]          with so many megabytes per second at their leaders
 //   show TOPIC                        its partitions, in short
 //   image                             prints the whole image
 //
@@ -125,7 +125,7 @@ class ControllerWorld {
     if (verb == "reassign") return reassign(words);
     if (verb == "drain") return quietly(planner_.drain(now()).records);
     if (verb == "unregister") return done(planner_.unregisterBroker(now(), {NodeId(numberOf(words[0]))}));
-    if (verb == "balance") return quietly(planner_.balance(now()).records);
+    if (verb == "balance") return balance(words);
     if (verb == "show") return showTopic(words[0]);
     return "no such command: " + verb + "\n";
   }
@@ -353,6 +353,17 @@ class ControllerWorld {
     auto plan = planner_.withdrawReplicas(
         now(), {node, image_->broker(node)->epoch, {{idOf(words[0]), words[2] == "damaged"}}});
     return done({plan.response.partitions[0].result, plan.records});
+  }
+
+  std::string balance(const Words& words) {
+    Loads loads;
+    for (auto& word : words) {
+      auto [name, megabytes] = pairOf(word);
+      BrokerLoad& load = loads[image_->partition(idOf(name))->leader];
+      load.hottest.push_back({idOf(name), int64_t{numberOf(megabytes)} << 20});
+      load.bytesPerSecond += load.hottest.back().bytesPerSecond;
+    }
+    return quietly(planner_.balance(now(), loads).records);
   }
 
   TopicIdPartition idOf(const std::string& name) {

@@ -30,11 +30,11 @@ Co<wire::DescribeLogDirsResponse> describeLogDirs(Request& request, wire::Descri
       for (int32_t partition : topic.partitions) wanted.emplace(topic.topic, partition);
     }
   }
-  std::map<std::string, std::map<int32_t, uint64_t>> sizes;
+  std::map<std::string, std::map<int32_t, replica::Partitions::Usage>> sizes;
   for (auto& lookup : lookups) {
     for (const auto& usage : co_await kj::mv(lookup)) {
       const auto& [topic, partition] = usage.name;
-      if (!asked.topics || wanted.contains({topic, partition})) sizes[topic][partition] = usage.bytes;
+      if (!asked.topics || wanted.contains({topic, partition})) sizes[topic][partition] = usage;
     }
   }
 
@@ -46,8 +46,11 @@ Co<wire::DescribeLogDirsResponse> describeLogDirs(Request& request, wire::Descri
   for (const auto& [topic, partitions] : sizes) {
     auto& into = result.topics.emplace_back();
     into.name = topic;
-    for (const auto& [index, bytes] : partitions) {
-      into.partitions.push_back({.partitionIndex = index, .partitionSize = static_cast<int64_t>(bytes)});
+    for (const auto& [index, usage] : partitions) {
+      into.partitions.push_back({.partitionIndex = index,
+                                 .partitionSize = static_cast<int64_t>(usage.bytes),
+                                 .bytesInPerSecond = asked.includeRates ? usage.bytesIn : -1,
+                                 .bytesOutPerSecond = asked.includeRates ? usage.bytesOut : -1});
     }
   }
   co_return response;

@@ -72,7 +72,12 @@ class ControllerSamples {
             .directories = some<Uuid>([&] { return id(); }),
             .mayLack = flag(),
             .peer = address()};
-      case 8: return BrokerHeartbeat{.id = node(), .epoch = number(), .offset = number(), .wantsStop = flag()};
+      case 8:
+        return BrokerHeartbeat{.id = node(),
+                               .epoch = number(),
+                               .offset = number(),
+                               .wantsStop = flag(),
+                               .load = {number(), {{{Uuid::fromHalves(1, 2), 3}, number()}}}};
       case 9:
         return AlterPartitionsRequest{
             .broker = node(),

@@ -1,0 +1,87 @@
+// Decisions about leaders that nobody asks for: away from hot brokers, and back to the preferred replica where that
+// makes nobody hot. One limit holds for both ways, so the one never undoes the other.
+#include <algorithm>
+
+#include "controller/elections.h"
+#include "controller/planner.h"
+
+namespace mq::controller {
+namespace {
+
+using metadata::Partition;
+
+constexpr size_t kMovesMax = 1000;  // at once; each partition is without a leader for a moment
+constexpr double kHotAboveMean = 1.5;
+
+class Balance {
+ public:
+  Balance(const metadata::Image& image, const Loads& loads, int64_t hotFrom) : image_(image) {
+    double sum = 0;
+    for (const auto& [node, broker] : image.brokers()) {
+      if (mayLead(image, *broker) != MayLead::yes) continue;
+      const BrokerLoad load = loads.contains(node) ? loads.at(node) : BrokerLoad();
+      sum += brokers_[node] = static_cast<double>(load.bytesPerSecond);
+      for (const auto& hot : load.hottest) {
+        const Partition* partition = image.partition(hot.id);
+        if (partition && partition->leader == node) rates_[hot.id] = static_cast<double>(hot.bytesPerSecond);
+      }
+    }
+    const double mean = brokers_.empty() ? 0 : sum / static_cast<double>(brokers_.size());
+    limit_ = std::max(static_cast<double>(hotFrom), kHotAboveMean * mean);
+  }
+
+  void relieveHot() {
+    std::vector<std::pair<TopicIdPartition, double>> hottest(rates_.begin(), rates_.end());
+    std::ranges::sort(hottest, std::greater(), [](const auto& hot) { return hot.second; });
+    for (const auto& [id, rate] : hottest) {
+      const Partition& partition = *image_.partition(id);
+      NodeId coolest = partition.leader;
+      for (NodeId node : partition.isr)
+        if (brokers_.contains(node) && brokers_.at(node) < brokers_.at(coolest)) coolest = node;
+      if (brokers_.at(partition.leader) > limit_) tryMove(id, partition, coolest);
+    }
+  }
+
+  std::vector<metadata::Record> withPreferred() {
+    PartitionChanges changes;
+    for (const auto& [name, topic] : image_.topics()) {
+      for (int32_t i = 0; i < topic->partitionCount(); ++i) {
+        const Partition& partition = *topic->partition(i);
+        tryMove({topic->id, i}, partition, partition.replicas.front());
+        auto move = moves_.find({topic->id, i});
+        if (move == moves_.end()) continue;
+        Partition next = partition;
+        Elections::setLeader(next, move->second);
+        changes.add(*topic, i, std::move(next));
+      }
+    }
+    return std::move(changes).take();
+  }
+
+ private:
+  void tryMove(const TopicIdPartition& id, const Partition& partition, NodeId to) {
+    if (partition.leader == to || partition.leader == kNoNode || !partition.adding.empty()) return;
+    if (!brokers_.contains(to) || std::ranges::count(partition.isr, to) == 0 || moves_.size() >= kMovesMax) return;
+    const double rate = rates_.contains(id) ? rates_.at(id) : 0;
+    if (brokers_.at(to) + rate > limit_ || !moves_.emplace(id, to).second) return;
+    brokers_.at(to) += rate;
+    if (rate != 0) brokers_.at(partition.leader) -= rate;
+  }
+
+  const metadata::Image& image_;
+  std::map<NodeId, double> brokers_;  // that may lead: bytes per second after the moves so far
+  std::map<TopicIdPartition, double> rates_;
+  double limit_ = 0;
+  std::map<TopicIdPartition, NodeId> moves_;
+};
+
+}  // namespace
+
+Plan<std::monostate> Planner::balance(Now now, const Loads& loads) const {
+  if (now.space != Space::plenty) return {};
+  Balance balance(now.image, loads, effective(now.image).settings().leaderHotBytesPerSecond);
+  balance.relieveHot();
+  return {{}, balance.withPreferred()};
+}
+
+}  // namespace mq::controller
