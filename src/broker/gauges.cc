@@ -29,6 +29,9 @@ void ShardGauges::refresh() {
   const replica::Partitions::Counts counts = partitions_.counts();
   metrics_.partitions.set(signedOf(counts.held));
   metrics_.partitionsLed.set(signedOf(counts.led));
+  metrics_.underReplicated.set(signedOf(counts.underReplicated));
+  metrics_.underMinInSync.set(signedOf(counts.underMinInSync));
+  metrics_.replicasRefilled.value = counts.refills;
   metrics_.partitionsOffline.set(signedOf(counts.offline));
 
   const storage::LogShard::Figures figures = logs_.figures();
@@ -39,6 +42,7 @@ void ShardGauges::refresh() {
   metrics_.recoveryCut.value = figures.cutBytes;
   metrics_.scrubbed.value = figures.scrubbedBytes;
   metrics_.scrubFailures.value = figures.damagedBatches;
+  metrics_.batchesMended.value = figures.mendedBatches;
   metrics_.diskTrimmed.value = figures.trimmedBytes;
 
   const coordinator::GroupCoordinator::Figures groups = groups_.figures();
@@ -81,6 +85,21 @@ void ShardGauges::refresh() {
   directoryMetrics_.syncs.value = figures.syncedFiles;
   directoryMetrics_.sync = figures.syncTime;
   if (shard_.index() == 0) refreshNode();
+  if (controller_) refreshCluster();
+}
+
+void ShardGauges::refreshCluster() {
+  const metadata::Image& image = *controller_->image();
+  int64_t leaderless = 0;
+  for (const auto& [name, topic] : image.topics())
+    for (const auto& partition : topic->partitions) leaderless += partition->leader == kNoNode;
+  metrics_.leaderless.set(leaderless);
+  metrics_.brokersFenced.set(
+      std::ranges::count_if(image.brokers(), [](const auto& row) { return row.second->fenced; }));
+  metrics_.controllerActive.set(controller_->isActive());
+  metrics_.uncleanElections.value = controller_->uncleanElections();
+  metrics_.throttledSent.value = partitions_.throttles().leader.spent();
+  metrics_.throttledFetched.value = partitions_.throttles().follower.spent();
 }
 
 void ShardGauges::refreshNode() {

@@ -3,6 +3,7 @@
 #pragma once
 #include <functional>
 
+#include "controller/controller.h"
 #include "coordinator/group_coordinator.h"
 #include "coordinator/transaction_coordinator.h"
 #include "metrics/registry.h"
@@ -23,10 +24,12 @@ class ShardGauges {
               coordinator::GroupCoordinator& groups, const coordinator::TransactionCoordinator& transactions,
               ProcessProbe process);
   KJ_DISALLOW_COPY(ShardGauges);
+  void watch(const controller::Controller& controller) { controller_ = &controller; }  // on shard 0; outlives it
 
  private:
   void refresh();
   void refreshNode();
+  void refreshCluster();
   void refreshProcess(const ProcessUsage& usage);
 
   Shard& shard_;
@@ -36,6 +39,7 @@ class ShardGauges {
   const replica::Partitions& partitions_;
   coordinator::GroupCoordinator& groups_;
   const coordinator::TransactionCoordinator& transactions_;
+  const controller::Controller* controller_ = nullptr;
   ProcessProbe probe_;
   metrics::DirectoryMetrics directoryMetrics_;
   metrics::ProcessMetrics processMetrics_;

@@ -111,6 +111,7 @@ class Node::Impl {
     controller_ = kj::heap<controller::Controller>(
         first_, controllerOptions(options_.config, options_.dataDirectory, directory_.clusterId(), hasPartitions),
         std::move(feeds), neighbours_.get());
+    parts_[0]->gauges.watch(*controller_);
     if (neighbours_) neighbours_->serve(kj::mv(peerSocket_), *controller_, coordinatorsOfShards());
     phase_ = Phase::joining;
     co_await controller_->start();
@@ -196,6 +197,7 @@ class Node::Impl {
 
   Duration stopWithin() const { return std::chrono::milliseconds(settings_.shutdownTimeoutMs); }
   Shard& shard() { return first_; }
+  controller::MetadataFeed& feed() { return parts_[0]->feed; }
 
  private:
   enum class Phase : uint8_t { starting, joining, recovering, serving, stopping };
@@ -422,6 +424,9 @@ kj::Promise<Serving> Node::start(std::function<void(RecoveryProgress)> progress)
   return impl_->start(std::move(progress));
 }
 kj::Promise<bool> Node::stop() { return impl_->shard().within(impl_->stopWithin(), kj::Promise<bool>(impl_->stop())); }
+kj::Own<void> Node::watchMetadata(controller::MetadataFeed::Subscriber subscriber) {
+  return impl_->feed().subscribe(std::move(subscriber));
+}
 kj::Promise<std::string> Node::failed() { return impl_->failed(); }
 
 }  // namespace mq::broker

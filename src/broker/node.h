@@ -65,6 +65,8 @@ class Node {
   // Resolves with the reason when the node cannot go on: its metadata log failed, or, where others can lead, its
   // log directory. At most once.
   kj::Promise<std::string> failed();
+  // After start(); as MetadataFeed::subscribe.
+  kj::Own<void> watchMetadata(controller::MetadataFeed::Subscriber subscriber);
 
  private:
   class Impl;

@@ -25,6 +25,7 @@ using metadata::Record;
 
 namespace {
 
+constexpr size_t kEventsMax = 2000;
 constexpr Duration kWatchEvery = 100ms;
 constexpr Duration kRetryEvery = 50ms;
 constexpr Duration kRatesSettleWithin = 30s;  // at a new leader, which counts from nothing
@@ -212,6 +213,9 @@ class Controller::Impl final : public StateMachine {
 
   NodeId leader() const { return driver_ ? driver_->core().leader() : kNoNode; }
   const ImageRef& committed() const { return committed_; }
+  std::vector<Event> events() const { return {events_.begin(), events_.end()}; }
+  uint64_t uncleanElections() const { return uncleanElections_; }
+  bool isActive() const { return isLeading_; }
   const RaftLog& log() const { return *log_; }
 
   // --- StateMachine
@@ -222,6 +226,7 @@ class Controller::Impl final : public StateMachine {
       Updates updates;
       for (const raft::Entry& entry : entries) {
         updates.push_back(appliedOf(entry));
+        if (isPublishing_) remember(eventsOf(*committed_, updates.back(), shard_.wallNow()));
         committed_ = updates.back().image;
       }
       if (isPublishing_) publish(std::move(updates));
@@ -455,17 +460,16 @@ class Controller::Impl final : public StateMachine {
   // Brokers whose session is over, or whose process is known to have ended.
   Co<void> fenceGone() {
     if (!isLeading_ || !peers_) co_return;
-    std::vector<NodeId> gone;
+    std::map<NodeId, std::string> gone;
     for (const auto& [id, broker] : decided_->brokers()) {
       if (broker->fenced) continue;
       Instant heard = heard_.try_emplace(id, shard_.now()).first->second;
       auto refused = id == options_.node ? std::nullopt : peers_->refusedAt(id);
       bool isDead = refused && *refused > heard;
       if (!isDead && shard_.now() - heard <= sessionTimeout()) continue;
-      shard_.log().warning("broker-fenced", "broker {}: {}", id,
-                           isDead ? std::string("its process has ended")
-                                  : fmt::format("nothing heard for {} ms", (shard_.now() - heard) / 1ms));
-      gone.push_back(id);
+      gone[id] =
+          isDead ? "its process has ended" : fmt::format("nothing heard for {} ms", (shard_.now() - heard) / 1ms);
+      shard_.log().warning("broker-fenced", "broker {}: {}", id, gone[id]);
     }
     if (!gone.empty()) std::ignore = co_await decide([&](Now now) { return planner_.fence(now, gone); });
   }
@@ -722,6 +726,17 @@ class Controller::Impl final : public StateMachine {
       tellPeers();
   }
 
+  void remember(std::vector<Event> events) {
+    for (Event& event : events) {
+      if (event.kind == kUncleanElection) {
+        uncleanElections_ += event.count;
+        shard_.log().warning("unclean-election", "{}", event.text);
+      }
+      if (events_.size() == kEventsMax) events_.pop_front();
+      events_.push_back(std::move(event));
+    }
+  }
+
   void wakeReached() {
     int64_t offset = committed_->offset();
     for (auto at = undecided_.begin(); at != undecided_.end() && at->first <= offset; at = undecided_.erase(at))
@@ -777,6 +792,8 @@ class Controller::Impl final : public StateMachine {
   bool isLeading_ = false;   // and has taken up its office
   int64_t leadsIn_ = 0;      // term; 0: does not lead
   int64_t reviewedAt_ = -1;  // leading: the image in which leaders were last held against the settings
+  std::deque<Event> events_;
+  uint64_t uncleanElections_ = 0;
   size_t performing_ = 0;
   kj::Own<kj::PromiseFulfiller<void>> idle_;  // stop() waits for them
   std::map<NodeId, Instant> heard_;           // leading: when each broker's session was renewed
@@ -810,6 +827,9 @@ void Controller::receive(raft::Message message) { impl_->receive(std::move(messa
 void Controller::peersChanged() { impl_->peersChanged(); }
 NodeId Controller::leader() const { return impl_->leader(); }
 const ImageRef& Controller::image() const { return impl_->committed(); }
+std::vector<Event> Controller::events() const { return impl_->events(); }
+uint64_t Controller::uncleanElections() const { return impl_->uncleanElections(); }
+bool Controller::isActive() const { return impl_->isActive(); }
 const Uuid& Controller::directoryId() const { return impl_->log().directoryId(); }
 
 }  // namespace mq::controller

@@ -26,6 +26,7 @@
 #include <kj/async.h>
 
 #include "config/broker_settings.h"
+#include "controller/events.h"
 #include "controller/metadata_feed.h"
 #include "controller/peers.h"
 #include "controller/requests.h"
@@ -79,6 +80,9 @@ class Controller {
   NodeId leader() const;                    // kNoNode: not known
   const metadata::ImageRef& image() const;  // the committed one; for shard 0 the same as its feed's
   const Uuid& directoryId() const;          // of this node's metadata log
+  std::vector<Event> events() const;        // the latest since publish(), oldest first
+  uint64_t uncleanElections() const;        // since then
+  bool isActive() const;                    // it leads the quorum
 
  private:
   class Impl;
@@ -93,6 +97,8 @@ class ControllerClient {
   ControllerClient(Shard& shard, Controller& controller) : shard_(shard), controller_(controller) {}
 
   kj::Promise<Result<Answered>> ask(Request request, Duration limit = 15s);
+
+  kj::Promise<std::vector<Event>> events();
 
   kj::Promise<CreateTopicsResponse> createTopics(CreateTopicsRequest request);
   kj::Promise<DeleteTopicsResponse> deleteTopics(DeleteTopicsRequest request);

@@ -127,4 +127,8 @@ kj::Promise<Result<AlterPartitionsResponse>> ControllerClient::withdrawReplicas(
   return resulting<AlterPartitionsResponse>(ask(std::move(request)));
 }
 
+kj::Promise<std::vector<Event>> ControllerClient::events() {
+  return shard_.call(0, [&there = controller_] { return there.events(); });
+}
+
 }  // namespace mq::controller

@@ -55,7 +55,7 @@ class Planner {
   // planner_brokers.cc: brokers come, stay, stop and go, and with them the leaders of partitions.
   Plan<Result<RegisteredBroker>> registerBroker(Now now, const BrokerRegistration& registration) const;
   Plan<Result<BrokerState>> heartbeat(Now now, const BrokerHeartbeat& beat) const;
-  Plan<std::monostate> fence(Now now, const std::vector<NodeId>& brokers) const;
+  Plan<std::monostate> fence(Now now, const std::map<NodeId, std::string>& reasons) const;
   Plan<Result<void>> unregisterBroker(Now now, const UnregisterBrokerRequest& request) const;
   // Partitions without a leader whose topics have come to allow an unclean one.
   Plan<std::monostate> electUnclean(Now now) const;

@@ -94,6 +94,7 @@ Plan<Result<RegisteredBroker>> Planner::registerBroker(Now now, const BrokerRegi
     next.epoch = present->epoch;
     next.fenced = present->fenced;
     next.stopping = present->stopping;
+    next.whyFenced = present->whyFenced;
     if (*present == next) return {RegisteredBroker{next.epoch}, {}};
   }
   if (now.space == Space::none) return {noSpace(), {}};
@@ -108,15 +109,16 @@ Plan<Result<RegisteredBroker>> Planner::registerBroker(Now now, const BrokerRegi
   return plan;
 }
 
-Plan<std::monostate> Planner::fence(Now now, const std::vector<NodeId>& brokers) const {
+Plan<std::monostate> Planner::fence(Now now, const std::map<NodeId, std::string>& reasons) const {
   Plan<std::monostate> plan;
   std::set<NodeId> gone;
-  for (NodeId id : brokers) {
+  for (const auto& [id, why] : reasons) {
     const Broker* broker = now.image.broker(id);
     if (!broker || broker->fenced) continue;
     gone.insert(id);
     Broker next = *broker;
     next.fenced = true;
+    next.whyFenced = why;
     plan.records.push_back(metadata::recordOf(next));
   }
   if (gone.empty() || now.space == Space::none) return {};
@@ -149,6 +151,7 @@ Plan<Result<BrokerState>> Planner::heartbeat(Now now, const BrokerHeartbeat& bea
     Broker next = *broker;
     next.fenced = !comesBack && broker->fenced;
     next.stopping = beat.wantsStop;
+    if (comesBack) next.whyFenced.clear();
     plan.records.push_back(metadata::recordOf(next));
     auto alive = [&](NodeId node) { return node == beat.id ? mayLead(now.image, next) : mayLead(now.image, node); };
     append(plan.records, elections.change([&](const Partition& partition) { return has(partition.replicas, beat.id); },

@@ -44,6 +44,7 @@ BrokerRef toBroker(const BrokerRecord& from) {
   broker->directories = from.directories;
   broker->peer = {from.peerHost, from.peerPort};
   broker->stopping = from.stopping;
+  broker->whyFenced = from.whyFenced;
   return broker;
 }
 
@@ -354,6 +355,7 @@ Record recordOf(const Broker& broker) {
   record.peerHost = broker.peer.host;
   record.peerPort = broker.peer.port;
   record.stopping = broker.stopping;
+  record.whyFenced = broker.whyFenced;
   return record;
 }
 

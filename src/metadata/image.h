@@ -82,6 +82,7 @@ struct Broker {
   std::vector<Uuid> directories;
   Address peer;           // where other nodes reach it; host empty: not told
   bool stopping = false;  // is shutting down
+  std::string whyFenced;  // for people; empty: it is not, or has only just registered
 
   bool mayHold() const { return !fenced && !stopping; }  // new replicas, and be in sync
 

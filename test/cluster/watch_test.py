@@ -139,6 +139,15 @@ def catalog():
 
 # What a plain run does not move; each is told of by a test of its own.
 QUIET = {
+    "mq_cluster_fenced_brokers": "several nodes: replicas_test",
+    "mq_cluster_leaderless_partitions": "several nodes: replicas_test",
+    "mq_cluster_unclean_elections": "several nodes: replicas_test",
+    "mq_partitions_under_min_isr": "several nodes: replicas_test",
+    "mq_partitions_under_replicated": "several nodes: replicas_test",
+    "mq_replica_mended_batches": "several nodes: replicas_test",
+    "mq_replica_refills": "several nodes: replicas_test",
+    "mq_replica_throttled_fetched_bytes": "several nodes: replicas_test",
+    "mq_replica_throttled_sent_bytes": "several nodes: replicas_test",
     "mq_compaction_uncleanable_partitions": "a damaged segment: compaction_test",
     "mq_connections_idle_closed": "minutes of silence: kafka/connection_test",
     "mq_fetch_decompressed_batches": "a client that cannot lz4: kafka/fetch_test",

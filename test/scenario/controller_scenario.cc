@@ -322,8 +322,8 @@ class ControllerWorld {
   }
 
   std::string fence(const Words& words) {
-    std::vector<NodeId> gone;
-    for (auto& word : words) gone.push_back(NodeId(numberOf(word)));
+    std::map<NodeId, std::string> gone;
+    for (auto& word : words) gone[NodeId(numberOf(word))] = "it is dead";
     return quietly(planner_.fence(now(), gone).records);
   }
 

@@ -10,7 +10,7 @@ constexpr int8_t kBrokers = 1;
 constexpr int8_t kControllers = 2;
 }  // namespace
 
-wire::DescribeClusterResponse describeCluster(Request& request, wire::DescribeClusterRequest asked) {
+Co<wire::DescribeClusterResponse> describeCluster(Request& request, wire::DescribeClusterRequest asked) {
   Server& server = request.server;
   wire::DescribeClusterResponse response;
   response.endpointType = asked.endpointType;
@@ -19,7 +19,7 @@ wire::DescribeClusterResponse describeCluster(Request& request, wire::DescribeCl
         asked.endpointType == kControllers ? Error::mismatchedEndpointType : Error::unsupportedEndpointType;
     response.errorMessage = fmt::format("endpoint type {} was asked for on a listener of brokers, which is type {}",
                                         asked.endpointType, kBrokers);
-    return response;
+    co_return response;
   }
   response.clusterId = server.image().clusterId().toString();
   for (const auto& [id, broker] : server.image().brokers()) {
@@ -34,7 +34,12 @@ wire::DescribeClusterResponse describeCluster(Request& request, wire::DescribeCl
     if (response.controllerId == -1 && !broker->fenced) response.controllerId = id.value();
   }
   if (asked.includeClusterAuthorizedOperations) response.clusterAuthorizedOperations = kClusterOperations;
-  return response;
+  if (asked.includeEvents) {
+    for (const controller::Event& event : co_await server.controller().events())
+      response.events.push_back(
+          {.offset = event.offset, .timeMs = event.time.value(), .kind = event.kind, .text = event.text});
+  }
+  co_return response;
 }
 
 }  // namespace mq::kafka

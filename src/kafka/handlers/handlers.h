@@ -102,7 +102,7 @@ kj::Promise<Response> apiVersions(Request& request);
 kj::Promise<Response> produce(Request& request, wire::ProduceRequest asked);
 kj::Promise<Response> fetch(Request& request, wire::FetchRequest asked);
 
-wire::DescribeClusterResponse describeCluster(Request& request, wire::DescribeClusterRequest asked);
+Co<wire::DescribeClusterResponse> describeCluster(Request& request, wire::DescribeClusterRequest asked);
 wire::DescribeConfigsResponse describeConfigs(Request& request, wire::DescribeConfigsRequest asked);
 wire::DescribeTopicPartitionsResponse describeTopicPartitions(Request& request,
                                                               wire::DescribeTopicPartitionsRequest asked);
