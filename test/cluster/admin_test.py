@@ -48,6 +48,15 @@ def test_trim_and_empty_delete_what_was_agreed_on_every_leader():
         sh.refuses("mq topic empty t:1 --yes", 1, "POLICY_VIOLATION")
 
 
+def test_the_leader_of_the_quorum_can_leave_it():
+    with Quorum(3) as cluster, Shell(cluster.brokers) as sh:
+        def nodes(role):
+            return [row["node"] for row in rows(sh("mq cluster quorum -J")) if row["role"] == role]
+        leader, = nodes("leader")
+        sh(f"mq cluster leave {leader} --yes")
+        assert nodes("observer") == [leader]
+
+
 def test_tables_in_each_form():
     with Node() as node, Shell(node.address) as sh:
         sh("""mq topic create t -p 2 && mq group seek $'a,"b\\e[2J' t=0""")

@@ -1,6 +1,6 @@
 # Real processes, real files and sockets. Each file runs one after the other; MQ_BIN is the binary just built.
 cluster_env = environment({'MQ_BIN': mq.full_path()})
-foreach name : ['admin', 'completion',
+foreach name : ['admin', 'completion', 'examples',
                 'serve', 'watch', 'pipeline', 'log', 'hostile', 'durability', 'storage', 'compaction', 'group_cli',
                 'transactions', 'txn_cli', 'delivery', 'quorum', 'doctor', 'racks']
   test('cluster ' + name, python, args: [files('run.py'), files(name + '_test.py')], suite: 'cluster', env: cluster_env,

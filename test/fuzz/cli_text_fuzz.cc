@@ -11,6 +11,7 @@
 #include "cli/json_record.h"
 #include "cli/offset_range.h"
 #include "cli/output.h"
+#include "cli/secrets.h"
 #include "fuzz.h"
 
 namespace mq::fuzz {
@@ -101,6 +102,8 @@ void fuzzOne(Bytes input) {
       std::string escaped;
       appendEscaped(escaped, rest);
       MQ_CHECK(isUtf8(asBytes(escaped)), escaped);
+      MQ_CHECK(!oneLine(text).contains('\n'), escaped);
+      MQ_CHECK(!scrubbed(std::string(text) + "\npassword=hunter2").ends_with("hunter2"), escaped);
       break;
     }
   }
