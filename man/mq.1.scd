@@ -87,6 +87,9 @@ mq - a distributed log that speaks Kafka's protocol
 *mq-profiles*(7)
 	How a command finds its cluster.
 
+*mq-service*(7)
+	A node under systemd.
+
 *mq-exit-codes*(7)
 	What a script can branch on.
 

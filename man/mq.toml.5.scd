@@ -54,7 +54,7 @@ Settings marked live can be changed while the broker runs.
 	Allowed: one of debug, info, warning, error. Default: info.
 
 *logging.format*
-	Form of those lines. auto: text on a terminal, JSON otherwise.
+	Form of those lines. auto: text on a terminal, fields in systemd's journal, JSON otherwise.
 
 	Allowed: one of auto, text, json. Default: auto.
 

@@ -66,6 +66,21 @@ const std::vector<Command>& helpTopics() {
             {"mq profile use", "the profile chosen last"},
             {"localhost:9092", "when nothing is said"}},
        .examples = {{"mq topic list -X dump", "where this command would go, and why"}}},
+      {.path = "service",
+       .summary = "A node under systemd",
+       .details = "The Debian package runs mq serve as the service and the user mq. The service is ready when clients "
+                  "are served, and is started again when it fails or one of its loops stands still for a minute. "
+                  "Removing the package keeps data and settings; purging deletes them.\n\n"
+                  "After meson install or unpacking the tarball into /usr/local: copy share/mq/mq.toml to /etc/mq, run "
+                  "systemd-sysusers, and enable the service.",
+       .positionals = {{"/etc/mq/mq.toml",
+                        "its settings, kept by upgrades; mq config lint checks them, a restart applies them"},
+                       {"/var/lib/mq",
+                        "its data, and the only place where it may write; another data.dir needs ReadWritePaths= "
+                        "(systemctl edit mq)"},
+                       {"journalctl -u mq",
+                        "its log; -p warning or MQ_EVENT=recovery narrow it. With log.format = \"json\" it is JSON "
+                        "lines. There is no file to rotate"}}},
       {.path = "exit-codes",
        .summary = "What a script can branch on",
        .positionals = {{"0", "done"},

@@ -22,6 +22,7 @@
 #include "runtime/tasks.h"
 #include "runtime/uv/log.h"
 #include "runtime/uv/node.h"
+#include "runtime/uv/systemd.h"
 #include "version.h"
 
 extern char** environ;
@@ -114,6 +115,9 @@ class Announcement {
       : settings_(settings), directory_(std::move(directory)), isThrownAway_(isThrownAway) {}
 
   void print(const broker::Serving& serving, int64_t milliseconds) const {
+    if (settings_.logFormat == config::LogFormat::automatic && systemd::stderrIsJournal() &&
+        systemd::writeJournal(LogLevel::info, "ready", asLines(serving, milliseconds)))
+      return;
     bool text = settings_.logFormat == config::LogFormat::text ||
                 (settings_.logFormat == config::LogFormat::automatic && stderrIsTerminal());
     std::string out = text ? asLines(serving, milliseconds) : asJson(serving, milliseconds);
@@ -236,8 +240,11 @@ int runServe(const Arguments& arguments) {
   world.run([&](Shard& first) -> Co<void> {
     std::string stopped;  // why it ends, when it is not a signal
     broker::Node node(first, {loaded, directory, MQ_VERSION, processUsage});
+    first.spawn(systemd::feedWatchdog(first));
     auto started = node.start([&](broker::RecoveryProgress progress) {
       log->info("recovery", "{} of {} partitions recovered", progress.opened, progress.total);
+      systemd::notify(fmt::format("STATUS={} of {} partitions recovered\nEXTEND_TIMEOUT_USEC=90000000", progress.opened,
+                                  progress.total));
     });
     // A signal during recovery stops it too.
     bool ready = false;
@@ -246,6 +253,8 @@ int runServe(const Arguments& arguments) {
       ready = true;
       auto took = std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::steady_clock::now() - begin);
       Announcement(settings, directory, isThrownAway).print(serving, took.count());
+      systemd::notify("READY=1\nSTATUS=serving on " +
+                      (serving.listening.empty() ? serving.peers : joined(serving.listening)));
       return node.failed().then([&](std::string&& reason) { stopped = std::move(reason); });
     });
     std::optional<kj::Exception> failure;
@@ -254,6 +263,7 @@ int runServe(const Arguments& arguments) {
     } catch (...) {
       failure.emplace(caughtException());
     }
+    systemd::notify("STOPPING=1\nSTATUS=flushing and closing");
     // From here a second signal ends it at once, whatever the loop does. Not by the system's default, which is to
     // ignore it when we are process 1 of a container.
     for (int number : {SIGINT, SIGTERM}) std::signal(number, [](int again) { ::_exit(128 + again); });

@@ -47,7 +47,7 @@ constexpr Setting kNode[] = {
      .doc = "Least severe lines that are written to standard error."},
     {.name = "logging.format",
      .field = &kField<&B::logFormat>,
-     .doc = "Form of those lines. auto: text on a terminal, JSON otherwise."},
+     .doc = "Form of those lines. auto: text on a terminal, fields in systemd's journal, JSON otherwise."},
 };
 
 constexpr Setting kAddresses[] = {

@@ -8,6 +8,8 @@
 #include <chrono>
 #include <mutex>
 
+#include "runtime/uv/systemd.h"
+
 namespace mq {
 
 namespace {
@@ -26,7 +28,8 @@ spdlog::level::level_enum spdlogLevel(LogLevel level) {
 
 class StderrLogger final : public Logger {
  public:
-  StderrLogger(LogLevel threshold, bool json) : threshold_(threshold), json_(json), limit_(kLinesPerSecond) {
+  StderrLogger(LogLevel threshold, bool json, bool journal)
+      : threshold_(threshold), json_(json), journal_(journal), limit_(kLinesPerSecond) {
     std::shared_ptr<spdlog::sinks::sink> sink;
     if (json) {
       sink = std::make_shared<spdlog::sinks::stderr_sink_mt>();
@@ -58,6 +61,7 @@ class StderrLogger final : public Logger {
     }
   }
   void print(LogLevel level, std::string_view event, std::string_view text) {
+    if (journal_ && systemd::writeJournal(level, event, text)) return;
     if (json_) {
       out_->log(spdlogLevel(level), "\"event\":{},\"text\":{}", jsonString(event), jsonString(text));
     } else {
@@ -67,6 +71,7 @@ class StderrLogger final : public Logger {
 
   const LogLevel threshold_;
   const bool json_;
+  const bool journal_;
   std::mutex mutex_;
   RateLimit limit_;  // under mutex_
   std::unique_ptr<spdlog::logger> out_;
@@ -76,7 +81,7 @@ class StderrLogger final : public Logger {
 
 std::unique_ptr<Logger> stderrLogger(LogLevel threshold, LogStyle style) {
   bool json = style == LogStyle::json || (style == LogStyle::byTerminal && ::isatty(STDERR_FILENO) == 0);
-  return std::make_unique<StderrLogger>(threshold, json);
+  return std::make_unique<StderrLogger>(threshold, json, style == LogStyle::byTerminal && systemd::stderrIsJournal());
 }
 
 std::optional<LogLevel> parseLogLevel(std::string_view word) {

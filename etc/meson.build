@@ -1,0 +1,14 @@
+# What `meson install` puts beside the binary. Nothing goes to /etc: it would overwrite what was edited there.
+datadir = get_option('datadir')
+configure_file(input: 'mq.service.in', output: 'mq.service', install_dir: 'lib/systemd/system',
+  configuration: {'bindir': get_option('prefix') / get_option('bindir')})
+install_data('mq.sysusers', rename: 'mq.conf', install_dir: 'lib/sysusers.d')
+install_data('../README.md', '../LICENSE', install_dir: datadir / 'doc/mq')
+custom_target(input: 'mq.toml', output: 'mq.toml', capture: true, install: true, install_dir: datadir / 'mq',
+  command: ['sed', '-e', 's|^# data.dir = .*|data.dir = "/var/lib/mq"|', '-e', '1s/Everything/All but data.dir/', '@INPUT@'])
+foreach shell, place : {'bash': ['bash-completion/completions', 'mq'], 'zsh': ['zsh/site-functions', '_mq'],
+                        'fish': ['fish/vendor_completions.d', 'mq.fish']}
+  custom_target(shell + '-completion', output: place[1], command: [mq, 'completion', shell], capture: true,
+    install: true, install_dir: datadir / place[0])
+endforeach
+meson.add_install_script('install-man', meson.project_source_root() / 'man', get_option('mandir'))

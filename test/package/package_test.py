@@ -1,0 +1,118 @@
+"""The .deb, the tarball and the image, each from installing to removing, in a clean Debian."""
+import atexit
+import functools
+import json
+import os
+import pathlib
+import re
+import shutil
+import tempfile
+import unittest
+
+from machine import Machine, bootstrap, run
+from node import MQ, ROOT
+from wire import eventually
+
+
+@functools.cache
+def made():
+    """A directory with root/, base.tar and packages/; the .deb; the tarball."""
+    if os.geteuid() != 0:
+        raise unittest.SkipTest("booting a clean Debian needs root")
+    scratch = pathlib.Path(tempfile.mkdtemp(prefix="mq-package-"))
+    atexit.register(scratch.rmdir)
+    run("mount", "-t", "tmpfs", "-o", "mode=755", "none", scratch)  # on a disk, deleting so many files takes longer than the tests
+    atexit.register(run, "umount", "--lazy", scratch)
+    deb, tarball = map(pathlib.Path, run(ROOT / "etc/package", os.path.dirname(MQ), scratch / "packages").splitlines()[-2:])
+    bootstrap(scratch / "root", scratch / "base.tar", deb)
+    return scratch, deb, tarball
+
+
+def unit(machine, name):
+    return machine(f"systemctl show mq --value -p {name}").strip()
+
+
+def install_as_the_readme_says(machine):
+    transcript = (ROOT / "README.md").read_text().split("## Installing")[1].split("\n## ")[0]
+    steps = re.findall(r"^    \$ (.*)\n((?:    [^$].*\n)*)", transcript, re.M)
+    assert len(steps) == 3
+    for line, shown in steps:
+        said = machine(line.replace("sudo apt", "apt -y").replace("amd64", "*") if line.startswith("sudo") else f"runuser -u nobody -- sh -c '{line}'")
+        assert all(part.strip() in said for part in re.split(r"\n|\.\.\.", shown)), (line, said)
+    machine("cd /usr/share; ls man/man1/mq-topic-trim.1.gz man/man5/mq.toml.5.gz man/man7/mq-service.7.gz "
+            "bash-completion/completions/mq zsh/vendor-completions/_mq fish/vendor_completions.d/mq.fish")
+
+
+def check_service(machine):
+    process = f"/proc/{unit(machine, 'MainPID')}"
+    assert machine(f"stat -c %U {process} /var/lib/mq/greetings-0").split() == ["mq", "mq"]
+    assert "Seccomp:\t2" in machine(f"cat {process}/status")
+    assert "127.0.0.1:9092" in unit(machine, "StatusText") and unit(machine, "UnitFileState") == "enabled"
+    print(machine("systemd-analyze security --threshold=19 mq").splitlines()[-1])
+    machine("systemctl restart mq; mq topic describe greetings; journalctl --sync")
+    entry = json.loads(machine("journalctl MQ_EVENT=stopped -o json"))
+    assert (entry["PRIORITY"], entry["MESSAGE"]) == ("6", "stopped: clean")
+    assert "ready in" in machine("mq debug bundle -o - | tar xzO mq-bundle/log.txt")
+
+
+def check_watchdog(machine):
+    machine(r"mkdir /run/systemd/system/mq.service.d; printf '[Service]\nWatchdogSec=4\nLimitCORE=0\n' > $_/short.conf;"
+            "systemctl daemon-reload; systemctl restart mq")
+    feeds = set()
+    assert eventually(lambda: feeds.add(unit(machine, "WatchdogTimestampMonotonic")) or len(feeds) > 2, 60, 0.3)
+    assert unit(machine, "NRestarts") == "0"
+    machine("systemctl kill -s STOP mq")
+    assert eventually(lambda: unit(machine, "NRestarts") != "0" and unit(machine, "ActiveState") == "active", 120, 0.3)
+    machine("rm -r /run/systemd/system/mq.service.d; systemctl daemon-reload; systemctl reset-failed mq")
+
+
+def upgrade_remove_purge(machine):
+    kept = "mq config get num.partitions; mq consume greetings -e"
+    machine("""echo 'num.partitions = 7' >> /etc/mq/mq.toml
+               dpkg-deb -R /mq_*.deb /next; sed -i 's/^Version: .*/&.1/' /next/DEBIAN/control; dpkg-deb -Znone -b /next /next.deb
+               dpkg -i /next.deb""")
+    assert machine(kept) == "7\nhello\n"
+    assert "/var/lib/mq" in machine("dpkg --remove mq")
+    assert unit(machine, "ActiveState") == "inactive"
+    machine("test ! -e /usr/bin/mq; dpkg -i /next.deb")
+    assert machine(kept) == "7\nhello\n"
+    machine("echo 'no.such = 1' >> /etc/mq/mq.toml; systemctl restart mq", 1)
+    assert unit(machine, "ActiveState") == "failed" and "no.such" in machine("journalctl --sync; journalctl -t mq")
+    machine("dpkg --purge mq")
+    assert machine("find /etc /usr /var/lib -name mq -o -name 'mq[.-]*'") == ""
+
+
+def test_the_deb_and_then_the_tarball():
+    scratch, _, tarball = made()
+    with Machine(scratch / "root") as machine:
+        install_as_the_readme_says(machine)
+        check_service(machine)
+        check_watchdog(machine)
+        upgrade_remove_purge(machine)
+        shutil.copy(tarball, machine.root)
+        machine(f"""userdel mq; systemctl reset-failed; tar xf {tarball.name} -C /usr/local --strip-components=1
+                    apt-get satisfy -y "$(cat /usr/local/share/doc/mq/libraries)"
+                    install -Dm644 -t /etc/mq /usr/local/share/mq/mq.toml; systemd-sysusers; systemctl enable --now mq
+                    echo anew | mq produce greetings --create""")
+        assert machine("mq consume greetings -e") == "anew\n"
+
+
+def test_the_image():
+    scratch, deb, _ = made()
+    # crun refuses a machine with both versions of cgroups, even when it is to use none: it is shown one.
+    private = ["unshare", "--mount", "sh", "-c", 'umount /sys/fs/cgroup/unified 2>/dev/null; exec "$@"', "sh"]
+    podman = functools.partial(run, *private, "podman", "--root", scratch / "images", "--runroot", scratch / "run", "--tmpdir", scratch / "tmp",
+                               "--storage-driver=vfs", "--cgroup-manager=cgroupfs", "--events-backend=none", "--log-level=error")
+    limits = ["--ulimit=nofile=1024:1024", "--ulimit=nproc=1024:1024"]  # podman's own are more than some machines may grant
+    podman("import", scratch / "base.tar", "localhost/base")
+    podman("build", "--isolation=chroot", "--layers=false", *limits, "--build-arg=BASE=localhost/base", "-t", "mq", "-f", ROOT / "etc/Containerfile", deb.parent)
+    for expected in "x\n", "x\nx\n":  # the second container finds the volume of the first
+        try:
+            podman("run", "-d", "--name=node", "--network=none", "--cgroups=disabled", "--log-driver=k8s-file", *limits, "-v", "data:/var/lib/mq", "mq")
+            podman("exec", "node", "sh", "-c", "mq cluster health -e && echo x | mq produce t --create")
+            assert podman("exec", "node", "sh", "-c", "cat /proc/1/comm; stat -c %u /proc/1; mq consume t -e") == "mq\n9092\n" + expected
+            podman("stop", "--time=60", "node")
+            assert podman("wait", "node") == "0\n"
+            assert [json.loads(line) for line in podman("logs", "node").splitlines()][-1]["text"] == "clean"
+        finally:
+            podman("rm", "--force", "node", code=None)
