@@ -9,6 +9,9 @@ mq-log - look into the files of a data directory
 *mq-log-dump*(1)
 	Print the batches, indexes and other files of a log.
 
+*mq-log-grep*(1)
+	Print the records on disk whose value matches.
+
 *mq-log-verify*(1)
 	Check every checksum, offset and index of a log.
 

@@ -1,11 +1,13 @@
-// `mq log dump|verify`: what lies in a data directory, ours or Kafka's, of a running broker or a stopped one. Reads
-// only.
+// `mq log dump|grep|verify`: what lies in a data directory, ours or Kafka's, of a running broker or a stopped one.
+// Reads only.
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
 #include <map>
 #include <set>
 #include <thread>
+
+#include <re2/re2.h>
 
 #include "cli/commands.h"
 #include "cli/json_record.h"
@@ -73,9 +75,9 @@ std::vector<Place> placesOf(FileSystem& files, std::string path) {
   return places;
 }
 
-std::vector<Place> allPlaces(FileSystem& files, const Arguments& arguments) {
+std::vector<Place> allPlaces(FileSystem& files, std::span<const std::string> paths) {
   std::vector<Place> all;
-  for (const std::string& path : arguments.positionals()) {
+  for (const std::string& path : paths) {
     std::vector<Place> places = placesOf(files, path);
     if (places.empty()) fail(exitNothing, "{}: no partition lies there (directories such as hello-0)", path);
     all.insert(all.end(), places.begin(), places.end());
@@ -85,12 +87,11 @@ std::vector<Place> allPlaces(FileSystem& files, const Arguments& arguments) {
 
 std::string pathOf(const Place& place, const LogProblem& problem) { return place.directory + "/" + problem.file; }
 
-int runDump(const Arguments& arguments) {
+int dump(std::span<const std::string> paths, const LogStyle& style) {
   auto files = realFileSystem();
-  LogStyle style{.json = arguments.has("json"), .records = arguments.has("records")};
   Output out;
   bool damaged = false;
-  for (const Place& place : allPlaces(*files, arguments)) {
+  for (const Place& place : allPlaces(*files, paths)) {
     LogReader reader(*files, place.directory);
     LogPrinter printer(reader, place.name, style, [&out](std::string& lines) {
       out.write(lines);
@@ -106,6 +107,24 @@ int runDump(const Arguments& arguments) {
     }
   }
   return damaged ? exitUnhealthy : exitDone;
+}
+
+int runDump(const Arguments& arguments) {
+  return dump(arguments.positionals(), {.json = arguments.has("json"), .records = arguments.has("records")});
+}
+
+int runGrep(const Arguments& arguments) {
+  const RE2 pattern(*arguments.positional(0), RE2::Quiet);
+  if (!pattern.ok()) fail(exitUsage, "REGEX: {}", pattern.error());
+  bool any = false;
+  auto matches = [&](Bytes value) {
+    const bool found = RE2::PartialMatch(asText(value), pattern);
+    any |= found;
+    return found;
+  };
+  const int code = dump(std::span(arguments.positionals()).subspan(1),
+                        {.json = arguments.has("json"), .records = true, .matches = matches});
+  return code == exitDone && !any ? exitNothing : code;
 }
 
 struct Verified {
@@ -165,7 +184,7 @@ int runVerify(const Arguments& arguments) {
   Output out;
   size_t partitions = 0, segments = 0, problems = 0;
   uint64_t bytes = 0;
-  for (const Place& place : allPlaces(*files, arguments)) {
+  for (const Place& place : allPlaces(*files, arguments.positionals())) {
     Verified verified = verifyPlace(*files, place);
     ++partitions;
     segments += verified.segments;
@@ -214,6 +233,14 @@ std::vector<Command> logCommands() {
                     {"mq log dump -r -J mq-data/hello-0 | mq produce -J rescued --create",
                      "bring whole records into a new topic"}},
        .run = runDump},
+      {.path = "log grep",
+       .summary = "Print the records on disk whose value matches",
+       .details = "Needs no broker. Looks into compressed batches, and also finds what was aborted or trimmed but "
+                  "still lies there. Exit code 3: nothing matched, 10: something was damaged.",
+       .positionals = {{.name = "REGEX", .help = "in the syntax of RE2"}, kPath},
+       .flags = {{.name = "json", .shortNames = "J", .help = "as mq consume -J"}},
+       .examples = {{"mq log grep 'id.:42' mq-data/orders-*", "where a value is stored"}},
+       .run = runGrep},
       {.path = "log verify",
        .summary = "Check every checksum, offset and index of a log",
        .details =

@@ -209,6 +209,7 @@ void LogPrinter::printRecords(const storage::LogReader::DumpedBatch& dumped) {
   record::RecordView record;
   PrintedRecord printed;
   while (records->next(record)) {
+    if (style_.matches && !(record.value && style_.matches(*record.value))) continue;
     printed.topic = topic_;
     printed.partition = partition_;
     printed.offset = record.offset.value();
@@ -222,6 +223,7 @@ void LogPrinter::printRecords(const storage::LogReader::DumpedBatch& dumped) {
     if (style_.json) {
       appendJsonRecord(out_, printed);
     } else {
+      if (style_.matches) out_ += directory_ + " ";
       out_ += fmt::format("{} {}  ", printed.offset, isoTime(*printed.timestamp));
       if (record.key) {
         appendEscaped(out_, *record.key);

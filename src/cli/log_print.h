@@ -15,7 +15,8 @@ namespace mq::cli {
 
 struct LogStyle {
   bool json = false;
-  bool records = false;  // the records of .log files, and nothing else
+  bool records = false;                           // the records of .log files, and nothing else
+  std::function<bool(Bytes value)> matches = {};  // only these records, each with its partition; empty: all
 };
 
 // Prints each file into `out` as it is read; `flush` is called when a few of its lines have come together. Damaged

@@ -151,6 +151,16 @@ def test_a_bundle_has_the_state_and_no_secret():
         sh.refuses("mq debug bundle -o - > /dev/full", 1, "No space")
 
 
+def test_grep_looks_into_compressed_files_of_a_stopped_node():
+    with Node() as node, Shell(node.address) as sh:
+        sh("seq -f card=%g 5000 | mq produce t --create -z zstd")
+        node.stop()
+        assert re.fullmatch(r"t-0 4110 \S+  card=4111\n", sh(f"mq log grep card=4111 {node.data}/t-0/*.log"))
+        assert [row["value"] for row in rows(sh(f"mq log grep -J '=[78]$' {node.data}"))] == ["card=7", "card=8"]
+        assert sh(f"mq log grep absent {node.data}", 3) == ""
+        sh.refuses(f"mq log grep '(' {node.data}", 2, "missing )")
+
+
 def test_a_probe_leaves_nothing():
     with Shell() as sh:
         measured = rows(sh("mkdir d && mq disk probe d --round-ms 10 -J"))
