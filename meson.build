@@ -49,6 +49,7 @@ toml_dep = dependency('tomlplusplus')
 spdlog_dep = dependency('spdlog')
 systemd_dep = dependency('libsystemd').partial_dependency(compile_args: true)  # loaded when needed
 json_dep = dependency('nlohmann_json')
+simdjson_dep = cpp.find_library('simdjson', has_headers: 'simdjson.h')
 re2_dep = dependency('re2')
 rdkafka_dep = dependency('rdkafka')
 cli11_dep = dependency('CLI11')

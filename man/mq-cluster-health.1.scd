@@ -17,6 +17,9 @@ Exits with 10 when something is missing, and names it. While it waits or watches
 *--wait* SECONDS
 	until it is healthy, at most so long
 
+*--timeout* TIME
+	the same with a unit: 60s, 5m
+
 *-e*, *--exit-when-healthy*
 	wait until it is healthy (default: at most five minutes)
 

@@ -9,6 +9,12 @@ mq-topic - create, list, describe, alter and delete topics
 *mq-topic-alter*(1)
 	Change settings or add partitions.
 
+*mq-topic-clone*(1)
+	Make a new topic with the settings and records of another.
+
+*mq-topic-count*(1)
+	Count the records of a topic.
+
 *mq-topic-create*(1)
 	Create topics.
 
@@ -18,14 +24,23 @@ mq-topic - create, list, describe, alter and delete topics
 *mq-topic-describe*(1)
 	Show partitions, leaders, offsets and settings.
 
+*mq-topic-diff*(1)
+	Compare the settings and records of two topics.
+
 *mq-topic-empty*(1)
 	Delete all records and keep the topic.
+
+*mq-topic-keys*(1)
+	Show the keys that have the most records.
 
 *mq-topic-list*(1)
 	List topics.
 
 *mq-topic-offsets*(1)
 	Show the first and the next offset of each partition.
+
+*mq-topic-tail*(1)
+	Print the newest records of a topic.
 
 *mq-topic-trim*(1)
 	Delete the oldest records.

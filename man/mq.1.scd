@@ -43,6 +43,9 @@ mq - a distributed log that speaks Kafka's protocol
 *mq-help*(1)
 	Explain a command, or what commands have in common.
 
+*mq-kcat*(1)
+	Stand in for kcat 1.7.1.
+
 *mq-leader*(1)
 	Change which replica leads.
 
@@ -77,6 +80,9 @@ mq - a distributed log that speaks Kafka's protocol
 
 *mq-offsets*(7)
 	Points and ranges in a partition.
+
+*mq-format*(7)
+	Format strings of mq consume and mq produce.
 
 *mq-json*(7)
 	Records as JSON lines.

@@ -1,6 +1,7 @@
 #include "cli/base64.h"
 
 #include <array>
+#include <cstring>
 
 namespace mq::cli {
 namespace {
@@ -15,11 +16,13 @@ constexpr std::array<int8_t, 256> kValues = [] {
 }  // namespace
 
 void appendBase64(std::string& into, Bytes bytes) {
-  into.reserve(into.size() + (bytes.size() + 2) / 3 * 4);
+  const size_t before = into.size();
+  into.resize(before + bytes.size() / 3 * 4);
+  char* next = into.data() + before;
   size_t i = 0;
   for (; i + 2 < bytes.size(); i += 3) {
     uint32_t v = static_cast<uint32_t>(bytes[i] << 16 | bytes[i + 1] << 8 | bytes[i + 2]);
-    into += {kAlphabet[v >> 18], kAlphabet[v >> 12 & 63], kAlphabet[v >> 6 & 63], kAlphabet[v & 63]};
+    for (int shift : {18, 12, 6, 0}) *next++ = kAlphabet[v >> shift & 63];
   }
   if (i + 1 == bytes.size()) {
     uint32_t v = static_cast<uint32_t>(bytes[i] << 16);
@@ -33,8 +36,7 @@ void appendBase64(std::string& into, Bytes bytes) {
 std::optional<Buffer> decodeBase64(std::string_view text) {
   if (text.size() % 4 != 0) return std::nullopt;
   size_t padding = text.ends_with("==") ? 2 : text.ends_with('=') ? 1 : 0;
-  Buffer bytes;
-  bytes.reserve(text.size() / 4 * 3);
+  Buffer bytes(text.size() / 4 * 3);
   for (size_t i = 0; i < text.size(); i += 4) {
     uint32_t v = 0;
     size_t given = i + 4 == text.size() ? 4 - padding : 4;
@@ -47,8 +49,9 @@ std::optional<Buffer> decodeBase64(std::string_view text) {
     for (size_t j = given - 1; j < 3; ++j) {
       if (three[j] != 0) return std::nullopt;  // bits that no encoder sets
     }
-    bytes.insert(bytes.end(), three, three + given - 1);
+    std::memcpy(&bytes[i / 4 * 3], three, 3);
   }
+  bytes.resize(bytes.size() - padding);
   return bytes;
 }
 

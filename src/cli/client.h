@@ -1,5 +1,5 @@
 // Client: the thin client of mq's own commands. One blocking connection per broker, one request at a time, every wait
-// with a deadline. Everyday produce and consume use librdkafka; this does the rest, in few round trips: a command
+// with a deadline. Producing and classic groups use librdkafka; this does the rest, in few round trips: a command
 // answers in milliseconds.
 //
 // Speaks the highest version that both sides know (ApiVersions first on each connection), so it works with any broker

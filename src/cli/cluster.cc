@@ -6,6 +6,7 @@
 
 #include "cli/admin.h"
 #include "cli/commands.h"
+#include "cli/flag_values.h"
 #include "cli/output.h"
 #include "cli/partition_admin.h"
 #include "wire/add_raft_voter_request.h"
@@ -121,7 +122,7 @@ std::string textOf(const Health& health, bool isJson) {
 
 int runHealth(const Arguments& arguments) {
   ClientOptions options = clientOptions(arguments);
-  std::optional<std::chrono::milliseconds> limit;
+  std::optional<std::chrono::milliseconds> limit = timeFlag(arguments, "timeout");
   if (auto seconds = arguments.number("wait", 0, 86400)) limit = std::chrono::seconds(*seconds);
   const bool watches = arguments.has("watch"), endsWhenWell = !watches || arguments.has("exit-when-healthy");
   if (!limit && arguments.has("exit-when-healthy")) limit = std::chrono::minutes(5);
@@ -266,6 +267,7 @@ std::vector<Command> clusterCommands() {
        .details = "Exits with 10 when something is missing, and names it. While it waits or watches, a cluster that "
                   "does not answer counts as unhealthy.",
        .flags = withBrokerFlags({{.name = "wait", .value = "SECONDS", .help = "until it is healthy, at most so long"},
+                                 {.name = "timeout", .value = "TIME", .help = "the same with a unit: 60s, 5m"},
                                  {.name = "exit-when-healthy",
                                   .shortNames = "e",
                                   .help = "wait until it is healthy (default: at most five minutes)"},

@@ -54,6 +54,9 @@ void holdStandardDescriptors() {
 std::string_view nearest(std::string_view word, std::span<const std::string_view> candidates) {
   if (std::string near = config::nearest(word, candidates); !near.empty()) return *std::ranges::find(candidates, near);
   if (word.size() < 3) return {};
+  for (std::string_view name : candidates) {  // swapped letters are two edits, too many for a short word
+    if (std::ranges::is_permutation(name, word)) return name;
+  }
   auto beginning = std::ranges::find_if(candidates, [&](std::string_view name) { return name.starts_with(word); });
   return beginning == candidates.end() ? std::string_view() : *beginning;
 }
@@ -181,6 +184,11 @@ class CommandLine {
     }
     if (help) return print((asks("--help") ? helpText : shortHelpText)(*command, terminalWidth()), exitDone);
     if (!command->run) return print(helpText(*command, terminalWidth()), exitUsage);
+    if (command->path == "kcat") {  // another program's grammar: it gets its words as they are
+      Arguments unparsed(*command);
+      unparsed.positionals_ = rest;
+      return command->run(unparsed);
+    }
     Arguments arguments = parse(*command, rest);
     if (command->flag("no-headers")) settleTableFlags(arguments);
     if (command->flag("profile") && !applyDestination(arguments)) return exitDone;
@@ -263,6 +271,8 @@ class CommandLine {
 int runCommandLine(int argc, char** argv) {
   holdStandardDescriptors();
   std::vector<std::string> words(argv + 1, argv + argc);
+  if (std::string_view name = program_invocation_short_name; name == "kcat" || name == "kafkacat")
+    words.insert(words.begin(), "kcat");
   try {
     int code = CommandLine::run(words);
     if (std::fflush(stdout) != 0 || std::ferror(stdout)) {

@@ -8,13 +8,13 @@ namespace mq::cli {
 const std::vector<Command>& allCommands() {
   static const std::vector<Command> rows = [] {
     std::vector<Command> all = {
-        completionCommand(), consumeCommand(), doctorCommand(),  helpCommand(),
-        produceCommand(),    serveCommand(),   versionCommand(),
+        completionCommand(), consumeCommand(), doctorCommand(), helpCommand(),
+        kcatCommand(),       produceCommand(), serveCommand(),  versionCommand(),
     };
-    for (auto group :
-         {benchCommands(), brokerCommands(), clusterCommands(), configCommands(), featureCommands(), groupCommands(),
-          groupChangeCommands(), leaderCommands(), logCommands(), reassignCommands(), topicCommands(),
-          txnChangeCommands(), txnCommands(), debugCommands(), diskCommands(), profileCommands(), trimCommands()})
+    for (auto group : {benchCommands(), brokerCommands(), clusterCommands(), configCommands(), featureCommands(),
+                       groupCommands(), groupChangeCommands(), leaderCommands(), logCommands(), reassignCommands(),
+                       topicCommands(), topicRecordCommands(), txnChangeCommands(), txnCommands(), debugCommands(),
+                       diskCommands(), profileCommands(), trimCommands()})
       all.insert(all.end(), group.begin(), group.end());
     std::sort(all.begin(), all.end(), [](const Command& a, const Command& b) { return a.path < b.path; });
     return all;

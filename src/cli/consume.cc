@@ -1,203 +1,152 @@
 // `mq consume`: records of a topic's partitions to stdout. The bounds are pinned before the first record; the end of a
 // partition is reached by position, so a tail of markers, aborted or compacted records holds nobody up.
-#include <poll.h>
-#include <unistd.h>
+#include <re2/re2.h>
 
 #include <algorithm>
-#include <chrono>
-#include <cstring>
+#include <filesystem>
 
 #include "cli/commands.h"
+#include "cli/flag_values.h"
 #include "cli/group_consume.h"
-#include "cli/kafka_client.h"
-#include "cli/offset_range.h"
+#include "cli/library_reader.h"
 #include "cli/output.h"
-#include "cli/record_text.h"
 
 namespace mq::cli {
 namespace {
-using Clock = std::chrono::steady_clock;
 
-struct TopicDeleter {
-  void operator()(rd_kafka_topic_t* topic) const { rd_kafka_topic_destroy(topic); }
-};
-struct QueueDeleter {
-  void operator()(rd_kafka_queue_t* queue) const { rd_kafka_queue_destroy(queue); }
-};
-
-std::vector<int32_t> partitionsWanted(const Arguments& arguments, const std::string& topic,
-                                      const std::vector<int32_t>& there) {
-  if (arguments.all("partition").empty()) return there;
-  std::vector<int32_t> wanted;
-  for (const std::string& list : arguments.all("partition")) {
-    for (size_t from = 0; from <= list.size();) {
-      size_t to = std::min(list.find(',', from), list.size());
-      std::string item = list.substr(from, to - from);
-      from = to + 1;
-      size_t used = 0;
-      int value = -1;
-      try {
-        value = std::stoi(item, &used);
-      } catch (const std::exception&) {
-      }
-      if (used != item.size() || value < 0)
-        fail(exitUsage, "-p takes partition numbers such as 0 or 0,3, not '{}'", list);
-      if (std::find(there.begin(), there.end(), value) == there.end()) {
-        fail(exitNotFound, "topic '{}' has no partition {}; it has 0 to {}", topic, value, there.back());
-      }
-      if (std::find(wanted.begin(), wanted.end(), value) == wanted.end()) wanted.push_back(value);
-    }
+void checkFlags(const Arguments& arguments) {
+  for (std::string_view flag : {"exec", "batch", "commit", "no-commit", "instance", "protocol"}) {
+    if (arguments.has(flag) && !arguments.has("group")) fail(exitUsage, "--{} needs a group: -g GROUP", flag);
   }
-  return wanted;
+  if (arguments.has("group") && arguments.has("partition"))
+    fail(exitUsage, "-p does not go with -g: the group gives each member its partitions");
+  for (std::string_view flag : {"tail", "order", "per-partition"}) atMostOneOf(arguments, {"group", flag});
+  for (std::string_view flag : {"exec", "commit"}) atMostOneOf(arguments, {flag, "no-commit"});
+  atMostOneOf(arguments, {"exit", "follow"});
+  atMostOneOf(arguments, {"isolation", "read-uncommitted"});
+  if (arguments.has("batch") && !arguments.has("exec")) fail(exitUsage, "--batch belongs to --exec");
+  if (arguments.text("group") == "") fail(exitUsage, "-g takes the name of a group");
 }
 
-class Consumer {
- public:
-  Consumer(const Arguments& arguments, std::string topic, std::map<int32_t, PartitionBounds> bounds, Read read)
-      : bounds_(std::move(bounds)) {
-    Properties properties = {
-        {"enable.partition.eof", "true"},
-        {"auto.offset.reset", "error"},
-        {"isolation.level", read == Read::committed ? "read_committed" : "read_uncommitted"},
-        {"fetch.wait.max.ms", "100"},
-        {"queued.max.messages.kbytes", "65536"},
-        // With fewer, librdkafka 2.0 sleeps for a second whenever a fetch of tiny records fills its queue.
-        {"queued.min.messages", "300000"},
-        {"check.crcs", "true"},
-        {"allow.auto.create.topics", "false"},
-        {"socket.nagle.disable", "true"},
-    };
-    handle_ = makeHandle(RD_KAFKA_CONSUMER, arguments, properties, this, [](rd_kafka_conf_t*) {});
-    topic_.reset(rd_kafka_topic_new(handle_.get(), topic.c_str(), nullptr));
-    queue_.reset(rd_kafka_queue_new(handle_.get()));
-    for (const auto& [partition, bound] : bounds_) {
-      if (bound.to && bound.from >= *bound.to) continue;
-      if (rd_kafka_consume_start_queue(topic_.get(), partition, bound.from, queue_.get()) != 0) {
-        fail(exitFailed, "{}-{}: {}", topic, partition, describeError(rd_kafka_last_error(), nullptr));
-      }
-      active_.push_back(partition);
+OffsetRange rangeOf(const Arguments& arguments) {
+  if (auto zone = arguments.text("tz")) {
+    // The C library takes a zone that it does not know for UTC.
+    if (*zone != "UTC" && !std::filesystem::is_regular_file("/usr/share/zoneinfo/" + *zone))
+      fail(exitUsage, "--tz takes a zone of /usr/share/zoneinfo, such as Europe/Paris, not '{}'", *zone);
+    ::setenv("TZ", zone->c_str(), 1);
+  }
+  auto range = parseOffsetRange(arguments.text("offset", ":"), wallClockMs(),
+                                arguments.has("group") ? OffsetsOf::group : OffsetsOf::log);
+  if (!range) fail(exitUsage, "--offset: {}", range.failure().message);
+  return *range;
+}
+
+std::set<std::string> topicsOf(const Arguments& arguments) {
+  std::set<std::string> words(arguments.positionals().begin(), arguments.positionals().end()), topics;
+  words.insert(arguments.all("topic").begin(), arguments.all("topic").end());
+  if (words.empty()) fail(exitUsage, "TOPIC is missing; usage: mq consume TOPIC...");
+  if (!arguments.has("regex")) return words;
+  RE2 pattern(fmt::format("({})", fmt::join(words, ")|(")), RE2::Quiet);
+  if (!pattern.ok()) fail(exitUsage, "--regex: {}", pattern.error());
+  Client client(clientOptions(arguments));
+  for (auto metadata = client.metadata(nullptr); const auto& topic : metadata.topics) {
+    if (topic.name && !topic.isInternal && RE2::FullMatch(*topic.name, pattern)) topics.insert(*topic.name);
+  }
+  if (topics.empty())
+    fail(exitNotFound, "no topic matches {}; see: {}", fmt::join(words, " or "), client.suggest("topic list"));
+  return topics;
+}
+
+std::vector<int32_t> partitionsWanted(const Arguments& arguments) {
+  std::set<int32_t> wanted;
+  for (const std::string& list : arguments.all("partition")) {
+    for (const std::string& item : splitAt(list, ',')) {
+      int64_t number = integerOf(item).value_or(-1);
+      if (number < 0 || number > INT32_MAX)
+        fail(exitUsage, "-p takes partition numbers such as 0 or 0,3, not '{}'", list);
+      wanted.insert(static_cast<int32_t>(number));
     }
   }
+  return {wanted.begin(), wanted.end()};
+}
 
-  ~Consumer() {
-    for (int32_t partition : active_) rd_kafka_consume_stop(topic_.get(), partition);
-  }
-  Consumer(const Consumer&) = delete;
-  Consumer& operator=(const Consumer&) = delete;
-
-  bool done() const { return active_.empty(); }
-
-  // Hands every record that arrives within `wait` to `take`, which answers false when it has enough. Answers whether
-  // anything arrived.
-  template <class Take>
-  bool poll(std::chrono::milliseconds wait, Take&& take) {
-    rd_kafka_message_t* messages[1000];
-    ssize_t count =
-        rd_kafka_consume_batch_queue(queue_.get(), static_cast<int>(wait.count()), messages, std::size(messages));
-    if (count < 0) fail(exitFailed, "{}", describeError(rd_kafka_last_error(), nullptr));
-    bool any = false, more = true;
-    try {
-      for (ssize_t i = 0; i < count; ++i) {
-        if (more) any |= look(*messages[i], more, take);
-      }
-    } catch (...) {
-      for (ssize_t i = 0; i < count; ++i) rd_kafka_message_destroy(messages[i]);
-      throw;
-    }
-    for (ssize_t i = 0; i < count; ++i) rd_kafka_message_destroy(messages[i]);
-    return any;
-  }
-
- private:
-  template <class Take>
-  bool look(const rd_kafka_message_t& message, bool& more, Take&& take) {
-    const PartitionBounds& bound = bounds_[message.partition];
-    if (message.err == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
-      if (bound.to && message.offset >= *bound.to) finish(message.partition);
-      return false;
-    }
-    if (message.err != RD_KAFKA_RESP_ERR_NO_ERROR) {
-      if (message.err == RD_KAFKA_RESP_ERR__AUTO_OFFSET_RESET) {
-        fail(exitFailed,
-             "{}-{}: the next record to read is gone: it was removed before it was read, or the topic was deleted and "
-             "made again",
-             rd_kafka_topic_name(topic_.get()), message.partition);
-      }
-      // Leader changes and lost connections are retried by the library; what arrives here is final for the partition.
-      fail(exitCodeOf(message.err), "{}-{}: {}", rd_kafka_topic_name(topic_.get()), message.partition,
-           describeError(message.err, static_cast<const char*>(message.payload)));
-    }
-    if (bound.to && message.offset >= *bound.to) {
-      finish(message.partition);
-      return false;
-    }
-    more = take(message);
-    if (bound.to && message.offset + 1 >= *bound.to) finish(message.partition);
+// Whether librdkafka reads, which shows neither batches nor markers and takes partitions in an order of its own.
+bool usesLibrary(const Arguments& arguments, const Reading& reading) {
+  const bool isClassic = choiceFlag(arguments, "protocol", {"classic", "consumer"}) == "classic";
+  const bool needsBatches = reading.needsBatches() || arguments.has("control");
+  if (arguments.has("group") && isClassic) {
+    if (needsBatches) fail(exitUsage, "in a group, --control and the fields of batches need --protocol consumer");
     return true;
   }
+  const bool isAskedFor = arguments.has("property") || (arguments.has("rack") && isClassic);
+  if (isClassic && !needsBatches && !arguments.has("tail") && arguments.text("order") != "time") return isAskedFor;
+  if (isAskedFor && propertyOf(makeConf(arguments, {}).get(), "security.protocol") != "plaintext")
+    fail(exitUsage,
+         "--tail, --order time, --control, fields of batches and --protocol consumer speak neither TLS nor SASL");
+  if (isAskedFor && !arguments.has("quiet"))
+    complain("librdkafka cannot read in this way, so its properties and --rack are not used");
+  return false;
+}
 
-  void finish(int32_t partition) {
-    auto at = std::find(active_.begin(), active_.end(), partition);
-    if (at == active_.end()) return;
-    active_.erase(at);
-    rd_kafka_consume_stop(topic_.get(), partition);
-  }
+void consumeAlone(const Arguments& arguments, const Subscription& wanted, Reading& reading, bool byLibrary) {
+  const auto tail = arguments.number("tail", 1, 10'000'000);
+  const auto perPartition = arguments.number("per-partition", 1, INT64_MAX);
+  const bool isUnbuffered = arguments.has("unbuffered");
+  FetchOptions options{
+      .client = clientOptions(arguments), .read = wanted.read, .withControl = arguments.has("control")};
+  options.client.showsRequests = arguments.has("verbose");
+  options.byTime =
+      arguments.has("order") ? choiceFlag(arguments, "order", {"offset", "time"}) == "time" : tail.has_value();
 
-  std::map<int32_t, PartitionBounds> bounds_;
-  Handle handle_;
-  std::unique_ptr<rd_kafka_topic_t, TopicDeleter> topic_;
-  std::unique_ptr<rd_kafka_queue_t, QueueDeleter> queue_;
-  std::vector<int32_t> active_;
-};
-
-int runConsume(const Arguments& arguments) {
-  RecordStyle style = recordStyle(arguments);
-  if (arguments.has("group")) return consumeInGroup(arguments, std::move(style));
-  for (std::string_view flag : {"exec", "batch", "on-error", "no-commit", "instance", "protocol"}) {
-    if (arguments.has(flag)) fail(exitUsage, "--{} needs a group: -g GROUP", flag);
-  }
-  if (arguments.positionals().size() > 1) fail(exitUsage, "more than one topic needs a group: -g GROUP");
-  std::string topic = *arguments.positional(0);
-  auto range = parseOffsetRange(arguments.text("offset", "start"), wallClockMs());
-  if (!range) fail(exitUsage, "--offset: {}", range.failure().message);
-  Read read = arguments.has("read-uncommitted") ? Read::uncommitted : Read::committed;
-  int64_t limit = arguments.number("number", 1, INT64_MAX).value_or(INT64_MAX);
-  auto timeout = arguments.number("timeout", 1, 86'400'000);
-
-  Client client(clientOptions(arguments));
-  auto partitions = partitionsWanted(arguments, topic, partitionsOf(client, topic));
-  auto bounds = resolveBounds(client, topic, partitions, *range, arguments.has("exit"), read);
-  Consumer consumer(arguments, topic, std::move(bounds), read);
-
+  Spans spans;
+  for (Client client(options.client); const std::string& topic : wanted.topics)
+    spans.merge(
+        spansOf(client, topic, wanted.range, arguments.has("exit") || tail, wanted.read, partitionsWanted(arguments)));
   Interrupts interrupts;
+  if (tail) spans = lastRecords(options, spans, *tail, [&](const Record& record) { return reading.matches(record); });
+  if (arguments.has("follow")) {
+    for (auto& [at, bounds] : spans) bounds.to.reset();
+  }
+  std::unique_ptr<PartitionSource> source =
+      byLibrary ? libraryReader(arguments, spans, wanted.read) : std::make_unique<Fetcher>(options, spans);
+
   Output out;
   std::string text;
-  int64_t printed = 0;
-  auto lastRecord = Clock::now();
-  while (!consumer.done() && printed < limit && !Interrupts::any()) {
-    bool any =
-        consumer.poll(std::chrono::milliseconds(out.buffered() > 0 ? 0 : 100), [&](const rd_kafka_message_t& message) {
-          text.clear();
-          appendRecord(text, message, style);
-          out.write(text);
-          return ++printed < limit;
-        });
-    // Nothing more right now: what there is must not wait in our buffer.
-    if (!any) out.flush();
-    if (any) lastRecord = Clock::now();
-    if (timeout && !any && Clock::now() - lastRecord >= std::chrono::milliseconds(*timeout)) {
-      out.flush();
-      fail(exitNothing, "no record within {} ms ({} printed)", *timeout, printed);
-    }
-    if (!any && !consumer.done()) {
-      // The reader of our output may have left while there is nothing to write.
-      pollfd item{STDOUT_FILENO, 0, 0};
-      if (::poll(&item, 1, 0) > 0 && (item.revents & POLLERR)) throw CommandError{exitPipe, ""};
-    }
-  }
+  std::map<TopicPartition, int64_t> counts;
+  auto print = [&](const Record& record) {
+    text.clear();
+    if (!reading.take(record, text)) return;
+    out.write(text);
+    if (isUnbuffered) out.flush();
+    if (!perPartition) return;
+    TopicPartition at{std::string(record.topic), record.partition};
+    if (++counts[at] == *perPartition) source->drop(at);
+  };
+  reading.run(*source, print, [&] {
+    // A reader that leaves when it has got everything has broken nothing.
+    if (out.buffered() == 0 && !source->isDone()) endIfPipeIsClosed();
+    out.flush();
+  });
   out.flush();
-  if (Interrupts::any()) return Interrupts::exitCode();
-  return exitDone;
+}
+
+int runConsume(const Arguments& given) {
+  Arguments arguments = given;
+  checkFlags(arguments);
+  if (arguments.has("count") && !arguments.has("follow")) arguments.set("exit", {""});
+  if (arguments.has("count") && !arguments.has("commit")) arguments.set("no-commit", {""});  // nobody got the records
+  Reading reading(arguments);
+  const bool byLibrary = usesLibrary(arguments, reading);
+  Subscription wanted{.range = rangeOf(arguments)};
+  if (wanted.range.to && arguments.has("follow")) fail(exitUsage, "--follow contradicts the end that --offset gives");
+  if (choiceFlag(arguments, "isolation", {"committed", "uncommitted", "read_committed", "read_uncommitted"})
+          .ends_with("uncommitted") ||
+      arguments.has("read-uncommitted"))
+    wanted.read = Read::uncommitted;
+  wanted.topics = topicsOf(arguments);
+  arguments.has("group") ? consumeInGroup(arguments, wanted, reading)
+                         : consumeAlone(arguments, wanted, reading, byLibrary);
+  return reading.end();
 }
 
 }  // namespace
@@ -214,6 +163,8 @@ Command consumeCommand() {
           "--offset FROM or FROM:TO, TO exclusive: start, end, N, -N (before the end), +N (behind the start), @TIME, "
           "where TIME is epoch seconds or "
           "milliseconds, a date, RFC 3339, or -1h, -30m: from then on.\n\n"
+          "A record is decoded (--decode), then has to pass all filters, then --uniq-keys and --sample; -n counts what "
+          "is left. When filters leave nothing the exit code is 3. In a group, what is left out is committed too.\n\n"
           "With -g the members of the group share the partitions of the topics and begin where the group has stopped "
           "(stored), which is the start when it has committed nothing. Committed, once a second and at the end, is "
           "what "
@@ -223,12 +174,17 @@ Command consumeCommand() {
           "--exec runs a shell command for each batch, with the values on stdin (framed as they would be on stdout) "
           "and "
           "MQ_TOPIC, MQ_PARTITION, MQ_OFFSET and MQ_KEY of the first record set; MQ_KEY is missing for a null key and "
-          "for one with a NUL byte. A batch is of one partition and not waited for: it has what is there. Exit code 0 "
+          "for one with a NUL byte or over 100 kB. A batch is of one partition and not waited for: it has what is "
+          "there. Exit code 0 "
           "commits; 75 runs it again, after a while that grows; anything else stops uncommitted with exit code 1. A "
           "record may be handed over again after a crash or a rebalance, so the command should be able to meet it "
           "twice.",
-      .positionals = {{.name = "TOPIC", .help = "the topic; with -g one or more", .repeats = true}},
-      .flags = withKafkaFlags(withRecordStyleFlags({
+      .positionals = {{.name = "TOPIC", .help = "one or more", .required = false, .repeats = true}},
+      .flags = withKafkaFlags(withRecordStyleFlags(withFilterFlags({
+          {.name = "topic", .shortNames = "t", .value = "TOPIC", .help = "the same as the argument", .repeats = true},
+          {.name = "regex",
+           .shortNames = "r",
+           .help = "each TOPIC is an expression for whole names, matched at the start"},
           {.name = "partition", .shortNames = "p", .value = "N,...", .help = "only these partitions", .repeats = true},
           {.name = "offset",
            .shortNames = "o",
@@ -236,22 +192,52 @@ Command consumeCommand() {
            .help = "where to begin and stop (default start, with -g stored)"},
           {.name = "exit", .shortNames = "e", .help = "stop at the end"},
           {.name = "number", .shortNames = "nc", .value = "N", .help = "stop after N records"},
-          {.name = "timeout", .value = "MS", .help = "stop with exit code 3 when nothing arrived for so long"},
-          {.name = "read-uncommitted", .help = "also records of open and aborted transactions"},
+          {.name = "per-partition", .value = "N", .help = "at most N records of each partition"},
+          {.name = "tail", .value = "N", .help = "the last N records that match, of all partitions together by time"},
+          {.name = "follow", .help = "wait for new records, also after --tail and with --count"},
+          {.name = "order", .value = "offset|time", .help = "time merges the partitions; each keeps its own order"},
+          {.name = "tz", .value = "ZONE", .help = "of the dates in --offset (default: local)"},
+          {.name = "timeout",
+           .value = "TIME",
+           .help = "stop with exit code 3 when nothing was shown for so long: 500ms, 5s"},
+          {.name = "idle-timeout", .value = "TIME", .help = "stop, as at the end, when nothing arrived for so long"},
+          {.name = "isolation",
+           .value = "committed|uncommitted",
+           .help = "uncommitted: also open and aborted transactions"},
+          {.name = "read-uncommitted", .help = "--isolation uncommitted"},
+          {.name = "control", .help = "also the markers that end transactions; -J names them"},
+          {.name = "rack", .value = "RACK", .help = "read from a replica in this rack where the broker offers one"},
+          {.name = "count", .help = "read to the end and print only the number of records"},
+          {.name = "uniq-keys", .help = "only the first record of each key; the keys are kept in memory"},
+          {.name = "sample", .value = "1/N", .help = "only the first of every N records"},
+          {.name = "decode",
+           .value = "k=TYPE,v=TYPE",
+           .help = "string, hex, base64, json, int32be (uint16le, ...) or pack:LAYOUT",
+           .repeats = true},
+          {.name = "dump",
+           .value = "DIR",
+           .help = "a file TOPIC-PARTITION-OFFSET for each record; - is stdout with NUL bytes"},
+          {.name = "rate", .value = "N", .help = "at most so many records a second: 0.5, 20k"},
+          {.name = "unbuffered", .shortNames = "u", .help = "one write for each record"},
+          {.name = "quiet", .shortNames = "q", .help = "nothing on stderr but errors"},
+          kProgress,
           {.name = "group", .shortNames = "g", .value = "GROUP", .help = "read as a member of this group"},
-          {.name = "protocol", .value = "NAME", .help = "of the group: classic (the default, and the only one)"},
+          {.name = "protocol", .value = "classic|consumer", .help = "of the group (default classic)"},
           {.name = "instance",
            .value = "ID",
            .help = "a static member: it keeps its partitions over a restart that is shorter than its session"},
+          {.name = "commit", .help = "commit what was delivered (the default, but for --count)"},
           {.name = "no-commit", .help = "read from where the group is and leave it there"},
           {.name = "exec", .value = "CMD", .help = "run this for each batch; its exit code decides the commit"},
           {.name = "batch", .value = "N", .help = "records for one run of --exec, at most (default 1)"},
           {.name = "on-error",
            .value = "stop|skip",
-           .help = "when --exec fails: stop, or log the offsets and go on (default stop)"},
-      })),
+           .help = "when --exec or decoding fails: stop, or log the offsets and go on (default stop)"},
+      }))),
       .examples = {{"mq consume orders -o -10 -e", "the last ten records of each partition"},
                    {"mq consume orders -o @-10m:end -J | jq -r .value", "ten minutes, ends by itself"},
+                   {"mq consume orders --tail 5 -f '%p %o %k %v\\n'", "the newest five of the topic"},
+                   {"mq consume orders --grep '^test' --not --count", "how many values do not begin with test"},
                    {"mq consume blobs -p 0 -e --raw | tar x", "what mq produce --chunk wrote"},
                    {"mq consume -g billing orders --exec ./charge", "each order is committed when charge ends with 0"},
                    {"mq consume -g billing orders -n 1000 --no-commit -J > batch.jsonl",

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <span>
 
+#include "cli/library_reader.h"
 #include "cli/output.h"
 
 namespace mq::cli {
@@ -18,18 +19,7 @@ constexpr milliseconds kAnswerWait{10'000};  // for a commit, and for what is co
 constexpr milliseconds kLeaveWait{5000};
 constexpr milliseconds kLookAgain{5000};  // at the start of a log, after a gap
 
-struct ListDeleter {
-  void operator()(rd_kafka_topic_partition_list_t* list) const { rd_kafka_topic_partition_list_destroy(list); }
-};
-using List = std::unique_ptr<rd_kafka_topic_partition_list_t, ListDeleter>;
-struct EventDeleter {
-  void operator()(rd_kafka_event_t* event) const { rd_kafka_event_destroy(event); }
-};
-using Event = std::unique_ptr<rd_kafka_event_t, EventDeleter>;
-
-std::span<rd_kafka_topic_partition_t> itemsOf(rd_kafka_topic_partition_list_t* list) {
-  return {list->elems, static_cast<size_t>(list->cnt)};
-}
+using Event = std::unique_ptr<rd_kafka_event_t, Destroyer<rd_kafka_event_destroy>>;
 
 std::string namesOf(rd_kafka_topic_partition_list_t* list) {
   std::string names;
@@ -40,44 +30,34 @@ std::string namesOf(rd_kafka_topic_partition_list_t* list) {
 
 }  // namespace
 
-TopicPartition placeOf(const rd_kafka_message_t& message) {
-  return {rd_kafka_topic_name(message.rkt), message.partition};
-}
-
-Member::Member(const Arguments& arguments, const std::set<std::string>& topics, Read read, const OffsetRange& range)
+ClassicMember::ClassicMember(const Arguments& arguments, const Subscription& subscription)
     : arguments_(arguments),
       group_(*arguments.text("group")),
       isCommitting_(!arguments.has("no-commit")),
       isVerbose_(arguments.has("verbose")) {
+  const auto& [topics, range, read] = subscription;
   pinBounds(topics, range, read);
-  Properties properties = {
-      {"group.id", group_},
-      {"enable.auto.commit", "false"},
-      {"enable.auto.offset.store", "false"},
-      {"enable.partition.eof", "true"},
-      {"auto.offset.reset", "earliest"},  // told when it happens: lookForGap()
-      {"isolation.level", read == Read::committed ? "read_committed" : "read_uncommitted"},
-      {"heartbeat.interval.ms", "1000"},
-      {"fetch.wait.max.ms", "100"},
-      {"queued.max.messages.kbytes", "65536"},
-      {"queued.min.messages", "300000"},  // as for `mq consume` without a group
-      {"check.crcs", "true"},
-      {"allow.auto.create.topics", "false"},
-      {"socket.nagle.disable", "true"},
-  };
+  Properties properties = consumerProperties(arguments, read);
+  properties.emplace_back("group.id", group_);
+  properties.emplace_back("enable.auto.commit", "false");
+  properties.emplace_back("enable.auto.offset.store", "false");
+  properties.emplace_back("auto.offset.reset", "earliest");  // told when it happens: lookForGap()
+  properties.emplace_back("heartbeat.interval.ms", "1000");
   if (auto instance = arguments.text("instance")) properties.emplace_back("group.instance.id", *instance);
-  handle_ = makeHandle(RD_KAFKA_CONSUMER, arguments, properties, this,
-                       [](rd_kafka_conf_t* conf) { rd_kafka_conf_set_rebalance_cb(conf, onRebalance); });
+  handle_ = makeHandle(RD_KAFKA_CONSUMER, arguments, properties, this, [](rd_kafka_conf_t* conf) {
+    rd_kafka_conf_set_rebalance_cb(conf, onRebalance);
+    rd_kafka_conf_set_error_cb(conf, onError);
+  });
   rd_kafka_poll_set_consumer(handle_.get());
   commits_.reset(rd_kafka_queue_new(handle_.get()));
-  List list(rd_kafka_topic_partition_list_new(static_cast<int>(topics.size())));
+  PartitionList list(rd_kafka_topic_partition_list_new(static_cast<int>(topics.size())));
   for (const std::string& topic : topics)
     rd_kafka_topic_partition_list_add(list.get(), topic.c_str(), RD_KAFKA_PARTITION_UA);
   if (auto error = rd_kafka_subscribe(handle_.get(), list.get()))
     fail(exitCodeOf(error), "group '{}': {}", group_, describeError(error, nullptr));
 }
 
-Message Member::next(milliseconds atMost) {
+const Record* ClassicMember::next(milliseconds atMost) {
   if (isPaused_) pause(false);
   Message message;
   if (!backlog_.empty()) {
@@ -87,10 +67,11 @@ Message Member::next(milliseconds atMost) {
     message = poll(atMost);
   }
   if (!message || !isWanted(*message)) return nullptr;
-  return message;
+  current_ = std::move(message);
+  return &view(*current_, record_);
 }
 
-void Member::serve() {
+void ClassicMember::serve() {
   if (!isPaused_) pause(true);
   while (Message message = poll(milliseconds(0))) {
     backlog_.push_back(std::move(message));
@@ -98,29 +79,29 @@ void Member::serve() {
   }
 }
 
-uint64_t Member::serialOf(const TopicPartition& at) const {
+uint64_t ClassicMember::serialOf(const TopicPartition& at) const {
   auto found = assigned_.find(at);
   return found == assigned_.end() ? 0 : found->second.serial;
 }
 
-void Member::delivered(const TopicPartition& at, int64_t next) {
+void ClassicMember::delivered(const TopicPartition& at, int64_t next) {
   auto found = assigned_.find(at);
   if (found != assigned_.end() && next > found->second.from)
     found->second.delivered = std::max(found->second.delivered, next);
 }
 
-bool Member::isDone() const {
+bool ClassicMember::isDone() const {
   return isBounded_ && isAssigned_ &&
          std::all_of(assigned_.begin(), assigned_.end(), [](const auto& entry) { return entry.second.isDone; });
 }
 
-void Member::commitSometimes() {
+void ClassicMember::commitSometimes() {
   collect(milliseconds(0));
   if (!isCommitting_ || isInFlight_ || Clock::now() - lastCommit_ < kCommitEvery) return;
   send();
 }
 
-rd_kafka_resp_err_t Member::commitNow() {
+rd_kafka_resp_err_t ClassicMember::commitNow() {
   if (!isCommitting_) return RD_KAFKA_RESP_ERR_NO_ERROR;
   auto deadline = Clock::now() + kAnswerWait;
   while (isInFlight_ && Clock::now() < deadline) collect(milliseconds(100));
@@ -130,7 +111,12 @@ rd_kafka_resp_err_t Member::commitNow() {
   return isInFlight_ ? RD_KAFKA_RESP_ERR__TIMED_OUT : lastError_;
 }
 
-void Member::leave() {
+std::optional<std::string> ClassicMember::commit() {
+  if (auto error = commitNow()) return describeError(error, nullptr);
+  return std::nullopt;
+}
+
+void ClassicMember::leave() {
   rd_kafka_resp_err_t error = commitNow();
   // A rebalance that is just now being settled takes no commits; the next generation does.
   for (auto deadline = Clock::now() + kAnswerWait;
@@ -145,8 +131,9 @@ void Member::leave() {
   }
 }
 
-Member::~Member() {
+ClassicMember::~ClassicMember() {
   close();
+  current_ = nullptr;
   backlog_.clear();
   commits_ = nullptr;
   bool isClosed = rd_kafka_consumer_closed(handle_.get()) != 0;
@@ -155,7 +142,7 @@ Member::~Member() {
   if (isClosed) rd_kafka_destroy_flags(handle, RD_KAFKA_DESTROY_F_NO_CONSUMER_CLOSE);
 }
 
-void Member::pinBounds(const std::set<std::string>& topics, const OffsetRange& range, Read read) {
+void ClassicMember::pinBounds(const std::set<std::string>& topics, const OffsetRange& range, Read read) {
   bool untilEnd = arguments_.has("exit");
   isBounded_ = untilEnd || range.to;
   isStored_ = range.from.kind == OffsetPoint::Kind::stored;
@@ -168,9 +155,9 @@ void Member::pinBounds(const std::set<std::string>& topics, const OffsetRange& r
   }
 }
 
-void Member::close() {
+void ClassicMember::close() {
   if (std::exchange(hasLeft_, true)) return;
-  std::unique_ptr<rd_kafka_queue_t, QueueDeleter> queue(rd_kafka_queue_new(handle_.get()));
+  Queue queue(rd_kafka_queue_new(handle_.get()));
   if (rd_kafka_error_t* error = rd_kafka_consumer_close_queue(handle_.get(), queue.get())) {
     rd_kafka_error_destroy(error);
     return;
@@ -185,19 +172,30 @@ void Member::close() {
   }
 }
 
-void Member::tellDetail(const std::string& text) const {
+void ClassicMember::tellDetail(const std::string& text) const {
   if (isVerbose_) tell(text);
 }
 
 // --- records
 
-Message Member::poll(milliseconds atMost) {
+Message ClassicMember::poll(milliseconds atMost) {
   Message message(rd_kafka_consumer_poll(handle_.get(), static_cast<int>(atMost.count())));
   if (problem_) std::rethrow_exception(std::exchange(problem_, nullptr));
+  if (message) aloneSince_.reset();
+  if (isBounded_ && aloneSince_ && !isPaused_ && Clock::now() - *aloneSince_ > 3 * clientOptions(arguments_).timeout)
+    fail(exitFailed, "group '{}': no broker of {} answers", group_, brokerList(arguments_));
   return message;
 }
 
-Member::Assigned* Member::stateOf(const rd_kafka_message_t& message) {
+void ClassicMember::onError(rd_kafka_t*, int code, const char* reason, void* opaque) {
+  auto& self = *static_cast<ClassicMember*>(opaque);
+  auto error = static_cast<rd_kafka_resp_err_t>(code);
+  if (error == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN && !self.aloneSince_) self.aloneSince_ = Clock::now();
+  if (error == RD_KAFKA_RESP_ERR__AUTHENTICATION)
+    self.problem_ = std::make_exception_ptr(CommandError{exitDenied, describeError(error, reason)});
+}
+
+ClassicMember::Assigned* ClassicMember::stateOf(const rd_kafka_message_t& message) {
   if (message.rkt != lastTopic_ || message.partition != lastPartition_ || !lastState_) {
     auto found = assigned_.find({rd_kafka_topic_name(message.rkt), message.partition});
     lastState_ = found == assigned_.end() ? nullptr : &found->second;
@@ -207,14 +205,15 @@ Member::Assigned* Member::stateOf(const rd_kafka_message_t& message) {
   return lastState_;
 }
 
-bool Member::isWanted(const rd_kafka_message_t& message) {
+bool ClassicMember::isWanted(const rd_kafka_message_t& message) {
   if (message.err == RD_KAFKA_RESP_ERR_NO_ERROR) {
     Assigned* state = stateOf(message);
     if (!state || state->isDone) return false;
     if (message.offset != state->position) lookForGap(message, *state);
     if (state->end && message.offset + 1 >= *state->end) {
       state->isDone = true;
-      pause(placeOf(message));  // what follows would only be thrown away
+      pause(TopicPartition{rd_kafka_topic_name(message.rkt),
+                           message.partition});  // what follows would only be thrown away
       if (message.offset >= *state->end) return false;
     }
     state->position = message.offset + 1;
@@ -238,7 +237,7 @@ bool Member::isWanted(const rd_kafka_message_t& message) {
   fail(exitCodeOf(message.err), "group '{}': {}", group_, text);
 }
 
-void Member::lookForGap(const rd_kafka_message_t& message, Assigned& state) {
+void ClassicMember::lookForGap(const rd_kafka_message_t& message, Assigned& state) {
   int64_t expected = std::exchange(state.position, message.offset);
   if (expected < 0) return;
   const char* topic = rd_kafka_topic_name(message.rkt);
@@ -257,25 +256,27 @@ void Member::lookForGap(const rd_kafka_message_t& message, Assigned& state) {
   }
 }
 
-void Member::pause(const TopicPartition& at) {
-  List list(rd_kafka_topic_partition_list_new(1));
+void ClassicMember::pause(const TopicPartition& at) {
+  PartitionList list(rd_kafka_topic_partition_list_new(1));
   rd_kafka_topic_partition_list_add(list.get(), at.topic.c_str(), at.partition);
   rd_kafka_pause_partitions(handle_.get(), list.get());
 }
 
-void Member::pause(bool on) {
-  List list(rd_kafka_topic_partition_list_new(static_cast<int>(assigned_.size())));
+void ClassicMember::pause(bool on) {
+  PartitionList list(rd_kafka_topic_partition_list_new(static_cast<int>(assigned_.size())));
   for (const auto& [at, state] : assigned_) {
     if (!state.isDone) rd_kafka_topic_partition_list_add(list.get(), at.topic.c_str(), at.partition);
   }
   on ? rd_kafka_pause_partitions(handle_.get(), list.get()) : rd_kafka_resume_partitions(handle_.get(), list.get());
   isPaused_ = on;
+  aloneSince_.reset();  // silence means nothing while nothing is asked for
 }
 
 // --- rebalancing
 
-void Member::onRebalance(rd_kafka_t*, rd_kafka_resp_err_t event, rd_kafka_topic_partition_list_t* list, void* opaque) {
-  Member& self = *static_cast<Member*>(opaque);
+void ClassicMember::onRebalance(rd_kafka_t*, rd_kafka_resp_err_t event, rd_kafka_topic_partition_list_t* list,
+                                void* opaque) {
+  ClassicMember& self = *static_cast<ClassicMember*>(opaque);
   // An exception must not pass through the library: poll() throws it.
   try {
     event == RD_KAFKA_RESP_ERR__ASSIGN_PARTITIONS ? self.assign(list) : self.revoke(list);
@@ -284,14 +285,14 @@ void Member::onRebalance(rd_kafka_t*, rd_kafka_resp_err_t event, rd_kafka_topic_
   }
 }
 
-bool Member::isCooperative() const {
+bool ClassicMember::isCooperative() const {
   const char* protocol = rd_kafka_rebalance_protocol(handle_.get());
   return protocol && std::string_view(protocol) == "COOPERATIVE";
 }
 
-void Member::assign(rd_kafka_topic_partition_list_t* list) {
+void ClassicMember::assign(rd_kafka_topic_partition_list_t* list) {
   tellDetail(fmt::format("group '{}': assigned {}", group_, namesOf(list)));
-  List stored(rd_kafka_topic_partition_list_copy(list));
+  PartitionList stored(rd_kafka_topic_partition_list_copy(list));
   bool isKnown =
       list->cnt == 0 || rd_kafka_committed(handle_.get(), stored.get(), static_cast<int>(kAnswerWait.count())) == 0;
   std::string fresh;
@@ -321,7 +322,8 @@ void Member::assign(rd_kafka_topic_partition_list_t* list) {
     state.serial = ++serials_;
     assigned_[at] = state;
   }
-  if (!fresh.empty()) tell(fmt::format("group '{}' has no offset stored for {}: from the start", group_, fresh));
+  if (!fresh.empty() && !arguments_.has("quiet"))
+    tell(fmt::format("group '{}' has no offset stored for {}: from the start", group_, fresh));
   lastState_ = nullptr;
   isPaused_ = false;
   isAssigned_ = true;
@@ -335,7 +337,7 @@ void Member::assign(rd_kafka_topic_partition_list_t* list) {
   }
 }
 
-void Member::revoke(rd_kafka_topic_partition_list_t* list) {
+void ClassicMember::revoke(rd_kafka_topic_partition_list_t* list) {
   bool isLost = rd_kafka_assignment_lost(handle_.get()) != 0;
   if (isLost && list->cnt > 0)
     tell(fmt::format("group '{}': lost {}; what is not committed will be read again", group_, namesOf(list)));
@@ -365,7 +367,7 @@ void Member::revoke(rd_kafka_topic_partition_list_t* list) {
            !assigned_.contains({rd_kafka_topic_name(message->rkt), message->partition});
   });
   // A partition that is paused when it goes would still be paused when it comes back.
-  rd_kafka_resume_partitions(handle_.get(), List(rd_kafka_topic_partition_list_copy(list)).get());
+  rd_kafka_resume_partitions(handle_.get(), PartitionList(rd_kafka_topic_partition_list_copy(list)).get());
   lastState_ = nullptr;
   isAssigned_ = isCooperative();
   if (isCooperative()) {
@@ -376,7 +378,7 @@ void Member::revoke(rd_kafka_topic_partition_list_t* list) {
   if (problem) std::rethrow_exception(problem);
 }
 
-void Member::refused(rd_kafka_error_t* error) {
+void ClassicMember::refused(rd_kafka_error_t* error) {
   std::string text = describeError(rd_kafka_error_code(error), rd_kafka_error_string(error));
   rd_kafka_error_destroy(error);
   fail(exitFailed, "group '{}': {}", group_, text);
@@ -384,8 +386,8 @@ void Member::refused(rd_kafka_error_t* error) {
 
 // --- commits, one at a time
 
-bool Member::send() {
-  List list(rd_kafka_topic_partition_list_new(static_cast<int>(assigned_.size())));
+bool ClassicMember::send() {
+  PartitionList list(rd_kafka_topic_partition_list_new(static_cast<int>(assigned_.size())));
   for (const auto& [at, state] : assigned_) {
     if (state.delivered < 0 || state.delivered == state.committed) continue;
     rd_kafka_topic_partition_list_add(list.get(), at.topic.c_str(), at.partition)->offset = state.delivered;
@@ -397,7 +399,7 @@ bool Member::send() {
   return true;
 }
 
-void Member::collect(milliseconds atMost) {
+void ClassicMember::collect(milliseconds atMost) {
   if (!isInFlight_) return;
   Event event(rd_kafka_queue_poll(commits_.get(), static_cast<int>(atMost.count())));
   if (!event || rd_kafka_event_type(event.get()) != RD_KAFKA_EVENT_OFFSET_COMMIT) return;
@@ -417,7 +419,7 @@ void Member::collect(milliseconds atMost) {
   isPassing(lastError_) ? tellDetail(text) : tell(text);
 }
 
-bool Member::isPassing(rd_kafka_resp_err_t error) {
+bool ClassicMember::isPassing(rd_kafka_resp_err_t error) {
   switch (error) {
     case RD_KAFKA_RESP_ERR_REBALANCE_IN_PROGRESS:
     case RD_KAFKA_RESP_ERR_ILLEGAL_GENERATION:

@@ -1,5 +1,4 @@
-// Member: this process as a member of a consumer group in the classic protocol: it has partitions, hands out their
-// records in order, and commits what was handed over. Used by `mq consume -g`; one thread, librdkafka underneath.
+// ClassicMember: a Member in the classic protocol, librdkafka underneath.
 //
 // Every wait has an end: a commit and what is committed after ten seconds, leaving after five. Problems end the command
 // (CommandError), also those of callbacks, which poll() throws.
@@ -13,59 +12,27 @@
 #include <set>
 #include <string>
 
-#include "cli/group_admin.h"
 #include "cli/kafka_client.h"
-#include "cli/offset_range.h"
+#include "cli/member.h"
 
 namespace mq::cli {
 
-struct MessageDeleter {
-  void operator()(rd_kafka_message_t* message) const { rd_kafka_message_destroy(message); }
-};
-using Message = std::unique_ptr<rd_kafka_message_t, MessageDeleter>;
-struct QueueDeleter {
-  void operator()(rd_kafka_queue_t* queue) const { rd_kafka_queue_destroy(queue); }
-};
-
-TopicPartition placeOf(const rd_kafka_message_t& message);
-
-class Member {
+class ClassicMember final : public Member {
   using Clock = std::chrono::steady_clock;
   using milliseconds = std::chrono::milliseconds;
 
  public:
-  Member(const Arguments& arguments, const std::set<std::string>& topics, Read read, const OffsetRange& range);
+  ClassicMember(const Arguments& arguments, const Subscription& subscription);
+  ~ClassicMember() override;
 
-  // Before partitions are taken away, while what was read of them can still be committed.
-  void beforeRevoke(std::function<void(const std::set<TopicPartition>&)> call) { beforeRevoke_ = std::move(call); }
-
-  // The next record to deal with; null when there is none within the time.
-  Message next(milliseconds atMost);
-
-  // Keeps the membership alive while records are not asked for. What arrives nevertheless is kept for next().
-  void serve();
-
-  // Of the present assignment of the partition, never the same again; 0: it is not ours.
-  uint64_t serialOf(const TopicPartition& at) const;
-
-  // Everything of the partition before the offset was handed over.
-  void delivered(const TopicPartition& at, int64_t next);
-
-  // With -e and TO: each partition of the present assignment was read to its end.
-  bool isDone() const;
-
-  // Sends a commit when one is due, and looks at the answers.
-  void commitSometimes();
-
-  // Commits what was delivered, and waits for it. None: done, or there is nothing to commit.
-  rd_kafka_resp_err_t commitNow();
-
-  // Commits and leaves the group.
-  void leave();
-
-  ~Member();
-  Member(const Member&) = delete;
-  Member& operator=(const Member&) = delete;
+  const Record* next(milliseconds atMost) override;
+  bool isDone() const override;  // of the present assignment
+  void serve() override;         // what arrives nevertheless is kept for next()
+  uint64_t serialOf(const TopicPartition& at) const override;
+  void delivered(const TopicPartition& at, int64_t next) override;
+  void commitSometimes() override;
+  std::optional<std::string> commit() override;
+  void leave() override;
 
  private:
   // What this member has of a partition, from assignment to revocation.
@@ -100,6 +67,8 @@ class Member {
   void pause(const TopicPartition& at);
   void pause(bool on);
 
+  static void onError(rd_kafka_t*, int code, const char* reason, void* opaque);
+
   // --- rebalancing
 
   static void onRebalance(rd_kafka_t*, rd_kafka_resp_err_t event, rd_kafka_topic_partition_list_t* list, void* opaque);
@@ -110,6 +79,7 @@ class Member {
 
   // --- commits, one at a time
 
+  rd_kafka_resp_err_t commitNow();  // waits. None: done, or there is nothing to commit
   bool send();
   void collect(milliseconds atMost);
 
@@ -124,10 +94,12 @@ class Member {
   bool isBounded_ = false;
   bool isStored_ = true;
   Handle handle_;
-  std::unique_ptr<rd_kafka_queue_t, QueueDeleter> commits_;
-  std::function<void(const std::set<TopicPartition>&)> beforeRevoke_;
+  Queue commits_;
+  Message current_;  // handed out last
+  Record record_;
   std::exception_ptr problem_;  // of a callback
   bool hasLeft_ = false;
+  std::optional<Clock::time_point> aloneSince_;  // all brokers were down, and nothing has come since
 
   std::map<TopicPartition, Assigned> assigned_;
   bool isAssigned_ = false;

@@ -1,6 +1,7 @@
 // The pages of `mq help` that are about no single command.
 #include <algorithm>
 
+#include "cli/format.h"
 #include "cli/help_text.h"
 
 namespace mq::cli {
@@ -29,6 +30,11 @@ const std::vector<Command>& helpTopics() {
                        {"s@MS, e@MS", "from, or up to, milliseconds since 1970"}},
        .examples = {{"mq consume orders -o 2:5", "offsets 2, 3 and 4 of each partition"},
                     {"mq topic offsets orders --at @-1h", "where the last hour begins"}}},
+      {.path = "format",
+       .summary = "Format strings of mq consume and mq produce",
+       .details = kFormatHelp,
+       .examples = {{"mq consume orders -e -f '%d{strftime[%F %T]} %k{hex} %v\\n'", "time, key in hex, value"},
+                    {"echo 'k1 hello' | mq produce orders -f '%k %v\\n'", "a key and a value from each line"}}},
       {.path = "json",
        .summary = "Records as JSON lines",
        .details =

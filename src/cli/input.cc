@@ -1,5 +1,6 @@
 #include "cli/input.h"
 
+#include <fcntl.h>
 #include <poll.h>
 #include <unistd.h>
 
@@ -19,32 +20,32 @@ constexpr int kIdleMs = 20;
 Input::Input(int descriptor, std::string name, InputOptions options)
     : descriptor_(descriptor), name_(std::move(name)), options_(std::move(options)) {}
 
+bool Input::isCutShort() const { return isGivenUp_ || Interrupts::any(); }
+
 bool Input::fill() {
   if (ended_) return false;
   if (at_ > 0) {
-    buffer_.erase(buffer_.begin(), buffer_.begin() + static_cast<ptrdiff_t>(at_));
+    std::memmove(buffer_.data(), buffer_.data() + at_, left());
     searched_ -= std::min(searched_, at_);
-    at_ = 0;
+    end_ -= std::exchange(at_, 0);
   }
-  size_t have = buffer_.size();
-  buffer_.resize(have + kPiece);
-  if (options_.whileIdle) {
-    pollfd readable{.fd = descriptor_, .events = POLLIN, .revents = 0};
-    while (::poll(&readable, 1, kIdleMs) <= 0 && !Interrupts::any()) {
-      if (options_.whileIdle()) continue;
-      ended_ = true;
-      return false;
+  if (buffer_.size() < end_ + kPiece) buffer_.resize(end_ + kPiece);
+  while (!isCutShort()) {
+    if (options_.whileIdle) {
+      isGivenUp_ = !options_.whileIdle();
+      pollfd readable{.fd = descriptor_, .events = POLLIN, .revents = 0};
+      if (isGivenUp_ || ::poll(&readable, 1, kIdleMs) <= 0) continue;
     }
+    ssize_t got = ::read(descriptor_, buffer_.data() + end_, kPiece);
+    if (got == 0) break;
+    if (got > 0) {
+      end_ += static_cast<size_t>(got);
+      return true;
+    }
+    if (errno != EINTR) fail(exitFailed, "cannot read {} at byte {}: {}", name_, offset_ + end_, strerror(errno));
   }
-  ssize_t got;
-  do got = ::read(descriptor_, buffer_.data() + have, kPiece);
-  while (got < 0 && errno == EINTR && !Interrupts::any());
-  int error = errno;
-  buffer_.resize(have + (got > 0 ? static_cast<size_t>(got) : 0));
-  if (got < 0 && error != EINTR)
-    fail(exitFailed, "cannot read {} at byte {}: {}", name_, offset_ + have, strerror(error));
-  ended_ = got <= 0;
-  return !ended_;
+  ended_ = true;
+  return false;
 }
 
 void Input::take(size_t bytes) {
@@ -55,10 +56,11 @@ void Input::take(size_t bytes) {
 
 bool Input::next(InputRecord& record) {
   record = {};
-  if (Interrupts::any()) return false;
+  if (isCutShort()) return false;
   switch (options_.framing) {
     case Framing::lengthPrefixed: return nextLengthPrefixed(record);
     case Framing::chunks: return nextChunk(record);
+    case Framing::formatted: return nextFormatted(record);
     case Framing::delimited:
     case Framing::json: break;
   }
@@ -79,6 +81,10 @@ bool Input::next(InputRecord& record) {
     record.json = &json_;
     return true;
   }
+  if (!options_.format.empty()) {
+    scanLine(record);
+    return true;
+  }
   if (options_.keyDelimiter) {
     size_t split = asText(whole).find(*options_.keyDelimiter);
     if (split != std::string_view::npos) {
@@ -97,21 +103,20 @@ bool Input::nextDelimited(InputRecord& record, Bytes& whole) {
   for (;;) {
     auto begin = buffer_.begin() + static_cast<ptrdiff_t>(searched_);
     const void* hit = nullptr;
-    if (searched_ < buffer_.size())
-      hit = memmem(&*begin, buffer_.size() - searched_, delimiter.data(), delimiter.size());
+    if (searched_ < end_) hit = memmem(&*begin, end_ - searched_, delimiter.data(), delimiter.size());
     size_t length;
     bool found = hit != nullptr;
     if (found) {
       length = static_cast<size_t>(static_cast<const uint8_t*>(hit) - (buffer_.data() + at_));
     } else {
-      searched_ = std::max(at_, buffer_.size() - std::min(buffer_.size(), delimiter.size() - 1));
+      searched_ = std::max(at_, end_ - std::min(end_, delimiter.size() - 1));
       if (left() > options_.recordBytesMax + delimiter.size()) {  // let go of what can no longer be a record
         size_t drop = left() - (delimiter.size() - 1);
         skipped += drop;
         take(drop);
       }
       if (fill()) continue;
-      if (Interrupts::any()) return false;  // what was read of a line that is not finished is not a record
+      if (isCutShort()) return false;  // what was read of a line that is not finished is not a record
       if (left() == 0 && skipped == 0) return false;
       length = left();
     }
@@ -119,7 +124,9 @@ bool Input::nextDelimited(InputRecord& record, Bytes& whole) {
     record.offset = start;
     if (skipped + length > options_.recordBytesMax) record.oversize = skipped + length;
     whole = Bytes(buffer_).subspan(at_, length);
-    take(length + (found ? delimiter.size() : 0));
+    if (found) length += delimiter.size();
+    if (record.oversize == 0) record.raw = Bytes(buffer_).subspan(at_, length);
+    take(length);
     return true;
   }
 }
@@ -128,7 +135,7 @@ bool Input::nextLengthPrefixed(InputRecord& record) {
   auto need = [&](size_t bytes, std::string_view what) {
     while (left() < bytes) {
       if (fill()) continue;
-      if (Interrupts::any()) return false;
+      if (isCutShort()) return false;
       fail(exitFailed, "{} ends in the middle of {} that begins at byte {}", name_, what, record.offset);
     }
     return true;
@@ -140,9 +147,10 @@ bool Input::nextLengthPrefixed(InputRecord& record) {
   record.number = ++number_;
   if (!need(4, "the length of a record")) return false;
   uint32_t length = loadBigEndian<uint32_t>(buffer_.data() + at_);
-  take(4);
-  if (length == 0xFFFFFFFF) return true;  // null
+  const bool isNull = length == 0xFFFFFFFF;
+  if (isNull) length = 0;
   if (length > options_.recordBytesMax) {
+    take(4);
     record.oversize = length;
     for (uint64_t skip = length; skip > 0;) {
       if (!need(1, "a record")) return false;
@@ -152,22 +160,59 @@ bool Input::nextLengthPrefixed(InputRecord& record) {
     }
     return true;
   }
-  if (!need(length, "a record")) return false;
-  record.value = Bytes(buffer_).subspan(at_, length);
-  take(length);
+  if (!need(4 + length, "a record")) return false;
+  record.raw = Bytes(buffer_).subspan(at_, 4 + length);
+  if (!isNull) record.value = record.raw.subspan(4);
+  take(4 + length);
   return true;
 }
 
 bool Input::nextChunk(InputRecord& record) {
   while (left() < options_.chunkBytes && fill()) {
   }
-  if (left() == 0 || Interrupts::any()) return false;
+  if (left() == 0 || isCutShort()) return false;
   size_t length = std::min(left(), options_.chunkBytes);
   record.number = ++number_;
   record.offset = offset_;
-  record.value = Bytes(buffer_).subspan(at_, length);
+  record.value = record.raw = Bytes(buffer_).subspan(at_, length);
   take(length);
   return true;
+}
+
+void Input::scanLine(InputRecord& record) {
+  Result<size_t> size = scanFormatted(asText(record.raw), true, options_.format, json_);
+  if (size && *size == record.raw.size())
+    record.json = &json_;
+  else
+    record.problem = "it does not fit the format: " + (size ? "it ends too early" : size.failure().message);
+}
+
+// Nothing tells where the next record would begin, so one that does not fit ends the command.
+bool Input::nextFormatted(InputRecord& record) {
+  const bool endsWithJson = options_.format.back().decoder.kind == Decoder::Kind::json;
+  for (; !isCutShort(); fill()) {
+    std::string_view text = asText(Bytes(buffer_).subspan(at_, left()));
+    if (ended_ && text.find_first_not_of(endsWithJson ? " \t\r\n" : "") == text.npos) return false;
+    if (text.empty()) continue;
+    Result<size_t> size = scanFormatted(text, ended_, options_.format, json_);
+    if (!size)
+      fail(exitFailed, "{}: the record at byte {} does not fit the format: {}", name_, offset_, size.failure().message);
+    if (*size > 0) {
+      record = {.number = ++number_, .offset = offset_, .json = &json_, .raw = asBytes(text).first(*size)};
+      take(*size);
+      return true;
+    }
+    if (ended_) fail(exitFailed, "{} ends in the middle of a record that begins at byte {}", name_, offset_);
+    if (left() > options_.recordBytesMax)
+      fail(exitFailed, "{}: the record at byte {} has no end within {} bytes", name_, offset_, options_.recordBytesMax);
+  }
+  return false;
+}
+
+kj::AutoCloseFd openInput(const std::string& path) {
+  int descriptor = path == "-" ? ::dup(STDIN_FILENO) : ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  if (descriptor < 0) fail(exitFailed, "cannot read {}: {}", path, strerror(errno));
+  return kj::AutoCloseFd(descriptor);
 }
 
 }  // namespace mq::cli

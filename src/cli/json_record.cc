@@ -1,106 +1,100 @@
 #include "cli/json_record.h"
 
-#include <nlohmann/json.hpp>
+#include <simdjson.h>
 
 #include "cli/base64.h"
 
 namespace mq::cli {
 namespace {
-using Json = nlohmann::json;
+using Json = simdjson::dom::element;
 
 Failure wrong(std::string_view field, std::string_view what) {
   return failure(Error::invalidRecord, "\"{}\": {}", field, what);
 }
 
-Result<MaybeBytes> bytesOf(std::string_view field, const Json& json) {
-  if (json.is_null()) return MaybeBytes();
-  if (json.is_string()) {
-    const auto& text = json.get_ref<const std::string&>();
-    return MaybeBytes(Buffer(text.begin(), text.end()));
+Result<void> readBytes(std::string_view field, Json json, MaybeBytes& into) {
+  std::string_view text;
+  if (json.is_null()) {
+    into.reset();
+  } else if (!json.get(text)) {
+    into.emplace(asBytes(text).begin(), asBytes(text).end());
+  } else if (simdjson::dom::object object; !json.get(object) && object.size() == 1 && !object["base64"].get(text)) {
+    into = decodeBase64(text);
+    if (!into) return wrong(field, "its base64 is damaged");
+  } else {
+    return wrong(field, "must be a string, null or {\"base64\":\"...\"}; write nested JSON as a string");
   }
-  if (json.is_object() && json.size() == 1 && json.contains("base64") && json["base64"].is_string()) {
-    auto decoded = decodeBase64(json["base64"].get_ref<const std::string&>());
-    if (!decoded) return wrong(field, "its base64 is damaged");
-    return MaybeBytes(std::move(*decoded));
+  return {};
+}
+
+Result<void> readHeaders(Json json, JsonRecord& record) {
+  constexpr std::string_view kShape = "must be a list of [name, value] pairs";
+  simdjson::dom::array list, pair;
+  if (json.get(list)) return wrong("headers", kShape);
+  for (Json item : list) {
+    if (item.get(pair) || pair.size() != 2) return wrong("headers", kShape);
+    MaybeBytes name, value;
+    if (auto done = readBytes("headers", *pair.begin(), name); !done) return done;
+    if (auto done = readBytes("headers", *++pair.begin(), value); !done) return done;
+    if (!name) return wrong("headers", "a name cannot be null");
+    record.headers.emplace_back(asText(*name), std::move(value));
   }
-  return wrong(field, "must be a string, null or {\"base64\":\"...\"}; write nested JSON as a string");
+  return {};
+}
+
+Result<void> readField(std::string_view name, Json json, JsonRecord& record) {
+  if (name == "value") return readBytes(name, json, record.value);
+  if (name == "key") return readBytes(name, json, record.key);
+  if (json.is_null()) return {};
+  if (name == "headers") return readHeaders(json, record);
+  std::string_view text;
+  int64_t number = 0;
+  if (name == "topic") {
+    if (json.get(text)) return wrong(name, "must be a string");
+    record.topic = text;
+  } else if (name == "partition") {
+    if (json.get(number) || number < 0 || number > INT32_MAX) return wrong(name, "must be a partition number");
+    record.partition = static_cast<int32_t>(number);
+  } else if (name == "ts") {
+    if (json.get(number)) return wrong(name, "must be milliseconds since 1970 as a whole number");
+    record.timestamp = number;
+  } else if (name == "tstype") {
+    record.logAppendTime = !json.get(text) && text == "append";
+  }
+  return {};
 }
 }  // namespace
 
 Result<JsonRecord> parseJsonRecord(std::string_view line) {
-  Json json = Json::parse(line, nullptr, /*allow_exceptions=*/false);
-  if (json.is_discarded()) return Failure(Error::invalidRecord, "not valid JSON");
-  if (!json.is_object()) return Failure(Error::invalidRecord, "not a JSON object");
+  thread_local simdjson::dom::parser parser;  // keeps its buffers from line to line
+  Json json;
+  auto error = line.empty() ? simdjson::EMPTY : parser.parse(line.data(), line.size()).get(json);
+  if (error == simdjson::DEPTH_ERROR && !parser.allocate(line.size(), line.size() / 2 + 2))
+    error = parser.parse(line.data(), line.size()).get(json);
+  if (error == simdjson::NUMBER_ERROR)
+    return Failure(Error::invalidRecord, "not valid JSON, or a number beyond 64 bits");
+  if (error) return Failure(Error::invalidRecord, "not valid JSON");
+  simdjson::dom::object object;
+  if (json.get(object)) return Failure(Error::invalidRecord, "not a JSON object");
   JsonRecord record;
-  auto value = json.find("value");
-  if (value == json.end()) return Failure(Error::invalidRecord, "no \"value\" (a tombstone is \"value\":null)");
-  Result<MaybeBytes> bytes = bytesOf("value", *value);
-  if (!bytes) return bytes.failure();
-  record.value = std::move(*bytes);
-  if (auto key = json.find("key"); key != json.end()) {
-    bytes = bytesOf("key", *key);
-    if (!bytes) return bytes.failure();
-    record.key = std::move(*bytes);
+  bool hasValue = false;
+  for (auto [name, field] : object) {
+    if (auto done = readField(name, field, record); !done) return done.failure();
+    hasValue |= name == "value";
   }
-  if (auto topic = json.find("topic"); topic != json.end() && !topic->is_null()) {
-    if (!topic->is_string()) return wrong("topic", "must be a string");
-    record.topic = topic->get<std::string>();
-  }
-  if (auto partition = json.find("partition"); partition != json.end() && !partition->is_null()) {
-    if (!partition->is_number_integer() || *partition < 0 || *partition > INT32_MAX)
-      return wrong("partition", "must be a partition number");
-    record.partition = partition->get<int32_t>();
-  }
-  if (auto ts = json.find("ts"); ts != json.end() && !ts->is_null()) {
-    if (!ts->is_number_integer() || (ts->is_number_unsigned() && ts->get<uint64_t>() > INT64_MAX)) {
-      return wrong("ts", "must be milliseconds since 1970 as a whole number");
-    }
-    record.timestamp = ts->get<int64_t>();
-  }
-  if (auto type = json.find("tstype"); type != json.end()) record.logAppendTime = *type == "append";
-  if (auto headers = json.find("headers"); headers != json.end() && !headers->is_null()) {
-    if (!headers->is_array()) return wrong("headers", "must be a list of [name, value] pairs");
-    for (const Json& pair : *headers) {
-      if (!pair.is_array() || pair.size() != 2) return wrong("headers", "must be a list of [name, value] pairs");
-      Result<MaybeBytes> name = bytesOf("headers", pair[0]);
-      if (!name) return name.failure();
-      if (!*name) return wrong("headers", "a name cannot be null");
-      bytes = bytesOf("headers", pair[1]);
-      if (!bytes) return bytes.failure();
-      record.headers.emplace_back(std::string(asText(**name)), std::move(*bytes));
-    }
-  }
+  if (!hasValue) return Failure(Error::invalidRecord, "no \"value\" (a tombstone is \"value\":null)");
   return record;
 }
 
-bool isUtf8(Bytes bytes) {
-  size_t i = 0;
-  while (i < bytes.size()) {
-    uint8_t first = bytes[i];
-    if (first < 0x80) {
-      ++i;
-      continue;
-    }
-    size_t more = first >= 0xF0 ? 3 : first >= 0xE0 ? 2 : 1;
-    if (first < 0xC2 || first > 0xF4 || i + more >= bytes.size()) return false;
-    uint8_t second = bytes[i + 1];
-    uint8_t low = first == 0xE0 ? 0xA0 : first == 0xF0 ? 0x90 : 0x80;
-    uint8_t high = first == 0xED ? 0x9F : first == 0xF4 ? 0x8F : 0xBF;
-    if (second < low || second > high) return false;
-    for (size_t j = 2; j <= more; ++j) {
-      if ((bytes[i + j] & 0xC0) != 0x80) return false;
-    }
-    i += more + 1;
-  }
-  return true;
-}
+bool isUtf8(Bytes bytes) { return bytes.empty() || simdjson::validate_utf8(asText(bytes)); }
 
-void appendJsonString(std::string& into, std::string_view text) {
+void appendJsonString(std::string& into, std::string_view text, JsonEscapes escapes) {
+  const bool isKcat = escapes == JsonEscapes::kcat;
   into += '"';
   size_t from = 0;
   for (size_t i = 0; i < text.size(); ++i) {
     uint8_t c = static_cast<uint8_t>(text[i]);
-    if (c >= 0x20 && c != '"' && c != '\\' && c != 0x7F) continue;
+    if (c >= 0x20 && c != '"' && c != '\\' && (c != 0x7F || isKcat)) continue;
     into.append(text, from, i - from);
     from = i + 1;
     switch (c) {
@@ -109,8 +103,10 @@ void appendJsonString(std::string& into, std::string_view text) {
       case '\n': into += "\\n"; break;
       case '\r': into += "\\r"; break;
       case '\t': into += "\\t"; break;
+      case '\b': into += "\\b"; break;
+      case '\f': into += "\\f"; break;
       default: {
-        constexpr char hex[] = "0123456789abcdef";
+        const char* hex = isKcat ? "0123456789ABCDEF" : "0123456789abcdef";
         into += "\\u00";
         into += hex[c >> 4];
         into += hex[c & 15];
@@ -121,19 +117,27 @@ void appendJsonString(std::string& into, std::string_view text) {
   into += '"';
 }
 
-void appendJsonRecord(std::string& into, const PrintedRecord& record) {
+void appendJsonRecord(std::string& into, const PrintedRecord& record, unsigned fields) {
   auto bytes = [&](const std::optional<Bytes>& given) { given ? appendJsonBytes(into, *given) : void(into += "null"); };
-  into += "{\"topic\":";
-  appendJsonString(into, record.topic);
-  into += fmt::format(",\"partition\":{},\"offset\":{}", record.partition, record.offset);
-  if (record.timestamp) {
-    into += fmt::format(",\"ts\":{},\"tstype\":\"{}\"", *record.timestamp, record.logAppendTime ? "append" : "create");
-  }
-  if (record.leaderEpoch) into += fmt::format(",\"leaderEpoch\":{}", *record.leaderEpoch);
-  if (!record.headers.empty()) {
-    into += ",\"headers\":[";
+  auto number = [&](int64_t given) { into += fmt::format_int(given).c_str(); };
+  auto name = [&](std::string_view text) { into.append(into.back() == '{' ? "\"" : ",\"").append(text).append("\":"); };
+  // Each call is about the next of kJsonFieldNames.
+  auto opens = [&, index = 0](bool isKnown = true) mutable {
+    const bool isWanted = isKnown && (fields >> index & 1);
+    if (isWanted) name(kJsonFieldNames[index]);
+    ++index;
+    return isWanted;
+  };
+  into += '{';
+  if (opens()) appendJsonString(into, record.topic);
+  if (opens()) number(record.partition);
+  if (opens()) number(record.offset);
+  if (opens(record.timestamp.has_value())) number(*record.timestamp);
+  if (opens(record.timestamp.has_value())) into += record.logAppendTime ? "\"append\"" : "\"create\"";
+  if (opens(record.leaderEpoch.has_value())) number(*record.leaderEpoch);
+  if (opens(!record.headers.empty())) {
     for (size_t i = 0; i < record.headers.size(); ++i) {
-      into += i ? ",[" : "[";
+      into += i ? ",[" : "[[";
       appendJsonBytes(into, record.headers[i].first);
       into += ',';
       bytes(record.headers[i].second);
@@ -141,16 +145,19 @@ void appendJsonRecord(std::string& into, const PrintedRecord& record) {
     }
     into += ']';
   }
-  into += ",\"key\":";
-  bytes(record.key);
-  into += ",\"value\":";
-  bytes(record.value);
+  if (record.control.empty()) {
+    if (opens()) bytes(record.key);
+    if (opens()) bytes(record.value);
+  } else {  // without a value, so that no copy takes a marker for data
+    name("control");
+    appendJsonString(into, record.control);
+  }
   into += "}\n";
 }
 
-void appendJsonBytes(std::string& into, Bytes bytes) {
+void appendJsonBytes(std::string& into, Bytes bytes, JsonEscapes escapes) {
   if (isUtf8(bytes)) {
-    appendJsonString(into, asText(bytes));
+    appendJsonString(into, asText(bytes), escapes);
   } else {
     into += "{\"base64\":\"";
     appendBase64(into, bytes);

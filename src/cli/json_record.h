@@ -40,14 +40,23 @@ struct PrintedRecord {
   std::vector<std::pair<Bytes, std::optional<Bytes>>> headers;
   std::optional<Bytes> key;
   std::optional<Bytes> value;
+  std::string_view control;  // of a transaction's marker: "commit", "abort"
 };
-void appendJsonRecord(std::string& into, const PrintedRecord& record);  // with its newline
+
+inline constexpr std::string_view kJsonFieldNames[] = {"topic",       "partition", "offset", "ts",   "tstype",
+                                                       "leaderEpoch", "headers",   "key",    "value"};
+inline constexpr unsigned kAllJsonFields = ~0u;
+// With its newline. Bit N of `fields` asks for kJsonFieldNames[N].
+void appendJsonRecord(std::string& into, const PrintedRecord& record, unsigned fields = kAllJsonFields);
 
 // Unknown fields are ignored. The message says what is wrong: no value, nested JSON, a field of the wrong type.
 Result<JsonRecord> parseJsonRecord(std::string_view line);
 
-void appendJsonString(std::string& into, std::string_view text);  // quoted; text must be valid UTF-8
-void appendJsonBytes(std::string& into, Bytes bytes);             // a string, or {"base64":"..."}
-bool isUtf8(Bytes bytes);                                         // RFC 3629: no surrogates, nothing overlong
+enum class JsonEscapes { own, kcat };  // kcat's spelling: capital hex digits, DEL as it is
+// Quoted; text must be valid UTF-8.
+void appendJsonString(std::string& into, std::string_view text, JsonEscapes escapes = JsonEscapes::own);
+// A string, or {"base64":"..."}.
+void appendJsonBytes(std::string& into, Bytes bytes, JsonEscapes escapes = JsonEscapes::own);
+bool isUtf8(Bytes bytes);  // RFC 3629: no surrogates, nothing overlong
 
 }  // namespace mq::cli

@@ -10,6 +10,7 @@
 
 #include "cli/client.h"
 #include "cli/command.h"
+#include "cli/record.h"
 
 namespace mq::cli {
 
@@ -19,15 +20,33 @@ using Properties = std::vector<std::pair<std::string, std::string>>;
 std::vector<Flag> withKafkaFlags(std::vector<Flag> own);
 std::string brokerList(const Arguments& arguments);
 
-struct HandleDeleter {
-  void operator()(rd_kafka_t* handle) const { rd_kafka_destroy(handle); }
+template <auto destroy>
+struct Destroyer {
+  void operator()(auto* object) const { destroy(object); }
 };
-using Handle = std::unique_ptr<rd_kafka_t, HandleDeleter>;
+using Conf = std::unique_ptr<rd_kafka_conf_t, Destroyer<rd_kafka_conf_destroy>>;
+using Handle = std::unique_ptr<rd_kafka_t, Destroyer<rd_kafka_destroy>>;
+using TopicHandle = std::unique_ptr<rd_kafka_topic_t, Destroyer<rd_kafka_topic_destroy>>;
+using Queue = std::unique_ptr<rd_kafka_queue_t, Destroyer<rd_kafka_queue_destroy>>;
+using Message = std::unique_ptr<rd_kafka_message_t, Destroyer<rd_kafka_message_destroy>>;
+using PartitionList =
+    std::unique_ptr<rd_kafka_topic_partition_list_t, Destroyer<rd_kafka_topic_partition_list_destroy>>;
 
-// Properties of the command, then those of -X. `opaque` is what callbacks get. What librdkafka logs goes to stderr only
-// with -v or when it is an error that ends the command.
+inline std::span<rd_kafka_topic_partition_t> itemsOf(rd_kafka_topic_partition_list_t* list) {
+  return {list->elems, static_cast<size_t>(list->cnt)};
+}
+
+// Properties of the command, then those of -X. What librdkafka logs goes to stderr only with -v.
+Conf makeConf(const Arguments& arguments, const Properties& own);
+void setProperty(rd_kafka_conf_t* conf, const std::string& key, const std::string& value);
+std::optional<std::string> propertyOf(const rd_kafka_conf_t* conf, const std::string& key);
+Handle openHandle(rd_kafka_type_t type, Conf conf);
+// makeConf() and openHandle(). `opaque` is what callbacks get.
 Handle makeHandle(rd_kafka_type_t type, const Arguments& arguments, const Properties& own, void* opaque,
                   void (*setCallbacks)(rd_kafka_conf_t*));
+TopicHandle openTopic(rd_kafka_t* handle, const std::string& name);
+
+Record& view(const rd_kafka_message_t& message, Record& into);  // valid as long as the message
 
 int exitCodeOf(rd_kafka_resp_err_t error);
 std::string describeError(rd_kafka_resp_err_t error, const char* detail);  // text, name and code in one line

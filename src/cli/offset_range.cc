@@ -5,6 +5,7 @@
 #include <ctime>
 
 #include "cli/output.h"
+#include "cli/topic_layout.h"
 #include "wire/list_offsets_request.h"
 #include "wire/list_offsets_response.h"
 
@@ -179,6 +180,16 @@ Result<OffsetRange> parseRange(std::string_view text, int64_t nowMs, OffsetPoint
 
 }  // namespace
 
+std::optional<int64_t> parseDurationMs(std::string_view text) {
+  int64_t ms = 0;
+  return duration(text, &ms) ? std::optional(ms) : std::nullopt;
+}
+
+std::optional<int64_t> parseTimeMs(std::string_view text, int64_t nowMs) {
+  int64_t ms = 0;
+  return parseTime(text, nowMs, &ms) ? std::optional(ms) : std::nullopt;
+}
+
 Result<OffsetRange> parseOffsetRange(std::string_view text, int64_t nowMs, OffsetsOf whose) {
   using Kind = OffsetPoint::Kind;
   bool isGroup = whose == OffsetsOf::group;
@@ -195,10 +206,7 @@ std::vector<int32_t> partitionsOf(Client& client, const std::string& topic) {
   std::vector<std::string> names = {topic};
   auto metadata = client.metadata(&names);
   Error error = metadata.topics.empty() ? Error::unknownTopicOrPartition : metadata.topics[0].errorCode;
-  if (error == Error::unknownTopicOrPartition) {
-    fail(exitNotFound, "topic '{}' does not exist on {} ({} {}); create it with: mq topic create {} -b {}", topic,
-         client.where(), kafkaName(error), static_cast<int>(error), topic, client.where());
-  }
+  if (error == Error::unknownTopicOrPartition) failUnknownTopic(client, topic);
   if (error != Error::none) fail(exitCodeOf(error), "topic '{}': {}", topic, describeError(error, std::nullopt));
   std::vector<int32_t> partitions;
   for (const auto& partition : metadata.topics[0].partitions) partitions.push_back(partition.partitionIndex);
@@ -274,7 +282,7 @@ std::map<int32_t, PartitionBounds> resolveBounds(Client& client, const std::stri
         case Kind::end: at[partition] = end; break;
         case Kind::absolute: at[partition] = point.value; break;
         case Kind::fromEnd: at[partition] = std::max(start, end - point.value); break;
-        case Kind::fromStart: at[partition] = start + point.value; break;
+        case Kind::fromStart: at[partition] = start + std::min(point.value, INT64_MAX - start); break;
         case Kind::time: at[partition] = times[partition] < 0 ? end : times[partition]; break;
       }
     }

@@ -35,6 +35,8 @@ Result<OffsetRange> parseOffsetRange(std::string_view text, int64_t nowMs, Offse
 
 // One point, as of now; anything else is a usage error that names `where`.
 OffsetPoint pointOf(const std::string& text, std::string_view where);
+std::optional<int64_t> parseDurationMs(std::string_view text);             // DUR: "250ms", "1h30m"
+std::optional<int64_t> parseTimeMs(std::string_view text, int64_t nowMs);  // TIME
 
 enum class Read { committed, uncommitted };
 

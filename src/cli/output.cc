@@ -17,6 +17,7 @@
 
 #include "cli/command.h"
 #include "cli/json_record.h"
+#include "cli/kafka_client.h"
 
 namespace mq::cli {
 
@@ -48,13 +49,15 @@ void Output::write(std::string_view text) {
 
 void Output::flush() {
   KJ_DEFER(buffer_.clear());  // also when it cannot be written: nothing is written twice
-  // A pipe that is ready takes this much without blocking.
-  size_t piece = whileBlocked_ ? PIPE_BUF : 256 << 10;
   std::string_view left = buffer_;
   while (!left.empty()) {
-    if (whileBlocked_) {
+    // After a signal, a reader that takes nothing for a second is given up.
+    const bool mustNotBlock = whileBlocked_ || Interrupts::any();
+    const size_t piece = mustNotBlock ? PIPE_BUF : 256 << 10;  // a pipe that is ready takes PIPE_BUF at once
+    if (mustNotBlock) {
       pollfd item{STDOUT_FILENO, POLLOUT, 0};
-      if (::poll(&item, 1, 100) <= 0) {
+      if (::poll(&item, 1, whileBlocked_ ? 100 : 1000) <= 0) {
+        if (!whileBlocked_) throw CommandError{Interrupts::exitCode(), ""};
         whileBlocked_();
         continue;
       }

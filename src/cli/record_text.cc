@@ -1,77 +1,26 @@
 #include "cli/record_text.h"
 
-#include <cstdio>
+#include <poll.h>
+#include <unistd.h>
 
-#include "cli/json_record.h"
+#include <algorithm>
+
+#include "cli/flag_values.h"
+#include "cli/json_value.h"
 #include "cli/output.h"
 
 namespace mq::cli {
 namespace {
-
-Bytes bytesOf(const void* data, size_t size) { return {static_cast<const uint8_t*>(data), size}; }
-
-std::optional<Bytes> maybeBytes(const void* data, size_t size) {
-  if (data == nullptr) return std::nullopt;
-  return bytesOf(data, size);
-}
-
-void appendJson(std::string& into, const rd_kafka_message_t& message) {
-  PrintedRecord record;
-  record.topic = rd_kafka_topic_name(message.rkt);
-  record.partition = message.partition;
-  record.offset = message.offset;
-  rd_kafka_timestamp_type_t type;
-  int64_t timestamp = rd_kafka_message_timestamp(&message, &type);
-  if (type != RD_KAFKA_TIMESTAMP_NOT_AVAILABLE) record.timestamp = timestamp;
-  record.logAppendTime = type == RD_KAFKA_TIMESTAMP_LOG_APPEND_TIME;
-  rd_kafka_headers_t* headers = nullptr;
-  if (rd_kafka_message_headers(&message, &headers) == RD_KAFKA_RESP_ERR_NO_ERROR) {
-    const char* name;
-    const void* value;
-    size_t size;
-    for (size_t i = 0; rd_kafka_header_get_all(headers, i, &name, &value, &size) == RD_KAFKA_RESP_ERR_NO_ERROR; ++i) {
-      record.headers.emplace_back(asBytes(name), maybeBytes(value, size));
-    }
-  }
-  record.key = maybeBytes(message.key, message.key_len);
-  record.value = maybeBytes(message.payload, message.len);
-  appendJsonRecord(into, record);
-}
-
+// In the order of kJsonFieldNames.
+constexpr std::string_view kFieldFormats[] = {"%t", "%p", "%o", "%d", "%a{timestamp-type}", "%e", "%h", "%k", "%v"};
+static_assert(std::size(kFieldFormats) == std::size(kJsonFieldNames));
 }  // namespace
-
-std::string unescape(const std::string& text, std::string_view flag) {
-  std::string out;
-  for (size_t i = 0; i < text.size(); ++i) {
-    if (text[i] != '\\' || i + 1 == text.size()) {
-      out += text[i];
-      continue;
-    }
-    switch (text[++i]) {
-      case 'n': out += '\n'; break;
-      case 't': out += '\t'; break;
-      case 'r': out += '\r'; break;
-      case '0': out += '\0'; break;
-      case '\\': out += '\\'; break;
-      case 'x': {
-        unsigned value = 0;
-        if (i + 2 >= text.size() || std::sscanf(text.c_str() + i + 1, "%2x", &value) != 1)
-          fail(exitUsage, "--{}: \\x takes two hex digits", flag);
-        out += static_cast<char>(value);
-        i += 2;
-        break;
-      }
-      default: fail(exitUsage, "--{}: \\{} is no escape (\\n \\t \\r \\0 \\\\ \\xHH are)", flag, text[i]);
-    }
-  }
-  if (out.empty()) fail(exitUsage, "--{} cannot be empty", flag);
-  return out;
-}
 
 std::vector<Flag> withRecordStyleFlags(std::vector<Flag> own) {
   own.push_back(
       {.name = "json", .shortNames = "J", .help = "JSON lines with everything a record has; mq produce -J reads them"});
-  own.push_back({.name = "raw", .help = "value bytes, nothing between them"});
+  own.push_back(
+      {.name = "raw", .help = "value bytes, nothing between them; with another framing: no escapes on a terminal"});
   own.push_back({.name = "len", .help = "each value behind 4 bytes of big-endian length; FFFFFFFF is null"});
   own.push_back({.name = "delimiter",
                  .shortNames = "D",
@@ -82,48 +31,69 @@ std::vector<Flag> withRecordStyleFlags(std::vector<Flag> own) {
                  .shortNames = "K",
                  .value = "TEXT",
                  .help = "print the key and this in front of each value"});
+  own.push_back({.name = "format",
+                 .shortNames = "f",
+                 .value = "FORMAT",
+                 .help = "each record by a format such as '%p %o %k %v\\n'; see mq help format"});
+  own.push_back(kDialect);
+  own.push_back({.name = "fields",
+                 .value = "NAME,...",
+                 .help = "only these fields of -J; without -J they are printed with tabs between them"});
+  own.push_back({.name = "pretty", .help = "JSON as of -J, indented for people"});
   return own;
 }
 
-RecordStyle recordStyle(const Arguments& arguments) {
-  RecordStyle style;
-  int kinds = 0;
-  for (std::string_view flag : {"json", "raw", "len", "delimiter", "null-delimiter"}) kinds += arguments.has(flag);
-  if (kinds > 1) fail(exitUsage, "only one of -J, --raw, --len, -D and -0 makes sense at a time");
-  if (arguments.has("json")) style.kind = RecordStyle::Kind::json;
-  if (arguments.has("raw")) style.kind = RecordStyle::Kind::raw;
-  if (arguments.has("len")) style.kind = RecordStyle::Kind::lengthPrefixed;
-  if (auto delimiter = arguments.text("delimiter")) style.delimiter = unescape(*delimiter, "delimiter");
-  if (arguments.has("null-delimiter")) style.delimiter = std::string(1, '\0');
-  if (auto key = arguments.text("key-delimiter")) {
-    if (style.kind != RecordStyle::Kind::delimited) fail(exitUsage, "-K goes with lines, not with -J, --raw or --len");
-    style.keyDelimiter = unescape(*key, "key-delimiter");
+RecordStyle recordStyle(const Arguments& arguments, std::string ending) {
+  const std::string_view json = arguments.has("pretty") ? "pretty" : "json";
+  atMostOneOf(arguments, {json, "len", "format", "delimiter", "null-delimiter"});
+  atMostOneOf(arguments, {json, "len", "format", "key-delimiter"});
+  atMostOneOf(arguments, {"len", "format", "key-delimiter", "fields"});
+  atMostOneOf(arguments, {json, "raw"});
+  RecordStyle style{.format = formatFlag(arguments, "format", FormatUse::print),
+                    .isPretty = arguments.has("pretty"),
+                    .escape = stdoutIsTerminal() && !arguments.has("raw")};
+  std::string columns;
+  if (auto list = arguments.text("fields")) {
+    style.jsonFields = 0;
+    for (const std::string& name : splitAt(*list, ',')) {
+      size_t index = std::ranges::find(kJsonFieldNames, name) - kJsonFieldNames;
+      if (index == std::size(kJsonFieldNames))
+        fail(exitUsage, "--fields: '{}' is none of {}", name, fmt::join(kJsonFieldNames, ", "));
+      style.jsonFields |= 1u << index;
+      columns.append(columns.empty() ? "" : "\t").append(kFieldFormats[index]);
+    }
   }
-  style.escape = style.kind == RecordStyle::Kind::delimited && stdoutIsTerminal();
+  if (style.format || arguments.has(json)) return style;
+
+  auto keyDelimiter = delimiterFlag(arguments, "key-delimiter");
+  if (arguments.has("len") || (arguments.has("raw") && columns.empty() && !keyDelimiter)) ending.clear();
+  if (arguments.has("null-delimiter")) ending.assign(1, '\0');
+  if (columns.empty()) columns = arguments.has("len") ? "%R%v" : "%v";
+  Format& format = style.format.emplace(parseFormat(columns, Dialect::rpk, FormatUse::print, "fields"));
+  if (keyDelimiter) format.insert(format.begin(), {{.field = FormatPiece::Field::key}, {.text = *keyDelimiter}});
+  format.push_back({.text = delimiterFlag(arguments, "delimiter").value_or(ending)});
   return style;
 }
 
-void appendRecord(std::string& into, const rd_kafka_message_t& message, const RecordStyle& style) {
-  Bytes value = bytesOf(message.payload, message.payload ? message.len : 0);
-  switch (style.kind) {
-    case RecordStyle::Kind::json: appendJson(into, message); return;
-    case RecordStyle::Kind::raw: into += asText(value); return;
-    case RecordStyle::Kind::lengthPrefixed: {
-      uint8_t length[4];
-      storeBigEndian<uint32_t>(length, message.payload ? static_cast<uint32_t>(value.size()) : 0xFFFFFFFF);
-      into += asText(length);
-      into += asText(value);
-      return;
-    }
-    case RecordStyle::Kind::delimited: break;
+Result<void> appendRecord(std::string& into, const Record& record, const RecordStyle& style, uint64_t ordinal) {
+  const size_t before = into.size();
+  if (style.format) {
+    auto done = appendFormatted(into, *style.format, record, {.ordinal = ordinal, .escape = style.escape});
+    if (!done) into.resize(before);
+    return done;
   }
-  if (style.keyDelimiter) {
-    Bytes key = bytesOf(message.key, message.key ? message.key_len : 0);
-    style.escape ? appendEscaped(into, key) : void(into += asText(key));
-    into += *style.keyDelimiter;
-  }
-  style.escape ? appendEscaped(into, value) : void(into += asText(value));
-  into += style.delimiter;
+  appendJsonRecord(into, record, style.jsonFields);
+  if (style.isPretty) into.replace(before, into.npos, indentedJson(std::string_view(into).substr(before)) + '\n');
+  return {};
+}
+
+std::string whereIs(const Record& record) {
+  return fmt::format("{}-{} offset {}", record.topic, record.partition, record.offset);
+}
+
+void endIfPipeIsClosed() {
+  pollfd item{STDOUT_FILENO, 0, 0};
+  if (::poll(&item, 1, 0) > 0 && (item.revents & POLLERR)) throw CommandError{exitPipe, ""};
 }
 
 }  // namespace mq::cli

@@ -1,27 +1,28 @@
 // How a record is printed: the framings of `mq produce`, the other way round.
 #pragma once
-#include <optional>
 #include <string>
 #include <vector>
 
-#include <librdkafka/rdkafka.h>
-
 #include "cli/command.h"
+#include "cli/format.h"
 
 namespace mq::cli {
 
 struct RecordStyle {
-  enum class Kind { delimited, raw, lengthPrefixed, json } kind = Kind::delimited;
-  std::string delimiter = "\n";
-  std::optional<std::string> keyDelimiter;  // delimited: the key and this come first
-  bool escape = false;                      // non-printing bytes as \xHH: stdout is a terminal
+  std::optional<Format> format;  // none: JSON
+  unsigned jsonFields = kAllJsonFields;
+  bool isPretty = false;
+  bool escape = false;  // non-printing bytes as \xHH: stdout is a terminal
 };
 
 std::vector<Flag> withRecordStyleFlags(std::vector<Flag> own);
-RecordStyle recordStyle(const Arguments& arguments);
-void appendRecord(std::string& into, const rd_kafka_message_t& message, const RecordStyle& style);
+// `ending` follows each value unless a flag says otherwise.
+RecordStyle recordStyle(const Arguments& arguments, std::string ending = "\n");
+// `ordinal` counts from 1. Fails, with nothing appended, where a decoder of the format does.
+Result<void> appendRecord(std::string& into, const Record& record, const RecordStyle& style, uint64_t ordinal);
+std::string whereIs(const Record& record);  // "orders-3 offset 7"
 
-// \n \t \r \0 \\ \xHH; ends the command when the text is no such thing or empty.
-std::string unescape(const std::string& text, std::string_view flag);
+// Ends the command with 141 if the reader of stdout has left: for times when there is nothing to write.
+void endIfPipeIsClosed();
 
 }  // namespace mq::cli

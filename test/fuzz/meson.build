@@ -4,6 +4,7 @@ fuzz_targets = [
   ['metadata_log_fuzz', [controller_dep]],
   ['toml_fuzz', [config_dep]],
   ['cli_text_fuzz', [cli_dep]],
+  ['cli_format_fuzz', [cli_dep]],
   ['frame_fuzz', [kafka_dep]],
   ['wire_request_fuzz', [wire_dep]],
   ['storage_files_fuzz', [storage_dep]],

@@ -149,12 +149,12 @@ TEST_CASE("nearest: near by letters or a beginning, never far") {
 
 TEST_CASE("command line: an option that may be repeated takes one word each time, not what follows") {
   for (std::vector<std::string> words :
-       {std::vector<std::string>{"consume", "-p", "0", "t", "u"},
-        {"consume", "t", "-p", "0", "-p", "1", "u"},
-        {"consume", "-X", "client.id=a", "t", "--partition=0", "u", "-X", "client.id=b"}}) {
+       {std::vector<std::string>{"topic", "count", "-p", "0", "t", "u"},
+        {"topic", "count", "t", "-p", "0", "-p", "1", "u"},
+        {"topic", "count", "-X", "client.id=a", "t", "--partition=0", "u", "-X", "client.id=b"}}) {
     Outcome outcome = runMq(words);
     CAPTURE(outcome.err);
     CHECK(outcome.exitCode == exitUsage);
-    CHECK(contains(outcome.err, "more than one topic needs a group"));
+    CHECK(contains(outcome.err, "'u' is one argument too many"));
   }
 }
