@@ -54,7 +54,7 @@ void Fetcher::durable(const TopicIdPartition& id) {
   Line* line = lineOf(id);
   if (line == nullptr || !line->places.contains(id)) return;
   line->durable.insert(id);
-  reportLater(*line);
+  if (line->isAsking) reportLater(*line);  // else the next request is about to go, and may say it
 }
 
 void Fetcher::name(Line& line, const TopicIdPartition& id) {
@@ -159,6 +159,7 @@ Co<void> Fetcher::serveLine(Line& line) {
     }
     auto asked = line.session->follow(requestOf(line));
     line.isAsking = true;
+    if (!line.durable.empty()) reportLater(line);
     FollowResponse response = co_await shard_.within(options_.waitMax + kAnswerWithin, kj::mv(asked));
     line.isAsking = false;
     co_await take(line, std::move(response));
@@ -168,6 +169,7 @@ Co<void> Fetcher::serveLine(Line& line) {
 FollowRequest Fetcher::requestOf(Line& line) {
   FollowRequest request{.places = {}, .dropped = {}, .bytesMax = options_.bytesMax, .atMost = options_.waitMax};
   for (const TopicIdPartition& id : std::exchange(line.toName, {})) {
+    line.durable.erase(id);
     Partition* partition = find_(id);
     if (partition == nullptr) continue;
     if (auto place = partition->followPlace()) request.places.push_back(*place);

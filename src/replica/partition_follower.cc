@@ -7,6 +7,17 @@ namespace {
 
 constexpr Duration kCutAgainAfter = 1s;
 
+// Bytes leave a leader's file some time after it has chosen them: by then it may follow another, and they may be that
+// one's, which do not continue our log (KAFKA-18723).
+bool hasLaterEpoch(Bytes batches, LeaderEpoch epoch) {
+  for (;;) {
+    const record::NextBatch next = record::nextBatch(batches);
+    if (next.kind != record::NextBatch::Kind::whole) return false;
+    if (record::BatchView(next.batch).leaderEpoch() > epoch) return true;
+    batches = batches.subspan(next.sizeBytes);
+  }
+}
+
 }  // namespace
 
 std::optional<FollowPlace> Partition::followPlace() const {
@@ -46,6 +57,12 @@ kj::Promise<Partition::Next> Partition::replicate(Followed news, std::shared_ptr
   if (news.bytes.empty()) {
     followHighWatermark();
     return Next::stay;
+  }
+  if (hasLaterEpoch(news.bytes, leaderEpoch_)) {
+    shard_.log().warning("replication-failed",
+                         "{}: node {} has sent a batch of a later epoch than its {}, at or after offset {}", name_,
+                         leader_, leaderEpoch_, log_->end());
+    return Next::later;
   }
   auto outcome = kj::newPromiseAndFulfiller<Next>();
   auto done = [self = shared_from_this(), epoch = leaderEpoch_](const Result<storage::Appended>& appended) {

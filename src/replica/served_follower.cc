@@ -37,7 +37,10 @@ bool ServedFollower::isRecognised() const {
 
 void ServedFollower::brokersChanged() {
   if (home_ == nullptr) return;
-  if (wasRecognised_ && !isRecognised()) return end("the node has been started anew");
+  if (wasRecognised_ && !isRecognised()) {
+    shard_.log().info("incarnation-fenced", "node {} was started anew: its former session counts no more", who_.node);
+    return end("the node has been started anew");
+  }
   if (!wasRecognised_) wake();
 }
 
@@ -67,7 +70,9 @@ void ServedFollower::take(const FollowRequest& request) {
   for (const FollowPlace& place : request.places) {
     auto [found, isFirst] = places_.try_emplace(place.id);
     Kept& kept = found->second;
-    if (isFirst || kept.place.leaderEpoch != place.leaderEpoch) kept.toldHighWatermark = kept.toldStart = Offset(-1);
+    // Unless it has moved on it may have taken nothing of the last answer.
+    if (isFirst || kept.place.leaderEpoch != place.leaderEpoch || place.from <= kept.place.from)
+      kept.toldHighWatermark = kept.toldStart = Offset(-1);
     if (kept.isAwaited && kept.place.from == place.from) {  // it could not use what it got
       if (Partition* partition = home_->partitionOf(place.id)) partition->suspect(place.from);
     }

@@ -715,4 +715,29 @@ TEST_CASE("min.insync.replicas: replicas that are being added do not raise it") 
   });
 }
 
+TEST_CASE("A follower that has cut its log hears of the high watermark, with no write to help") {
+  withReplicas(3, [](ReplicaWorld& w) -> Co<void> {
+    w.produce(1, 5);
+    co_await w.sleep(1s);
+    w.isolate(1);
+    w.produce(1, 5);
+    co_await w.sleep(100ms);
+    co_await w.stop(1);
+    w.lead(2, {2, 3});
+    w.heal();
+    w.start(1);
+    co_await w.sleep(2s);
+    CHECK(w.partition(1).highWatermark() == Offset(5));
+  });
+}
+
+TEST_CASE("A follower takes no batch of a later epoch than the one it follows") {
+  withReplicas(2, [](ReplicaWorld& w) -> Co<void> {
+    Buffer batch = storage::makeBatch({.records = 5});
+    CHECK((co_await w.log(1).append({.bytes = batch, .leaderEpoch = LeaderEpoch(2)})).has_value());
+    co_await w.sleep(1s);
+    CHECK(w.content(2) == "");
+  });
+}
+
 }  // namespace mq::replica
