@@ -10,6 +10,7 @@
 #include <optional>
 
 #include "base/bytes.h"
+#include "peer/file_parts.h"
 #include "runtime/coro.h"
 
 namespace mq::peer {
@@ -17,8 +18,10 @@ namespace mq::peer {
 class BufferedStream final : public kj::AsyncIoStream {
  public:
   static constexpr size_t kBufferBytes = 64 << 10;  // of each direction
+  static constexpr size_t kLargeBytes = 16 << 10;
 
-  explicit BufferedStream(kj::Own<kj::AsyncIoStream> stream);
+  // `files`: of the same stream, for large writes; outlives it.
+  explicit BufferedStream(kj::Own<kj::AsyncIoStream> stream, FileParts* files = nullptr);
 
   kj::Promise<size_t> tryRead(void* buffer, size_t minBytes, size_t maxBytes) override;
   kj::Promise<void> write(const void* buffer, size_t size) override;
@@ -40,6 +43,7 @@ class BufferedStream final : public kj::AsyncIoStream {
   Co<void> send();
 
   kj::Own<kj::AsyncIoStream> stream_;
+  FileParts* files_;
   Buffer in_;
   size_t inBegin_ = 0, inEnd_ = 0;  // of in_: read, and not given out yet
   Buffer waiting_, sending_;

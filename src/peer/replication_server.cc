@@ -20,8 +20,12 @@ class Conversation {
  public:
   using FollowContext = capnp::CallContext<schema::Replication::FollowParams, schema::Replication::FollowResults>;
 
-  Conversation(Shard& shard, kj::Own<replica::FollowerSession> session)
-      : shard_(shard), session_(kj::mv(session)), heard_(shard.now()), tasks_(shard.log(), "replication-answer") {}
+  Conversation(Shard& shard, kj::Own<replica::FollowerSession> session, FileParts& files)
+      : shard_(shard),
+        files_(files),
+        session_(kj::mv(session)),
+        heard_(shard.now()),
+        tasks_(shard.log(), "replication-answer") {}
 
   void ping() { heard_ = shard_.now(); }
 
@@ -49,13 +53,21 @@ class Conversation {
     try {
       replica::FollowResponse response = co_await news;
       uint64_t words = 32;
-      for (const replica::Followed& one : response.partitions) words += 16 + one.length / sizeof(capnp::word);
+      files_.forget();
+      std::vector<std::optional<FileParts::Piece>> standIns;
+      for (const replica::Followed& one : response.partitions) {
+        standIns.push_back(one.file ? files_.standIn(one.file, one.position, one.length) : std::nullopt);
+        words += 16 + (standIns.back() ? 0 : one.length / sizeof(capnp::word));
+      }
       auto partitions = context.initResults(capnp::MessageSize{words, 0})
                             .initResponse()
                             .initPartitions(static_cast<unsigned>(response.partitions.size()));
       for (unsigned i = 0; i < partitions.size(); ++i) {
         replica::Followed& one = response.partitions[i];
-        if (one.length > 0 && one.file) {
+        if (standIns[i]) {
+          partitions[i].adoptBytes(
+              capnp::Orphanage::getForMessageContaining(partitions).referenceExternalData(*standIns[i]));
+        } else if (one.length > 0 && one.file) {
           auto into = partitions[i].initBytes(one.length);
           if (!co_await fill({into.begin(), into.size()}, one)) {
             partitions[i].disownBytes();
@@ -99,6 +111,7 @@ class Conversation {
   }
 
   Shard& shard_;
+  FileParts& files_;
   kj::Own<replica::FollowerSession> session_;
   bool isFollowing_ = false;
   Instant heard_;
@@ -204,13 +217,14 @@ class ReplicationServer::Impl {
       before->second->replaced->fulfill();
     }
     auto replaced = kj::newPromiseAndFulfiller<void>();
+    FileParts files(*stream);
     auto conversation = std::make_shared<std::optional<Conversation>>();
-    conversation->emplace(shard_,
-                          makeSession_({caller.identity.node, caller.identity.incarnation, caller.callerShard}));
+    conversation->emplace(shard_, makeSession_({caller.identity.node, caller.identity.incarnation, caller.callerShard}),
+                          files);
     Session session{caller.identity.directory, stream->peer().toString(), conversation, kj::mv(replaced.fulfiller)};
     ++figures_.accepted;
     Connection connection(shard_, kj::mv(stream), options_.messageBytesMax, kj::heap<Interface>(conversation),
-                          options_.unansweredBytesMax);
+                          options_.unansweredBytesMax, &files);
     Entry entry(*this, key, session);
     co_await connection.onEnd().exclusiveJoin(kj::mv(replaced.promise)).exclusiveJoin(silence(key.first, session));
   }

@@ -1,0 +1,49 @@
+#include "peer/file_parts.h"
+
+#include <kj/debug.h>
+
+#include "peer/buffered_stream.h"
+
+namespace mq::peer {
+namespace {
+
+constexpr size_t kPartsMax = 256;  // a reader takes 511 segments
+constexpr size_t kWordBytes = 8;
+alignas(kWordBytes) kj::byte zeros[2 << 20];  // never written, so it takes no memory
+
+bool isCached(const File& file, uint64_t position) {
+  uint8_t byte[1];
+  return file.readCached(position, byte) == 1;
+}
+
+}  // namespace
+
+std::optional<FileParts::Piece> FileParts::standIn(FileRef file, uint64_t position, uint32_t length) {
+  if (length < BufferedStream::kLargeBytes || length > sizeof zeros || parts_.size() == kPartsMax) return std::nullopt;
+  if (!isCached(*file, position) || !isCached(*file, position + length - 1)) return std::nullopt;
+  parts_.push_back({std::move(file), position, length});
+  return Piece(zeros, length);
+}
+
+Co<void> FileParts::write(kj::ArrayPtr<const Piece> pieces) {
+  stream_.cork(true);
+  size_t sent = 0;
+  for (size_t i = 0; i < pieces.size(); ++i) {
+    if (pieces[i].begin() != zeros) continue;
+    KJ_REQUIRE(!parts_.empty() && pieces[i].size() - parts_.front().length < kWordBytes,
+               "asked again before the answer was read");
+    const Part part = std::move(parts_.front());
+    parts_.pop_front();
+    if (i > sent) co_await stream_.write(pieces.slice(sent, i));
+    co_await stream_.sendFile(*part.file, part.position, part.length).catch_([this](kj::Exception&& reason) {
+      stream_.shutdownWrite();  // Cap'n Proto overlooks a failed write, and the other side would wait for the rest
+      kj::throwFatalException(kj::mv(reason));
+    });
+    if (size_t padding = pieces[i].size() - part.length; padding > 0) co_await stream_.write(zeros, padding);
+    sent = i + 1;
+  }
+  if (pieces.size() > sent) co_await stream_.write(pieces.slice(sent, pieces.size()));
+  stream_.cork(false);
+}
+
+}  // namespace mq::peer
