@@ -5,7 +5,7 @@
 //   mq_sim --fresh N                            N seeds that nobody has seen
 //   mq_sim --suite                              for the tests: fixed seeds, some of them twice
 //
-// Each of these with --nodes N: so many brokers, whatever the seeds say.
+// Each of these with --nodes N: so many brokers, whatever the seeds say; above 5 with 500 partitions for each.
 //
 // Prints a line per run; exit 1 when a promise was broken, with the command that repeats it.
 #include <fmt/format.h>
@@ -23,8 +23,8 @@ using namespace mq::sim;
 
 namespace {
 
-constexpr uint64_t kFixedSeeds = 24;
-constexpr uint64_t kTwiceOneIn = 3;
+constexpr uint64_t kFixedSeeds = 40;
+constexpr uint64_t kTwiceOneIn = 5;
 
 std::optional<uint32_t> nodes;  // of every run; none: as the seed says
 
@@ -119,7 +119,15 @@ constexpr const char* kMarks[] = {"acknowledged",
                                   "below-min-in-sync",
                                   "down-together",
                                   "isolated",
-                                  "one-way-cut"};
+                                  "one-way-cut",
+                                  "unclean-election",
+                                  "incarnation-fenced",
+                                  "batch-mended",
+                                  "replica-refilled",
+                                  "replica-withdrawn",
+                                  "reassigned",
+                                  "reassignment-cancelled",
+                                  "sent-to-rack"};
 
 int suite() {
   std::map<std::string, uint64_t> sum;
@@ -189,7 +197,7 @@ int main(int count, char** arguments) {
       if (!value()) return usage();
       runs = number;
     } else if (word == "--nodes") {
-      if (!value() || number == 0 || number > 5) return usage();
+      if (!value() || number == 0 || number > 60) return usage();
       nodes = static_cast<uint32_t>(number);
     } else if (word == "--from") {
       if (!value()) return usage();

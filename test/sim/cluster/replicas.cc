@@ -6,6 +6,7 @@
 #include <memory>
 
 #include "answers.h"
+#include "operator.h"
 #include "record/batch.h"
 #include "wire/fetch_request.h"
 #include "wire/fetch_response.h"
@@ -66,9 +67,10 @@ uint64_t hashOf(Bytes bytes) {
   return hash;
 }
 
-// What one replica serves from an offset on; nullopt: not now.
+// What one replica serves from an offset on; nullopt: it begins later; no high watermark: not now.
 Co<std::optional<Held>> heldBy(KafkaClient& client, TopicPartition partition, int64_t from) {
   Held held;
+  int inVain = 0;
   for (int64_t next = from;;) {
     wire::FetchRequest request{.maxWaitMs = 0, .minBytes = 0, .maxBytes = 1 << 20};
     request.topics = {
@@ -77,7 +79,8 @@ Co<std::optional<Held>> heldBy(KafkaClient& client, TopicPartition partition, in
     auto answer = co_await client.call(std::move(request), 12, kLookWithin);
     if (answer.message.errorCode != Error::none) co_return std::nullopt;
     const auto& part = answer.message.responses.at(0).partitions.at(0);
-    if (part.errorCode != Error::none) co_return std::nullopt;
+    if (part.errorCode == Error::offsetOutOfRange) co_return std::nullopt;
+    if (part.errorCode != Error::none) co_return Held();
     held.highWatermark = part.highWatermark;
     const int64_t before = next;
     for (Bytes left = part.records ? part.records->view() : Bytes();;) {
@@ -85,11 +88,12 @@ Co<std::optional<Held>> heldBy(KafkaClient& client, TopicPartition partition, in
       if (batch.kind != record::NextBatch::Kind::whole) break;
       left = left.subspan(batch.sizeBytes);
       record::BatchView view(batch.batch);
+      if (!view.crcOk()) break;  // asked for again, so that it is mended
       held.batches.emplace_back(view.baseOffset().value(), hashOf(batch.batch));
       next = view.nextOffset().value();
     }
     if (next >= held.highWatermark) co_return held;
-    if (next == before) co_return std::nullopt;
+    if (next == before && ++inVain > 3) co_return Held();
   }
 }
 
@@ -121,7 +125,8 @@ Co<std::string> differenceIn(std::vector<std::unique_ptr<KafkaClient>>& brokers,
   std::optional<Held> first;
   co_await attempted(
       heldBy(clientOf(leader), partition, logStart).then([&first](auto&& got) { first = std::move(got); }));
-  if (!first) co_return fmt::format("{}: its leader {} does not serve it", partition, leader);
+  if (!first || first->highWatermark < 0)
+    co_return fmt::format("{}: its leader {} does not serve it", partition, leader);
   for (int32_t replica : replicas) {
     if (replica == leader) continue;
     std::string difference = co_await differenceAt(clientOf(replica), partition, *first);
@@ -201,7 +206,7 @@ Co<void> compareReplicas(Workload& w, std::map<TopicPartition, FinalPartition> p
   auto metadata = co_await patiently<Metadata>(w.shard, "Metadata", look);
   const Instant limit = w.shard.now() + kEqualWithin;
   for (const auto& topic : metadata.message.topics) {
-    if (topic.isInternal) continue;
+    if (topic.isInternal || topic.name->starts_with(kWideTopics)) continue;
     for (const auto& row : topic.partitions) {
       const TopicPartition partition{*topic.name, row.partitionIndex};
       auto read = partitions.find(partition);

@@ -8,6 +8,9 @@
 
 #include "broker/node.h"
 #include "group_members.h"
+#include "metadata_history.h"
+#include "operator.h"
+#include "record/batch.h"
 #include "replicas.h"
 #include "runtime/tasks.h"
 #include "sim_world.h"
@@ -17,8 +20,10 @@
 namespace mq::sim {
 namespace {
 
-constexpr Duration kReadyWithin = 120s;  // a node whose world is healed
-constexpr Duration kDrainWithin = 120s;  // requests under way, after the last fault
+constexpr uint32_t kSizes[] = {1, 1, 1, 2, 3, 3, 3, 3, 4, 4, 5};
+constexpr int32_t kPartitionsPerBroker = 500;  // of a large cluster
+constexpr Duration kReadyWithin = 120s;        // a node whose world is healed
+constexpr Duration kDrainWithin = 120s;        // requests under way, after the last fault
 constexpr Duration kInSyncWithin = 120s;
 
 // One broker of the cluster, and its process if it has one.
@@ -38,16 +43,15 @@ class Cluster {
   explicit Cluster(const RunOptions& options)
       : random_(options.seed ^ 0x9E3779B97F4A7C15u), world_({.seed = options.seed}) {
     Prng shape(options.seed ^ 0xD1B54A32D192ED03u);  // of its own: a forced number of nodes changes nothing else
-    uint64_t size = shape.below(8);
-    uint32_t count = options.nodes.value_or(size < 3 ? 1 : size < 7 ? 3 : 5);
+    uint64_t size = shape.below(std::size(kSizes));
+    uint32_t count = options.nodes.value_or(kSizes[size]);
     for (uint32_t i = 0; i < count; ++i) brokers_.push_back(std::make_unique<Broker>(Broker{.node = world_.addNode()}));
     clients_ = &world_.addNode();
     if (options.trace) world_.trace().setSink(options.trace);
     world_.watchLog([this](uint32_t, std::string_view event, std::string_view text) { logged(event, text); });
     powerCuts_ = random_.chance(4, 5);
-    shards_ = static_cast<uint32_t>(random_.between(1, 3));
     world_.network().options().delayMax = std::chrono::microseconds(random_.between(100, 3000));
-    world_.network().options().resetOneIn = random_.chance(1, 3) ? random_.between(300, 3000) : 0;
+    world_.network().options().resetOneIn = !isLarge() && random_.chance(1, 3) ? random_.between(300, 3000) : 0;
     config::StartInput input;
     auto set = [&](std::string name, std::string value) {
       world_.tell("setting {}={}", name, value);
@@ -58,13 +62,12 @@ class Cluster {
     };
     // Records that are only in the page cache survive a killed process, and no power cut.
     set("durability", powerCuts_ && !options.lyingDisk ? "fsync" : "page-cache");
-    set("shards", std::to_string(shards_));
     set("disk.free.min.bytes", "0");
     set("disk.free.min.percent", "0");
     set("disk.reserve.bytes", std::to_string(random_.chance(1, 2) ? 0 : random_.between(0, 1'000'000)));
     draw("log.flush.offset.checkpoint.interval.ms", 200, 60'000);
     draw("log.open.files.max", 16, 200);
-    draw("metadata.log.max.record.bytes.between.snapshots", 1000, isAlone() ? 100'000 : 4000);
+    draw("metadata.log.max.record.bytes.between.snapshots", 1000, isLarge() ? 2'000'000 : isAlone() ? 100'000 : 4000);
     draw("offsets.topic.num.partitions", 1, 4);
     set("group.min.session.timeout.ms", "1000");
     set("group.consumer.min.session.timeout.ms", "1000");
@@ -82,15 +85,17 @@ class Cluster {
       draw("broker.session.timeout.ms", 1000, 4000);
       draw("broker.heartbeat.interval.ms", 100, 500);
       draw("replica.lag.time.max.ms", 1000, 5000);
-      draw("replica.fetch.wait.max.ms", 10, 1000);
+      draw("replica.fetch.wait.max.ms", isLarge() ? 500 : 10, 1000);
       draw("replica.fetch.backoff.ms", 10, 1000);
       if (random_.chance(1, 2)) draw("replica.fetch.response.max.bytes", 1024, 100'000);
       draw("leader.imbalance.check.interval.seconds", 1, 60);
       draw("shutdown.timeout.ms", 3000, 30'000);
-      isWiping_ = random_.chance(1, 2);
+      if (random_.chance(1, 2)) draw("leader.hot.bytes.per.second", 1, 10'000);
+      isHarming_ = count >= 3 && random_.chance(1, 2);
     }
     std::string controllers;
-    for (uint32_t i = 0; i < count; ++i)
+    const uint32_t voters = count < 3 ? 1 : count < 5 ? 3 : 5;
+    for (uint32_t i = 0; i < voters; ++i)
       controllers += fmt::format("{}{}@{}:9093", i == 0 ? "" : ",", i + 1, brokers_[i]->node.host());
     for (uint32_t i = 0; i < count; ++i) {
       config::StartInput own = input;
@@ -101,6 +106,8 @@ class Cluster {
       if (!isAlone()) setOwn("advertised.listeners", brokers_[i]->node.host() + ":9092");
       if (!isAlone()) {
         setOwn("node.id", std::to_string(i + 1));
+        setOwn("broker.rack", fmt::format("rack{}", i % 3));
+        if (i >= voters) setOwn("roles", "broker");
         setOwn("controllers", controllers);
         setOwn("peer.listen", brokers_[i]->node.host() + ":9093");
       }
@@ -121,17 +128,18 @@ class Cluster {
 
  private:
   bool isAlone() const { return brokers_.size() == 1; }
+  bool isLarge() const { return brokers_.size() > 5; }
   size_t replicas() const { return std::min<size_t>(brokers_.size(), 3); }
   Broker& anyBroker() { return *brokers_[random_.below(brokers_.size())]; }
 
   // What only the nodes themselves can tell of.
   void logged(std::string_view event, std::string_view text) {
-    if (event == "truncated") ++marks["truncated"];
+    for (const char* mark : {"truncated", "broker-fenced", "log-begins-anew", "unclean-election", "incarnation-fenced",
+                             "batch-mended", "replica-refilled", "replica-withdrawn"})
+      if (event == mark) ++marks[mark];
     if (event == "controller-leads" && ++leaderships_ > 1) ++marks["controller-change"];
-    if (event == "broker-fenced") ++marks["broker-fenced"];
     if (event == "raft-snapshot") ++marks["snapshot-installed"];
-    if (event == "log-begins-anew") ++marks["log-begins-anew"];
-    if (event == "committed-records-lost" && lost_.empty()) lost_ = text;
+    if (event == "committed-records-lost" && lost_.empty() && !text.starts_with(kLooseTopic)) lost_ = text;
   }
 
   // --- the brokers
@@ -143,9 +151,10 @@ class Cluster {
     auto paf = kj::newPromiseAndFulfiller<void>();
     broker.stop = kj::mv(paf.fulfiller);
     ++broker.starts;
-    broker.node.start(shards_, [this, &broker, stopped = kj::mv(paf.promise)](Shard& first) mutable {
-      return process(broker, first, kj::mv(stopped), broker.starts);
-    });
+    broker.node.start(isLarge() ? 1 : static_cast<uint32_t>(random_.between(1, 3)),
+                      [this, &broker, stopped = kj::mv(paf.promise)](Shard& first) mutable {
+                        return process(broker, first, kj::mv(stopped), broker.starts);
+                      });
   }
 
   void startAll() {
@@ -155,6 +164,8 @@ class Cluster {
   Co<void> process(Broker& broker, Shard& first, kj::Promise<void> stopped, uint64_t start) {
     broker::Node node(first, {.config = *broker.config, .dataDirectory = "/data"});
     auto serving = co_await node.start([](broker::RecoveryProgress) {});
+    auto watched =
+        node.watchMetadata([this](const auto& image, const auto& delta) { metadata_.published(*image, delta); });
     if (start == broker.starts) broker.ready = true;
     if (!serving.wasClean && !serving.newDirectory) ++marks["recovery"];
     if (serving.wasClean && !serving.newDirectory) ++marks["clean-start"];
@@ -180,13 +191,14 @@ class Cluster {
     }
   }
 
-  Co<void> stopBroker(Broker& broker) {
-    if (!broker.isServing()) co_return;
+  Co<bool> stopBroker(Broker& broker) {
+    if (!broker.isServing()) co_return false;
     auto ended = broker.node.ended();
     broker.stop->fulfill();
     bool clean = true;
     co_await ended.catch_([&clean](kj::Exception&&) { clean = false; });
     ++marks[clean ? "clean-stop" : "unclean-stop"];
+    co_return clean;
   }
 
   // --- the faults
@@ -290,12 +302,17 @@ class Cluster {
     while (other == &broker) other = &anyBroker();
     SimNetwork& network = world_.network();
     const auto a = broker.node.id(), b = other->node.id();
-    switch (random_.below(8)) {
+    switch (random_.below(9)) {
+      case 8:  // the one goes just as the other comes back, behind
+        if (!powerCuts_) co_return;
+        co_await down(broker, true);
+        co_await down(*other, true);
+        co_return;
       case 0:
         if (powerCuts_) co_await downTogether();
         co_return;
       case 1:
-      case 7: co_await wipe(broker); co_return;
+      case 7: co_await harm(broker); co_return;
       case 2:
         ++marks["peer-cut"];
         network.cut(a, b);
@@ -339,11 +356,11 @@ class Cluster {
 
   // Once in a run: a wiped voter has no vote any more, and of the others as many as before have to agree. Only while
   // all others have all, and nothing else happens until it has all again.
-  Co<void> wipe(Broker& broker) {
+  Co<void> harm(Broker& broker) {
     // Somebody may wait for all replicas here, so nothing else may keep them away.
     const uint64_t resets = std::exchange(world_.network().options().resetOneIn, 0);
     KJ_DEFER(world_.network().options().resetOneIn = resets);
-    if (!isWiping_) co_return;
+    if (!isHarming_) co_return;
     world_.network().heal();
     co_await ensureServing();
     const Instant limit = world_.now() + 30s;
@@ -353,14 +370,42 @@ class Cluster {
       state = co_await lookAtReplicas(*workload_);
     }
     if (!state.problem.empty() || state.replicasMin < 2) co_return;
-    isWiping_ = false;
-    ++marks["wiped"];
-    takeDown(broker, false);
-    broker.node.disk().wipe();
+    isHarming_ = false;
+    const uint64_t kind = random_.below(3);
+    if (kind == 0) {
+      takeDown(broker, false);
+      broker.node.disk().wipe();
+    } else if (co_await stopBroker(broker)) {  // else damage cannot be told from a torn write
+      damageSegment(broker.node.disk(), kind == 1);
+    }
     co_await world_.sleep(downTime());
     co_await ensureServing();
     co_await awaitInSync(*workload_, kInSyncWithin);
-    ++marks["wiped-refilled"];
+    if (kind == 0) ++marks["wiped-refilled"];
+  }
+
+  void damageSegment(SimDisk& disk, bool isLost) {
+    auto files = disk.mount(std::make_shared<bool>(false), 0);
+    std::vector<std::string> segments;
+    for (const std::string& topic : history_.livingTopics()) {
+      const std::string directory = fmt::format("/data/{}-0", topic);
+      if (!files->exists(directory)) continue;
+      for (const DirectoryEntry& entry : files->list(directory))
+        if (entry.name.ends_with(".log") && entry.size > 0) segments.push_back(directory + "/" + entry.name);
+    }
+    if (segments.empty()) return;
+    const std::string path = segments[random_.below(segments.size())];
+    world_.tell("{} {}", path, isLost ? "is lost" : "gets a flipped bit");
+    ++marks[isLost ? "segment-lost" : "bit-flipped"];
+    if (isLost) return files->remove(path);
+    // Under a checksum: a client cannot tell a flipped offset or epoch, which the unit tests of the Healer have.
+    constexpr size_t kChecksumAt = 17;
+    const std::string bytes = files->readFile(path, 1_GiB);
+    const size_t somewhere = random_.below(bytes.size());
+    size_t batch = 0;
+    for (size_t at = 0; at <= somewhere; at += record::nextBatch(asBytes(bytes).subspan(at)).sizeBytes) batch = at;
+    workload_->isDamaged = true;
+    disk.flipBit(path, std::max(somewhere, batch + kChecksumAt), static_cast<unsigned>(random_.below(8)));
   }
 
   // --- the whole
@@ -410,10 +455,12 @@ class Cluster {
       KJ_REQUIRE(broker->node.disk().changesAfterCrash() == 0, "a process changed the disk after it had died",
                  broker->node.disk().changesAfterCrash());
     }
+    KJ_REQUIRE(metadata_.violation.empty(), metadata_.violation.c_str());
     KJ_REQUIRE(lost_.empty(), "committed-kept: a node threw away what it knew to be committed", lost_.c_str());
     if (workload_.get() != nullptr) {
       marks["retries"] += workload_->retries;
       marks["topics-deleted"] += workload_->deletedTopics;
+      marks["sent-to-rack"] += workload_->referrals;
       marks["trims"] += workload_->trims;
       marks["below-min-in-sync"] += workload_->belowMinInSync;
     }
@@ -439,18 +486,26 @@ class Cluster {
     Workload& w = *workload_;
     w.partitions = static_cast<int>(random_.between(1, 4));
     w.replicas = static_cast<int16_t>(replicas());
-    w.singles = !isAlone() && !isWiping_;  // a wiped node is no reason to lose a record
+    w.singles = !isAlone() && !isHarming_;  // a wiped node is no reason to lose a record
     {
       ClusterClient admin(shard, w.brokers);
       co_await createTopic(w, admin, "first");
     }
+    w.replicasMin = w.singles && powerCuts_ ? 1 : 3;
+    if (!isAlone()) co_await createLooseTopic(w);
+    if (isLarge()) co_await createWideTopics(w, kPartitionsPerBroker * static_cast<int32_t>(brokers_.size()));
     started->fulfill();
     std::vector<kj::Promise<void>> actors;
     for (uint64_t count = random_.between(1, 3); count > 0; --count) actors.push_back(produceUntilStopped(w, true));
     for (uint64_t count = random_.between(0, 2); count > 0; --count) actors.push_back(produceUntilStopped(w, false));
     for (uint64_t count = random_.between(1, 2); count > 0; --count) actors.push_back(readUntilStopped(w));
     actors.push_back(administerUntilStopped(w, 6));
-    if (!isAlone()) actors.push_back(watchReplicasUntilStopped(w, marks));
+    if (!isAlone()) {
+      actors.push_back(watchReplicasUntilStopped(w, marks));
+      actors.push_back(readNearbyUntilStopped(w));
+      actors.push_back(produceLooselyUntilStopped(w));
+      if (random_.chance(2, 3)) actors.push_back(operateUntilStopped(w, marks));
+    }
     groups_.mayBeDeposed(!isAlone());
     co_await startGroups(w, actors);
     if (uint64_t count = random_.between(0, 2); count > 0) {
@@ -526,8 +581,8 @@ class Cluster {
   TransactionHistory transactions_;
   std::vector<std::string> groupNames_;
   bool powerCuts_ = true;
-  bool isWiping_ = false;  // a disk will be wiped, and was not yet
-  uint32_t shards_ = 1;
+  bool isHarming_ = false;  // a disk will be wiped or damaged, and was not yet
+  MetadataHistory metadata_;
   uint64_t leaderships_ = 0;  // of the quorum
   std::string lost_;          // what a node said that it lost
   kj::Own<Workload> workload_;

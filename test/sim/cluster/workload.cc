@@ -2,8 +2,11 @@
 
 #include <kj/debug.h>
 
+#include <deque>
+
 #include "answers.h"
 #include "group_members.h"
+#include "operator.h"
 #include "record/builder.h"
 #include "runtime/tasks.h"
 #include "wire/create_topics_request.h"
@@ -165,7 +168,8 @@ class Producer {
 };
 
 // The records at or above `from`, checked batch by batch; the offset behind them.
-int64_t takeRecords(Bytes left, const TopicPartition& partition, int64_t from, std::vector<StoredRecord>& into) {
+int64_t takeRecords(const Workload& w, Bytes left, const TopicPartition& partition, int64_t from,
+                    std::vector<StoredRecord>& into) {
   record::Workspace workspace;
   int64_t next = from;
   for (;;) {
@@ -178,6 +182,7 @@ int64_t takeRecords(Bytes left, const TopicPartition& partition, int64_t from, s
                                                                        partition, view.baseOffset(), next)
                                                                .c_str())));
     };
+    if (w.isDamaged && !view.crcOk()) return next;
     if (!view.crcOk()) complain("a batch with a wrong checksum in");
     if (view.nextOffset().value() <= next) continue;
     if (view.baseOffset().value() > next) complain("a hole in");
@@ -215,21 +220,27 @@ Co<std::optional<int64_t>> offsetAt(ClusterClient& client, TopicPartition partit
 struct Fetched {
   Error error = Error::none;
   int64_t logStart = 0, highWatermark = 0, next = 0;
+  int32_t readFrom = -1;
   std::vector<StoredRecord> records;
 };
 
-Co<Fetched> fetch(ClusterClient& client, TopicPartition partition, int64_t from, int32_t waitMs, int32_t bytesMax) {
-  wire::FetchRequest request{.maxWaitMs = waitMs, .minBytes = 1, .maxBytes = bytesMax};
+template <class Client>
+Co<Fetched> fetch(const Workload& w, Client& client, TopicPartition partition, int64_t from, int32_t waitMs,
+                  int32_t bytesMax, std::string rack = "") {
+  wire::FetchRequest request{.maxWaitMs = waitMs, .minBytes = 1, .maxBytes = bytesMax, .rackId = rack};
   request.topics = {
       {.topic = partition.topic,
        .partitions = {{.partition = partition.partition, .fetchOffset = from, .partitionMaxBytes = bytesMax}}}};
   auto answer = co_await client.call(std::move(request), kFetchVersion, kPatience);
   if (answer.message.errorCode != Error::none) co_return Fetched{.error = answer.message.errorCode};
   const auto& part = answer.message.responses.at(0).partitions.at(0);
-  Fetched fetched{
-      .error = part.errorCode, .logStart = part.logStartOffset, .highWatermark = part.highWatermark, .next = from};
+  Fetched fetched{.error = part.errorCode,
+                  .logStart = part.logStartOffset,
+                  .highWatermark = part.highWatermark,
+                  .next = from,
+                  .readFrom = part.preferredReadReplica};
   if (part.errorCode == Error::none && part.records) {
-    fetched.next = takeRecords(part.records->view(), partition, from, fetched.records);
+    fetched.next = takeRecords(w, part.records->view(), partition, from, fetched.records);
     // A new leader may not know yet how far the one before was; but then it says nothing.
     if (!fetched.records.empty() && fetched.next > fetched.highWatermark) {
       kj::throwFatalException(KJ_EXCEPTION(FAILED, "stable: records above the high watermark", partition.topic.c_str(),
@@ -260,8 +271,8 @@ Co<void> readUntilStopped(Workload& w) {
     Fetched fetched;
     auto bytesMax = static_cast<int32_t>(random.between(1, 40'000));
     auto waitMs = static_cast<int32_t>(random.between(0, 300));
-    bool answered =
-        co_await attempted(fetch(client, partition, next[partition], waitMs, bytesMax).then([&fetched](Fetched&& got) {
+    bool answered = co_await attempted(
+        fetch(w, client, partition, next[partition], waitMs, bytesMax).then([&fetched](Fetched&& got) {
           fetched = std::move(got);
         }));
     if (!answered) {
@@ -283,6 +294,27 @@ Co<void> readUntilStopped(Workload& w) {
     } else if (!isPassing(fetched.error)) {
       unexpected("Fetch", fetched.error);
     }
+  }
+}
+
+Co<void> readNearbyUntilStopped(Workload& w) {
+  Prng random = w.random.fork();
+  std::deque<KafkaClient> brokers;
+  for (const Address& broker : w.brokers) brokers.emplace_back(w.shard, broker);
+  std::map<TopicPartition, int64_t> next;
+  while (!w.stopping) {
+    co_await w.shard.after(random.between(1, 100) * 1ms);
+    auto topics = w.history.livingTopics();
+    if (topics.empty()) continue;
+    const TopicPartition partition{topics[random.below(topics.size())], 0};
+    KafkaClient& broker = brokers[random.below(brokers.size())];
+    co_await attempted(fetch(w, broker, partition, next[partition], 0, 40'000, fmt::format("rack{}", random.below(3)))
+                           .then([&](Fetched&& got) {
+                             for (const StoredRecord& record : got.records) w.history.seen(partition, record);
+                             w.referrals += got.readFrom >= 0;
+                             if (got.error == Error::none) next[partition] = got.next;
+                             while (w.history.mayBeTrimmed(partition, next[partition])) ++next[partition];
+                           }));
   }
 }
 
@@ -411,6 +443,7 @@ Co<std::map<TopicPartition, FinalPartition>> readAll(Workload& w) {
   for (const auto& topic : metadata.message.topics) {
     // Nobody writes to the one; the others have checks of their own.
     if (topic.isInternal || *topic.name == kGroupTopic || topic.name->starts_with("txn-")) continue;
+    if (*topic.name == kLooseTopic || topic.name->starts_with(kWideTopics)) continue;
     if (topic.errorCode != Error::none) unexpected("Metadata", topic.errorCode, *topic.name);
     for (const auto& row : topic.partitions) {
       TopicPartition name{*topic.name, row.partitionIndex};
@@ -420,8 +453,9 @@ Co<std::map<TopicPartition, FinalPartition>> readAll(Workload& w) {
       const int64_t end = co_await latestOffset(w, client, name);
       for (int64_t next = start;;) {
         Fetched fetched = co_await patiently<Fetched>(w.shard, "Fetch", [&]() -> Co<std::optional<Fetched>> {
-          Fetched got = co_await fetch(client, name, next, 0, 1 << 20);
-          if (isPassing(got.error)) co_return std::nullopt;
+          Fetched got = co_await fetch(w, client, name, next, 0, 1 << 20);
+          if (isPassing(got.error) || (w.isDamaged && got.next < got.highWatermark && got.records.empty()))
+            co_return std::nullopt;
           co_return got;
         });
         if (fetched.error != Error::none) unexpected("the last Fetch", fetched.error, name.topic);

@@ -20,17 +20,21 @@ struct Workload {
   History& history;
   Prng random;  // each actor forks its own
   bool stopping = false;
-  int partitions = 2;    // of each topic
-  int16_t replicas = 1;  // of each partition
-  bool singles = false;  // some topics have one replica nevertheless
+  int partitions = 2;        // of each topic
+  int16_t replicas = 1;      // of each partition
+  bool singles = false;      // some topics have one replica nevertheless
+  uint64_t replicasMin = 3;  // that a reassignment leaves
+  bool isDamaged = false;    // a bit was flipped: readers may meet a bad checksum, and ask again
   uint32_t nextProducer = 0;
-  uint64_t retries = 0, duplicatesAnswered = 0, deletedTopics = 0, trims = 0, belowMinInSync = 0;
+  uint64_t retries = 0, duplicatesAnswered = 0, deletedTopics = 0, trims = 0, belowMinInSync = 0, referrals = 0;
 };
 
 // Sends rounds of batches, several under way at a time, and goes on with the next round when all are acknowledged.
 Co<void> produceUntilStopped(Workload& workload, bool idempotent);
 // Reads all partitions of all topics from the beginning, again and again.
 Co<void> readUntilStopped(Workload& workload);
+// The same from any broker, as a consumer of some rack.
+Co<void> readNearbyUntilStopped(Workload& workload);
 // Makes topics, deletes some, trims, changes settings.
 Co<void> administerUntilStopped(Workload& workload, int topicsMax);
 Co<void> createTopic(Workload& workload, ClusterClient& client, std::string name);

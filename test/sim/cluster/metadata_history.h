@@ -1,0 +1,47 @@
+// MetadataHistory: the images that any node has acted on.
+//
+//   metadata-linear   whoever has applied an entry, in whichever life, has the same image there
+//   one-leader        a leader epoch of a partition has one leader
+//   replicas-only     the leader is in sync; who is in sync or eligible is a replica
+#pragma once
+#include <map>
+#include <string>
+
+#include "metadata/image.h"
+#include "metadata/print.h"
+
+namespace mq::sim {
+
+class MetadataHistory {
+ public:
+  void published(const metadata::Image& image, const metadata::Delta& delta) {
+    // Of a large one, printing would be most of the run.
+    const size_t hash = std::hash<std::string>()(image.partitionCount() < 1000
+                                                     ? metadata::print(image)
+                                                     : fmt::format("{} {}", image.epoch(), image.partitionCount()));
+    if (images_.try_emplace(image.offset(), hash).first->second != hash)
+      violation = fmt::format("metadata-linear: there are two images of entry {}", image.offset());
+    for (const auto& changed : delta.changed)
+      for (int32_t index : changed.partitions) look(*changed.after, index);
+  }
+
+  std::string violation;  // empty: none. Not thrown, since a subscriber must not
+
+ private:
+  void look(const metadata::Topic& topic, int32_t index) {
+    const metadata::Partition& partition = *topic.partition(index);
+    if (leaders_.try_emplace({{topic.id, index}, partition.leaderEpoch}, partition.leader).first->second !=
+        partition.leader)
+      violation = fmt::format("one-leader: {}-{} in epoch {}", topic.name, index, partition.leaderEpoch);
+    auto isReplica = [&](NodeId node) { return std::ranges::count(partition.replicas, node) == 1; };
+    if (!std::ranges::all_of(partition.isr, isReplica) || !std::ranges::all_of(partition.eligibleLeaders, isReplica) ||
+        (partition.leader != kNoNode && std::ranges::count(partition.isr, partition.leader) != 1))
+      violation =
+          fmt::format("replicas-only: {}-{} in partition epoch {}", topic.name, index, partition.partitionEpoch);
+  }
+
+  std::map<int64_t, size_t> images_;
+  std::map<std::pair<TopicIdPartition, LeaderEpoch>, NodeId> leaders_;
+};
+
+}  // namespace mq::sim

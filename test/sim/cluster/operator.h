@@ -1,0 +1,19 @@
+// What people do to a running cluster of several brokers, at any moment and whatever is broken: none of it may cost a
+// record.
+#pragma once
+#include "workload.h"
+
+namespace mq::sim {
+
+// Topics of which the History knows nothing.
+inline constexpr std::string_view kLooseTopic =
+    "loose";  // allows unclean leaders: its replicas must agree all the same
+inline constexpr std::string_view kWideTopics = "wide-";  // many partitions without records
+
+// Begins, replaces and cancels reassignments, throttles them, asks for preferred leaders, drains brokers.
+Co<void> operateUntilStopped(Workload& workload, std::map<std::string, uint64_t>& marks);
+Co<void> createLooseTopic(Workload& workload);
+Co<void> produceLooselyUntilStopped(Workload& workload);
+Co<void> createWideTopics(Workload& workload, int32_t partitions);
+
+}  // namespace mq::sim
