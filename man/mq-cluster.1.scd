@@ -9,6 +9,9 @@ mq-cluster - show the cluster and change its quorum
 *mq-cluster-api-versions*(1)
 	List the requests that a broker serves, with their versions.
 
+*mq-cluster-events*(1)
+	Show what has happened to brokers, leaders, replicas and topics, and why.
+
 *mq-cluster-features*(1)
 	Show what the cluster may be told to do otherwise, and what its brokers support.
 

@@ -10,6 +10,9 @@ mq-leader-balance - lead every partition from its preferred replica, where that 
 
 # OPTIONS
 
+*--dry-run*
+	check and say what would happen, change nothing
+
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
 	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
 

@@ -28,6 +28,9 @@ _TOPIC\[:N,...]_
 *-y*, *--yes*
 	do not ask
 
+*--dry-run*
+	check and say what would happen, change nothing
+
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
 	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
 

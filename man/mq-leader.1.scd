@@ -12,6 +12,9 @@ mq-leader - change which replica leads
 *mq-leader-elect*(1)
 	Elect leaders: the preferred replica, or with --unclean any that lives.
 
+*mq-leader-hot*(1)
+	Show the busiest partitions with their rates.
+
 
 # SEE ALSO
 

@@ -21,6 +21,9 @@ _FILE_
 
 # OPTIONS
 
+*--throttle* BYTES|off
+	per second, to and from each broker, such as 50M; holds for all moves until it is changed
+
 *--wait* SECONDS
 	until all have moved, at most so long
 

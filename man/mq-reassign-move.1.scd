@@ -22,6 +22,9 @@ _TOPIC\[:N,...]_
 *--to* ID,...
 	the brokers that hold each of them then
 
+*--throttle* BYTES|off
+	per second, to and from each broker, such as 50M; holds for all moves until it is changed
+
 *--wait* SECONDS
 	until all have moved, at most so long
 

@@ -45,6 +45,9 @@ mq-topic - create, list, describe, alter and delete topics
 *mq-topic-trim*(1)
 	Delete the oldest records.
 
+*mq-topic-verify*(1)
+	Read every replica, check its checksums and compare it with the others.
+
 
 # SEE ALSO
 

@@ -17,8 +17,6 @@
 #include "wire/describe_log_dirs_response.h"
 #include "wire/describe_quorum_request.h"
 #include "wire/describe_quorum_response.h"
-#include "wire/incremental_alter_configs_request.h"
-#include "wire/incremental_alter_configs_response.h"
 #include "wire/unregister_broker_request.h"
 #include "wire/unregister_broker_response.h"
 
@@ -29,7 +27,6 @@ using Clock = std::chrono::steady_clock;
 constexpr std::chrono::milliseconds kPause{200};
 constexpr const char* kDrained = "broker.drained";
 constexpr int64_t kWaitSeconds = 86400;
-constexpr int8_t kSet = 0, kDelete = 1;  // IncrementalAlterConfigs' numbers
 
 struct Load {
   int64_t leaders = 0, replicas = 0;
@@ -106,20 +103,8 @@ bool isDrained(Client& client, int32_t id) {
 }
 
 int setDrained(Client& client, int32_t id, bool drained, bool validateOnly = false) {
-  wire::IncrementalAlterConfigsRequest request;
-  request.validateOnly = validateOnly;
-  auto& resource = request.resources.emplace_back();
-  resource.resourceType = kBrokerResource;
-  resource.resourceName = std::to_string(id);
-  auto& change = resource.configs.emplace_back();
-  change.name = kDrained;
-  change.configOperation = drained ? kSet : kDelete;
-  change.value.reset();
-  if (drained) change.value = "true";
-  Outcome outcome;
-  for (const auto& answer : client.call(request).responses)
-    outcome.add(fmt::format("broker {}", id), answer.errorCode, answer.errorMessage);
-  return outcome.exitCode();
+  return setBrokerConfig(client, std::to_string(id), kDrained, drained ? std::optional("true") : std::nullopt,
+                         validateOnly);
 }
 
 std::string diskText(Client& client, int32_t id) {

@@ -7,10 +7,12 @@ namespace mq::cli {
 Command completionCommand();
 Command consumeCommand();
 Command doctorCommand();
+Command eventsCommand();
 Command helpCommand();
 Command kcatCommand();
 Command produceCommand();
 Command serveCommand();
+Command verifyCommand();
 Command versionCommand();
 std::vector<Command> benchCommands();
 std::vector<Command> brokerCommands();

@@ -7,6 +7,8 @@
 #include "cli/output.h"
 #include "wire/alter_partition_reassignments_request.h"
 #include "wire/alter_partition_reassignments_response.h"
+#include "wire/incremental_alter_configs_request.h"
+#include "wire/incremental_alter_configs_response.h"
 #include "wire/list_partition_reassignments_request.h"
 
 namespace mq::cli {
@@ -197,6 +199,20 @@ void printLoads(const ClusterView& view, const Assignment& plan) {
                                         : "",
                before[id].holds, after[id].holds, before[id].leads, after[id].leads);
   }
+}
+
+int setBrokerConfig(Client& client, const std::string& broker, std::string_view name, std::optional<std::string> value,
+                    bool validateOnly) {
+  constexpr int8_t kSet = 0, kDelete = 1;
+  wire::IncrementalAlterConfigsRequest request{.validateOnly = validateOnly};
+  request.resources = {
+      {.resourceType = kBrokerResource,
+       .resourceName = broker,
+       .configs = {{.name = std::string(name), .configOperation = value ? kSet : kDelete, .value = value}}}};
+  Outcome outcome;
+  for (const auto& answer : client.call(request).responses)
+    outcome.add(broker.empty() ? "all brokers" : "broker " + broker, answer.errorCode, answer.errorMessage);
+  return outcome.exitCode();
 }
 
 }  // namespace mq::cli

@@ -22,6 +22,10 @@ int32_t nodeIdOf(const Arguments& arguments);
 // "1,2,3"; ends the command with a usage error that names the flag when it is something else.
 std::vector<int32_t> brokerIds(const std::string& text, std::string_view flag);
 
+// Of one broker, or with "" of all; without a value back to the default. The exit code.
+int setBrokerConfig(Client& client, const std::string& broker, std::string_view name, std::optional<std::string> value,
+                    bool validateOnly = false);
+
 using Moves = std::vector<wire::ListPartitionReassignmentsResponse::OngoingTopicReassignment>;
 Moves movesUnderWay(Client& client);
 

@@ -8,6 +8,7 @@
 
 #include "cli/admin.h"
 #include "cli/commands.h"
+#include "cli/flag_values.h"
 #include "cli/output.h"
 #include "cli/partition_admin.h"
 
@@ -18,6 +19,11 @@ using Clock = std::chrono::steady_clock;
 constexpr size_t kPlanBytesMax = 256 << 20;  // millions of partitions
 
 constexpr Flag kWait = {.name = "wait", .value = "SECONDS", .help = "until all have moved, at most so long"};
+
+constexpr Flag kThrottle = {
+    .name = "throttle",
+    .value = "BYTES|off",
+    .help = "per second, to and from each broker, such as 50M; holds for all moves until it is changed"};
 
 // --- plan
 
@@ -93,9 +99,19 @@ void check(const Client& client, const ClusterView& view, const Assignment& plan
   }
 }
 
+int setThrottle(Client& client, const Arguments& arguments) {
+  if (!arguments.has("throttle")) return exitDone;
+  std::optional<std::string> rate;
+  if (arguments.text("throttle") != "off") rate = std::to_string(*sizeFlag(arguments, "throttle"));
+  for (const char* name : {"leader.replication.throttled.rate", "follower.replication.throttled.rate"})
+    if (int code = setBrokerConfig(client, "", name, rate, arguments.has("dry-run")); code != exitDone) return code;
+  return exitDone;
+}
+
 int apply(Client& client, const Assignment& plan, const Arguments& arguments) {
   ClusterView view = viewCluster(client);
   check(client, view, plan);
+  if (int code = setThrottle(client, arguments); code != exitDone) return code;
   Assignment changed;
   std::vector<Move> moves;
   std::set<TopicPartition> waited;
@@ -248,7 +264,7 @@ std::vector<Command> reassignCommands() {
                   "when the time "
                   "is over (the moves go on), and with 6 when another reassignment came between.",
        .positionals = {{.name = "FILE", .help = "the plan; - or nothing: stdin", .required = false}},
-       .flags = withBrokerFlags({kWait, kDryRun}),
+       .flags = withBrokerFlags({kThrottle, kWait, kDryRun}),
        .examples = {{"mq reassign apply plan.json --wait 3600", "and see it through"}},
        .run = runApply},
       {.path = "reassign move",
@@ -257,8 +273,10 @@ std::vector<Command> reassignCommands() {
                   "over the "
                   "named brokers.",
        .positionals = partitions,
-       .flags = withBrokerFlags(
-           {{.name = "to", .value = "ID,...", .help = "the brokers that hold each of them then"}, kWait, kDryRun}),
+       .flags = withBrokerFlags({{.name = "to", .value = "ID,...", .help = "the brokers that hold each of them then"},
+                                 kThrottle,
+                                 kWait,
+                                 kDryRun}),
        .examples = {{"mq reassign move orders --to 1,2,4", "three replicas, on these brokers"}},
        .run = runMove},
       {.path = "reassign status",
