@@ -7,8 +7,11 @@
 
 Every wait has a deadline. What the node printed is in node.log_path.
 """
+import contextlib
+import itertools
 import os
 import pathlib
+import random
 import shutil
 import signal
 import socket
@@ -20,16 +23,24 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 MQ = os.environ.get("MQ_BIN") or str(ROOT / "build" / "mq")
 
 
+_ports = itertools.count(random.randrange(20000))
+
+
 def free_port():
-    with socket.socket() as s:
-        s.bind(("127.0.0.1", 0))
-        return s.getsockname()[1]
+    """Below those that the kernel gives to connections: one of these could take it while its node is down."""
+    while True:
+        port = 12000 + next(_ports) % 20000
+        with socket.socket() as s, contextlib.suppress(OSError):
+            s.bind(("127.0.0.1", port))
+            return port
 
 
 class Node:
     def __init__(self, *arguments, directory=None, environment=None, start=True, keep=False):
         self.base = pathlib.Path(tempfile.mkdtemp(prefix="mq-test-"))
         self.data = pathlib.Path(directory) if directory else self.base / "data"
+        self.host = "127.0.0.1"
+        self.prefix = []  # of its command line
         self.port = free_port()
         self.peer_port = free_port()
         self.arguments = list(arguments)
@@ -43,11 +54,11 @@ class Node:
 
     @property
     def address(self):
-        return f"127.0.0.1:{self.port}"
+        return f"{self.host}:{self.port}"
 
     def command(self):
-        return [self.binary, "serve", "--data-dir", str(self.data), "--listen", self.address,
-                "--peer-listen", f"127.0.0.1:{self.peer_port}", *self.arguments]
+        return [*self.prefix, self.binary, "serve", "--data-dir", str(self.data), "--listen", self.address,
+                "--peer-listen", f"{self.host}:{self.peer_port}", *self.arguments]
 
     def start(self, wait=30.0):
         return self.spawn().ready(wait)

@@ -12,7 +12,8 @@ from wire import eventually, read_metadata
 
 
 class Quorum:
-    def __init__(self, count=3, *arguments, brokers=0, start=True):
+    def __init__(self, count=3, *arguments, brokers=0, start=True, prepare=lambda number, node: None):
+        self.prepare = prepare  # each node, before its first start
         self.arguments = list(arguments)
         self.nodes = {}
         self.voters = set(range(1, count + 1))
@@ -20,7 +21,8 @@ class Quorum:
         for number in self.voters:
             roles = [] if brokers == 0 else ["--roles=controller"]
             self.nodes[number] = Node("--node-id", str(number), *roles, *arguments, start=False)
-        self.controllers = ",".join(f"{n}@127.0.0.1:{node.peer_port}" for n, node in self.nodes.items())
+            prepare(number, self.nodes[number])
+        self.controllers = ",".join(f"{n}@{node.host}:{node.peer_port}" for n, node in self.nodes.items())
         for node in self.nodes.values():
             node.arguments += ["--controllers", self.controllers]
         for number in range(count + 1, count + 1 + brokers):
@@ -43,6 +45,7 @@ class Quorum:
         node = Node("--node-id", str(number), "--roles=broker", "--controllers", self.controllers, *self.arguments, *arguments,
                     start=False)
         self.nodes[number] = node
+        self.prepare(number, node)
         self.serving.add(number)
         if start:
             node.start()
@@ -64,7 +67,8 @@ class Quorum:
 
     def describe(self, topic, node=None):
         """partition -> {leader, replicas, isr}, as that node (default: any) sees it."""
-        rows = read_metadata((node or self.any()).port, [topic])[2][topic]
+        node = node or self.any()
+        rows = read_metadata(node.port, [topic], host=node.host)[2][topic]
         if rows is None:
             raise AssertionError(f"there is no topic {topic}")
         return rows
@@ -83,6 +87,13 @@ class Quorum:
                 return False
         if not eventually(whole, within):
             raise AssertionError(f"{topic} is not in sync after {within} s: {self.describe(topic)}\n{self.logs()}")
+
+    def wait_equal(self, topic, within=30):
+        if not eventually(lambda: self.mq("topic", "verify", topic, check=False).returncode == 0, within, 0.3):
+            raise AssertionError(self.mq("topic", "verify", topic, check=False).stdout + self.logs())
+
+    def events(self, kind):
+        return self.mq("cluster", "events", "--kind", kind, check=False).stdout
 
     def logs(self):
         return "".join(f"--- node {number}\n{node.log()[-3000:]}" for number, node in self.nodes.items())

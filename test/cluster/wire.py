@@ -10,8 +10,8 @@ def frame(api, version, body=b"", correlation=1, client=b"raw", flexible=False):
 
 
 class Raw:
-    def __init__(self, port, timeout=10):
-        self.socket = socket.create_connection(("127.0.0.1", port), timeout=timeout)
+    def __init__(self, port, timeout=10, host="127.0.0.1"):
+        self.socket = socket.create_connection((host, port), timeout=timeout)
 
     def send(self, data):
         self.socket.sendall(data)
@@ -74,9 +74,9 @@ def eventually(check, within=10.0, every=0.05):
         time.sleep(every)
 
 
-def read_metadata(port, topics=None, timeout=10):
+def read_metadata(port, topics=None, timeout=10, host="127.0.0.1"):
     """(brokers {id: port}, controller, topics {name: {partition: {error, leader, replicas, isr}}})"""
-    with Raw(port, timeout) as raw:
+    with Raw(port, timeout, host) as raw:
         raw.send(metadata_request([t.encode() for t in topics] if topics is not None else None))
         data = raw.receive()
     at = 4  # the correlation id

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Drives the clients of a conformance tool against a node, and compares with what it knows of Apache Kafka.
 
-    conformance.py TOOL [--only CLIENT[:CHECK]...] [--suites] [--exempt] [--bootstrap HOST:PORT] [--out DIR]
+    conformance.py TOOL [--only CLIENT[:CHECK]...] [--suites] [--exempt] [--cluster] [--bootstrap HOST:PORT] [--out DIR]
 
 TOOL is a folder with `run BOOTSTRAP --only ... --out result.json`, `suites/run` (the same, for the test suites that clients
 ship) and `baseline.json`. What needs a capability that is not there yet is not run (exempt.tsv, README.md) unless --exempt
@@ -19,10 +19,12 @@ import tempfile
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "cluster"))
 from node import Node  # noqa: E402
+from quorum import Quorum  # noqa: E402
 
 
-def exemptions():
+def exemptions(has_cluster):
     rules = [line.split("\t") for line in (HERE / "exempt.tsv").read_text().splitlines() if line and not line.startswith("#")]
+    rules = [rule for rule in rules if not (has_cluster and rule[1] == "cluster")]
 
     def of(client, check):
         for pattern, reason in rules:
@@ -48,19 +50,25 @@ def drive(runner, bootstrap, names, out, extra):
     return {(c["client"], c["scenario"]): c for c in json.loads(out.read_text())["checks"]}
 
 
+def three_brokers(options):
+    return Quorum(3, *options, "--set", "default.replication.factor=3",
+                  prepare=lambda number, node: node.arguments.extend(["--set", f"broker.rack=RACK{number}"]))
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("tool", type=pathlib.Path)
     parser.add_argument("--only", nargs="+", default=["*"], metavar="CLIENT[:CHECK]")
     parser.add_argument("--suites", action="store_true", help="the clients' own test suites too")
     parser.add_argument("--exempt", action="store_true", help="what is exempt, and only that")
+    parser.add_argument("--cluster", action="store_true", help="three brokers in three racks")
     parser.add_argument("--bootstrap", help="a node that runs already, instead of one of its own")
     parser.add_argument("--out", type=pathlib.Path, help="keep results and logs there")
     parser.add_argument("--jobs", default="2")
     parser.add_argument("--slow", default="1", help="multiplies the tool's limits")
     arguments = parser.parse_args()
 
-    reason = exemptions()
+    reason = exemptions(arguments.cluster)
     baseline = json.loads((arguments.tool / "baseline.json").read_text())["checks"]
     wanted, rows = [], collections.defaultdict(collections.Counter)
     for check in baseline:
@@ -80,15 +88,16 @@ def main():
     out = arguments.out or pathlib.Path(tempfile.mkdtemp(prefix="mq-compat-"))
     out.mkdir(parents=True, exist_ok=True)
     options = ["--set", "auto.create.topics.enable=true", "--set", "num.partitions=4"]
-    node = None if arguments.bootstrap else Node(*options)
+    node = None if arguments.bootstrap else three_brokers(options) if arguments.cluster else Node(*options)
     try:
-        bootstrap = arguments.bootstrap or node.address
+        bootstrap = arguments.bootstrap or (node.brokers if arguments.cluster else node.address)
         found = {}
         for runner, suites in ((arguments.tool / "run", False), (arguments.tool / "suites" / "run", True)):
             names = [f"{client}:{name}" for client, name in wanted if is_suite(client) == suites]
             if names:
                 result = out / ("suites.json" if suites else "clients.json")
-                found |= drive(runner.resolve(), bootstrap, names, result.resolve(), ["--jobs", arguments.jobs, "--slow", arguments.slow])
+                found |= drive(runner.resolve(), bootstrap, names, result.resolve(), ["--jobs", arguments.jobs, "--slow", arguments.slow,
+                                                                                     *(["--rf", "3"] if arguments.cluster else [])])
     finally:
         if node:
             node.close()

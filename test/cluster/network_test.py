@@ -1,0 +1,57 @@
+"""Three nodes, each in a network namespace of its own, between which packets vanish: both ways, or one. Clients reach all."""
+import subprocess
+import sys
+
+from quorum import Quorum
+from quorum_test import Load, check, quorum_rows
+from replicas_test import send
+from wire import eventually
+
+
+def ip(*commands):
+    for command in commands:
+        subprocess.run(["ip", *command.split()], check=True)
+
+
+def plug_in(n, node):
+    node.host, node.prefix = f"10.9.0.{n}", ["ip", "netns", "exec", f"n{n}"]
+    ip(f"netns add n{n}", f"link add v{n} type veth peer name eth0 netns n{n}", f"link set v{n} master switch up",
+       f"-n n{n} address add {node.host}/24 dev eth0", f"-n n{n} link set eth0 up", f"-n n{n} link set lo up")
+
+
+def is_acknowledged(node):
+    try:
+        return send(node, "probe", b"x", timeout=1) == 0
+    except TimeoutError:
+        return False
+
+
+def main():
+    ip("link set lo up", "link add switch address 02:00:00:00:00:01 type bridge", "address add 10.9.0.254/24 dev switch", "link set switch up")
+    with Quorum(3, "--set", "broker.session.timeout.ms=1500", "--set", "replica.lag.time.max.ms=2000", prepare=plug_in) as cluster:
+        cluster.create("t", partitions=6)
+        cluster.create("probe")
+        load = Load(cluster, "t")
+        for ways in ("from to", "from", "to"):
+            victim = quorum_rows(cluster)[0] if ways == "from" else cluster.leader_id("probe")
+            others = [n for n in cluster.nodes if n != victim]
+            cuts = [(victim, n) if way == "from" else (n, victim) for way in ways.split() for n in others]
+            # To a network card that is not there: unlike a missing route, that tells the sender nothing.
+            ip(*(f"-n n{a} neighbour replace 10.9.0.{b} lladdr 02:00:00:00:00:99 dev eth0" for a, b in cuts))
+            assert not is_acknowledged(cluster[victim]), ways
+            assert eventually(lambda: any(is_acknowledged(cluster[n]) for n in others), 30), cluster.logs()
+            ip(*(f"-n n{a} neighbour delete 10.9.0.{b} dev eth0" for a, b in cuts))
+            assert eventually(lambda: all(len(cluster.describe("probe", node)[0]["isr"]) == 3 for node in cluster.nodes.values()), 40), cluster.logs()
+            cluster.wait_in_sync("t")
+        check(cluster, "t", load.end())
+        for topic in ("t", "probe"):
+            cluster.wait_equal(topic)
+
+
+def test_a_node_that_is_cut_off_acknowledges_nothing_and_the_others_go_on():
+    subprocess.run(["unshare", "--map-root-user", "--net", "--mount", "sh", "-c", 'mount -t tmpfs run /run && exec "$@"', "sh", sys.executable, __file__],
+                   check=True)
+
+
+if __name__ == "__main__":
+    main()
