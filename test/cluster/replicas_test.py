@@ -12,7 +12,7 @@ import urllib.request
 
 import openmetrics
 import records
-from node import free_port
+from node import Node, free_port
 from quorum import Quorum
 from quorum_test import Load, check, quorum_rows, read_all
 from wire import eventually
@@ -130,6 +130,14 @@ def test_damage_is_found_and_healed():
             cluster.wait_equal("t")
         assert metric(cluster[number], "mq_replica_refills") == 1
         check(cluster, "t", 20)
+
+
+def test_damage_gets_no_new_checksum_for_a_client_without_lz4():
+    with Node() as node, records.Client(node.port) as client:
+        node.mq("produce", "t", "--create", "-p", "0", "-z", "none", input="word" + "x" * 5000)
+        assert len(client.fetch("t", 0, 0)[2]) > 5000 > segment(node).stat().st_size
+        flip(segment(node), segment(node).read_bytes().index(b"word"))
+        assert client.fetch("t", 0, 0)[2] in (b"", segment(node).read_bytes())
 
 
 def test_a_throttled_move_is_replaced_cancelled_and_outlives_its_controller():  # B67

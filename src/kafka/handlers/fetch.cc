@@ -365,7 +365,8 @@ PlainRange decompressed(const FileRef& file, uint64_t position, uint32_t length,
     if (next.kind != record::NextBatch::Kind::whole) break;
     rest = rest.subspan(next.sizeBytes);
     record::BatchView batch(next.batch);
-    if (batch.codec() == record::Codec::lz4 && record::decompressed(batch, workspace, plain.bytes)) {
+    // A damaged one stays as it is: a new checksum would vouch for it.
+    if (batch.codec() == record::Codec::lz4 && batch.crcOk() && record::decompressed(batch, workspace, plain.bytes)) {
       ++plain.changed;
     } else {
       plain.bytes.insert(plain.bytes.end(), next.batch.begin(), next.batch.end());

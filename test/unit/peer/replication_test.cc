@@ -210,7 +210,7 @@ TEST_CASE("Replication: bytes of the leader's files arrive as they are, from mem
         response.partitions.push_back(one);
       };
       add(0, 1);
-      add(13, 500'000);
+      add(13, 500'003);
       add(0, 0);
       add(699'000, 1000);
       add(699'000, 1001);  // more than there is
@@ -225,7 +225,7 @@ TEST_CASE("Replication: bytes of the leader's files arrive as they are, from mem
       REQUIRE(response.partitions.size() == 5);
       const auto& got = response.partitions;
       CHECK(std::ranges::equal(got[0].bytes, Bytes(content).first(1)));
-      CHECK(std::ranges::equal(got[1].bytes, Bytes(content).subspan(13, 500'000)));
+      CHECK(std::ranges::equal(got[1].bytes, Bytes(content).subspan(13, 500'003)));
       CHECK(got[2].bytes.empty());
       CHECK(got[2].error == Error::none);
       CHECK(std::ranges::equal(got[3].bytes, Bytes(content).subspan(699'000)));
