@@ -35,6 +35,11 @@ void InSync::hasCandidate(const TopicIdPartition& id) {
   if (due_.insert(id).second) wake();
 }
 
+void InSync::brokersChanged() {
+  due_.insert(watched_.begin(), watched_.end());
+  wake();
+}
+
 void InSync::wake() {
   if (waiting_) waiting_->fulfill();
   waiting_ = nullptr;

@@ -40,6 +40,8 @@ class InSync {
   void watch(const TopicIdPartition& id);
   // Somebody may come in.
   void hasCandidate(const TopicIdPartition& id);
+  // Who was fenced may not be any more.
+  void brokersChanged();
   size_t watched() const { return watched_.size(); }
 
  private:

@@ -113,6 +113,7 @@ void Partitions::follow(const metadata::ImageRef& image, const metadata::Delta& 
     for (int32_t i : changed.partitions) take(*changed.after, i);
   }
   if (!delta.brokers.empty()) {
+    if (inSync_) inSync_->brokersChanged();
     auto sessions = sessions_;  // one may end
     for (auto& [number, session] : sessions) session->brokersChanged();
   }
