@@ -1,0 +1,62 @@
+#!/usr/bin/env python3
+"""Faults of replication and elections, planted one at a time: whether anything finds them.
+
+    test/sim/planted_replica.py [--list] [--seeds 40] [--build build] [NAME...]        in a tree without changes
+
+Each breaks one rule of src/replica/README.md or controller/elections.h. Hunted by random runs of four nodes, by the directed
+runs of test/unit/replica/ in the same simulated world, and by the controller's scenarios; all that find it are named.
+"""
+import pathlib
+import re
+import sys
+
+import planting
+
+FOLLOWERS, PARTITION, LEADER, FOLLOWER, HEALER = (
+    f"src/replica/{name}.cc" for name in ("followers", "partition", "partition_leader", "partition_follower", "healer"))
+ELECTIONS = "src/controller/elections.cc"
+
+FAULTS = {
+    "union: a proposed member is not waited for": (FOLLOWERS, "  for (NodeId node : proposed_) count(node);\n", ""),
+    "union: an unknown outcome counts as a refusal": (FOLLOWERS, "outcome != Outcome::refused", "outcome == Outcome::taken"),
+    "position: an earlier session is heard": (FOLLOWERS, " || who.session < found->second.session", ""),
+    "position: a member of another incarnation is taken": (
+        "src/controller/planner_partitions.cc", " || broker->epoch != member.brokerEpoch", ""),
+    "high watermark: followers are not waited for": (FOLLOWERS, "  for (NodeId node : isr_) count(node);\n", ""),
+    "high watermark: written counts as durable": (FOLLOWERS, "std::min(durable.end, position);", "position;"),
+    "high watermark: it moves below min.insync.replicas": (PARTITION, " || followers_.inSync().size() < inSyncNeeded()", ""),
+    "ISR: who has not caught up comes in": (LEADER, "std::max(highWatermark_, epochStart_)", "log_->start()"),
+    "ISR: a wiped replica stays": ("src/controller/planner_brokers.cc", "bool lacks = isMoved_ || (", "bool lacks = ("),
+    "ISR: a replica that was killed unsynced stays": ("src/controller/planner_brokers.cc", " || (mayLack_ && !rules.isSynced)", ""),
+    "election: any replica may lead": (ELECTIONS, "if (rules.unclean) {", "{"),
+    "election: who is eligible stays so while the others commit": (
+        ELECTIONS, "partition.isr.size() >= rules.minInSync", "partition.isr.size() > rules.minInSync"),
+    "election: a removed replica stays eligible": (ELECTIONS, " || !has(partition.replicas, node)", ""),
+    "epochs: a follower's last epoch is not looked at": (LEADER, "place.lastEpoch != kNoLeaderEpoch", "false"),
+    "epochs: a client's later epoch is not refused": (
+        PARTITION, "    if (currentLeaderEpoch > leaderEpoch_) return Error::unknownLeaderEpoch;\n", ""),
+    "a deposed leader acknowledges what waited": (PARTITION, "      ++reign_;\n", ""),
+    "a new leader tells a latest offset at once": (PARTITION, "if (highWatermark_ < epochStart_) return Result", "if (false) return Result"),
+    "racks: a follower serves what is not committed": (FOLLOWER, "std::min(leaderHighWatermark_, log_->end())", "log_->end()"),
+    "throttles: replicas in sync are held back": (
+        LEADER, "  if (replica == self_ ? isInSync_ : followers_.isInSync(replica)) return false;\n", ""),
+    "healing: damage is not mended": (HEALER, "        if (!ailing.needsRefill) co_await mend(ailing);\n", ""),
+    "healing: an offline leader drops its followers": (LEADER, "if (offlineReason())", "if (false)"),
+}
+
+TARGETS = ["test/sim/cluster/mq_sim", "test/unit/replica/replica_test", "test/scenario/controller_scenario"]
+
+
+def hunt(directory, seeds):
+    sim, directed, _ = (str(pathlib.Path(directory).resolve() / target) for target in TARGETS)
+    found = []
+    if (ran := planting.run([sim, "--runs", str(seeds), "--nodes", "4"], timeout=3600)).returncode != 0:
+        broken = re.search(r"seed (\d+): BROKEN: (.*)", ran.stdout)
+        found.append(f"seed {broken[1]} ({broken[2][:70]})" if broken else f"a failed check in a run ({ran.stderr[:100]!r})")
+    if planting.run([directed], timeout=600).returncode != 0:
+        found.append("directed runs")
+    return found + planting.broken_scenarios(directory, "controller")
+
+
+if __name__ == "__main__":
+    sys.exit(planting.main(__doc__, FAULTS, TARGETS, 40, hunt))
