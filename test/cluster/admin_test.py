@@ -73,7 +73,7 @@ def test_tables_in_each_form():
 def test_health_waits_for_a_cluster_that_is_not_up_yet():
     with Node(start=False) as node, Shell(node.address) as sh:
         sh.refuses("mq cluster health", 1, node.address)
-        assert rows(sh("mq cluster health --wait 0 -J", 10)) == [{"healthy": False, "reachable": False}]
+        assert rows(sh("mq cluster health -e --timeout 100ms -J", 10)) == [{"healthy": False, "reachable": False}]
         watching = Terminal(sh, "mq cluster health -w -e")
         assert watching.shows("cannot connect")
         node.start()
