@@ -61,6 +61,7 @@ def run_page(page):
                 stack.callback(each.kill)  # sooner than handing over
         else:
             node, replicas = stack.enter_context(Node(*SETTINGS)), 1
+        stack.push(lambda failure, *_: failure and print(f"{name}: the node (exit {node.process.poll()}):\n{node.log()}"))
         sh = stack.enter_context(Shell())
         if name != "mq-serve":
             prepare(sh, node, replicas)
