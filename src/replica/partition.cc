@@ -83,6 +83,7 @@ void Partition::setAssignment(const metadata::Partition& assignment) {
 void Partition::setSettings(const config::TopicSettings& settings) {
   settings_ = settings;
   if (log_) log_->setSettings(settings);
+  releaseDeletions();
   advanceHighWatermark();
 }
 

@@ -80,13 +80,15 @@ NodeId Partition::nearerReplica(const Fetch& request) const {
 // --- deletions: acknowledged when no in-sync replica would show the records again if it led
 
 kj::Promise<void> Partition::whenAllBeginAt(Offset start) {
-  if (!isLeader() || stopped_ || followers_.beginAt(start)) return kj::READY_NOW;
+  if (!isLeader() || stopped_) return kj::READY_NOW;
   auto promise = kj::newPromiseAndFulfiller<void>();
   deletions_.push_back({start, kj::mv(promise.fulfiller)});
+  releaseDeletions();
   return kj::mv(promise.promise);
 }
 
 void Partition::releaseDeletions() {
+  if (followers_.inSync().size() < inSyncNeeded()) return;  // an eligible replica may lead next
   std::erase_if(deletions_, [&](Waiting& waiting) {
     if (!followers_.beginAt(waiting.end)) return false;
     waiting.passed->fulfill();

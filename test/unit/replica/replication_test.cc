@@ -740,4 +740,22 @@ TEST_CASE("A follower takes no batch of a later epoch than the one it follows") 
   });
 }
 
+TEST_CASE("A deletion is not acknowledged while replicas outside the ISR are eligible leaders") {
+  withReplicas(3, [](ReplicaWorld& w) -> Co<void> {
+    w.produce(1, 5);
+    co_await w.sleep(1s);
+    w.isolate(1);
+    co_await w.sleep(6s);
+    REQUIRE(w.isr() == "1");
+    bool isDone = false;
+    auto deleting = w.partition(1)
+                        .deleteRecords(Offset(3))
+                        .then([&](Result<Offset>&& start) { isDone = start.has_value(); })
+                        .eagerlyEvaluate(nullptr);
+    CHECK(!co_await w.within(2s, [&] { return isDone; }));
+    w.heal();
+    CHECK(co_await w.within(5s, [&] { return isDone; }));
+  });
+}
+
 }  // namespace mq::replica
