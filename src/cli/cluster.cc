@@ -232,11 +232,6 @@ int changeQuorum(const Arguments& arguments, bool joins) {
     request.voterId = id;
     request.voterDirectoryId = replica->replicaDirectoryId;
     auto answer = client.call(request);
-    // A leader that gives up its own vote does not see the outcome; the next one knows it.
-    if (answer.errorCode == Error::requestTimedOut &&
-        std::ranges::none_of(readQuorum(client).state->currentVoters,
-                             [&](const auto& voter) { return voter.replicaId == id; }))
-      return exitDone;
     outcome.add(what, answer.errorCode, answer.errorMessage);
   }
   return outcome.exitCode();

@@ -528,7 +528,11 @@ class Controller::Impl final : public StateMachine {
     raft::Replica replica = present->replica;
     Result<raft::Position> position = changeMembers([&] { return driver_->setMember({replica, request.isVoter}); });
     if (!position) co_return position.failure();
-    if (!co_await committedUpTo(position->index)) co_return failure(Error::requestTimedOut, "leadership was lost");
+    co_await committedUpTo(position->index);
+    // A leader that removes itself steps down when that is committed, before it is applied.
+    const raft::Core& core = driver_->core();
+    if (core.commitIndex() < position->index || core.log().termAt(position->index) != position->term)
+      co_return failure(Error::requestTimedOut, "leadership was lost");
     co_return Answered{position->index, std::monostate()};
   }
 

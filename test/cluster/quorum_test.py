@@ -286,6 +286,9 @@ def test_votes_come_and_go():
         assert role(4) in ("voter", "leader")
         cluster.mq("cluster", "leave", "4", "--yes")
         assert eventually(lambda: role(4) in (None, "observer"))
+        leader = quorum_rows(cluster)[0]
+        cluster.mq("cluster", "leave", str(leader), "--yes")
+        assert role(leader) == "observer"
         assert cluster.mq("cluster", "join", "9", check=False).returncode == 5
 
 

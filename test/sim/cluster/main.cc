@@ -50,7 +50,7 @@ void add(std::map<std::string, uint64_t>& sum, const RunResult& result) {
 }
 
 void print(const std::map<std::string, uint64_t>& marks) {
-  for (const auto& [mark, count] : marks) fmt::print("  {:<22}{}\n", mark, count);
+  for (const auto& [mark, count] : marks) fmt::print("  {:<24}{}\n", mark, count);
 }
 
 int one(uint64_t seed, bool trace, std::optional<Duration> until) {
