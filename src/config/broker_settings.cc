@@ -709,7 +709,12 @@ Result<Overrides> alterBroker(const BrokerConfig& config, const Overrides& now,
                               std::span<const Alteration> alterations) {
   BrokerSettings settings = config.settings();
   auto effective = [&](const Setting& row) { return row.field->print(ownerOf(row, settings)); };
-  Result<Overrides> altered = alter(now, alterations, findBrokerRow, unknownBrokerSetting, effective);
+  // kafka-reassign-partitions --verify takes this away with the other throttles, whether or not it has set it.
+  std::vector<Alteration> meant(alterations.begin(), alterations.end());
+  std::erase_if(meant, [](const Alteration& one) {
+    return one.op == AlterOp::remove && one.name == "replica.alter.log.dirs.io.max.bytes.per.second";
+  });
+  Result<Overrides> altered = alter(now, meant, findBrokerRow, unknownBrokerSetting, effective);
   if (!altered) return altered;
   if (Result<void> checked = checkBroker(*altered); !checked) return checked.failure();
   return altered;
