@@ -51,7 +51,11 @@ class HeartbeatMember final : public Member {
   }
 
   const Record* next(milliseconds wait) override {
-    serve();
+    keepSession();
+    // Only a caller that waits has written out all it holds. What it still holds would not be committed, and come
+    // twice.
+    if (target_ && wait == kNoWait) return nullptr;
+    if (target_) reconcile();
     if (!fetcher_.isDone()) return fetcher_.next(wait);
     if (wait == kNoWait) return nullptr;
     // Having nothing to read is the end only when no partition is still on its way from another member.
