@@ -134,7 +134,7 @@ def check_machine(root):
         relative = path.relative_to(root)
         if not path.is_file() or relative.parts[0].startswith(("build", ".git", "mq-data")) or ".cache" in relative.parts:
             continue
-        if path.suffix in {".xz", ".gz", ".log", ".bin", ".pyc"}:
+        if path.is_symlink() or path.suffix in {".xz", ".gz", ".log", ".bin", ".pyc"}:
             continue
         try:
             text = path.read_text()
