@@ -605,6 +605,30 @@ void checkQuorum(const BrokerSettings& s, std::vector<std::string>& found) {
   }
 }
 
+// Sockets are bound at start and listen later, and the kernel lets two be bound to one address until then.
+void checkPorts(const BrokerSettings& s, std::vector<std::string>& found) {
+  std::vector<std::pair<std::string_view, Endpoint>> taken;
+  auto take = [&](std::string_view setting, const std::vector<Endpoint>& endpoints) {
+    auto hostOf = [](const auto& address) { return address.host == "localhost" ? "127.0.0.1" : address.host; };
+    auto covers = [](const std::string& a, const std::string& b) {
+      return a == b || (isWildcard(a) && (a != "0.0.0.0" || !b.contains(':')));
+    };
+    for (const Endpoint& endpoint : endpoints) {
+      for (const auto& [other, earlier] : taken) {
+        const auto &a = endpoint.address, &b = earlier.address;
+        if (other != setting && a.port != 0 && a.port == b.port &&
+            (covers(hostOf(a), hostOf(b)) || covers(hostOf(b), hostOf(a))))
+          found.push_back(fmt::format("{}: {} is taken by {} ({}); give each a port of its own", setting, a.toString(),
+                                      other, b.toString()));
+      }
+      taken.emplace_back(setting, endpoint);
+    }
+  };
+  if (s.roles.broker) take("listeners", s.listeners);
+  if (!s.controllers.empty()) take("peer.listen", s.peerListen);
+  take("http.listen", s.httpListen);
+}
+
 }  // namespace
 
 std::vector<std::string> contradictions(const BrokerSettings& s) {
@@ -651,6 +675,7 @@ std::vector<std::string> contradictions(const BrokerSettings& s) {
     }
   }
   checkQuorum(s, found);
+  checkPorts(s, found);
   if (s.requestMemoryBytes < s.requestBytesMax) {
     found.push_back(
         fmt::format("queued.max.request.bytes ({}) is below socket.request.max.bytes ({}): the largest request could "

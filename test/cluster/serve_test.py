@@ -66,6 +66,19 @@ def test_a_port_in_use_is_refused_and_named():
             shutil.rmtree(base)
 
 
+def test_one_address_for_two_purposes_is_refused():
+    port, other = free_port(), f"127.0.0.1:{free_port()}"
+    same = f"127.0.0.1:{port}"
+    with tempfile.TemporaryDirectory() as base:
+        for clients, peers, http, names in ((same, same, other, ("peer.listen", "listeners")),
+                                            (f"localhost:{port}", same, other, ("peer.listen", "listeners")),
+                                            (same, other, f"0.0.0.0:{port}", ("http.listen", "listeners")),
+                                            (other, same, same, ("http.listen", "peer.listen"))):
+            one_line(serve("--data-dir", base, "--node-id", "1", "--controllers", f"1@{peers}", "--listen", clients,
+                           "--peer-listen", peers, "--http-listen", http), same, *names, code=2)
+    assert serve("--check-config", "--listen", same, "--peer-listen", same).returncode == 0, "a node alone has no peers"
+
+
 def test_directories_that_cannot_be_used_are_refused_untouched():
     base = pathlib.Path(tempfile.mkdtemp(prefix="mq-test-"))
     try:
