@@ -72,12 +72,10 @@ bool Input::next(InputRecord& record) {
            asText(whole).find_first_not_of(" \t\r") == std::string_view::npos);
   if (record.oversize > 0) return true;
   if (options_.framing == Framing::json) {
-    Result<JsonRecord> parsed = parseJsonRecord(asText(whole));
-    if (!parsed) {
+    if (auto parsed = parseJsonRecord(asText(whole), json_); !parsed) {
       record.problem = parsed.failure().message;
       return true;
     }
-    json_ = std::move(*parsed);
     record.json = &json_;
     return true;
   }

@@ -3,6 +3,7 @@
 #include <simdjson.h>
 
 #include "cli/base64.h"
+#include "cli/json_value.h"
 
 namespace mq::cli {
 namespace {
@@ -17,7 +18,7 @@ Result<void> readBytes(std::string_view field, Json json, MaybeBytes& into) {
   if (json.is_null()) {
     into.reset();
   } else if (!json.get(text)) {
-    into.emplace(asBytes(text).begin(), asBytes(text).end());
+    (into ? *into : into.emplace()).assign(asBytes(text).begin(), asBytes(text).end());
   } else if (simdjson::dom::object object; !json.get(object) && object.size() == 1 && !object["base64"].get(text)) {
     into = decodeBase64(text);
     if (!into) return wrong(field, "its base64 is damaged");
@@ -66,24 +67,35 @@ Result<void> readField(std::string_view name, Json json, JsonRecord& record) {
 }  // namespace
 
 Result<JsonRecord> parseJsonRecord(std::string_view line) {
+  JsonRecord record;
+  if (auto done = parseJsonRecord(line, record); !done) return done.failure();
+  return record;
+}
+
+Result<void> parseJsonRecord(std::string_view line, JsonRecord& record) {
   thread_local simdjson::dom::parser parser;  // keeps its buffers from line to line
   Json json;
   auto error = line.empty() ? simdjson::EMPTY : parser.parse(line.data(), line.size()).get(json);
   if (error == simdjson::DEPTH_ERROR && !parser.allocate(line.size(), line.size() / 2 + 2))
     error = parser.parse(line.data(), line.size()).get(json);
-  if (error == simdjson::NUMBER_ERROR)
-    return Failure(Error::invalidRecord, "not valid JSON, or a number beyond 64 bits");
+  if (error == simdjson::NUMBER_ERROR) error = parser.parse(withHugeNumbersRounded(line)).get(json);
   if (error) return Failure(Error::invalidRecord, "not valid JSON");
   simdjson::dom::object object;
   if (json.get(object)) return Failure(Error::invalidRecord, "not a JSON object");
-  JsonRecord record;
-  bool hasValue = false;
+  record.topic.reset();
+  record.partition.reset();
+  record.timestamp.reset();
+  record.headers.clear();
+  record.logAppendTime = false;
+  bool hasKey = false, hasValue = false;
   for (auto [name, field] : object) {
     if (auto done = readField(name, field, record); !done) return done.failure();
+    hasKey |= name == "key";
     hasValue |= name == "value";
   }
   if (!hasValue) return Failure(Error::invalidRecord, "no \"value\" (a tombstone is \"value\":null)");
-  return record;
+  if (!hasKey) record.key.reset();
+  return {};
 }
 
 bool isUtf8(Bytes bytes) { return bytes.empty() || simdjson::validate_utf8(asText(bytes)); }

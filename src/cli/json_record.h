@@ -51,6 +51,7 @@ void appendJsonRecord(std::string& into, const PrintedRecord& record, unsigned f
 
 // Unknown fields are ignored. The message says what is wrong: no value, nested JSON, a field of the wrong type.
 Result<JsonRecord> parseJsonRecord(std::string_view line);
+Result<void> parseJsonRecord(std::string_view line, JsonRecord& record);  // the same, into the buffers it has
 
 enum class JsonEscapes { own, kcat };  // kcat's spelling: capital hex digits, DEL as it is
 // Quoted; text must be valid UTF-8.

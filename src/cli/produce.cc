@@ -56,7 +56,8 @@ class Production {
         progress_(arguments, options_.doneName,
                   !options_.isTee && !options_.ackFormat && (options_.files[0] != "-" || !::isatty(STDIN_FILENO))) {
     if (options_.topic) {
-      const Target& target = targetOf(*options_.topic);
+      named_ = &targetOf(*options_.topic);
+      const Target& target = *named_;
       batchBytesMax_ = target.batchBytesMax;
       if (auto partition = arguments.number("partition", 0, INT32_MAX); partition >= target.partitions)
         fail(exitNotFound, "topic '{}' has no partition {}; it has 0 to {}", *options_.topic, *partition,
@@ -75,7 +76,7 @@ class Production {
     if (arguments.has("dry-run")) return;
     if (options_.rejectsPath)
       rejects_.emplace(*options_.rejectsPath, options_.files, options_.unit == "line" ? input.delimiter : "");
-    producer_.emplace(options_.conf(arguments, batchBytesMax_),
+    producer_.emplace(options_.conf(arguments, batchBytesMax_, named_ ? named_->partitions : INT32_MAX),
                       [this](const Delivery& delivery) { delivered(delivery); });
     if (options_.isTransactional) producer_->initTransactions(options_.timeout);
   }
@@ -144,9 +145,9 @@ class Production {
     if (options_.topic) record_.topic = *options_.topic;
     if (record_.topic.empty()) return failed(tag, exitFailed, "no \"topic\", and none on the command line");
 
-    Target* target = nullptr;
+    Target* target = named_;
     try {
-      target = &targetOf(record_.topic);
+      if (!target) target = &targetOf(record_.topic);
     } catch (const CommandError& error) {
       isStopped_ = true;
       return failed(tag, error.exitCode, error.message);
@@ -235,6 +236,7 @@ class Production {
   Output out_;
   const bool isTerminal_ = stdoutIsTerminal();
   std::map<std::string, Target, std::less<>> targets_;
+  Target* named_ = nullptr;  // on the command line
   size_t batchBytesMax_ = Target().batchBytesMax;
   std::optional<Rejects> rejects_;
   std::optional<Producer> producer_;  // none: a dry run

@@ -125,8 +125,10 @@ void ProduceOptions::readTransactions(const Arguments& arguments) {
   properties_.emplace_back("transaction.timeout.ms", std::to_string(transactionTimeout.count()));
 }
 
-Conf ProduceOptions::conf(const Arguments& arguments, size_t batchBytesMax) const {
+Conf ProduceOptions::conf(const Arguments& arguments, size_t batchBytesMax, int32_t partitions) const {
   Properties all = producerProperties(batchBytesMax);
+  // A partition has one batch of up to 10,000 on its way and one that fills; more would only wait in memory.
+  if (partitions == 1 || arguments.has("partition")) all.emplace_back("queue.buffering.max.messages", "20000");
   all.insert(all.end(), properties_.begin(), properties_.end());
   Conf made = makeConf(arguments, all);
   if (arguments.text("partitioner") == "rr")

@@ -9,7 +9,7 @@ namespace mq::cli {
 class ProduceOptions {
  public:
   explicit ProduceOptions(const Arguments& arguments);  // what is wrong is a usage error
-  Conf conf(const Arguments& arguments, size_t batchBytesMax) const;
+  Conf conf(const Arguments& arguments, size_t batchBytesMax, int32_t partitions) const;
   std::chrono::duration<double> pauseAfter(size_t bytes, Prng& random) const;
 
   InputOptions input;

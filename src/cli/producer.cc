@@ -1,6 +1,7 @@
 #include "cli/producer.h"
 
 #include <algorithm>
+#include <cstring>
 
 #include "cli/output.h"
 
@@ -9,6 +10,8 @@ namespace {
 using Clock = std::chrono::steady_clock;
 using LibraryError = std::unique_ptr<rd_kafka_error_t, Destroyer<rd_kafka_error_destroy>>;
 constexpr int kCommitTryMs = 5000;  // then the signals and the time are looked at
+constexpr size_t kGatheredMax = 256;
+constexpr size_t kSmallBytes = 900;  // fits the least message.max.bytes: a record that is too large fails at once
 
 CommandError errorOf(const LibraryError& error, std::string_view doing) {
   rd_kafka_resp_err_t code = rd_kafka_error_code(error.get());
@@ -38,7 +41,8 @@ Properties producerProperties(size_t batchBytesMax) {
   };
 }
 
-Producer::Producer(Conf conf, std::function<void(const Delivery&)> delivered) : delivered_(std::move(delivered)) {
+Producer::Producer(Conf conf, std::function<void(const Delivery&)> delivered)
+    : delivered_(std::move(delivered)), gatheredBytes_(kGatheredMax * kSmallBytes) {
   rd_kafka_conf_set_opaque(conf.get(), this);
   rd_kafka_conf_set_dr_msg_cb(conf.get(), onDelivery);
   rd_kafka_conf_set_error_cb(conf.get(), onError);
@@ -83,16 +87,64 @@ void Producer::send(const Record& record, uint64_t tag, const std::function<void
     if (LibraryError error{rd_kafka_begin_transaction(handle_.get())}) throw errorOf(error, "begin");
     isOpen_ = true;
   }
-  auto topic = topics_.find(record.topic);
-  if (topic == topics_.end())
-    topic = topics_.emplace(record.topic, openTopic(handle_.get(), std::string(record.topic))).first;
+  if (topic_ == topics_.end() || topic_->first != record.topic) {
+    sendGathered();
+    topic_ = topics_.find(record.topic);
+    if (topic_ == topics_.end())
+      topic_ = topics_.emplace(record.topic, openTopic(handle_.get(), std::string(record.topic))).first;
+  }
+  if (gathered_.empty()) whileFull_ = whileFull;
+  // The library's call for many records takes neither times nor headers, and one partition for all.
+  if (!isOpen_ && !record.timestamp && record.headers.empty() && record.partition == RD_KAFKA_PARTITION_UA &&
+      sizeOf(record.key) + sizeOf(record.value) <= kSmallBytes)
+    return gather(record, tag);
+  sendGathered();
+  sendAlone(record, tag);
+}
+
+void Producer::gather(const Record& record, uint64_t tag) {
+  auto keep = [&](const std::optional<Bytes>& bytes, void*& data, size_t& size) {
+    if (!bytes) return;
+    size = bytes->size();
+    data = std::memcpy(gatheredBytes_.data() + gatheredSize_, dataOf(bytes), size);
+    gatheredSize_ += size;
+  };
+  rd_kafka_message_t& message = gathered_.emplace_back();
+  keep(record.key, message.key, message.key_len);
+  keep(record.value, message.payload, message.len);
+  message._private = reinterpret_cast<void*>(tag);
+  if (gathered_.size() == kGatheredMax) sendGathered();
+}
+
+// Behind the first record that finds the queue full the library takes none, so trying again keeps the order.
+void Producer::sendGathered() {
+  auto messages = std::exchange(gathered_, {});  // whileFull_ may poll(), or throw
+  gatheredSize_ = 0;
+  for (std::span left(messages); !left.empty();) {
+    rd_kafka_produce_batch(topic_->second.get(), RD_KAFKA_PARTITION_UA, RD_KAFKA_MSG_F_COPY, left.data(),
+                           static_cast<int>(left.size()));
+    for (; !left.empty() && !waitsForRoom(left[0].err); left = left.subspan(1))
+      if (left[0].err) delivered_({reinterpret_cast<uintptr_t>(left[0]._private), left[0].err, nullptr});
+  }
+  messages.clear();
+  gathered_ = std::move(messages);
+}
+
+bool Producer::waitsForRoom(rd_kafka_resp_err_t refusal) {
+  if (refusal != RD_KAFKA_RESP_ERR__QUEUE_FULL || fatal_ || rd_kafka_outq_len(handle_.get()) == 0) return false;
+  rd_kafka_poll(handle_.get(), 100);
+  whileFull_();
+  return true;
+}
+
+void Producer::sendAlone(const Record& record, uint64_t tag) {
   std::unique_ptr<rd_kafka_headers_t, Destroyer<rd_kafka_headers_destroy>> headers(
       record.headers.empty() ? nullptr : rd_kafka_headers_new(record.headers.size()));
   for (const auto& [name, value] : record.headers)
     rd_kafka_header_add(headers.get(), dataOf(name), std::ssize(name), dataOf(value),
                         static_cast<ssize_t>(sizeOf(value)));
   const rd_kafka_vu_t fields[] = {
-      {RD_KAFKA_VTYPE_RKT, {.rkt = topic->second.get()}},
+      {RD_KAFKA_VTYPE_RKT, {.rkt = topic_->second.get()}},
       {RD_KAFKA_VTYPE_PARTITION, {.i32 = record.partition}},
       {RD_KAFKA_VTYPE_MSGFLAGS, {.i = RD_KAFKA_MSG_F_COPY}},
       {RD_KAFKA_VTYPE_KEY, {.mem = {const_cast<char*>(dataOf(record.key)), sizeOf(record.key)}}},
@@ -103,16 +155,13 @@ void Producer::send(const Record& record, uint64_t tag, const std::function<void
   };
   while (LibraryError error{rd_kafka_produceva(handle_.get(), fields, std::size(fields))}) {
     rd_kafka_resp_err_t code = rd_kafka_error_code(error.get());
-    if (code != RD_KAFKA_RESP_ERR__QUEUE_FULL || fatal_ || rd_kafka_outq_len(handle_.get()) == 0) {
-      return delivered_({tag, code, nullptr});
-    }
-    rd_kafka_poll(handle_.get(), 100);
-    whileFull();
+    if (!waitsForRoom(code)) return delivered_({tag, code, nullptr});
   }
   headers.release();  // the message has them now
 }
 
 void Producer::poll() {
+  sendGathered();
   rd_kafka_poll(handle_.get(), 0);
   if (fatal_) throw *fatal_;
 }
@@ -123,6 +172,7 @@ void Producer::purgeIfDenied() {
 }
 
 void Producer::flush(const std::function<void()>& meanwhile) {
+  sendGathered();
   while (rd_kafka_flush(handle_.get(), 200)) {
     purgeIfDenied();
     meanwhile();

@@ -25,6 +25,7 @@ class Producer {
   Producer(Producer&&) = delete;
 
   // Copies the record, and waits while the queue is full. Partition -1: the partitioner chooses.
+  // Small records are gathered until the next poll() or flush(), which may then wait and call `whileFull` too.
   void send(const Record& record, uint64_t tag, const std::function<void()>& whileFull = [] {});
   void poll();
   // Until every record is answered, which message.timeout.ms bounds. `meanwhile` is called five times a second.
@@ -43,6 +44,10 @@ class Producer {
   static void onDelivery(rd_kafka_t*, const rd_kafka_message_t* message, void* opaque);
   static void onError(rd_kafka_t*, int code, const char* reason, void* opaque);
   void purgeIfDenied();
+  void gather(const Record& record, uint64_t tag);
+  void sendGathered();
+  void sendAlone(const Record& record, uint64_t tag);
+  bool waitsForRoom(rd_kafka_resp_err_t refusal);  // false: trying again will not help
 
   std::function<void(const Delivery&)> delivered_;
   std::optional<CommandError> fatal_;
@@ -52,6 +57,12 @@ class Producer {
   bool isOpen_ = false, isInDoubt_ = false;
   Handle handle_;
   std::map<std::string, TopicHandle, std::less<>> topics_;
+  decltype(topics_)::iterator topic_ = topics_.end();  // of the last record
+  std::function<void()> whileFull_;
+  // For topic_. The library reads its clocks and locks the topic once for all of them.
+  std::vector<rd_kafka_message_t> gathered_;
+  Buffer gatheredBytes_;  // what they point into; never grows
+  size_t gatheredSize_ = 0;
 };
 
 }  // namespace mq::cli

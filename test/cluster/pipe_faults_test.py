@@ -1,8 +1,12 @@
 """`mq consume` and `mq produce` at odd ends of logs, under signals, and with brokers that fail."""
 import contextlib
 import json
+import select
 import signal
+import socket
+import socketserver
 import subprocess
+import threading
 import time
 import unittest
 
@@ -51,6 +55,57 @@ def test_the_end_is_reached_behind_markers_aborted_open_and_compacted_records():
             # The cleaner comes back for the tombstone only when there is news.
             assert eventually(lambda: put(client, "c", [(b"later", b"3")]) and node.mq("topic", "count", "c", "-o", ":3").stdout == "1\n", 60)
         all_readers_see("c", "1\n", "-o", ":3")
+
+
+class SlowLink(socketserver.BaseRequestHandler):
+    """To the server's node: 8 KiB every 10 ms."""
+
+    def handle(self):
+        with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", self.server.node.port)) as far:
+            other = {self.request: far, far: self.request}
+            while ready := select.select(other, [], [], 60)[0]:
+                time.sleep(0.01)
+                for end in ready:
+                    if not (data := end.recv(8192)):
+                        return
+                    other[end].sendall(data)
+
+
+def test_over_a_slow_network_every_record_arrives_before_the_producer_ends():
+    with socketserver.ThreadingTCPServer(("127.0.0.1", 0), SlowLink) as link, contextlib.ExitStack() as stack:
+        node = link.node = stack.enter_context(Node("--advertise", f"127.0.0.1:{link.server_address[1]}"))
+        threading.Thread(target=link.serve_forever).start()
+        stack.callback(link.shutdown)
+        for partitions in "1", "200":
+            node.mq("topic", "create", f"t{partitions}", "-p", partitions)
+            node.mq("produce", f"t{partitions}", "--partitioner", "rr", "--timeout", "55s", input=lines(10000))
+            assert sorted(node.mq("consume", f"t{partitions}", "-e").stdout.split()) == sorted(lines(10000).split())
+
+
+def test_a_full_queue_keeps_the_order_of_small_and_large_records():
+    text = "".join(f"{i:0{2000 if i % 301 == 0 else 1}}\n" for i in range(2000))
+    with Node() as node:
+        for topic, *command in ("a", "produce"), ("b", "kcat", "-P"):
+            node.mq("topic", "create", topic)
+            node.mq(*command, "-b", node.address, "-t", topic, "-X", "queue.buffering.max.messages=70", input=text)
+            assert node.mq("consume", topic, "-e").stdout == text
+
+
+def test_a_json_line_inherits_nothing_from_the_one_before():
+    with Node() as node:
+        node.mq("produce", "t", "--create", "-J", input='{"key":"k","ts":5,"headers":[["a","b"]],"value":"v"}\n{"value":""}')
+        last = json.loads(node.mq("consume", "t", "-o", "1", "-e", "-J").stdout)
+        assert (last["key"], last["value"], last.get("headers")) == (None, "", None) and last["ts"] > 5, last
+
+
+def test_numbers_beyond_64_bits_are_json():
+    value = json.dumps({"n": 10**30, "name": "x"})
+    with Node() as node:
+        node.mq("produce", "t", "--create", "-J", input=json.dumps({"id": -10**30, "value": value}))
+        assert node.mq("consume", "t", "-e", "--jq-lite", ".name=x").stdout == value + "\n"
+        for field in "ts", "key":
+            refused = node.mq("produce", "t", "-J", input=json.dumps({field: 10**30, "value": ""}), check=False)
+            assert refused.returncode == 1 and f'"{field}": must be' in refused.stderr, refused
 
 
 def test_merging_by_time_over_many_fetches():
