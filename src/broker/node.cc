@@ -212,7 +212,7 @@ class Node::Impl {
       kj::throwFatalException(KJ_EXCEPTION(
           FAILED,
           fmt::format("{} holds {} partitions, which a node without the role broker does not serve: start it as "
-                      "a broker, move them to others (mq reassign move) and unregister it, or give this node "
+                      "a broker, move them to others (mq help reassign) and unregister it, or give this node "
                       "another directory",
                       options_.dataDirectory, count)
               .c_str()));

@@ -57,9 +57,12 @@ class Doctor {
     }
     const QuorumFacts& quorum = *facts_.quorum;
     std::vector<std::string> away;
+    std::string leave;
     for (const QuorumFacts::Voter& voter : quorum.voters) {
       if (voter.id == quorum.leader) continue;
       if (voter.heardAt < 0 || quorum.leaderNow - voter.heardAt > kSilentMs) {
+        leave = fmt::format("start them; if node {} is gone for good: {}", voter.id,
+                            command(fmt::format("cluster leave {}", voter.id)));
         away.push_back(voter.heardAt < 0
                            ? fmt::format("node {}: never heard of by node {}, which leads", voter.id, quorum.leader)
                            : fmt::format("node {}: silent for {}", voter.id,
@@ -75,22 +78,19 @@ class Doctor {
       std::string what = fmt::format("{} of {} voters of the quorum are away", away.size(), voters);
       if (present <= needed) {
         problem("voters-away", what + "; if one more goes, nothing can be created, moved or elected", std::move(away),
-                "start them; one that is gone for good: " + command("cluster leave ID --yes"));
+                leave);
       } else {
-        warning("voters-away", what, std::move(away),
-                "start them; one that is gone for good: " + command("cluster leave ID --yes"));
+        warning("voters-away", what, std::move(away), leave);
       }
     }
     if (voters == 1 && facts_.nodes.size() > 1) {
       warning("voter-alone",
               fmt::format("node {} is the only voter: when it stops, nothing can be created, moved or elected",
                           quorum.leader),
-              {}, "let two more vote: " + command("cluster join ID"));
+              {}, "let two more vote; see: mq help cluster join");
     } else if (voters > 1 && voters % 2 == 0) {
       warning("voters-even", fmt::format("{} voters survive the loss of no more nodes than {} do", voters, voters - 1),
-              {},
-              "let one more vote (" + command("cluster join ID") + "), or one less (" +
-                  command("cluster leave ID --yes") + ")");
+              {}, "let one more join, or one leave; see: mq help cluster");
     }
     if (quorum.leaderNow >= 0) {
       int64_t apart = quorum.leaderNow < quorum.asked      ? quorum.asked - quorum.leaderNow
@@ -160,8 +160,7 @@ class Doctor {
           std::string what = fmt::format("broker {}: {} has {} of {} left", node.id, directory.path,
                                          humanBytes(static_cast<uint64_t>(directory.usableBytes)),
                                          humanBytes(static_cast<uint64_t>(directory.totalBytes)));
-          std::string todo =
-              "add space, move partitions, or keep less: " + command("topic alter TOPIC -c retention.ms=MS");
+          std::string todo = "add space, move partitions, or keep less (retention.ms); see: mq help topic alter";
           isFull ? problem("disk-full", std::move(what), {}, std::move(todo))
                  : warning("disk-full", std::move(what), {}, std::move(todo));
         }

@@ -186,7 +186,7 @@ int runDoctor(const Arguments& arguments) {
   const ClientOptions options = clientOptions(arguments);
   Client client(options);
   Facts facts;
-  for (const std::string& address : options.brokers) facts.bootstrap += (facts.bootstrap.empty() ? "" : ",") + address;
+  facts.bootstrap = shellWord(fmt::format("{}", fmt::join(options.brokers, ",")));
   wire::DescribeClusterRequest request;
   request.includeFencedBrokers = true;
   auto cluster = client.call(request);

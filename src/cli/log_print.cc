@@ -38,9 +38,8 @@ std::string_view remedyFor(LogFileKind kind) {
   switch (kind) {
     case LogFileKind::log:
       return "at the end of what a killed broker wrote, its next start cuts it off and keeps it as .cut; elsewhere the "
-             "records around it can be read: bring the file back from a replica or a backup, or save what is whole "
-             "with "
-             "mq log dump --records -J";
+             "records around it can be read: bring the file back from a replica or a backup, or save what is whole; "
+             "see: mq help log dump";
     case LogFileKind::metadataSnapshot: return "bring the file back from another controller or a backup";
     case LogFileKind::offsetIndex:
     case LogFileKind::timeIndex:

@@ -120,7 +120,7 @@ std::expected<BrokerConfig, std::vector<Problem>> BrokerConfig::load(const Start
     config.settings_ = config.resolve();
     for (std::string& text : contradictions(config.settings_)) problems.push_back({"", std::move(text)});
     if (config.settings_.drained)  // the controller reads what was set for the broker, and nothing of its start
-      problems.push_back({"", "broker.drained: can only be set while the cluster runs: mq broker drain"});
+      problems.push_back({"", "broker.drained: can only be set while the cluster runs; see: mq help broker drain"});
   }
   if (!problems.empty()) return std::unexpected(std::move(problems));
   return config;

@@ -181,7 +181,7 @@ Plan<Result<void>> Planner::unregisterBroker(Now now, const UnregisterBrokerRequ
     return {failure(Error::invalidRequest, "broker {} is alive: stop it first, or it would register again", request.id),
             {}};
   if (int64_t count = now.image.replicaCount(request.id); count > 0) {
-    return {failure(Error::invalidRequest, "broker {} is to hold {} replicas: move them first (mq reassign)",
+    return {failure(Error::invalidRequest, "broker {} is to hold {} replicas: move them first (mq help reassign)",
                     request.id, count),
             {}};
   }

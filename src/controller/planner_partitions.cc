@@ -106,7 +106,7 @@ Plan<AlterPartitionsResponse> Planner::withdrawReplicas(Now now, const WithdrawR
     if (!Elections::elect(next, others, rules))
       return failure(Error::eligibleLeadersNotAvailable,
                      "no other replica that holds all committed records is alive: start one, or accept the loss with "
-                     "mq topic alter {} -c unclean.leader.election.enable=true",
+                     "unclean.leader.election.enable=true for {} (mq help topic alter)",
                      topic->name);
     Elections::setLeader(next, next.leader);
     decided[{topic->name, asked.id.partition}] = std::move(next);

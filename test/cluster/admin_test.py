@@ -178,6 +178,14 @@ def test_suggested_commands_work_when_pasted():
             assert found, message
             pasted = Terminal(sh, found[1] or found[2])
             assert pasted.agree() == 0, (message, pasted.text)
+
+        def advised(check):
+            advice = {}
+            def is_given():
+                advice.update((row["check"], row["todo"]) for row in rows(cluster[1].mq("doctor", "-J", check=False).stdout))
+                return check in advice
+            assert eventually(is_given, 60), advice
+            return advice[check]
         at = f"-b {cluster[1].address}"
         cluster.create("single", replicas=1)
         cluster.create("t", min_insync_replicas=3)
@@ -195,15 +203,79 @@ def test_suggested_commands_work_when_pasted():
                 paste(sh.refuses(f"mq {line} {at}", code))
         for line in "mq verison", "mq help ofsets", "mq help zzzzzz", "mq --zzz":
             paste(sh.refuses(line, 2))
-        advice = {row["check"]: row["todo"] for row in rows(cluster.mq("doctor", "-J", check=False).stdout)}
-        paste(advice["single-replica"])
-        paste(advice["min-isr-is-all"])
+        paste(advised("single-replica"))
+        paste(advised("min-isr-is-all"))
+        cluster.add(4)
+        cluster.create("lone", partitions=8, replicas=1)
+        paste(sh.run(f"mq broker drain 2 --wait 0 {at}", 3)[1])
+        sh(f"mq broker resume 2 {at} && mq topic delete lone --yes {at}")
+        paste(sh.run(f"mq reassign move t --to 1,2,4 {at}")[1])
+        vote, _, unlist = sh.run(f"mq broker decommission 3 --yes {at}")[1].splitlines()[-3:]
+        cluster[3].stop()
+        paste(advised("voters-away"))
+        paste(advised("voters-even"))
+        cluster[3].start()
+        assert eventually(lambda: cluster.mq("cluster", "join", "3", check=False).returncode == 0, 60)
+        paste(vote)
+        cluster[3].stop()
+        paste(unlist)
         with Node() as node:
             node.mq("topic", "create", "t")
             producer = Producer(node, "my id")
             producer.init()
             assert producer.add("t", [0]) == 0 and producer.write("t", 0, [b"x"]) == 0
             paste(sh.refuses(f"mq txn abort --producer {producer.id} t:0 -b {node.address}", 6))
+            node.stop()
+            log = next(node.data.glob("t-0/*.log"))
+            log.write_bytes(log.read_bytes()[:-1] + b"?")
+            paste(rows(sh(f"mq log verify -J {log}", 10))[0]["remedy"])
+
+
+# What follows "mq" where it is a word of a sentence.
+PROSE = {"knows", "do", "does", "data", "can", "speaks", "remember", "that"}
+
+
+def named_commands(source):
+    """The words behind each "mq" in the string literals of C++, and those given to suggest()."""
+    source = re.sub(r'\b(suggest|command)\(\s*(fmt::format\(\s*)?"', '"mq ', source)
+    literal = r'"((?:[^"\\\n]|\\.)*)"'
+    for token in re.finditer(rf"//.*|'(?:[^'\\]|\\.)'|(?:{literal}\s*)+", source):
+        if token[0].startswith('"'):
+            text = "".join(re.findall(literal, token[0])).replace("\\n", "\n")
+            text = re.sub(r" '(?!mq )[^']*'", " TEXT", text)
+            for line in re.findall(r"(?<![\w/.-])mq (?=([a-z].*?)(?:[|;&()`*'\n]|[.,:](?:\s|$)| mq |$))", text):
+                if line.split()[0] not in PROSE:
+                    yield line.replace("{}", " {}")
+
+
+def test_every_command_that_the_sources_name_exists_with_its_flags():
+    """Also those of messages that no test provokes. The manual stands for the tables: another test keeps it current."""
+    pages = {page.name.split(".")[0]: page.read_text() for page in (ROOT / "man").glob("mq-*.1.scd")}
+    with Shell() as sh:
+        def exists(line):
+            words = line.split()
+            if words[0] == "help":
+                return sh.start(f"mq {re.match('[a-z -]*', line)[0]} >/dev/null").wait(60) == 0
+            name = f"mq-{words[0]}"
+            if words[1:] and words[1][0].islower() and any(page.startswith(f"{name}-") for page in pages):
+                name += f"-{words[1]}"
+            flags = set(re.findall(r" (--[a-z-]+|-[A-Za-z])", line)) - {"--help"}
+            return name in pages and all(f"*{flag}*" in pages[name] for flag in flags)
+        planted = '"mq topic lost", "mq topic " "list --lost", "see: mq help lost", suggest("lost"), "mq topic list -J"'
+        assert [exists(line) for line in named_commands(planted)] == [False] * 4 + [True]
+        named = {line: path.name for path in (ROOT / "src").rglob("*") if path.suffix in (".cc", ".h") for line in named_commands(path.read_text())}
+        wrong = {line: where for line, where in named.items() if not exists(line)}
+        assert len(named) > 150 and not wrong, (len(named), wrong)
+
+
+def test_the_log_on_a_terminal_obeys_no_color():
+    with Shell() as sh:
+        for setting in "", "1":
+            terminal = Terminal(sh, f"NO_COLOR={setting} mq serve --dev --listen 127.0.0.1:{free_port()}")
+            assert terminal.shows("ready in"), terminal.text
+            terminal.type("\x03")
+            terminal.end()
+            assert ("\x1b[" in terminal.text) == (not setting), terminal.text
 
 
 ASKING = ["topic list", "topic describe t", "group list", "config list", "cluster info", "cluster health", "cluster api-versions", "txn list"]

@@ -31,7 +31,8 @@ class StderrLogger final : public Logger {
   StderrLogger(LogLevel threshold, bool json, bool journal)
       : threshold_(threshold), json_(json), journal_(journal), limit_(kLinesPerSecond) {
     std::shared_ptr<spdlog::sinks::sink> sink;
-    if (json) {
+    const char* noColor = std::getenv("NO_COLOR");
+    if (json || (noColor && *noColor)) {
       sink = std::make_shared<spdlog::sinks::stderr_sink_mt>();
     } else {
       sink = std::make_shared<spdlog::sinks::stderr_color_sink_mt>();
