@@ -109,7 +109,9 @@ void Partition::followStart() {
                      self->isMovingStart_ = false;
                      if (!moved || self->stopped_) return;  // without space: again with the next news
                      self->durableStart_ = std::max(self->durableStart_, *moved);
-                     if (self->isFollower()) self->watcher_.durableHere(*self);
+                     if (!self->isFollower() || self->isCutting_) return;
+                     self->watcher_.durableHere(*self);
+                     self->followStart();  // it may have moved on meanwhile, and is not told twice
                    })
                    .catch_([self = shared_from_this()](kj::Exception&&) { self->isMovingStart_ = false; }));
 }

@@ -101,7 +101,13 @@ void ServedFollower::report(const std::vector<DurableReport>& reports) {
       continue;
     }
     auto found = places_.find(report.id);
-    if (found == places_.end() || found->second.isNew) continue;
+    if (found == places_.end()) continue;
+    if (FollowPlace& place = found->second.place; found->second.isNew) {  // it counts with the place, once that does
+      if (place.leaderEpoch != report.leaderEpoch) continue;
+      place.durable = std::max(place.durable, report.durable);
+      place.logStart = std::max(place.logStart, report.logStart);
+      continue;
+    }
     if (Partition* partition = home_->partitionOf(report.id)) partition->report(who_, report);
   }
 }

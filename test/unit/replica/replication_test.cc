@@ -758,4 +758,28 @@ TEST_CASE("A deletion is not acknowledged while replicas outside the ISR are eli
   });
 }
 
+TEST_CASE("Nothing that is said once is lost, whatever it meets: then an idle partition would wait for ever") {
+  for (Duration gap = 0ms; gap < 12ms; gap += 500us) {
+    withReplicas(2, [&](ReplicaWorld& w) -> Co<void> {
+      co_await w.sleep(1s);
+      // A sync that ends while the leader has not heard of the follower's epoch.
+      Sent sent = w.produce(1, 5);
+      co_await w.sleep(gap);
+      w.node(1).hearsImages = false;
+      w.lead(1, {1, 2});
+      co_await w.sleep(100ms);
+      w.node(1).hearsImages = true;
+      w.publish();
+      co_await w.sleep(1s);
+      CHECK(sent.error() == Error::none);
+      // A log start that comes while the last one is being stored.
+      auto first = w.partition(1).deleteRecords(Offset(1)).eagerlyEvaluate(nullptr);
+      co_await w.sleep(gap);
+      auto second = w.partition(1).deleteRecords(Offset(2)).eagerlyEvaluate(nullptr);
+      co_await w.sleep(1s);
+      CHECK(w.partition(2).logStart() == Offset(2));
+    });
+  }
+}
+
 }  // namespace mq::replica
