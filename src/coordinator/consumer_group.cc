@@ -345,8 +345,8 @@ void ConsumerGroup::reconcile(const std::string& id, const std::optional<Assignm
                 next.assigned == member.assigned && next.pending == member.pendingRevocation;
   if (!isSame) write(currentRecord(id_, id, next));
   if (member.state == MemberState::unrevoked) {
-    if (!member.revocationEnd)
-      member.revocationEnd = now.instant + std::chrono::milliseconds(member.wants.rebalanceTimeoutMs);
+    // Each revocation has its own time, also right after another.
+    member.revocationEnd = now.instant + std::chrono::milliseconds(member.wants.rebalanceTimeoutMs);
   } else {
     member.revocationEnd.reset();
   }

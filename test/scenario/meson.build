@@ -11,7 +11,7 @@ endforeach
 groups_scenario = executable('groups_scenario', 'groups_scenario.cc', link_with: scenario_lib, cpp_args: '-O0',
   dependencies: [coordinator_dep, wire_dep, metadata_dep])
 foreach name : ['joining', 'rebalancing', 'time', 'static', 'offsets', 'expiry', 'administration', 'restart',
-              'consumer', 'consumer_rules', 'consumer_static', 'consumer_offsets', 'consumer_pace', 'migration', 'migration_rules',
+              'consumer', 'consumer_rules', 'consumer_static', 'consumer_offsets', 'consumer_pace', 'consumer_revocations', 'migration', 'migration_rules',
               'transactions']
   test('scenario groups ' + name, groups_scenario, args: files('groups' / name + '.txt'), suite: 'scenario')
 endforeach
