@@ -140,7 +140,8 @@ TEST_CASE("Healer: a log that is shorter than its durable mark is given up only 
     co_await fill(w);
     w.answers = ReplicaWorld::Answers::lose;
     co_await comeBackDamaged(w, 1);
-    co_await w.sleep(3s);
+    co_await w.sleep(8s);
+    CHECK(w.proposals.empty());  // although they have got nothing from it for longer than they may lag
     CHECK(!isInQuarantine(w, 1));
     w.answers = ReplicaWorld::Answers::takeAndLose;
     co_await w.sleep(3s);
