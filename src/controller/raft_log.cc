@@ -147,6 +147,14 @@ void RaftLog::recover(const std::vector<DirectoryEntry>& entries) {
     refuse("entries {} to {} of the metadata log in {} are missing ({}): {}", newest.index + 1, base,
            options_.directory, missing, kRestore);
   }
+  // Raft needs the term before the first entry. Unless the snapshot tells it, that entry is given up, and tells its
+  // own.
+  if (!termAt(base) && base == newest.index) {
+    terms_.front().term = newest.term;
+  } else if (!termAt(base)) {
+    terms_.erase(terms_.begin());
+    if (++frames_.front().first == frames_.front().end) frames_.pop_front();
+  }
   for (auto number : numbers)
     if (number < segments_.front().number) files_.remove(pathOf(segmentName(number)));
   for (auto& entry : entries)

@@ -111,6 +111,7 @@ struct Rig {
 std::string contentOf(const RaftLog& log) {
   CHECK(log.firstIndex() <= log.snapshot().index + 1);
   CHECK(log.lastIndex() >= log.snapshot().index);
+  CHECK(log.termAt(log.firstIndex() - 1).has_value());
   std::string text = fmt::format("term {} vote {}\n", log.hardState().term, log.hardState().vote);
   if (auto snapshot = log.readSnapshot())
     text += fmt::format("snapshot {}-{} {:08x}\n", snapshot->id.index, snapshot->id.term, crc32c(snapshot->data));
@@ -436,6 +437,25 @@ TEST_CASE("Snapshots drop the log behind the older of the last two, and a damage
       rig.kill();
       rig.files->remove(rig.path(newest + ".damaged"));
       rig.put(newest, whole);
+    }
+  }
+}
+
+TEST_CASE("The term before the first entry is known, also where a replaced suffix began in a dropped segment") {
+  for (int64_t written = 2; written <= 12; ++written) {
+    for (int64_t from = 2; from <= written; ++from) {
+      Rig rig;
+      rig.open();
+      for (int64_t i = 1; i <= written; ++i) rig.append({entry(i, 1, std::string(300, 'a'))});
+      for (int64_t i = from; i < from + 3; ++i) rig.append({entry(i, 2, "b")});
+      CHECK(rig.log->saveSnapshot({from - 1, 1}, asBytes("older")));
+      const std::string older = contentOf(*rig.log);
+      CHECK(rig.log->saveSnapshot({from, 2}, asBytes("newer")));
+      const std::string newer = contentOf(*rig.log);
+      rig.kill();
+      CHECK(contentOf(rig.open()) == newer);
+      rig.put(snapshotName({from, 2}), "damaged");
+      CHECK(contentOf(rig.open()) == older);
     }
   }
 }
