@@ -15,6 +15,8 @@
 #include "wire/alter_configs_response.h"
 #include "wire/alter_partition_reassignments_request.h"
 #include "wire/alter_partition_reassignments_response.h"
+#include "wire/alter_replica_log_dirs_request.h"
+#include "wire/alter_replica_log_dirs_response.h"
 #include "wire/api.h"
 #include "wire/api_versions_request.h"
 #include "wire/consumer_group_describe_request.h"
@@ -198,6 +200,7 @@ constexpr std::array kServed = {
     row<TxnOffsetCommitRequest>("TxnOffsetCommit", serve<TxnOffsetCommitRequest, txnOffsetCommit>),
     row<DescribeConfigsRequest>("DescribeConfigs", serve<DescribeConfigsRequest, describeConfigs>),
     row<AlterConfigsRequest>("AlterConfigs", serve<AlterConfigsRequest, alterConfigs>),
+    row<AlterReplicaLogDirsRequest>("AlterReplicaLogDirs", serve<AlterReplicaLogDirsRequest, alterReplicaLogDirs>),
     row<DescribeLogDirsRequest>("DescribeLogDirs", serve<DescribeLogDirsRequest, describeLogDirs>),
     row<CreatePartitionsRequest>("CreatePartitions", serve<CreatePartitionsRequest, createPartitions>),
     row<DeleteGroupsRequest>("DeleteGroups", serve<DeleteGroupsRequest, deleteGroups>),

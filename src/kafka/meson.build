@@ -12,7 +12,7 @@ kafka_lib = static_library('kafka', files(
     'handlers/list_offsets.cc', 'handlers/metadata.cc', 'handlers/offset_for_leader_epoch.cc', 'handlers/produce.cc',
     'handlers/describe_transactions.cc', 'handlers/end_txn.cc', 'handlers/list_transactions.cc',
     'handlers/txn_offset_commit.cc', 'handlers/update_features.cc', 'handlers/write_txn_markers.cc',
-    'handlers/add_raft_voter.cc', 'handlers/alter_partition_reassignments.cc', 'handlers/describe_quorum.cc',
+    'handlers/add_raft_voter.cc', 'handlers/alter_partition_reassignments.cc', 'handlers/alter_replica_log_dirs.cc', 'handlers/describe_quorum.cc',
     'handlers/elect_leaders.cc', 'handlers/list_partition_reassignments.cc', 'handlers/remove_raft_voter.cc',
     'handlers/unregister_broker.cc'),
   cpp_pch: '../runtime/precompiled.h', include_directories: src_inc,

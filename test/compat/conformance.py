@@ -52,7 +52,7 @@ def drive(runner, bootstrap, names, out, extra):
 
 def three_brokers(options):
     return Quorum(3, *options, "--set", "default.replication.factor=3",
-                  prepare=lambda number, node: node.arguments.extend(["--set", f"broker.rack=RACK{number}"]))
+                  prepare=lambda number, node: node.arguments.extend(["--set", f"broker.rack=RACK{number}", "--set", f"advertised.listeners={node.address}"]))
 
 
 def main():

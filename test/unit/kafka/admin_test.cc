@@ -8,6 +8,8 @@
 #include "batches.h"
 #include "wire/alter_configs_request.h"
 #include "wire/alter_configs_response.h"
+#include "wire/alter_replica_log_dirs_request.h"
+#include "wire/alter_replica_log_dirs_response.h"
 #include "wire/api_versions_request.h"
 #include "wire/api_versions_response.h"
 #include "wire/consumer_group_heartbeat_request.h"
@@ -456,6 +458,20 @@ TEST_CASE("DescribeProducers: who is remembered, after an idempotent produce and
   CHECK(described[0].activeProducers[0].producerId == id);
   CHECK(described[0].activeProducers[0].lastSequence == 1);
   CHECK(described.at(1).errorCode == Error::unknownTopicOrPartition);
+}
+
+TEST_CASE("AlterReplicaLogDirs: a replica can only stay where it is") {
+  Client client(sharedServer());
+  std::string topic = createTopic(client, 1);
+  auto move = [&](const std::string& path, int32_t partition) {
+    wire::AlterReplicaLogDirsRequest request{
+        .dirs = {{.path = path, .topics = {{.name = topic, .partitions = {partition}}}}}};
+    return client.call(request, 2).results.at(0).partitions.at(0).errorCode;
+  };
+  const std::string directory = client.call(wire::DescribeLogDirsRequest(), 4).results.at(0).logDir;
+  CHECK(move(directory, 0) == Error::none);
+  CHECK(move(directory, 1) == Error::unknownTopicOrPartition);
+  CHECK(move("/elsewhere", 0) == Error::logDirNotFound);
 }
 
 TEST_CASE("DescribeLogDirs: one directory, its space, and the bytes of the replicas asked for") {
