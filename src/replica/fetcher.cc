@@ -43,6 +43,7 @@ void Fetcher::follow(const TopicIdPartition& id) {
 
 void Fetcher::drop(const TopicIdPartition& id) {
   followed_.erase(id);
+  catchingUp_.erase(id);
   Line* line = lineOf(id);
   if (line == nullptr || line->places.erase(id) == 0) return;
   line->toName.erase(id);
@@ -53,6 +54,8 @@ void Fetcher::drop(const TopicIdPartition& id) {
 void Fetcher::durable(const TopicIdPartition& id) {
   Line* line = lineOf(id);
   if (line == nullptr || !line->places.contains(id)) return;
+  if (auto at = catchingUp_.find(id); at != catchingUp_.end() && std::exchange(at->second.isPaused, false))
+    nameWhenPaid(id);
   line->durable.insert(id);
   if (line->isAsking) reportLater(*line);  // else the next request is about to go, and may say it
 }
@@ -69,6 +72,21 @@ void Fetcher::nameLater(const TopicIdPartition& id) {
     if (found == followed_.end() || found->second != number) return;
     if (Line* line = lineOf(id)) name(*line, id);
   }));
+}
+
+// A replica that catches up takes one answer per sync: else it writes faster than the disk, and the syncs that
+// producers wait for stand behind all that. Not when it loses ground so.
+bool Fetcher::mayPause(const Partition& partition, Offset leaderHighWatermark) {
+  const auto place = partition.followPlace();
+  if (!place || place->from >= leaderHighWatermark || place->durable >= place->from) {
+    catchingUp_.erase(partition.id());
+    return false;
+  }
+  CatchUp& catchUp = catchingUp_[place->id];
+  const int64_t lag = leaderHighWatermark.value() - place->from.value();
+  catchUp.isPaused = lag < catchUp.lag;
+  catchUp.lag = std::min(catchUp.lag, lag);
+  return catchUp.isPaused;
 }
 
 void Fetcher::nameWhenPaid(const TopicIdPartition& id) {
@@ -189,10 +207,12 @@ Co<void> Fetcher::take(Line& line, FollowResponse response) {
     const bool isThrottled = partition->isThrottled(partition->self());
     if (isThrottled) options_.throttle.spend(news.bytes.size(), shard_.now());
     const uint64_t number = followed_[id];
+    const Offset committed = news.highWatermark;
     appends.push_back(partition->replicate(std::move(news), response.buffer)
-                          .then([this, &line, id, number, isThrottled](Partition::Next next) {
+                          .then([this, &line, id, number, isThrottled, committed](Partition::Next next) {
                             auto found = followed_.find(id);
                             if (found == followed_.end() || found->second != number) return;
+                            if (next == Partition::Next::ask && mayPause(*find_(id), committed)) return;
                             if (next == Partition::Next::ask && isThrottled &&
                                 options_.throttle.delay(shard_.now()) > 0s)
                               return nameWhenPaid(id);

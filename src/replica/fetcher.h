@@ -62,6 +62,7 @@ class Fetcher {
   Line* lineOf(const TopicIdPartition& id);
   void name(Line& line, const TopicIdPartition& id);
   void nameLater(const TopicIdPartition& id);
+  bool mayPause(const Partition& partition, Offset leaderHighWatermark);
   void nameWhenPaid(const TopicIdPartition& id);
   Co<void> releaseThrottled();
   void reportLater(Line& line);
@@ -77,7 +78,12 @@ class Fetcher {
       followed_;  // with the number of the follow(): an answer to an earlier one is old
   uint64_t lastFollow_ = 0;
   std::deque<TopicIdPartition> throttled_;  // to be named, one after the other
-  Lines lines_;                             // none: no connection
+  struct CatchUp {
+    int64_t lag = INT64_MAX;  // the least so far, in offsets
+    bool isPaused = false;    // until its next sync
+  };
+  std::map<TopicIdPartition, CatchUp> catchingUp_;
+  Lines lines_;  // none: no connection
   Tasks tasks_;
 };
 
