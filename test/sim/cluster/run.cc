@@ -62,8 +62,8 @@ class Cluster {
     };
     // Records that are only in the page cache survive a killed process, and no power cut.
     set("durability", powerCuts_ && !options.lyingDisk ? "fsync" : "page-cache");
-    set("disk.free.min.bytes", "0");
-    set("disk.free.min.percent", "0");
+    set("disk.free.min.bytes", shape.chance(2, 3) ? "200000" : "0");  // a full disk is foreseen, or met
+    set("disk.free.min.percent", "50");
     set("disk.reserve.bytes", std::to_string(random_.chance(1, 2) ? 0 : random_.between(0, 1'000'000)));
     draw("log.flush.offset.checkpoint.interval.ms", 200, 60'000);
     draw("log.open.files.max", 16, 200);
