@@ -67,13 +67,14 @@ def test_a_new_broker_gets_its_share_by_a_plan_and_gives_it_back_when_it_goes():
         cluster.create("u", partitions=4)  # nothing new for it
         assert 4 not in counts(replicas(cluster, "u"))
         assert cluster[4].stop() == 0
+        assert eventually(lambda: "broker 4" in cluster.events("fenced"))  # the controller notices a moment later
         assert "of the cluster no more" in cluster.mq("broker", "decommission", "4", "--yes").stderr
         refused(5, "no broker 4", "broker", "describe", "4")
         refused(6, "only 2 broker(s) may hold one", "broker", "decommission", "3", "--yes")
         assert len(cluster.mq("consume", "t", "-e").stdout.split()) == 500
         # The number may be used again, and is not drained then.
         cluster[4].start()
-        assert "alive\n" in cluster.mq("broker", "describe", "4").stdout
+        assert eventually(lambda: "alive\n" in cluster.mq("broker", "describe", "4", check=False).stdout)
 
 
 def test_a_move_that_cannot_end_is_shown_replaced_and_cancelled():
