@@ -5,9 +5,8 @@
 #include "cli/commands.h"
 #include "cli/output.h"
 #include "cli/partition_admin.h"
+#include "cli/topic_layout.h"
 #include "record/batch.h"
-#include "wire/describe_configs_request.h"
-#include "wire/describe_configs_response.h"
 #include "wire/fetch_request.h"
 #include "wire/fetch_response.h"
 #include "wire/list_offsets_request.h"
@@ -138,12 +137,8 @@ Verdict verify(const Source& source, const std::vector<int32_t>& brokers, bool i
 }
 
 bool isCompacted(Client& client, const std::string& topic) {
-  wire::DescribeConfigsRequest request;
-  request.resources = {{.resourceType = kTopicResource,
-                        .resourceName = topic,
-                        .configurationKeys = std::vector<std::string>{"cleanup.policy"}}};
-  const auto configs = client.call(request).results.at(0).configs;
-  return !configs.empty() && configs[0].value.value_or("").contains("compact");
+  auto layout = findLayout(client, topic);
+  return layout && layout->settings["cleanup.policy"].contains("compact");
 }
 
 int runVerify(const Arguments& arguments) {
@@ -153,10 +148,12 @@ int runVerify(const Arguments& arguments) {
   Table table({"PARTITION", "REPLICAS", "BATCHES", "BYTES", "RESULT"}, {false, false, true, true, false});
   int code = exitDone;
   for (const auto& topic : metadata.topics) {
+    if (std::ranges::count(chosen, topic.name.value_or(""), &TopicPartition::topic) == 0) continue;
+    const bool compacts = isCompacted(client, *topic.name);
     for (const auto& row : topic.partitions) {
       const Source source{client, {topic.name.value_or(""), row.partitionIndex}, row.leaderId};
       if (!std::ranges::binary_search(chosen, source.partition)) continue;
-      const Verdict verdict = verify(source, row.replicaNodes, isCompacted(client, source.partition.topic));
+      const Verdict verdict = verify(source, row.replicaNodes, compacts);
       if (!verdict.problems.empty()) code = exitUnhealthy;
       table.row({source.partition.text(), fmt::format("{}", fmt::join(row.replicaNodes, ",")),
                  std::to_string(verdict.batches), std::to_string(verdict.bytes),
