@@ -39,6 +39,8 @@ def upgrade(old, kill, order):
                 cluster.any().binary_of_commands = by
                 cluster.create(name, partitions=3)
                 cluster.mq("produce", name, input="1\n2\n3\n")
+            for name in (f"{kind}-{earlier}" for kind in ("new", "old") for earlier in range(step)):
+                cluster.wait_in_sync(name)
             cluster.mq("leader", "balance")
             time.sleep(1)
             cluster.wait_in_sync("t")
