@@ -36,8 +36,10 @@ endif
 
 thread_dep = dependency('threads')
 fmt_dep = dependency('fmt')
-kj_dep = [dependency('kj'), dependency('kj-async')]
-capnp_dep = [dependency('capnp'), dependency('capnp-rpc')]
+# Static: resolving the symbols of these five costs every command a third of its start and 2 MiB (perf/README.md).
+kj_dep = [dependency('kj', static: true), dependency('kj-async', static: true)]
+kj_http_dep = dependency('kj-http', static: true)
+capnp_dep = [dependency('capnp', static: true), dependency('capnp-rpc', static: true)]
 uv_dep = dependency('libuv')
 isal_dep = dependency('libisal')
 zstd_dep = dependency('libzstd')
@@ -58,7 +60,8 @@ doctest_dep = dependency('doctest')
 python = import('python').find_installation('python3')
 
 subdir('src')
-mq = executable('mq', 'src/main.cc', dependencies: [cli_dep], install: true)
+mq = executable('mq', 'src/main.cc', dependencies: [cli_dep], install: true,
+  link_args: cpp.get_supported_link_arguments('-Wl,--gc-sections', '-Wl,-z,pack-relative-relocs'))
 subdir('etc')
 if get_option('tests')
   subdir('test')
