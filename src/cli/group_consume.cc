@@ -5,13 +5,13 @@
 
 #include <algorithm>
 #include <chrono>
-#include <deque>
+#include <climits>
 #include <set>
 
 #include <kj/common.h>
 
 #include "cli/child.h"
-#include "cli/group_member.h"
+#include "cli/classic_member.h"
 #include "cli/output.h"
 
 namespace mq::cli {
@@ -23,66 +23,81 @@ constexpr milliseconds kBlockedQuietly{1000};  // so long a reader of ours may b
 constexpr milliseconds kBackOffMax{30'000};    // of --exec
 constexpr size_t kBatchBytesMax = 64 << 20;    // of --exec
 
-// Records to stdout. A record is delivered when the system has taken its last byte.
+// Records to stdout. A record is delivered when the system has taken its last byte. They are written in pieces of one
+// partition that a pipe takes whole or not at all, so what waits when its partition goes is left to the next owner.
 class Printer {
  public:
   Printer(const Arguments& arguments, Member& member, Reading& reading)
       : member_(member), reading_(reading), isUnbuffered_(arguments.has("unbuffered")) {
     out_.whileBlocked([this] { blocked(); });
-    member_.beforeRevoke([this](const std::set<TopicPartition>& revoked) {
-      settle();
-      // What is taken later of partitions that others have by then is not ours to commit.
-      std::erase_if(marks_, [&](const Mark& mark) { return revoked.contains(*mark.at); });
-    });
   }
 
   void printAll() {
-    KJ_DEFER(settle());  // whatever ends this: what was taken is taken
     auto idle = [&] {
       flush();
       endIfPipeIsClosed();
       member_.keepSession();
       member_.commitSometimes();
     };
-    try {
-      reading_.run(member_, [&](const Record& record) { print(record); }, idle);
-    } catch (const CommandError&) {
-      flush();  // the records before one that cannot be read
-      throw;
-    }
-    flush();
+    do {
+      try {
+        reading_.run(member_, [&](const Record& record) { print(record); }, idle);
+      } catch (const CommandError&) {
+        flush();  // the records before one that cannot be read
+        throw;
+      }
+      flush();
+    } while (reading_.wantsMoreOf(member_));
   }
 
  private:
-  // One that is filtered out has no bytes, and so is delivered with the one before it.
+  struct Mark {
+    int64_t next;  // offset
+    size_t end;    // in the piece
+  };
+  struct Revoked {};  // thrown to give up a write
+
   void print(const Record& record) {
+    // Copies: the record does not outlive a flush.
+    TopicPartition at{std::string(record.topic), record.partition};
+    const uint64_t serial = member_.serialOf(at);
+    const int64_t next = record.offset + 1;
     text_.clear();
     reading_.take(record, text_);
-    written_ += text_.size();
-    if (!at_ || record.partition != at_->partition || record.topic != at_->topic)
-      at_ = &*places_.insert({std::string(record.topic), record.partition}).first;
-    if (text_.empty() && !marks_.empty() && marks_.back().at == at_) marks_.pop_back();
-    marks_.push_back({at_, record.offset + 1, written_});
-    out_.write(text_);
-    isUnbuffered_ ? flush() : settle();
+    if (serial != serial_ || piece_.size() + text_.size() > PIPE_BUF) flush();
+    at_ = std::move(at);
+    serial_ = serial;
+    if (!text_.empty()) {
+      piece_ += text_;
+      marks_.push_back({next, piece_.size()});
+    } else if (!marks_.empty()) {
+      marks_.back().next = next;  // without bytes it is delivered with the one before it
+    } else if (isOurs()) {
+      member_.delivered(at_, next);
+    }
+    if (isUnbuffered_) flush();
     member_.commitSometimes();
   }
 
   void flush() {
-    out_.flush();
-    settle();
+    if (marks_.empty()) return;
+    acceptedBefore_ = out_.accepted();
+    KJ_DEFER(settle());  // whatever ends this: what was taken is taken
+    if (!isOurs()) return;
+    try {
+      out_.write(piece_);
+      out_.flush();
+    } catch (Revoked) {
+    }
   }
 
   void settle() {
-    for (; !marks_.empty() && marks_.front().end <= out_.accepted(); marks_.pop_front())
-      member_.delivered(*marks_.front().at, marks_.front().next);
+    auto untaken = std::ranges::upper_bound(marks_, out_.accepted() - acceptedBefore_, {}, &Mark::end);
+    if (untaken != marks_.begin() && isOurs()) member_.delivered(at_, untaken[-1].next);
+    reading_.takeBack(marks_.end() - untaken);
+    marks_.clear();
+    piece_.clear();
   }
-
-  struct Mark {
-    const TopicPartition* at;
-    int64_t next;
-    uint64_t end;  // in the bytes of stdout
-  };
 
   void blocked() {
     auto now = Clock::now();
@@ -90,20 +105,24 @@ class Printer {
     lastBlocked_ = now;
     if (now - blockedSince_ < kBlockedQuietly) return;
     if (Interrupts::any()) throw CommandError{Interrupts::exitCode(), ""};
-    settle();
     member_.serve();
     member_.commitSometimes();
+    // A large record that is begun is finished, although it will come again.
+    if (!isOurs() && out_.accepted() == acceptedBefore_) throw Revoked();
   }
+
+  bool isOurs() const { return member_.serialOf(at_) == serial_; }
 
   Member& member_;
   Reading& reading_;
   const bool isUnbuffered_;
   Output out_;
   std::string text_;
-  uint64_t written_ = 0;
-  std::deque<Mark> marks_;
-  std::set<TopicPartition> places_;
-  const TopicPartition* at_ = nullptr;
+  std::string piece_;
+  std::vector<Mark> marks_;  // one for each record of the piece
+  TopicPartition at_;
+  uint64_t serial_ = 0;
+  uint64_t acceptedBefore_ = 0;  // the piece
   Clock::time_point blockedSince_{}, lastBlocked_{};
 };
 
@@ -116,7 +135,7 @@ class Runner {
     isSkipping_ = arguments.text("on-error") == "skip";
     member_.beforeRevoke([this](const std::set<TopicPartition>& revoked) {
       // Whoever gets the partition must not begin with what is being done.
-      if (child_ && revoked.contains(at_)) {
+      if (child_ && isOurs() && revoked.contains(at_)) {
         for (; !code_; member_.keepSession()) code_ = child_->wait(kShortWait);
         if (*code_ == 0) member_.delivered(at_, next_);
       }
@@ -135,8 +154,10 @@ class Runner {
       member_.keepSession();
       member_.commitSometimes();
     };
-    reading_.run(member_, each, idle);
-    if (count_ > 0) run();
+    do {
+      reading_.run(member_, each, idle);
+      if (count_ > 0) run();
+    } while (reading_.wantsMoreOf(member_));
   }
 
  private:
@@ -153,7 +174,7 @@ class Runner {
 
     if (count_ > 0 && serial != serial_) run();
     // Meanwhile the partition may have gone, or have begun anew with what is committed.
-    if (member_.serialOf(at) != serial) return;
+    if (member_.serialOf(at) != serial) return reading_.takeBack(isShown);
     if (count_ == 0) {
       if (!isShown) return member_.delivered(at, offset + 1);
       std::tie(at_, serial_, first_, key_) = std::tie(at, serial, offset, key);
@@ -167,8 +188,9 @@ class Runner {
   // Until the command takes the batch, a signal comes, or the partition goes to another member.
   void run() {
     auto backOff = milliseconds(100);
+    int code = kAgain;
     while (isOurs() && !Interrupts::any()) {
-      int code = runOnce();
+      code = runOnce();
       if (!isOurs()) break;
       if (code == 0) {
         member_.delivered(at_, next_);
@@ -194,6 +216,7 @@ class Runner {
       member_.delivered(at_, next_);
       break;
     }
+    if (code != 0 && !isOurs()) reading_.takeBack(count_);
     count_ = 0;
     input_.clear();
     if (auto problem = member_.commit())

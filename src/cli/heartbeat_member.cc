@@ -51,11 +51,7 @@ class HeartbeatMember final : public Member {
   }
 
   const Record* next(milliseconds wait) override {
-    keepSession();
-    // Only a caller that waits has written out all it holds. What it still holds would not be committed, and come
-    // twice.
-    if (target_ && wait == kNoWait) return nullptr;
-    if (target_) reconcile();
+    serve();
     if (!fetcher_.isDone()) return fetcher_.next(wait);
     if (wait == kNoWait) return nullptr;
     // Having nothing to read is the end only when no partition is still on its way from another member.
@@ -105,6 +101,7 @@ class HeartbeatMember final : public Member {
  private:
   struct Owned {
     uint64_t serial = 0;
+    int64_t chosen = -1;  // out of beginnings_: the next owner begins there too
     int64_t delivered = -1;
     int64_t committed = -1;
   };
@@ -206,6 +203,9 @@ class HeartbeatMember final : public Member {
 
   void revoke(const std::set<TopicPartition>& revoked) {
     if (beforeRevoke_) beforeRevoke_(revoked);
+    for (const TopicPartition& at : revoked) {
+      if (Owned& state = owned_[at]; state.delivered < 0) state.delivered = state.chosen;
+    }
     if (auto problem = isFenced_ ? std::nullopt : commit())
       tell("the last commit before a rebalance failed: " + *problem);
     for (const TopicPartition& at : revoked) {
@@ -228,14 +228,14 @@ class HeartbeatMember final : public Member {
       PartitionBounds bounds = spans_.contains(at) ? spans_[at]
                                : isBounded_        ? PartitionBounds{0, 0}
                                                    : PartitionBounds{};
+      Owned& state = owned_[at] = {.serial = ++serials_};
       if (auto own = beginnings_.extract(at))
-        bounds.from = own.mapped();
+        bounds.from = state.chosen = own.mapped();
       else if (stored.contains(at))
         bounds.from = stored[at].offset;
       else
         fresh.push_back(at.text());
       if (arguments_.has("verbose")) tell("assigned " + at.text());
-      owned_[at] = {.serial = ++serials_};
       fetcher_.add(at, bounds);
     }
     if (!fresh.empty() && !arguments_.has("quiet"))

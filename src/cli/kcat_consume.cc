@@ -103,6 +103,7 @@ class KcatConsumer {
   }
 
   void close() {
+    printed_.clear();  // left only by a failure
     if (group_) return void(rd_kafka_consumer_close(handle_.get()));
     for (const auto& [name, partition] : unfinished_) rd_kafka_consume_stop(topic_.get(), partition);
     // Commits are on their way.
@@ -138,10 +139,11 @@ class KcatConsumer {
 
   // The library commits what is stored, and so nothing that stdout has not taken.
   void flush() {
+    const auto printed = std::exchange(printed_, {});  // forgotten if the write fails
     out_.flush();
-    if (printed_.empty()) return;
+    if (printed.empty()) return;
     PartitionList list(rd_kafka_topic_partition_list_new(0));
-    for (const auto& [at, next] : std::exchange(printed_, {}))
+    for (const auto& [at, next] : printed)
       rd_kafka_topic_partition_list_add(list.get(), at.first.c_str(), at.second)->offset = next;
     rd_kafka_offsets_store(handle_.get(), list.get());
   }
@@ -167,13 +169,17 @@ class KcatConsumer {
                           void* opaque) {
     auto& self = *static_cast<KcatConsumer*>(opaque);
     const bool isGiven = event == RD_KAFKA_RESP_ERR__ASSIGN_PARTITIONS;
+    try {
+      self.flush();  // what is stored later would not be committed, and come twice
+    } catch (const CommandError& error) {
+      self.problem_ = error;
+    }
     std::vector<std::string> names;
     for (auto& item : itemsOf(list)) {
       names.push_back(fmt::format("{} [{}]", item.topic, item.partition));
       if (isGiven && self.offset_) item.offset = *self.offset_;
       Place at{item.topic, item.partition};
       isGiven ? void(self.unfinished_.insert(at)) : void(self.unfinished_.erase(at));
-      self.printed_.erase(at);
     }
     char* id = rd_kafka_memberid(handle);
     self.kcat_.tell(fmt::format("Group {} rebalanced (memberid {}): {}: {}", *self.group_, id ? id : "",

@@ -26,7 +26,7 @@ class Member : public RecordSource {
   virtual void serve() = 0;
   // Of the present assignment of the partition, never the same again; 0: it is not ours.
   virtual uint64_t serialOf(const TopicPartition& at) const = 0;
-  // Everything of the partition before the offset was handed over.
+  // Everything of the partition before the offset was handed over, under its present serial.
   virtual void delivered(const TopicPartition& at, int64_t next) = 0;
   virtual void commitSometimes() = 0;               // when one is due
   virtual std::optional<std::string> commit() = 0;  // now, and waits for it; the answer is why it failed
@@ -36,7 +36,7 @@ class Member : public RecordSource {
   std::function<void(const std::set<TopicPartition>&)> beforeRevoke_;
 };
 
-// In the consumer protocol (KIP-848), which librdkafka 2.0 does not speak. The classic one is group_member.h.
+// In the consumer protocol (KIP-848), which librdkafka 2.0 does not speak. The classic one is classic_member.h.
 std::unique_ptr<Member> heartbeatMember(const Arguments& arguments, const Subscription& subscription);
 
 }  // namespace mq::cli

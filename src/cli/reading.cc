@@ -77,9 +77,7 @@ bool Reading::take(const Record& given, std::string& into) {
   if (!decoded) return refuse(given, decoded.failure());
   const Record& record = **decoded;
   if (!filter_.matches(record)) return false;
-  // The mark in front keeps null apart from empty.
-  if (keysSeen_ && !keysSeen_->insert(record.key ? std::string("=").append(asText(*record.key)) : "").second)
-    return false;
+  if (keysSeen_ && !isFirstOfItsKey(record)) return false;
   if (oneOf_ > 1 && matched_++ % oneOf_ != 0) return false;
   if (!isCounting_) {
     size_t before = into.size();
@@ -92,6 +90,13 @@ bool Reading::take(const Record& given, std::string& into) {
   ++shown_;
   if (rate_) pace_.spend(std::chrono::duration<double>(1 / *rate_));
   return true;
+}
+
+// Also when a rebalance brings it a second time: it may not have been handed over.
+bool Reading::isFirstOfItsKey(const Record& record) {
+  const Place place{std::hash<std::string_view>()(record.topic), record.partition, record.offset};
+  std::string key = record.key ? std::string("=").append(asText(*record.key)) : "";  // null apart from empty
+  return keysSeen_->try_emplace(std::move(key), place).first->second == place;
 }
 
 bool Reading::refuse(const Record& record, const Failure& why) {
@@ -133,7 +138,9 @@ void Reading::lookAtClock() {
   progress_.show(read_, shown_, bytes_);
 }
 
-bool Reading::isOver() const { return shown_ >= limit_ || timeout_.isOver || idleTimeout_.isOver || Interrupts::any(); }
+bool Reading::wantsMoreOf(const RecordSource& source) const {
+  return shown_ < limit_ && !timeout_.isOver && !idleTimeout_.isOver && !Interrupts::any() && !source.isDone();
+}
 
 void Reading::run(RecordSource& source, const std::function<void(const Record&)>& each,
                   const std::function<void()>& idle) {
@@ -142,7 +149,7 @@ void Reading::run(RecordSource& source, const std::function<void(const Record&)>
     progress_.show(read_, shown_, bytes_);
     return true;
   };
-  for (auto wait = kNoWait; !isOver() && !source.isDone();) {
+  for (auto wait = kNoWait; wantsMoreOf(source);) {
     if (rate_ && !pace_.wait(meanwhile)) break;
     const Record* record = source.next(wait);
     record ? each(*record) : idle();

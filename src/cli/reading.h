@@ -1,7 +1,7 @@
 // What `mq consume` does with each record, alone or in a group: decode, filter, thin out, make text of it; and how fast
 // and for how long.
 #pragma once
-#include <unordered_set>
+#include <unordered_map>
 
 #include "cli/pace.h"
 #include "cli/record_filter.h"
@@ -21,16 +21,18 @@ class Reading {
   // Whether the record is shown. Its text is appended, unless --count or --dump has taken it. One that cannot be
   // decoded ends the command, or with --on-error skip is reported.
   bool take(const Record& record, std::string& into);
+  void takeBack(size_t records) { shown_ -= records; }  // not handed over after all: they do not count for -n
   void countSkipped(size_t records) { skipped_ += records; }
 
   // Until the source is done, -n is reached, or a time-out or a signal comes. `each` gets the records and calls take();
   // `idle` is called before every wait, for records or for --rate.
   void run(RecordSource& source, const std::function<void(const Record&)>& each, const std::function<void()>& idle);
-  int end();  // the exit code, or a CommandError that has it
+  bool wantsMoreOf(const RecordSource& source) const;  // run() would go on
+  int end();                                           // the exit code, or a CommandError that has it
 
  private:
   void lookAtClock();
-  bool isOver() const;
+  bool isFirstOfItsKey(const Record& record);
   Result<const Record*> decode(const Record& record);
   bool refuse(const Record& record, const Failure& why);
   void dump(const Record& record, std::string_view text) const;
@@ -41,7 +43,8 @@ class Reading {
   std::optional<Decoder> keyDecoder_, valueDecoder_;
   Record decoded_;
   std::string keyText_, valueText_;
-  std::optional<std::unordered_set<std::string>> keysSeen_;
+  using Place = std::tuple<size_t, int32_t, int64_t>;  // hash of the topic, partition, offset
+  std::optional<std::unordered_map<std::string, Place>> keysSeen_;
   std::optional<std::string> directory_;
   std::optional<double> rate_;
   Pace pace_;

@@ -38,7 +38,7 @@ class ClassicMember final : public Member {
   // What this member has of a partition, from assignment to revocation.
   struct Assigned {
     uint64_t serial = 0;     // of this assignment: another one begins anew
-    int64_t from = -1;       // where it began; -1: not known
+    int64_t chosen = -1;     // where --offset made it begin; -1: where the group was
     int64_t position = -1;   // expected next; -1: not known yet
     int64_t delivered = -1;  // everything before it was handed over; -1: nothing yet
     int64_t committed = -1;  // of what was delivered here
@@ -52,7 +52,6 @@ class ClassicMember final : public Member {
   // Gives up the partitions and tells the coordinator. The library's own way to do that waits for a session's time when
   // there is no coordinator to tell.
   void close();
-  void tell(const std::string& text) const { fmt::print(stderr, "mq: {}\n", text); }
   void tellDetail(const std::string& text) const;
 
   // --- records

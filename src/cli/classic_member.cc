@@ -1,4 +1,4 @@
-#include "cli/group_member.h"
+#include "cli/classic_member.h"
 
 #include <poll.h>
 
@@ -73,10 +73,7 @@ const Record* ClassicMember::next(milliseconds atMost) {
 
 void ClassicMember::serve() {
   if (!isPaused_) pause(true);
-  while (Message message = poll(milliseconds(0))) {
-    backlog_.push_back(std::move(message));
-    if (!isPaused_) pause(true);  // there was a rebalance
-  }
+  while (Message message = poll(kNoWait)) backlog_.push_back(std::move(message));
 }
 
 uint64_t ClassicMember::serialOf(const TopicPartition& at) const {
@@ -85,9 +82,7 @@ uint64_t ClassicMember::serialOf(const TopicPartition& at) const {
 }
 
 void ClassicMember::delivered(const TopicPartition& at, int64_t next) {
-  auto found = assigned_.find(at);
-  if (found != assigned_.end() && next > found->second.from)
-    found->second.delivered = std::max(found->second.delivered, next);
+  if (auto found = assigned_.find(at); found != assigned_.end()) found->second.delivered = next;
 }
 
 bool ClassicMember::isDone() const {
@@ -173,7 +168,7 @@ void ClassicMember::close() {
 }
 
 void ClassicMember::tellDetail(const std::string& text) const {
-  if (isVerbose_) tell(text);
+  if (isVerbose_) complain(text);
 }
 
 // --- records
@@ -226,7 +221,7 @@ bool ClassicMember::isWanted(const rd_kafka_message_t& message) {
   }
   std::string text = describeError(message.err, static_cast<const char*>(message.payload));
   if (message.err == RD_KAFKA_RESP_ERR__MAX_POLL_EXCEEDED) {
-    tell(fmt::format("group '{}': {}; joining again", group_, text));
+    complain(fmt::format("group '{}': {}; joining again", group_, text));
     return false;
   }
   char reason[512];
@@ -242,8 +237,8 @@ void ClassicMember::lookForGap(const rd_kafka_message_t& message, Assigned& stat
   if (expected < 0) return;
   const char* topic = rd_kafka_topic_name(message.rkt);
   if (message.offset < expected) {
-    tell(fmt::format("{}-{}: group '{}' was at {}, which is past the end: from {} on", topic, message.partition, group_,
-                     expected, message.offset));
+    complain(fmt::format("{}-{}: group '{}' was at {}, which is past the end: from {} on", topic, message.partition,
+                         group_, expected, message.offset));
     return;
   }
   if (Clock::now() - state.lookedAtStart < kLookAgain) return;
@@ -251,8 +246,8 @@ void ClassicMember::lookForGap(const rd_kafka_message_t& message, Assigned& stat
   int64_t start = 0, end = 0;
   rd_kafka_query_watermark_offsets(handle_.get(), topic, message.partition, &start, &end, 5000);
   if (start > expected) {
-    tell(fmt::format("{}-{}: the records from {} to {} are gone, deleted before group '{}' had read them", topic,
-                     message.partition, expected, std::min(start, message.offset) - 1, group_));
+    complain(fmt::format("{}-{}: the records from {} to {} are gone, deleted before group '{}' had read them", topic,
+                         message.partition, expected, std::min(start, message.offset) - 1, group_));
   }
 }
 
@@ -307,7 +302,7 @@ void ClassicMember::assign(rd_kafka_topic_partition_list_t* list) {
     bool isFirst = started_.insert(at).second;
     auto left = positions_.find(at);
     if (isFirst && !isStored_ && bound != bounds_.end()) {
-      state.position = bound->second.from;
+      state.position = state.chosen = bound->second.from;
     } else if (!isCommitting_ && left != positions_.end()) {
       state.position = left->second;  // nobody else remembers
     } else if (known && known->err == RD_KAFKA_RESP_ERR_NO_ERROR && known->offset >= 0) {
@@ -318,14 +313,12 @@ void ClassicMember::assign(rd_kafka_topic_partition_list_t* list) {
     item.offset = state.position >= 0 ? state.position : RD_KAFKA_OFFSET_STORED;
     if (known && known->offset < 0 && state.position < 0) item.offset = RD_KAFKA_OFFSET_BEGINNING;
     state.isDone = state.end && state.position >= *state.end;
-    state.from = state.position;
     state.serial = ++serials_;
     assigned_[at] = state;
   }
   if (!fresh.empty() && !arguments_.has("quiet"))
-    tell(fmt::format("group '{}' has no offset stored for {}: from the start", group_, fresh));
+    complain(fmt::format("group '{}' has no offset stored for {}: from the start", group_, fresh));
   lastState_ = nullptr;
-  isPaused_ = false;
   isAssigned_ = true;
   if (isCooperative()) {
     if (rd_kafka_error_t* error = rd_kafka_incremental_assign(handle_.get(), list)) refused(error);
@@ -333,14 +326,14 @@ void ClassicMember::assign(rd_kafka_topic_partition_list_t* list) {
     fail(exitFailed, "group '{}': {}", group_, describeError(error, nullptr));
   }
   for (const auto& [at, state] : assigned_) {
-    if (state.isDone) pause(at);
+    if (state.isDone || isPaused_) pause(at);
   }
 }
 
 void ClassicMember::revoke(rd_kafka_topic_partition_list_t* list) {
   bool isLost = rd_kafka_assignment_lost(handle_.get()) != 0;
   if (isLost && list->cnt > 0)
-    tell(fmt::format("group '{}': lost {}; what is not committed will be read again", group_, namesOf(list)));
+    complain(fmt::format("group '{}': lost {}; what is not committed will be read again", group_, namesOf(list)));
   else
     tellDetail(fmt::format("group '{}': gives up {}", group_, namesOf(list)));
   std::set<TopicPartition> revoked;
@@ -349,9 +342,12 @@ void ClassicMember::revoke(rd_kafka_topic_partition_list_t* list) {
   if (!isLost && !hasLeft_) {
     try {
       if (beforeRevoke_) beforeRevoke_(revoked);
+      for (auto& [at, state] : assigned_) {
+        if (state.delivered < 0 && revoked.contains(at)) state.delivered = state.chosen;  // the next owner begins there
+      }
       if (auto error = commitNow())
-        tell(fmt::format("group '{}': the last commit before a rebalance failed: {}", group_,
-                         describeError(error, nullptr)));
+        complain(fmt::format("group '{}': the last commit before a rebalance failed: {}", group_,
+                             describeError(error, nullptr)));
     } catch (...) {
       problem = std::current_exception();
     }
@@ -363,13 +359,13 @@ void ClassicMember::revoke(rd_kafka_topic_partition_list_t* list) {
     assigned_.erase(found);
   }
   std::erase_if(backlog_, [&](const Message& message) {
-    return message->err == RD_KAFKA_RESP_ERR_NO_ERROR &&
+    return (!message->err || message->err == RD_KAFKA_RESP_ERR__PARTITION_EOF) &&
            !assigned_.contains({rd_kafka_topic_name(message->rkt), message->partition});
   });
   // A partition that is paused when it goes would still be paused when it comes back.
   rd_kafka_resume_partitions(handle_.get(), PartitionList(rd_kafka_topic_partition_list_copy(list)).get());
   lastState_ = nullptr;
-  isAssigned_ = isCooperative();
+  isAssigned_ = isCooperative() && !isLost;
   if (isCooperative()) {
     if (rd_kafka_error_t* error = rd_kafka_incremental_unassign(handle_.get(), list)) refused(error);
   } else {
@@ -416,7 +412,7 @@ void ClassicMember::collect(milliseconds atMost) {
   if (lastError_ == RD_KAFKA_RESP_ERR_NO_ERROR) return;
   std::string text = fmt::format("group '{}': a commit failed, the next one covers it: {}", group_,
                                  describeError(lastError_, nullptr));
-  isPassing(lastError_) ? tellDetail(text) : tell(text);
+  isPassing(lastError_) ? tellDetail(text) : complain(text);
 }
 
 bool ClassicMember::isPassing(rd_kafka_resp_err_t error) {
