@@ -21,6 +21,9 @@ _TOPIC_
 *--seconds* N
 	at most so long
 
+*--rack* RACK
+	of the readers
+
 *-J*, *--json*
 	one line of JSON
 

@@ -28,7 +28,7 @@ _TOPIC_
 	how long (default 10, without -n)
 
 *--rate* N
-	records a second, due at fixed times (produce: as fast as they go; e2e: 1000)
+	records a second, due at fixed times (produce: as fast as they go; otherwise 1000)
 
 *--acks* N
 	0, 1 or all (default all)

@@ -12,6 +12,9 @@ mq-bench - measure produce, consume and end-to-end latency
 *mq-bench-e2e*(1)
 	Write at a rate, read in the same process, and measure both latencies.
 
+*mq-bench-fanout*(1)
+	As e2e, with many readers that each get every record.
+
 *mq-bench-produce*(1)
 	Write records and measure throughput and the time to their acknowledgement.
 

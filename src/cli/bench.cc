@@ -1,13 +1,17 @@
-// `mq bench produce|consume|e2e`: what a user's program would get, by librdkafka. Latencies count from the moment a
-// record was due, so a stall shows in every record that it held up (open loop).
+// `mq bench produce|consume|e2e|fanout`: what a user's program would get, by librdkafka. Latencies count from the
+// moment a record was due, so a stall shows in every record that it held up (open loop).
 #include <algorithm>
+#include <atomic>
 #include <chrono>
 #include <cstring>
+#include <future>
+#include <mutex>
+
+#include <kj/common.h>
 
 #include "base/random.h"
 #include "cli/commands.h"
-#include "cli/kafka_client.h"
-#include "cli/offset_range.h"
+#include "cli/library_reader.h"
 #include "cli/output.h"
 
 namespace mq::cli {
@@ -15,6 +19,7 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 int64_t nanosecondsNow() { return Clock::now().time_since_epoch().count(); }
+double secondsSince(int64_t nanoseconds) { return static_cast<double>(nanosecondsNow() - nanoseconds) / 1e9; }
 
 // Exact up to four million values; beyond, a uniform sample of so many (reservoir sampling).
 class Latencies {
@@ -51,6 +56,9 @@ struct Measured {
   uint64_t failed = 0;
   std::string firstError;
   Latencies latency;
+  double seconds = 0;
+
+  void count(size_t size) { ++records, bytes += size; }
 };
 
 void onDelivery(rd_kafka_t*, const rd_kafka_message_t* message, void* opaque) {
@@ -59,8 +67,7 @@ void onDelivery(rd_kafka_t*, const rd_kafka_message_t* message, void* opaque) {
     if (measured.failed++ == 0) measured.firstError = describeError(message->err, nullptr);
     return;
   }
-  ++measured.records;
-  measured.bytes += message->len;
+  measured.count(message->len);
   measured.latency.record(nanosecondsNow() - reinterpret_cast<intptr_t>(message->_private));
 }
 
@@ -71,12 +78,12 @@ struct Load {
   int64_t rate;  // records a second; 0: as fast as they go
 };
 
-Load loadOf(const Arguments& arguments, int64_t rateDefault, int64_t secondsDefault) {
+Load loadOf(const Arguments& arguments, int64_t rateDefault) {
   Load load;
   load.size = static_cast<size_t>(arguments.number("size", 8, 100'000'000).value_or(1024));
   load.records = static_cast<uint64_t>(arguments.number("number", 1, INT64_MAX).value_or(INT64_MAX));
-  load.seconds = static_cast<double>(
-      arguments.number("seconds", 1, 86'400).value_or(arguments.has("number") ? 86'400 : secondsDefault));
+  load.seconds =
+      static_cast<double>(arguments.number("seconds", 1, 86'400).value_or(arguments.has("number") ? 86'400 : 10));
   load.rate = arguments.number("rate", 1, 100'000'000).value_or(rateDefault);
   return load;
 }
@@ -90,7 +97,8 @@ Buffer payload(size_t size, uint64_t seed) {
   return bytes;
 }
 
-void print(const Arguments& arguments, std::string_view what, Measured& measured, double seconds, bool latency) {
+void print(const Arguments& arguments, std::string_view what, Measured& measured, bool latency) {
+  const double seconds = std::max(measured.seconds, 1e-6);
   Output out;
   double perSecond = static_cast<double>(measured.records) / seconds,
          mb = static_cast<double>(measured.bytes) / seconds / 1e6;
@@ -132,9 +140,11 @@ Handle producerHandle(const Arguments& arguments, Measured& measured, bool lowLa
                     [](rd_kafka_conf_t* conf) { rd_kafka_conf_set_dr_msg_cb(conf, onDelivery); });
 }
 
-// Sends until the load is over; `everyTurn` runs between records and while waiting.
-template <class Fn>
-void send(rd_kafka_t* handle, rd_kafka_topic_t* topic, const Load& load, Measured& measured, Fn&& everyTurn) {
+// Until the load is over and every record is answered. Each value begins with the time when it was due.
+void send(const Arguments& arguments, const Load& load, Measured& measured) {
+  Handle owner = producerHandle(arguments, measured, load.rate > 0);
+  rd_kafka_t* handle = owner.get();
+  TopicHandle topic = openTopic(handle, *arguments.positional(0));
   Buffer bytes = payload(load.size, 1);
   int64_t begin = nanosecondsNow();
   int64_t end = begin + static_cast<int64_t>(load.seconds * 1e9);
@@ -145,148 +155,100 @@ void send(rd_kafka_t* handle, rd_kafka_topic_t* topic, const Load& load, Measure
                       : now;
     if (std::max(now, due) >= end) break;
     while (now < due && !Interrupts::any()) {
-      int64_t wait = std::min<int64_t>((due - now) / 1'000'000, 10);
-      rd_kafka_poll(handle, static_cast<int>(wait));
-      everyTurn();
+      // Rounded up it would be late, and that would count as the broker's latency.
+      rd_kafka_poll(handle, static_cast<int>(std::min<int64_t>((due - now) / 1'000'000, 10)));
       now = nanosecondsNow();
     }
-    std::memcpy(bytes.data(), &due, 8);  // a reader in this process learns from it when the record was due
-    while (rd_kafka_produce(topic, RD_KAFKA_PARTITION_UA, RD_KAFKA_MSG_F_COPY, bytes.data(), bytes.size(), nullptr, 0,
-                            reinterpret_cast<void*>(due)) != 0) {
+    std::memcpy(bytes.data(), &due, 8);
+    while (rd_kafka_produce(topic.get(), RD_KAFKA_PARTITION_UA, RD_KAFKA_MSG_F_COPY, bytes.data(), bytes.size(),
+                            nullptr, 0, reinterpret_cast<void*>(due)) != 0) {
       rd_kafka_resp_err_t error = rd_kafka_last_error();
       if (error != RD_KAFKA_RESP_ERR__QUEUE_FULL) fail(exitFailed, "{}", describeError(error, nullptr));
       rd_kafka_poll(handle, 10);
-      everyTurn();
     }
-    if ((i & 0x3F) == 0) {
-      rd_kafka_poll(handle, 0);
-      everyTurn();
-    }
+    if (i % 64 == 0) rd_kafka_poll(handle, 0);
   }
-  while (rd_kafka_outq_len(handle) > 0) {
-    rd_kafka_flush(handle, 50);
-    everyTurn();
-  }
+  while (rd_kafka_outq_len(handle) > 0) rd_kafka_flush(handle, 50);
+  measured.seconds = secondsSince(begin);
 }
 
-int runProduce(const Arguments& arguments) {
-  Load load = loadOf(arguments, 0, 10);
-  Client client(clientOptions(arguments));
-  partitionsOf(client, *arguments.positional(0));
-  Measured measured;
-  Handle handle = producerHandle(arguments, measured, load.rate > 0);
-  rd_kafka_topic_t* topic = rd_kafka_topic_new(handle.get(), arguments.positional(0)->c_str(), nullptr);
-  Interrupts interrupts;
-  auto begin = Clock::now();
-  send(handle.get(), topic, load, measured, [] {});
-  double seconds = std::chrono::duration<double>(Clock::now() - begin).count();
-  rd_kafka_topic_destroy(topic);
-  print(arguments, "produce", measured, seconds, true);
+int exitCodeAfter(const Measured& measured) {
   return Interrupts::any() ? Interrupts::exitCode() : measured.failed ? exitFailed : exitDone;
 }
 
-// Reads partitions from `bounds` on, all into one queue.
-class Reader {
- public:
-  Reader(const Arguments& arguments, const std::string& name, const std::map<int32_t, PartitionBounds>& bounds,
-         int waitMs)
-      : handle_(makeHandle(RD_KAFKA_CONSUMER, arguments,
-                           {{"fetch.wait.max.ms", std::to_string(waitMs)},
-                            {"auto.offset.reset", "error"},
-                            {"queued.max.messages.kbytes", "65536"}},
-                           nullptr, [](rd_kafka_conf_t*) {})),
-        topic_(rd_kafka_topic_new(handle_.get(), name.c_str(), nullptr)),
-        queue_(rd_kafka_queue_new(handle_.get())) {
-    for (const auto& [partition, bound] : bounds) {
-      partitions_.push_back(partition);
-      if (rd_kafka_consume_start_queue(topic_, partition, bound.from, queue_) != 0)
-        fail(exitFailed, "{}", describeError(rd_kafka_last_error(), nullptr));
-    }
-  }
-  ~Reader() {
-    for (int32_t partition : partitions_) rd_kafka_consume_stop(topic_, partition);
-    rd_kafka_queue_destroy(queue_);
-    rd_kafka_topic_destroy(topic_);
-  }
-  Reader(const Reader&) = delete;
-  Reader& operator=(const Reader&) = delete;
-
-  template <class Fn>
-  void poll(int waitMs, Fn&& fn) {
-    rd_kafka_message_t* messages[1000];
-    ssize_t count = rd_kafka_consume_batch_queue(queue_, waitMs, messages, std::size(messages));
-    for (ssize_t i = 0; i < count; ++i) {
-      if (messages[i]->err == RD_KAFKA_RESP_ERR_NO_ERROR) fn(*messages[i]);
-      rd_kafka_message_destroy(messages[i]);
-    }
-  }
-
- private:
-  Handle handle_;
-  rd_kafka_topic_t* topic_;
-  rd_kafka_queue_t* queue_;
-  std::vector<int32_t> partitions_;
-};
-
-int runConsume(const Arguments& arguments) {
-  std::string topic = *arguments.positional(0);
-  uint64_t limit = static_cast<uint64_t>(arguments.number("number", 1, INT64_MAX).value_or(INT64_MAX));
-  auto seconds = static_cast<double>(arguments.number("seconds", 1, 86'400).value_or(86'400));
+int runProduce(const Arguments& arguments) {
+  Load load = loadOf(arguments, 0);
   Client client(clientOptions(arguments));
-  auto bounds = resolveBounds(client, topic, partitionsOf(client, topic), {}, true, Read::uncommitted);
-  uint64_t there = 0;
-  for (const auto& [partition, bound] : bounds) there += static_cast<uint64_t>(*bound.to - bound.from);
-  Measured measured;
+  partitionsOf(client, *arguments.positional(0));
+  Measured sent;
   Interrupts interrupts;
-  Reader reader(arguments, topic, bounds, 100);
-  auto begin = Clock::now();
-  auto last = begin;
-  while (measured.records < std::min(limit, there) && !Interrupts::any()) {
-    reader.poll(100, [&](const rd_kafka_message_t& message) {
-      ++measured.records;
-      measured.bytes += message.len;
-      last = Clock::now();
-    });
-    auto now = Clock::now();
-    if (std::chrono::duration<double>(now - begin).count() > seconds) break;
-    if (now - last > std::chrono::seconds(30))
-      fail(exitNothing, "nothing arrived for 30 s, after {} of {} records", measured.records, there);
-  }
-  print(arguments, "consume", measured, std::max(std::chrono::duration<double>(last - begin).count(), 1e-6), false);
-  return Interrupts::any() ? Interrupts::exitCode() : exitDone;
+  send(arguments, load, sent);
+  print(arguments, "produce", sent, true);
+  return exitCodeAfter(sent);
 }
 
-int runEndToEnd(const Arguments& arguments) {
-  std::string name = *arguments.positional(0);
-  Load load = loadOf(arguments, 1000, 10);
+int runConsume(const Arguments& arguments) {
+  const uint64_t limit = arguments.number("number", 1, INT64_MAX).value_or(INT64_MAX);
+  const auto seconds = static_cast<double>(arguments.number("seconds", 1, 86'400).value_or(86'400));
   Client client(clientOptions(arguments));
-  auto range = parseOffsetRange("end", 0);
-  auto bounds = resolveBounds(client, name, partitionsOf(client, name), *range, false, Read::uncommitted);
-  Measured sent, received;
-  Handle handle = producerHandle(arguments, sent, true);
-  rd_kafka_topic_t* topic = rd_kafka_topic_new(handle.get(), name.c_str(), nullptr);
+  auto reader =
+      libraryReader(arguments, spansOf(client, *arguments.positional(0), {}, true, Read::committed), Read::committed);
+  Measured received;
   Interrupts interrupts;
-  Reader reader(arguments, name, bounds, 500);
-  auto take = [&](const rd_kafka_message_t& message) {
-    if (message.len < 8) return;
-    int64_t due;
-    std::memcpy(&due, message.payload, 8);
-    ++received.records;
-    received.bytes += message.len;
-    received.latency.record(nanosecondsNow() - due);
+  for (int64_t begin = nanosecondsNow();
+       !reader->isDone() && received.records < limit && received.seconds < seconds && !Interrupts::any();) {
+    if (const Record* record = reader->next(kShortWait)) received.count(record->value.value_or(Bytes()).size());
+    received.seconds = secondsSince(begin);
+  }
+  print(arguments, "consume", received, false);
+  return exitCodeAfter(received);
+}
+
+// Every reader is a client and a thread of its own, and gets all records.
+int sendAndReceive(const Arguments& arguments, uint64_t readers) {
+  const Load load = loadOf(arguments, 1000);
+  Client client(clientOptions(arguments));
+  const Spans spans = spansOf(client, *arguments.positional(0), *parseOffsetRange("end", 0), false, Read::uncommitted);
+  std::vector<std::unique_ptr<PartitionSource>> sources;
+  while (sources.size() < readers) sources.push_back(libraryReader(arguments, spans, Read::uncommitted));
+
+  Interrupts interrupts;
+  Measured sent, received;
+  std::mutex receivedMutex;
+  std::atomic<int64_t> expected = INT64_MAX, deadline = INT64_MAX;
+  const int64_t begin = nanosecondsNow();
+  auto receive = [&](PartitionSource* source) {
+    for (int64_t count = 0; count < expected && nanosecondsNow() < deadline && !Interrupts::any();) {
+      const Record* record = source->next(kShortWait);
+      if (!record || !record->value || record->value->size() != load.size) continue;
+      int64_t due, now = nanosecondsNow();
+      std::memcpy(&due, record->value->data(), sizeof due);
+      if (due < begin || due > now) continue;  // of another writer
+      ++count;
+      std::lock_guard lock(receivedMutex);
+      received.count(load.size);
+      received.latency.record(now - due);
+      received.seconds = secondsSince(begin);
+    }
   };
-  auto begin = Clock::now();
-  send(handle.get(), topic, load, sent, [&] { reader.poll(0, take); });
-  for (auto deadline = Clock::now() + std::chrono::seconds(10);
-       received.records < sent.records && Clock::now() < deadline && !Interrupts::any();)
-    reader.poll(50, take);
-  double seconds = std::chrono::duration<double>(Clock::now() - begin).count();
-  rd_kafka_topic_destroy(topic);
-  print(arguments, "ack", sent, seconds, true);
-  print(arguments, "end to end", received, seconds, true);
-  if (received.records < sent.records)
-    fail(exitFailed, "{} acknowledged records did not arrive within 10 s", sent.records - received.records);
-  return Interrupts::any() ? Interrupts::exitCode() : sent.failed ? exitFailed : exitDone;
+  std::vector<std::future<void>> threads;
+  KJ_DEFER(deadline = 0);  // a failure ends them too
+  for (auto& source : sources) threads.push_back(std::async(std::launch::async, receive, source.get()));
+  send(arguments, load, sent);
+  expected = static_cast<int64_t>(sent.records);
+  deadline = nanosecondsNow() + 10'000'000'000;
+  for (auto& thread : threads) thread.get();
+
+  print(arguments, "ack", sent, true);
+  print(arguments, "end to end", received, true);
+  if (received.records < sent.records * readers && !Interrupts::any())
+    fail(exitFailed, "{} acknowledged records did not arrive within 10 s", sent.records * readers - received.records);
+  return exitCodeAfter(sent);
+}
+
+int runEndToEnd(const Arguments& arguments) { return sendAndReceive(arguments, 1); }
+int runFanout(const Arguments& arguments) {
+  return sendAndReceive(arguments, arguments.number("readers", 1, 100).value_or(10));
 }
 
 std::vector<Flag> withLoadFlags(std::vector<Flag> own) {
@@ -295,7 +257,7 @@ std::vector<Flag> withLoadFlags(std::vector<Flag> own) {
   own.push_back({.name = "seconds", .value = "N", .help = "how long (default 10, without -n)"});
   own.push_back({.name = "rate",
                  .value = "N",
-                 .help = "records a second, due at fixed times (produce: as fast as they go; e2e: 1000)"});
+                 .help = "records a second, due at fixed times (produce: as fast as they go; otherwise 1000)"});
   own.push_back({.name = "acks", .value = "N", .help = "0, 1 or all (default all)"});
   own.push_back({.name = "compression", .shortNames = "z", .value = "CODEC", .help = "of the producer (default none)"});
   return own;
@@ -307,6 +269,7 @@ const Positional kTopic = {.name = "TOPIC", .help = "a topic that is there; benc
 
 std::vector<Command> benchCommands() {
   Flag json = {.name = "json", .shortNames = "J", .help = "one line of JSON"};
+  Flag rack = {.name = "rack", .value = "RACK", .help = "of the readers"};
   return {
       {.path = "bench", .summary = "Measure produce, consume and end-to-end latency"},
       {.path = "bench produce",
@@ -319,13 +282,21 @@ std::vector<Command> benchCommands() {
        .positionals = {{.name = "TOPIC", .help = "what to read"}},
        .flags = withKafkaFlags({{.name = "number", .shortNames = "n", .value = "N", .help = "records"},
                                 {.name = "seconds", .value = "N", .help = "at most so long"},
+                                rack,
                                 json}),
        .run = runConsume},
       {.path = "bench e2e",
        .summary = "Write at a rate, read in the same process, and measure both latencies",
        .positionals = {kTopic},
-       .flags = withKafkaFlags(withLoadFlags({json})),
+       .flags = withKafkaFlags(withLoadFlags({rack, json})),
        .run = runEndToEnd},
+      {.path = "bench fanout",
+       .summary = "As e2e, with many readers that each get every record",
+       .positionals = {kTopic},
+       .flags = withKafkaFlags(
+           withLoadFlags({{.name = "readers", .value = "N", .help = "clients (default 10)"}, rack, json})),
+       .examples = {{"mq bench fanout orders --readers 3 -n 100", "the latencies of 300 deliveries"}},
+       .run = runFanout},
   };
 }
 

@@ -1,4 +1,4 @@
-// Partitions read through librdkafka: for `mq consume` with properties of that library (-X, --rack).
+// Partitions read through librdkafka: for `mq bench`, and `mq consume` with properties of that library (-X, --rack).
 #pragma once
 #include "cli/fetcher.h"
 #include "cli/kafka_client.h"

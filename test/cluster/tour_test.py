@@ -43,3 +43,7 @@ def test_produce():
 
 def test_topics():
     play("topics")
+
+
+def test_bench():
+    play("bench")
