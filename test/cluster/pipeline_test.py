@@ -146,14 +146,16 @@ def test_length_prefixed_and_raw_bytes_come_back_as_they_were():
 
 def test_last_line_empty_lines_crlf_huge_lines_and_slow_writers():
     with Node() as node:
+        kcat = ["kcat", "-b", node.address, "-X", "fetch.wait.max.ms=10", "-CJeqt"]
+
         def arrives(topic, sent, *arguments, code=0):
             node.mq("topic", "create", topic)
             result = node.mq("produce", topic, *arguments, input=sent, text=False, check=False)
             assert result.returncode == code, (sent[:20], result.stderr[-500:])
-            got = [json.loads(line) for line in node.mq("consume", topic, "-J", "-e").stdout.splitlines()]
+            got = [json.loads(line) for line in subprocess.check_output([*kcat, topic], timeout=60).splitlines()]
             for record in got:
                 assert abs(record["ts"] - time.time() * 1000) < 60_000, record
-            return [record["value"] for record in got], result.stderr.decode()
+            return [record["payload"] for record in got], result.stderr.decode()
 
         assert arrives("a", b"a\nb")[0] == ["a", "b"]
         assert arrives("b", b"\n\na\n")[0] == ["", "", "a"]
