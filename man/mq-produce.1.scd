@@ -18,6 +18,8 @@ With --txn all records become visible together when the input has ended, or none
 
 A record that fails makes the exit code 1, and the others go on. Unless --on-error says otherwise, reading stops after a time-out, and with --chunk after any failure; what is already on its way still arrives. --on-error file=PATH appends the failed records as they stood in the input, so that the same flags can send them again.
 
+The timestamp 0 cannot be sent: such a record gets the present time, with a warning.
+
 # ARGUMENTS
 
 _TOPIC_
@@ -50,7 +52,7 @@ _FILE_
 	each record is 4 bytes of big-endian length and the value; FFFFFFFF is null
 
 *--chunk* SIZE
-	cut the input into records of SIZE (64K, 1M), all to one partition
+	cut the input into records of SIZE (64K, 512K), all to one partition
 
 *-J*, *--json*
 	JSON lines, as mq consume -J writes them: key, value, headers, time

@@ -45,6 +45,8 @@ ClassicMember::ClassicMember(const Arguments& arguments, const Subscription& sub
   properties.emplace_back("heartbeat.interval.ms", "1000");
   if (auto instance = arguments.text("instance")) properties.emplace_back("group.instance.id", *instance);
   handle_ = makeHandle(RD_KAFKA_CONSUMER, arguments, properties, this, [](rd_kafka_conf_t* conf) {
+    if (propertyOf(conf, "enable.auto.offset.store") == "true")
+      fail(exitUsage, "-X enable.auto.offset.store would commit records that were not handed over; leave it out");
     rd_kafka_conf_set_rebalance_cb(conf, onRebalance);
     rd_kafka_conf_set_error_cb(conf, onError);
   });

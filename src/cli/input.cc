@@ -13,7 +13,7 @@
 
 namespace mq::cli {
 namespace {
-constexpr size_t kPiece = 256 << 10;
+constexpr size_t kPiece = 64_KiB;  // what a pipe holds
 constexpr int kIdleMs = 20;
 }  // namespace
 

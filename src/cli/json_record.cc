@@ -79,6 +79,8 @@ Result<void> parseJsonRecord(std::string_view line, JsonRecord& record) {
   if (error == simdjson::DEPTH_ERROR && !parser.allocate(line.size(), line.size() / 2 + 2))
     error = parser.parse(line.data(), line.size()).get(json);
   if (error == simdjson::NUMBER_ERROR) error = parser.parse(withHugeNumbersRounded(line)).get(json);
+  if (error == simdjson::UTF8_ERROR)
+    return Failure(Error::invalidRecord, R"(not valid JSON: bytes that are not UTF-8 are written {"base64":"..."})");
   if (error) return Failure(Error::invalidRecord, "not valid JSON");
   simdjson::dom::object object;
   if (json.get(object)) return Failure(Error::invalidRecord, "not a JSON object");

@@ -18,8 +18,9 @@
 namespace mq::cli {
 namespace {
 using Clock = std::chrono::steady_clock;
-constexpr int kFileShift = 44;            // a record's tag is the index of its file above its number
-constexpr size_t kKeptBytesMax = 64_MiB;  // of a record that is too large, for -T and --on-error file
+constexpr int kFileShift = 44;              // a record's tag is the index of its file above its number
+constexpr size_t kKeptBytesMax = 64_MiB;    // of a record that is too large, for -T and --on-error file
+constexpr size_t kAroundRecordBytes = 100;  // the header of a batch and that of its one record, at most
 
 // What matters of a topic for writing to it. Kafka's defaults stand where the broker cannot be asked.
 struct Target {
@@ -64,10 +65,9 @@ class Production {
              target.partitions - 1);
     }
     InputOptions& input = options_.input;
-    if (input.chunkBytes > batchBytesMax_) {
-      fail(exitUsage,
-           "--chunk: the topic takes at most {} bytes in a batch (max.message.bytes); a chunk of {} does not fit",
-           batchBytesMax_, input.chunkBytes);
+    if (size_t fits = batchBytesMax_ - std::min(batchBytesMax_, kAroundRecordBytes); input.chunkBytes > fits) {
+      fail(exitUsage, "--chunk: the topic takes {} bytes in a batch (max.message.bytes), so a chunk can have up to {}",
+           batchBytesMax_, fits);
     }
     const bool isEncoded = input.framing == Framing::json || !input.format.empty();
     input.recordBytesMax = isEncoded ? std::max<size_t>(batchBytesMax_, 1_MiB) * 8 : batchBytesMax_;
@@ -222,7 +222,8 @@ class Production {
     }
     if (firstError_) line += "; first error: " + oneLine(firstError_->message);
     const bool isSilent = ending_ ? ending_->exitCode == exitPipe : arguments_.has("quiet");
-    if (done_ < read_ || !isSilent) fmt::print(stderr, "{}\n", line);
+    // A stderr that takes nothing must not turn into a failure, after which a script would send everything again.
+    if (done_ < read_ || !isSilent) std::fprintf(stderr, "%s\n", line.c_str());
     if (ending_ && !line.ends_with(ending_->message)) complain(ending_->message);
     if (Interrupts::any()) return Interrupts::exitCode();
     return firstError_ ? firstError_->exitCode : ending_ ? ending_->exitCode : done_ < read_ ? exitFailed : exitDone;
@@ -271,7 +272,8 @@ Command produceCommand() {
           "such as mq consume, see it so.\n\nA record that fails makes the exit code 1, and the others go on. Unless "
           "--on-error says otherwise, reading stops after a time-out, and with --chunk after any failure; what is "
           "already on its way still arrives. --on-error file=PATH appends the failed records as they stood in the "
-          "input, so that the same flags can send them again.",
+          "input, so that the same flags can send them again.\n\nThe timestamp 0 cannot be sent: such a record gets "
+          "the present time, with a warning.",
       .positionals =
           {{.name = "TOPIC",
             .help = "where to; with -J or %t in the format it may be left out, and then the input says",
@@ -293,7 +295,7 @@ Command produceCommand() {
           {.name = "len", .help = "each record is 4 bytes of big-endian length and the value; FFFFFFFF is null"},
           {.name = "chunk",
            .value = "SIZE",
-           .help = "cut the input into records of SIZE (64K, 1M), all to one partition"},
+           .help = "cut the input into records of SIZE (64K, 512K), all to one partition"},
           {.name = "json",
            .shortNames = "J",
            .help = "JSON lines, as mq consume -J writes them: key, value, headers, time"},

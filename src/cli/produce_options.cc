@@ -1,7 +1,10 @@
 #include "cli/produce_options.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <atomic>
+#include <cstring>
 
 #include "cli/flag_values.h"
 #include "cli/offset_range.h"
@@ -45,11 +48,17 @@ ProduceOptions::ProduceOptions(const Arguments& arguments)
   if (isTransactional && !stopsAtError) fail(exitUsage, "--txn is all or nothing: --on-error can only be stop");
   if (rejectsPath == "-" && (isTee || ackFormat))
     fail(exitUsage, "--on-error file=- needs stdout for itself: leave out -T and -o");
+  // A misspelt name is found before the files in front of it are sent. Opening it would disturb a FIFO.
+  for (const std::string& path : files) {
+    if (path != "-" && ::access(path.c_str(), R_OK) != 0) fail(exitFailed, "cannot read {}: {}", path, strerror(errno));
+  }
 }
 
 void ProduceOptions::readInput(const Arguments& arguments) {
   atMostOneOf(arguments, {"delimiter", "null-delimiter", "len", "chunk", "json", "format"});
   atMostOneOf(arguments, {"key-delimiter", "len", "chunk", "json", "format"});
+  if (arguments.has("keep-partition") && !arguments.has("json") && !arguments.has("format"))
+    fail(exitUsage, "--keep-partition needs input that names partitions: -J, or %p in --format");
   input.delimiter =
       delimiterFlag(arguments, "delimiter").value_or(std::string(1, arguments.has("null-delimiter") ? '\0' : '\n'));
   input.keyDelimiter = delimiterFlag(arguments, "key-delimiter");
@@ -131,6 +140,13 @@ Conf ProduceOptions::conf(const Arguments& arguments, size_t batchBytesMax, int3
   if (partitions == 1 || arguments.has("partition")) all.emplace_back("queue.buffering.max.messages", "20000");
   all.insert(all.end(), properties_.begin(), properties_.end());
   Conf made = makeConf(arguments, all);
+  // With these the summary would not be true.
+  if (propertyOf(made.get(), "delivery.report.only.error") == "true")
+    fail(exitUsage, "-X delivery.report.only.error: acknowledgements are counted; leave it out");
+  if (!isTransactional && propertyOf(made.get(), "transactional.id"))
+    fail(exitUsage, "-X transactional.id: write --txn ID");
+  if (propertyOf(made.get(), "request.required.acks") == "0" && arguments.text("acks") != "0")
+    fail(exitUsage, "-X acks=0: write --acks 0");
   if (arguments.text("partitioner") == "rr")
     rd_kafka_topic_conf_set_partitioner_cb(rd_kafka_conf_get_default_topic_conf(made.get()), inTurn);
   return made;

@@ -14,6 +14,18 @@ namespace {
 // In the order of kJsonFieldNames.
 constexpr std::string_view kFieldFormats[] = {"%t", "%p", "%o", "%d", "%a{timestamp-type}", "%e", "%h", "%k", "%v"};
 static_assert(std::size(kFieldFormats) == std::size(kJsonFieldNames));
+
+// JSON may hold U+0080 to U+009F as they are, but terminals obey them.
+std::string withoutControls(std::string_view json) {
+  std::string safe;
+  for (size_t i = 0; i < json.size(); ++i) {
+    if (json[i] == '\xC2' && i + 1 < json.size() && static_cast<uint8_t>(json[i + 1]) < 0xA0)
+      safe += fmt::format("\\u{:04x}", static_cast<uint8_t>(json[++i]));
+    else
+      safe += json[i];
+  }
+  return safe;
+}
 }  // namespace
 
 std::vector<Flag> withRecordStyleFlags(std::vector<Flag> own) {
@@ -84,6 +96,7 @@ Result<void> appendRecord(std::string& into, const Record& record, const RecordS
   }
   appendJsonRecord(into, record, style.jsonFields);
   if (style.isPretty) into.replace(before, into.npos, indentedJson(std::string_view(into).substr(before)) + '\n');
+  if (style.escape) into.replace(before, into.npos, withoutControls(std::string_view(into).substr(before)));
   return {};
 }
 
