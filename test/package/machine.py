@@ -1,8 +1,10 @@
 """A clean Debian 12, made from this machine's apt sources and booted with its own systemd and a network of loopback alone. Needs root."""
+import io
 import os
 import pathlib
 import signal
 import subprocess
+import tarfile
 
 from wire import eventually
 
@@ -16,16 +18,27 @@ def run(*words, code=0, **options):
     return result.stdout
 
 
+# What sets debian:12-slim apart from a plain bootstrap, for a package: no lists of apt, no documentation now or later, no service started.
+SLIM = ["/usr/share/doc/*", "/usr/share/info/*", "/usr/share/locale/*", "/usr/share/man/*"]
+SLIM_FILES = {"etc/dpkg/dpkg.cfg.d/slim": "".join(f"path-exclude {path}\n" for path in SLIM), "usr/sbin/policy-rc.d": "#!/bin/sh\nexit 101\n"}
+
+
 def bootstrap(root, base_archive, deb):
-    """The archive gets apt and nothing more; the root systemd too, and the dependencies of the .deb downloaded but not installed."""
+    """The archive stands for debian:12-slim, with apt and nothing more; the root gets systemd too, and the .deb's dependencies downloaded."""
     mirror = run("apt-get", "indextargets", "--format", "$(REPO_URI)", "Label: Debian", "Codename: bookworm").split()[0]
     proxies = [f"--aptopt={line}" for line in run("apt-config", "dump").splitlines() if "::proxy" in line.lower()]
     apt = 'chroot "$1" apt-get install -y'
-    hooks = [f'tar -C "$1" --one-file-system --exclude="*.deb" --exclude="./dev/*" -cf {base_archive} .',
+    excluded = " ".join(f'--exclude=".{path}"' for path in [*SLIM, "/dev/*", "/var/lib/apt/lists/*", "/var/cache/apt/*", *("/" + name for name in SLIM_FILES)])
+    hooks = [f'tar -C "$1" --one-file-system {excluded} -cf {base_archive} .',
              'echo 127.0.0.1 localhost > "$1/etc/hosts"',  # as Debian's installer does
              f"{apt} --no-install-recommends systemd dbus", f"upload {deb} /{deb.name}", f"{apt} --install-recommends --download-only /{deb.name}"]
     run("unshare", "--mount", "mmdebstrap", "--variant=apt", "--skip=cleanup/apt", "--dpkgopt=force-unsafe-io", *proxies,
         *(f"--customize-hook={hook}" for hook in hooks), "bookworm", root, f"deb {mirror} bookworm main")
+    with tarfile.open(base_archive, "a") as archive:
+        for name, text in SLIM_FILES.items():
+            entry = tarfile.TarInfo(f"./{name}")
+            entry.size, entry.mode = len(text), 0o755
+            archive.addfile(entry, io.BytesIO(text.encode()))
 
 
 def own_cgroups():

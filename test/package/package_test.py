@@ -109,7 +109,7 @@ def test_the_image():
     for expected in "x\n", "x\nx\n":  # the second container finds the volume of the first
         try:
             podman("run", "-d", "--name=node", "--network=none", "--cgroups=disabled", "--log-driver=k8s-file", *limits, "-v", "data:/var/lib/mq", "mq")
-            podman("exec", "node", "sh", "-c", "mq cluster health -e && echo x | mq produce t --create")
+            podman("exec", "node", "sh", "-c", "test ! -e /usr/share/man/man1/mq.1.gz && mq cluster health -e && echo x | mq produce t --create")
             assert podman("exec", "node", "sh", "-c", "cat /proc/1/comm; stat -c %u /proc/1; mq consume t -e") == "mq\n9092\n" + expected
             podman("stop", "--time=60", "node")
             assert podman("wait", "node") == "0\n"
