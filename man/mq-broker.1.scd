@@ -12,6 +12,9 @@ mq-broker - show brokers, take their leaderships, let them go
 *mq-broker-describe*(1)
 	Show what a broker is and what it carries.
 
+*mq-broker-disks*(1)
+	Show what the data directories hold and how much room is left.
+
 *mq-broker-drain*(1)
 	Let others lead what a broker leads.
 

@@ -9,6 +9,9 @@ mq-cluster - show the cluster and change its quorum
 *mq-cluster-api-versions*(1)
 	List the requests that a broker serves, with their versions.
 
+*mq-cluster-balance*(1)
+	Even out replicas and leaders over the brokers.
+
 *mq-cluster-events*(1)
 	Show what has happened to brokers, leaders, replicas and topics, and why.
 

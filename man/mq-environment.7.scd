@@ -12,6 +12,9 @@ _MQ\_BROKERS_
 _MQ\_PROFILE_
 	the profile to use
 
+_MQ\_PASSWORD_
+	for a login that has no sasl.password
+
 _XDG\_CONFIG\_HOME_
 	holds mq/profiles.toml (default ~/.config)
 

@@ -15,6 +15,9 @@ mq-leader - change which replica leads
 *mq-leader-hot*(1)
 	Show the busiest partitions with their rates.
 
+*mq-leader-transfer*(1)
+	Let a chosen replica lead.
+
 
 # SEE ALSO
 

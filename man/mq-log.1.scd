@@ -12,6 +12,9 @@ mq-log - look into the files of a data directory
 *mq-log-grep*(1)
 	Print the records on disk whose value matches.
 
+*mq-log-stat*(1)
+	Count the segments, batches and records of each partition.
+
 *mq-log-verify*(1)
 	Check every checksum, offset and index of a log.
 

@@ -19,7 +19,7 @@ _/var/lib/mq_
 	its data, and the only place where it may write; another data.dir needs ReadWritePaths= (systemctl edit mq)
 
 _journalctl -u mq_
-	its log; -p warning or MQ\_EVENT=recovery narrow it. With log.format = "json" it is JSON lines. There is no file to rotate
+	its log; -p warning or MQ\_EVENT=recovery narrow it. With logging.format = "json" it is JSON lines. There is no file to rotate
 
 # SEE ALSO
 

@@ -39,6 +39,9 @@ mq-topic - create, list, describe, alter and delete topics
 *mq-topic-offsets*(1)
 	Show the first and the next offset of each partition.
 
+*mq-topic-partitions*(1)
+	Give a topic more partitions.
+
 *mq-topic-tail*(1)
 	Print the newest records of a topic.
 

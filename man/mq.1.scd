@@ -93,6 +93,9 @@ mq - a distributed log that speaks Kafka's protocol
 *mq-profiles*(7)
 	How a command finds its cluster.
 
+*mq-security*(7)
+	Logging in to a cluster.
+
 *mq-service*(7)
 	A node under systemd.
 
@@ -141,6 +144,9 @@ _MQ\_BROKERS_
 
 _MQ\_PROFILE_
 	the profile to use
+
+_MQ\_PASSWORD_
+	for a login that has no sasl.password
 
 _XDG\_CONFIG\_HOME_
 	holds mq/profiles.toml (default ~/.config)

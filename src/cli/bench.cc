@@ -54,17 +54,24 @@ struct Measured {
   uint64_t records = 0;
   uint64_t bytes = 0;
   uint64_t failed = 0;
-  std::string firstError;
+  CommandError firstError{exitDone, ""};
   Latencies latency;
   double seconds = 0;
 
   void count(size_t size) { ++records, bytes += size; }
 };
 
-void onDelivery(rd_kafka_t*, const rd_kafka_message_t* message, void* opaque) {
+// Behind a fatal error, records only tell that they were dropped.
+CommandError causeOf(rd_kafka_t* handle, rd_kafka_resp_err_t error) {
+  char text[512] = "";
+  if (auto fatal = rd_kafka_fatal_error(handle, text, sizeof text)) error = fatal;
+  return {exitCodeOf(error), describeError(error, text)};
+}
+
+void onDelivery(rd_kafka_t* handle, const rd_kafka_message_t* message, void* opaque) {
   auto& measured = *static_cast<Measured*>(opaque);
   if (message->err) {
-    if (measured.failed++ == 0) measured.firstError = describeError(message->err, nullptr);
+    if (measured.failed++ == 0) measured.firstError = causeOf(handle, message->err);
     return;
   }
   measured.count(message->len);
@@ -120,7 +127,8 @@ void print(const Arguments& arguments, std::string_view what, Measured& measured
     if (latency)
       out.write(fmt::format("; latency p50 {:.2f} p90 {:.2f} p99 {:.2f} p99.9 {:.2f} max {:.2f} ms", us(0.5) / 1000,
                             us(0.9) / 1000, us(0.99) / 1000, us(0.999) / 1000, us(1.0) / 1000));
-    out.write(measured.failed ? fmt::format("; {} failed, first: {}\n", measured.failed, measured.firstError) : "\n");
+    out.write(measured.failed ? fmt::format("; {} failed, first: {}\n", measured.failed, measured.firstError.message)
+                              : "\n");
   }
   out.flush();
 }
@@ -145,10 +153,11 @@ void send(const Arguments& arguments, const Load& load, Measured& measured) {
   Handle owner = producerHandle(arguments, measured, load.rate > 0);
   rd_kafka_t* handle = owner.get();
   TopicHandle topic = openTopic(handle, *arguments.positional(0));
+  auto isDenied = [&] { return measured.firstError.exitCode == exitDenied; };
   Buffer bytes = payload(load.size, 1);
   int64_t begin = nanosecondsNow();
   int64_t end = begin + static_cast<int64_t>(load.seconds * 1e9);
-  for (uint64_t i = 0; i < load.records && !Interrupts::any(); ++i) {
+  for (uint64_t i = 0; i < load.records && !Interrupts::any() && !isDenied(); ++i) {
     int64_t now = nanosecondsNow();
     int64_t due = load.rate > 0
                       ? begin + static_cast<int64_t>(static_cast<double>(i) * 1e9 / static_cast<double>(load.rate))
@@ -163,12 +172,13 @@ void send(const Arguments& arguments, const Load& load, Measured& measured) {
     while (rd_kafka_produce(topic.get(), RD_KAFKA_PARTITION_UA, RD_KAFKA_MSG_F_COPY, bytes.data(), bytes.size(),
                             nullptr, 0, reinterpret_cast<void*>(due)) != 0) {
       rd_kafka_resp_err_t error = rd_kafka_last_error();
-      if (error != RD_KAFKA_RESP_ERR__QUEUE_FULL) fail(exitFailed, "{}", describeError(error, nullptr));
+      if (error != RD_KAFKA_RESP_ERR__QUEUE_FULL) throw causeOf(handle, error);
       rd_kafka_poll(handle, 10);
     }
     if (i % 64 == 0) rd_kafka_poll(handle, 0);
   }
-  while (rd_kafka_outq_len(handle) > 0) rd_kafka_flush(handle, 50);
+  while (rd_kafka_outq_len(handle) > 0 && !isDenied()) rd_kafka_flush(handle, 50);
+  if (isDenied()) throw measured.firstError;
   measured.seconds = secondsSince(begin);
 }
 

@@ -6,17 +6,11 @@
 #include <thread>
 
 #include "base/address.h"
+#include "cli/cluster_admin.h"
 #include "cli/commands.h"
+#include "cli/config_admin.h"
 #include "cli/output.h"
 #include "cli/partition_admin.h"
-#include "wire/describe_cluster_request.h"
-#include "wire/describe_cluster_response.h"
-#include "wire/describe_configs_request.h"
-#include "wire/describe_configs_response.h"
-#include "wire/describe_log_dirs_request.h"
-#include "wire/describe_log_dirs_response.h"
-#include "wire/describe_quorum_request.h"
-#include "wire/describe_quorum_response.h"
 #include "wire/unregister_broker_request.h"
 #include "wire/unregister_broker_response.h"
 
@@ -25,7 +19,6 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 constexpr std::chrono::milliseconds kPause{200};
-constexpr const char* kDrained = "broker.drained";
 constexpr int64_t kWaitSeconds = 86400;
 
 struct Load {
@@ -67,57 +60,67 @@ int runBrokers(const Arguments& arguments) {
 
 // The broker as the cluster has it registered, alive or not.
 std::optional<wire::DescribeClusterResponse::DescribeClusterBroker> findBroker(Client& client, int32_t id) {
-  wire::DescribeClusterRequest request;
-  request.includeFencedBrokers = true;
-  auto answer = client.call(request);
-  if (answer.errorCode != Error::none)
-    fail(exitFailed, "{}: {}", client.where(), describeError(answer.errorCode, answer.errorMessage));
-  for (auto& broker : answer.brokers)
+  for (auto& broker : describeCluster(client).brokers)
     if (broker.brokerId == id) return std::move(broker);
   return std::nullopt;
 }
 
+[[noreturn]] void noSuchBroker(const Client& client, int32_t id) {
+  fail(exitNotFound, "there is no broker {}; see: {}", id, client.suggest("broker list"));
+}
+
 bool isVoter(Client& client, int32_t id) {
-  wire::DescribeQuorumRequest request;
-  auto& topic = request.topics.emplace_back();
-  topic.topicName = "__cluster_metadata";
-  topic.partitions.emplace_back();
-  auto answer = client.call(request);
-  for (const auto& each : answer.topics)
-    for (const auto& partition : each.partitions)
-      for (const auto& voter : partition.currentVoters)
-        if (voter.replicaId == id) return true;
-  return false;
+  return std::ranges::any_of(describeQuorum(client).currentVoters, [&](auto& voter) { return voter.replicaId == id; });
 }
 
-bool isDrained(Client& client, int32_t id) {
-  wire::DescribeConfigsRequest request;
-  auto& resource = request.resources.emplace_back();
-  resource.resourceType = kBrokerResource;
-  resource.resourceName = std::to_string(id);
-  resource.configurationKeys.emplace().push_back(kDrained);
-  for (const auto& result : client.call(request, id).results)
-    for (const auto& config : result.configs)
-      if (config.name == kDrained) return config.value == "true";
-  return false;
+void setDrained(Client& client, int32_t id, bool drained, bool isDryRun = false) {
+  changeSettings(client, {kBrokerResource, std::to_string(id)},
+                 {{kDrained, drained ? std::optional("true") : std::nullopt}}, isDryRun);
+  if (isDryRun) complain(fmt::format("would {} broker {}", drained ? "drain" : "resume", id));
 }
 
-int setDrained(Client& client, int32_t id, bool drained, bool validateOnly = false) {
-  return setBrokerConfig(client, std::to_string(id), kDrained, drained ? std::optional("true") : std::nullopt,
-                         validateOnly);
+struct Held {
+  int64_t replicas = 0, bytes = 0;
+};
+
+Held heldIn(const LogDirectory& directory) {
+  Held held;
+  for (const auto& topic : directory.topics) {
+    held.replicas += std::ssize(topic.partitions);
+    for (const auto& partition : topic.partitions) held.bytes += std::max<int64_t>(partition.partitionSize, 0);
+  }
+  return held;
+}
+
+int runDisks(const Arguments& arguments) {
+  Client client(clientOptions(arguments));
+  std::set<int32_t> ids;
+  if (arguments.positional(0))
+    ids = {nodeIdOf(arguments)};
+  else
+    for (const auto& broker : client.brokers().brokers) ids.insert(broker.nodeId);
+  auto size = [&](int64_t bytes) {
+    return bytes < 0 ? "?" : isForPeople(arguments) ? humanBytes(static_cast<uint64_t>(bytes)) : std::to_string(bytes);
+  };
+  Table table({"BROKER", "DIRECTORY", "STATE", "REPLICAS", "SIZE", "FREE", "TOTAL"},
+              {true, false, false, true, true, true, true});
+  for (int32_t id : ids) {
+    for (const LogDirectory& directory : logDirectories(client, id)) {
+      const Held held = heldIn(directory);
+      table.row({std::to_string(id), directory.logDir, directory.errorCode == Error::none ? "online" : "offline",
+                 std::to_string(held.replicas), size(held.bytes), size(directory.usableBytes),
+                 size(directory.totalBytes)});
+    }
+  }
+  return printTable(table, arguments);
 }
 
 std::string diskText(Client& client, int32_t id) {
-  wire::DescribeLogDirsRequest request;
-  request.topics.reset();
-  auto answer = client.call(request, id);
   uint64_t bytes = 0;
   size_t offline = 0;
-  for (const auto& directory : answer.results) {
+  for (const LogDirectory& directory : logDirectories(client, id)) {
     offline += directory.errorCode != Error::none;
-    for (const auto& topic : directory.topics)
-      for (const auto& partition : topic.partitions)
-        bytes += static_cast<uint64_t>(std::max<int64_t>(partition.partitionSize, 0));
+    bytes += static_cast<uint64_t>(heldIn(directory).bytes);
   }
   std::string text = humanBytes(bytes);
   if (offline > 0) text += fmt::format(", {} directories are offline", offline);
@@ -146,10 +149,10 @@ int runDescribe(const Arguments& arguments) {
       coming += stays && !isInSync && view.moving.contains(name);
     }
   }
-  if (!broker && holds == 0) fail(exitNotFound, "there is no broker {}; see: {}", id, client.suggest("broker list"));
+  if (!broker && holds == 0) noSuchBroker(client, id);
   const bool isAlive = view.alive.contains(id);
   std::string state = isAlive ? "alive" : broker ? "not alive" : "not registered";
-  if (isAlive && isDrained(client, id)) state += ", drained";
+  if (isAlive && brokerSetting(client, id, kDrained) == "true") state += ", drained";
   constexpr size_t kShown = 10;
   std::string lacks;
   for (size_t i = 0; i < std::min(behind.size(), kShown); ++i) lacks += (i == 0 ? ": " : ", ") + behind[i];
@@ -171,11 +174,12 @@ int runDescribe(const Arguments& arguments) {
 
 int runDrain(const Arguments& arguments) {
   const int32_t id = nodeIdOf(arguments);
-  const bool validateOnly = arguments.has("dry-run");
+  const std::chrono::seconds wait(arguments.number("wait", 0, 86400).value_or(10));
   Client client(clientOptions(arguments));
-  if (int code = setDrained(client, id, true, validateOnly); code != exitDone || validateOnly) return code;
-  const Clock::time_point deadline =
-      Clock::now() + std::chrono::seconds(arguments.number("wait", 0, 86400).value_or(10));
+  if (!findBroker(client, id)) noSuchBroker(client, id);
+  setDrained(client, id, true, arguments.has("dry-run"));
+  if (arguments.has("dry-run")) return exitDone;
+  const Clock::time_point deadline = Clock::now() + wait;
   int64_t leads = loadsOf(client.metadata(nullptr))[id].leaders;
   while (leads > 0 && Clock::now() < deadline) {
     std::this_thread::sleep_for(kPause);
@@ -192,14 +196,15 @@ int runDrain(const Arguments& arguments) {
 
 int runResume(const Arguments& arguments) {
   Client client(clientOptions(arguments));
-  return setDrained(client, nodeIdOf(arguments), false, arguments.has("dry-run"));
+  setDrained(client, nodeIdOf(arguments), false, arguments.has("dry-run"));
+  return exitDone;
 }
 
 // --- decommission
 
 int unregister(Client& client, int32_t id) {
   // Or the next broker of that number would begin drained.
-  if (int code = setDrained(client, id, false); code != exitDone) return code;
+  setDrained(client, id, false);
   wire::UnregisterBrokerRequest request;
   request.brokerId = id;
   auto answer = client.call(request);
@@ -230,8 +235,7 @@ int runDecommission(const Arguments& arguments) {
   ClusterView view = viewCluster(client);
   std::set<TopicPartition> held = heldBy(view, id);
   const bool isRegistered = findBroker(client, id).has_value();
-  if (!isRegistered && held.empty())
-    fail(exitNotFound, "there is no broker {}; see: {}", id, client.suggest("broker list"));
+  if (!isRegistered && held.empty()) noSuchBroker(client, id);
   if (view.alive.contains(id) && view.alive.size() == 1)
     fail(exitConflict, "broker {} cannot go: it is the only one that is alive", id);
   Assignment plan = planAway(view, id);
@@ -245,8 +249,7 @@ int runDecommission(const Arguments& arguments) {
   const auto deadline =
       Clock::now() + std::chrono::seconds(arguments.number("wait", 0, 30 * 86400).value_or(kWaitSeconds));
   // First, so that it gets no new topics, and clients turn to other leaders before its replicas go.
-  if (isRegistered)
-    if (int code = setDrained(client, id, true); code != exitDone) return code;
+  if (isRegistered) setDrained(client, id, true);
   // More than once, when topics were made meanwhile that found no other place.
   while (!held.empty()) {
     if (!plan.empty()) {
@@ -289,11 +292,16 @@ std::vector<Command> brokerCommands() {
        .flags = withBrokerFlags({}),
        .examples = {{"mq broker describe 2", "its state, its replicas, its disk"}},
        .run = runDescribe},
+      {.path = "broker disks",
+       .summary = "Show what the data directories hold and how much room is left",
+       .positionals = {{.name = "ID", .help = "a node id (default: all that are alive)", .required = false}},
+       .flags = withBrokerFlags(withTableFlags({})),
+       .examples = {{"mq broker disks", "which is full first"}},
+       .run = runDisks},
       {.path = "broker drain",
        .summary = "Let others lead what a broker leads",
        .details = "For as long as it is drained it leads nothing that another in-sync replica can lead, and keeps its "
-                  "replicas. "
-                  "Exits with 3 when some of it nobody else can lead.",
+                  "replicas. Exits with 3 when some of it nobody else can lead.",
        .positionals = broker,
        .flags =
            withBrokerFlags({{.name = "wait", .value = "SECONDS", .help = "for that to be so (default 10)"}, kDryRun}),
@@ -302,20 +310,18 @@ std::vector<Command> brokerCommands() {
       {.path = "broker resume",
        .summary = "Let a drained broker lead again",
        .details = "Its partitions come back when leadership is balanced (leader.imbalance.check.interval.seconds, or "
-                  "mq leader "
-                  "balance).",
+                  "mq leader balance).",
        .positionals = broker,
        .flags = withBrokerFlags({kDryRun}),
        .run = runResume},
       {.path = "broker decommission",
        .summary = "Move everything away from a broker, so that it can go for good",
-       .details =
-           "Drains it (mq broker drain), moves its replicas to the others, rack by rack and where least is held, waits "
-           "until all are in sync there, and says what to do next: stop the process, then run the command again, which "
-           "takes the broker off the list. A broker that is dead already is treated alike. It refuses when fewer "
-           "brokers than a partition has replicas would be left.\n\n"
-           "Whenever it ends before, running it again goes on. To keep the broker after all: mq reassign cancel --all, "
-           "mq broker resume ID.",
+       .details = "Drains it (mq broker drain), moves its replicas to the others, rack by rack and where least is "
+                  "held, waits until all are in sync there, and says what to do next: stop the process, then run the "
+                  "command again, which takes the broker off the list. A broker that is dead already is treated alike. "
+                  "It refuses when fewer brokers than a partition has replicas would be left.\n\n"
+                  "Whenever it ends before, running it again goes on. To keep the broker after all: mq reassign cancel "
+                  "--all, mq broker resume ID.",
        .positionals = broker,
        .flags = withBrokerFlags(
            {{.name = "wait", .value = "SECONDS", .help = "for its replicas to move (default a day)"}, kYes, kDryRun}),

@@ -1,24 +1,12 @@
 #include "cli/client.h"
 
-#include <fcntl.h>
-#include <netdb.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <poll.h>
-#include <sys/socket.h>
-#include <unistd.h>
-
-#include <cerrno>
-#include <cstdlib>
-#include <cstring>
 
 #include "base/address.h"
+#include "cli/connection.h"
 #include "cli/output.h"
 #include "cli/profiles.h"
-#include "version.h"
 #include "wire/api.h"
-#include "wire/api_versions_request.h"
-#include "wire/api_versions_response.h"
 #include "wire/find_coordinator_request.h"
 #include "wire/find_coordinator_response.h"
 #include "wire/framing.h"
@@ -27,168 +15,7 @@
 namespace mq::cli {
 namespace {
 using Clock = std::chrono::steady_clock;
-constexpr uint32_t kAnswerBytesMax = 512u << 20;  // of metadata: a broken peer must not make us allocate more
-
-int millisecondsLeft(Clock::time_point deadline) {
-  auto left = std::chrono::duration_cast<std::chrono::milliseconds>(deadline - Clock::now()).count();
-  return left < 0 ? 0 : static_cast<int>(left) + 1;
-}
 }  // namespace
-
-struct Client::Connection {
-  std::string address;
-  int descriptor = -1;
-  int32_t correlation = 0;
-  std::map<int16_t, wire::VersionRange> versions;
-  Buffer answer;
-  std::chrono::milliseconds timeout;
-  std::string clientId;
-  bool showsRequests = false;
-
-  ~Connection() {
-    if (descriptor >= 0) ::close(descriptor);
-  }
-
-  [[noreturn]] void broken(std::string_view doing, std::string_view reason) const {
-    fail(exitFailed, "{}: {} ({}); is it up, and is this the right address?", address, reason, doing);
-  }
-
-  void wait(short events, Clock::time_point deadline, std::string_view doing) const {
-    for (;;) {
-      pollfd item{descriptor, events, 0};
-      int ready = ::poll(&item, 1, millisecondsLeft(deadline));
-      if (ready > 0) return;
-      if (ready < 0 && errno != EINTR) broken(doing, strerror(errno));
-      if (ready == 0 || Clock::now() >= deadline) broken(doing, fmt::format("no answer within {} ms", timeout.count()));
-    }
-  }
-
-  // True once connected; otherwise *reason says why not.
-  bool connect(std::string* reason) {
-    Result<Address> parsed = Address::parse(address);
-    if (!parsed) fail(exitUsage, "--brokers: {}", parsed.failure().message);
-    addrinfo hints{};
-    hints.ai_socktype = SOCK_STREAM;
-    addrinfo* found = nullptr;
-    if (int error = getaddrinfo(parsed->host.c_str(), std::to_string(parsed->port).c_str(), &hints, &found)) {
-      *reason = gai_strerror(error);
-      return false;
-    }
-    Clock::time_point deadline = Clock::now() + timeout;
-    for (addrinfo* at = found; at && descriptor < 0; at = at->ai_next) {
-      int fd = ::socket(at->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-      if (fd < 0) {
-        *reason = strerror(errno);
-        continue;
-      }
-      int error = ::connect(fd, at->ai_addr, at->ai_addrlen) == 0 ? 0 : errno;
-      if (error == EINPROGRESS) {
-        pollfd item{fd, POLLOUT, 0};
-        int ready = ::poll(&item, 1, millisecondsLeft(deadline));
-        socklen_t size = sizeof error;
-        if (ready <= 0)
-          error = ETIMEDOUT;
-        else
-          getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size);
-      }
-      if (error) {
-        *reason = strerror(error);
-        ::close(fd);
-        continue;
-      }
-      int on = 1;
-      setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-      descriptor = fd;
-    }
-    freeaddrinfo(found);
-    return descriptor >= 0;
-  }
-
-  void sendAll(Bytes bytes, Clock::time_point deadline) {
-    while (!bytes.empty()) {
-      ssize_t sent = ::send(descriptor, bytes.data(), bytes.size(), MSG_NOSIGNAL);
-      if (sent > 0)
-        bytes = bytes.subspan(static_cast<size_t>(sent));
-      else if (sent < 0 && errno == EAGAIN)
-        wait(POLLOUT, deadline, "sending");
-      else if (sent < 0 && errno != EINTR)
-        broken("sending", strerror(errno));
-    }
-  }
-
-  void receiveAll(MutableBytes into, Clock::time_point deadline) {
-    while (!into.empty()) {
-      ssize_t got = ::recv(descriptor, into.data(), into.size(), 0);
-      if (got > 0)
-        into = into.subspan(static_cast<size_t>(got));
-      else if (got == 0)
-        broken("waiting for the answer", "the connection was closed by the broker");
-      else if (errno == EAGAIN)
-        wait(POLLIN, deadline, "waiting for the answer");
-      else if (errno != EINTR)
-        broken("waiting for the answer", strerror(errno));
-    }
-  }
-
-  Bytes exchange(int16_t key, int16_t version, Bytes body) {
-    Clock::time_point deadline = Clock::now() + timeout;
-    wire::RequestHeader header;
-    header.requestApiKey = key;
-    header.requestApiVersion = version;
-    header.correlationId = ++correlation;
-    header.clientId = clientId;
-    if (showsRequests)
-      complain(fmt::format("{}: {} v{}, {} bytes", address, wire::findApi(key)->name, version, body.size()));
-    Buffer frame(4);
-    auto encoded = wire::encodeRequestHeader(header, frame);
-    if (!encoded) fail(exitFailed, "{}", encoded.failure().message);
-    ByteWriter(frame).bytes(body);
-    ByteWriter(frame).patchInt32(0, static_cast<int32_t>(frame.size() - 4));
-    sendAll(frame, deadline);
-
-    uint8_t length[4];
-    receiveAll(length, deadline);
-    uint32_t size = loadBigEndian<uint32_t>(length);
-    if (size < 4 || size > kAnswerBytesMax)
-      broken("reading the answer", "what answers there does not speak Kafka's protocol");
-    // Grown as bytes arrive: the length alone is only a claim.
-    answer.clear();
-    while (answer.size() < size) {
-      size_t piece = std::min<size_t>(size - answer.size(), 1 << 20);
-      answer.resize(answer.size() + piece);
-      receiveAll(MutableBytes(answer).last(piece), deadline);
-    }
-    ByteReader reader(answer);
-    Result<int32_t> id = wire::decodeResponseHeader(key, version, reader);
-    if (!id || *id != correlation) broken("reading the answer", "what answers there does not speak Kafka's protocol");
-    return reader.rest();
-  }
-
-  void learnVersions() {
-    wire::ApiVersionsRequest request;
-    request.clientSoftwareName = "mq";
-    request.clientSoftwareVersion = MQ_VERSION;
-    for (int16_t version = 3;;) {
-      Buffer body;
-      if (auto encoded = wire::encode(request, version, body); !encoded)
-        fail(exitFailed, "{}", encoded.failure().message);
-      ByteReader reader(exchange(wire::ApiVersionsRequest::kApiKey, version, body));
-      Bytes raw = reader.rest();
-      // A broker that does not know our version says so in the shape of version 0.
-      bool refused =
-          raw.size() >= 2 && loadBigEndian<int16_t>(raw.data()) == static_cast<int16_t>(Error::unsupportedVersion);
-      if (refused && version > 0) {
-        version = 0;
-        continue;
-      }
-      ByteReader answerReader(raw);
-      auto response = wire::decode<wire::ApiVersionsResponse>(answerReader, version);
-      if (!response) broken("asking for versions", "what answers there does not speak Kafka's protocol");
-      for (const auto& api : response->apiKeys) versions[api.apiKey] = {api.minVersion, api.maxVersion};
-      return;
-    }
-  }
-};
 
 std::vector<Flag> withBrokerFlags(std::vector<Flag> own) {
   own.push_back({.name = "brokers",
@@ -230,23 +57,27 @@ ClientOptions clientOptions(const Arguments& arguments) {
   ClientOptions options{.brokers = brokerAddresses(findDestination(arguments.text("brokers"), {}).profile.brokers)};
   for (const std::string& property : arguments.all("property"))
     if (property.starts_with("client.id=")) options.clientId = property.substr(property.find('=') + 1);
+  options.security = securityOf(arguments);
+  options.loginFlags = loginFlags(arguments);
   options.showsRequests = arguments.has("verbose") && !arguments.command().flag("verbose")->isForLibrary;
   if (auto ms = arguments.number("request-timeout", 1, 3'600'000)) options.timeout = std::chrono::milliseconds(*ms);
   return options;
 }
 
+std::string ClientOptions::flags() const {
+  return "-b " + shellWord(fmt::format("{}", fmt::join(brokers, ","))) + loginFlags;
+}
+
 Client::Client(ClientOptions options) : options_(std::move(options)) {}
 Client::~Client() = default;
 
-std::string Client::where() const { return current_ ? current_->address : options_.brokers.front(); }
+std::string Client::where() const { return current_ ? current_->address() : options_.brokers.front(); }
 
-std::string Client::suggest(std::string_view words) const {
-  return fmt::format("mq {} -b {}", words, shellWord(fmt::format("{}", fmt::join(options_.brokers, ","))));
-}
+std::string Client::suggest(std::string_view words) const { return fmt::format("mq {} {}", words, options_.flags()); }
 
 std::map<int16_t, wire::VersionRange> Client::versions(int32_t broker) {
   versionOf(wire::kApiVersionsKey, 0, 0, broker);
-  return current_->versions;
+  return current_->versions();
 }
 
 wire::MetadataResponse Client::brokers() {
@@ -254,21 +85,9 @@ wire::MetadataResponse Client::brokers() {
   return metadata(&none);
 }
 
-Client::Connection& Client::open(const std::string& address) {
+Connection& Client::open(const std::string& address) {
   auto& slot = connections_[address];
-  if (slot) return *slot;
-  auto connection = std::make_unique<Connection>();
-  connection->address = address;
-  connection->timeout = options_.timeout;
-  connection->clientId = options_.clientId;
-  connection->showsRequests = options_.showsRequests;
-  std::string reason;
-  if (!connection->connect(&reason)) {
-    connections_.erase(address);
-    fail(exitFailed, "cannot connect to {}: {}", address, reason);
-  }
-  connection->learnVersions();
-  slot = std::move(connection);
+  if (!slot) slot = std::make_unique<Connection>(address, options_);
   return *slot;
 }
 
@@ -287,15 +106,15 @@ int16_t Client::versionOf(int16_t apiKey, int16_t min, int16_t max, int32_t brok
         current_ = &open(address);
         break;
       } catch (const CommandError& error) {
-        if (error.exitCode == exitUsage) throw;
+        if (error.exitCode != exitFailed) throw;
         problems += (problems.empty() ? "" : "; ") + error.message;
       }
     }
     if (!current_ && problems.ends_with('?')) fail(exitFailed, "{} -b HOST:PORT names another", problems);
     if (!current_) fail(exitFailed, "{}; -b HOST:PORT names another broker, 'mq serve' starts one", problems);
   }
-  auto served = current_->versions.find(apiKey);
-  if (served == current_->versions.end()) return -1;
+  auto served = current_->versions().find(apiKey);
+  if (served == current_->versions().end()) return -1;
   int16_t version = std::min(max, served->second.last);
   return version >= std::max(min, served->second.first) ? version : int16_t{-1};
 }
@@ -310,8 +129,12 @@ int16_t Client::connectionTo(int32_t broker, int16_t apiKey, int16_t min, int16_
   return version;
 }
 
-Bytes Client::exchange(int16_t apiKey, int16_t version, const Buffer& body) {
+Bytes Client::exchange(int16_t apiKey, int16_t version, const Buffer& body) try {
   return current_->exchange(apiKey, version, body);
+} catch (const CommandError&) {
+  connections_.erase(where());  // a late answer would be taken for that of the next request
+  current_ = nullptr;
+  throw;
 }
 
 wire::MetadataResponse Client::metadata(const std::vector<std::string>* topics) {
@@ -392,6 +215,10 @@ bool Client::movesOn(const Coordinated& key, Error error, Clock::time_point dead
 std::string describeError(Error error, const std::optional<std::string>& message) {
   std::string_view text = message && !message->empty() ? std::string_view(*message) : meaningOf(error);
   return fmt::format("{} ({} {})", text, kafkaName(error), static_cast<int16_t>(error));
+}
+
+void failOnError(std::string_view what, Error error, const std::optional<std::string>& message) {
+  if (error != Error::none) fail(exitCodeOf(error), "{}: {}", what, describeError(error, message));
 }
 
 }  // namespace mq::cli

@@ -13,16 +13,23 @@
 #include <vector>
 
 #include "cli/command.h"
+#include "cli/security.h"
 #include "wire/codec.h"
 #include "wire/metadata_response.h"
 
 namespace mq::cli {
+
+class Connection;
 
 struct ClientOptions {
   std::vector<std::string> brokers;           // HOST:PORT, tried in order
   std::chrono::milliseconds timeout{10'000};  // of a connection attempt and of one answer, each
   std::string clientId = "mq";
   bool showsRequests = false;  // a line on stderr for each
+  Security security;
+  std::string loginFlags;
+
+  std::string flags() const;  // for a shell: they bring another command to these brokers, as this user
 };
 
 // The flags that every command which talks to a broker has, and their reading.
@@ -32,7 +39,7 @@ std::vector<std::string> brokerAddresses(const std::string& list);  // of "HOST[
 
 class Client {
  public:
-  static constexpr int32_t kAnyBroker = -1;   // the one of the first connection
+  static constexpr int32_t kAnyBroker = -1;   // the one last spoken to, or the first that answers
   static constexpr int32_t kController = -2;  // the broker that Metadata calls the controller
 
   explicit Client(ClientOptions options);
@@ -61,7 +68,7 @@ class Client {
 
   std::map<int16_t, wire::VersionRange> versions(int32_t broker = kAnyBroker);  // all that it serves, by API key
 
-  // Metadata of all topics or of those named. Cached until refresh() for brokers and controller.
+  // Metadata of all topics or of those named. Brokers and controller are remembered from it.
   wire::MetadataResponse metadata(const std::vector<std::string>* topics);
   wire::MetadataResponse brokers();  // the same, of no topic
 
@@ -87,7 +94,6 @@ class Client {
   std::string suggest(std::string_view words) const;
 
  private:
-  struct Connection;
   Connection& open(const std::string& address);
   int16_t connectionTo(int32_t broker, int16_t apiKey, int16_t min, int16_t max);
   using Coordinated = std::pair<Kind, std::string>;
@@ -104,7 +110,9 @@ class Client {
   Connection* current_ = nullptr;
 };
 
-// Topic, partition, broker and Kafka's name and code, in one line.
+// The broker's words, or else ours, with Kafka's name and code.
 std::string describeError(Error error, const std::optional<std::string>& message);
+// Unless it is none: ends the command with "WHAT: " and that, and with the exit code of the error.
+void failOnError(std::string_view what, Error error, const std::optional<std::string>& message = std::nullopt);
 
 }  // namespace mq::cli

@@ -5,6 +5,7 @@
 #include <thread>
 
 #include "cli/admin.h"
+#include "cli/cluster_admin.h"
 #include "cli/commands.h"
 #include "cli/flag_values.h"
 #include "cli/output.h"
@@ -12,9 +13,6 @@
 #include "wire/add_raft_voter_request.h"
 #include "wire/add_raft_voter_response.h"
 #include "wire/api.h"
-#include "wire/describe_quorum_request.h"
-#include "wire/describe_quorum_response.h"
-#include "wire/metadata_request.h"
 #include "wire/remove_raft_voter_request.h"
 #include "wire/remove_raft_voter_response.h"
 
@@ -136,7 +134,7 @@ int runHealth(const Arguments& arguments) {
       health =
           healthOf(Client(options).metadata(nullptr));  // anew: the broker of last time may be the one that is gone
     } catch (const CommandError& error) {
-      if (!waits) throw;
+      if (!waits || error.exitCode != exitFailed) throw;  // waiting mends no password
       health.unreachable = error.message;
     }
     const bool ends = !waits || (health.isWell() && endsWhenWell) || Clock::now() >= deadline;
@@ -151,53 +149,32 @@ int runHealth(const Arguments& arguments) {
 
 // --- the quorum
 
-struct Quorum {
-  wire::DescribeQuorumResponse response;
-  const wire::DescribeQuorumResponse::PartitionData* state = nullptr;
-
-  const wire::DescribeQuorumResponse::ReplicaState* find(int32_t id) const {
-    for (auto* list : {&state->currentVoters, &state->observers})
-      for (const auto& replica : *list)
-        if (replica.replicaId == id) return &replica;
-    return nullptr;
-  }
-};
-
-Quorum readQuorum(Client& client) {
-  wire::DescribeQuorumRequest request;
-  auto& topic = request.topics.emplace_back();
-  topic.topicName = "__cluster_metadata";
-  topic.partitions.emplace_back();
-  Quorum quorum{.response = client.call(request)};
-  if (quorum.response.errorCode != Error::none)
-    fail(exitFailed, "{}: {}", client.where(), describeError(quorum.response.errorCode, quorum.response.errorMessage));
-  if (quorum.response.topics.empty() || quorum.response.topics[0].partitions.empty())
-    fail(exitFailed, "{} tells nothing of its quorum", client.where());
-  quorum.state = &quorum.response.topics[0].partitions[0];
-  if (quorum.state->errorCode != Error::none)
-    fail(exitFailed, "{}: {}", client.where(), describeError(quorum.state->errorCode, quorum.state->errorMessage));
-  return quorum;
+const wire::DescribeQuorumResponse::ReplicaState* findNode(const Quorum& quorum, int32_t id) {
+  for (auto* list : {&quorum.currentVoters, &quorum.observers})
+    for (const auto& replica : *list)
+      if (replica.replicaId == id) return &replica;
+  return nullptr;
 }
 
 int runQuorum(const Arguments& arguments) {
   Client client(clientOptions(arguments));
-  Quorum quorum = readQuorum(client);
+  Quorum quorum = describeQuorum(client);
   Output out;
   if (isForPeople(arguments))
-    out.write(fmt::format("leader {}, term {}, {} entries committed\n", quorum.state->leaderId,
-                          quorum.state->leaderEpoch, quorum.state->highWatermark));
+    out.write(fmt::format("leader {}, term {}, {} entries committed\n", quorum.leaderId, quorum.leaderEpoch,
+                          quorum.highWatermark));
   Table table({"NODE", "ROLE", "LAG", "DIRECTORY"}, {true, false, true, false});
   auto rows = [&](const auto& replicas, const char* role) {
     for (const auto& replica : replicas) {
       std::string lag = replica.logEndOffset < 0
                             ? "?"
-                            : std::to_string(std::max<int64_t>(0, quorum.state->highWatermark - replica.logEndOffset));
-      table.row({std::to_string(replica.replicaId), replica.replicaId == quorum.state->leaderId ? "leader" : role, lag,
+                            : std::to_string(std::max<int64_t>(0, quorum.highWatermark - replica.logEndOffset));
+      table.row({std::to_string(replica.replicaId), replica.replicaId == quorum.leaderId ? "leader" : role, lag,
                  replica.replicaDirectoryId.toString()});
     }
   };
-  rows(quorum.state->currentVoters, "voter");
-  rows(quorum.state->observers, "observer");
+  rows(quorum.currentVoters, "voter");
+  rows(quorum.observers, "observer");
   table.print(out, arguments);
   out.flush();
   return exitDone;
@@ -206,8 +183,8 @@ int runQuorum(const Arguments& arguments) {
 int changeQuorum(const Arguments& arguments, bool joins) {
   Client client(clientOptions(arguments));
   const int32_t id = nodeIdOf(arguments);
-  Quorum quorum = readQuorum(client);
-  const auto* replica = quorum.find(id);
+  Quorum quorum = describeQuorum(client);
+  const auto* replica = findNode(quorum, id);
   if (!replica)
     fail(exitNotFound, "node {} does not have the metadata log: start it with --controllers; see: {}", id,
          client.suggest("cluster quorum"));
@@ -277,8 +254,7 @@ std::vector<Command> clusterCommands() {
       {.path = "cluster join",
        .summary = "Let a node vote on the metadata",
        .details = "The node runs already and has the metadata log, as an observer (mq cluster quorum): one that was "
-                  "added with "
-                  "--controllers, or a voter that has lost its data directory.",
+                  "added with --controllers, or a voter that has lost its data directory.",
        .positionals = node,
        .flags = withBrokerFlags({kDryRun}),
        .examples = {{"mq cluster join 2", "after node 2 has got a new disk"}},

@@ -45,9 +45,9 @@ void holdStandardDescriptors() {
   std::vector<std::string_view> names;
   for (const Command* command : commandsBelow(path)) names.push_back(command->name());
   std::string_view near = nearest(word, names);
-  std::string prefix = path.empty() ? "mq" : fmt::format("mq {}", path);
-  if (!near.empty()) fail(exitUsage, "there is no '{} {}'; did you mean '{} {}'?", prefix, word, prefix, near);
-  fail(exitUsage, "there is no '{} {}'; '{} --help' lists what there is", prefix, word, prefix);
+  const std::string above = path.empty() ? "" : fmt::format("{} ", path);
+  if (!near.empty()) fail(exitUsage, "there is no command '{0}{1}'; did you mean 'mq {0}{2}'?", above, word, near);
+  fail(exitUsage, "there is no command '{0}{1}'; 'mq {0}--help' lists what there is", above, word);
 }
 }  // namespace
 
@@ -285,6 +285,9 @@ int runCommandLine(int argc, char** argv) {
     return error.exitCode;
   } catch (const kj::Exception& error) {
     complain(error.getDescription().cStr());
+    return exitFailed;
+  } catch (const std::out_of_range& error) {  // of at(), into an answer
+    complain(fmt::format("an answer lacks what was asked for ({})", error.what()));
     return exitFailed;
   } catch (const std::system_error& error) {  // of std::filesystem, and of fmt where stderr takes nothing
     if (error.code() == std::errc::broken_pipe) return exitPipe;

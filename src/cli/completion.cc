@@ -64,7 +64,7 @@ std::vector<std::string> liveNames(Arguments& typed, bool ofTopics) {
   const itimerval budget{.it_value = {.tv_usec = kBudgetMicroseconds}}, off{};
   setitimer(ITIMER_REAL, &budget, nullptr);
   KJ_DEFER(setitimer(ITIMER_REAL, &off, nullptr));
-  applyDestination(typed);
+  applyDestination(typed, /*mayAsk=*/false);
   Client client(clientOptions(typed));
   std::vector<std::string> names;
   if (ofTopics) {
@@ -130,6 +130,11 @@ class Completer {
 
   void take(const std::string& value) {
     if (open_->name == "brokers" || open_->name == "profile") typed_.set(open_->name, {value});
+    if (open_->name == "property" && isSecurityProperty(value)) {
+      auto properties = typed_.all("property");
+      properties.push_back(value);
+      typed_.set("property", properties);
+    }
     open_ = nullptr;
   }
 

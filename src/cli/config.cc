@@ -1,37 +1,27 @@
 // `mq config ...`: settings of topics and brokers, with where each value comes from.
 #include <algorithm>
-#include <sstream>
 
 #include "cli/admin.h"
 #include "cli/commands.h"
+#include "cli/config_admin.h"
 #include "cli/output.h"
 #include "cli/small_files.h"
 #include "config/broker_settings.h"
 #include "config/topic_settings.h"
-#include "wire/describe_configs_request.h"
-#include "wire/describe_configs_response.h"
-#include "wire/incremental_alter_configs_request.h"
-#include "wire/incremental_alter_configs_response.h"
 
 namespace mq::cli {
 namespace {
 
-struct Resource {
-  int8_t type = kBrokerResource;
-  std::string name;  // topic, node id, or empty: the default of all brokers
-  std::string flags() const {
-    return type == kTopicResource ? "-t " + name : name.empty() ? "--all-brokers" : "--broker " + name;
-  }
-  // Of the values that are set on this one itself.
-  config::Source ownSource() const {
-    if (type == kTopicResource) return config::Source::dynamicTopic;
-    return name.empty() ? config::Source::dynamicDefaultBroker : config::Source::dynamicBroker;
-  }
-  std::string describe() const {
-    if (type == kTopicResource) return fmt::format("topic '{}'", name);
-    return name.empty() ? "all brokers" : fmt::format("broker {}", name);
-  }
-};
+std::string flagsOf(const Resource& resource) {
+  if (resource.type == kTopicResource) return "-t " + resource.name;
+  return resource.name.empty() ? "--all-brokers" : "--broker " + resource.name;
+}
+
+// Of the values that are set on this one itself.
+config::Source ownSourceOf(const Resource& resource) {
+  if (resource.type == kTopicResource) return config::Source::dynamicTopic;
+  return resource.name.empty() ? config::Source::dynamicDefaultBroker : config::Source::dynamicBroker;
+}
 
 std::vector<Flag> withResourceFlags(std::vector<Flag> own) {
   own.push_back({.name = "topic", .shortNames = "t", .value = "TOPIC", .help = "of this topic"});
@@ -52,29 +42,6 @@ Resource resourceOf(const Arguments& arguments, Client& client) {
   return {kBrokerResource, std::to_string(metadata.brokers[0].nodeId)};
 }
 
-wire::DescribeConfigsResponse::DescribeConfigsResult describe(Client& client, const Resource& resource,
-                                                              std::optional<std::vector<std::string>> keys) {
-  wire::DescribeConfigsRequest request;
-  auto& row = request.resources.emplace_back();
-  row.resourceType = resource.type;
-  row.resourceName = resource.name;
-  row.configurationKeys = std::move(keys);
-  request.includeSynonyms = true;
-  request.includeDocumentation = true;
-  // A broker's own settings are known to that broker only.
-  int32_t broker = resource.type == kBrokerResource && !resource.name.empty()
-                       ? static_cast<int32_t>(std::stol(resource.name))
-                       : Client::kAnyBroker;
-  auto response = client.call(request, broker);
-  if (response.results.empty()) fail(exitFailed, "{} gave no answer for {}", client.where(), resource.describe());
-  auto& result = response.results[0];
-  if (result.errorCode != Error::none)
-    fail(exitCodeOf(result.errorCode), "{}: {}", resource.describe(),
-         describeError(result.errorCode, result.errorMessage));
-  std::sort(result.configs.begin(), result.configs.end(), [](auto& a, auto& b) { return a.name < b.name; });
-  return result;
-}
-
 std::string sourceName(int8_t source) {
   return source >= 1 && source <= 5 ? std::string(config::nameOf(static_cast<config::Source>(source)))
                                     : fmt::format("source {}", source);
@@ -83,14 +50,14 @@ std::string sourceName(int8_t source) {
 int runGet(const Arguments& arguments) {
   Client client(clientOptions(arguments));
   Resource resource = resourceOf(arguments, client);
-  auto result = describe(client, resource, arguments.positionals());
+  auto result = describeSettings(client, resource, arguments.positionals());
   Output out;
   int exitCode = exitDone;
   for (const std::string& key : arguments.positionals()) {
     auto found = std::find_if(result.configs.begin(), result.configs.end(), [&](auto& c) { return c.name == key; });
     if (found == result.configs.end()) {
       complain(fmt::format("{} has no setting '{}'; see: {}", resource.describe(), key,
-                           client.suggest("config list " + resource.flags())));
+                           client.suggest("config list " + flagsOf(resource))));
       exitCode = exitNotFound;
     } else {
       out.write(found->value.value_or("") + "\n");
@@ -103,7 +70,7 @@ int runGet(const Arguments& arguments) {
 int runList(const Arguments& arguments) {
   Client client(clientOptions(arguments));
   Resource resource = resourceOf(arguments, client);
-  auto result = describe(client, resource, std::nullopt);
+  auto result = describeSettings(client, resource, std::nullopt);
   Table table({"KEY", "VALUE", "FROM"});
   for (const auto& config : result.configs) {
     if (arguments.has("changed") && config.configSource == 5) continue;
@@ -113,48 +80,27 @@ int runList(const Arguments& arguments) {
   return printTable(table, arguments);
 }
 
-int change(const Arguments& arguments, const std::vector<std::string>& assignments,
-           const std::vector<std::string>& unset) {
+int change(const Arguments& arguments, const SettingChanges& changes) {
+  if (changes.empty()) fail(exitUsage, "nothing to set: give KEY=VALUE or -d KEY");
   Client client(clientOptions(arguments));
-  Resource resource = resourceOf(arguments, client);
-  wire::IncrementalAlterConfigsRequest request;
-  request.validateOnly = arguments.has("dry-run");
-  auto& row = request.resources.emplace_back();
-  row.resourceType = resource.type;
-  row.resourceName = resource.name;
-  for (const std::string& text : assignments) {
-    auto [key, value] = keyValue(text, "mq config set");
-    row.configs.push_back({.name = key, .configOperation = 0, .value = value, .unknownTags = {}});
-  }
-  for (const std::string& key : unset) {
-    row.configs.push_back({.name = key, .configOperation = 1, .value = std::nullopt, .unknownTags = {}});
-  }
-  if (row.configs.empty()) fail(exitUsage, "nothing to set: give KEY=VALUE or -d KEY");
-  auto response = client.call(request, Client::kController);
-  Outcome outcome;
-  Output out;
-  for (const auto& result : response.responses) {
-    outcome.add(resource.describe(), result.errorCode, result.errorMessage);
-    if (result.errorCode != Error::none) continue;
-    std::string verb = request.validateOnly ? "would set" : "set";
-    for (const std::string& text : assignments) out.write(fmt::format("{} {} {}\n", verb, resource.describe(), text));
-    for (const std::string& key : unset)
-      out.write(fmt::format("{} {} {} to its default\n", verb, resource.describe(), key));
-  }
-  out.flush();
-  return outcome.exitCode();
+  const Resource resource = resourceOf(arguments, client);
+  changeSettings(client, resource, changes, arguments.has("dry-run"));
+  printChanges(resource.describe(), changes, arguments.has("dry-run"));
+  return exitDone;
 }
 
-int runSet(const Arguments& arguments) { return change(arguments, arguments.positionals(), arguments.all("delete")); }
-int runUnset(const Arguments& arguments) { return change(arguments, {}, arguments.positionals()); }
+int runSet(const Arguments& arguments) {
+  return change(arguments, settingChanges(arguments.positionals(), arguments.all("delete")));
+}
+int runUnset(const Arguments& arguments) { return change(arguments, settingChanges({}, arguments.positionals())); }
 
 int runExport(const Arguments& arguments) {
   Client client(clientOptions(arguments));
   Resource resource = resourceOf(arguments, client);
-  auto result = describe(client, resource, std::nullopt);
+  auto result = describeSettings(client, resource, std::nullopt);
   Output out;
   for (const auto& config : result.configs) {
-    if (!arguments.has("all") && config.configSource != static_cast<int8_t>(resource.ownSource())) continue;
+    if (!arguments.has("all") && config.configSource != static_cast<int8_t>(ownSourceOf(resource))) continue;
     out.write(config.isSensitive || !config.value ? fmt::format("# {} is not told\n", config.name)
                                                   : fmt::format("{}={}\n", config.name, *config.value));
   }
@@ -162,35 +108,23 @@ int runExport(const Arguments& arguments) {
   return exitDone;
 }
 
-std::vector<std::string> readAssignments(const std::string& path) {
-  std::istringstream text(readSmallFile(path));
-  std::vector<std::string> lines;
-  size_t number = 1;
-  for (std::string line; std::getline(text, line); ++number) {
-    if (line.ends_with('\r')) line.pop_back();
-    if (line.empty() || line.starts_with('#')) continue;
-    keyValue(line, fmt::format("{}:{}: a line", path, number));
-    lines.push_back(line);
-  }
-  return lines;
-}
+SettingChanges readAssignments(const std::string& path) { return parseSettingLines(readSmallFile(path), path); }
 
 int runImport(const Arguments& arguments) {
   auto assignments = readAssignments(*arguments.positional(0));
-  return assignments.empty() ? printLine("nothing to set") : change(arguments, assignments, {});
+  return assignments.empty() ? printLine("nothing to set") : change(arguments, assignments);
 }
 
 int runDiff(const Arguments& arguments) {
   auto assignments = readAssignments(*arguments.positional(0));
   Client client(clientOptions(arguments));
-  auto result = describe(client, resourceOf(arguments, client), std::nullopt);
+  auto result = describeSettings(client, resourceOf(arguments, client), std::nullopt);
   Table table({"KEY", "IN FORCE", "IN FILE"});
   bool differs = false;
-  for (const std::string& text : assignments) {
-    auto [key, value] = keyValue(text, "a line");
+  for (const auto& [key, value] : assignments) {
     auto found = std::ranges::find_if(result.configs, [&](const auto& config) { return config.name == key; });
     if (found != result.configs.end() && (found->isSensitive || found->value == value)) continue;
-    table.row({key, found == result.configs.end() ? "-" : found->value.value_or("-"), value});
+    table.row({key, found == result.configs.end() ? "-" : found->value.value_or("-"), *value});
     differs = true;
   }
   if (differs) printTable(table, arguments);
@@ -230,13 +164,11 @@ int runExplain(const Arguments& arguments) {
                                       ? "a setting of brokers; can be changed while they run"
                                       : "a setting of brokers; fixed at start"));
   if (topic && !row->broker.empty()) out.write(fmt::format("  the broker's default: {}\n", row->broker));
-  if (topic && !arguments.has("topic")) {
-    out.flush();
-    return exitDone;
-  }
+  out.flush();
+  if (topic && !arguments.has("topic")) return exitDone;
   Client client(clientOptions(arguments));
   Resource resource = resourceOf(arguments, client);
-  auto result = describe(client, resource, std::vector<std::string>{std::string(row->name)});
+  auto result = describeSettings(client, resource, std::vector<std::string>{std::string(row->name)});
   for (const auto& config : result.configs) {
     if (config.name != row->name) continue;
     out.write(fmt::format("  in force for {}: {} ({})\n", resource.describe(),

@@ -78,11 +78,9 @@ bool usesLibrary(const Arguments& arguments, const Reading& reading) {
     if (needsBatches) fail(exitUsage, "in a group, --control and the fields of batches need --protocol consumer");
     return true;
   }
-  const bool isAskedFor = arguments.has("property") || (arguments.has("rack") && isClassic);
+  const bool isAskedFor =
+      !std::ranges::all_of(arguments.all("property"), isSecurityProperty) || (arguments.has("rack") && isClassic);
   if (isClassic && !needsBatches && !arguments.has("tail") && arguments.text("order") != "time") return isAskedFor;
-  if (isAskedFor && propertyOf(makeConf(arguments, {}).get(), "security.protocol") != "plaintext")
-    fail(exitUsage,
-         "--tail, --order time, --control, fields of batches and --protocol consumer speak neither TLS nor SASL");
   if (isAskedFor && !arguments.has("quiet"))
     complain("librdkafka cannot read in this way, so its properties and --rack are not used");
   return false;

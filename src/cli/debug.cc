@@ -11,12 +11,11 @@
 #include "base/address.h"
 #include "cli/admin.h"
 #include "cli/commands.h"
+#include "cli/config_admin.h"
 #include "cli/group_admin.h"
 #include "cli/output.h"
 #include "cli/secrets.h"
 #include "cli/small_files.h"
-#include "wire/describe_configs_request.h"
-#include "wire/describe_configs_response.h"
 
 namespace mq::cli {
 namespace {
@@ -26,18 +25,9 @@ constexpr size_t kPartBytesMax = 64 << 20;
 constexpr size_t kDescribedMax = 200;  // topics, and groups
 
 Address httpAddressOf(Client& client, int32_t broker) {
-  wire::DescribeConfigsRequest request;
-  request.resources.push_back({.resourceType = kBrokerResource,
-                               .resourceName = std::to_string(broker),
-                               .configurationKeys = std::vector<std::string>{"http.listen"}});
-  const auto response = client.call(request, broker);
-  for (const auto& result : response.results) {
-    for (const auto& config : result.configs) {
-      // Its own host may be 0.0.0.0; we know one that leads there.
-      if (auto listening = Address::parse(config.value.value_or("")))
-        return {Address::parse(client.where())->host, listening->port};
-    }
-  }
+  // Its own host may be 0.0.0.0; we know one that leads there.
+  if (auto listening = Address::parse(brokerSetting(client, broker, "http.listen").value_or("")))
+    return {Address::parse(client.where())->host, listening->port};
   fail(exitNotFound, "broker {} serves no metrics: start it with --http-listen HOST:PORT", broker);
 }
 
@@ -133,14 +123,16 @@ void addMachine(Bundle& bundle, const Arguments& arguments) {
 void addCluster(Bundle& bundle, const ClientOptions& options) {
   Client client(options);
   const auto metadata = client.metadata(nullptr);
-  const std::string where =
-      fmt::format("-b {} --request-timeout {}", shellWord(client.where()), options.timeout.count());
+  const std::string where = fmt::format("-b {}{} --request-timeout {}", shellWord(client.where()), options.loginFlags,
+                                        options.timeout.count());
+  // Not in their arguments, which every user can read.
+  if (const auto& password = options.security.password) ::setenv(kPasswordVariable, password->c_str(), 1);
   auto ask = [&](const std::string& name, std::string_view words, std::string_view names = "") {
     return bundle.run(name + ".txt", fmt::format("{} {} {}{}", self(), words, where, names));
   };
   ask("doctor", "doctor");
   for (const char* words : {"cluster info", "cluster health", "cluster quorum", "cluster features", "broker list",
-                            "reassign status", "cluster api-versions"})
+                            "broker disks", "reassign status", "cluster events", "cluster api-versions"})
     ask("cluster", words);
   for (const auto& broker : metadata.brokers) {
     if (ask(fmt::format("broker-{}-config", broker.nodeId),
@@ -166,12 +158,12 @@ int runBundle(const Arguments& arguments) {
   if (path != "-" && fs::exists(path)) fail(exitConflict, "{} exists; -o FILE names another", path);
   Bundle bundle;
   addMachine(bundle, arguments);
-  std::string missing;
+  std::optional<CommandError> missing;
   try {
     addCluster(bundle, options);
   } catch (const CommandError& error) {
-    missing = error.message;
-    bundle.add("cluster.txt", missing + "\n");
+    missing = error;
+    bundle.add("cluster.txt", error.message + "\n");
   }
   Output out;
   if (path == "-") {
@@ -181,7 +173,9 @@ int runBundle(const Arguments& arguments) {
     out.write(path + "\n");
   }
   out.flush();
-  if (!missing.empty()) fail(exitUnhealthy, "the bundle is written, but incomplete: {}", missing);
+  if (missing)
+    fail(missing->exitCode == exitDenied ? exitDenied : exitUnhealthy, "the bundle is written, but incomplete: {}",
+         missing->message);
   return exitDone;
 }
 

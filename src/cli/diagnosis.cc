@@ -45,7 +45,7 @@ class Doctor {
   void warning(std::string check, std::string what, std::vector<std::string> items, std::string todo) {
     warnings_.push_back({false, std::move(check), std::move(what), std::move(items), std::move(todo)});
   }
-  std::string command(std::string_view words) const { return fmt::format("mq {} -b {}", words, facts_.bootstrap); }
+  std::string suggest(std::string_view words) const { return fmt::format("mq {} {}", words, facts_.flags); }
 
   // --- the quorum
 
@@ -62,7 +62,7 @@ class Doctor {
       if (voter.id == quorum.leader) continue;
       if (voter.heardAt < 0 || quorum.leaderNow - voter.heardAt > kSilentMs) {
         leave = fmt::format("start them; if node {} is gone for good: {}", voter.id,
-                            command(fmt::format("cluster leave {}", voter.id)));
+                            suggest(fmt::format("cluster leave {}", voter.id)));
         away.push_back(voter.heardAt < 0
                            ? fmt::format("node {}: never heard of by node {}, which leads", voter.id, quorum.leader)
                            : fmt::format("node {}: silent for {}", voter.id,
@@ -70,7 +70,7 @@ class Doctor {
       } else if (quorum.highWatermark - voter.logEnd > kLagEntries) {
         warning("voter-behind",
                 fmt::format("voter {} lacks {} entries of the metadata", voter.id, quorum.highWatermark - voter.logEnd),
-                {}, "it is catching up, or its disk is slow: " + command("cluster quorum"));
+                {}, "it is catching up, or its disk is slow: " + suggest("cluster quorum"));
       }
     }
     const size_t voters = quorum.voters.size(), needed = voters / 2 + 1, present = voters - away.size();
@@ -128,7 +128,7 @@ class Doctor {
       }
       if (node.isDrained)
         warning("broker-drained", fmt::format("broker {} is drained: it leads nothing that another can lead", node.id),
-                {}, "when its work is done: " + command(fmt::format("broker resume {}", node.id)));
+                {}, "when its work is done: " + suggest(fmt::format("broker resume {}", node.id)));
     }
   }
 
@@ -144,7 +144,7 @@ class Doctor {
     }
     if (!items.empty())
       warning("versions-mixed", "brokers run different versions of mq", std::move(items),
-              "finish the upgrade; what each supports: " + command("cluster features"));
+              "finish the upgrade; what each supports: " + suggest("cluster features"));
   }
 
   void directories() {
@@ -221,28 +221,25 @@ class Doctor {
       }
     }
     if (!offline.empty())
-      problem("partitions-offline",
-              fmt::format("{} partitions have no leader: they take and give nothing", offline.size()),
-              std::move(offline),
-              wanted.empty()
-                  ? fmt::format("only with the loss of what the elected one lacks: {}",
-                                command(fmt::format("leader elect {} --unclean", anyOffline)))
-                  : fmt::format(
-                        "start broker {}; if it is gone for good, only with the loss of what the elected one lacks: {}",
-                        fmt::join(wanted, " or "), command(fmt::format("leader elect {} --unclean", anyOffline))));
+      problem(
+          "partitions-offline", fmt::format("{} partitions have no leader: they take and give nothing", offline.size()),
+          std::move(offline),
+          (wanted.empty() ? "" : fmt::format("start broker {}; if it is gone for good, ", fmt::join(wanted, " or "))) +
+              "only with the loss of what the elected one lacks: " +
+              suggest(fmt::format("leader elect {} --unclean", anyOffline)));
     if (!refusing.empty())
       problem("partitions-under-min-isr",
               fmt::format("{} partitions refuse acks=all: fewer replicas than min.insync.replicas are in sync",
                           refusing.size()),
-              std::move(refusing), "start the brokers that are away: " + command("cluster health --wait 60"));
+              std::move(refusing), "start the brokers that are away: " + suggest("cluster health --wait 60"));
     if (!lacking.empty())
       warning(
           "partitions-under-replicated", fmt::format("{} partitions lack replicas", lacking.size()), std::move(lacking),
-          "start the brokers that are away; those that are behind catch up: " + command("cluster health --wait 60"));
+          "start the brokers that are away; those that are behind catch up: " + suggest("cluster health --wait 60"));
     if (!away.empty())
       warning("leaders-not-preferred",
               fmt::format("{} partitions are led by another broker than they should be", away.size()), std::move(away),
-              "it is put right every few minutes, or now: " + command("leader balance"));
+              "it is put right every few minutes, or now: " + suggest("leader balance"));
   }
 
   // --- topics
@@ -270,8 +267,8 @@ class Doctor {
       }
     }
     auto widen = [&](const std::string& names) {
-      return command(fmt::format("reassign plan{} --replicas {}", names, std::min(brokers, kInternalReplicas))) +
-             " | " + command("reassign apply");
+      return suggest(fmt::format("reassign plan{} --replicas {}", names, std::min(brokers, kInternalReplicas))) +
+             " | " + suggest("reassign apply");
     };
     if (!internal.empty())
       warning("internal-replicas", "groups or transactions would be lost, or stand still, with a broker",
@@ -283,7 +280,7 @@ class Doctor {
           single, "give them more; the first: " + widen(" " + single.front()));
     if (!strict.empty())
       warning("min-isr-is-all", fmt::format("{} topics refuse acks=all as soon as one broker is away", strict.size()),
-              std::move(strict), "ask for less than there are; the first: " + command(loosen));
+              std::move(strict), "ask for less than there are; the first: " + suggest(loosen));
   }
 
   const Facts& facts_;

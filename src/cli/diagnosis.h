@@ -63,7 +63,7 @@ struct QuorumFacts {
 };
 
 struct Facts {
-  std::string bootstrap;  // what -b takes to come here again
+  std::string flags;  // that bring a command here again: "-b HOST:PORT"
   std::vector<NodeFacts> nodes;
   std::optional<QuorumFacts> quorum;
   std::string noQuorum;  // why there is none

@@ -4,23 +4,18 @@
 
 #include "base/address.h"
 #include "cli/admin.h"
+#include "cli/cluster_admin.h"
 #include "cli/commands.h"
+#include "cli/config_admin.h"
 #include "cli/diagnosis.h"
 #include "cli/json_record.h"
 #include "cli/output.h"
 #include "wire/api_versions_request.h"
 #include "wire/api_versions_response.h"
-#include "wire/describe_cluster_request.h"
-#include "wire/describe_cluster_response.h"
 #include "wire/describe_configs_request.h"
 #include "wire/describe_configs_response.h"
-#include "wire/describe_log_dirs_request.h"
-#include "wire/describe_log_dirs_response.h"
-#include "wire/describe_quorum_request.h"
-#include "wire/describe_quorum_response.h"
 #include "wire/describe_topic_partitions_request.h"
 #include "wire/describe_topic_partitions_response.h"
-#include "wire/metadata_request.h"
 
 namespace mq::cli {
 namespace {
@@ -40,8 +35,10 @@ std::optional<std::string> problemOf(Fn ask) {
   return std::nullopt;
 }
 
-void lookAt(NodeFacts& node, std::chrono::milliseconds limit) {
-  Client client({.brokers = {node.address}, .timeout = std::min(limit, kNodeWithin)});
+void lookAt(NodeFacts& node, ClientOptions options) {
+  options.brokers = {node.address};
+  options.timeout = std::min(options.timeout, kNodeWithin);
+  Client client(options);
   node.unreachable = problemOf([&] {
     wire::ApiVersionsRequest request;
     request.clientSoftwareName = "mq";
@@ -65,46 +62,24 @@ void lookAt(NodeFacts& node, std::chrono::milliseconds limit) {
     for (const auto& row : client.call(request).results)
       node.directories.push_back({row.logDir, row.errorCode, row.totalBytes, row.usableBytes});
   });
-  std::ignore = problemOf([&] {
-    wire::DescribeConfigsRequest request;
-    auto& row = request.resources.emplace_back();
-    row.resourceType = kBrokerResource;
-    row.resourceName = std::to_string(node.id);
-    row.configurationKeys = std::vector<std::string>{"broker.drained"};
-    for (const auto& result : client.call(request).results)
-      for (const auto& config : result.configs)
-        node.isDrained |= config.name == "broker.drained" && config.value == "true";
-  });
+  std::ignore = problemOf([&] { node.isDrained = brokerSetting(client, node.id, kDrained) == "true"; });
 }
 
-void lookAtQuorum(const ClientOptions& options, Facts& facts) {
+void lookAtQuorum(const ClientOptions& options, Facts& facts) try {
   Client client(options);  // of its own: without a quorum the answer may come too late, or never
-  auto problem = problemOf([&] {
-    wire::DescribeQuorumRequest request;
-    auto& topic = request.topics.emplace_back();
-    topic.topicName = "__cluster_metadata";
-    topic.partitions.emplace_back();
-    QuorumFacts quorum{.asked = wallClockMs()};
-    auto answer = client.call(request);
-    quorum.answered = wallClockMs();
-    if (answer.errorCode != Error::none) {
-      facts.noQuorum = describeError(answer.errorCode, answer.errorMessage);
-      return;
-    }
-    if (answer.topics.empty() || answer.topics[0].partitions.empty()) {
-      facts.noQuorum = "the answer is empty";
-      return;
-    }
-    const auto& state = answer.topics[0].partitions[0];
-    quorum.leader = state.leaderId;
-    quorum.highWatermark = state.highWatermark;
-    for (const auto& voter : state.currentVoters) {
-      quorum.voters.push_back({voter.replicaId, voter.logEndOffset, voter.lastFetchTimestamp});
-      if (voter.replicaId == state.leaderId) quorum.leaderNow = voter.lastFetchTimestamp;
-    }
-    facts.quorum = std::move(quorum);
-  });
-  if (problem) facts.noQuorum = *problem;
+  QuorumFacts quorum{.asked = wallClockMs()};
+  const Quorum state = describeQuorum(client);
+  quorum.answered = wallClockMs();
+  quorum.leader = state.leaderId;
+  quorum.highWatermark = state.highWatermark;
+  for (const auto& voter : state.currentVoters) {
+    quorum.voters.push_back({voter.replicaId, voter.logEndOffset, voter.lastFetchTimestamp});
+    if (voter.replicaId == state.leaderId) quorum.leaderNow = voter.lastFetchTimestamp;
+  }
+  facts.quorum = std::move(quorum);
+} catch (const CommandError& error) {
+  if (error.exitCode == exitDenied) throw;  // which says nothing about the quorum
+  facts.noQuorum = error.message;
 }
 
 void lookAtTopics(Client& client, Facts& facts) {
@@ -186,18 +161,13 @@ int runDoctor(const Arguments& arguments) {
   const ClientOptions options = clientOptions(arguments);
   Client client(options);
   Facts facts;
-  facts.bootstrap = shellWord(fmt::format("{}", fmt::join(options.brokers, ",")));
-  wire::DescribeClusterRequest request;
-  request.includeFencedBrokers = true;
-  auto cluster = client.call(request);
-  if (cluster.errorCode != Error::none)
-    fail(exitCodeOf(cluster.errorCode), "{}: {}", client.where(),
-         describeError(cluster.errorCode, cluster.errorMessage));
+  facts.flags = options.flags();
+  const auto cluster = describeCluster(client);
   for (const auto& broker : cluster.brokers) {
     facts.nodes.push_back({.id = broker.brokerId,
                            .address = Address{broker.host, static_cast<uint16_t>(broker.port)}.toString(),
                            .isFenced = broker.isFenced});
-    lookAt(facts.nodes.back(), options.timeout);
+    lookAt(facts.nodes.back(), options);
   }
   lookAtQuorum(options, facts);
   lookAtTopics(client, facts);
@@ -226,10 +196,8 @@ Command doctorCommand() {
           .summary = "Look at a cluster from here, and say what is wrong and what to do",
           .details =
               "First what clients are told there, and whether they can follow it from this machine; then what does not "
-              "work "
-              "(PROBLEM), "
-              "or is not as it should be (warning): controllers, brokers, disks, partitions, topics, clocks, versions. "
-              "Changes nothing. Exits with 10 when there is a problem; warnings alone exit with 0.",
+              "work (PROBLEM), or is not as it should be (warning): controllers, brokers, disks, partitions, topics, "
+              "clocks, versions. Changes nothing. Exits with 10 when there is a problem; warnings alone exit with 0.",
           .flags = withBrokerFlags({kJson}),
           .examples = {{"mq doctor -b broker.example.org:9092", "why can no client work with it?"}},
           .run = runDoctor};

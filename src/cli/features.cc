@@ -38,7 +38,7 @@ int runFeatures(const Arguments& arguments) {
   };
   std::map<std::string, Row> rows;
   std::vector<int32_t> silent;
-  for (const auto& broker : client.metadata(nullptr).brokers) {
+  for (const auto& broker : client.brokers().brokers) {
     try {
       auto answer = versionsOf(client, broker.nodeId);
       for (const auto& feature : answer.finalizedFeatures)

@@ -353,6 +353,7 @@ bool Fetcher::tryClient(const std::function<void(Client&)>& call) {
     call(client_ ? *client_ : client_.emplace(options_.client));
     return true;
   } catch (const CommandError& error) {
+    if (error.exitCode == exitDenied) throw;
     trouble_ = {exitFailed, error.message};
     client_.reset();  // half an answer may be left in a connection
     std::ranges::rotate(options_.client.brokers, options_.client.brokers.begin() + 1);

@@ -94,9 +94,8 @@ void sortView(GroupView& view) {
 }  // namespace
 
 std::vector<ListedGroup> listGroups(Client& client) {
-  static const std::vector<std::string> none;
   std::vector<ListedGroup> groups;
-  for (const auto& broker : client.metadata(&none).brokers) {
+  for (const auto& broker : client.brokers().brokers) {
     // Each lists those that it coordinates.
     auto response = client.call(wire::ListGroupsRequest{}, broker.nodeId);
     if (response.errorCode != Error::none) {

@@ -45,7 +45,7 @@ struct Wanted {
   int64_t end;
 };
 
-// Fills what the answer tells; returns those of which it had no whole batch header.
+// `wanted` is sorted. Fills what the answer tells; returns those of which it had no whole batch header.
 std::vector<Wanted> fetchTimes(Client& client, int32_t leader, const std::vector<Wanted>& wanted, int64_t nowMs,
                                Lags& lags) {
   wire::FetchRequest request;
@@ -65,8 +65,9 @@ std::vector<Wanted> fetchTimes(Client& client, int32_t leader, const std::vector
   for (const auto& topic : response.responses) {
     for (const auto& partition : topic.partitions) {
       TopicPartition at{topic.topic, partition.partitionIndex};
-      auto asked = std::find_if(wanted.begin(), wanted.end(), [&](const Wanted& one) { return one.at == at; });
-      if (asked == wanted.end() || partition.errorCode != Error::none || !partition.records) continue;
+      auto asked = std::ranges::lower_bound(wanted, at, {}, &Wanted::at);
+      if (asked == wanted.end() || asked->at != at || partition.errorCode != Error::none || !partition.records)
+        continue;
       found[at] = timeOfFirst(*partition.records, asked->from, asked->end);
     }
   }

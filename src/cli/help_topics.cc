@@ -72,6 +72,22 @@ const std::vector<Command>& helpTopics() {
             {"mq profile use", "the profile chosen last"},
             {"localhost:9092", "when nothing is said"}},
        .examples = {{"mq topic list -X dump", "where this command would go, and why"}}},
+      {.path = "security",
+       .summary = "Logging in to a cluster",
+       .details = "mq's own brokers take no logins yet; this is for others of Kafka's protocol. Give the properties "
+                  "with -X or in a profile. A refused login and a missing right end a command with 4.\n\n"
+                  "Every command speaks SASL/PLAIN without TLS, which shows the password to the network. TLS and other "
+                  "mechanisms are librdkafka's, and so only for mq kcat and for mq produce without --create. What "
+                  "cannot use them, or would leave a property of them unused, ends with 2 and sends nothing.",
+       .positionals =
+           {{"security.protocol", "sasl_plaintext"},
+            {"sasl.mechanism", "PLAIN"},
+            {"sasl.username", "who you are"},
+            {"sasl.password",
+             "best left out, as others can see a command line: then MQ_PASSWORD has it, or the terminal is asked"}},
+       .examples = {{"mq profile add work -b kafka.example.org -X security.protocol=sasl_plaintext -X "
+                     "sasl.mechanism=PLAIN -X sasl.username=anna",
+                     "--profile work then asks for the password"}}},
       {.path = "service",
        .summary = "A node under systemd",
        .details = "The Debian package runs mq serve as the service and the user mq. The service is ready when clients "
@@ -85,7 +101,7 @@ const std::vector<Command>& helpTopics() {
                         "its data, and the only place where it may write; another data.dir needs ReadWritePaths= "
                         "(systemctl edit mq)"},
                        {"journalctl -u mq",
-                        "its log; -p warning or MQ_EVENT=recovery narrow it. With log.format = \"json\" it is JSON "
+                        "its log; -p warning or MQ_EVENT=recovery narrow it. With logging.format = \"json\" it is JSON "
                         "lines. There is no file to rotate"}}},
       {.path = "exit-codes",
        .summary = "What a script can branch on",
@@ -103,6 +119,7 @@ const std::vector<Command>& helpTopics() {
        .summary = "Variables that commands read",
        .positionals = {{"MQ_BROKERS", "HOST:PORT,... to ask first"},
                        {"MQ_PROFILE", "the profile to use"},
+                       {"MQ_PASSWORD", "for a login that has no sasl.password"},
                        {"XDG_CONFIG_HOME", "holds mq/profiles.toml (default ~/.config)"},
                        {"VISUAL, EDITOR", "the editor of mq profile edit"},
                        {"NO_COLOR", "no colours"},

@@ -1,28 +1,23 @@
-// `mq leader elect|balance|hot`: who leads partitions.
+// `mq leader elect|transfer|balance|hot`: who leads partitions.
 #include <algorithm>
 
 #include "cli/admin.h"
+#include "cli/cluster_admin.h"
 #include "cli/commands.h"
 #include "cli/output.h"
 #include "cli/partition_admin.h"
-#include "wire/describe_log_dirs_request.h"
-#include "wire/describe_log_dirs_response.h"
-#include "wire/elect_leaders_request.h"
-#include "wire/elect_leaders_response.h"
 
 namespace mq::cli {
 namespace {
 
-constexpr int8_t kPreferred = 0, kUnclean = 1;  // ElectLeaders' numbers
-
-int foretell(Client& client, const Arguments& arguments, int8_t type) {
+int foretell(Client& client, const Arguments& arguments, Election type) {
   const auto chosen = partitionsOf(client, arguments.positionals());
   size_t count = 0;
   for (const auto topics = client.metadata(nullptr).topics; const auto& topic : topics) {
     for (const auto& row : topic.partitions) {
       const TopicPartition partition{topic.name.value_or(""), row.partitionIndex};
       if (!chosen.empty() && !std::ranges::binary_search(chosen, partition)) continue;
-      if (type == kUnclean ? row.leaderId >= 0 : row.leaderId == row.replicaNodes.at(0)) continue;
+      if (type == Election::unclean ? row.leaderId >= 0 : row.leaderId == row.replicaNodes.at(0)) continue;
       printLine(partition.text());
       ++count;
     }
@@ -31,38 +26,10 @@ int foretell(Client& client, const Arguments& arguments, int8_t type) {
   return exitDone;
 }
 
-int elect(const Arguments& arguments, int8_t type, bool all) {
+int elect(const Arguments& arguments, Election type) {
   Client client(clientOptions(arguments));
   if (arguments.has("dry-run")) return foretell(client, arguments, type);
-  wire::ElectLeadersRequest request;
-  request.electionType = type;
-  request.timeoutMs = static_cast<int32_t>(client.timeout().count());
-  if (all) {
-    request.topicPartitions.reset();
-  } else {
-    request.topicPartitions.emplace();
-    for (const TopicPartition& partition : partitionsOf(client, arguments.positionals())) {
-      auto& topics = *request.topicPartitions;
-      if (topics.empty() || topics.back().topic != partition.topic) topics.push_back({.topic = partition.topic});
-      topics.back().partitions.push_back(partition.partition);
-    }
-  }
-  auto answer = client.call(request);
-  Outcome outcome;
-  if (answer.errorCode != Error::none) outcome.add("election", answer.errorCode, std::nullopt);
-  size_t elected = 0, needless = 0;
-  for (const auto& topic : answer.replicaElectionResults) {
-    for (const auto& result : topic.partitionResult) {
-      if (result.errorCode == Error::electionNotNeeded) {
-        ++needless;
-        continue;
-      }
-      elected += result.errorCode == Error::none;
-      outcome.add(fmt::format("{}-{}", topic.topic, result.partitionId), result.errorCode, result.errorMessage);
-    }
-  }
-  fmt::print(stderr, "mq: {} elected, {} had the right leader\n", elected, needless);
-  return outcome.exitCode();
+  return electLeaders(client, type, partitionsOf(client, arguments.positionals()));
 }
 
 int runElect(const Arguments& arguments) {
@@ -71,10 +38,45 @@ int runElect(const Arguments& arguments) {
     fail(exitUsage, "which? Partitions as TOPIC[:N,...], or --all");
   if (unclean && !arguments.has("dry-run"))
     confirm(arguments, "elect leaders that may lack acknowledged records, which are lost then?");
-  return elect(arguments, unclean ? kUnclean : kPreferred, arguments.has("all"));
+  return elect(arguments, unclean ? Election::unclean : Election::preferred);
 }
 
-int runBalance(const Arguments& arguments) { return elect(arguments, kPreferred, true); }
+int runBalance(const Arguments& arguments) { return elect(arguments, Election::preferred); }
+
+// The partition's replicas with that broker first. Ends the command unless it could lead at once.
+Replicas ledBy(const ClusterView& view, const TopicPartition& partition, int32_t broker) {
+  if (view.moving.contains(partition))
+    fail(exitConflict, "{} is being reassigned; nothing was changed", partition.text());
+  for (const auto& topic : view.metadata.topics) {
+    if (topic.name != partition.topic) continue;
+    for (const auto& row : topic.partitions) {
+      if (row.partitionIndex != partition.partition) continue;
+      if (!std::ranges::count(row.isrNodes, broker))
+        fail(exitConflict, "{} is in sync on {}, not on broker {}; nothing was changed", partition.text(),
+             fmt::join(row.isrNodes, ","), broker);
+      Replicas replicas = row.replicaNodes;
+      std::erase(replicas, broker);
+      replicas.insert(replicas.begin(), broker);
+      return replicas;
+    }
+  }
+  fail(exitNotFound, "there is no partition {}; nothing was changed", partition.text());
+}
+
+int runTransfer(const Arguments& arguments) {
+  const auto to = arguments.number("to", 0, INT32_MAX);
+  if (!to) fail(exitUsage, "to which broker? --to ID");
+  Client client(clientOptions(arguments));
+  const auto partitions = partitionsOf(client, arguments.positionals());
+  const ClusterView view = viewCluster(client);
+  std::vector<Move> moves;
+  for (const TopicPartition& partition : partitions)
+    moves.push_back({partition, ledBy(view, partition, static_cast<int32_t>(*to))});
+  if (arguments.has("dry-run"))
+    return printLine(fmt::format("broker {} would lead these {} partitions", *to, moves.size()));
+  if (int code = startMoves(client, moves); code != exitDone) return code;
+  return electLeaders(client, Election::preferred, partitions);
+}
 
 struct Traffic {
   TopicPartition partition;
@@ -83,8 +85,8 @@ struct Traffic {
 };
 
 void addTraffic(Client& client, int32_t broker, std::vector<Traffic>& all) {
-  const auto answer = client.call(wire::DescribeLogDirsRequest{.topics = std::nullopt, .includeRates = true}, broker);
-  for (const auto& topic : answer.results.at(0).topics) {
+  const auto directories = logDirectories(client, broker, {.topics = std::nullopt, .includeRates = true});
+  for (const auto& topic : directories.at(0).topics) {
     for (const auto& row : topic.partitions) {
       if (row.bytesInPerSecond < 0) fail(exitFailed, "broker {} tells no rates: it is no mq, or an older one", broker);
       if (row.bytesInPerSecond + row.bytesOutPerSecond > 0)
@@ -122,11 +124,9 @@ std::vector<Command> leaderCommands() {
       {.path = "leader", .summary = "Change which replica leads"},
       {.path = "leader elect",
        .summary = "Elect leaders: the preferred replica, or with --unclean any that lives",
-       .details =
-           "The preferred replica is the first of a partition's list; it is elected when it is in sync. --unclean is "
-           "for "
-           "partitions that have no leader because every replica that holds all acknowledged records is gone: what the "
-           "elected one lacks is lost.",
+       .details = "The preferred replica is the first of a partition's list; it is elected when it is in sync. "
+                  "--unclean is for partitions that have no leader because every replica that holds all acknowledged "
+                  "records is gone: what the elected one lacks is lost.",
        .positionals = partitions,
        .flags = withBrokerFlags({{.name = "all", .help = "every partition that needs it"},
                                  {.name = "unclean", .help = "accept the loss of acknowledged records"},
@@ -134,6 +134,15 @@ std::vector<Command> leaderCommands() {
                                  kDryRun}),
        .examples = {{"mq leader elect orders:3", "one partition"}},
        .run = runElect},
+      {.path = "leader transfer",
+       .summary = "Let a chosen replica lead",
+       .details = "The broker must be in sync. It becomes the preferred replica, so that balancing does not undo it; "
+                  "nothing is copied.",
+       .positionals = {{.name = partitions[0].name, .help = partitions[0].help, .repeats = true}},
+       .flags = withBrokerFlags({{.name = "to", .value = "ID", .help = "the broker that leads then"}, kDryRun}),
+       .examples = {{"mq reassign move orders:0 --to 1,2,3 --wait 60 && mq leader transfer orders:0 --to 2",
+                     "on three brokers, led by the second"}},
+       .run = runTransfer},
       {.path = "leader balance",
        .summary = "Lead every partition from its preferred replica, where that is in sync",
        .flags = withBrokerFlags({kDryRun}),

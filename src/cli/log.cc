@@ -1,4 +1,4 @@
-// `mq log dump|grep|verify`: what lies in a data directory, ours or Kafka's, of a running broker or a stopped one.
+// `mq log dump|grep|stat|verify`: what lies in a data directory, ours or Kafka's, of a running broker or a stopped one.
 // Reads only.
 #include <algorithm>
 #include <chrono>
@@ -87,6 +87,13 @@ std::vector<Place> allPlaces(FileSystem& files, std::span<const std::string> pat
 
 std::string pathOf(const Place& place, const LogProblem& problem) { return place.directory + "/" + problem.file; }
 
+// Whether there are any.
+bool tellProblems(const Place& place, const LogReader& reader) {
+  for (const LogProblem& problem : reader.problems())
+    complain(fmt::format("{} at byte {}: {}", pathOf(place, problem), problem.position, problem.what));
+  return !reader.problems().empty();
+}
+
 int dump(std::span<const std::string> paths, const LogStyle& style) {
   auto files = realFileSystem();
   Output out;
@@ -101,10 +108,7 @@ int dump(std::span<const std::string> paths, const LogStyle& style) {
       if (place.file.empty() || place.file == file.name) printer.print(file);
     }
     out.flush();
-    for (const LogProblem& problem : reader.problems()) {
-      fmt::print(stderr, "mq: {} at byte {}: {}\n", pathOf(place, problem), problem.position, problem.what);
-      damaged = true;
-    }
+    damaged |= tellProblems(place, reader);
   }
   return damaged ? exitUnhealthy : exitDone;
 }
@@ -125,6 +129,47 @@ int runGrep(const Arguments& arguments) {
   const int code = dump(std::span(arguments.positionals()).subspan(1),
                         {.json = arguments.has("json"), .records = true, .matches = matches});
   return code == exitDone && !any ? exitNothing : code;
+}
+
+struct Contents {
+  uint64_t segments = 0, batches = 0, records = 0, bytes = 0;
+  int64_t start = -1, end = -1, newest = -1;  // -1: there is no batch
+  std::set<std::string> codecs;
+
+  void add(const record::BatchView& batch) {
+    if (batches++ == 0) start = batch.baseOffset().value();
+    end = batch.lastOffset().value() + 1;
+    if (batch.isControl()) return;
+    records += static_cast<uint64_t>(batch.recordCount());
+    newest = std::max(newest, batch.maxTimestamp().value());
+    codecs.emplace(nameOf(batch.codec()));
+  }
+};
+
+int runStat(const Arguments& arguments) {
+  auto files = realFileSystem();
+  Table table({"PARTITION", "SEGMENTS", "BATCHES", "RECORDS", "SIZE", "START", "END", "NEWEST", "CODECS"},
+              {false, true, true, true, true, true, true});
+  auto offset = [](int64_t value) { return value < 0 ? "-" : std::to_string(value); };
+  bool damaged = false;
+  for (const Place& place : allPlaces(*files, arguments.positionals())) {
+    LogReader reader(*files, place.directory);
+    Contents sum;
+    for (const LogFileName& file : reader.files()) {
+      if (file.kind != LogFileKind::log || (!place.file.empty() && place.file != file.name)) continue;
+      ++sum.segments;
+      sum.bytes += file.size;
+      reader.readLog(file, [&](const LogReader::DumpedBatch& dumped) {
+        if (dumped.good) sum.add(dumped.batch);
+      });
+    }
+    damaged |= tellProblems(place, reader);
+    table.row({place.name, std::to_string(sum.segments), std::to_string(sum.batches), std::to_string(sum.records),
+               isForPeople(arguments) ? humanBytes(sum.bytes) : std::to_string(sum.bytes), offset(sum.start),
+               offset(sum.end), isoTime(sum.newest), fmt::format("{}", fmt::join(sum.codecs, ","))});
+  }
+  printTable(table, arguments);
+  return damaged ? exitUnhealthy : exitDone;
 }
 
 struct Verified {
@@ -241,6 +286,14 @@ std::vector<Command> logCommands() {
        .flags = {{.name = "json", .shortNames = "J", .help = "as mq consume -J"}},
        .examples = {{"mq log grep 'id.:42' mq-data/orders-*", "where a value is stored"}},
        .run = runGrep},
+      {.path = "log stat",
+       .summary = "Count the segments, batches and records of each partition",
+       .details = "Needs no broker, and reads every segment whole. What was aborted or trimmed counts while it lies "
+                  "there; damaged batches do not, and make the exit code 10.",
+       .positionals = {kPath},
+       .flags = withTableFlags({}),
+       .examples = {{"mq log stat mq-data", "what takes the room, and how well producers batch"}},
+       .run = runStat},
       {.path = "log verify",
        .summary = "Check every checksum, offset and index of a log",
        .details =

@@ -8,6 +8,7 @@ cli_lib = static_library('cli', record_sources, files('admin.cc', 'base64.cc', '
   'group.cc', 'group_admin.cc', 'group_change.cc', 'group_consume.cc', 'group_lag.cc', 'classic_member.cc', 'help.cc', 'input.cc',
   'json_record.cc', 'kafka_client.cc', 'leader.cc', 'log.cc', 'log_print.cc', 'manual.cc', 'offset_range.cc', 'output.cc', 'partition_admin.cc', 'produce.cc', 'reassign.cc', 'reassign_plan.cc', 'record_text.cc', 'serve.cc', 'topic.cc',
   'txn.cc', 'txn_admin.cc', 'txn_change.cc',
+  'cluster_admin.cc', 'config_admin.cc', 'connection.cc', 'security.cc',
   'debug.cc', 'disk.cc', 'help_text.cc', 'help_topics.cc',  'profile.cc', 'profiles.cc', 'secrets.cc', 'small_files.cc', 'table.cc', 'topic_trim.cc'), version_header,
   cpp_pch: '../base/precompiled.h', include_directories: src_inc,
   dependencies: [base_dep, broker_dep, config_dep, runtime_dep, runtime_uv_dep, wire_dep, kj_dep, rdkafka_dep, json_dep, kj_http_dep, re2_dep, toml_dep,

@@ -7,8 +7,8 @@
 #include "cli/output.h"
 #include "wire/alter_partition_reassignments_request.h"
 #include "wire/alter_partition_reassignments_response.h"
-#include "wire/incremental_alter_configs_request.h"
-#include "wire/incremental_alter_configs_response.h"
+#include "wire/elect_leaders_request.h"
+#include "wire/elect_leaders_response.h"
 #include "wire/list_partition_reassignments_request.h"
 
 namespace mq::cli {
@@ -60,14 +60,16 @@ std::vector<TopicPartition> partitionsOf(Client& client, const std::vector<std::
     TopicSelection selection = parseSelection(word, "TOPIC[:N,...]");
     std::vector<std::string> names = {selection.topic};
     auto metadata = client.metadata(&names);
-    if (metadata.topics.empty() || metadata.topics[0].errorCode != Error::none)
+    if (metadata.topics.empty() || metadata.topics[0].errorCode == Error::unknownTopicOrPartition)
       fail(exitNotFound, "there is no topic '{}'; see: {}", selection.topic, client.suggest("topic list"));
+    failOnError(fmt::format("topic '{}'", selection.topic), metadata.topics[0].errorCode);
     if (selection.partitions.empty())
       for (const auto& partition : metadata.topics[0].partitions)
         selection.partitions.push_back(partition.partitionIndex);
     for (int32_t partition : selection.partitions) all.push_back({selection.topic, partition});
   }
   std::sort(all.begin(), all.end());
+  all.erase(std::unique(all.begin(), all.end()), all.end());
   return all;
 }
 
@@ -98,8 +100,7 @@ Moves movesUnderWay(Client& client) {
   request.timeoutMs = static_cast<int32_t>(client.timeout().count());
   request.topics.reset();
   auto answer = client.call(request);
-  if (answer.errorCode != Error::none)
-    fail(exitFailed, "{}: {}", client.where(), describeError(answer.errorCode, answer.errorMessage));
+  failOnError(client.where(), answer.errorCode, answer.errorMessage);
   return std::move(answer.topics);
 }
 
@@ -174,6 +175,38 @@ bool waitForMoves(Client& client, const std::set<TopicPartition>& partitions, Cl
   }
 }
 
+int electLeaders(Client& client, Election type, const std::vector<TopicPartition>& partitions) {
+  wire::ElectLeadersRequest request;
+  request.electionType = static_cast<int8_t>(type);
+  request.timeoutMs = static_cast<int32_t>(client.timeout().count());
+  if (partitions.empty()) {
+    request.topicPartitions.reset();
+  } else {
+    request.topicPartitions.emplace();
+    for (const TopicPartition& partition : partitions) {
+      auto& topics = *request.topicPartitions;
+      if (topics.empty() || topics.back().topic != partition.topic) topics.push_back({.topic = partition.topic});
+      topics.back().partitions.push_back(partition.partition);
+    }
+  }
+  auto answer = client.call(request);
+  failOnError("election", answer.errorCode);
+  Outcome outcome;
+  size_t elected = 0, needless = 0;
+  for (const auto& topic : answer.replicaElectionResults) {
+    for (const auto& result : topic.partitionResult) {
+      if (result.errorCode == Error::electionNotNeeded) {
+        ++needless;
+        continue;
+      }
+      elected += result.errorCode == Error::none;
+      outcome.add(fmt::format("{}-{}", topic.topic, result.partitionId), result.errorCode, result.errorMessage);
+    }
+  }
+  fmt::print(stderr, "mq: {} elected, {} had the right leader\n", elected, needless);
+  return outcome.exitCode();
+}
+
 std::string costText(const Assignment& present, const Assignment& plan) {
   PlanCost cost = costOf(present, plan);
   auto counted = [](size_t count, std::string_view what) {
@@ -199,20 +232,6 @@ void printLoads(const ClusterView& view, const Assignment& plan) {
                                         : "",
                before[id].holds, after[id].holds, before[id].leads, after[id].leads);
   }
-}
-
-int setBrokerConfig(Client& client, const std::string& broker, std::string_view name, std::optional<std::string> value,
-                    bool validateOnly) {
-  constexpr int8_t kSet = 0, kDelete = 1;
-  wire::IncrementalAlterConfigsRequest request{.validateOnly = validateOnly};
-  request.resources = {
-      {.resourceType = kBrokerResource,
-       .resourceName = broker,
-       .configs = {{.name = std::string(name), .configOperation = value ? kSet : kDelete, .value = value}}}};
-  Outcome outcome;
-  for (const auto& answer : client.call(request).responses)
-    outcome.add(broker.empty() ? "all brokers" : "broker " + broker, answer.errorCode, answer.errorMessage);
-  return outcome.exitCode();
 }
 
 }  // namespace mq::cli

@@ -14,17 +14,14 @@
 
 namespace mq::cli {
 
-// "TOPIC" or "TOPIC:0,3" with the partitions that are there, sorted. Ends the command when a topic is not.
+// "TOPIC" or "TOPIC:0,3" as partitions, sorted and each once. Ends the command when a topic is not there or denied;
+// numbers are not checked.
 std::vector<TopicPartition> partitionsOf(Client& client, const std::vector<std::string>& words);
 
 // The first positional, a node id; ends the command with a usage error when it is something else.
 int32_t nodeIdOf(const Arguments& arguments);
 // "1,2,3"; ends the command with a usage error that names the flag when it is something else.
 std::vector<int32_t> brokerIds(const std::string& text, std::string_view flag);
-
-// Of one broker, or with "" of all; without a value back to the default. The exit code.
-int setBrokerConfig(Client& client, const std::string& broker, std::string_view name, std::optional<std::string> value,
-                    bool validateOnly = false);
 
 using Moves = std::vector<wire::ListPartitionReassignmentsResponse::OngoingTopicReassignment>;
 Moves movesUnderWay(Client& client);
@@ -49,7 +46,11 @@ int startMoves(Client& client, const std::vector<Move>& moves);
 bool waitForMoves(Client& client, const std::set<TopicPartition>& partitions,
                   std::chrono::steady_clock::time_point deadline);
 
-// "8 replicas of 5 partitions are copied, 2 go, 1 partition gets another order".
+enum class Election : int8_t { preferred = 0, unclean = 1 };  // ElectLeaders' numbers
+// No partitions: all that need it. Says on stderr how it went; the exit code.
+int electLeaders(Client& client, Election type, const std::vector<TopicPartition>& partitions);
+
+// "5 partitions change: 8 replicas to copy, 2 replicas to remove, 1 in another order only".
 std::string costText(const Assignment& present, const Assignment& plan);
 // A table for people, on stderr: what each broker holds and leads now and then.
 void printLoads(const ClusterView& view, const Assignment& plan);

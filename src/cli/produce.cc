@@ -32,7 +32,7 @@ struct Target {
 // The topic is there, or made, or the command ends with the line that would make it.
 Target findTarget(const Arguments& arguments, const std::string& topic) {
   Target target;
-  if (propertyOf(makeConf(arguments, {}).get(), "security.protocol") != "plaintext") return target;
+  if (securityOf(arguments).needsLibrary() && !arguments.has("create")) return target;
   Client client(clientOptions(arguments));
   std::optional<TopicLayout> layout = findLayout(client, topic);
   if (!layout && !arguments.has("create")) failUnknownTopic(client, topic);

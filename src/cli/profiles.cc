@@ -12,6 +12,7 @@
 
 #include "cli/admin.h"
 #include "cli/secrets.h"
+#include "cli/security.h"
 #include "cli/small_files.h"
 
 namespace mq::cli {
@@ -45,13 +46,19 @@ void store(const std::string& path, std::string_view text) {
   replacePrivateFile(path, text);
 }
 
-toml::table readTable(const std::string& path) {
+toml::table parseTable(std::string_view text, const std::string& path) {
+  // toml++ recurses once for each dot of a key, without a bound.
+  constexpr ptrdiff_t kDotsMax = 5000;
+  if (std::ranges::count(text, '.') > kDotsMax)
+    fail(exitUsage, "{} has more than {} dots: too much to read", path, kDotsMax);
   try {
-    return toml::parse(textOrNothing(path), path);
+    return toml::parse(text, path);
   } catch (const toml::parse_error& error) {
     fail(exitUsage, "{}:{}: {}", path, error.source().begin.line, error.description());
   }
 }
+
+toml::table readTable(const std::string& path) { return parseTable(textOrNothing(path), path); }
 
 [[noreturn]] void refuse(const std::string& path, const toml::node& at, std::string_view what) {
   fail(exitUsage, "{}:{}: {}; see: mq help profiles", path, at.source().begin.line, what);
@@ -95,7 +102,7 @@ std::optional<std::string> projectFile() {
 }
 
 Destination byProfile(const std::string& name, std::string_view by) {
-  return {profileNamed(name), fmt::format("profile '{}', by {}", name, by)};
+  return {profileNamed(name), fmt::format("profile '{}', by {}", name, by), name};
 }
 
 Destination byProject(const std::string& path) {
@@ -110,6 +117,8 @@ Destination byProject(const std::string& path) {
 void listProperties(bool withLibrary) {
   for (auto [property, flag] : kFlagProperties) std::printf("%-22s as --%s\n", property, flag);
   std::printf("%-22s the name that brokers are told (default mq)\n", "client.id");
+  for (const char* key : {"security.protocol", "sasl.mechanism", "sasl.username", "sasl.password"})
+    std::printf("%-22s for a login (mq help security)\n", key);
   if (withLibrary) rd_kafka_conf_properties_show(stdout);
 }
 }  // namespace
@@ -118,10 +127,11 @@ std::string profilesPath() {
   return variable("XDG_CONFIG_HOME").value_or(variable("HOME").value_or("") + "/.config") + "/mq/profiles.toml";
 }
 
-std::map<std::string, Profile> readProfiles() {
-  const std::string path = profilesPath();
+std::map<std::string, Profile> readProfiles() { return parseProfiles(textOrNothing(profilesPath()), profilesPath()); }
+
+std::map<std::string, Profile> parseProfiles(std::string_view text, const std::string& path) {
   std::map<std::string, Profile> profiles;
-  for (const auto& [name, entry] : readTable(path)) {
+  for (const auto& [name, entry] : parseTable(text, path)) {
     if (!entry.is_table()) refuse(path, entry, "a profile begins with [NAME]");
     Profile& profile = profiles[std::string(name.str())];
     for (const auto& [key, node] : *entry.as_table()) {
@@ -143,12 +153,17 @@ Profile profileNamed(const std::string& name) {
   return std::move(found.mapped());
 }
 
-void addProfile(const std::string& name, const Profile& profile) {
+std::string profileText(const std::string& name, const Profile& profile) {
   toml::table properties, entry{{"brokers", profile.brokers}};
   for (const auto& [key, value] : profile.properties) properties.insert(key, value);
   if (!properties.empty()) entry.insert("properties", std::move(properties));
-  std::string before = textOrNothing(profilesPath());
-  store(profilesPath(), before + (before.empty() ? "" : "\n") + textOf(toml::table{{name, std::move(entry)}}));
+  return textOf(toml::table{{name, std::move(entry)}});
+}
+
+void addProfile(const std::string& name, const Profile& profile) {
+  const std::string before = textOrNothing(profilesPath()), added = profileText(name, profile);
+  if (parseProfiles(added, "the new profile")[name] != profile) fail(exitUsage, "a profile holds only text in UTF-8");
+  store(profilesPath(), before + (before.empty() ? "" : "\n") + added);
 }
 
 void removeProfile(const std::string& name) {
@@ -197,7 +212,7 @@ void checkProperty(const std::string& key, const std::string& value) {
     fail(exitUsage, "-X {}: {}; see: mq produce -X list", key, error);
 }
 
-bool applyDestination(Arguments& arguments) {
+bool applyDestination(Arguments& arguments, bool mayAsk) {
   const bool usesLibrary = arguments.command().flag("property")->isForLibrary;
   auto becomesFlag = [&](const std::string& key, const std::string& value) {
     const char* flag = flagOf(key);
@@ -216,6 +231,7 @@ bool applyDestination(Arguments& arguments) {
   }
   Destination destination = findDestination(arguments.text("brokers"), arguments.text("profile"));
   arguments.set("brokers", {destination.profile.brokers});
+  if (destination.name) arguments.set("profile", {*destination.name});
   auto& properties = destination.profile.properties;
   for (const auto& [key, value] : properties)
     if (!becomesFlag(key, value)) merged.push_back(key + "=" + value);
@@ -230,12 +246,9 @@ bool applyDestination(Arguments& arguments) {
     std::fputs(destinationText(destination).c_str(), stdout);
     return false;
   }
-  if (usesLibrary) return true;
-  for (const auto& [key, value] : properties) {
-    checkProperty(key, value);
-    if (key == "security.protocol" && strcasecmp(value.c_str(), "plaintext") != 0)
-      fail(exitUsage, "security.protocol={}: this command speaks neither TLS nor SASL; nothing was sent", value);
-  }
+  if (!usesLibrary)
+    for (const auto& [key, value] : properties) checkProperty(key, value);
+  settleSecurity(arguments, mayAsk);
   return true;
 }
 

@@ -1,4 +1,4 @@
-// `mq reassign plan|apply|move|status|cancel`: which brokers hold the replicas of partitions.
+// `mq reassign plan|apply|move|status|cancel`, `mq cluster balance`: which brokers hold the replicas of partitions.
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -8,6 +8,7 @@
 
 #include "cli/admin.h"
 #include "cli/commands.h"
+#include "cli/config_admin.h"
 #include "cli/flag_values.h"
 #include "cli/output.h"
 #include "cli/partition_admin.h"
@@ -99,19 +100,20 @@ void check(const Client& client, const ClusterView& view, const Assignment& plan
   }
 }
 
-int setThrottle(Client& client, const Arguments& arguments) {
-  if (!arguments.has("throttle")) return exitDone;
+void setThrottle(Client& client, const Arguments& arguments) {
+  if (!arguments.has("throttle")) return;
   std::optional<std::string> rate;
   if (arguments.text("throttle") != "off") rate = std::to_string(*sizeFlag(arguments, "throttle"));
-  for (const char* name : {"leader.replication.throttled.rate", "follower.replication.throttled.rate"})
-    if (int code = setBrokerConfig(client, "", name, rate, arguments.has("dry-run")); code != exitDone) return code;
-  return exitDone;
+  changeSettings(client, {},
+                 {{"leader.replication.throttled.rate", rate}, {"follower.replication.throttled.rate", rate}},
+                 arguments.has("dry-run"));
 }
 
 int apply(Client& client, const Assignment& plan, const Arguments& arguments) {
   ClusterView view = viewCluster(client);
   check(client, view, plan);
-  if (int code = setThrottle(client, arguments); code != exitDone) return code;
+  const auto wait = arguments.number("wait", 0, 30 * 86400);
+  setThrottle(client, arguments);
   Assignment changed;
   std::vector<Move> moves;
   std::set<TopicPartition> waited;
@@ -132,7 +134,6 @@ int apply(Client& client, const Assignment& plan, const Arguments& arguments) {
     fmt::print(stderr, "mq: would begin: {}\n", costText(view.assigned, changed));
     return exitDone;
   }
-  const auto wait = arguments.number("wait", 0, 30 * 86400);
   const auto deadline = Clock::now() + std::chrono::seconds(wait.value_or(0));
   if (!moves.empty()) {
     fmt::print(stderr, "mq: {}\n", costText(view.assigned, changed));
@@ -164,10 +165,27 @@ int runApply(const Arguments& arguments) {
   return apply(client, *plan, arguments);
 }
 
+int runBalance(const Arguments& arguments) {
+  Client client(clientOptions(arguments));
+  ClusterView view = viewCluster(client);
+  // A drained broker is about to rest or to go: it gets nothing, and keeps what it has.
+  Racks able = view.alive;
+  std::erase_if(able, [&](const auto& broker) { return brokerSetting(client, broker.first, kDrained) == "true"; });
+  auto plan = planReassignment(able, view.assigned, {.balance = true});
+  if (!plan) fail(exitConflict, "{}", plan.failure().message);
+  printLoads(view, *plan);
+  const bool isDryRun = arguments.has("dry-run");
+  if (!plan->empty() && !isDryRun) confirm(arguments, costText(view.assigned, *plan) + "; begin?");
+  for (const TopicPartition& partition : view.moving) plan->emplace(partition, view.assigned.at(partition));
+  if (int code = apply(client, *plan, arguments); code != exitDone || isDryRun) return code;
+  return arguments.has("wait") || plan->empty() ? electLeaders(client, Election::preferred, {}) : exitDone;
+}
+
 // --- by hand
 
 int runMove(const Arguments& arguments) {
   auto to = arguments.text("to");
+  if (arguments.positionals().empty()) fail(exitUsage, "which? Partitions as TOPIC[:N,...]");
   if (!to) fail(exitUsage, "where to? --to 1,2,3");
   const std::vector<int32_t> ids = brokerIds(*to, "--to");
   if (std::set<int32_t>(ids.begin(), ids.end()).size() != ids.size())
@@ -235,6 +253,14 @@ std::vector<Command> reassignCommands() {
   const std::vector<Positional> partitions = {
       {.name = "TOPIC[:N,...]", .help = "a topic, or some of its partitions", .required = false, .repeats = true}};
   return {
+      {.path = "cluster balance",
+       .summary = "Even out replicas and leaders over the brokers",
+       .details = "Shows what each broker holds before and after, asks, and moves as little as it can; it counts "
+                  "replicas, not bytes. Drained brokers get none. With --wait the preferred leaders are elected at the "
+                  "end. For a plan to look at and edit there is mq reassign plan.",
+       .flags = withBrokerFlags({kThrottle, kWait, kYes, kDryRun}),
+       .examples = {{"mq cluster balance --throttle 50M --wait 3600", "after a broker was added"}},
+       .run = runBalance},
       {.path = "reassign", .summary = "Change which brokers hold replicas"},
       {.path = "reassign plan",
        .summary = "Say which replicas should move where, as JSON for mq reassign apply",
@@ -256,13 +282,11 @@ std::vector<Command> reassignCommands() {
        .run = runPlan},
       {.path = "reassign apply",
        .summary = "Move replicas as a plan says",
-       .details = "The plan comes from mq reassign plan, from kafka-reassign-partitions, or is written by hand. New "
-                  "replicas are "
-                  "filled first; when all of a partition are in sync the old ones go. A partition that moves already "
-                  "moves to the "
-                  "new place instead. Run again it goes on with what is not there yet.\n\nWith --wait it exits with 3 "
-                  "when the time "
-                  "is over (the moves go on), and with 6 when another reassignment came between.",
+       .details =
+           "The plan comes from mq reassign plan, from kafka-reassign-partitions, or is written by hand. New replicas "
+           "are filled first; when all of a partition are in sync the old ones go. A partition that moves already "
+           "moves to the new place instead. Run again it goes on with what is not there yet.\n\nWith --wait it exits "
+           "with 3 when the time is over (the moves go on), and with 6 when another reassignment came between.",
        .positionals = {{.name = "FILE", .help = "the plan; - or nothing: stdin", .required = false}},
        .flags = withBrokerFlags({kThrottle, kWait, kDryRun}),
        .examples = {{"mq reassign apply plan.json --wait 3600", "and see it through"}},
@@ -270,8 +294,7 @@ std::vector<Command> reassignCommands() {
       {.path = "reassign move",
        .summary = "Move partitions to other brokers, or change their number of replicas",
        .details = "The new replicas are filled first; when all of them are in sync the old ones go. Leaders are spread "
-                  "over the "
-                  "named brokers.",
+                  "over the named brokers.",
        .positionals = partitions,
        .flags = withBrokerFlags({{.name = "to", .value = "ID,...", .help = "the brokers that hold each of them then"},
                                  kThrottle,

@@ -11,8 +11,7 @@
 //   2. With `balance`, replicas move into racks that the partition lacks, and from brokers that hold most to those that
 //      hold least, until none holds two more than another where a move could change that.
 //   3. Who leads is evened out by the order of the list, which copies nothing: of the partitions that change anyway,
-//   and
-//      with `balance` of all that were chosen.
+//      and with `balance` of all that were chosen.
 #pragma once
 #include <cstdint>
 #include <map>

@@ -1,32 +1,27 @@
-// `mq topic create|list|describe|alter|delete|offsets`.
+// `mq topic create|list|describe|alter|delete|offsets|partitions`.
 #include <algorithm>
 
 #include "cli/admin.h"
 #include "cli/commands.h"
+#include "cli/config_admin.h"
+#include "cli/flag_values.h"
 #include "cli/json_record.h"
 #include "cli/offset_range.h"
 #include "cli/output.h"
+#include "cli/topic_layout.h"
 #include "wire/create_partitions_request.h"
 #include "wire/create_partitions_response.h"
 #include "wire/create_topics_request.h"
 #include "wire/create_topics_response.h"
 #include "wire/delete_topics_request.h"
 #include "wire/delete_topics_response.h"
-#include "wire/describe_configs_request.h"
-#include "wire/describe_configs_response.h"
-#include "wire/incremental_alter_configs_request.h"
-#include "wire/incremental_alter_configs_response.h"
 
 namespace mq::cli {
 namespace {
 
 int32_t timeoutMs(const Arguments& arguments) { return static_cast<int32_t>(clientOptions(arguments).timeout.count()); }
 
-std::string joined(const std::vector<int32_t>& numbers) {
-  std::string text;
-  for (int32_t number : numbers) text += (text.empty() ? "" : ",") + std::to_string(number);
-  return text;
-}
+std::string joined(const std::vector<int32_t>& numbers) { return fmt::format("{}", fmt::join(numbers, ",")); }
 
 int runCreate(const Arguments& arguments) {
   auto partitions = arguments.number("partitions", 1, INT32_MAX).value_or(-1);
@@ -85,20 +80,11 @@ int runList(const Arguments& arguments) {
   return exitDone;
 }
 
-// The overrides of a topic, sorted; empty where the broker does not let us look.
-std::vector<std::pair<std::string, std::string>> overridesOf(Client& client, const std::string& topic) {
-  wire::DescribeConfigsRequest request;
-  auto& resource = request.resources.emplace_back();
-  resource.resourceType = kTopicResource;
-  resource.resourceName = topic;
-  resource.configurationKeys = std::nullopt;
-  auto response = client.call(request);
-  std::vector<std::pair<std::string, std::string>> rows;
-  if (response.results.empty() || response.results[0].errorCode != Error::none) return rows;
-  for (const auto& config : response.results[0].configs) {
-    if (config.configSource == 1) rows.emplace_back(config.name, config.value.value_or(""));
-  }
-  return rows;
+// Whether the topic can be used; if not, that is told.
+bool isUsable(const Client& client, const wire::MetadataResponse::MetadataResponseTopic& topic, Outcome& outcome) {
+  outcome.add(fmt::format("topic '{}' on {}", topic.name.value_or(""), client.where()), topic.errorCode, std::nullopt,
+              client.suggest("topic list"));
+  return topic.errorCode == Error::none;
 }
 
 int runDescribe(const Arguments& arguments) {
@@ -111,9 +97,7 @@ int runDescribe(const Arguments& arguments) {
   bool first = true;
   for (auto& topic : metadata.topics) {
     std::string name = topic.name.value_or("");
-    outcome.add(fmt::format("topic '{}' on {}", name, client.where()), topic.errorCode, std::nullopt,
-                client.suggest("topic list"));
-    if (topic.errorCode != Error::none) continue;
+    if (!isUsable(client, topic, outcome)) continue;
     std::sort(topic.partitions.begin(), topic.partitions.end(),
               [](auto& a, auto& b) { return a.partitionIndex < b.partitionIndex; });
     std::vector<int32_t> led;
@@ -127,8 +111,10 @@ int runDescribe(const Arguments& arguments) {
     if (isForPeople(arguments)) {
       out.write(fmt::format("topic       {}\nid          {}\npartitions  {}\n", name, topic.topicId,
                             topic.partitions.size()));
-      for (const auto& [key, value] : overridesOf(client, name))
-        out.write(fmt::format("config      {}={}\n", key, value));
+      const TopicLayout layout = findLayout(client, name).value_or(TopicLayout());
+      if (layout.settings.empty()) out.write("config      (not told)\n");
+      for (const std::string& key : layout.ownSettings)
+        out.write(fmt::format("config      {}={}\n", key, layout.settings.at(key)));
       out.write("\n");
     }
     Table table({"PARTITION", "LEADER", "EPOCH", "REPLICAS", "IN SYNC", "START", "END", "RECORDS"},
@@ -148,54 +134,37 @@ int runDescribe(const Arguments& arguments) {
   return outcome.exitCode();
 }
 
+void growTo(Client& client, const std::string& topic, int64_t count, bool isDryRun) {
+  wire::CreatePartitionsRequest request{.timeoutMs = static_cast<int32_t>(client.timeout().count()),
+                                        .validateOnly = isDryRun};
+  request.topics.push_back({.name = topic, .count = static_cast<int32_t>(count), .assignments = std::nullopt});
+  const auto result = client.call(request, Client::kController).results.at(0);
+  failOnError(fmt::format("topic '{}'", topic), result.errorCode, result.errorMessage);
+  printChanges(topic, {{"partitions", std::to_string(count)}}, isDryRun);
+}
+
 int runAlter(const Arguments& arguments) {
+  const Resource topic{kTopicResource, *arguments.positional(0)};
+  const auto count = arguments.number("partitions", 1, INT32_MAX);
+  const SettingChanges changes = settingChanges(arguments.all("config"), arguments.all("delete"));
+  const bool isDryRun = arguments.has("dry-run");
+  if (!count && changes.empty()) fail(exitUsage, "nothing to alter: give --partitions N, -c key=value or -d key");
   Client client(clientOptions(arguments));
-  std::string topic = *arguments.positional(0);
-  auto count = arguments.number("partitions", 1, INT32_MAX);
-  bool dry = arguments.has("dry-run");
-  if (!count && arguments.all("config").empty() && arguments.all("delete").empty())
-    fail(exitUsage, "nothing to alter: give --partitions N, -c key=value or -d key");
-  Outcome outcome;
-  Output out;
-  std::string verb = dry ? "would set" : "set";
-  if (count) {
-    wire::CreatePartitionsRequest request;
-    auto& row = request.topics.emplace_back();
-    row.name = topic;
-    row.count = static_cast<int32_t>(*count);
-    row.assignments = std::nullopt;
-    request.timeoutMs = timeoutMs(arguments);
-    request.validateOnly = dry;
-    auto response = client.call(request, Client::kController);
-    for (const auto& result : response.results) {
-      outcome.add(fmt::format("topic '{}'", topic), result.errorCode, result.errorMessage);
-      if (result.errorCode == Error::none) out.write(fmt::format("{} {} partitions={}\n", verb, topic, *count));
-    }
-  }
-  if (outcome.exitCode() == exitDone && !(arguments.all("config").empty() && arguments.all("delete").empty())) {
-    wire::IncrementalAlterConfigsRequest request;
-    request.validateOnly = dry;
-    auto& resource = request.resources.emplace_back();
-    resource.resourceType = kTopicResource;
-    resource.resourceName = topic;
-    for (const std::string& text : arguments.all("config")) {
-      auto [key, value] = keyValue(text, "-c");
-      resource.configs.push_back({.name = key, .configOperation = 0, .value = value, .unknownTags = {}});
-    }
-    for (const std::string& key : arguments.all("delete")) {
-      resource.configs.push_back({.name = key, .configOperation = 1, .value = std::nullopt, .unknownTags = {}});
-    }
-    auto response = client.call(request, Client::kController);
-    for (const auto& result : response.responses) {
-      outcome.add(fmt::format("topic '{}'", topic), result.errorCode, result.errorMessage);
-      if (result.errorCode != Error::none) continue;
-      for (const std::string& text : arguments.all("config")) out.write(fmt::format("{} {} {}\n", verb, topic, text));
-      for (const std::string& key : arguments.all("delete"))
-        out.write(fmt::format("{} {} {} to its default\n", verb, topic, key));
-    }
-  }
-  out.flush();
-  return outcome.exitCode();
+  // Partitions cannot be taken back, so a wrong setting must be known before.
+  if (count && !changes.empty()) changeSettings(client, topic, changes, /*isDryRun=*/true);
+  if (count) growTo(client, topic.name, *count, isDryRun);
+  if (!changes.empty()) changeSettings(client, topic, changes, isDryRun);
+  printChanges(topic.name, changes, isDryRun);
+  return exitDone;
+}
+
+int runAddPartitions(const Arguments& arguments) {
+  const std::string topic = *arguments.positional(0), word = *arguments.positional(1);
+  const int64_t more = integerOf(word).value_or(0);
+  if (more < 1 || more > INT32_MAX / 2) fail(exitUsage, "'{}' is no number of partitions to add", word);
+  Client client(clientOptions(arguments));
+  growTo(client, topic, std::ssize(partitionsOf(client, topic)) + more, arguments.has("dry-run"));
+  return exitDone;
 }
 
 int runDelete(const Arguments& arguments) {
@@ -212,9 +181,7 @@ int runDelete(const Arguments& arguments) {
                                      wire::DeleteTopicsRequest::kVersionMax, Client::kController);
   for (const auto& topic : metadata.topics) {
     std::string name = topic.name.value_or("");
-    outcome.add(fmt::format("topic '{}' on {}", name, client.where()), topic.errorCode, std::nullopt,
-                client.suggest("topic list"));
-    if (topic.errorCode != Error::none) continue;
+    if (!isUsable(client, topic, outcome)) continue;
     list += fmt::format("{}{} ({} partitions)", list.empty() ? "" : ", ", name, topic.partitions.size());
     if (version >= 6)
       request.topics.emplace_back().name = name;
@@ -313,6 +280,15 @@ std::vector<Command> topicCommands() {
             {.name = "delete", .shortNames = "d", .value = "KEY", .help = "back to the default", .repeats = true},
             kDryRun}),
        .run = runAlter},
+      {.path = "topic partitions", .summary = "Give a topic more partitions"},
+      {.path = "topic partitions add",
+       .summary = "Add so many partitions",
+       .details = "Records stay where they are, and most keys go to another partition from then on. It cannot be "
+                  "undone. A script that may run twice names the total: mq topic alter --partitions.",
+       .positionals = {kTopic, {.name = "N", .help = "how many more"}},
+       .flags = withBrokerFlags({kDryRun}),
+       .examples = {{"mq topic partitions add orders 2", "room for two more consumers"}},
+       .run = runAddPartitions},
       {.path = "topic delete",
        .summary = "Delete topics and their records",
        .positionals = {kTopics},

@@ -27,6 +27,7 @@ std::optional<TopicLayout> findLayout(Client& client, const std::string& topic) 
       {.resourceType = kTopicResource, .resourceName = topic, .configurationKeys = std::nullopt});
   constexpr int8_t kSetOnTopic = 1;
   for (auto response = client.call(request); const auto& result : response.results) {
+    layout.settingsError = result.errorCode;
     for (const auto& config : result.configs) {
       if (!config.value) continue;
       layout.settings[config.name] = *config.value;

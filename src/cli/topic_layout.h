@@ -11,6 +11,7 @@ struct TopicLayout {
   int16_t replicas = -1;
   std::map<std::string, std::string> settings;  // all that are in force; none without the right to look
   std::set<std::string> ownSettings;            // those set on the topic itself
+  Error settingsError = Error::none;            // why there are none
 };
 
 std::optional<TopicLayout> findLayout(Client& client, const std::string& topic);  // nullopt: no such topic

@@ -25,9 +25,10 @@ constexpr Flag kNoRecords = {.name = "no-records", .help = "only partitions, rep
 int consumeWith(const Arguments& given, std::string_view flag, const std::string& value) {
   const Command& consume = *findCommand("consume");
   Arguments arguments(consume);
-  for (const Flag& row : given.command().flags) {
-    if (row.name != "property") arguments.set(row.name, given.all(row.name));  // those would choose librdkafka
-  }
+  for (const Flag& row : given.command().flags) arguments.set(row.name, given.all(row.name));
+  auto properties = given.all("property");
+  std::erase_if(properties, std::not_fn(isSecurityProperty));  // those would choose librdkafka
+  arguments.set("property", properties);
   arguments.set("topic", given.positionals());
   arguments.set(flag, {value});
   return consume.run(arguments);
@@ -45,6 +46,7 @@ Spans spansWanted(Client& client, const Arguments& arguments) {
 TopicLayout layoutOf(Client& client, const std::string& topic) {
   auto layout = findLayout(client, topic);
   if (!layout) failUnknownTopic(client, topic);
+  failOnError(fmt::format("the settings of topic '{}'", topic), layout->settingsError);
   if (layout->settings.empty()) fail(exitFailed, "topic '{}': {} does not tell its settings", topic, client.where());
   return *layout;
 }

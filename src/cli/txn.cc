@@ -52,7 +52,7 @@ int runDescribe(const Arguments& arguments) {
   Output out;
   for (const std::string& id : arguments.positionals()) {
     auto view = findTransaction(client, id);
-    if (!view) fail(exitNotFound, "there is no transactional id '{}'; see: {}", id, client.suggest("txn list"));
+    if (!view) noSuchTransaction(client, id);
     if (arguments.has("json")) {
       std::string partitions;
       for (const TopicPartition& at : view->partitions)

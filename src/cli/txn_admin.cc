@@ -22,8 +22,7 @@ constexpr std::chrono::milliseconds kLoadingPause{50};
 std::vector<ListedTransaction> listTransactions(Client& client, const wire::ListTransactionsRequest& filter) {
   using Request = wire::ListTransactionsRequest;
   std::vector<ListedTransaction> listed;
-  std::vector<std::string> none;
-  for (const auto& broker : client.metadata(&none).brokers) {
+  for (const auto& broker : client.brokers().brokers) {
     int16_t version = client.versionOf(Request::kApiKey, Request::kVersionMin, Request::kVersionMax, broker.nodeId);
     if (version < 0) fail(exitFailed, "broker {} does not tell about transactions", broker.nodeId);
     if ((filter.durationFilter >= 0 && version < kDurationFrom) ||
@@ -74,6 +73,10 @@ std::optional<TransactionView> findTransaction(Client& client, const std::string
     for (int32_t partition : topic.partitions) view.partitions.push_back({topic.topic, partition});
   std::sort(view.partitions.begin(), view.partitions.end());
   return view;
+}
+
+void noSuchTransaction(const Client& client, const std::string& id) {
+  fail(exitNotFound, "there is no transactional id '{}'; see: {}", id, client.suggest("txn list"));
 }
 
 std::vector<ProducerView> listProducers(Client& client, const std::vector<TopicSelection>& selections,

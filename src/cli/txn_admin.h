@@ -33,6 +33,7 @@ struct TransactionView {
   std::vector<TopicPartition> partitions;
 };
 std::optional<TransactionView> findTransaction(Client& client, const std::string& id);
+[[noreturn]] void noSuchTransaction(const Client& client, const std::string& id);
 
 // What the leader of a partition knows of a producer.
 struct ProducerView {

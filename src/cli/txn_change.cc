@@ -40,7 +40,7 @@ int abortIds(const Arguments& arguments) {
   std::string text;
   for (const std::string& id : arguments.positionals()) {
     auto view = findTransaction(client, id);
-    if (!view) fail(exitNotFound, "there is no transactional id '{}'; see: {}", id, client.suggest("txn list"));
+    if (!view) noSuchTransaction(client, id);
     if (view->state != "Ongoing")
       fail(exitConflict, "transactional id '{}' has no open transaction: it is in {}", id, view->state);
     text += fmt::format("{}'{}' ({} partitions)", text.empty() ? "" : ", ", id, view->partitions.size());

@@ -62,7 +62,7 @@ std::vector<Given> readEnvironment(const std::vector<std::pair<std::string, std:
     std::vector<std::string_view> known;
     for (const auto& [name, setting] : names) known.push_back(name);
     std::string near = nearest(rest, known);
-    problems.push_back({variable, near.empty() ? "names no setting; `mq config list` names all"
+    problems.push_back({variable, near.empty() ? "names no setting; `mq serve --print-config` names all"
                                                : fmt::format("names no setting; did you mean {}{}?", kPrefix, near)});
   }
   return given;

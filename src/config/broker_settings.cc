@@ -561,7 +561,7 @@ Failure unknownBrokerSetting(std::string_view name) {
   }
   std::string near = nearest(name, brokerNames());
   return failure(Error::invalidConfig, "Unknown setting {}{}", quoted(name),
-                 near.empty() ? "; `mq config list` names all" : fmt::format("; did you mean {}?", near));
+                 near.empty() ? "; `mq serve --print-config` names all" : fmt::format("; did you mean {}?", near));
 }
 
 namespace {

@@ -64,7 +64,7 @@ void tell(Lines& lines, const std::string& name, const Partition& was, const Par
     if (was.leader != kNoNode || (is.isr.empty() && !was.isr.empty()))
       lines.add("leader-lost",
                 is.isr.empty() && is.eligibleLeaders.empty()
-                    ? "no replica is sure to hold all that was committed; to accept that, see: mq help leader elect"
+                    ? "no replica is sure to hold all that was committed; that can be accepted (mq help leader elect)"
                     : "no replica that holds all that was committed is alive",
                 name);
   } else if (lacks(was.isr, is.leader) && lacks(was.eligibleLeaders, is.leader) &&

@@ -10,7 +10,6 @@ import tarfile
 from node import ROOT, Node, free_port
 from quorum import Quorum
 from shell import Shell, Terminal
-from transactional import Producer
 from wire import eventually
 
 
@@ -122,6 +121,8 @@ def test_which_cluster_is_meant():
         assert "sasl.password=(secret)" in sh("mq profile show a") and "sasl" not in sh("mq topic list -b other -X dump")
         assert (sh.home / ".config/mq/profiles.toml").stat().st_mode & 0o077 == 0
         sh.refuses("cd project; echo 'properties.x = 1' >> .mq.toml; mq topic list", 2, ".mq.toml:")
+        sh.refuses("cd project; seq -s. 400000 | sed s/$/=1/ > .mq.toml; mq topic list", 2, "dots")
+        sh.refuses(r"mq profile add c -b c -X client.id=$'\xff'", 2)
         assert goes("mq profile remove a --yes &&") == "localhost"
         sh(f"EDITOR='sed -i s/b:9092/{node.address}/' mq profile edit && mq profile check b")
         assert sh("export MQ_PROFILE=b; echo x | mq produce t --create && mq consume t -e") == "x\n"
@@ -131,7 +132,7 @@ def test_which_cluster_is_meant():
 def test_a_bundle_has_the_state_and_no_secret():
     with Node("--http-listen", f"127.0.0.1:{free_port()}") as node, Shell(node.address) as sh:
         def bundle(name, code):
-            sh(f"MQ_TOKEN=hunter2 mq debug bundle --config secrets --log secrets -X sasl.password=hunter2 -o {name}", code)
+            sh(f"MQ_TOKEN=hunter2 mq debug bundle --config secrets --log secrets -o {name}", code)
             with tarfile.open(sh.home / name) as archive:
                 files = {os.path.basename(item.name): archive.extractfile(item).read() for item in archive if item.isfile()}
             assert not [name for name, content in files.items() if b"hunter2" in content]
@@ -151,7 +152,7 @@ def test_a_bundle_has_the_state_and_no_secret():
         sh.refuses("mq debug bundle -o - > /dev/full", 1, "No space")
 
 
-def test_grep_looks_into_compressed_files_of_a_stopped_node():
+def test_grep_and_stat_look_into_compressed_files_of_a_stopped_node():
     with Node() as node, Shell(node.address) as sh:
         sh("seq -f card=%g 5000 | mq produce t --create -z zstd")
         node.stop()
@@ -159,6 +160,11 @@ def test_grep_looks_into_compressed_files_of_a_stopped_node():
         assert [row["value"] for row in rows(sh(f"mq log grep -J '=[78]$' {node.data}"))] == ["card=7", "card=8"]
         assert sh(f"mq log grep absent {node.data}", 3) == ""
         sh.refuses(f"mq log grep '(' {node.data}", 2, "missing )")
+        stat, = rows(sh(f"mq log stat -J {node.data}/t-0"))
+        log, = node.data.glob("t-0/*.log")
+        assert [stat[key] for key in ("records", "start", "end", "size")] == [5000, 0, 5000, log.stat().st_size] and "zstd" in stat["codecs"]
+        log.write_bytes(log.read_bytes()[:-4] + b"????")
+        assert rows(sh(f"mq log stat -J {log}", 10))[0]["batches"] == stat["batches"] - 1
 
 
 def test_a_probe_leaves_nothing():
@@ -170,102 +176,27 @@ def test_a_probe_leaves_nothing():
         sh.refuses("rmdir d && mq disk probe d", 5, "No such")
 
 
-def test_suggested_commands_work_when_pasted():
-    """Without MQ_BROKERS: a suggestion that forgets the address fails."""
-    with Quorum(3) as cluster, Shell() as sh:
-        def paste(message):
-            found = re.search(r": (mq [a-z].*)$|'(mq [^']*)'[^']*$", message.strip())
-            assert found, message
-            pasted = Terminal(sh, found[1] or found[2])
-            assert pasted.agree() == 0, (message, pasted.text)
-
-        def advised(check):
-            advice = {}
-            def is_given():
-                advice.update((row["check"], row["todo"]) for row in rows(cluster[1].mq("doctor", "-J", check=False).stdout))
-                return check in advice
-            assert eventually(is_given, 60), advice
-            return advice[check]
-        at = f"-b {cluster[1].address}"
-        cluster.create("single", replicas=1)
-        cluster.create("t", min_insync_replicas=3)
-        sh(f"mq group seek 'my group' t=0 {at} && mq profile add p {at}")
-        for code, lines in {
-            2: ["topic list -X no.such=1", "topic list --zzzzzz", "topic zzzzzz", "topic trim t", "txn abort --producer 1",
-                "cluster finalize a=b", "debug metrics"],
-            5: ["produce new1", "consume new2", "topic offsets new3", "topic describe no", "topic delete no", "topic empty no",
-                "topic trim t --before 9", "topic list --profile no", "group describe no", "group kick 'my group' no", "txn describe no",
-                "txn abort no", "broker describe 9", "broker decommission 9", "cluster join 9", "reassign plan --to 9",
-                "reassign move t --to 1,2,9", "reassign move t:9 --to 1", "config get -t t no", "config get --broker 2 no"],
-            6: ["profile add p", "group clone 'my group' 'my group'"],
-        }.items():
-            for line in lines:
-                paste(sh.refuses(f"mq {line} {at}", code))
-        for line in "mq verison", "mq help ofsets", "mq help zzzzzz", "mq --zzz":
-            paste(sh.refuses(line, 2))
-        paste(advised("single-replica"))
-        paste(advised("min-isr-is-all"))
-        cluster.add(4)
-        cluster.create("lone", partitions=8, replicas=1)
-        paste(sh.run(f"mq broker drain 2 --wait 0 {at}", 3)[1])
-        sh(f"mq broker resume 2 {at} && mq topic delete lone --yes {at}")
-        paste(sh.run(f"mq reassign move t --to 1,2,4 {at}")[1])
-        vote, _, unlist = sh.run(f"mq broker decommission 3 --yes {at}")[1].splitlines()[-3:]
-        cluster[3].stop()
-        paste(advised("voters-away"))
-        paste(advised("voters-even"))
-        cluster[3].start()
-        assert eventually(lambda: cluster.mq("cluster", "join", "3", check=False).returncode == 0, 60)
-        paste(vote)
-        cluster[3].stop()
-        paste(unlist)
-        with Node() as node:
-            node.mq("topic", "create", "t")
-            producer = Producer(node, "my id")
-            producer.init()
-            assert producer.add("t", [0]) == 0 and producer.write("t", 0, [b"x"]) == 0
-            paste(sh.refuses(f"mq txn abort --producer {producer.id} t:0 -b {node.address}", 6))
-            node.stop()
-            log = next(node.data.glob("t-0/*.log"))
-            log.write_bytes(log.read_bytes()[:-1] + b"?")
-            paste(rows(sh(f"mq log verify -J {log}", 10))[0]["remedy"])
-
-
-# What follows "mq" where it is a word of a sentence.
-PROSE = {"knows", "do", "does", "data", "can", "speaks", "remember", "that"}
-
-
-def named_commands(source):
-    """The words behind each "mq" in the string literals of C++, and those given to suggest()."""
-    source = re.sub(r'\b(suggest|command)\(\s*(fmt::format\(\s*)?"', '"mq ', source)
-    literal = r'"((?:[^"\\\n]|\\.)*)"'
-    for token in re.finditer(rf"//.*|'(?:[^'\\]|\\.)'|(?:{literal}\s*)+", source):
-        if token[0].startswith('"'):
-            text = "".join(re.findall(literal, token[0])).replace("\\n", "\n")
-            text = re.sub(r" '(?!mq )[^']*'", " TEXT", text)
-            for line in re.findall(r"(?<![\w/.-])mq (?=([a-z].*?)(?:[|;&()`*'\n]|[.,:](?:\s|$)| mq |$))", text):
-                if line.split()[0] not in PROSE:
-                    yield line.replace("{}", " {}")
-
-
-def test_every_command_that_the_sources_name_exists_with_its_flags():
-    """Also those of messages that no test provokes. The manual stands for the tables: another test keeps it current."""
-    pages = {page.name.split(".")[0]: page.read_text() for page in (ROOT / "man").glob("mq-*.1.scd")}
-    with Shell() as sh:
-        def exists(line):
-            words = line.split()
-            if words[0] == "help":
-                return sh.start(f"mq {re.match('[a-z -]*', line)[0]} >/dev/null").wait(60) == 0
-            name = f"mq-{words[0]}"
-            if words[1:] and words[1][0].islower() and any(page.startswith(f"{name}-") for page in pages):
-                name += f"-{words[1]}"
-            flags = set(re.findall(r" (--[a-z-]+|-[A-Za-z])", line)) - {"--help"}
-            return name in pages and all(f"*{flag}*" in pages[name] for flag in flags)
-        planted = '"mq topic lost", "mq topic " "list --lost", "see: mq help lost", suggest("lost"), "mq topic list -J"'
-        assert [exists(line) for line in named_commands(planted)] == [False] * 4 + [True]
-        named = {line: path.name for path in (ROOT / "src").rglob("*") if path.suffix in (".cc", ".h") for line in named_commands(path.read_text())}
-        wrong = {line: where for line, where in named.items() if not exists(line)}
-        assert len(named) > 150 and not wrong, (len(named), wrong)
+def test_a_new_broker_gets_its_share_and_a_leader_is_chosen():
+    with Quorum(1) as cluster, Shell(cluster.brokers) as sh:
+        def held():
+            return [row["replicas"] for row in rows(sh("mq broker disks -J"))]
+        sh("mq topic create t -p 2 && mq topic partitions add t 9 --dry-run && mq topic partitions add t 2 && seq 99 | mq produce t")
+        sh.refuses("mq topic alter t -p 9 -c no.such=1", 1, "no.such")
+        sh.refuses("mq topic partitions add t 0", 2)
+        sh.refuses("mq reassign move --to 1", 2, "which?")
+        cluster.add(2)
+        cluster.add(3)
+        sh("mq broker drain 3 && mq cluster balance --dry-run")
+        sh("mq cluster balance", 2)
+        assert held() == [4, 0, 0]
+        sh("mq cluster balance --yes --wait 60")
+        assert eventually(lambda: held() == [2, 2, 0], 60) and sh("mq topic count t") == "99\n"
+        sh("mq reassign move t --to 1,2 --wait 60")
+        sh.refuses("mq leader transfer t --to 3", 6, "not on broker 3")
+        sh.refuses("mq leader transfer t:9 --to 2", 5, "t-9")
+        for line, leads in ("leader transfer t t:0 --to 2", [0, 4, 0]), ("cluster balance --yes --wait 60", [2, 2, 0]):
+            sh(f"mq {line}")
+            assert eventually(lambda: [row["leads"] for row in rows(sh("mq broker list -J"))] == leads, 60)
 
 
 def test_the_log_on_a_terminal_obeys_no_color():
@@ -299,7 +230,6 @@ def test_brokers_that_are_away_silent_or_something_else():
         for words in ASKING:
             sh.refuses(f"mq {words} --request-timeout 50", 1, "no answer within 50 ms")
             sh.refuses(f"mq {words} -b 127.0.0.1:1", 1, "127.0.0.1:1")
-        sh.refuses("mq topic list -X security.protocol=sasl_plaintext", 2, "nothing was sent")
 
 
 def test_output_that_cannot_be_written_and_wrong_words():

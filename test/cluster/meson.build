@@ -1,6 +1,6 @@
 # Real processes, real files and sockets. Each file runs one after the other; MQ_BIN is the binary just built.
 cluster_env = environment({'MQ_BIN': mq.full_path()})
-foreach name : ['admin', 'completion', 'examples',
+foreach name : ['admin', 'completion', 'examples', 'hints', 'security',
                 'serve', 'watch', 'pipeline', 'log', 'hostile', 'durability', 'storage', 'compaction', 'group_cli',
                 'tour', 'kcat', 'round_trip', 'pipe_faults', 'rebalance',
                 'transactions', 'txn_cli', 'delivery', 'quorum', 'replicas', 'network', 'doctor', 'racks']

@@ -221,7 +221,7 @@ def test_a_drained_broker_leads_nothing_but_what_nobody_else_can():
         assert eventually(lambda: led("t") == [1, 1, 2, 2, 3, 3]), led("t")
         check(cluster, "t", load.end())
         assert cluster.mq("broker", "drain", "x", check=False).returncode == 2
-        assert cluster.mq("broker", "drain", "7", check=False).returncode == 1
+        assert cluster.mq("broker", "drain", "7", check=False).returncode == 5
 
 
 def test_a_broker_whose_disk_fails_ends_and_others_lead():

@@ -167,3 +167,16 @@ def committed_offset(node, group, topic):
     offset, length = struct.unpack_from(">qh", answer, 4 + 2 + len(topic) + 8)
     error = struct.unpack_from(">h", answer, 4 + 2 + len(topic) + 18 + max(length, 0))[0]
     return offset if error == 0 else None
+
+
+def forget_transactions(node):
+    """Starts the node again without what its coordinator knew."""
+    assert node.stop() == 0
+    for path in node.data.glob("__transaction_state-*"):
+        for file in path.glob("*.log"):
+            file.write_bytes(b"")
+        for file in [*path.glob("*.index"), *path.glob("*.timeindex"), *path.glob("*.snapshot"), *path.glob("*.txnindex")]:
+            file.unlink()
+    for name in ("recovery-point-offset-checkpoint", ".kafka_cleanshutdown"):
+        (node.data / name).unlink(missing_ok=True)
+    node.start()

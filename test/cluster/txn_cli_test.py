@@ -1,11 +1,11 @@
 """`mq produce --txn` is all or nothing; `mq txn` shows what is open, who holds up readers, and ends it."""
 import json
-import os
 import signal
 import subprocess
 import threading
 
 from node import MQ, Node
+from transactional import forget_transactions
 from wire import eventually
 
 QUICK = ("--set", "group.initial.rebalance.delay.ms=0", "--set", "offsets.topic.num.partitions=3", "--set",
@@ -185,16 +185,7 @@ def test_what_hangs_is_found_and_ended_on_its_partition():
         assert eventually(lambda: len(everything(node, "t")) == 300)
         producing.end(signal.SIGKILL)
         producer = rows(node, "describe", "a")[0]["producer"]
-        # A cluster that has lost what its coordinator knew.
-        assert node.stop() == 0
-        for path in node.data.glob("__transaction_state-*"):
-            for file in path.glob("*.log"):
-                os.truncate(file, 0)
-            for file in [*path.glob("*.index"), *path.glob("*.timeindex"), *path.glob("*.snapshot"), *path.glob("*.txnindex")]:
-                file.unlink()
-        for name in ("recovery-point-offset-checkpoint", ".kafka_cleanshutdown"):
-            (node.data / name).unlink(missing_ok=True)
-        node.start()
+        forget_transactions(node)
         assert node.mq("txn", "describe", "a", check=False).returncode == 5
         found = node.mq("txn", "hanging", "--older-than", "0", "-J", check=False)
         assert found.returncode == 10, found

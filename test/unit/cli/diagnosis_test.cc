@@ -19,7 +19,7 @@ NodeFacts node(int32_t id) {
 
 // Three of everything, and all is well.
 Facts healthy() {
-  Facts facts{.bootstrap = "127.0.0.1:9091", .nodes = {node(1), node(2), node(3)}};
+  Facts facts{.flags = "-b 127.0.0.1:9091", .nodes = {node(1), node(2), node(3)}};
   facts.quorum =
       QuorumFacts{.leader = 1, .highWatermark = 100, .leaderNow = 50'000, .asked = 49'999, .answered = 50'001};
   for (int32_t id : {1, 2, 3}) facts.quorum->voters.push_back({id, 100, 49'900});
@@ -55,7 +55,7 @@ bool has(const std::string& text, const std::string& part) { return text.find(pa
 
 TEST_CASE("diagnosis: nothing is wrong with what is well") {
   CHECK(checks(healthy()).empty());
-  Facts alone{.bootstrap = "a:1", .nodes = {node(1)}, .quorum = QuorumFacts{.leader = 1, .voters = {{1, 5, 0}}}};
+  Facts alone{.flags = "-b a:1", .nodes = {node(1)}, .quorum = QuorumFacts{.leader = 1, .voters = {{1, 5, 0}}}};
   alone.topics.push_back({.name = "t", .partitions = {{.leader = 1, .replicas = {1}, .inSync = {1}}}});
   CHECK(checks(alone).empty());
 }

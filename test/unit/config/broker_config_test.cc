@@ -77,7 +77,7 @@ TEST_CASE("broker config: a misspelt key is named with its line and the nearest 
   CHECK(contains(problems(fromToml("[log]\nretention.mss = 1\n")), "mq.toml:2: Unknown setting log.retention.mss"));
   CHECK(contains(problems(fromToml("retention.ms = 1\n")), "the default for all topics is log.retention.ms"));
   CHECK(contains(problems(fromToml("remote.storage.enable = true\n")), "can be set for a topic only"));
-  CHECK(contains(problems(fromToml("zookeeper.connect = 'x'\n")), "`mq config list` names all"));
+  CHECK(contains(problems(fromToml("zookeeper.connect = 'x'\n")), "`mq serve --print-config` names all"));
 }
 
 TEST_CASE("broker config: everything that is wrong is reported at once, in reading order") {

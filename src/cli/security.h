@@ -1,0 +1,35 @@
+// What the properties of a command say about logging in and TLS (`mq help security`). Nothing of it is ever ignored: a
+// command uses it, or ends with 2 before it has sent a byte.
+#pragma once
+#include <optional>
+#include <string>
+
+#include "cli/command.h"
+
+namespace mq::cli {
+
+inline constexpr const char* kPasswordVariable = "MQ_PASSWORD";
+
+struct Security {
+  std::string protocol = "plaintext";  // in lower case
+  std::string mechanism = "GSSAPI";    // librdkafka's default
+  std::string user;
+  std::optional<std::string> password;
+
+  void take(std::string_view key, std::string_view value);  // any property; others change nothing
+  bool logsIn() const { return protocol.starts_with("sasl_"); }
+  // The thin client speaks plaintext, with SASL/PLAIN or without.
+  bool needsLibrary() const { return protocol.ends_with("ssl") || (logsIn() && mechanism != "PLAIN"); }
+  bool operator==(const Security&) const = default;
+};
+
+bool isSecurityProperty(std::string_view text);  // a key, or KEY=VALUE
+
+// Of arguments that applyDestination() has seen.
+Security securityOf(const Arguments& arguments);
+// Refuses what the protocol would not use, and adds a missing password: from the environment, or asked on the terminal.
+void settleSecurity(Arguments& arguments, bool mayAsk);
+// " --profile NAME" or " -X ...": with these another command logs in as the same user. Never the password.
+std::string loginFlags(const Arguments& arguments);
+
+}  // namespace mq::cli

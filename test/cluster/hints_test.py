@@ -1,0 +1,242 @@
+"""Every command that a message suggests is provoked and pasted into a terminal. The last test fails for one that was not.
+
+There is no MQ_BROKERS, so a suggestion that forgets the address fails.
+"""
+import json
+import re
+import shutil
+import struct
+
+from hints import all_hints, hints, named_commands, sources
+from node import ROOT, Node, free_port
+from proxy import Proxy, Session, patched, with_versions
+from quorum import Quorum
+from records import Client
+from security_test import PASSWORD, PLAIN, guarded
+from shell import Shell, Terminal
+from transactional import Producer, forget_transactions
+from wire import eventually
+
+QUICK = ("--set", "offsets.topic.num.partitions=1", "--set", "transaction.state.log.num.partitions=1")
+pasted = []  # messages
+
+
+def command_in(message):
+    found = re.search(r"(?:: |^try +)((?:seq 10 \| )?mq [a-z].*)$|['`(](mq [^'`)]*)['`)]", message.strip())
+    assert found, message
+    pasted.append(message)
+    return found[1] or found[2]
+
+
+class Reader(Shell):
+    """Does what it is told."""
+
+    def paste(self, message):
+        terminal = Terminal(self, command_in(message))
+        assert terminal.agree() == 0, (message, terminal.text)
+
+    def follow(self, line, code):
+        self.paste(self.run(line, code)[1])
+
+
+def advice(node, check, *flags):
+    def given():
+        findings = map(json.loads, node.mq("doctor", "-J", *flags, check=False).stdout.splitlines())
+        return next((finding["todo"] for finding in findings if finding["check"] == check), None)
+    todo = eventually(given, 60, 0.2)
+    assert todo, check
+    return todo
+
+
+def test_wrong_words():
+    with Reader() as sh:
+        sh("mq profile add p -b a")
+        for words in ("verison", "help ofsets", "help zzzzzz", "--zzz", "topic zzzzzz", "topic list --zzzzzz", "topic list -b", "topic trim t",
+                      "topic list -X no.such=1", "topic list -X sasl.username=u", "topic list -X security.protocol=ssl",
+                      "serve --set zzzzzz=1", "serve --set broker.drained=true"):
+            sh.follow(f"mq {words}", 2)
+        sh.follow("MQ_CFG_ZZZZZZ=1 mq serve", 2)
+        sh.follow("mq kcat -Y", 1)
+        sh.follow("mq topic list --profile no", 5)
+        sh.follow("mq profile add p -b a", 6)
+        sh.paste(sh("mq topic list -X list"))
+        sh.follow("touch .mq.toml; mq topic list", 2)
+
+
+def test_the_first_steps():
+    with Reader() as sh:
+        start = command_in(sh.refuses("mq topic list -b 127.0.0.1:1", 1))
+        # Where its port is free.
+        apart = Terminal(sh, f"unshare --map-root-user --net sh -c 'ip link set lo up && exec {start}'")
+        assert apart.shows("ready in"), apart.text
+        serving = Terminal(sh, f"mq serve --data-dir other --listen 127.0.0.1:{free_port()}")
+        assert serving.shows("ready in"), serving.text
+        sh.paste(re.search("^try .*", serving.text, re.M)[0])
+
+
+def test_what_is_not_there():
+    with Node(*QUICK) as node, Reader() as sh:
+        at = f"-b {node.address}"
+        sh(f"mq topic create t {at} && mq group seek 'my group' t=0 {at}")
+        for code, lines in {
+            2: ["txn abort --producer 1", "cluster finalize a=b"],
+            5: ["produce new1", "consume new2", "consume -r no", "topic offsets new3", "topic describe no", "topic delete no", "topic empty no",
+                "topic trim t --before 9", "group describe no", "group kick 'my group' no", "txn describe no", "txn abort no",
+                "broker describe 9", "broker drain 9", "broker decommission 9", "cluster join 9", "reassign plan --to 9",
+                "reassign move t --to 1,9", "reassign move t:9 --to 1", "config get -t t no", "config get --broker 1 no"],
+            6: ["group clone 'my group' 'my group'"],
+        }.items():
+            for line in lines:
+                sh.paste(sh.refuses(f"mq {line} {at}", code))
+
+
+def test_transactions_and_files():
+    with Node(*QUICK) as node, Reader() as sh:
+        def begin():
+            producer = Producer(node, "my id")
+            producer.init()
+            assert producer.add("t", [0]) == 0 and producer.write("t", 0, [b"x"]) == 0
+            return producer.id
+        node.mq("topic", "create", "t")
+        sh.follow(f"mq txn abort --producer {begin()} t:0 -b {node.address}", 6)
+        begin()
+        forget_transactions(node)
+        sh.follow(f"mq txn hanging --older-than 0 -b {node.address}", 10)
+        node.stop()
+        sh.follow(" ".join(node.command()) + f" --roles=controller --controllers 1@127.0.0.1:{node.peer_port}", 1)
+        log = next(node.data.glob("t-0/*.log"))
+        log.write_bytes(log.read_bytes()[:-1] + b"?")
+        sh.paste(json.loads(sh(f"mq log verify -J {log}", 10).splitlines()[0])["remedy"])
+
+
+def test_a_disk_that_fills():
+    with Node(start=False) as node, Reader() as sh:
+        node.data.mkdir()
+        node.prefix = ["unshare", "--map-root-user", "--mount", "sh", "-c", 'mount -t tmpfs -o size=64m none "$0" && exec "$@"', node.data]
+        disk = f"/proc/{node.start().process.pid}/root{node.data}"
+        sh(f"fallocate -l {shutil.disk_usage(disk).free - (5 << 20)} {disk}/filling")
+        sh.paste(advice(node, "disk-full"))
+
+
+def test_a_login_goes_along_and_its_password_does_not():
+    with guarded() as address, Reader() as sh:
+        login = f"-b {address} {PLAIN} -X sasl.username=admin -X sasl.password="
+        sh.follow(f"mq topic list -b {address}", 4)
+        sh.follow(f"mq topic list {login}wrong", 4)
+        sh.follow(f"mq profile add p {login}{PASSWORD} && MQ_PROFILE=p mq produce new1", 5)
+        terminal = Terminal(sh, command_in(sh.refuses(f"mq produce new2 {login}{PASSWORD}", 5)))
+        assert terminal.shows("password of admin")
+        terminal.type(PASSWORD + "\n")
+        assert terminal.end() == 0 and PASSWORD not in "".join(pasted)
+
+
+def test_a_cluster_that_grows_and_loses_a_broker():
+    with Quorum(1, *QUICK) as cluster, Reader() as sh:
+        first = cluster[1]
+        at = f"-b {first.address}"
+        sh(f"mq topic create single {at} && mq group seek g single=0 {at}")
+        second = cluster.add(2)
+        sh.follow(f"mq debug metrics {at}", 2)
+        cluster.create("strict", replicas=2, min_insync_replicas=2)
+        for check in "voter-alone", "internal-replicas", "single-replica", "min-isr-is-all":
+            sh.paste(advice(first, check))
+        sh(f"mq topic create many -p 11 -r 1 {at} && mq reassign move many --to 1 --wait 60 {at} && mq cluster health -e {at}")
+        sh.follow(f"mq broker drain 1 --wait 0 {at}", 3)
+        sh.paste(advice(first, "broker-drained"))
+
+        sh(f"mq topic alter strict -c min.insync.replicas=2 {at} && mq leader transfer single --to 2 {at}")
+        second.stop()
+        todos = [advice(first, check) for check in ("partitions-under-min-isr", "partitions-under-replicated", "leaders-not-preferred")]
+        advice(first, "broker-fenced")
+        with Client(first.port) as client:  # UnregisterBroker, as other tools send it without a look at the replicas
+            sh.paste(client.ask(64, 0, struct.pack(">xix", 2)).decode("latin-1"))
+        second.start()
+        for todo in todos:
+            sh.paste(todo)
+
+        sh(f"for p in $(seq 0 10); do for _ in 1 2 3; do head -c 700K /dev/urandom; done | mq produce many -p $p --chunk 700K {at}; done")
+        sh.follow(f"mq reassign move many --to 2 --throttle 1K {at}", 0)
+        sh.follow(f"mq reassign move many --to 2 --wait 0 {at}", 3)
+
+
+def test_the_last_good_replica_is_lost():
+    with Quorum(1, *QUICK) as cluster, Reader() as sh:
+        first, stale, last = cluster[1], cluster.add(2), cluster.add(3)
+        at = f"-b {first.address}"
+        sh(f"mq topic create t -r 1 {at} && mq reassign move t --to 3,2 --wait 60 {at}")
+        stale.stop()
+        sh(f"echo x | mq produce t {at}")
+        last.stop()
+        next(last.data.glob("t-0/*.log")).unlink()
+        last.start()
+        assert eventually(lambda: "accept the loss" in last.log(), 60), last.log()
+        sh.paste(re.search(".*accept the loss.*", last.log())[0])
+        last.stop()
+        shutil.rmtree(last.data)
+        cluster.start()
+        sh.paste(eventually(lambda: re.search(".*can be accepted.*", cluster.events("leader-lost")), 60)[0])
+        sh.paste(advice(first, "partitions-offline"))
+
+
+def test_a_voter_goes():
+    with Quorum(3, *QUICK) as cluster, Reader() as sh:
+        said = sh.run(f"mq broker decommission 3 --yes -b {cluster[1].address}")[1].splitlines(keepends=True)
+        cluster[3].stop()
+        sh.paste(advice(cluster[1], "voters-away"))
+        sh.paste(advice(cluster[1], "voters-even"))
+        cluster[3].start()
+        assert eventually(lambda: cluster.mq("cluster", "join", "3", check=False).returncode == 0, 60)
+        sh.paste(said[-3])
+        cluster[3].stop()
+        sh.paste(said[-2] + said[-1])
+
+
+class OlderAndAhead(Session):
+    """A second release, and a voter that answers and stays far behind, cannot be had here."""
+
+    def answer(self, api, version, request):
+        answer = super().answer(api, version, request)
+        if api == 55:  # DescribeQuorum v2: the high watermark
+            return patched(answer, answer.index(b"__cluster_metadata") + 34, ">q", 1_000_000)
+        return with_versions(answer, {0: (3, 9)}) if api == 18 else answer
+
+
+def test_nodes_that_differ():
+    with Quorum(2, start=False) as cluster, Proxy(cluster[1], OlderAndAhead) as proxy, Reader() as sh:
+        cluster.start()
+        for check in "versions-mixed", "voter-behind":
+            sh.paste(advice(cluster[1], check, "-b", proxy.address))
+
+
+def test_every_command_that_the_sources_name_exists_with_its_flags():
+    """Also those of the help. The manual stands for the tables: another test keeps it current."""
+    pages = {page.name.split(".")[0]: page.read_text() for page in (ROOT / "man").glob("mq-*.1.scd")}
+    with Shell() as sh:
+        def exists(line):
+            words = line.split()
+            if words[0] == "help":
+                return sh.start(f"mq {re.match('[a-z -]*', line)[0]} >/dev/null").wait(60) == 0
+            name = f"mq-{words[0]}"
+            for word in words[1:]:
+                if not word[0].islower() or "# COMMANDS" not in pages.get(name, ""):
+                    break
+                name += f"-{word}"
+            flags = set(re.findall(r" (--[a-z-]+|-[A-Za-z])", line)) - {"--help"}
+            return name in pages and all(f"*{flag}*" in pages[name] for flag in flags)
+        planted = '"mq topic lost", "mq topic " "list --lost", "see: mq help lost", suggest("lost"), "mq topic list -J"'
+        assert [exists(line) for line in named_commands(planted)] == [False] * 4 + [True]
+        named = {line: path.name for path, source in sources().items() for line in named_commands(source)}
+        wrong = {line: where for line, where in named.items() if not exists(line)}
+        assert len(named) > 150 and not wrong, (len(named), wrong)
+
+
+def test_no_suggestion_was_left_out():
+    planted = 'f("a {}; see: {}", x, c.suggest("topic list")); g("or try: " + suggest(x)); h("c (mq help)"); {.help = "as mq consume"}'
+    assert [hint.replace("\\", "") for hint in hints(planted)] == ["a .*; see: .*mq topic list", "or try: .*mq ", "c (mq help)"]
+    found = all_hints()
+    patterns = [pattern for _, pattern in found]
+    alike = [hint for hint in found if patterns.count(hint[1]) > 1]
+    assert not alike, f"one could pass for the other; let one function say it: {alike}"
+    missing = [hint for hint in found if not any(re.search(hint[1], message, re.S) for message in pasted)]
+    print(f"{len(found)} suggestions in the sources, {len(pasted)} pasted")
+    assert len(found) > 60 and not missing, "\n".join(f"never pasted: {name}: {pattern}" for name, pattern in missing)

@@ -1,0 +1,127 @@
+"""Logins and missing rights (B05). mq's broker has neither yet, so a proxy answers as Apache Kafka 4.4 does.
+
+    security_test.py HOST:PORT    the same against a new Kafka with SASL/PLAIN and ACLs: admin is a super user, guest may describe
+                                  the topic sealed and nothing else, and both have the password below
+"""
+import contextlib
+import re
+import struct
+import sys
+
+from node import Node
+from proxy import Proxy, Session, patched, with_versions
+from records import string
+from shell import Shell, Terminal
+
+PASSWORD = "hunter2"
+PLAIN = "-X security.protocol=sasl_plaintext -X sasl.mechanism=PLAIN"
+PRODUCE, FETCH, METADATA, FIND_COORDINATOR, HANDSHAKE, VERSIONS, CONFIGS, AUTHENTICATE = 0, 1, 3, 10, 17, 18, 32, 36
+CLUSTER_ERROR_AT = {35: 9, 43: 9, 46: 9, 55: 5}  # DescribeLogDirs, ElectLeaders, ListPartitionReassignments, DescribeQuorum
+
+
+class Guarded(Session):
+    user = None
+
+    def answer(self, api, version, request):
+        head = request[4:8]
+        if api == VERSIONS:  # those that name topics, and have their errors at known places
+            return with_versions(super().answer(api, version, request),
+                                 {PRODUCE: (0, 12), FETCH: (4, 12), FIND_COORDINATOR: (0, 2), HANDSHAKE: (0, 1), AUTHENTICATE: (0, 0)})
+        if api == HANDSHAKE:
+            return head + struct.pack(">hi", 0 if request.endswith(b"PLAIN") else 33, 1) + string("PLAIN")
+        if api == AUTHENTICATE:
+            user, password = request.split(b"\0")[-2:]
+            if password.decode() != PASSWORD:
+                return head + struct.pack(">h", 58) + string("Authentication failed: Invalid username or password") + bytes(4)
+            self.user = user
+            return head + bytes(8)
+        if self.user == b"guest":
+            return self.deny(api, version, request)
+        return self.user and super().answer(api, version, request)
+
+    def deny(self, api, version, request):
+        """The node is asked for a topic that it lacks, and its UNKNOWN_TOPIC_OR_PARTITION becomes the refusal."""
+        name = b"hidden" if api == METADATA else b"sealed" if api in (PRODUCE, FETCH, CONFIGS) else b"absent"
+        answer = super().answer(api, version, request.replace(name, b"absent"))
+        if api in CLUSTER_ERROR_AT:
+            return patched(answer, CLUSTER_ERROR_AT[api], ">h", 31)
+        if api == CONFIGS:
+            return patched(answer, 10, ">h", 29)
+        if api == FIND_COORDINATOR:
+            return answer[:8] + struct.pack(">hhihi", 53 if request[-1] else 30, -1, -1, 0, -1)
+        unknown = rb"()\x00\x03(?=.{1,2}absent)" if api == METADATA else rb"(absent.{5,8}?)\x00\x03"
+        return re.sub(unknown, b"\\1\x00\x1d", answer, flags=re.S).replace(b"absent", name)
+
+
+@contextlib.contextmanager
+def guarded():
+    """The address of a cluster that wants a login."""
+    with Node("--set", "group.initial.rebalance.delay.ms=0", start=False) as node, Proxy(node, Guarded) as proxy:
+        node.start()
+        yield proxy.address
+
+
+WORKING = ["produce sealed <<< x", "produce sealed --txn a <<< x", "consume sealed -e", "consume sealed -e -X fetch.min.bytes=1",
+           "consume sealed -e -g a", "consume sealed -e -g b --protocol consumer", "topic tail sealed", "topic count sealed",
+           "topic clone sealed copy", "group describe a", "txn describe a", "broker describe 1", "broker disks", "cluster quorum",
+           "reassign status", "leader balance", "doctor", "bench consume sealed"]
+
+
+def check_logins(sh, address):
+    for words in [*WORKING, "topic list", "cluster health -e"]:
+        sh(f"mq {words} --profile admin")
+        assert "wrong" not in sh.refuses(f"mq {words} --profile admin -X sasl.password=wrong", 4, "SASL_AUTHENTICATION_FAILED 58")
+        sh.refuses(f"mq {words} -b {address}", 4, "wants a login (SASL PLAIN)")
+    typed = f"-b {address} {PLAIN} -X sasl.username=admin"
+    assert sh(f"MQ_PASSWORD={PASSWORD} mq topic count sealed {typed}") == "2\n"
+    asked = Terminal(sh, f"seq 3 | mq produce sealed {typed}")
+    assert asked.shows("password of admin: ")
+    asked.type(PASSWORD + "\n")
+    assert asked.end() == 0 and "acknowledged 3" in asked.text and PASSWORD not in asked.text
+    bundle = sh(f"mq debug bundle {typed} -X sasl.password={PASSWORD} -o - | tar xzO")
+    assert "sealed" in bundle and ": exit 4:" not in bundle and PASSWORD not in bundle
+    assert "acknowledged 0" in sh.run("mq produce sealed --profile admin -X sasl.mechanism=SCRAM-SHA-256 <<< x", 4)[1]
+    assert "sealed" in sh(f"mq kcat -L {typed} -X sasl.password={PASSWORD}")
+    assert "Invalid username or password" in sh.run(f"mq kcat -P -t sealed {typed} -X sasl.password=wrong <<< x", 1)[1]
+
+
+def check_rights(sh):
+    sh.environment["MQ_PROFILE"] = "guest"
+    summary = sh.refuses("seq 1000 | mq produce sealed", 4, "AUTHORIZATION_FAILED")
+    assert re.match(r"read (\d+), acknowledged 0, failed \1; first error: ", summary), summary
+    for words in "produce", "produce --create", "consume", "topic describe", "topic offsets", "topic empty -y", "topic delete -y", "leader elect":
+        sh.refuses(f"mq {words} hidden", 4, "TOPIC_AUTHORIZATION_FAILED 29")
+    for words in [*WORKING, "leader hot", "bench produce sealed", "bench e2e sealed", "config list -t sealed", "topic diff sealed sealed --no-records",
+                  "cluster balance -y"]:
+        said = sh.run(f"mq {words.replace('copy', 'other')}", 4)[1]
+        assert said.count("\n") == 1 and "_AUTHORIZATION_FAILED" in said, (words, said)
+    assert sh("mq topic count sealed --profile admin") == "5\n"
+
+
+def check(address):
+    with Shell() as sh:
+        for user in "admin", "guest":
+            sh(f"mq profile add {user} -b {address} {PLAIN} -X sasl.username={user} -X sasl.password={PASSWORD} && mq profile check {user}")
+        sh("mq topic create sealed hidden -p 1 --profile admin")
+        check_logins(sh, address)
+        check_rights(sh)
+
+
+def test_logins_and_rights():
+    with guarded() as address:
+        check(address)
+
+
+def test_credentials_are_never_ignored():
+    with Node() as node, Shell(node.address) as sh:
+        user = "-X sasl.username=u -X sasl.password=p"
+        sh("mq topic create t")
+        for words in "topic list", "topic count t", "cluster health -e", "consume t -e", "consume t -e -g g", "produce t --create":
+            for flags in (user, "-X ssl.key.password=p", "-X security.protocol=SSL", PLAIN, f"{PLAIN} -X sasl.username=u",
+                          f"-X security.protocol=sasl_plaintext {user}", f"{PLAIN} {user} -X sasl.mechanisms=SCRAM-SHA-256"):
+                sh.refuses(f"mq {words} {flags}", 2, "nothing was sent")
+            sh.refuses(f"mq {words} {PLAIN} {user}", 4, "takes no logins")
+
+
+if __name__ == "__main__":
+    check(sys.argv[1])
