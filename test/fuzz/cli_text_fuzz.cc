@@ -1,5 +1,5 @@
-// What people and pipes hand to the command line: JSON records, base64, offset ranges, addresses, escapes, and streams
-// of bytes in every framing. Nothing crashes; what is taken prints back as it was.
+// What people and pipes hand to the command line: JSON records, base64, offset ranges, addresses, escapes, profiles,
+// what is imported, plans, and streams of bytes in every framing. Nothing crashes; what is taken prints back as it was.
 #include <sys/mman.h>
 #include <unistd.h>
 
@@ -7,10 +7,13 @@
 #include "base/check.h"
 #include "cli/base64.h"
 #include "cli/command.h"
+#include "cli/config_admin.h"
 #include "cli/input.h"
 #include "cli/json_record.h"
 #include "cli/offset_range.h"
 #include "cli/output.h"
+#include "cli/profiles.h"
+#include "cli/reassign_plan.h"
 #include "cli/secrets.h"
 #include "fuzz.h"
 
@@ -64,13 +67,54 @@ void framings(Bytes content, const InputOptions& options) {
   ::close(descriptor);
 }
 
+// What it returns, or nothing where it refuses as it should.
+template <class Parse>
+auto orNothing(Parse parse) -> decltype(parse()) try {
+  return parse();
+} catch (const CommandError& error) {
+  MQ_CHECK(error.exitCode == exitUsage && error.message.starts_with("fuzz"), error.message);
+  return {};
+}
+
+void profiles(std::string_view text) {
+  const auto taken = orNothing([&] { return parseProfiles(text, "fuzz"); });
+  for (const auto& [name, profile] : taken)
+    MQ_CHECK(parseProfiles(profileText("p", profile), "again").at("p") == profile, text);
+}
+
+void settingLines(std::string_view text) {
+  const auto taken = orNothing([&] { return parseSettingLines(text, "fuzz"); });
+  std::string again;
+  for (const auto& [key, value] : taken) again += key + "=" + value.value() + "\n";
+  MQ_CHECK(parseSettingLines(again, "again") == taken, text);
+}
+
+void offsetLine(std::string_view text) {
+  auto line = parseOffsetLine(text);
+  if (!line) return;
+  std::string printed;
+  appendOffsetLine(printed, line->group.value_or(""), line->at, line->stored);
+  auto again = parseOffsetLine(printed);
+  MQ_CHECK(again && again->group == line->group.value_or("") && again->at == line->at && again->stored == line->stored,
+           text);
+}
+
+void plan(std::string_view text) {
+  auto taken = parsePlan(text);
+  if (!taken) return;
+  std::string printed;
+  appendPlan(printed, *taken);
+  auto again = parsePlan(printed);
+  MQ_CHECK(again && *again == *taken, text);
+}
+
 }  // namespace
 
 void fuzzOne(Bytes input) {
   if (input.empty()) return;
   Bytes rest = input.subspan(1);
   std::string_view text = asText(rest);
-  switch (input[0] % 8) {
+  switch (input[0] % 12) {
     case 0: jsonRecord(text); break;
     case 1:
       if (auto bytes = decodeBase64(text)) {
@@ -106,6 +150,10 @@ void fuzzOne(Bytes input) {
       MQ_CHECK(!scrubbed(std::string(text) + "\npassword=hunter2").ends_with("hunter2"), escaped);
       break;
     }
+    case 8: profiles(text); break;
+    case 9: settingLines(text); break;
+    case 10: offsetLine(text); break;
+    case 11: plan(text); break;
   }
 }
 
@@ -125,6 +173,11 @@ std::vector<Buffer> fuzzSeeds() {
       {6, std::string("\0\0\0\1a\xff\xff\xff\xff\0\0\0\0\0\0\1\0", 17) + std::string(256, 'x') +
               std::string("\0\0\0\2b", 5)},
       {7, "{\"value\":\"a\"}\n\n \nno\n{\"value\":{\"base64\":\"Zg==\"}}"},
+      {8, "[a]\nbrokers = 'h:1' # c\n[a.properties]\nclient.id = \"\\u00e4\\n\"\n'x.y' = 5\nz = true\n"},
+      {8, "b = {brokers = \"\"\"h\"\"\", properties = {k = 0x10}}"},
+      {9, "# c\nretention.ms=5\r\n\nk==\ne="},
+      {10, R"({"group":"g","topic":"t","partition":0,"offset":42,"leaderEpoch":3,"metadata":{"base64":"/w=="}})"},
+      {11, R"({"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[1,2],"log_dirs":["any","any"]}]})"},
   };
   std::vector<Buffer> seeds;
   for (const auto& [kind, text] : texts) {
