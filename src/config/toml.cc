@@ -133,6 +133,11 @@ std::string lineOf(const std::string& text, size_t number) {
 }  // namespace
 
 std::vector<Given> readToml(const std::string& path, const std::string& text, std::vector<Problem>& problems) {
+  constexpr ptrdiff_t kDotsMax = 10'000;  // toml++ recurses for each one in a key, until the stack ends
+  if (std::ranges::count(text, '.') > kDotsMax) {
+    problems.push_back({path, fmt::format("more than {} dots: too much to read", kDotsMax)});
+    return {};
+  }
   try {
     toml::table table = toml::parse(text, path);
     Reader reader(path, problems);

@@ -90,6 +90,7 @@ def test_settings_go_out_and_in():
         assert sh("mq config export -t b") == "retention.ms=5000\n"
         sh(f"mq config lint {ROOT}/etc/mq.toml")
         sh.refuses("echo 'num.partitons = 1' | mq config lint -", 2, "num.partitions")
+        sh.refuses("seq -s. 400000 | sed s/$/=1/ | mq config lint -", 2, "dots")
         assert re.search(r"num.partitions +7 .*MQ_CFG_NUM", sh("MQ_CFG_NUM_PARTITIONS=7 mq serve --print-config"))
 
 
