@@ -25,6 +25,7 @@ def main():
     parser.add_argument("--records", type=int, default=1_000_000)
     parser.add_argument("--size", type=int, default=100, help="bytes of a value")
     parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--only", default="", help="the work that begins so: produce")
     options = parser.parse_args()
     with Node() as node:
         plain, json = node.base / "plain", node.base / "json"
@@ -39,10 +40,12 @@ def main():
         tuned = "-X queued.min.messages=10000000 -X queued.max.messages.kbytes=2000000 -X fetch.wait.max.ms=5"
         rows = [("produce lines", "mq", f"{MQ} produce new", plain), ("produce lines", "kcat", "kcat -P -t new", plain),
                 ("produce lines", "kcat, idempotent", "kcat -P -t new -X enable.idempotence=true", plain),
+                ("produce lines", "mq, small queue", f"{MQ} produce new -X queue.buffering.max.messages=8000 -X batch.num.messages=4000", plain),
                 ("produce JSON", "mq", f"{MQ} produce new -J", json), ("produce JSON", "kcat, unparsed", "kcat -P -t new", json)]
         for work, flag in (("consume lines", ""), ("consume JSON", "-J")):
             rows += [(work, "mq", f"{MQ} consume full -e {flag}", None), (work, "kcat", f"kcat -C -t full -e {flag}", None),
                      (work, "kcat, tuned", f"kcat -C -t full -e {flag} {tuned}", None)]
+        rows = [row for row in rows if row[0].startswith(options.only)]
         results = {}
         for _ in range(options.rounds):
             for work, tool, command, source in rows:
