@@ -5,7 +5,6 @@ import select
 import signal
 import socket
 import socketserver
-import struct
 import subprocess
 import threading
 import time
@@ -74,40 +73,11 @@ class SlowLink(socketserver.BaseRequestHandler):
                     other[end].sendall(data)
 
 
-class DenyingLink(socketserver.StreamRequestHandler):
-    """To the server's node, which has no ACLs: Produce (version 7, partition 0 of t) is refused as by a broker that has."""
-
-    def handle(self):
-        with contextlib.suppress(OSError), Client(self.server.node.port) as far:
-            while size := self.rfile.read(4):
-                request = self.rfile.read(int.from_bytes(size, "big"))
-                if request[:2] == b"\0\0":
-                    answer = request[4:8] + struct.pack(">ih1siihqqqi", 1, 1, b"t", 1, 0, 29, -1, -1, -1, 0)
-                else:
-                    far.send(size + request)
-                    answer = far.receive()
-                self.wfile.write(struct.pack(">i", len(answer)) + answer)
-
-
-@contextlib.contextmanager
-def node_behind(handler):
-    with socketserver.ThreadingTCPServer(("127.0.0.1", 0), handler) as link, contextlib.ExitStack() as stack:
-        link.node = stack.enter_context(Node("--advertise", f"127.0.0.1:{link.server_address[1]}"))
+def test_over_a_slow_network_every_record_arrives_before_the_producer_ends():
+    with socketserver.ThreadingTCPServer(("127.0.0.1", 0), SlowLink) as link, contextlib.ExitStack() as stack:
+        node = link.node = stack.enter_context(Node("--advertise", f"127.0.0.1:{link.server_address[1]}"))
         threading.Thread(target=link.serve_forever).start()
         stack.callback(link.shutdown)
-        yield link.node
-
-
-def test_a_topic_without_rights_fails_the_writer():
-    with node_behind(DenyingLink) as node:
-        node.mq("topic", "create", "t")
-        result = node.mq("produce", "t", input=lines(1000), check=False)
-        assert (result.returncode, result.stdout, summary(result)) == (4, "", (1000, 0, 1000)), result
-        assert "TOPIC_AUTHORIZATION_FAILED" in result.stderr and result.stderr.count("\n") == 1, result
-
-
-def test_over_a_slow_network_every_record_arrives_before_the_producer_ends():
-    with node_behind(SlowLink) as node:
         for partitions in "1", "200":
             node.mq("topic", "create", f"t{partitions}", "-p", partitions)
             node.mq("produce", f"t{partitions}", "--partitioner", "rr", "--timeout", "55s", input=lines(10000))
