@@ -10,6 +10,7 @@
 // Prints a line per run; exit 1 when a promise was broken, with the command that repeats it.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdlib>
 #include <cstring>
@@ -24,6 +25,7 @@ using namespace mq::sim;
 namespace {
 
 constexpr uint64_t kFixedSeeds = 40;
+constexpr uint64_t kFixedSeedsMax = 300;  // while a mark is missing: any change makes other runs of the same seeds
 constexpr uint64_t kTwiceOneIn = 5;
 
 std::optional<uint32_t> nodes;  // of every run; none: as the seed says
@@ -132,7 +134,8 @@ constexpr const char* kMarks[] = {"acknowledged",
 int suite() {
   std::map<std::string, uint64_t> sum;
   int failed = 0;
-  for (uint64_t seed = 1; seed <= kFixedSeeds; ++seed) {
+  auto lacksMark = [&] { return std::ranges::any_of(kMarks, [&](const char* mark) { return sum[mark] == 0; }); };
+  for (uint64_t seed = 1; seed <= (lacksMark() ? kFixedSeedsMax : kFixedSeeds); ++seed) {
     RunResult result = runOf(seed);
     if (!report(seed, result)) ++failed;
     if (seed % kTwiceOneIn == 0) {
