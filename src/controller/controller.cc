@@ -9,8 +9,11 @@
 #include <kj/debug.h>
 
 #include "base/check.h"
+#include "controller/broker_sessions.h"
 #include "controller/discovery.h"
 #include "controller/planner.h"
+#include "controller/publisher.h"
+#include "controller/quorum.h"
 #include "controller/raft_driver.h"
 #include "controller/raft_log.h"
 #include "metadata/record.h"
@@ -25,7 +28,6 @@ using metadata::Record;
 
 namespace {
 
-constexpr size_t kEventsMax = 2000;
 constexpr Duration kWatchEvery = 100ms;
 constexpr Duration kRetryEvery = 50ms;
 constexpr Duration kRatesSettleWithin = 30s;  // at a new leader, which counts from nothing
@@ -38,30 +40,6 @@ template <class... Args>
 kj::Exception broken(kj::Exception::Type type, fmt::format_string<Args...> format, Args&&... args) {
   return kj::Exception(type, __FILE__, __LINE__,
                        kj::heapString(fmt::format(format, std::forward<Args>(args)...).c_str()));
-}
-
-metadata::ClusterRecord clusterRecord(const Uuid& cluster, const raft::Membership& members) {
-  metadata::ClusterRecord record;
-  record.clusterId = cluster;
-  for (const raft::Member& member : members.members)
-    (member.isVoter ? record.voters : record.observers)
-        .push_back({member.replica.id.value(), member.replica.directory, {}});
-  return record;
-}
-
-raft::Membership membershipOf(const metadata::ClusterRecord& record) {
-  raft::Membership members;
-  for (auto& voter : record.voters) members.members.push_back({{NodeId(voter.nodeId), voter.directoryId}, true});
-  for (auto& other : record.observers) members.members.push_back({{NodeId(other.nodeId), other.directoryId}, false});
-  std::ranges::sort(members.members, {}, [](const raft::Member& member) { return member.replica.id; });
-  return members;
-}
-
-const metadata::ClusterRecord* findCluster(const std::vector<Record>& records) {
-  const metadata::ClusterRecord* found = nullptr;
-  for (const Record& record : records)
-    if (auto* cluster = std::get_if<metadata::ClusterRecord>(&record)) found = cluster;
-  return found;
 }
 
 // A decision's response as an answer: what was refused as a whole is a failure.
@@ -86,14 +64,14 @@ class Controller::Impl final : public StateMachine {
       : shard_(shard),
         options_(std::move(options)),
         settings_(options_.config.settings()),
-        feeds_(std::move(feeds)),
         peers_(peers),
         planner_({options_.node, options_.config, options_.producerIdBlock}),
+        sessions_(options_.node, peers, std::chrono::milliseconds(settings_.brokerSessionTimeoutMs)),
+        publisher_(shard, std::move(feeds)),
         committed_(metadata::emptyImage()),
         decided_(committed_),
         failed_(kj::newPromiseAndFulfiller<kj::Exception>()),
         tasks_(shard.log(), "controller") {
-    MQ_CHECK(feeds_.size() == shard.count(), feeds_.size(), shard.count());
     log_ = RaftLog::load(shard.files(), shard.log(),
                          {.directory = options_.directory,
                           .node = options_.node,
@@ -131,7 +109,7 @@ class Controller::Impl final : public StateMachine {
     isPublishing_ = true;
     publish(
         {{committed_, std::make_shared<metadata::Delta>(metadata::difference(*metadata::emptyImage(), *committed_))}});
-    return published_.addBranch();
+    return publisher_.published();
   }
 
   Co<void> stop() {
@@ -213,8 +191,7 @@ class Controller::Impl final : public StateMachine {
 
   NodeId leader() const { return driver_ ? driver_->core().leader() : kNoNode; }
   const ImageRef& committed() const { return committed_; }
-  std::vector<Event> events() const { return {events_.begin(), events_.end()}; }
-  uint64_t uncleanElections() const { return uncleanElections_; }
+  const Publisher& publisher() const { return publisher_; }
   bool isActive() const { return isLeading_; }
   const RaftLog& log() const { return *log_; }
 
@@ -226,7 +203,7 @@ class Controller::Impl final : public StateMachine {
       Updates updates;
       for (const raft::Entry& entry : entries) {
         updates.push_back(appliedOf(entry));
-        if (isPublishing_) remember(eventsOf(*committed_, updates.back(), shard_.wallNow()));
+        if (isPublishing_) publisher_.remember(eventsOf(*committed_, updates.back(), shard_.wallNow()));
         committed_ = updates.back().image;
       }
       if (isPublishing_) publish(std::move(updates));
@@ -413,13 +390,7 @@ class Controller::Impl final : public StateMachine {
     decided_ = committed_;
     queue_.clear();
     isLeading_ = true;
-    heard_.clear();
-    loads_.clear();
-    // Who is known to be dead does not get the time of a session.
-    for (const auto& [id, broker] : committed_->brokers()) {
-      auto refused = peers_ && id != options_.node ? peers_->refusedAt(id) : std::nullopt;
-      heard_[id] = refused ? *refused - 1ns : shard_.now();
-    }
+    sessions_.begin(*committed_, shard_.now());
     if (committed_->clusterId().isZero()) {
       Uuid cluster = options_.clusterId.isZero() ? newId(shard_.random()) : options_.clusterId;
       tasks_.add(propose(planner_.bootstrap(cluster, *committed_)).ignoreResult());
@@ -443,50 +414,28 @@ class Controller::Impl final : public StateMachine {
       if (settings_.leaderRebalance && shard_.now() >= balanceAt) {
         balanceAt = shard_.now() + balanceEvery();
         std::ignore = co_await decide([&](Now now) {
-          auto plan = planner_.balance(now, loads_);
+          auto plan = planner_.balance(now, sessions_.loads());
           if (!plan.records.empty()) balanceAt = std::max(balanceAt, shard_.now() + kRatesSettleWithin);
           return plan;
         });
       }
       const Instant due = shard_.now() + kWatchEvery;
       co_await shard_.after(kWatchEvery);
-      // While this process stood still it could not hear anybody.
-      if (shard_.now() - due > sessionTimeout() / 4)
-        for (auto& [id, heard] : heard_) heard = shard_.now();
+      sessions_.excuse(shard_.now() - due, shard_.now());
     }
   }
   Duration balanceEvery() const { return std::chrono::seconds(settings_.leaderImbalanceCheckSeconds); }
 
-  // Brokers whose session is over, or whose process is known to have ended.
   Co<void> fenceGone() {
-    if (!isLeading_ || !peers_) co_return;
-    std::map<NodeId, std::string> gone;
-    for (const auto& [id, broker] : decided_->brokers()) {
-      if (broker->fenced) continue;
-      Instant heard = heard_.try_emplace(id, shard_.now()).first->second;
-      auto refused = id == options_.node ? std::nullopt : peers_->refusedAt(id);
-      bool isDead = refused && *refused > heard;
-      if (!isDead && shard_.now() - heard <= sessionTimeout()) continue;
-      gone[id] =
-          isDead ? "its process has ended" : fmt::format("nothing heard for {} ms", (shard_.now() - heard) / 1ms);
-      shard_.log().warning("broker-fenced", "broker {}: {}", id, gone[id]);
-    }
+    if (!isLeading_) co_return;
+    const auto gone = sessions_.gone(*decided_, shard_.now());
+    for (const auto& [id, why] : gone) shard_.log().warning("broker-fenced", "broker {}: {}", id, why);
     if (!gone.empty()) std::ignore = co_await decide([&](Now now) { return planner_.fence(now, gone); });
   }
-  Duration sessionTimeout() const { return std::chrono::milliseconds(settings_.brokerSessionTimeoutMs); }
 
-  // To the voter that has most of the log, so that nobody has to wait for an election.
+  // So that nobody has to wait for an election.
   Co<void> handOver() {
-    const raft::Core& core = driver_->core();
-    NodeId best = kNoNode;
-    int64_t match = -1;
-    for (const raft::Member& member : core.membership().members) {
-      const raft::Progress* progress = member.isVoter ? core.progressOf(member.replica.id) : nullptr;
-      if (progress && progress->match > match && peers_->directoryOf(member.replica.id)) {
-        match = progress->match;
-        best = member.replica.id;
-      }
-    }
+    const NodeId best = successor(driver_->core(), *peers_);
     if (best == kNoNode || !driver_->transfer(best)) co_return;
     Instant end = shard_.now() + kHandOverWithin;
     while (isLeading_ && shard_.now() < end) co_await changed().exclusiveJoin(shard_.after(end - shard_.now()));
@@ -542,24 +491,7 @@ class Controller::Impl final : public StateMachine {
     // Also what the leader itself has begun: in a new cluster, its name.
     if (!co_await committedUpTo(decided_->offset()))
       co_return failure(Error::notController, "node {} does not lead any more", options_.node);
-    const raft::Core& core = driver_->core();
-    QuorumState state;
-    state.leader = options_.node;
-    state.term = core.term();
-    state.highWatermark = core.commitIndex();
-    for (const raft::Member& member : core.membership().members) {
-      QuorumState::Replica row{.id = member.replica.id, .directory = member.replica.directory};
-      if (member.replica.id == options_.node) {
-        row.logEnd = core.log().lastIndex();
-        row.lastFetch = row.lastCaughtUp = shard_.wallNow();
-      } else if (const raft::Progress* progress = core.progressOf(member.replica.id)) {
-        row.logEnd = progress->match;
-        row.lastFetch = shard_.wallNow() - static_cast<int64_t>((shard_.now() - progress->heardAt) / 1ms);
-        if (progress->match == core.log().lastIndex()) row.lastCaughtUp = row.lastFetch;
-      }
-      (member.isVoter ? state.voters : state.observers).push_back(row);
-    }
-    co_return Answered{committed_->offset(), std::move(state)};
+    co_return Answered{committed_->offset(), quorumState(driver_->core(), shard_.now(), shard_.wallNow())};
   }
 
   // --- decisions
@@ -582,16 +514,11 @@ class Controller::Impl final : public StateMachine {
     return decide([this](Now now) { return planner_.allocateProducerIds(now); });
   }
   kj::Promise<Result<Answered>> performOne(const BrokerRegistration& r) {
-    if (auto ok = checkLives(r); !ok) return Result<Answered>(ok.failure());
-    heard_[r.id] = shard_.now();
+    if (auto ok = sessions_.open(*decided_, r, shard_.now()); !ok) return Result<Answered>(ok.failure());
     return plan(&Planner::registerBroker, r);
   }
   kj::Promise<Result<Answered>> performOne(const BrokerHeartbeat& r) {
-    const metadata::Broker* broker = decided_->broker(r.id);
-    if (broker && broker->epoch == r.epoch) {
-      heard_[r.id] = shard_.now();
-      loads_[r.id] = r.load;
-    }
+    sessions_.renew(*decided_, r, shard_.now());
     return plan(&Planner::heartbeat, r);
   }
   kj::Promise<Result<Answered>> performOne(const AlterPartitionsRequest& r) {
@@ -615,19 +542,6 @@ class Controller::Impl final : public StateMachine {
     return decide([this, method, request](Now now) { return (planner_.*method)(now, request); });
   }
 
-  // The same id with other data, while the one before lives.
-  Result<void> checkLives(const BrokerRegistration& registration) const {
-    const metadata::Broker* present = decided_->broker(registration.id);
-    if (!peers_ || !present || present->fenced || present->incarnation == registration.incarnation ||
-        present->directories == registration.directories)
-      return {};
-    auto heard = heard_.find(registration.id);
-    if (heard == heard_.end() || shard_.now() - heard->second > sessionTimeout()) return {};
-    return failure(Error::duplicateBrokerRegistration,
-                   "broker id {} is in use by a broker with another log directory, which lives or ended a moment ago",
-                   registration.id);
-  }
-
   template <class Decide>
   Co<Result<Answered>> decide(Decide decision) {
     // The disk was full a moment ago; it may not be any more.
@@ -649,7 +563,7 @@ class Controller::Impl final : public StateMachine {
     } else if (!co_await committedUpTo(offset)) {
       co_return failure(Error::notController, "node {} does not lead any more", options_.node);
     }
-    co_await published_.addBranch();
+    co_await publisher_.published();
     co_return answerWith(offset, std::move(made.response));
   }
 
@@ -716,29 +630,10 @@ class Controller::Impl final : public StateMachine {
     return metadata::apply(committed_, records, entry.index, entry.term);
   }
 
-  // Every shard gets the images in order: posted at once, so a later publication is never seen before an earlier one.
   void publish(Updates updates) {
-    auto shared = std::make_shared<const Updates>(std::move(updates));
-    auto publications = kj::heapArrayBuilder<kj::Promise<void>>(feeds_.size());
-    for (uint32_t shard = 0; shard < feeds_.size(); ++shard)
-      publications.add(shard_.call(shard, [feed = feeds_[shard], shared] {
-        for (auto& update : *shared) feed->publish(update.image, *update.delta);
-      }));
-    published_ = kj::joinPromises(publications.finish()).fork();
-    tasks_.add(published_.addBranch());
-    if (std::ranges::any_of(*shared, [](const Applied& applied) { return !applied.delta->brokers.empty(); }))
+    if (std::ranges::any_of(updates, [](const Applied& applied) { return !applied.delta->brokers.empty(); }))
       tellPeers();
-  }
-
-  void remember(std::vector<Event> events) {
-    for (Event& event : events) {
-      if (event.kind == kUncleanElection) {
-        uncleanElections_ += event.count;
-        shard_.log().warning("unclean-election", "{}", event.text);
-      }
-      if (events_.size() == kEventsMax) events_.pop_front();
-      events_.push_back(std::move(event));
-    }
+    publisher_.publish(std::move(updates));
   }
 
   void wakeReached() {
@@ -757,7 +652,7 @@ class Controller::Impl final : public StateMachine {
       co_await paf.promise.exclusiveJoin(shard_.after(std::max<Duration>(end - shard_.now(), kRetryEvery)));
       if (committed_->offset() < offset) co_return false;
     }
-    co_await published_.addBranch();
+    co_await publisher_.published();
     co_return true;
   }
 
@@ -785,9 +680,10 @@ class Controller::Impl final : public StateMachine {
   Shard& shard_;
   ControllerOptions options_;
   const config::BrokerSettings& settings_;
-  std::vector<MetadataFeed*> feeds_;
   Peers* peers_;  // null: alone
   Planner planner_;
+  BrokerSessions sessions_;  // leading
+  Publisher publisher_;
   std::shared_ptr<RaftLog> log_;
   ImageRef committed_;         // and applied
   ImageRef decided_;           // leading: with what is on its way
@@ -796,14 +692,9 @@ class Controller::Impl final : public StateMachine {
   bool isLeading_ = false;   // and has taken up its office
   int64_t leadsIn_ = 0;      // term; 0: does not lead
   int64_t reviewedAt_ = -1;  // leading: the image in which leaders were last held against the settings
-  std::deque<Event> events_;
-  uint64_t uncleanElections_ = 0;
   size_t performing_ = 0;
   kj::Own<kj::PromiseFulfiller<void>> idle_;  // stop() waits for them
-  std::map<NodeId, Instant> heard_;           // leading: when each broker's session was renewed
-  Loads loads_;                               // leading: as they told then
   std::map<NodeId, Address> addresses_, toldPeers_;
-  kj::ForkedPromise<void> published_ = kj::Promise<void>(kj::READY_NOW).fork();  // the latest; ends after those before
   std::multimap<int64_t, kj::Own<kj::PromiseFulfiller<bool>>> undecided_;
   std::multimap<int64_t, kj::Own<kj::PromiseFulfiller<void>>> awaited_;
   std::vector<kj::Own<kj::PromiseFulfiller<void>>> changed_;
@@ -831,8 +722,8 @@ void Controller::receive(raft::Message message) { impl_->receive(std::move(messa
 void Controller::peersChanged() { impl_->peersChanged(); }
 NodeId Controller::leader() const { return impl_->leader(); }
 const ImageRef& Controller::image() const { return impl_->committed(); }
-std::vector<Event> Controller::events() const { return impl_->events(); }
-uint64_t Controller::uncleanElections() const { return impl_->uncleanElections(); }
+std::vector<Event> Controller::events() const { return impl_->publisher().events(); }
+uint64_t Controller::uncleanElections() const { return impl_->publisher().uncleanElections(); }
 bool Controller::isActive() const { return impl_->isActive(); }
 const Uuid& Controller::directoryId() const { return impl_->log().directoryId(); }
 

@@ -1,0 +1,61 @@
+#include "controller/broker_sessions.h"
+
+#include <fmt/format.h>
+
+namespace mq::controller {
+
+std::optional<Instant> BrokerSessions::refusedAt(NodeId node) const {
+  return peers_ && node != self_ ? peers_->refusedAt(node) : std::nullopt;
+}
+
+void BrokerSessions::begin(const metadata::Image& image, Instant now) {
+  heard_.clear();
+  loads_.clear();
+  // Who is known to be dead does not get the time of a session.
+  for (const auto& [id, broker] : image.brokers()) {
+    auto refused = refusedAt(id);
+    heard_[id] = refused ? *refused - 1ns : now;
+  }
+}
+
+Result<void> BrokerSessions::open(const metadata::Image& image, const BrokerRegistration& registration, Instant now) {
+  const metadata::Broker* present = image.broker(registration.id);
+  const bool isAnother = peers_ && present && !present->fenced && present->incarnation != registration.incarnation &&
+                         present->directories != registration.directories;
+  auto heard = heard_.find(registration.id);
+  if (isAnother && heard != heard_.end() && now - heard->second <= timeout_)
+    return failure(Error::duplicateBrokerRegistration,
+                   "broker id {} is in use by a broker with another log directory, which lives or ended a moment ago",
+                   registration.id);
+  heard_[registration.id] = now;
+  return {};
+}
+
+void BrokerSessions::renew(const metadata::Image& image, const BrokerHeartbeat& heartbeat, Instant now) {
+  const metadata::Broker* broker = image.broker(heartbeat.id);
+  if (!broker || broker->epoch != heartbeat.epoch) return;
+  heard_[heartbeat.id] = now;
+  loads_[heartbeat.id] = heartbeat.load;
+}
+
+void BrokerSessions::excuse(Duration stall, Instant now) {
+  if (stall <= timeout_ / 4) return;
+  for (auto& [id, heard] : heard_) heard = now;
+}
+
+std::map<NodeId, std::string> BrokerSessions::gone(const metadata::Image& image, Instant now) {
+  std::map<NodeId, std::string> gone;
+  if (!peers_) return gone;
+  for (const auto& [id, broker] : image.brokers()) {
+    if (broker->fenced) continue;
+    const Instant heard = heard_.try_emplace(id, now).first->second;
+    if (refusedAt(id) > heard) {
+      gone[id] = "its process has ended";
+    } else if (now - heard > timeout_) {
+      gone[id] = fmt::format("nothing heard for {} ms", (now - heard) / 1ms);
+    }
+  }
+  return gone;
+}
+
+}  // namespace mq::controller

@@ -1,0 +1,37 @@
+// BrokerSessions: when the leading controller last heard of each broker, and what load it told of. In memory only: a
+// new leader begins them anew. On shard 0.
+#pragma once
+#include <map>
+#include <string>
+
+#include "controller/peers.h"
+#include "controller/planner.h"
+
+namespace mq::controller {
+
+class BrokerSessions {
+ public:
+  // `peers` outlive this; null: the node is alone, and its session never ends.
+  BrokerSessions(NodeId self, const Peers* peers, Duration timeout) : self_(self), peers_(peers), timeout_(timeout) {}
+
+  void begin(const metadata::Image& image, Instant now);  // of a term
+  // duplicateBrokerRegistration: the same id with other data, while the one before lives.
+  Result<void> open(const metadata::Image& image, const BrokerRegistration& registration, Instant now);
+  void renew(const metadata::Image& image, const BrokerHeartbeat& heartbeat, Instant now);
+  // This process stood still for so long, and could not hear anybody.
+  void excuse(Duration stall, Instant now);
+  // Who is to be fenced, and why: its session is over, or its process is known to have ended.
+  std::map<NodeId, std::string> gone(const metadata::Image& image, Instant now);
+  const Loads& loads() const { return loads_; }
+
+ private:
+  std::optional<Instant> refusedAt(NodeId node) const;
+
+  const NodeId self_;
+  const Peers* peers_;
+  const Duration timeout_;
+  std::map<NodeId, Instant> heard_;
+  Loads loads_;
+};
+
+}  // namespace mq::controller

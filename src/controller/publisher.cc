@@ -1,0 +1,39 @@
+#include "controller/publisher.h"
+
+#include "base/check.h"
+
+namespace mq::controller {
+
+namespace {
+constexpr size_t kEventsMax = 2000;
+}
+
+Publisher::Publisher(Shard& shard, std::vector<MetadataFeed*> feeds)
+    : shard_(shard), feeds_(std::move(feeds)), tasks_(shard.log(), "publisher") {
+  MQ_CHECK(feeds_.size() == shard.count(), feeds_.size(), shard.count());
+}
+
+// Every shard gets the images in order: posted at once, so a later publication is never seen before an earlier one.
+void Publisher::publish(std::vector<metadata::Applied> updates) {
+  auto shared = std::make_shared<const std::vector<metadata::Applied>>(std::move(updates));
+  auto publications = kj::heapArrayBuilder<kj::Promise<void>>(feeds_.size());
+  for (uint32_t shard = 0; shard < feeds_.size(); ++shard)
+    publications.add(shard_.call(shard, [feed = feeds_[shard], shared] {
+      for (auto& update : *shared) feed->publish(update.image, *update.delta);
+    }));
+  published_ = kj::joinPromises(publications.finish()).fork();
+  tasks_.add(published_.addBranch());
+}
+
+void Publisher::remember(std::vector<Event> events) {
+  for (Event& event : events) {
+    if (event.kind == kUncleanElection) {
+      uncleanElections_ += event.count;
+      shard_.log().warning("unclean-election", "{}", event.text);
+    }
+    if (events_.size() == kEventsMax) events_.pop_front();
+    events_.push_back(std::move(event));
+  }
+}
+
+}  // namespace mq::controller

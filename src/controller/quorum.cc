@@ -1,0 +1,66 @@
+#include "controller/quorum.h"
+
+#include <algorithm>
+
+namespace mq::controller {
+
+using metadata::Record;
+
+metadata::ClusterRecord clusterRecord(const Uuid& cluster, const raft::Membership& members) {
+  metadata::ClusterRecord record;
+  record.clusterId = cluster;
+  for (const raft::Member& member : members.members)
+    (member.isVoter ? record.voters : record.observers)
+        .push_back({member.replica.id.value(), member.replica.directory, {}});
+  return record;
+}
+
+raft::Membership membershipOf(const metadata::ClusterRecord& record) {
+  raft::Membership members;
+  for (auto& voter : record.voters) members.members.push_back({{NodeId(voter.nodeId), voter.directoryId}, true});
+  for (auto& other : record.observers) members.members.push_back({{NodeId(other.nodeId), other.directoryId}, false});
+  std::ranges::sort(members.members, {}, [](const raft::Member& member) { return member.replica.id; });
+  return members;
+}
+
+const metadata::ClusterRecord* findCluster(const std::vector<Record>& records) {
+  const metadata::ClusterRecord* found = nullptr;
+  for (const Record& record : records)
+    if (auto* cluster = std::get_if<metadata::ClusterRecord>(&record)) found = cluster;
+  return found;
+}
+
+QuorumState quorumState(const raft::Core& core, Instant now, WallMs wall) {
+  QuorumState state;
+  state.leader = core.leader();
+  state.term = core.term();
+  state.highWatermark = core.commitIndex();
+  for (const raft::Member& member : core.membership().members) {
+    QuorumState::Replica row{.id = member.replica.id, .directory = member.replica.directory};
+    if (member.replica.id == core.leader()) {
+      row.logEnd = core.log().lastIndex();
+      row.lastFetch = row.lastCaughtUp = wall;
+    } else if (const raft::Progress* progress = core.progressOf(member.replica.id)) {
+      row.logEnd = progress->match;
+      row.lastFetch = wall - static_cast<int64_t>((now - progress->heardAt) / 1ms);
+      if (progress->match == core.log().lastIndex()) row.lastCaughtUp = row.lastFetch;
+    }
+    (member.isVoter ? state.voters : state.observers).push_back(row);
+  }
+  return state;
+}
+
+NodeId successor(const raft::Core& core, const Peers& peers) {
+  NodeId best = kNoNode;
+  int64_t match = -1;
+  for (const raft::Member& member : core.membership().members) {
+    const raft::Progress* progress = member.isVoter ? core.progressOf(member.replica.id) : nullptr;
+    if (progress && progress->match > match && peers.directoryOf(member.replica.id)) {
+      match = progress->match;
+      best = member.replica.id;
+    }
+  }
+  return best;
+}
+
+}  // namespace mq::controller

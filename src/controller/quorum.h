@@ -1,0 +1,20 @@
+// The members of the quorum, between Raft's terms and those of the metadata and of requests. No state.
+#pragma once
+#include <vector>
+
+#include "controller/peers.h"
+#include "metadata/record.h"
+#include "raft/core.h"
+
+namespace mq::controller {
+
+metadata::ClusterRecord clusterRecord(const Uuid& cluster, const raft::Membership& members);
+raft::Membership membershipOf(const metadata::ClusterRecord& record);
+const metadata::ClusterRecord* findCluster(const std::vector<metadata::Record>& records);  // the last one, or null
+
+// As `core`, which leads, sees it; `now` and `wall` are the same moment.
+QuorumState quorumState(const raft::Core& core, Instant now, WallMs wall);
+// Of the voters that `core`, which leads, can reach, the one with most of the log; or kNoNode.
+NodeId successor(const raft::Core& core, const Peers& peers);
+
+}  // namespace mq::controller
