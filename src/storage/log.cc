@@ -49,10 +49,7 @@ Log::Log(ShardLogs& home, TopicPartition name, TopicId topic, config::TopicSetti
     if (!segments_.empty()) sealedBytes_ += segments_.rbegin()->second.segment->size();
     segments_.emplace(found.facts.base, std::move(held));
   }
-  if (recovered.epochsChanged && !offline_) {
-    epochsDirty_ = true;
-    startSideWork();
-  }
+  epochsDirty_ = recovered.epochsChanged;
   // The files of a log that is not listed yet may go with the name of their directory.
   if (newNames_) home_.syncs.request(*this);
   advanceDurable();
@@ -106,6 +103,7 @@ Unsynced Log::takeUnsynced() {
   Unsynced unsynced;
   syncing_ = true;
   unsynced.files = unsyncedFiles();
+  unsynced.isCold = isCold_;
   for (FileRef& file : std::exchange(newFiles_, {})) unsynced.files.push_back(std::move(file));
   if (std::exchange(newNames_, false)) unsynced.directories.push_back(context_.directory);
   if (std::exchange(newDirectory_, false)) unsynced.directories.push_back(home_.options.path);
@@ -203,11 +201,10 @@ void Log::armFlushTimer() {
   }));
 }
 
-// What the directory may promise to the next start: synced, with the epochs and the derived files of sealed segments.
+// What the directory may promise to the next start: synced, with the derived files and epochs of sealed segments.
 std::optional<Offset> Log::durableMark() const {
   if (!listed_ || removed_ || offline_) return std::nullopt;  // what is damaged keeps the mark that showed it
   Offset mark = syncedEnd_;
-  if (epochsUnsavedFrom_) mark = std::min(mark, *epochsUnsavedFrom_);
   if (!sealed_.empty()) mark = std::min(mark, sealed_.front());
   if (cutTo_) mark = std::min(mark, *cutTo_);
   return mark;
@@ -275,7 +272,6 @@ Co<void> Log::sideWork() {
     } else if (!failed) {
       // By value: segments may have been deleted meanwhile.
       std::erase_if(sealed_, [&](Offset base) { return std::ranges::find(sealed, base) != sealed.end(); });
-      if (!epochsDirty_) epochsUnsavedFrom_.reset();
       if (moved) home_.markMoved();
     }
   }

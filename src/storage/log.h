@@ -63,7 +63,8 @@ struct AppendRequest {
   LeaderEpoch leaderEpoch;  // stamped into the batch; replica: unused
   // If given, gets the records that alone made the batch be refused. Lives as long as `bytes`.
   std::vector<record::RecordError>* recordErrors = nullptr;
-  uint64_t guard = 0;  // of guardTransaction(): for a client's batch that begins a transaction here
+  uint64_t guard = 0;   // of guardTransaction(): for a client's batch that begins a transaction here
+  bool isCold = false;  // old records that nobody is about to read: once synced they leave the page cache
 };
 
 struct Appended {
@@ -407,6 +408,7 @@ class Log final : private Syncable {
   std::vector<Taken> taken_;  // by the sync that is running
   Offset takenEnd_{0};
   bool syncing_ = false;  // a round has what takeUnsynced() gave
+  bool isCold_ = false;   // as the last append was
   std::vector<FileRef> newFiles_;
   bool hasDirectory_ = false;
   bool newDirectory_ = false;
@@ -417,8 +419,7 @@ class Log final : private Syncable {
   std::multimap<Offset, kj::Own<kj::PromiseFulfiller<void>>> waiters_;
 
   bool sideWorking_ = false;
-  bool epochsDirty_ = false;
-  std::optional<Offset> epochsUnsavedFrom_;
+  bool epochsDirty_ = false;  // saved with the next side work: recovery reads those of the active segment from it
   std::vector<std::pair<Offset, Buffer>> snapshots_;  // to be written
   std::vector<Offset> sealed_;                        // segments whose derived files are to be synced
   bool sideFull_ = false;                             // the last try to do so found no space

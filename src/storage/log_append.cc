@@ -109,6 +109,7 @@ kj::Promise<Result<Appended>> Log::append(AppendRequest request) {
   auto paf = kj::newPromiseAndFulfiller<Result<Appended>>();
   auto pending = std::make_unique<Pending>();
   pending->request = request;
+  isCold_ = request.isCold;
   pending->answer = kj::mv(paf.fulfiller);
   pending->now = home_.shard.wallNow();
   Pending& accepted = *pending;
@@ -307,10 +308,7 @@ Result<void> Log::queueBatch(std::unique_ptr<Pending>& pending, MutableBytes byt
 
   Held& active = segments_.rbegin()->second;
   if (active.firstAppend == kNoTimestamp) active.firstAppend = home_.wall.now();
-  if (epochs_.assign(batch.leaderEpoch(), std::max(base, start_))) {
-    epochsDirty_ = true;
-    if (!epochsUnsavedFrom_) epochsUnsavedFrom_ = std::max(base, start_);
-  }
+  if (epochs_.assign(batch.leaderEpoch(), std::max(base, start_))) epochsDirty_ = true;
   if (batch.hasProducerId()) guards_.erase(batch.producerId());
   if (marker) {
     marker->offset = base;
@@ -526,7 +524,6 @@ void Log::flush() {
     } else {
       armFlushTimer();
     }
-    if (epochsDirty_) startSideWork();
   }
   for (Queued& queued : writes) {
     if (queued.pending) queued.pending->answer->fulfill(Result<Appended>(queued.answer));

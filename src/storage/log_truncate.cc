@@ -59,8 +59,10 @@ Co<void> Log::removeSegmentsFrom(Offset base) {
     for (Offset segment : bases) removeFiles(system, directory, segment, "");
     for (const DirectoryEntry& entry : system.list(directory)) {
       auto parsed = parseFileName(entry.name);
-      if (parsed && parsed->suffix == kSnapshotSuffix && parsed->base > base)
-        system.remove(directory + "/" + entry.name);
+      const bool isStale = entry.name == kLeaderEpochFile
+                               ? base == Offset(0)
+                               : parsed && parsed->suffix == kSnapshotSuffix && parsed->base > base;
+      if (isStale) system.remove(directory + "/" + entry.name);
     }
     system.syncDirectory(directory);
   });
@@ -134,7 +136,6 @@ Co<void> Log::truncateNow(Offset offset, kj::Own<kj::PromiseFulfiller<Result<voi
     }
     producers_.onHighWatermark(highWatermark_);
     if (epochs_.truncateFromEnd(end_)) epochsDirty_ = true;
-    if (epochsUnsavedFrom_ && *epochsUnsavedFrom_ >= end_) epochsUnsavedFrom_.reset();
     syncedEnd_ = end_;
     durableEnd_ = std::min(durableEnd_, end_);
     changed_ = true;
@@ -187,7 +188,6 @@ Co<void> Log::restartNow(Offset offset, kj::Own<kj::PromiseFulfiller<Result<void
   producers_.clear();
   epochs_.clear();
   epochsDirty_ = hasDirectory_;
-  epochsUnsavedFrom_.reset();
   damaged_.clear();
   changed_ = true;
   try {

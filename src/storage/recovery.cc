@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <ranges>
 
 #include <fmt/format.h>
 
@@ -76,8 +77,10 @@ class Recovery {
     checkMetadata();
     if (log_.damage) return std::move(log_);
     gapsBelow_ = settings_.gapsAllowed ? Offset(INT64_MAX) : gapsBelow(files_, directory_);
-    finishReplacements();
-    Found found = survey();
+    std::vector<DirectoryEntry> entries = files_.list(directory_);
+    finishReplacements(entries);
+    if (changedNames_) entries = files_.list(directory_);
+    Found found = survey(entries);
     dropBelowStart(found);
     loadEpochs();
 
@@ -100,8 +103,8 @@ class Recovery {
     for (Offset snapshot : found.snapshots) {
       if (snapshot > log_.end) removeFile(fileName(snapshot, kSnapshotSuffix));
     }
-    if (changedNames_) files_.syncDirectory(directory_);
     finishEpochs();
+    if (changedNames_) files_.syncDirectory(directory_);
     return std::move(log_);
   }
 
@@ -141,12 +144,12 @@ class Recovery {
   // `.deleted` and `.cleaned` were on their way out or never finished. `.log.swap` files are whole replacements for the
   // segments they cover, put in place if they are sound and set aside otherwise; but beside a `.cleaned` log at or
   // below them they are only a part of what was to be put in place, and go.
-  void finishReplacements() {
+  void finishReplacements(const std::vector<DirectoryEntry>& entries) {
     Offset unfinished(INT64_MAX);
     std::vector<std::string> leftovers;
     std::vector<Offset> swaps;
     std::vector<std::string> swapNames;
-    for (const DirectoryEntry& entry : files_.list(directory_)) {
+    for (const DirectoryEntry& entry : entries) {
       if (entry.isDirectory) continue;
       auto name = parseFileName(entry.name);
       if (entry.name.ends_with(kDeletedSuffix) || entry.name.ends_with(kCleanedSuffix)) {
@@ -222,10 +225,10 @@ class Recovery {
     }
   }
 
-  Found survey() {
+  Found survey(const std::vector<DirectoryEntry>& entries) {
     Found found;
     std::vector<std::string> derived;
-    for (const DirectoryEntry& entry : files_.list(directory_)) {
+    for (const DirectoryEntry& entry : entries) {
       if (entry.isDirectory) continue;
       auto name = parseFileName(entry.name);
       if (!name) continue;
@@ -530,9 +533,17 @@ class Recovery {
     changedNames_ = true;
   }
 
+  // The next start believes the file for all but the last segment.
   void finishEpochs() {
     log_.epochs.truncateFromEnd(log_.end);
     log_.epochsChanged = log_.epochs.entries() != epochsOnDisk_;
+    if (log_.segments.size() < 2) return;
+    auto sealed =
+        std::views::take_while([&](const EpochStart& entry) { return entry.start < log_.segments.back().facts.base; });
+    if (std::ranges::equal(log_.epochs.entries() | sealed, epochsOnDisk_ | sealed)) return;
+    const std::string path = directory_ + "/" + std::string(kLeaderEpochFile);
+    log_.epochsChanged = !unlessFull([&] { files_.replaceFile(path, log_.epochs.encode()); });
+    if (log_.epochsChanged && files_.exists(path)) removeFile(std::string(kLeaderEpochFile));
   }
 
   FileSystem& files_;

@@ -1,6 +1,7 @@
 #include "storage/sync_rounds.h"
 
 #include <algorithm>
+#include <deque>
 #include <optional>
 #include <utility>
 
@@ -8,77 +9,67 @@
 #include "runtime/tasks.h"
 
 namespace mq::storage {
+namespace {
+
+constexpr size_t kRoundLogsMax = 32;    // the first of them waits for the last
+constexpr uint64_t kWarmBytes = 2_MiB;  // an append to a page that has left would have to read it first
+
+void sync(FileSystem& files, const Unsynced& what) {
+  for (const FileRef& file : what.files) {
+    file->sync();
+    if (what.isCold) file->evict(std::max(file->size(), kWarmBytes) - kWarmBytes);
+  }
+  for (const std::string& directory : what.directories) files.syncDirectory(directory);
+}
+
+}  // namespace
 
 struct SyncRounds::State {
   State(Shard& s, uint32_t p) : shard(s), parallel(p), tasks(s.log(), "sync-round-failed") {}
 
   Shard& shard;
   uint32_t parallel;
-  std::vector<Syncable*> waiting;  // in the order of their requests
-  std::vector<Syncable*> inRound;  // null: forgotten, or told already
-  size_t jobs = 0;                 // of the round, still running
-  Instant began{};
+  std::deque<Syncable*> waiting;  // and in no round; the earliest first
+  size_t running = 0;             // rounds
   bool startPending = false;
   Figures figures;
   Tasks tasks;  // last: its tasks use what is above
 };
 
-namespace {
-
-// One job's part of a round: each log's files, then its directories, whole.
-struct Share {
+struct SyncRounds::Round {
   struct Member {
-    size_t index;  // in inRound
+    Syncable* who = nullptr;  // the shard's alone; null: forgotten
     Unsynced what;
     std::optional<kj::Exception> failure;
   };
   std::vector<Member> members;
-
-  void sync(FileSystem& files) {
-    for (Member& member : members) {
-      try {
-        for (const FileRef& file : member.what.files) file->sync();
-        for (const std::string& directory : member.what.directories) files.syncDirectory(directory);
-      } catch (...) {
-        member.failure.emplace(caughtException());
-      }
-      member.what = {};  // unpins here, so that a close that takes time does not take the loop's
-    }
-  }
+  Instant began;
 };
-
-}  // namespace
 
 SyncRounds::SyncRounds(Shard& shard, uint32_t parallel) : state_(std::make_shared<State>(shard, parallel)) {
   MQ_CHECK(parallel > 0);
 }
 
-SyncRounds::~SyncRounds() {
-  state_->waiting.clear();
-  for (Syncable*& who : state_->inRound) who = nullptr;
-  state_->tasks.cancelAll();
-}
+SyncRounds::~SyncRounds() { state_->tasks.cancelAll(); }
 
 void SyncRounds::request(Syncable& who) {
-  State& state = *state_;
-  if (std::exchange(who.waiting_, true)) return;
-  state.waiting.push_back(&who);
+  if (std::exchange(who.waiting_, true) || who.round_) return;
+  state_->waiting.push_back(&who);
   startSoon();
 }
 
 void SyncRounds::forget(Syncable& who) {
   if (std::exchange(who.waiting_, false)) std::erase(state_->waiting, &who);
-  std::replace(state_->inRound.begin(), state_->inRound.end(), &who, static_cast<Syncable*>(nullptr));
+  if (auto place = std::exchange(who.round_, nullptr)) *place = nullptr;
 }
 
-bool SyncRounds::busy() const { return state_->jobs > 0 || !state_->waiting.empty(); }
+bool SyncRounds::busy() const { return state_->running > 0 || !state_->waiting.empty(); }
 const SyncRounds::Figures& SyncRounds::figures() const { return state_->figures; }
 
-// At the end of the turn, so that all logs that were written in it are in the same round.
+// At the end of the turn, when it is known how many there are to share out.
 void SyncRounds::startSoon() {
   State& state = *state_;
-  if (state.jobs > 0 || state.startPending) return;
-  state.startPending = true;
+  if (state.running == state.parallel || std::exchange(state.startPending, true)) return;
   state.tasks.add(kj::evalLast([this] {
     state_->startPending = false;
     start();
@@ -87,44 +78,56 @@ void SyncRounds::startSoon() {
 
 void SyncRounds::start() {
   State& state = *state_;
-  if (state.jobs > 0 || state.waiting.empty()) return;
-  state.inRound = std::exchange(state.waiting, {});
-  size_t shares = std::min<size_t>(state.parallel, state.inRound.size());
-  std::vector<std::shared_ptr<Share>> round(shares);
-  for (auto& share : round) share = std::make_shared<Share>();
-  for (size_t i = 0; i < state.inRound.size(); ++i) {
-    state.inRound[i]->waiting_ = false;
-    Unsynced what = state.inRound[i]->takeUnsynced();
-    state.figures.files += what.files.size();
-    round[i % shares]->members.push_back({i, std::move(what), std::nullopt});
+  const size_t share = std::min((state.waiting.size() + state.parallel - 1) / state.parallel, kRoundLogsMax);
+  while (state.running < state.parallel && !state.waiting.empty()) run(std::min(share, state.waiting.size()));
+}
+
+void SyncRounds::run(size_t logs) {
+  State& state = *state_;
+  auto round = std::make_shared<Round>(std::vector<Round::Member>(logs), state.shard.now());
+  for (Round::Member& member : round->members) {
+    member.who = state.waiting.front();
+    state.waiting.pop_front();
+    member.who->waiting_ = false;
+    member.who->round_ = {round, &member.who};
+    member.what = member.who->takeUnsynced();
+    state.figures.files += member.what.files.size();
   }
   ++state.figures.rounds;
-  state.jobs = shares;
-  state.began = state.shard.now();
-  FileSystem& files = state.shard.files();
-  for (auto& share : round) {
-    state.shard.offload(
-        Pool::sync, [share, &files] { share->sync(files); },
-        [this, alive = std::weak_ptr<State>(state_), share] {
-          auto held = alive.lock();
-          if (held == nullptr) return;
-          State& now = *held;
-          for (Share::Member& member : share->members) {
-            Syncable* who = std::exchange(now.inRound[member.index], nullptr);
-            if (who == nullptr) continue;
-            if (member.failure) {
-              who->syncFailed(*member.failure);
-            } else {
-              who->synced();
-            }
+  ++state.running;
+  state.shard.offload(
+      Pool::sync,
+      [round, &files = state.shard.files()] {
+        for (Round::Member& member : round->members) {
+          try {
+            sync(files, member.what);
+          } catch (...) {
+            member.failure.emplace(caughtException());
           }
-          if (--now.jobs == 0) {
-            now.figures.time.observe(now.shard.now() - now.began);
-            now.inRound.clear();
-            start();
-          }
-        });
+          member.what = {};  // unpins here, so that a close that takes time does not take the loop's
+        }
+      },
+      [this, alive = std::weak_ptr<State>(state_), round] {
+        if (!alive.expired()) finish(*round);
+      });
+}
+
+void SyncRounds::finish(Round& round) {
+  State& state = *state_;
+  for (Round::Member& member : round.members) {
+    Syncable* who = member.who;
+    if (who == nullptr) continue;
+    who->round_ = nullptr;
+    if (who->waiting_) state.waiting.push_back(who);
+    if (member.failure) {
+      who->syncFailed(*member.failure);
+    } else {
+      who->synced();
+    }
   }
+  state.figures.time.observe(state.shard.now() - round.began);
+  --state.running;
+  start();
 }
 
 }  // namespace mq::storage

@@ -1,9 +1,10 @@
 // SyncRounds: group commit of one shard's logs in one log directory.
 //
-// A log that wrote says so (request). A round takes what all logs have unsynced at that moment, as few jobs as
-// `parallel` allows, each syncing its share of files and then their directories; requests that arrive meanwhile join
-// the next round. A log's `synced` is called only when every file and directory it handed over is safe, so its durable
-// end cannot skip a file, and a new segment's name is as safe as what is in it.
+// A log that wrote says so (request). A round is one job: it takes what some of the waiting logs have unsynced at that
+// moment, and syncs each one's files and then its directories. Up to `parallel` rounds run beside each other, and none
+// waits for another, so a log with megabytes to sync does not hold up the rest. A log is in one round at a time; what
+// it writes meanwhile goes into its next one. Its `synced` is called only when all that it handed over is safe, so its
+// durable end cannot skip a file, and a new segment's name is as safe as what is in it.
 //
 // An error goes to the log concerned (it decides whether it matters: a partition that is being deleted does not care)
 // and nothing is retried. Belongs to its shard.
@@ -24,6 +25,7 @@ namespace mq::storage {
 struct Unsynced {
   std::vector<FileRef> files;
   std::vector<std::string> directories;  // in which names appeared or vanished
+  bool isCold = false;                   // the files leave the page cache afterwards, but for their ends
 };
 
 class Syncable {
@@ -37,6 +39,7 @@ class Syncable {
  private:
   friend class SyncRounds;
   bool waiting_ = false;
+  std::shared_ptr<Syncable*> round_;  // its place in the round that runs; null: in none
 };
 
 class SyncRounds {
@@ -58,8 +61,11 @@ class SyncRounds {
 
  private:
   struct State;
+  struct Round;
   void startSoon();
   void start();
+  void run(size_t logs);
+  void finish(Round& round);
   std::shared_ptr<State> state_;
 };
 

@@ -131,6 +131,10 @@ class RealFile final : public File {
     return failed == 0;
   }
 
+  void evict(uint64_t end) override {
+    if (end > 0) ::posix_fadvise(descriptor_.get(), 0, static_cast<off_t>(end), POSIX_FADV_DONTNEED);
+  }
+
   uint64_t size() const override {
     struct stat status;
     if (::fstat(descriptor_.get(), &status) != 0) throw ioError("look at", path_, errno);

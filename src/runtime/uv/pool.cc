@@ -5,10 +5,11 @@
 namespace mq {
 
 void WorkerPool::submit(Home& home, Task job, Task done) {
-  std::lock_guard lock(mutex_);
+  std::unique_lock lock(mutex_);
   queue_.push_back({&home, std::move(job), std::move(done)});
   if (stopping_) return;
   if (idle_ >= queue_.size()) {
+    lock.unlock();  // else who is woken goes to sleep on it
     wake_.notify_one();
   } else if (threads_.size() < threadsMax_) {
     threads_.emplace_back([this] { serve(); });

@@ -4,6 +4,7 @@
 #include <doctest/doctest.h>
 
 #include <fstream>
+#include <semaphore>
 
 #include "log_fixture.h"
 
@@ -560,4 +561,61 @@ TEST_CASE("Scrubber: a flipped bit in a sealed segment is found, that batch is r
          options.tuning.scrubBytesPerSecond = 100_MiB;
          options.scrubPassMin = 50ms;
        });
+}
+
+TEST_CASE("Log: epochs cost no file until a roll or a stop, and survive kills between them") {
+  TestDirectory temp;
+  Prng random(1);
+  std::vector<Offset> ends;  // by epoch
+  for (int life = 0; life < 30; ++life) {
+    live(temp / "data", life % 5 == 4 ? End::close : End::kill, keep([&](Life& l) -> Co<void> {
+           Log* log = co_await l.open("t", plainSettings());
+           LeaderEpoch epoch(0);
+           for (Offset end : ends) {
+             CHECK(log->epochEnd(epoch) == EpochBoundary{epoch, end});
+             epoch = LeaderEpoch(epoch.value() + 1);
+           }
+           ends.push_back((co_await put(*log, makeBatch({.records = 2}), epoch)).offsets.end);
+           co_await log->whenDurable(ends.back());
+           co_await l.shard.after(20ms);  // for the mark
+           if (life < 4) {
+             CHECK_FALSE(std::filesystem::exists(temp / "data/t-0/leader-epoch-checkpoint"));
+           } else if (random.below(2) == 0) {
+             CHECK(log->roll().has_value());  // a kill comes before what is written beside it
+           }
+         }),
+         nullptr, [](Options& options) { options.markInterval = 2ms; });
+  }
+}
+
+TEST_CASE("SyncRounds: a slow log holds up no other, and is in one round at a time") {
+  struct Writer final : Syncable {
+    Unsynced takeUnsynced() override {
+      CHECK(taken++ == done);
+      return {.files = std::move(files), .directories = {}};
+    }
+    void synced() override { ++done; }
+    void syncFailed(const kj::Exception&) override { CHECK(false); }
+    std::vector<FileRef> files;
+    int taken = 0, done = 0;
+  };
+  TestDirectory temp;
+  std::binary_semaphore gate(0);
+  live(temp / "data", End::close, keep([&](Life& life) -> Co<void> {
+         SyncRounds rounds(life.shard, 2);
+         Writer slow, quick;
+         // Its round lets go of the file before it ends.
+         FileRef file = life.shard.files().open(temp / "slow", OpenMode::create);
+         slow.files.emplace_back(file.get(), [&](File*) { gate.acquire(); });
+         for (int i = 0; i < 5000 && quick.done < 5; ++i) {
+           rounds.request(slow);
+           rounds.request(quick);
+           co_await life.shard.after(1ms);
+         }
+         CHECK(quick.done >= 5);
+         CHECK(slow.done == 0);
+         gate.release();
+         while (rounds.busy()) co_await life.shard.after(1ms);
+         CHECK(slow.done == 2);
+       }));
 }
