@@ -1,10 +1,28 @@
 #include "peer/buffered_stream.h"
 
+#include <capnp/message.h>
+#include <capnp/rpc.capnp.h>
+
 #include <algorithm>
 #include <cstring>
 #include <utility>
 
 namespace mq::peer {
+namespace {
+
+// `pieces`: the table of a message's segments, and these.
+bool isReceipt(kj::ArrayPtr<const kj::ArrayPtr<const kj::byte>> pieces) {
+  if (pieces.size() != 2) return false;
+  const kj::ArrayPtr<const capnp::word> segment(reinterpret_cast<const capnp::word*>(pieces[1].begin()),
+                                                pieces[1].size() / sizeof(capnp::word));
+  capnp::SegmentArrayMessageReader reader(kj::arrayPtr(&segment, 1));
+  auto message = reader.getRoot<capnp::rpc::Message>();
+  if (message.isFinish()) return true;
+  return message.isReturn() && message.getReturn().isResults() &&
+         message.getReturn().getResults().getContent().isNull();
+}
+
+}  // namespace
 
 BufferedStream::BufferedStream(kj::Own<kj::AsyncIoStream> stream, FileParts* files)
     : stream_(kj::mv(stream)), files_(files), in_(kBufferBytes) {}
@@ -45,11 +63,16 @@ kj::Promise<void> BufferedStream::write(kj::ArrayPtr<const kj::ArrayPtr<const kj
     return sent().then(
         [this, pieces] { return files_ ? kj::Promise<void>(files_->write(pieces)) : stream_->write(pieces); });
   for (const auto& piece : pieces) waiting_.insert(waiting_.end(), piece.begin(), piece.end());
-  sendSoon();
+  if (timer_ != nullptr && held_ < kHeldMax && isReceipt(pieces)) {
+    hold();
+  } else {
+    sendSoon();
+  }
   return kj::READY_NOW;
 }
 
 void BufferedStream::shutdownWrite() {
+  sendSoon();
   if (isSending_) {
     isShut_ = true;  // when all is sent
   } else {
@@ -58,14 +81,27 @@ void BufferedStream::shutdownWrite() {
 }
 
 kj::Promise<void> BufferedStream::sent() {
+  sendSoon();
   if (!isSending_) return kj::READY_NOW;
   auto paf = kj::newPromiseAndFulfiller<void>();
   whenSent_ = kj::mv(paf.fulfiller);
   return kj::mv(paf.promise);
 }
 
+void BufferedStream::hold() {
+  ++held_;
+  if (std::exchange(isTimed_, true)) return;
+  timed_ = timer_->afterDelay(kHoldMax)
+               .then([this] {
+                 isTimed_ = false;
+                 sendSoon();
+               })
+               .eagerlyEvaluate(nullptr);
+}
+
 void BufferedStream::sendSoon() {
-  if (std::exchange(isSending_, true)) return;
+  held_ = 0;
+  if (waiting_.empty() || std::exchange(isSending_, true)) return;
   sender_ = kj::evalLast([this]() -> kj::Promise<void> { return send(); }).eagerlyEvaluate(nullptr);
 }
 

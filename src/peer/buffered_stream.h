@@ -4,6 +4,9 @@
 //
 // A write resolves when the bytes are taken, not when they are sent, as long as less than kBufferBytes wait; then it
 // waits for the socket. A failed write is told to every later one.
+//
+// Half of RPC's messages are receipts, which only end a call. On their own each would cost a packet and wake the other
+// side; holdReceipts() lets them wait for the next message that says something.
 #pragma once
 #include <kj/async-io.h>
 
@@ -19,9 +22,14 @@ class BufferedStream final : public kj::AsyncIoStream {
  public:
   static constexpr size_t kBufferBytes = 64 << 10;  // of each direction
   static constexpr size_t kLargeBytes = 16 << 10;
+  static constexpr size_t kHeldMax = 8;  // receipts
+  static constexpr kj::Duration kHoldMax = 50 * kj::MILLISECONDS;
 
   // `files`: of the same stream, for large writes; outlives it.
   explicit BufferedStream(kj::Own<kj::AsyncIoStream> stream, FileParts* files = nullptr);
+
+  // From now on each write is one RPC message. `timer` outlives this.
+  void holdReceipts(kj::Timer& timer) { timer_ = &timer; }
 
   kj::Promise<size_t> tryRead(void* buffer, size_t minBytes, size_t maxBytes) override;
   kj::Promise<void> write(const void* buffer, size_t size) override;
@@ -39,6 +47,7 @@ class BufferedStream final : public kj::AsyncIoStream {
  private:
   kj::Promise<size_t> fill(kj::byte* into, size_t minBytes, size_t maxBytes);
   kj::Promise<void> sent();  // until nothing waits
+  void hold();
   void sendSoon();
   Co<void> send();
 
@@ -51,6 +60,10 @@ class BufferedStream final : public kj::AsyncIoStream {
   bool isShut_ = false;
   std::optional<kj::Exception> failure_;
   std::optional<kj::Own<kj::PromiseFulfiller<void>>> whenSent_;
+  kj::Timer* timer_ = nullptr;
+  size_t held_ = 0;
+  bool isTimed_ = false;
+  kj::Promise<void> timed_ = nullptr;
   kj::Promise<void> sender_ = nullptr;  // last: uses what is above
 };
 

@@ -18,6 +18,7 @@ class Connection {
   KJ_DISALLOW_COPY(Connection);
 
   capnp::Capability::Client interface();  // of the answering side
+  void holdReceipts(kj::Timer& timer) { stream_.holdReceipts(timer); }
   kj::Promise<void> onEnd() { return network_.onDisconnect(); }
 
  private:

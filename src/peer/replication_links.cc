@@ -16,7 +16,10 @@ namespace mq::peer {
 namespace {
 
 // Reports on their way: beyond, what is reported waits and is merged. Enough that none waits for another's answer.
-constexpr size_t kReportsMax = 16;
+constexpr size_t kReportsMax = 16 + BufferedStream::kHeldMax;
+
+// Without it each message begins as 8 KiB of zeros.
+capnp::MessageSize sizeFor(size_t partitions) { return {8 + 8 * partitions, 0}; }
 
 kj::Exception disconnected(std::string why) {
   return kj::Exception(kj::Exception::Type::DISCONNECTED, __FILE__, __LINE__, kj::str(why.c_str()));
@@ -47,7 +50,9 @@ class ReplicationLinks::Session final : public replica::LeaderSession {
   struct Up {
     Up(Shard& shard, kj::Own<Stream> stream, size_t messageBytesMax)
         : connection(shard, kj::mv(stream), messageBytesMax),
-          leader(connection.interface().castAs<schema::Replication>()) {}
+          leader(connection.interface().castAs<schema::Replication>()) {
+      connection.holdReceipts(shard.timer());
+    }
     Connection connection;
     schema::Replication::Client leader;
   };
@@ -85,7 +90,7 @@ class ReplicationLinks::Session final : public replica::LeaderSession {
       std::vector<replica::DurableReport> reports;
       reports.reserve(waiting.size());
       for (auto& [id, report] : std::exchange(waiting, {})) reports.push_back(report);
-      auto call = up->leader.reportRequest();
+      auto call = up->leader.reportRequest(sizeFor(reports.size()));
       write(call.initReports(static_cast<unsigned>(reports.size())), reports);
       ++reporting;
       tasks.add(call.send().ignoreResult().then(
@@ -121,7 +126,7 @@ class ReplicationLinks::Session final : public replica::LeaderSession {
       if (!isDone) state->end("a request was not answered");
     });
     request.atMost = std::min(request.atMost, kFollowMax);
-    auto call = state->up->leader.followRequest();
+    auto call = state->up->leader.followRequest(sizeFor(request.places.size() + request.dropped.size()));
     write(call.initRequest(), request);
     kj::Promise<capnp::Response<schema::Replication::FollowResults>> sent = call.send();
     auto answer = std::make_shared<capnp::Response<schema::Replication::FollowResults>>(

@@ -225,6 +225,7 @@ class ReplicationServer::Impl {
     ++figures_.accepted;
     Connection connection(shard_, kj::mv(stream), options_.messageBytesMax, kj::heap<Interface>(conversation),
                           options_.unansweredBytesMax, &files);
+    connection.holdReceipts(shard_.timer());
     Entry entry(*this, key, session);
     co_await connection.onEnd().exclusiveJoin(kj::mv(replaced.promise)).exclusiveJoin(silence(key.first, session));
   }

@@ -1,5 +1,8 @@
 #include "peer/buffered_stream.h"
 
+#include <capnp/rpc.capnp.h>
+#include <capnp/serialize-async.h>
+#include <capnp/serialize.h>
 #include <doctest/doctest.h>
 #include <kj/debug.h>
 
@@ -140,4 +143,44 @@ TEST_CASE("BufferedStream: a failed write is told to the later ones") {
   CHECK_THROWS_AS(stream.write("y", 1).wait(loop.scope), kj::Exception);
   Buffer large(100'000);
   CHECK_THROWS_AS(stream.write(large.data(), large.size()).wait(loop.scope), kj::Exception);
+}
+
+TEST_CASE("BufferedStream: receipts wait for company, but not many and not for long") {
+  Loop loop;
+  Prng random(1);
+  kj::TimerImpl timer(kj::origin<kj::TimePoint>());
+  auto pipe = kj::heap<Pipe>(random);
+  Pipe& under = *pipe;
+  BufferedStream stream(kj::mv(pipe));
+  stream.holdReceipts(timer);
+  using Message = capnp::rpc::Message::Builder;
+  size_t bytes = 0;
+  auto leaves = [&](std::function<void(Message)> fill) {
+    capnp::MallocMessageBuilder message;
+    fill(message.initRoot<capnp::rpc::Message>());
+    bytes += capnp::computeSerializedSizeInWords(message) * sizeof(capnp::word);
+    capnp::writeMessage(stream, message).wait(loop.scope);
+    loop.scope.poll();
+    return under.written.size() == bytes;
+  };
+  auto finish = [](Message message) { message.initFinish(); };
+  CHECK_FALSE(leaves([](Message message) { message.initReturn().initResults(); }));
+  CHECK(leaves([](Message message) { message.initCall(); }));
+  CHECK(under.writes == 1);
+  CHECK(leaves([](Message message) { message.initReturn().initException(); }));
+  for (unsigned size : {1u, 100'000u}) {
+    CHECK_FALSE(leaves(finish));
+    CHECK(leaves([&](Message message) { message.initReturn().initResults().getContent().initAs<capnp::Data>(size); }));
+  }
+  for (size_t i = 0; i <= BufferedStream::kHeldMax; ++i) CHECK(leaves(finish) == (i == BufferedStream::kHeldMax));
+  for (int i = 0; i < 2; ++i) {
+    CHECK_FALSE(leaves(finish));
+    timer.advanceTo(timer.now() + BufferedStream::kHoldMax);
+    loop.scope.poll();
+    CHECK(under.written.size() == bytes);
+  }
+  CHECK_FALSE(leaves(finish));
+  stream.shutdownWrite();
+  loop.scope.poll();
+  CHECK((under.isShut && under.written.size() == bytes));
 }
