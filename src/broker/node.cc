@@ -329,6 +329,7 @@ class Node::Impl {
     }
     bool done = false;
     auto all = kj::joinPromises(toArray(opening)).then([&done] { done = true; }).fork();
+    bool isLong = false;
     while (!done) {
       RecoveryProgress sum;  // of all shards
       for (uint32_t i = 0; i < first_.count(); ++i) {
@@ -337,8 +338,8 @@ class Node::Impl {
         sum.total += part.total;
       }
       recovered_ = sum;
+      if (std::exchange(isLong, true)) progress(sum);
       co_await all.addBranch().exclusiveJoin(first_.after(500ms));
-      if (!done) progress(sum);
     }
   }
 
