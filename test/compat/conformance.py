@@ -10,6 +10,7 @@ asks for just that, to see which exemptions have become stale. Exit 1 if a check
 import argparse
 import collections
 import fnmatch
+import glob
 import json
 import pathlib
 import subprocess
@@ -41,6 +42,11 @@ SUITES = ("librdkafka", "franz-go-suite")
 
 def is_suite(client):
     return client.startswith("librdkafka") or client.endswith("-suite")
+
+
+def selector(client, name):
+    """The tool takes globs, and runs a subtest of Go only with its parent."""
+    return f"{client}:{glob.escape(name.partition('/')[0] if client.endswith('go-suite') else name)}"
 
 
 def drive(runner, bootstrap, names, out, extra):
@@ -93,7 +99,7 @@ def main():
         bootstrap = arguments.bootstrap or (node.brokers if arguments.cluster else node.address)
         found = {}
         for runner, suites in ((arguments.tool / "run", False), (arguments.tool / "suites" / "run", True)):
-            names = [f"{client}:{name}" for client, name in wanted if is_suite(client) == suites]
+            names = sorted({selector(client, name) for client, name in wanted if is_suite(client) == suites})
             if names:
                 result = out / ("suites.json" if suites else "clients.json")
                 found |= drive(runner.resolve(), bootstrap, names, result.resolve(), ["--jobs", arguments.jobs, "--slow", arguments.slow,
