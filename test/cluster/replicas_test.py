@@ -3,8 +3,10 @@ import contextlib
 import json
 import os
 import pathlib
+import random
 import shutil
 import signal
+import struct
 import subprocess
 import time
 import unittest
@@ -15,7 +17,7 @@ import records
 from node import Node, free_port
 from quorum import Quorum
 from quorum_test import Load, check, quorum_rows, read_all
-from wire import eventually
+from wire import eventually, frame
 
 NOT_ENOUGH_REPLICAS = 19
 
@@ -67,7 +69,7 @@ class Watcher:
 
 
 def test_the_tour():
-    """Also B49: the producer is an idempotent one, and ends with an error at the first that is not retriable."""
+    """The producer is an idempotent one, and ends with an error at the first that is not retriable."""
     with Quorum(3, prepare=watched) as cluster:
         cluster.create("t", partitions=6)
         load = Load(cluster, "t", 500)
@@ -102,6 +104,56 @@ def test_the_tour():
             watcher.check(load.end())
         check(cluster, "t", load.sent)
         cluster.wait_equal("t")
+
+
+def test_nothing_is_written_twice_while_leaders_and_replicas_move():  # B49
+    with Quorum(3) as cluster:
+        cluster.add(4)
+        cluster.create("t", partitions=6)
+        load, end = Load(cluster, "t", 2000), time.monotonic() + int(os.environ.get("MQ_SECONDS", 1))
+        with contextlib.closing(Watcher(cluster, "t")) as watcher:
+            while time.monotonic() < end:
+                for stop in (Node.kill, Node.stop):
+                    stop(cluster[random.randint(1, 4)])
+                    cluster.start().wait_in_sync("t")
+                    cluster.mq("leader", "balance", check=False)
+                    time.sleep(0.5)
+                cluster.mq("reassign", "move", "t", "--to", ",".join(random.sample("1234", 3)), "--wait", "25")
+            watcher.check(load.end())
+        cluster.wait_equal("t")
+
+
+def test_a_follower_tells_a_producer_where_the_leader_listens():  # KIP-951
+    with Quorum(3) as cluster:
+        cluster.create("t")
+        number, batch = cluster.leader_id("t"), records.batch([b"x"], int(time.time() * 1000))
+        body = struct.pack(">bhi", 0, -1, 1000) + b"\2\2t\2" + struct.pack(">ib", 0, len(batch) + 1) + batch + b"\0\0\0"
+        host = cluster[number].host.encode()
+        endpoint = struct.pack(">ib", number, len(host) + 1) + host + struct.pack(">i", cluster[number].port)
+
+        def tells(node):
+            with records.Client(node.port) as client:
+                client.send(frame(0, 10, body, flexible=True))
+                return endpoint in client.receive()
+        assert eventually(lambda: tells(cluster.any(but=[number])) and not tells(cluster[number]))
+
+
+def test_replicas_that_are_compacted_at_different_times_agree():
+    def cleans(number, node):
+        node.arguments += ["--set", "log.cleaner.backoff.ms=50"] if number == 1 else ["--set", "log.cleaner.enable=false"]
+
+    with Quorum(3, prepare=cleans) as cluster:
+        cluster.create("t", cleanup_policy="compact", max_compaction_lag_ms=2000, compression_type="uncompressed")
+        for number in range(10):
+            cluster.mq("produce", "t", "-K", ":", input=f"same:{number}\nkey{number % 7}:value{number}\n")
+
+        def is_cleaned():
+            with contextlib.suppress(OSError, ValueError):  # files are being swapped
+                return b"value0" not in segment(cluster[1]).read_bytes()
+        assert eventually(is_cleaned, 20) and b"value0" in segment(cluster[2]).read_bytes()
+        cluster.wait_equal("t")
+        flip(segment(cluster[2]), 14)
+        assert "differs" in cluster.mq("topic", "verify", "t", check=False).stdout
 
 
 def test_damage_is_found_and_healed():
