@@ -315,6 +315,13 @@ Settings marked live can be changed while the broker runs.
 
 	Allowed: a whole number, at least 1. Default: 9223372036854775807. Live.
 
+*replica.catchup.disk.percent*
+	Share of the disk's time for replicas that catch up here, while producers wait for other replicas of
+	this broker. Without producers they get all of it, and so does one that would else fall further
+	behind.
+
+	Allowed: a whole number from 1 to 100. Default: 50. Live.
+
 # CONSUMER GROUPS
 
 *offsets.topic.num.partitions*

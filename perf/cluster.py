@@ -125,18 +125,26 @@ def catchup(options):
     with Quorum(3) as cluster:
         cluster.create("t", partitions=6)
         cluster.create("big", partitions=6, replicas=2, compression_type="producer")
-        move = lambda to: cluster.mq("reassign", "move", "big", "--to", to, "--throttle", options.throttle, "--wait", "600", timeout=610)
-        move("1,2")
+        move = lambda to, *more: cluster.mq("reassign", "move", "big", "--to", to, "--throttle", options.throttle, *more, timeout=610)
+        move("1,2", "--wait", "600")
         loadgen(options, cluster, "rawproduce --topic big --max-mb 3000 --seconds 120")
-        size = sum(path.stat().st_size for path in cluster[1].data.glob("big-*/*.log"))
-        latency = lambda: loadgen(options, cluster, "latency --topic t --rate 1000 --linger-ms 0 --seconds 3")["ack_p99_us"] / 1000
-        for _ in range(3):
-            time.sleep(5)
-            usual, beside, began = latency(), POOL.submit(latency), time.monotonic()
+        copied = lambda: sum(path.stat().st_size for path in cluster[3].data.glob("big-*/*.log"))
+        latency = lambda: loadgen(options, cluster, "latency --topic t --rate 1000 --linger-ms 0 --warmup 1 --seconds 5")["ack_p99_us"] / 1000
+
+        def speed(meanwhile):
+            before, began, outcome = copied(), time.monotonic(), meanwhile()
+            return (copied() - before) / 1e6 / (time.monotonic() - began), outcome
+
+        for percent in options.percent:
+            cluster.mq("config", "set", "--broker", "3", f"replica.catchup.disk.percent={percent}")
+            os.sync()
+            time.sleep(3)
+            usual = latency()
             move("1,2,3")
-            seconds = time.monotonic() - began
-            print(f"{size / 1e6:.0f} MB in {seconds:.1f} s, {size / 1e6 / seconds:.0f} MB/s; p99 {beside.result():.1f} ms, before {usual:.1f} ms")
-            move("1,2")
+            (shared, beside), (alone, _) = speed(latency), speed(lambda: move("1,2,3", "--wait", "600"))
+            print(f"{percent} %: {shared:.0f} MB/s beside the producer, whose p99 is {beside:.1f} ms, {beside / usual:.2f} of {usual:.1f} ms; "
+                  f"the rest alone at {alone:.0f} MB/s", flush=True)
+            move("1,2", "--wait", "600")
 
 
 def soak(options):
@@ -170,6 +178,7 @@ if __name__ == "__main__":
     parser.add_argument("--loadgen", help="the load generator of the benchmark")
     parser.add_argument("--power", help="a directory with powerloss.so and powerloss")
     parser.add_argument("--seconds", type=int, default=3600)
+    parser.add_argument("--percent", nargs="+", default=[50] * 5, help="replica.catchup.disk.percent of each round")
     parser.add_argument("--throttle", default="off")
     arguments = parser.parse_args()
     globals()[arguments.what](arguments)

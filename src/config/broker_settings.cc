@@ -290,6 +290,13 @@ constexpr Setting kReplication[] = {
      .change = Change::live,
      .doc = "Bytes per second that this broker fetches for replicas that are not in sync and that a reassignment adds, "
             "or that follower.replication.throttled.replicas names."},
+    {.name = "replica.catchup.disk.percent",
+     .field = &kField<&B::catchUpDiskPercent>,
+     .min = 1,
+     .max = 100,
+     .change = Change::live,
+     .doc = "Share of the disk's time for replicas that catch up here, while producers wait for other replicas of this "
+            "broker. Without producers they get all of it, and so does one that would else fall further behind."},
 };
 
 constexpr Setting kGroups[] = {

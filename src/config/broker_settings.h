@@ -117,6 +117,7 @@ struct BrokerSettings {
   int32_t replicaFetchBackoffMs = 1000;
   int64_t leaderThrottledRate = INT64_MAX;  // bytes per second
   int64_t followerThrottledRate = INT64_MAX;
+  int32_t catchUpDiskPercent = 50;
 
   // Consumer groups.
   int32_t offsetsTopicPartitions = 50;

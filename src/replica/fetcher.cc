@@ -19,6 +19,7 @@ Fetcher::Fetcher(Shard& shard, LeaderSessions& sessions, NodeId leader, Options 
       leader_(leader),
       options_(options),
       find_(std::move(find)),
+      catchUp_(shard, options.diskShare, [this](const TopicIdPartition& id) { nameWhenPaid(id); }),
       tasks_(shard.log(), "fetcher-failed") {
   tasks_.add(serve());
 }
@@ -43,7 +44,7 @@ void Fetcher::follow(const TopicIdPartition& id) {
 
 void Fetcher::drop(const TopicIdPartition& id) {
   followed_.erase(id);
-  catchingUp_.erase(id);
+  catchUp_.forget(id);
   Line* line = lineOf(id);
   if (line == nullptr || line->places.erase(id) == 0) return;
   line->toName.erase(id);
@@ -54,8 +55,7 @@ void Fetcher::drop(const TopicIdPartition& id) {
 void Fetcher::durable(const TopicIdPartition& id) {
   Line* line = lineOf(id);
   if (line == nullptr || !line->places.contains(id)) return;
-  if (auto at = catchingUp_.find(id); at != catchingUp_.end() && std::exchange(at->second.isPaused, false))
-    nameWhenPaid(id);
+  catchUp_.durable(id);
   line->durable.insert(id);
   if (line->isAsking) reportLater(*line);  // else the next request is about to go, and may say it
 }
@@ -74,22 +74,11 @@ void Fetcher::nameLater(const TopicIdPartition& id) {
   }));
 }
 
-// A replica that catches up takes one answer per sync: else it writes faster than the disk, and the syncs that
-// producers wait for stand behind all that. Not when it loses ground so.
-bool Fetcher::mayPause(const Partition& partition, Offset leaderHighWatermark) {
-  const auto place = partition.followPlace();
-  if (!place || place->from >= leaderHighWatermark || place->durable >= place->from) {
-    catchingUp_.erase(partition.id());
-    return false;
-  }
-  CatchUp& catchUp = catchingUp_[place->id];
-  const int64_t lag = leaderHighWatermark.value() - place->from.value();
-  catchUp.isPaused = lag < catchUp.lag;
-  catchUp.lag = std::min(catchUp.lag, lag);
-  return catchUp.isPaused;
-}
-
 void Fetcher::nameWhenPaid(const TopicIdPartition& id) {
+  Line* line = lineOf(id);
+  const Partition* partition = find_(id);
+  if (line == nullptr || partition == nullptr || !line->places.contains(id)) return;
+  if (!partition->isThrottled(partition->self()) || options_.throttle.delay(shard_.now()) == 0s) return name(*line, id);
   throttled_.push_back(id);
   if (throttled_.size() == 1) tasks_.add(releaseThrottled());
 }
@@ -198,28 +187,28 @@ FollowRequest Fetcher::requestOf(Line& line) {
 
 Co<void> Fetcher::take(Line& line, FollowResponse response) {
   std::vector<kj::Promise<void>> appends;
+  const Instant came = shard_.now();
+  bool isAwaited = false;
   for (Followed& news : response.partitions) {
     const TopicIdPartition id = news.id;
     // Named anew meanwhile: this is the answer to an earlier place.
     if (!line.places.contains(id) || line.toName.contains(id)) continue;
     Partition* partition = find_(id);
     if (partition == nullptr) continue;
-    const bool isThrottled = partition->isThrottled(partition->self());
-    if (isThrottled) options_.throttle.spend(news.bytes.size(), shard_.now());
+    if (partition->isThrottled(partition->self())) options_.throttle.spend(news.bytes.size(), shard_.now());
     const uint64_t number = followed_[id];
     const Offset committed = news.highWatermark;
-    appends.push_back(partition->replicate(std::move(news), response.buffer)
-                          .then([this, &line, id, number, isThrottled, committed](Partition::Next next) {
-                            auto found = followed_.find(id);
-                            if (found == followed_.end() || found->second != number) return;
-                            if (next == Partition::Next::ask && mayPause(*find_(id), committed)) return;
-                            if (next == Partition::Next::ask && isThrottled &&
-                                options_.throttle.delay(shard_.now()) > 0s)
-                              return nameWhenPaid(id);
-                            if (next == Partition::Next::ask) line.toName.insert(id);
-                            if (next == Partition::Next::later) nameLater(id);
-                          }));
+    if (!news.bytes.empty() && partition->logEnd() >= committed) isAwaited = true;
+    auto goOn = [this, id, number, committed, came](Partition::Next next) {
+      auto found = followed_.find(id);
+      if (found == followed_.end() || found->second != number || next == Partition::Next::stay) return;
+      if (next == Partition::Next::later) return nameLater(id);
+      const auto place = find_(id)->followPlace();
+      if (!place || !catchUp_.holds(*place, committed, came)) nameWhenPaid(id);
+    };
+    appends.push_back(partition->replicate(std::move(news), response.buffer).then(std::move(goOn)));
   }
+  if (isAwaited) options_.diskShare.noteProducer(came);
   auto all = kj::heapArrayBuilder<kj::Promise<void>>(appends.size());
   for (auto& append : appends) all.add(kj::mv(append));
   co_await kj::joinPromises(all.finish());

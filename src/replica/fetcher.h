@@ -14,6 +14,7 @@
 #include <set>
 #include <vector>
 
+#include "replica/catch_up.h"
 #include "replica/partition.h"
 #include "replica/replication.h"
 #include "replica/throttle.h"
@@ -29,6 +30,7 @@ class Fetcher {
     uint32_t bytesMax;
     Duration backoff;
     Throttle& throttle;
+    DiskShare& diskShare;
   };
   using Find = std::function<Partition*(const TopicIdPartition&)>;
 
@@ -62,7 +64,6 @@ class Fetcher {
   Line* lineOf(const TopicIdPartition& id);
   void name(Line& line, const TopicIdPartition& id);
   void nameLater(const TopicIdPartition& id);
-  bool mayPause(const Partition& partition, Offset leaderHighWatermark);
   void nameWhenPaid(const TopicIdPartition& id);
   Co<void> releaseThrottled();
   void reportLater(Line& line);
@@ -78,11 +79,7 @@ class Fetcher {
       followed_;  // with the number of the follow(): an answer to an earlier one is old
   uint64_t lastFollow_ = 0;
   std::deque<TopicIdPartition> throttled_;  // to be named, one after the other
-  struct CatchUp {
-    int64_t lag = INT64_MAX;  // the least so far, in offsets
-    bool isPaused = false;    // until its next sync
-  };
-  std::map<TopicIdPartition, CatchUp> catchingUp_;
+  CatchUp catchUp_;
   Lines lines_;  // none: no connection
   Tasks tasks_;
 };

@@ -6,6 +6,7 @@ namespace mq::replica {
 namespace {
 
 constexpr Duration kCutAgainAfter = 1s;
+constexpr size_t kBacklogBytes = 512_KiB;  // in one answer
 
 // Bytes leave a leader's file some time after it has chosen them: by then it may follow another, and they may be that
 // one's, which do not continue our log (KAFKA-18723).
@@ -81,15 +82,19 @@ kj::Promise<Partition::Next> Partition::replicate(Followed news, std::shared_ptr
     self->followHighWatermark();
     return Next::ask;
   };
+  // A backlog must not push out of memory what consumers read.
+  const bool isCold = log_->end() < news.highWatermark && news.bytes.size() >= kBacklogBytes;
   // The shard keeps the bytes until they are written, whoever waits for that.
-  shard_.spawn(log_->append({.bytes = news.bytes, .origin = storage::Origin::replica, .leaderEpoch = leaderEpoch_})
-                   .catch_([](kj::Exception&& exception) -> Result<storage::Appended> {
-                     return Failure(Error::kafkaStorageError, describe(exception));
-                   })
-                   .then([done, to = kj::mv(outcome.fulfiller)](Result<storage::Appended>&& appended) mutable {
-                     to->fulfill(done(appended));
-                   })
-                   .attach(std::move(buffer)));
+  shard_.spawn(
+      log_->append(
+              {.bytes = news.bytes, .origin = storage::Origin::replica, .leaderEpoch = leaderEpoch_, .isCold = isCold})
+          .catch_([](kj::Exception&& exception) -> Result<storage::Appended> {
+            return Failure(Error::kafkaStorageError, describe(exception));
+          })
+          .then([done, to = kj::mv(outcome.fulfiller)](Result<storage::Appended>&& appended) mutable {
+            to->fulfill(done(appended));
+          })
+          .attach(std::move(buffer)));
   return kj::mv(outcome.promise);
 }
 

@@ -63,7 +63,8 @@ void Partitions::connect(Peers peers) {
         Fetcher::Options{.waitMax = std::chrono::milliseconds(settings.replicaFetchWaitMaxMs),
                          .bytesMax = static_cast<uint32_t>(settings.replicaFetchBytesMax),
                          .backoff = backoff,
-                         .throttle = peers_.throttles->follower},
+                         .throttle = peers_.throttles->follower,
+                         .diskShare = peers_.throttles->catchUp},
         find);
   }
   if (peers_.copy)
@@ -123,6 +124,7 @@ void Partitions::follow(const metadata::ImageRef& image, const metadata::Delta& 
 void Partitions::tuneThrottles() {
   peers_.throttles->leader.setRate(config_.settings().leaderThrottledRate);
   peers_.throttles->follower.setRate(config_.settings().followerThrottledRate);
+  peers_.throttles->catchUp.setPercent(config_.settings().catchUpDiskPercent);
 }
 
 bool Partitions::isInRack(NodeId node, const std::string& rack) const {

@@ -47,8 +47,41 @@ class Throttle {
   uint64_t spent_ = 0;
 };
 
+// DiskShare: how much of the disk's time replicas that catch up get while producers wait for the same disk. By time,
+// not by bytes: nobody has to know how fast the disk is. One for a node, used by all of its shards.
+class DiskShare {
+ public:
+  void setPercent(int32_t percent) {
+    std::lock_guard lock(mutex_);
+    percent_ = percent;
+  }
+
+  // Records have come that are not committed yet.
+  void noteProducer(Instant now) {
+    std::lock_guard lock(mutex_);
+    sharedUntil_ = now + kSharedFor;
+  }
+
+  // Books the next free turn for a write that will take about `cost`: how long it is until then.
+  Duration book(Duration cost, Instant now) {
+    std::lock_guard lock(mutex_);
+    if (now >= sharedUntil_ || percent_ == 100) return 0s;
+    const Instant turn = std::max(freeAt_, now);
+    freeAt_ = turn + std::min(cost * 100 / percent_, kSharedFor);
+    return turn - now;
+  }
+
+ private:
+  static constexpr Duration kSharedFor = 250ms;  // also the longest turn: a stall is not paid for twice
+
+  std::mutex mutex_;
+  int32_t percent_ = 100;
+  Instant sharedUntil_, freeAt_;
+};
+
 struct Throttles {
   Throttle leader, follower;
+  DiskShare catchUp;
 };
 
 }  // namespace mq::replica

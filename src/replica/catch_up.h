@@ -1,0 +1,48 @@
+// CatchUp: when the replicas of one Fetcher that are behind their leader's high watermark may ask for more. Left alone
+// they would write faster than the disk, and the syncs that producers wait for would stand behind all that.
+//
+//   a piece is written ──▶ durable ──▶ its turn (DiskShare) ──▶ release
+//
+// One that loses ground so is not held until it has won that back. On the fetcher's shard.
+#pragma once
+#include <deque>
+#include <functional>
+#include <map>
+#include <optional>
+
+#include "replica/replication.h"
+#include "replica/throttle.h"
+#include "runtime/coro.h"
+#include "runtime/shard.h"
+#include "runtime/tasks.h"
+
+namespace mq::replica {
+
+class CatchUp {
+ public:
+  using Release = std::function<void(const TopicIdPartition&)>;  // may name one that was forgotten
+
+  CatchUp(Shard& shard, DiskShare& share, Release release);
+
+  // An answer that came at `came` has brought a replica to `place`. True: it waits for its release.
+  bool holds(const FollowPlace& place, Offset leaderHighWatermark, Instant came);
+  void durable(const TopicIdPartition& id);
+  void forget(const TopicIdPartition& id) { behind_.erase(id); }
+
+ private:
+  struct Behind {
+    int64_t lag = INT64_MAX;      // the least so far, in offsets
+    std::optional<Instant> came;  // of the piece that is not durable yet
+  };
+  Co<void> giveTurns();
+
+  Shard& shard_;
+  DiskShare& share_;
+  const Release release_;
+  std::map<TopicIdPartition, Behind> behind_;
+  std::deque<TopicIdPartition> queue_;  // for a turn
+  Duration cost_{0};                    // of the last piece
+  Tasks tasks_;
+};
+
+}  // namespace mq::replica
