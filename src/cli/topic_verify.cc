@@ -31,7 +31,7 @@ struct Source {
     request.topics = {
         {.name = partition.topic, .partitions = {{.partitionIndex = partition.partition, .timestamp = time}}}};
     const auto found = client.call(request, leader).topics.at(0).partitions.at(0);
-    if (found.errorCode != Error::none) fail(exitFailed, "{}", describeError(found.errorCode, std::nullopt));
+    failOnError(partition.text(), found.errorCode);
     return Offset(found.offset);
   }
 };
@@ -78,11 +78,12 @@ class Replica {
     if (found.errorCode == Error::offsetOutOfRange) {  // retention goes on meanwhile
       if (Offset start = source_.offsetAt(kEarliest); start > std::exchange(range_.first, start)) return;
     }
-    if (found.errorCode != Error::none) fail(exitFailed, "{}", describeError(found.errorCode, std::nullopt));
+    failOnError(source_.partition.text(), found.errorCode);
     if (!left_.empty()) return;
     if (Offset(found.highWatermark) < range_.end) fail(exitFailed, "it is behind");
     range_.first = range_.end;  // compacted away
   } catch (const CommandError& error) {
+    if (error.exitCode == exitDenied) throw;
     problem = fmt::format("broker {} at offset {}: {}", broker, range_.first, error.message);
   }
 
@@ -133,6 +134,7 @@ Verdict verify(const Source& source, const std::vector<int32_t>& brokers, bool i
       fmt::print(stderr, "\r\033[K{}: offset {} of {}", source.partition.text(), first.position(), range.end);
   }
 } catch (const CommandError& error) {
+  if (error.exitCode == exitDenied) throw;
   return {.problems = {error.message}};
 }
 
