@@ -12,7 +12,7 @@
 #include <CLI/CLI.hpp>
 
 #include "base/check.h"
-#include "cli/help_text.h"
+#include "cli/help/help_text.h"
 #include "cli/output.h"
 #include "cli/profiles.h"
 #include "config/setting.h"

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "cli/decode.h"
-#include "cli/offset_range.h"
+#include "cli/client/offset_range.h"
+#include "cli/formats/decode.h"
 
 namespace mq::cli {
 

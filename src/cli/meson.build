@@ -1,15 +1,26 @@
 version_header = configure_file(output: 'version.h', configuration: {'MQ_VERSION': '"' + meson.project_version() + '"'})
-# Records in and out.
-record_sources = files('decode.cc', 'fetcher.cc', 'flag_values.cc', 'format.cc', 'format_print.cc', 'format_scan.cc',
-  'heartbeat_member.cc', 'json_value.cc', 'kcat.cc', 'kcat_consume.cc', 'kcat_list.cc', 'kcat_print.cc',
-  'kcat_produce.cc', 'last_records.cc', 'library_reader.cc', 'pace.cc', 'produce_options.cc', 'producer.cc', 'reading.cc',
-  'record_editor.cc', 'record_filter.cc', 'rejects.cc', 'topic_layout.cc', 'topic_records.cc', 'topic_verify.cc')
-cli_lib = static_library('cli', record_sources, files('admin.cc', 'base64.cc', 'bench.cc', 'broker.cc', 'child.cc', 'client.cc', 'cluster.cc', 'cluster_events.cc', 'command.cc', 'commands.cc', 'completion.cc', 'config.cc', 'consume.cc', 'diagnosis.cc', 'doctor.cc', 'features.cc',
-  'group.cc', 'group_admin.cc', 'group_change.cc', 'group_consume.cc', 'group_lag.cc', 'classic_member.cc', 'help.cc', 'input.cc',
-  'json_record.cc', 'kafka_client.cc', 'leader.cc', 'log.cc', 'log_print.cc', 'manual.cc', 'offset_range.cc', 'output.cc', 'partition_admin.cc', 'produce.cc', 'reassign.cc', 'reassign_plan.cc', 'record_text.cc', 'serve.cc', 'topic.cc',
-  'txn.cc', 'txn_admin.cc', 'txn_change.cc',
-  'cluster_admin.cc', 'config_admin.cc', 'connection.cc', 'security.cc',
-  'debug.cc', 'disk.cc', 'help_text.cc', 'help_topics.cc',  'profile.cc', 'profiles.cc', 'secrets.cc', 'small_files.cc', 'table.cc', 'topic_trim.cc'), version_header,
+cli_sources = files(
+  'command.cc', 'commands.cc', 'flag_values.cc', 'output.cc', 'profiles.cc', 'secrets.cc', 'serve.cc', 'small_files.cc',
+  'table.cc',
+  'client/admin.cc', 'client/client.cc', 'client/cluster_admin.cc', 'client/config_admin.cc', 'client/connection.cc',
+  'client/group_admin.cc', 'client/group_lag.cc', 'client/kafka_client.cc', 'client/offset_range.cc',
+  'client/partition_admin.cc', 'client/reassign_plan.cc', 'client/security.cc', 'client/topic_layout.cc',
+  'client/txn_admin.cc',
+  'admin/broker.cc', 'admin/cluster.cc', 'admin/cluster_events.cc', 'admin/config.cc', 'admin/debug.cc',
+  'admin/diagnosis.cc', 'admin/disk.cc', 'admin/doctor.cc', 'admin/features.cc', 'admin/group.cc',
+  'admin/group_change.cc', 'admin/leader.cc', 'admin/log.cc', 'admin/log_print.cc', 'admin/profile.cc',
+  'admin/reassign.cc', 'admin/topic.cc', 'admin/topic_trim.cc', 'admin/topic_verify.cc', 'admin/txn.cc',
+  'admin/txn_change.cc',
+  'formats/base64.cc', 'formats/decode.cc', 'formats/format.cc', 'formats/format_print.cc', 'formats/format_scan.cc',
+  'formats/input.cc', 'formats/json_record.cc', 'formats/json_value.cc', 'formats/record_text.cc',
+  'pipes/bench.cc', 'pipes/child.cc', 'pipes/classic_member.cc', 'pipes/consume.cc', 'pipes/fetcher.cc',
+  'pipes/group_consume.cc', 'pipes/heartbeat_member.cc', 'pipes/last_records.cc', 'pipes/library_reader.cc',
+  'pipes/pace.cc', 'pipes/produce.cc', 'pipes/produce_options.cc', 'pipes/producer.cc', 'pipes/reading.cc',
+  'pipes/record_editor.cc', 'pipes/record_filter.cc', 'pipes/rejects.cc', 'pipes/topic_records.cc',
+  'kcat/kcat.cc', 'kcat/kcat_consume.cc', 'kcat/kcat_list.cc', 'kcat/kcat_print.cc', 'kcat/kcat_produce.cc',
+  'help/completion.cc', 'help/help.cc', 'help/help_text.cc', 'help/help_topics.cc', 'help/manual.cc',
+)
+cli_lib = static_library('cli', cli_sources, version_header,
   cpp_pch: '../base/precompiled.h', include_directories: src_inc,
   dependencies: [base_dep, broker_dep, config_dep, runtime_dep, runtime_uv_dep, wire_dep, kj_dep, rdkafka_dep, json_dep, kj_http_dep, re2_dep, toml_dep,
                  simdjson_dep, cli11_dep.partial_dependency(includes: true, compile_args: true)])

@@ -15,9 +15,9 @@
 #include <fmt/format.h>
 #include <kj/common.h>
 
+#include "cli/client/kafka_client.h"
 #include "cli/command.h"
-#include "cli/json_record.h"
-#include "cli/kafka_client.h"
+#include "cli/formats/json_record.h"
 
 namespace mq::cli {
 

@@ -10,9 +10,9 @@
 #include <kj/common.h>
 #include <librdkafka/rdkafka.h>
 
-#include "cli/admin.h"
+#include "cli/client/admin.h"
+#include "cli/client/security.h"
 #include "cli/secrets.h"
-#include "cli/security.h"
 #include "cli/small_files.h"
 
 namespace mq::cli {

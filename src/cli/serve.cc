@@ -14,7 +14,7 @@
 
 #include "broker/node.h"
 #include "cli/commands.h"
-#include "cli/json_record.h"
+#include "cli/formats/json_record.h"
 #include "cli/output.h"
 #include "cli/small_files.h"
 #include "config/broker_settings.h"

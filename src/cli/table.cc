@@ -3,8 +3,8 @@
 #include <charconv>
 #include <cmath>
 
-#include "cli/admin.h"
-#include "cli/json_record.h"
+#include "cli/client/admin.h"
+#include "cli/formats/json_record.h"
 #include "cli/output.h"
 
 namespace mq::cli {

@@ -1,6 +1,6 @@
 // A format, a newline, and bytes to read and to print by it. Nothing crashes, and reading always gets on.
 #include "base/check.h"
-#include "cli/record_editor.h"
+#include "cli/pipes/record_editor.h"
 #include "fuzz.h"
 
 namespace mq::fuzz {

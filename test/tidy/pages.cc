@@ -7,7 +7,7 @@
 #include <sstream>
 #include <string>
 
-#include "cli/manual.h"
+#include "cli/help/manual.h"
 #include "config/reference.h"
 
 namespace {

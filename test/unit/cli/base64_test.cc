@@ -1,4 +1,4 @@
-#include "cli/base64.h"
+#include "cli/formats/base64.h"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "cli/child.h"
+#include "cli/pipes/child.h"
 
 #include <doctest/doctest.h>
 

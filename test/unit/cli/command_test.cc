@@ -8,7 +8,7 @@
 #include <cstdio>
 #include <set>
 
-#include "cli/help_text.h"
+#include "cli/help/help_text.h"
 
 using namespace mq;
 using namespace mq::cli;

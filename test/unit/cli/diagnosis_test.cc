@@ -1,4 +1,4 @@
-#include "cli/diagnosis.h"
+#include "cli/admin/diagnosis.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "cli/group_admin.h"
+#include "cli/client/group_admin.h"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "cli/group_lag.h"
+#include "cli/client/group_lag.h"
 
 #include <doctest/doctest.h>
 

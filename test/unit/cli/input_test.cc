@@ -1,4 +1,4 @@
-#include "cli/input.h"
+#include "cli/formats/input.h"
 
 #include <doctest/doctest.h>
 #include <sys/mman.h>

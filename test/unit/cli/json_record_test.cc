@@ -1,4 +1,4 @@
-#include "cli/json_record.h"
+#include "cli/formats/json_record.h"
 
 #include <doctest/doctest.h>
 

@@ -1,5 +1,5 @@
 // Over data directories that Kafka wrote: test/golden/kafka-data.
-#include "cli/log_print.h"
+#include "cli/admin/log_print.h"
 
 #include <doctest/doctest.h>
 
@@ -9,7 +9,7 @@
 #include <sstream>
 
 #include "../storage/fixtures.h"
-#include "cli/json_record.h"
+#include "cli/formats/json_record.h"
 #include "runtime/uv/file_system.h"
 
 using namespace mq;

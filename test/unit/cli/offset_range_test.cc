@@ -1,4 +1,4 @@
-#include "cli/offset_range.h"
+#include "cli/client/offset_range.h"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "cli/reassign_plan.h"
+#include "cli/client/reassign_plan.h"
 
 #include <algorithm>
 

@@ -1,0 +1,333 @@
+// `mq broker ...`: what brokers are and carry, and how they rest or leave the cluster for good.
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <set>
+#include <thread>
+
+#include "base/address.h"
+#include "cli/client/cluster_admin.h"
+#include "cli/client/config_admin.h"
+#include "cli/client/partition_admin.h"
+#include "cli/commands.h"
+#include "cli/output.h"
+#include "wire/unregister_broker_request.h"
+#include "wire/unregister_broker_response.h"
+
+namespace mq::cli {
+namespace {
+
+using Clock = std::chrono::steady_clock;
+constexpr std::chrono::milliseconds kPause{200};
+constexpr int64_t kWaitSeconds = 86400;
+
+struct Load {
+  int64_t leaders = 0, replicas = 0;
+};
+
+std::map<int32_t, Load> loadsOf(const wire::MetadataResponse& metadata) {
+  std::map<int32_t, Load> loads;
+  for (const auto& topic : metadata.topics) {
+    for (const auto& partition : topic.partitions) {
+      ++loads[partition.leaderId].leaders;
+      for (int32_t node : partition.replicaNodes) ++loads[node].replicas;
+    }
+  }
+  return loads;
+}
+
+int runBrokers(const Arguments& arguments) {
+  Client client(clientOptions(arguments));
+  auto metadata = client.metadata(nullptr);
+  auto loads = loadsOf(metadata);
+  Output out;
+  Table table({"ID", "ADDRESS", "RACK", "LEADS", "REPLICAS"}, {true, false, false, true, true});
+  std::set<int32_t> live;
+  for (const auto& broker : metadata.brokers) {
+    live.insert(broker.nodeId);
+    const Load& load = loads[broker.nodeId];
+    table.row({std::to_string(broker.nodeId), Address{broker.host, static_cast<uint16_t>(broker.port)}.toString(),
+               broker.rack.value_or("-"), std::to_string(load.leaders), std::to_string(load.replicas)});
+  }
+  for (const auto& [id, load] : loads) {
+    if (id >= 0 && !live.contains(id))
+      table.row({std::to_string(id), "not alive", "-", "0", std::to_string(load.replicas)});
+  }
+  table.print(out, arguments);
+  out.flush();
+  return exitDone;
+}
+
+// The broker as the cluster has it registered, alive or not.
+std::optional<wire::DescribeClusterResponse::DescribeClusterBroker> findBroker(Client& client, int32_t id) {
+  for (auto& broker : describeCluster(client).brokers)
+    if (broker.brokerId == id) return std::move(broker);
+  return std::nullopt;
+}
+
+[[noreturn]] void noSuchBroker(const Client& client, int32_t id) {
+  fail(exitNotFound, "there is no broker {}; see: {}", id, client.suggest("broker list"));
+}
+
+bool isVoter(Client& client, int32_t id) {
+  return std::ranges::any_of(describeQuorum(client).currentVoters, [&](auto& voter) { return voter.replicaId == id; });
+}
+
+void setDrained(Client& client, int32_t id, bool drained, bool isDryRun = false) {
+  changeSettings(client, {kBrokerResource, std::to_string(id)},
+                 {{kDrained, drained ? std::optional("true") : std::nullopt}}, isDryRun);
+  if (isDryRun) complain(fmt::format("would {} broker {}", drained ? "drain" : "resume", id));
+}
+
+struct Held {
+  int64_t replicas = 0, bytes = 0;
+};
+
+Held heldIn(const LogDirectory& directory) {
+  Held held;
+  for (const auto& topic : directory.topics) {
+    held.replicas += std::ssize(topic.partitions);
+    for (const auto& partition : topic.partitions) held.bytes += std::max<int64_t>(partition.partitionSize, 0);
+  }
+  return held;
+}
+
+int runDisks(const Arguments& arguments) {
+  Client client(clientOptions(arguments));
+  std::set<int32_t> ids;
+  if (arguments.positional(0))
+    ids = {nodeIdOf(arguments)};
+  else
+    for (const auto& broker : client.brokers().brokers) ids.insert(broker.nodeId);
+  auto size = [&](int64_t bytes) {
+    return bytes < 0 ? "?" : isForPeople(arguments) ? humanBytes(static_cast<uint64_t>(bytes)) : std::to_string(bytes);
+  };
+  Table table({"BROKER", "DIRECTORY", "STATE", "REPLICAS", "SIZE", "FREE", "TOTAL"},
+              {true, false, false, true, true, true, true});
+  for (int32_t id : ids) {
+    for (const LogDirectory& directory : logDirectories(client, id)) {
+      const Held held = heldIn(directory);
+      table.row({std::to_string(id), directory.logDir, directory.errorCode == Error::none ? "online" : "offline",
+                 std::to_string(held.replicas), size(held.bytes), size(directory.usableBytes),
+                 size(directory.totalBytes)});
+    }
+  }
+  return printTable(table, arguments);
+}
+
+std::string diskText(Client& client, int32_t id) {
+  uint64_t bytes = 0;
+  size_t offline = 0;
+  for (const LogDirectory& directory : logDirectories(client, id)) {
+    offline += directory.errorCode != Error::none;
+    bytes += static_cast<uint64_t>(heldIn(directory).bytes);
+  }
+  std::string text = humanBytes(bytes);
+  if (offline > 0) text += fmt::format(", {} directories are offline", offline);
+  return text;
+}
+
+int runDescribe(const Arguments& arguments) {
+  const int32_t id = nodeIdOf(arguments);
+  Client client(clientOptions(arguments));
+  ClusterView view = viewCluster(client);
+  auto broker = findBroker(client, id);
+  int64_t leads = 0, preferred = 0, holds = 0, coming = 0, going = 0;
+  std::vector<std::string> behind;
+  for (const auto& topic : view.metadata.topics) {
+    for (const auto& partition : topic.partitions) {
+      if (std::ranges::find(partition.replicaNodes, id) == partition.replicaNodes.end()) continue;
+      TopicPartition name{topic.name.value_or("?"), partition.partitionIndex};
+      ++holds;
+      leads += partition.leaderId == id;
+      preferred += partition.replicaNodes.front() == id;
+      bool isInSync = std::ranges::find(partition.isrNodes, id) != partition.isrNodes.end();
+      if (!isInSync) behind.push_back(name.text());
+      auto target = view.assigned.find(name);
+      bool stays = target == view.assigned.end() || std::ranges::find(target->second, id) != target->second.end();
+      going += !stays;
+      coming += stays && !isInSync && view.moving.contains(name);
+    }
+  }
+  if (!broker && holds == 0) noSuchBroker(client, id);
+  const bool isAlive = view.alive.contains(id);
+  std::string state = isAlive ? "alive" : broker ? "not alive" : "not registered";
+  if (isAlive && brokerSetting(client, id, kDrained) == "true") state += ", drained";
+  constexpr size_t kShown = 10;
+  std::string lacks;
+  for (size_t i = 0; i < std::min(behind.size(), kShown); ++i) lacks += (i == 0 ? ": " : ", ") + behind[i];
+  if (behind.size() > kShown) lacks += ", ...";
+  Output out;
+  out.write(fmt::format("broker      {}\nstate       {}\n", id, state));
+  if (broker)
+    out.write(fmt::format("address     {}\nrack        {}\n",
+                          Address{broker->host, static_cast<uint16_t>(broker->port)}.toString(),
+                          broker->rack.value_or("-")));
+  out.write(fmt::format("metadata    {}\n", isVoter(client, id) ? "votes" : "does not vote"));
+  out.write(fmt::format("leads       {} partitions, preferred leader of {}\n", leads, preferred));
+  out.write(fmt::format("replicas    {}, {} not in sync{}\n", holds, behind.size(), lacks));
+  if (coming + going > 0) out.write(fmt::format("moving      {} come, {} go\n", coming, going));
+  if (isAlive) out.write(fmt::format("disk        {}\n", diskText(client, id)));
+  out.flush();
+  return exitDone;
+}
+
+int runDrain(const Arguments& arguments) {
+  const int32_t id = nodeIdOf(arguments);
+  const std::chrono::seconds wait(arguments.number("wait", 0, 86400).value_or(10));
+  Client client(clientOptions(arguments));
+  if (!findBroker(client, id)) noSuchBroker(client, id);
+  setDrained(client, id, true, arguments.has("dry-run"));
+  if (arguments.has("dry-run")) return exitDone;
+  const Clock::time_point deadline = Clock::now() + wait;
+  int64_t leads = loadsOf(client.metadata(nullptr))[id].leaders;
+  while (leads > 0 && Clock::now() < deadline) {
+    std::this_thread::sleep_for(kPause);
+    leads = loadsOf(client.metadata(nullptr))[id].leaders;
+  }
+  if (leads == 0) {
+    fmt::print(stderr, "mq: broker {} leads nothing any more\n", id);
+    return exitDone;
+  }
+  fmt::print(stderr, "mq: broker {} still leads {} partitions that no other in-sync replica can lead; see: {}\n", id,
+             leads, client.suggest("cluster health"));
+  return exitNothing;
+}
+
+int runResume(const Arguments& arguments) {
+  Client client(clientOptions(arguments));
+  setDrained(client, nodeIdOf(arguments), false, arguments.has("dry-run"));
+  return exitDone;
+}
+
+// --- decommission
+
+int unregister(Client& client, int32_t id) {
+  // Or the next broker of that number would begin drained.
+  setDrained(client, id, false);
+  wire::UnregisterBrokerRequest request;
+  request.brokerId = id;
+  auto answer = client.call(request);
+  Outcome outcome;
+  outcome.add(fmt::format("broker {}", id), answer.errorCode, answer.errorMessage);
+  if (outcome.exitCode() == exitDone) fmt::print(stderr, "mq: broker {} is of the cluster no more\n", id);
+  return outcome.exitCode();
+}
+
+std::set<TopicPartition> heldBy(const ClusterView& view, int32_t id) {
+  std::set<TopicPartition> held;
+  for (const auto& topic : view.metadata.topics)
+    for (const auto& partition : topic.partitions)
+      if (std::ranges::find(partition.replicaNodes, id) != partition.replicaNodes.end())
+        held.insert({topic.name.value_or("?"), partition.partitionIndex});
+  return held;
+}
+
+Assignment planAway(const ClusterView& view, int32_t id) {
+  auto plan = planReassignment(view.alive, view.assigned, {.away = {id}});
+  if (!plan) fail(exitConflict, "broker {} cannot go: {}; add a broker first", id, plan.failure().message);
+  return std::move(*plan);
+}
+
+int runDecommission(const Arguments& arguments) {
+  const int32_t id = nodeIdOf(arguments);
+  Client client(clientOptions(arguments));
+  ClusterView view = viewCluster(client);
+  std::set<TopicPartition> held = heldBy(view, id);
+  const bool isRegistered = findBroker(client, id).has_value();
+  if (!isRegistered && held.empty()) noSuchBroker(client, id);
+  if (view.alive.contains(id) && view.alive.size() == 1)
+    fail(exitConflict, "broker {} cannot go: it is the only one that is alive", id);
+  Assignment plan = planAway(view, id);
+  if (arguments.has("dry-run")) {
+    printLoads(view, plan);
+    fmt::print(stderr, "mq: would move away what broker {} holds: {}\n", id, costText(view.assigned, plan));
+    return exitDone;
+  }
+  confirm(arguments,
+          fmt::format("move all {} replicas away from broker {} and take it out of the cluster?", held.size(), id));
+  const auto deadline =
+      Clock::now() + std::chrono::seconds(arguments.number("wait", 0, 30 * 86400).value_or(kWaitSeconds));
+  // First, so that it gets no new topics, and clients turn to other leaders before its replicas go.
+  if (isRegistered) setDrained(client, id, true);
+  // More than once, when topics were made meanwhile that found no other place.
+  while (!held.empty()) {
+    if (!plan.empty()) {
+      fmt::print(stderr, "mq: {}\n", costText(view.assigned, plan));
+      std::vector<Move> moves;
+      for (const auto& [partition, replicas] : plan) moves.push_back({partition, replicas});
+      if (int code = startMoves(client, moves); code != exitDone) return code;
+    }
+    if (!waitForMoves(client, held, deadline)) {
+      fmt::print(stderr, "mq: broker {} still holds replicas; run this again to go on\n", id);
+      return exitNothing;
+    }
+    view = viewCluster(client);
+    held = heldBy(view, id);
+    plan = planAway(view, id);
+  }
+  if (!view.alive.contains(id)) return isRegistered ? unregister(client, id) : int{exitDone};
+  fmt::print(stderr, "mq: broker {} holds and leads nothing any more. What is left to do:\n", id);
+  if (isVoter(client, id))
+    fmt::print(stderr, "mq:   take its vote: {}\n", client.suggest(fmt::format("cluster leave {} --yes", id)));
+  fmt::print(stderr, "mq:   stop its process\nmq:   take it off the list: {}\n",
+             client.suggest(fmt::format("broker decommission {} --yes", id)));
+  return exitDone;
+}
+
+}  // namespace
+
+std::vector<Command> brokerCommands() {
+  const std::vector<Positional> broker = {{.name = "ID", .help = "a node id"}};
+  return {
+      {.path = "broker", .summary = "Show brokers, take their leaderships, let them go"},
+      {.path = "broker list",
+       .summary = "List the brokers and what they hold",
+       .flags = withBrokerFlags(withTableFlags({})),
+       .examples = {{"mq broker list", "all that are alive, and those that should be"}},
+       .run = runBrokers},
+      {.path = "broker describe",
+       .summary = "Show what a broker is and what it carries",
+       .positionals = broker,
+       .flags = withBrokerFlags({}),
+       .examples = {{"mq broker describe 2", "its state, its replicas, its disk"}},
+       .run = runDescribe},
+      {.path = "broker disks",
+       .summary = "Show what the data directories hold and how much room is left",
+       .positionals = {{.name = "ID", .help = "a node id (default: all that are alive)", .required = false}},
+       .flags = withBrokerFlags(withTableFlags({})),
+       .examples = {{"mq broker disks", "which is full first"}},
+       .run = runDisks},
+      {.path = "broker drain",
+       .summary = "Let others lead what a broker leads",
+       .details = "For as long as it is drained it leads nothing that another in-sync replica can lead, and keeps its "
+                  "replicas. Exits with 3 when some of it nobody else can lead.",
+       .positionals = broker,
+       .flags =
+           withBrokerFlags({{.name = "wait", .value = "SECONDS", .help = "for that to be so (default 10)"}, kDryRun}),
+       .examples = {{"mq broker drain 2", "before its machine is taken away"}},
+       .run = runDrain},
+      {.path = "broker resume",
+       .summary = "Let a drained broker lead again",
+       .details = "Its partitions come back when leadership is balanced (leader.imbalance.check.interval.seconds, or "
+                  "mq leader balance).",
+       .positionals = broker,
+       .flags = withBrokerFlags({kDryRun}),
+       .run = runResume},
+      {.path = "broker decommission",
+       .summary = "Move everything away from a broker, so that it can go for good",
+       .details = "Drains it (mq broker drain), moves its replicas to the others, rack by rack and where least is "
+                  "held, waits until all are in sync there, and says what to do next: stop the process, then run the "
+                  "command again, which takes the broker off the list. A broker that is dead already is treated alike. "
+                  "It refuses when fewer brokers than a partition has replicas would be left.\n\n"
+                  "Whenever it ends before, running it again goes on. To keep the broker after all: mq reassign cancel "
+                  "--all, mq broker resume ID.",
+       .positionals = broker,
+       .flags = withBrokerFlags(
+           {{.name = "wait", .value = "SECONDS", .help = "for its replicas to move (default a day)"}, kYes, kDryRun}),
+       .examples = {{"mq broker decommission 4 --yes", "twice: before and after its process is stopped"}},
+       .run = runDecommission},
+  };
+}
+
+}  // namespace mq::cli

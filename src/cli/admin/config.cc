@@ -1,0 +1,250 @@
+// `mq config ...`: settings of topics and brokers, with where each value comes from.
+#include <algorithm>
+
+#include "cli/client/admin.h"
+#include "cli/client/config_admin.h"
+#include "cli/commands.h"
+#include "cli/output.h"
+#include "cli/small_files.h"
+#include "config/broker_settings.h"
+#include "config/topic_settings.h"
+
+namespace mq::cli {
+namespace {
+
+std::string flagsOf(const Resource& resource) {
+  if (resource.type == kTopicResource) return "-t " + resource.name;
+  return resource.name.empty() ? "--all-brokers" : "--broker " + resource.name;
+}
+
+// Of the values that are set on this one itself.
+config::Source ownSourceOf(const Resource& resource) {
+  if (resource.type == kTopicResource) return config::Source::dynamicTopic;
+  return resource.name.empty() ? config::Source::dynamicDefaultBroker : config::Source::dynamicBroker;
+}
+
+std::vector<Flag> withResourceFlags(std::vector<Flag> own) {
+  own.push_back({.name = "topic", .shortNames = "t", .value = "TOPIC", .help = "of this topic"});
+  own.push_back({.name = "broker", .value = "ID", .help = "of this broker"});
+  own.push_back({.name = "all-brokers", .help = "the cluster-wide default of all brokers"});
+  return withBrokerFlags(std::move(own));
+}
+
+Resource resourceOf(const Arguments& arguments, Client& client) {
+  int given = arguments.has("topic") + arguments.has("broker") + arguments.has("all-brokers");
+  if (given > 1) fail(exitUsage, "only one of --topic, --broker and --all-brokers makes sense at a time");
+  if (auto topic = arguments.text("topic")) return {kTopicResource, *topic};
+  if (auto broker = arguments.number("broker", 0, INT32_MAX)) return {kBrokerResource, std::to_string(*broker)};
+  if (arguments.has("all-brokers")) return {kBrokerResource, ""};
+  // Nothing said: the broker we talk to, if there is only one.
+  auto metadata = client.brokers();
+  if (metadata.brokers.size() != 1) fail(exitUsage, "which one? --topic TOPIC, --broker ID or --all-brokers");
+  return {kBrokerResource, std::to_string(metadata.brokers[0].nodeId)};
+}
+
+std::string sourceName(int8_t source) {
+  return source >= 1 && source <= 5 ? std::string(config::nameOf(static_cast<config::Source>(source)))
+                                    : fmt::format("source {}", source);
+}
+
+int runGet(const Arguments& arguments) {
+  Client client(clientOptions(arguments));
+  Resource resource = resourceOf(arguments, client);
+  auto result = describeSettings(client, resource, arguments.positionals());
+  Output out;
+  int exitCode = exitDone;
+  for (const std::string& key : arguments.positionals()) {
+    auto found = std::find_if(result.configs.begin(), result.configs.end(), [&](auto& c) { return c.name == key; });
+    if (found == result.configs.end()) {
+      complain(fmt::format("{} has no setting '{}'; see: {}", resource.describe(), key,
+                           client.suggest("config list " + flagsOf(resource))));
+      exitCode = exitNotFound;
+    } else {
+      out.write(found->value.value_or("") + "\n");
+    }
+  }
+  out.flush();
+  return exitCode;
+}
+
+int runList(const Arguments& arguments) {
+  Client client(clientOptions(arguments));
+  Resource resource = resourceOf(arguments, client);
+  auto result = describeSettings(client, resource, std::nullopt);
+  Table table({"KEY", "VALUE", "FROM"});
+  for (const auto& config : result.configs) {
+    if (arguments.has("changed") && config.configSource == 5) continue;
+    table.row(
+        {config.name, config.isSensitive ? "(secret)" : config.value.value_or(""), sourceName(config.configSource)});
+  }
+  return printTable(table, arguments);
+}
+
+int change(const Arguments& arguments, const SettingChanges& changes) {
+  if (changes.empty()) fail(exitUsage, "nothing to set: give KEY=VALUE or -d KEY");
+  Client client(clientOptions(arguments));
+  const Resource resource = resourceOf(arguments, client);
+  changeSettings(client, resource, changes, arguments.has("dry-run"));
+  printChanges(resource.describe(), changes, arguments.has("dry-run"));
+  return exitDone;
+}
+
+int runSet(const Arguments& arguments) {
+  return change(arguments, settingChanges(arguments.positionals(), arguments.all("delete")));
+}
+int runUnset(const Arguments& arguments) { return change(arguments, settingChanges({}, arguments.positionals())); }
+
+int runExport(const Arguments& arguments) {
+  Client client(clientOptions(arguments));
+  Resource resource = resourceOf(arguments, client);
+  auto result = describeSettings(client, resource, std::nullopt);
+  Output out;
+  for (const auto& config : result.configs) {
+    if (!arguments.has("all") && config.configSource != static_cast<int8_t>(ownSourceOf(resource))) continue;
+    out.write(config.isSensitive || !config.value ? fmt::format("# {} is not told\n", config.name)
+                                                  : fmt::format("{}={}\n", config.name, *config.value));
+  }
+  out.flush();
+  return exitDone;
+}
+
+SettingChanges readAssignments(const std::string& path) { return parseSettingLines(readSmallFile(path), path); }
+
+int runImport(const Arguments& arguments) {
+  auto assignments = readAssignments(*arguments.positional(0));
+  return assignments.empty() ? printLine("nothing to set") : change(arguments, assignments);
+}
+
+int runDiff(const Arguments& arguments) {
+  auto assignments = readAssignments(*arguments.positional(0));
+  Client client(clientOptions(arguments));
+  auto result = describeSettings(client, resourceOf(arguments, client), std::nullopt);
+  Table table({"KEY", "IN FORCE", "IN FILE"});
+  bool differs = false;
+  for (const auto& [key, value] : assignments) {
+    auto found = std::ranges::find_if(result.configs, [&](const auto& config) { return config.name == key; });
+    if (found != result.configs.end() && (found->isSensitive || found->value == value)) continue;
+    table.row({key, found == result.configs.end() ? "-" : found->value.value_or("-"), *value});
+    differs = true;
+  }
+  if (differs) printTable(table, arguments);
+  return differs ? exitConflict : exitDone;
+}
+
+int runLint(const Arguments& arguments) {
+  Arguments serve(*findCommand("serve"));
+  serve.set("config", arguments.positionals());
+  serve.set("check-config", {""});
+  return serve.command().run(serve);
+}
+
+// The documentation of our tables; the value and its layers from the broker, if one answers.
+int runExplain(const Arguments& arguments) {
+  std::string key = *arguments.positional(0);
+  bool topic = arguments.has("topic");
+  config::Table table = topic ? config::topicTable() : config::brokerTable();
+  const config::Setting* row = config::find(table, key);
+  if (!row && !topic && (row = config::find(config::topicTable(), key))) topic = true;
+  if (!row) {
+    std::vector<std::string_view> names;
+    for (config::Table each : {config::topicTable(), config::brokerTable()}) {
+      for (const config::Section& section : each) {
+        for (const config::Setting& setting : section.rows) names.push_back(setting.name);
+      }
+    }
+    std::string near = config::nearest(key, names);
+    if (near.empty()) fail(exitNotFound, "there is no setting '{}'", key);
+    fail(exitNotFound, "there is no setting '{}'; did you mean '{}'?", key, near);
+  }
+  Output out;
+  out.write(fmt::format("{}\n  {}\n", row->name, row->doc));
+  if (row->field) out.write(fmt::format("  allowed: {}\n", row->field->allowed(*row)));
+  out.write(fmt::format("  {}\n", topic ? "a setting of topics; the broker's default is what topics without it get"
+                                  : row->change == config::Change::live
+                                      ? "a setting of brokers; can be changed while they run"
+                                      : "a setting of brokers; fixed at start"));
+  if (topic && !row->broker.empty()) out.write(fmt::format("  the broker's default: {}\n", row->broker));
+  out.flush();
+  if (topic && !arguments.has("topic")) return exitDone;
+  Client client(clientOptions(arguments));
+  Resource resource = resourceOf(arguments, client);
+  auto result = describeSettings(client, resource, std::vector<std::string>{std::string(row->name)});
+  for (const auto& config : result.configs) {
+    if (config.name != row->name) continue;
+    out.write(fmt::format("  in force for {}: {} ({})\n", resource.describe(),
+                          config.isSensitive ? "(secret)" : config.value.value_or(""),
+                          sourceName(config.configSource)));
+    for (const auto& synonym : config.synonyms)
+      out.write(fmt::format("    {}={} ({})\n", synonym.name, synonym.value.value_or(""), sourceName(synonym.source)));
+    // Behind our text the broker says which file, variable or flag; another broker may have other texts.
+    std::string_view said = config.documentation ? std::string_view(*config.documentation) : std::string_view();
+    for (size_t at = said.find('\n'); at < said.size();) {
+      size_t end = std::min(said.find('\n', at + 1), said.size());
+      out.write(fmt::format("    {}\n", said.substr(at + 1, end - at - 1)));
+      at = end;
+    }
+  }
+  out.flush();
+  return exitDone;
+}
+
+}  // namespace
+
+std::vector<Command> configCommands() {
+  const Positional lines = {.name = "FILE", .help = "KEY=VALUE lines and # comments; - is stdin"};
+  return {
+      {.path = "config", .summary = "Show, explain and change settings of topics and brokers"},
+      {.path = "config get",
+       .summary = "Print the values of settings, one a line",
+       .positionals = {{.name = "KEY", .help = "such as retention.ms", .repeats = true}},
+       .flags = withResourceFlags({}),
+       .examples = {{"mq config get -t orders retention.ms", "one value"}},
+       .run = runGet},
+      {.path = "config list",
+       .summary = "List settings with their values and where these come from",
+       .flags =
+           withResourceFlags(withTableFlags({{.name = "changed", .help = "only those that are not at their default"}})),
+       .run = runList},
+      {.path = "config set",
+       .summary = "Change settings",
+       .positionals = {{.name = "KEY=VALUE", .help = "what to set", .required = false, .repeats = true}},
+       .flags = withResourceFlags(
+           {{.name = "delete", .shortNames = "d", .value = "KEY", .help = "back to the default", .repeats = true},
+            kDryRun}),
+       .examples = {{"mq config set -t orders retention.ms=86400000", "keep a day"}},
+       .run = runSet},
+      {.path = "config unset",
+       .summary = "Put settings back to their defaults",
+       .positionals = {{.name = "KEY", .help = "such as retention.ms", .repeats = true}},
+       .flags = withResourceFlags({kDryRun}),
+       .run = runUnset},
+      {.path = "config export",
+       .summary = "Print what was set as KEY=VALUE lines",
+       .flags = withResourceFlags({{.name = "all", .help = "also defaults and what a broker was started with"}}),
+       .examples = {{"mq config export -t orders | mq config import -t payments -",
+                     "the same settings for another topic"}},
+       .run = runExport},
+      {.path = "config import",
+       .summary = "Set all that a file names, or nothing",
+       .positionals = {lines},
+       .flags = withResourceFlags({kDryRun}),
+       .run = runImport},
+      {.path = "config diff",
+       .summary = "Show which values of a file are not in force",
+       .details = "Values are compared as text, secrets not at all. Exit code 6: some differ.",
+       .positionals = {lines},
+       .flags = withResourceFlags(withTableFlags({})),
+       .run = runDiff},
+      {.path = "config lint",
+       .summary = "Check a node's configuration file as a start would",
+       .positionals = {{.name = "FILE", .help = "settings in TOML; - is stdin"}},
+       .run = runLint},
+      {.path = "config explain",
+       .summary = "Say what a setting does, what it may be, and what is in force and why",
+       .positionals = {{.name = "KEY", .help = "such as retention.ms"}},
+       .flags = withResourceFlags({}),
+       .run = runExplain},
+  };
+}
+
+}  // namespace mq::cli

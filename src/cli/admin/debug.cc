@@ -1,0 +1,211 @@
+// `mq debug bundle|metrics`. A bundle is what other commands print, so it knows nothing that they do not.
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <cstring>
+#include <filesystem>
+
+#include <kj/async-io.h>
+#include <kj/compat/http.h>
+
+#include "base/address.h"
+#include "cli/client/admin.h"
+#include "cli/client/config_admin.h"
+#include "cli/client/group_admin.h"
+#include "cli/commands.h"
+#include "cli/output.h"
+#include "cli/secrets.h"
+#include "cli/small_files.h"
+
+namespace mq::cli {
+namespace {
+namespace fs = std::filesystem;
+
+constexpr size_t kPartBytesMax = 64 << 20;
+constexpr size_t kDescribedMax = 200;  // topics, and groups
+
+Address httpAddressOf(Client& client, int32_t broker) {
+  // Its own host may be 0.0.0.0; we know one that leads there.
+  if (auto listening = Address::parse(brokerSetting(client, broker, "http.listen").value_or("")))
+    return {Address::parse(client.where())->host, listening->port};
+  fail(exitNotFound, "broker {} serves no metrics: start it with --http-listen HOST:PORT", broker);
+}
+
+int runMetrics(const Arguments& arguments) {
+  auto broker = arguments.number("broker", 0, INT32_MAX);
+  Client client(clientOptions(arguments));
+  if (!broker) {
+    const auto brokers = client.brokers().brokers;
+    if (brokers.size() != 1) fail(exitUsage, "which one? --broker ID; see: {}", client.suggest("broker list"));
+    broker = brokers[0].nodeId;
+  }
+  const std::string url =
+      fmt::format("http://{}/metrics", httpAddressOf(client, static_cast<int32_t>(*broker)).toString());
+  try {
+    auto io = kj::setupAsyncIo();
+    kj::Timer& timer = io.provider->getTimer();
+    auto inTime = [&](auto promise) {
+      return timer.timeoutAfter(client.timeout().count() * kj::MILLISECONDS, kj::mv(promise)).wait(io.waitScope);
+    };
+    kj::HttpHeaderTable names;
+    auto http = kj::newHttpClient(timer, names, io.provider->getNetwork(), nullptr);
+    auto response = inTime(http->request(kj::HttpMethod::GET, url.c_str(), kj::HttpHeaders(names)).response);
+    if (response.statusCode != 200) fail(exitFailed, "{} answered with status {}", url, response.statusCode);
+    std::fputs(inTime(response.body->readAllText(kPartBytesMax)).cStr(), stdout);
+  } catch (const kj::Exception& error) {
+    fail(exitFailed, "{}: {}; can its http.listen be reached from here?", url, error.getDescription().cStr());
+  }
+  return exitDone;
+}
+
+struct Captured {
+  std::string text;
+  int exitCode;
+};
+
+Captured capture(const std::string& line) {
+  std::FILE* pipe = popen(line.c_str(), "re");
+  if (!pipe) fail(exitFailed, "cannot start a shell: {}", strerror(errno));
+  std::string text;
+  char piece[16384];
+  for (size_t got; text.size() < kPartBytesMax && (got = std::fread(piece, 1, sizeof piece, pipe)) > 0;)
+    text.append(piece, got);
+  const int status = pclose(pipe);
+  return {std::move(text), WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status)};
+}
+
+class Bundle {
+ public:
+  // The only way in: nothing gets past the scrubbing.
+  void add(const std::string& name, std::string text) { files_[name] += scrubbed(std::move(text)); }
+
+  // A failure is a finding too. `timeout` ends what hangs, such as df on a dead mount.
+  bool run(const std::string& name, const std::string& line) {
+    Captured result = capture(fmt::format("timeout --foreground -s KILL 60 {} 2>&1 </dev/null", line));
+    add(name, std::move(result.text));
+    add("index.txt", fmt::format("{}: exit {}: {}\n", name, result.exitCode, line));
+    return result.exitCode == exitDone;
+  }
+
+  std::string archive() const {
+    TemporaryDirectory scratch("mq-bundle");
+    const fs::path top = fs::path(scratch.path()) / "mq-bundle";
+    fs::create_directory(top);
+    for (const auto& [name, text] : files_) replacePrivateFile(top / name, text);
+    Captured tar = capture(fmt::format("tar -czf - -C {} mq-bundle", shellWord(scratch.path())));
+    if (tar.exitCode != 0) fail(exitFailed, "tar ended with {}; no bundle was written", tar.exitCode);
+    return std::move(tar.text);
+  }
+
+ private:
+  std::map<std::string, std::string> files_;
+};
+
+std::string self() { return shellWord(fs::read_symlink("/proc/self/exe").string()); }
+
+void addMachine(Bundle& bundle, const Arguments& arguments) {
+  const std::string config = arguments.text("config", "/etc/mq/mq.toml");
+  if (arguments.has("config") || ::access(config.c_str(), R_OK) == 0) bundle.add("mq.toml", readSmallFile(config));
+  if (auto log = arguments.text("log")) {
+    if (::access(log->c_str(), R_OK) != 0) fail(exitUsage, "cannot read {}: {}", *log, strerror(errno));
+    bundle.run("log.txt", "tail -n 10000 -- " + shellWord(*log));
+  } else {
+    bundle.run("log.txt", "journalctl -u mq -n 10000 -o short-iso-precise --no-pager");
+  }
+  bundle.run("machine.txt", self() + " version");
+  for (const char* line : {"date -uIs", "uname -a", "nproc", "df -hTl",
+                           "head -n 60 /etc/os-release /proc/loadavg /proc/meminfo /proc/diskstats"})
+    bundle.run("machine.txt", line);
+  for (char** at = environ; *at; ++at)
+    if (std::string_view(*at).starts_with("MQ_")) bundle.add("environment.txt", oneLine(*at) + "\n");
+}
+
+void addCluster(Bundle& bundle, const ClientOptions& options) {
+  Client client(options);
+  const auto metadata = client.metadata(nullptr);
+  const std::string where = fmt::format("-b {}{} --request-timeout {}", shellWord(client.where()), options.loginFlags,
+                                        options.timeout.count());
+  // Not in their arguments, which every user can read.
+  if (const auto& password = options.security.password) ::setenv(kPasswordVariable, password->c_str(), 1);
+  auto ask = [&](const std::string& name, std::string_view words, std::string_view names = "") {
+    return bundle.run(name + ".txt", fmt::format("{} {} {}{}", self(), words, where, names));
+  };
+  ask("doctor", "doctor");
+  for (const char* words : {"cluster info", "cluster health", "cluster quorum", "cluster features", "broker list",
+                            "broker disks", "reassign status", "cluster events", "cluster api-versions"})
+    ask("cluster", words);
+  for (const auto& broker : metadata.brokers) {
+    if (ask(fmt::format("broker-{}-config", broker.nodeId),
+            fmt::format("config export --all --broker {}", broker.nodeId)))
+      ask(fmt::format("broker-{}-metrics", broker.nodeId), fmt::format("debug metrics --broker {}", broker.nodeId));
+  }
+  ask("transactions", "txn list");
+  ask("topics", "topic list --internal");
+  std::string topics;
+  for (size_t i = 0; i < std::min(metadata.topics.size(), kDescribedMax); ++i)
+    topics += " " + shellWord(metadata.topics[i].name.value_or(""));
+  if (!topics.empty()) ask("topics", "topic describe", " --" + topics);
+  ask("groups", "group list");
+  const auto groups = listGroups(client);
+  for (size_t i = 0; i < std::min(groups.size(), kDescribedMax); ++i)
+    if (!ask("groups", "group describe", " -- " + shellWord(groups[i].name))) break;  // each might wait as long
+}
+
+int runBundle(const Arguments& arguments) {
+  const ClientOptions options = clientOptions(arguments);
+  const std::string path = arguments.text("output", fmt::format("mq-bundle-{}.tar.gz", wallClockMs() / 1000));
+  if (path == "-" && stdoutIsTerminal()) fail(exitUsage, "an archive is not for a terminal; -o FILE writes a file");
+  if (path != "-" && fs::exists(path)) fail(exitConflict, "{} exists; -o FILE names another", path);
+  Bundle bundle;
+  addMachine(bundle, arguments);
+  std::optional<CommandError> missing;
+  try {
+    addCluster(bundle, options);
+  } catch (const CommandError& error) {
+    missing = error;
+    bundle.add("cluster.txt", error.message + "\n");
+  }
+  Output out;
+  if (path == "-") {
+    out.write(bundle.archive());
+  } else {
+    replacePrivateFile(path, bundle.archive());
+    out.write(path + "\n");
+  }
+  out.flush();
+  if (missing)
+    fail(missing->exitCode == exitDenied ? exitDenied : exitUnhealthy, "the bundle is written, but incomplete: {}",
+         missing->message);
+  return exitDone;
+}
+
+}  // namespace
+
+std::vector<Command> debugCommands() {
+  return {
+      {.path = "debug", .summary = "Collect what helps to find a fault"},
+      {.path = "debug bundle",
+       .summary = "Pack the state of the cluster and this machine into one archive",
+       .details =
+           "Health, quorum, settings and metrics of each broker, transactions, topics and groups (200 of each in "
+           "detail); of this machine the configuration, 10,000 lines of log, memory and disks. index.txt has each "
+           "command and its exit code. Exit code 10: it is written, but brokers could not be asked.\n\n"
+           "It holds no records. Values under names such as password, secret or token, passwords in URLs and private "
+           "keys are taken out. Names of hosts, topics and groups stay: look into it before you send it.",
+       .flags = withBrokerFlags(
+           {{.name = "output",
+             .shortNames = "o",
+             .value = "FILE",
+             .help = "or - for stdout (default mq-bundle-TIME.tar.gz)"},
+            {.name = "config", .value = "FILE", .help = "the node's settings (default /etc/mq/mq.toml)"},
+            {.name = "log", .value = "FILE", .help = "the node's log (default: the journal of the service)"}}),
+       .examples = {{"mq debug bundle -o report.tar.gz && tar tf report.tar.gz", "for a bug report"}},
+       .run = runBundle},
+      {.path = "debug metrics",
+       .summary = "Print the metrics of a broker that has http.listen",
+       .flags = withBrokerFlags({{.name = "broker", .value = "ID", .help = "which, where there are several"}}),
+       .run = runMetrics},
+  };
+}
+
+}  // namespace mq::cli

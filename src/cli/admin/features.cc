@@ -1,0 +1,130 @@
+// `mq cluster features`, `mq cluster finalize`: what the cluster may be told to do otherwise, which level of it is in
+// force, and which levels each broker knows.
+#include <charconv>
+#include <map>
+#include <set>
+
+#include "cli/admin/diagnosis.h"
+#include "cli/client/admin.h"
+#include "cli/commands.h"
+#include "cli/output.h"
+#include "wire/api_versions_request.h"
+#include "wire/api_versions_response.h"
+#include "wire/metadata_request.h"
+#include "wire/update_features_request.h"
+#include "wire/update_features_response.h"
+
+namespace mq::cli {
+namespace {
+
+// UpdateFeatures' numbers.
+constexpr int8_t kUpgrade = 1, kSafeDowngrade = 2, kUnsafeDowngrade = 3;
+
+wire::ApiVersionsResponse versionsOf(Client& client, int32_t broker) {
+  wire::ApiVersionsRequest request;
+  request.clientSoftwareName = "mq";
+  request.clientSoftwareVersion = "features";
+  auto answer = client.call(request, broker);
+  if (answer.errorCode != Error::none)
+    fail(exitCodeOf(answer.errorCode), "{}: {}", client.where(), describeError(answer.errorCode, std::nullopt));
+  return answer;
+}
+
+int runFeatures(const Arguments& arguments) {
+  Client client(clientOptions(arguments));
+  struct Row {
+    int16_t level = 0;
+    std::map<int32_t, LevelRange> supported;  // by broker
+  };
+  std::map<std::string, Row> rows;
+  std::vector<int32_t> silent;
+  for (const auto& broker : client.brokers().brokers) {
+    try {
+      auto answer = versionsOf(client, broker.nodeId);
+      for (const auto& feature : answer.finalizedFeatures)
+        rows[feature.name].level = std::max(rows[feature.name].level, feature.maxVersionLevel);
+      for (const auto& feature : answer.supportedFeatures)
+        rows[feature.name].supported[broker.nodeId] = {feature.minVersion, feature.maxVersion};
+    } catch (const CommandError& error) {
+      fmt::print(stderr, "mq: broker {}: {}\n", broker.nodeId, error.message);
+      silent.push_back(broker.nodeId);
+    }
+  }
+  Output out;
+  Table table({"FEATURE", "LEVEL", "SUPPORTED"}, {false, true, false});
+  for (const auto& [name, row] : rows) {
+    std::map<std::pair<int16_t, int16_t>, std::string> ranges;  // with the brokers of each
+    for (const auto& [node, range] : row.supported) {
+      std::string& nodes = ranges[{range.low, range.high}];
+      nodes += (nodes.empty() ? "" : ",") + std::to_string(node);
+    }
+    std::string text;
+    for (const auto& [range, nodes] : ranges) {
+      text += fmt::format("{}{}-{}", text.empty() ? "" : "; ", range.first, range.second);
+      if (ranges.size() > 1) text += fmt::format(" by {}", nodes);
+    }
+    table.row({name, std::to_string(row.level), text.empty() ? "-" : text});
+  }
+  table.print(out, arguments);
+  out.flush();
+  return silent.empty() ? exitDone : exitFailed;
+}
+
+int runFinalize(const Arguments& arguments) {
+  const bool isUnsafe = arguments.has("unsafe");
+  if (isUnsafe && !arguments.has("downgrade")) fail(exitUsage, "--unsafe is for --downgrade");
+  wire::UpdateFeaturesRequest request;
+  std::string wishes;
+  for (const std::string& word : arguments.positionals()) {
+    auto [name, text] = keyValue(word, "FEATURE=LEVEL");
+    int16_t level = -1;
+    auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), level);
+    if (error != std::errc() || end != text.data() + text.size() || level < 0)
+      fail(exitUsage, "{}: '{}' is no level; see: {}", name, text,
+           Client(clientOptions(arguments)).suggest("cluster features"));
+    auto& update = request.featureUpdates.emplace_back();
+    update.feature = name;
+    update.maxVersionLevel = level;
+    update.upgradeType = !arguments.has("downgrade") ? kUpgrade : isUnsafe ? kUnsafeDowngrade : kSafeDowngrade;
+    wishes += (wishes.empty() ? "" : ", ") + word;
+  }
+  request.validateOnly = arguments.has("dry-run");
+  if (isUnsafe && !request.validateOnly)
+    confirm(arguments, fmt::format("go back to {}, and lose what only the later level can express?", wishes));
+  Client client(clientOptions(arguments));
+  request.timeoutMs = static_cast<int32_t>(client.timeout().count());
+  auto answer = client.call(request, Client::kController);
+  Outcome outcome;
+  outcome.add(wishes, answer.errorCode, answer.errorMessage);
+  // Earlier brokers answer for each feature, and with the same.
+  if (answer.errorCode == Error::none)
+    for (const auto& result : answer.results) outcome.add(result.feature, result.errorCode, result.errorMessage);
+  if (outcome.exitCode() == exitDone)
+    fmt::print(stderr, "mq: {} {}\n", wishes, request.validateOnly ? "would be in force" : "is in force");
+  return outcome.exitCode();
+}
+
+}  // namespace
+
+std::vector<Command> featureCommands() {
+  return {
+      {.path = "cluster features",
+       .summary = "Show what the cluster may be told to do otherwise, and what its brokers support",
+       .details = "LEVEL is what is in force (0: off), SUPPORTED what the brokers know; where they differ, each with "
+                  "its brokers.",
+       .flags = withBrokerFlags(withTableFlags({})),
+       .run = runFeatures},
+      {.path = "cluster finalize",
+       .summary = "Put a level of a feature into force",
+       .details = "All of a request are put into force, or none.",
+       .positionals = {{.name = "FEATURE=LEVEL", .help = "a feature of mq cluster features", .repeats = true}},
+       .flags = withBrokerFlags({{.name = "downgrade", .help = "the level is lower than the one in force"},
+                                 {.name = "unsafe", .help = "with --downgrade: also when that loses something"},
+                                 kYes,
+                                 kDryRun}),
+       .examples = {{"mq cluster finalize transaction.version=2", "when every broker has been upgraded"}},
+       .run = runFinalize},
+  };
+}
+
+}  // namespace mq::cli

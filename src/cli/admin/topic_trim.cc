@@ -1,0 +1,110 @@
+// `mq topic trim|empty`: moving the start of partitions forward.
+#include "cli/client/offset_range.h"
+#include "cli/client/partition_admin.h"
+#include "cli/commands.h"
+#include "cli/output.h"
+#include "wire/delete_records_request.h"
+#include "wire/delete_records_response.h"
+
+namespace mq::cli {
+namespace {
+using Offsets = std::map<int32_t, int64_t>;  // by partition
+
+// The new starts of the partitions whose leaders have done it.
+Offsets deleteRecords(Client& client, const std::string& topic, const Offsets& before, Outcome& outcome) {
+  const std::vector<std::string> names = {topic};
+  const auto metadata = client.metadata(&names);
+  std::map<int32_t, int32_t> leaders;
+  for (const auto& found : metadata.topics)
+    for (const auto& partition : found.partitions) leaders[partition.partitionIndex] = partition.leaderId;
+  std::map<int32_t, wire::DeleteRecordsRequest::DeleteRecordsTopic> byLeader;
+  for (auto [partition, offset] : before)
+    byLeader[leaders.contains(partition) ? leaders[partition] : Client::kAnyBroker].partitions.push_back(
+        {.partitionIndex = partition, .offset = offset});
+  Offsets starts;
+  for (auto& [leader, part] : byLeader) {
+    part.name = topic;
+    // Half of our own limit, so that the broker can still say which partitions are late.
+    auto response = client.call(
+        wire::DeleteRecordsRequest{.topics = {part}, .timeoutMs = static_cast<int32_t>(client.timeout().count() / 2)},
+        leader);
+    for (const auto& result : response.topics) {
+      for (const auto& partition : result.partitions) {
+        outcome.add(fmt::format("{}-{} on {}", topic, partition.partitionIndex, client.where()), partition.errorCode,
+                    std::nullopt);
+        if (partition.errorCode == Error::none) starts[partition.partitionIndex] = partition.lowWatermark;
+      }
+    }
+  }
+  return starts;
+}
+
+int trim(const Arguments& arguments, const OffsetPoint& point) {
+  Client client(clientOptions(arguments));
+  std::string topic;
+  std::vector<int32_t> partitions;
+  for (const TopicPartition& at : partitionsOf(client, arguments.positionals())) {
+    topic = at.topic;
+    partitions.push_back(at.partition);
+  }
+  Offsets starts = listOffsets(client, topic, partitions, -2, Read::uncommitted), wanted;
+  int64_t count = 0;
+  // Fixed before the question: what arrives while somebody thinks is kept.
+  for (const auto& [partition, kept] :
+       resolveBounds(client, topic, partitions, {.from = point}, true, Read::uncommitted)) {
+    if (kept.from > *kept.to)
+      fail(exitNotFound, "{}-{} ends at {}, before {}; nothing was deleted; see: {}", topic, partition, *kept.to,
+           kept.from, client.suggest("topic offsets " + topic));
+    wanted[partition] = kept.from;
+    count += kept.from - starts[partition];
+  }
+  Outcome outcome;
+  if (arguments.has("dry-run")) {
+    complain("nothing was changed (--dry-run)");
+  } else if (count > 0) {
+    confirm(arguments, fmt::format("delete the records at {} offsets of topic '{}' for good?", count, topic));
+    wanted = deleteRecords(client, topic, wanted, outcome);
+  }
+  Table table({"PARTITION", "OLD START", "NEW START"}, {true, true, true});
+  for (auto [partition, start] : wanted)
+    table.row({std::to_string(partition), std::to_string(starts[partition]), std::to_string(start)});
+  if (!wanted.empty()) printTable(table, arguments);
+  return outcome.exitCode();
+}
+
+int runTrim(const Arguments& arguments) {
+  if (!arguments.has("before")) fail(exitUsage, "up to where? --before N, --before @-7d, ...; see: mq help offsets");
+  return trim(arguments, pointOf(*arguments.text("before"), "--before"));
+}
+
+int runEmpty(const Arguments& arguments) { return trim(arguments, {.kind = OffsetPoint::Kind::end}); }
+
+}  // namespace
+
+std::vector<Command> trimCommands() {
+  const Positional topic = {.name = "TOPIC", .help = "TOPIC, or TOPIC:0,3 for some of its partitions"};
+  return {
+      {.path = "topic trim",
+       .summary = "Delete the oldest records",
+       .details =
+           "The others keep their offsets. It cannot be undone. Brokers refuse it for a topic that is only compacted.",
+       .positionals = {topic},
+       .flags = withBrokerFlags(
+           withTableFlags({{.name = "before", .value = "POINT", .help = "the first record to keep (mq help offsets)"},
+                           kYes,
+                           kDryRun})),
+       .examples = {{"mq topic trim orders --before @-7d --dry-run", "what keeping a week would delete"},
+                    {"mq topic trim orders:0 --before -3 --yes", "keep the last three of one partition"}},
+       .run = runTrim},
+      {.path = "topic empty",
+       .summary = "Delete all records and keep the topic",
+       .details =
+           "Settings and the offsets of groups stay, and new records count on from the old end. It cannot be undone.",
+       .positionals = {topic},
+       .flags = withBrokerFlags(withTableFlags({kYes, kDryRun})),
+       .examples = {{"mq topic empty orders --yes", "between two runs of a test"}},
+       .run = runEmpty},
+  };
+}
+
+}  // namespace mq::cli

@@ -1,0 +1,224 @@
+#include "cli/client/client.h"
+
+#include <poll.h>
+
+#include "base/address.h"
+#include "cli/client/connection.h"
+#include "cli/output.h"
+#include "cli/profiles.h"
+#include "wire/api.h"
+#include "wire/find_coordinator_request.h"
+#include "wire/find_coordinator_response.h"
+#include "wire/framing.h"
+#include "wire/metadata_request.h"
+
+namespace mq::cli {
+namespace {
+using Clock = std::chrono::steady_clock;
+}  // namespace
+
+std::vector<Flag> withBrokerFlags(std::vector<Flag> own) {
+  own.push_back({.name = "brokers",
+                 .shortNames = "b",
+                 .value = "HOST:PORT,...",
+                 .help = "where to ask first (default: $MQ_BROKERS, a profile, localhost:9092)",
+                 .aliases = "bootstrap-server"});
+  own.push_back(
+      {.name = "request-timeout", .value = "MS", .help = "for a connection and for each answer (default 10000)"});
+  own.push_back(
+      {.name = "profile", .value = "PROFILE", .help = "take brokers and properties from it (mq help profiles)"});
+  own.push_back({.name = "property",
+                 .shortNames = "X",
+                 .value = "KEY=VALUE",
+                 .help = "a property of the client; -X list names them, -X dump shows what is set",
+                 .repeats = true});
+  own.push_back({.name = "verbose", .shortNames = "v", .help = "show each request on stderr"});
+  return own;
+}
+
+std::vector<std::string> brokerAddresses(const std::string& list) {
+  std::vector<std::string> addresses;
+  for (size_t from = 0; from <= list.size();) {
+    size_t to = std::min(list.find(',', from), list.size());
+    std::string item = list.substr(from, to - from);
+    from = to + 1;
+    if (item.empty()) continue;
+    // A bare host means Kafka's port.
+    bool bare = item.find(':') == std::string::npos || (item.front() == '[' && item.back() == ']');
+    addresses.push_back(bare ? item + ":9092" : item);
+    if (auto parsed = Address::parse(addresses.back()); !parsed)
+      fail(exitUsage, "--brokers: {}", parsed.failure().message);
+  }
+  if (addresses.empty()) fail(exitUsage, "--brokers names no broker");
+  return addresses;
+}
+
+ClientOptions clientOptions(const Arguments& arguments) {
+  ClientOptions options{.brokers = brokerAddresses(findDestination(arguments.text("brokers"), {}).profile.brokers)};
+  for (const std::string& property : arguments.all("property"))
+    if (property.starts_with("client.id=")) options.clientId = property.substr(property.find('=') + 1);
+  options.security = securityOf(arguments);
+  options.loginFlags = loginFlags(arguments);
+  options.showsRequests = arguments.has("verbose") && !arguments.command().flag("verbose")->isForLibrary;
+  if (auto ms = arguments.number("request-timeout", 1, 3'600'000)) options.timeout = std::chrono::milliseconds(*ms);
+  return options;
+}
+
+std::string ClientOptions::flags() const {
+  return "-b " + shellWord(fmt::format("{}", fmt::join(brokers, ","))) + loginFlags;
+}
+
+Client::Client(ClientOptions options) : options_(std::move(options)) {}
+Client::~Client() = default;
+
+std::string Client::where() const { return current_ ? current_->address() : options_.brokers.front(); }
+
+std::string Client::suggest(std::string_view words) const { return fmt::format("mq {} {}", words, options_.flags()); }
+
+std::map<int16_t, wire::VersionRange> Client::versions(int32_t broker) {
+  versionOf(wire::kApiVersionsKey, 0, 0, broker);
+  return current_->versions();
+}
+
+wire::MetadataResponse Client::brokers() {
+  const std::vector<std::string> none;
+  return metadata(&none);
+}
+
+Connection& Client::open(const std::string& address) {
+  auto& slot = connections_[address];
+  if (!slot) slot = std::make_unique<Connection>(address, options_);
+  return *slot;
+}
+
+int16_t Client::versionOf(int16_t apiKey, int16_t min, int16_t max, int32_t broker) {
+  if (broker == kController && controller_ < 0) brokers();
+  int32_t id = broker == kController ? controller_ : broker;
+  if (id >= 0) {
+    if (!addresses_.contains(id)) brokers();
+    auto found = addresses_.find(id);
+    if (found == addresses_.end()) fail(exitNotFound, "broker {} is not in the cluster", id);
+    current_ = &open(found->second);
+  } else if (!current_) {
+    std::string problems;
+    for (const std::string& address : options_.brokers) {
+      try {
+        current_ = &open(address);
+        break;
+      } catch (const CommandError& error) {
+        if (error.exitCode != exitFailed) throw;
+        problems += (problems.empty() ? "" : "; ") + error.message;
+      }
+    }
+    if (!current_ && problems.ends_with('?')) fail(exitFailed, "{} -b HOST:PORT names another", problems);
+    if (!current_) fail(exitFailed, "{}; -b HOST:PORT names another broker, 'mq serve' starts one", problems);
+  }
+  auto served = current_->versions().find(apiKey);
+  if (served == current_->versions().end()) return -1;
+  int16_t version = std::min(max, served->second.last);
+  return version >= std::max(min, served->second.first) ? version : int16_t{-1};
+}
+
+int16_t Client::connectionTo(int32_t broker, int16_t apiKey, int16_t min, int16_t max) {
+  int16_t version = versionOf(apiKey, min, max, broker);
+  if (version < 0) {
+    const wire::Api* api = wire::findApi(apiKey);
+    fail(exitFailed, "{} does not serve {} in a version that this mq speaks", where(),
+         api ? api->name : "this request");
+  }
+  return version;
+}
+
+Bytes Client::exchange(int16_t apiKey, int16_t version, const Buffer& body) try {
+  return current_->exchange(apiKey, version, body);
+} catch (const CommandError&) {
+  connections_.erase(where());  // a late answer would be taken for that of the next request
+  current_ = nullptr;
+  throw;
+}
+
+wire::MetadataResponse Client::metadata(const std::vector<std::string>* topics) {
+  wire::MetadataRequest request;
+  request.allowAutoTopicCreation = false;
+  if (topics) {
+    request.topics.emplace();
+    for (const std::string& name : *topics) {
+      request.topics->emplace_back();
+      request.topics->back().name = name;
+    }
+  } else {
+    request.topics = std::nullopt;
+  }
+  auto response = call(request, kAnyBroker);
+  addresses_.clear();
+  for (const auto& broker : response.brokers) {
+    addresses_[broker.nodeId] = Address{broker.host, static_cast<uint16_t>(broker.port)}.toString();
+  }
+  controller_ = response.controllerId;
+  return response;
+}
+
+namespace {
+constexpr std::chrono::milliseconds kCoordinatorPause{50};
+
+bool passes(Error error) {
+  return error == Error::coordinatorLoadInProgress || error == Error::coordinatorNotAvailable ||
+         error == Error::notCoordinator;
+}
+}  // namespace
+
+int32_t Client::coordinatorOf(const std::string& name, Kind kind) {
+  if (auto known = coordinators_.find({kind, name}); known != coordinators_.end()) return known->second;
+  // One key up to version 3, a list of them from 4 on: both are filled, the codec takes that of the version.
+  int16_t version = connectionTo(kAnyBroker, wire::FindCoordinatorRequest::kApiKey,
+                                 wire::FindCoordinatorRequest::kVersionMin, wire::FindCoordinatorRequest::kVersionMax);
+  wire::FindCoordinatorRequest request;
+  request.keyType = static_cast<int8_t>(kind);
+  if (version >= 4)
+    request.coordinatorKeys = {name};
+  else
+    request.key = name;
+  Clock::time_point deadline = Clock::now() + options_.timeout;
+  for (;;) {
+    auto response = call(request, kAnyBroker, version);
+    wire::FindCoordinatorResponse::Coordinator found;
+    if (version < 4) {
+      found.nodeId = response.nodeId;
+      found.host = response.host;
+      found.port = response.port;
+      found.errorCode = response.errorCode;
+      found.errorMessage = response.errorMessage;
+    } else if (!response.coordinators.empty()) {
+      found = response.coordinators[0];
+    } else {
+      found.errorCode = Error::coordinatorNotAvailable;
+    }
+    if (found.errorCode == Error::none) {
+      addresses_[found.nodeId] = Address{found.host, static_cast<uint16_t>(found.port)}.toString();
+      return coordinators_[{kind, name}] = found.nodeId;
+    }
+    if (!movesOn({kind, name}, found.errorCode, deadline)) {
+      fail(exitCodeOf(found.errorCode), "{} '{}': {} names no coordinator: {}",
+           kind == Kind::group ? "group" : "transactional id", name, where(),
+           describeError(found.errorCode, found.errorMessage));
+    }
+  }
+}
+
+bool Client::movesOn(const Coordinated& key, Error error, Clock::time_point deadline) {
+  if (!passes(error) || Clock::now() >= deadline) return false;
+  coordinators_.erase(key);
+  ::poll(nullptr, 0, static_cast<int>(kCoordinatorPause.count()));
+  return true;
+}
+
+std::string describeError(Error error, const std::optional<std::string>& message) {
+  std::string_view text = message && !message->empty() ? std::string_view(*message) : meaningOf(error);
+  return fmt::format("{} ({} {})", text, kafkaName(error), static_cast<int16_t>(error));
+}
+
+void failOnError(std::string_view what, Error error, const std::optional<std::string>& message) {
+  if (error != Error::none) fail(exitCodeOf(error), "{}: {}", what, describeError(error, message));
+}
+
+}  // namespace mq::cli

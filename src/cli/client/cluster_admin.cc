@@ -1,0 +1,32 @@
+#include "cli/client/cluster_admin.h"
+
+#include "wire/describe_cluster_request.h"
+#include "wire/describe_quorum_request.h"
+
+namespace mq::cli {
+
+wire::DescribeClusterResponse describeCluster(Client& client) {
+  auto answer = client.call(wire::DescribeClusterRequest{.includeFencedBrokers = true});
+  failOnError(client.where(), answer.errorCode, answer.errorMessage);
+  return answer;
+}
+
+Quorum describeQuorum(Client& client) {
+  wire::DescribeQuorumRequest request;
+  request.topics.push_back({.topicName = "__cluster_metadata", .partitions = {{.partitionIndex = 0}}});
+  auto answer = client.call(request);
+  failOnError(client.where(), answer.errorCode, answer.errorMessage);
+  if (answer.topics.empty() || answer.topics[0].partitions.empty())
+    fail(exitFailed, "{} tells nothing of its quorum", client.where());
+  const Quorum& quorum = answer.topics[0].partitions[0];
+  failOnError(client.where(), quorum.errorCode, quorum.errorMessage);
+  return quorum;
+}
+
+std::vector<LogDirectory> logDirectories(Client& client, int32_t broker, const wire::DescribeLogDirsRequest& request) {
+  auto answer = client.call(request, broker);
+  failOnError("the disks of " + client.where(), answer.errorCode);
+  return std::move(answer.results);
+}
+
+}  // namespace mq::cli

@@ -1,0 +1,84 @@
+#include "cli/client/config_admin.h"
+
+#include <algorithm>
+
+#include "cli/flag_values.h"
+#include "cli/output.h"
+#include "cli/secrets.h"
+#include "wire/describe_configs_request.h"
+#include "wire/incremental_alter_configs_request.h"
+#include "wire/incremental_alter_configs_response.h"
+
+namespace mq::cli {
+
+std::string Resource::describe() const {
+  if (type == kTopicResource) return fmt::format("topic '{}'", name);
+  return name.empty() ? "all brokers" : "broker " + name;
+}
+
+wire::DescribeConfigsResponse::DescribeConfigsResult describeSettings(Client& client, const Resource& resource,
+                                                                      std::optional<std::vector<std::string>> keys) {
+  wire::DescribeConfigsRequest request;
+  auto& row = request.resources.emplace_back();
+  row.resourceType = resource.type;
+  row.resourceName = resource.name;
+  row.configurationKeys = std::move(keys);
+  request.includeSynonyms = true;
+  request.includeDocumentation = true;
+  // A broker's own settings are known to that broker only.
+  int32_t broker = resource.type == kBrokerResource && !resource.name.empty()
+                       ? static_cast<int32_t>(std::stol(resource.name))
+                       : Client::kAnyBroker;
+  auto response = client.call(request, broker);
+  if (response.results.empty()) fail(exitFailed, "{} gave no answer for {}", client.where(), resource.describe());
+  auto& result = response.results[0];
+  failOnError(resource.describe(), result.errorCode, result.errorMessage);
+  std::sort(result.configs.begin(), result.configs.end(), [](auto& a, auto& b) { return a.name < b.name; });
+  return result;
+}
+
+std::optional<std::string> brokerSetting(Client& client, int32_t broker, const std::string& key) {
+  for (auto& config : describeSettings(client, {kBrokerResource, std::to_string(broker)}, std::vector{key}).configs)
+    if (config.name == key) return config.value;
+  return std::nullopt;
+}
+
+SettingChanges settingChanges(const std::vector<std::string>& assignments, const std::vector<std::string>& unset) {
+  SettingChanges changes;
+  for (const std::string& text : assignments) {
+    auto [key, value] = keyValue(text, "a setting");
+    changes.push_back({key, value});
+  }
+  for (const std::string& key : unset) changes.push_back({key, std::nullopt});
+  return changes;
+}
+
+SettingChanges parseSettingLines(std::string_view text, std::string_view path) {
+  SettingChanges changes;
+  for (size_t number = 0; std::string & line : splitAt(text, '\n')) {
+    ++number;
+    while (line.ends_with('\r')) line.pop_back();
+    if (line.empty() || line.starts_with('#')) continue;
+    auto [key, value] = keyValue(line, fmt::format("{}:{}: a line", path, number));
+    changes.push_back({key, value});
+  }
+  return changes;
+}
+
+void changeSettings(Client& client, const Resource& resource, const SettingChanges& changes, bool isDryRun) {
+  constexpr int8_t kSet = 0, kDelete = 1;
+  wire::IncrementalAlterConfigsRequest request{.validateOnly = isDryRun};
+  request.resources.push_back({.resourceType = resource.type, .resourceName = resource.name});
+  for (const auto& [key, value] : changes)
+    request.resources[0].configs.push_back({.name = key, .configOperation = value ? kSet : kDelete, .value = value});
+  const auto answer = client.call(request).responses.at(0);
+  failOnError(resource.describe(), answer.errorCode, answer.errorMessage);
+}
+
+void printChanges(std::string_view subject, const SettingChanges& changes, bool isDryRun) {
+  for (const auto& [key, value] : changes)
+    printLine(fmt::format("{} {} {}{}", isDryRun ? "would set" : "set", subject, key,
+                          value ? fmt::format("={}", isSecretName(key) ? kHidden : *value) : " to its default"));
+}
+
+}  // namespace mq::cli

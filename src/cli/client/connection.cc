@@ -1,0 +1,218 @@
+#include "cli/client/connection.h"
+
+#include <netdb.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <poll.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstring>
+
+#include "base/address.h"
+#include "cli/output.h"
+#include "version.h"
+#include "wire/api.h"
+#include "wire/api_versions_request.h"
+#include "wire/api_versions_response.h"
+#include "wire/framing.h"
+#include "wire/sasl_authenticate_request.h"
+#include "wire/sasl_authenticate_response.h"
+#include "wire/sasl_handshake_request.h"
+#include "wire/sasl_handshake_response.h"
+
+namespace mq::cli {
+namespace {
+using Clock = std::chrono::steady_clock;
+using Handshake = wire::SaslHandshakeRequest;
+constexpr std::string_view kForeign = "what answers there does not speak Kafka's protocol";
+constexpr uint32_t kAnswerBytesMax = 512u << 20;  // of metadata: a broken peer must not make us allocate more
+
+int millisecondsLeft(Clock::time_point deadline) {
+  auto left = std::chrono::duration_cast<std::chrono::milliseconds>(deadline - Clock::now()).count();
+  return left < 0 ? 0 : static_cast<int>(left) + 1;
+}
+
+template <class Request>
+Buffer bodyOf(const Request& request, int16_t version) {
+  Buffer body;
+  if (auto encoded = wire::encode(request, version, body); !encoded) fail(exitFailed, "{}", encoded.failure().message);
+  return body;
+}
+}  // namespace
+
+Connection::Connection(std::string address, const ClientOptions& options)
+    : address_(std::move(address)), options_(options) {
+  if (const Security& security = options.security; security.needsLibrary())
+    fail(exitUsage, "this needs mq's own client, which does not speak {}; nothing was sent; see: mq help security",
+         security.protocol.ends_with("ssl") ? "TLS" : "sasl.mechanism=" + security.mechanism);
+  connect();
+  learnVersions();
+  if (options.security.logsIn()) logIn();
+}
+
+void Connection::broken(std::string_view doing, std::string_view reason) const {
+  fail(exitFailed, "{}: {} ({}); is it up, and is this the right address?", address_, reason, doing);
+}
+
+void Connection::wait(short events, Clock::time_point deadline, std::string_view doing) const {
+  for (;;) {
+    pollfd item{socket_, events, 0};
+    int ready = ::poll(&item, 1, millisecondsLeft(deadline));
+    if (ready > 0) return;
+    if (ready < 0 && errno != EINTR) broken(doing, strerror(errno));
+    if (ready == 0 || Clock::now() >= deadline)
+      broken(doing, fmt::format("no answer within {} ms", options_.timeout.count()));
+  }
+}
+
+void Connection::connect() {
+  Result<Address> parsed = Address::parse(address_);
+  if (!parsed) fail(exitUsage, "--brokers: {}", parsed.failure().message);
+  addrinfo hints{};
+  hints.ai_socktype = SOCK_STREAM;
+  addrinfo* found = nullptr;
+  if (int error = getaddrinfo(parsed->host.c_str(), std::to_string(parsed->port).c_str(), &hints, &found))
+    fail(exitFailed, "cannot connect to {}: {}", address_, gai_strerror(error));
+  KJ_DEFER(freeaddrinfo(found));
+  int error = 0;
+  Clock::time_point deadline = Clock::now() + options_.timeout;
+  for (addrinfo* at = found; at; at = at->ai_next) {
+    kj::AutoCloseFd fd(::socket(at->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+    error = fd.get() >= 0 && ::connect(fd, at->ai_addr, at->ai_addrlen) == 0 ? 0 : errno;
+    if (error == EINPROGRESS) {
+      pollfd item{fd, POLLOUT, 0};
+      int ready = ::poll(&item, 1, millisecondsLeft(deadline));
+      socklen_t size = sizeof error;
+      if (ready <= 0)
+        error = ETIMEDOUT;
+      else
+        getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size);
+    }
+    if (error) continue;
+    int on = 1;
+    setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+    socket_ = kj::mv(fd);
+    return;
+  }
+  fail(exitFailed, "cannot connect to {}: {}", address_, strerror(error));
+}
+
+void Connection::sendAll(Bytes bytes, Clock::time_point deadline) {
+  while (!bytes.empty()) {
+    ssize_t sent = ::send(socket_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
+    if (sent > 0)
+      bytes = bytes.subspan(static_cast<size_t>(sent));
+    else if (sent < 0 && errno == EAGAIN)
+      wait(POLLOUT, deadline, "sending");
+    else if (sent < 0 && errno != EINTR)
+      broken("sending", strerror(errno));
+  }
+}
+
+void Connection::receiveAll(MutableBytes into, Clock::time_point deadline) {
+  while (!into.empty()) {
+    ssize_t got = ::recv(socket_, into.data(), into.size(), 0);
+    if (got == 0 || (got < 0 && errno == ECONNRESET)) {
+      failIfLoginIsWanted();
+      broken("waiting for the answer", "the connection was closed by the broker");
+    }
+    if (got > 0)
+      into = into.subspan(static_cast<size_t>(got));
+    else if (errno == EAGAIN)
+      wait(POLLIN, deadline, "waiting for the answer");
+    else if (errno != EINTR)
+      broken("waiting for the answer", strerror(errno));
+  }
+}
+
+Bytes Connection::exchange(int16_t key, int16_t version, Bytes body) {
+  Clock::time_point deadline = Clock::now() + options_.timeout;
+  mayLackLogin_ = key != wire::kApiVersionsKey && !std::exchange(hasAsked_, true) && key != Handshake::kApiKey;
+  wire::RequestHeader header;
+  header.requestApiKey = key;
+  header.requestApiVersion = version;
+  header.correlationId = ++correlation_;
+  header.clientId = options_.clientId;
+  if (options_.showsRequests)
+    complain(fmt::format("{}: {} v{}, {} bytes", address_, wire::findApi(key)->name, version, body.size()));
+  Buffer frame(4);
+  auto encoded = wire::encodeRequestHeader(header, frame);
+  if (!encoded) fail(exitFailed, "{}", encoded.failure().message);
+  ByteWriter(frame).bytes(body);
+  ByteWriter(frame).patchInt32(0, static_cast<int32_t>(frame.size() - 4));
+  sendAll(frame, deadline);
+
+  uint8_t length[4];
+  receiveAll(length, deadline);
+  uint32_t size = loadBigEndian<uint32_t>(length);
+  if (size < 4 || size > kAnswerBytesMax) broken("reading the answer", kForeign);
+  // Grown as bytes arrive: the length alone is only a claim.
+  answer_.clear();
+  while (answer_.size() < size) {
+    size_t piece = std::min<size_t>(size - answer_.size(), 1 << 20);
+    answer_.resize(answer_.size() + piece);
+    receiveAll(MutableBytes(answer_).last(piece), deadline);
+  }
+  ByteReader reader(answer_);
+  Result<int32_t> id = wire::decodeResponseHeader(key, version, reader);
+  if (!id || *id != correlation_) broken("reading the answer", kForeign);
+  return reader.rest();
+}
+
+void Connection::learnVersions() {
+  wire::ApiVersionsRequest request;
+  request.clientSoftwareName = "mq";
+  request.clientSoftwareVersion = MQ_VERSION;
+  for (int16_t version = 3;;) {
+    Bytes raw = exchange(wire::kApiVersionsKey, version, bodyOf(request, version));
+    // A broker that does not know our version says so in the shape of version 0.
+    bool refused =
+        raw.size() >= 2 && loadBigEndian<int16_t>(raw.data()) == static_cast<int16_t>(Error::unsupportedVersion);
+    if (refused && version > 0) {
+      version = 0;
+      continue;
+    }
+    ByteReader answerReader(raw);
+    auto response = wire::decode<wire::ApiVersionsResponse>(answerReader, version);
+    if (!response) broken("asking for versions", kForeign);
+    for (const auto& api : response->apiKeys) versions_[api.apiKey] = {api.minVersion, api.maxVersion};
+    return;
+  }
+}
+
+template <class Request>
+typename Request::Response Connection::call(const Request& request, int16_t version) {
+  ByteReader reader(exchange(Request::kApiKey, version, bodyOf(request, version)));
+  auto response = wire::decode<typename Request::Response>(reader, version);
+  if (!response) broken("logging in", kForeign);
+  return std::move(*response);
+}
+
+void Connection::logIn() {
+  const Security& security = options_.security;
+  auto refuse = [&](Error error, const std::optional<std::string>& why) {
+    fail(exitDenied, "{} does not let '{}' log in: {}; see: mq help security", address_, security.user,
+         describeError(error, why));
+  };
+  wire::SaslHandshakeResponse offer{.errorCode = Error::illegalSaslState};
+  if (versions_.contains(Handshake::kApiKey)) offer = call(Handshake{.mechanism = security.mechanism}, 1);
+  if (offer.errorCode != Error::none)
+    refuse(offer.errorCode, offer.mechanisms.empty()
+                                ? "it takes no logins at this address"
+                                : fmt::format("it takes only {}", fmt::join(offer.mechanisms, ", ")));
+  const std::string token = '\0' + security.user + '\0' + security.password.value_or("");  // RFC 4616
+  const auto verdict = call(wire::SaslAuthenticateRequest{.authBytes = asBytes(token)}, 0);
+  if (verdict.errorCode != Error::none) refuse(verdict.errorCode, verdict.errorMessage);
+}
+
+// Kafka hangs up without a word on who has not logged in. Only a listener that wants it names mechanisms.
+void Connection::failIfLoginIsWanted() const {
+  if (!mayLackLogin_ || !versions_.contains(Handshake::kApiKey)) return;
+  const auto offer = Connection(address_, options_).call(Handshake{.mechanism = "PLAIN"}, 1);
+  if (!offer.mechanisms.empty())
+    fail(exitDenied, "{} wants a login (SASL {}); see: mq help security", address_, fmt::join(offer.mechanisms, ", "));
+}
+
+}  // namespace mq::cli

@@ -1,0 +1,43 @@
+// Connection: the thin client's socket to one broker. Blocking, one request at a time, every wait within the timeout.
+//
+// Each failure is a CommandError that names the address. Half an answer may be left then: use it no more.
+#pragma once
+#include <kj/io.h>
+
+#include "cli/client/client.h"
+
+namespace mq::cli {
+
+class Connection {
+ public:
+  // Connects, asks for the versions and logs in. The options outlive it.
+  Connection(std::string address, const ClientOptions& options);
+
+  const std::string& address() const { return address_; }
+  const std::map<int16_t, wire::VersionRange>& versions() const { return versions_; }  // by API key
+  Bytes exchange(int16_t key, int16_t version, Bytes body);  // the answer's body, valid until the next
+
+ private:
+  using Clock = std::chrono::steady_clock;
+  void connect();
+  void learnVersions();
+  void logIn();
+  void failIfLoginIsWanted() const;
+  template <class Request>
+  typename Request::Response call(const Request& request, int16_t version);
+  void sendAll(Bytes bytes, Clock::time_point deadline);
+  void receiveAll(MutableBytes into, Clock::time_point deadline);
+  void wait(short events, Clock::time_point deadline, std::string_view doing) const;
+  [[noreturn]] void broken(std::string_view doing, std::string_view reason) const;
+
+  std::string address_;
+  const ClientOptions& options_;
+  kj::AutoCloseFd socket_;
+  int32_t correlation_ = 0;
+  bool mayLackLogin_ = false;  // the request under way is the first that would need one
+  bool hasAsked_ = false;      // for more than versions
+  std::map<int16_t, wire::VersionRange> versions_;
+  Buffer answer_;
+};
+
+}  // namespace mq::cli

@@ -1,0 +1,150 @@
+#include "cli/client/kafka_client.h"
+
+#include <unistd.h>
+
+#include <atomic>
+#include <csignal>
+#include <cstdlib>
+#include <cstring>
+
+#include "cli/client/admin.h"
+#include "cli/secrets.h"
+
+namespace mq::cli {
+namespace {
+// Signal handlers cannot reach anything else.
+std::atomic<int> firstSignal{0};
+
+void onSignal(int number) {
+  int none = 0;
+  if (!firstSignal.compare_exchange_strong(none, number)) _exit(128 + number);
+}
+
+void onLog(const rd_kafka_t*, int level, const char* facility, const char* text) {
+  fmt::print(stderr, "librdkafka {} {}: {}\n", level, facility, text);
+}
+}  // namespace
+
+std::vector<Flag> withKafkaFlags(std::vector<Flag> own) {
+  own = withBrokerFlags(std::move(own));
+  for (Flag& flag : own) {
+    if (flag.name == "property")
+      flag.help = "any librdkafka property, which wins; -X list names them, -X dump shows what is set";
+    if (flag.name == "verbose") flag.help = "show what librdkafka logs";
+    flag.isForLibrary = flag.name == "property" || flag.name == "verbose";
+  }
+  return own;
+}
+
+std::string brokerList(const Arguments& arguments) {
+  std::string list;
+  for (const std::string& address : clientOptions(arguments).brokers) list += (list.empty() ? "" : ",") + address;
+  return list;
+}
+
+void setProperty(rd_kafka_conf_t* conf, const std::string& key, const std::string& value) {
+  char error[512];
+  if (rd_kafka_conf_set(conf, key.c_str(), value.c_str(), error, sizeof error) != RD_KAFKA_CONF_OK)
+    fail(exitUsage, "-X {}={}: {}", key, isSecretName(key) ? kHidden : value, error);
+}
+
+std::optional<std::string> propertyOf(const rd_kafka_conf_t* conf, const std::string& key) {
+  size_t size = 0;
+  if (rd_kafka_conf_get(conf, key.c_str(), nullptr, &size) != RD_KAFKA_CONF_OK) return std::nullopt;
+  std::string value(++size, '\0');
+  rd_kafka_conf_get(conf, key.c_str(), value.data(), &size);
+  return value.c_str();
+}
+
+Conf makeConf(const Arguments& arguments, const Properties& own) {
+  Conf conf(rd_kafka_conf_new());
+  setProperty(conf.get(), "bootstrap.servers", brokerList(arguments));
+  setProperty(conf.get(), "client.id", "mq");
+  // After a broker's restart nobody waits for the ten seconds of the default.
+  setProperty(conf.get(), "reconnect.backoff.max.ms", "1000");
+  for (const auto& [key, value] : own) setProperty(conf.get(), key, value);
+  for (const std::string& given : arguments.all("property")) {
+    auto [key, value] = keyValue(given, "-X");
+    setProperty(conf.get(), key, value);
+  }
+  rd_kafka_conf_set_log_cb(conf.get(), arguments.has("verbose") ? onLog : nullptr);
+  return conf;
+}
+
+Handle openHandle(rd_kafka_type_t type, Conf conf) {
+  char error[512];
+  Handle handle(rd_kafka_new(type, conf.get(), error, sizeof error));
+  if (!handle) fail(exitUsage, "{}", error);
+  conf.release();  // the handle has it now
+  return handle;
+}
+
+Handle makeHandle(rd_kafka_type_t type, const Arguments& arguments, const Properties& own, void* opaque,
+                  void (*setCallbacks)(rd_kafka_conf_t*)) {
+  Conf conf = makeConf(arguments, own);
+  rd_kafka_conf_set_opaque(conf.get(), opaque);
+  setCallbacks(conf.get());
+  return openHandle(type, std::move(conf));
+}
+
+TopicHandle openTopic(rd_kafka_t* handle, const std::string& name) {
+  TopicHandle topic(rd_kafka_topic_new(handle, name.c_str(), nullptr));
+  if (!topic) fail(exitFailed, "topic '{}': {}", name, describeError(rd_kafka_last_error(), nullptr));
+  return topic;
+}
+
+Record& view(const rd_kafka_message_t& message, Record& into) {
+  auto bytes = [](const void* data, size_t size) {
+    return data ? std::optional(Bytes(static_cast<const uint8_t*>(data), size)) : std::nullopt;
+  };
+  into.topic = rd_kafka_topic_name(message.rkt);
+  into.partition = message.partition;
+  into.offset = message.offset;
+  rd_kafka_timestamp_type_t type;
+  into.timestamp = rd_kafka_message_timestamp(&message, &type);
+  if (type == RD_KAFKA_TIMESTAMP_NOT_AVAILABLE) into.timestamp.reset();
+  into.logAppendTime = type == RD_KAFKA_TIMESTAMP_LOG_APPEND_TIME;
+  into.key = bytes(message.key, message.key_len);
+  into.value = bytes(message.payload, message.len);
+  into.headers.clear();
+  rd_kafka_headers_t* headers = nullptr;
+  if (rd_kafka_message_headers(&message, &headers)) return into;
+  const char* name;
+  const void* value;
+  for (size_t i = 0, size = 0; !rd_kafka_header_get_all(headers, i, &name, &value, &size); ++i)
+    into.headers.emplace_back(asBytes(name), bytes(value, size));
+  return into;
+}
+
+int exitCodeOf(rd_kafka_resp_err_t error) {
+  switch (error) {
+    case RD_KAFKA_RESP_ERR__UNKNOWN_TOPIC:
+    case RD_KAFKA_RESP_ERR__UNKNOWN_PARTITION: return exitNotFound;
+    case RD_KAFKA_RESP_ERR__AUTHENTICATION: return exitDenied;
+    default: return error > 0 ? exitCodeOf(static_cast<Error>(error)) : exitFailed;
+  }
+}
+
+std::string describeError(rd_kafka_resp_err_t error, const char* detail) {
+  std::string text = detail && *detail ? detail : rd_kafka_err2str(error);
+  return fmt::format("{} ({} {})", text, rd_kafka_err2name(error), static_cast<int>(error));
+}
+
+Interrupts::Interrupts() {
+  firstSignal = 0;
+  struct sigaction action{};
+  action.sa_handler = onSignal;  // without SA_RESTART: a read that waits for input ends
+  sigaction(SIGINT, &action, nullptr);
+  sigaction(SIGTERM, &action, nullptr);
+}
+
+Interrupts::~Interrupts() {
+  std::signal(SIGINT, SIG_DFL);
+  std::signal(SIGTERM, SIG_DFL);
+}
+
+bool Interrupts::any() { return firstSignal.load(std::memory_order_relaxed) != 0; }
+int Interrupts::signal() { return firstSignal.load(); }
+int Interrupts::exitCode() { return 128 + signal(); }
+
+}  // namespace mq::cli

@@ -1,0 +1,64 @@
+// What `produce`, `consume` and `bench` share of librdkafka: configuration from flags, errors as exit codes, and
+// signals turned into a flag that loops look at.
+#pragma once
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <librdkafka/rdkafka.h>
+
+#include "cli/client/client.h"
+#include "cli/command.h"
+#include "cli/formats/record.h"
+
+namespace mq::cli {
+
+using Properties = std::vector<std::pair<std::string, std::string>>;
+
+// -b and -X; later ones win. An unknown property or a bad value is a usage error in librdkafka's words.
+std::vector<Flag> withKafkaFlags(std::vector<Flag> own);
+std::string brokerList(const Arguments& arguments);
+
+template <auto destroy>
+struct Destroyer {
+  void operator()(auto* object) const { destroy(object); }
+};
+using Conf = std::unique_ptr<rd_kafka_conf_t, Destroyer<rd_kafka_conf_destroy>>;
+using Handle = std::unique_ptr<rd_kafka_t, Destroyer<rd_kafka_destroy>>;
+using TopicHandle = std::unique_ptr<rd_kafka_topic_t, Destroyer<rd_kafka_topic_destroy>>;
+using Queue = std::unique_ptr<rd_kafka_queue_t, Destroyer<rd_kafka_queue_destroy>>;
+using Message = std::unique_ptr<rd_kafka_message_t, Destroyer<rd_kafka_message_destroy>>;
+using PartitionList =
+    std::unique_ptr<rd_kafka_topic_partition_list_t, Destroyer<rd_kafka_topic_partition_list_destroy>>;
+
+inline std::span<rd_kafka_topic_partition_t> itemsOf(rd_kafka_topic_partition_list_t* list) {
+  return {list->elems, static_cast<size_t>(list->cnt)};
+}
+
+// Properties of the command, then those of -X. What librdkafka logs goes to stderr only with -v.
+Conf makeConf(const Arguments& arguments, const Properties& own);
+void setProperty(rd_kafka_conf_t* conf, const std::string& key, const std::string& value);
+std::optional<std::string> propertyOf(const rd_kafka_conf_t* conf, const std::string& key);
+Handle openHandle(rd_kafka_type_t type, Conf conf);
+// makeConf() and openHandle(). `opaque` is what callbacks get.
+Handle makeHandle(rd_kafka_type_t type, const Arguments& arguments, const Properties& own, void* opaque,
+                  void (*setCallbacks)(rd_kafka_conf_t*));
+TopicHandle openTopic(rd_kafka_t* handle, const std::string& name);
+
+Record& view(const rd_kafka_message_t& message, Record& into);  // valid as long as the message
+
+int exitCodeOf(rd_kafka_resp_err_t error);
+std::string describeError(rd_kafka_resp_err_t error, const char* detail);  // text, name and code in one line
+
+// Counts SIGINT and SIGTERM from construction to destruction. The second one ends the process at once.
+class Interrupts {
+ public:
+  Interrupts();
+  ~Interrupts();
+  static bool any();
+  static int signal();    // the first one received; 0: none
+  static int exitCode();  // 130 for SIGINT, 143 for SIGTERM
+};
+
+}  // namespace mq::cli

@@ -1,0 +1,237 @@
+#include "cli/client/partition_admin.h"
+
+#include <algorithm>
+#include <charconv>
+#include <thread>
+
+#include "cli/output.h"
+#include "wire/alter_partition_reassignments_request.h"
+#include "wire/alter_partition_reassignments_response.h"
+#include "wire/elect_leaders_request.h"
+#include "wire/elect_leaders_response.h"
+#include "wire/list_partition_reassignments_request.h"
+
+namespace mq::cli {
+namespace {
+
+using Clock = std::chrono::steady_clock;
+constexpr std::chrono::milliseconds kPause{200};
+constexpr size_t kMovesAtOnce = 500;  // in one request, and so in one entry of the metadata log
+constexpr size_t kShown = 10;
+constexpr int kTries = 5;
+
+struct Load {
+  int64_t leads = 0, holds = 0;
+};
+std::map<int32_t, Load> loadsOf(const Assignment& assignment) {
+  std::map<int32_t, Load> loads;
+  for (const auto& [partition, replicas] : assignment) {
+    if (!replicas.empty()) ++loads[replicas.front()].leads;
+    for (int32_t node : replicas) ++loads[node].holds;
+  }
+  return loads;
+}
+
+// What keeps the moves from their end, as far as one can see from here.
+void explain(const Client& client, const ClusterView& view, const Moves& moves,
+             const std::set<TopicPartition>& partitions) {
+  size_t shown = 0;
+  for (const auto& topic : moves) {
+    for (const auto& partition : topic.partitions) {
+      TopicPartition name{topic.name, partition.partitionIndex};
+      if (!partitions.contains(name) || shown++ >= kShown) continue;
+      std::vector<int32_t> away;
+      for (int32_t node : partition.addingReplicas)
+        if (!view.alive.contains(node)) away.push_back(node);
+      fmt::print(stderr, "mq: {} waits for the new replicas on {}{}\n", name.text(),
+                 fmt::join(partition.addingReplicas, ","),
+                 away.empty() ? "" : fmt::format("; not alive: {}", fmt::join(away, ",")));
+    }
+  }
+  if (shown > kShown)
+    fmt::print(stderr, "mq: ... and {} more; see: {}\n", shown - kShown, client.suggest("reassign status"));
+}
+
+}  // namespace
+
+std::vector<TopicPartition> partitionsOf(Client& client, const std::vector<std::string>& words) {
+  std::vector<TopicPartition> all;
+  for (const std::string& word : words) {
+    TopicSelection selection = parseSelection(word, "TOPIC[:N,...]");
+    std::vector<std::string> names = {selection.topic};
+    auto metadata = client.metadata(&names);
+    if (metadata.topics.empty() || metadata.topics[0].errorCode == Error::unknownTopicOrPartition)
+      fail(exitNotFound, "there is no topic '{}'; see: {}", selection.topic, client.suggest("topic list"));
+    failOnError(fmt::format("topic '{}'", selection.topic), metadata.topics[0].errorCode);
+    if (selection.partitions.empty())
+      for (const auto& partition : metadata.topics[0].partitions)
+        selection.partitions.push_back(partition.partitionIndex);
+    for (int32_t partition : selection.partitions) all.push_back({selection.topic, partition});
+  }
+  std::sort(all.begin(), all.end());
+  all.erase(std::unique(all.begin(), all.end()), all.end());
+  return all;
+}
+
+int32_t nodeIdOf(const Arguments& arguments) {
+  const std::string& word = arguments.positionals().at(0);
+  int32_t id = -1;
+  auto [end, error] = std::from_chars(word.data(), word.data() + word.size(), id);
+  if (error != std::errc() || end != word.data() + word.size() || id < 0) fail(exitUsage, "'{}' is no node id", word);
+  return id;
+}
+
+std::vector<int32_t> brokerIds(const std::string& text, std::string_view flag) {
+  std::vector<int32_t> ids;
+  for (size_t at = 0; at <= text.size();) {
+    size_t end = std::min(text.find(',', at), text.size());
+    int32_t id = -1;
+    auto [stop, error] = std::from_chars(text.data() + at, text.data() + end, id);
+    if (error != std::errc() || stop != text.data() + end || id < 0)
+      fail(exitUsage, "{} {}: it takes broker ids, as 1,2,3", flag, text);
+    ids.push_back(id);
+    at = end + 1;
+  }
+  return ids;
+}
+
+Moves movesUnderWay(Client& client) {
+  wire::ListPartitionReassignmentsRequest request;
+  request.timeoutMs = static_cast<int32_t>(client.timeout().count());
+  request.topics.reset();
+  auto answer = client.call(request);
+  failOnError(client.where(), answer.errorCode, answer.errorMessage);
+  return std::move(answer.topics);
+}
+
+ClusterView viewCluster(Client& client) {
+  ClusterView view;
+  // A move that begins or ends between the two answers would be seen with the replicas of both its ends.
+  Moves moves = movesUnderWay(client);
+  for (int tries = 0; tries < kTries; ++tries) {
+    view.metadata = client.metadata(nullptr);
+    Moves again = movesUnderWay(client);
+    if (std::exchange(moves, std::move(again)) == moves) break;
+  }
+  for (const auto& broker : view.metadata.brokers) view.alive.emplace(broker.nodeId, broker.rack);
+  for (const auto& topic : view.metadata.topics)
+    for (const auto& partition : topic.partitions)
+      if (topic.name) view.assigned[{*topic.name, partition.partitionIndex}] = partition.replicaNodes;
+  for (const auto& topic : moves) {
+    for (const auto& partition : topic.partitions) {
+      TopicPartition name{topic.name, partition.partitionIndex};
+      Replicas target = partition.replicas;
+      std::erase_if(target, [&](int32_t node) {
+        return std::ranges::find(partition.removingReplicas, node) != partition.removingReplicas.end();
+      });
+      if (!target.empty()) view.assigned[name] = std::move(target);
+      view.moving.insert(std::move(name));
+    }
+  }
+  return view;
+}
+
+int startMoves(Client& client, const std::vector<Move>& moves) {
+  Outcome outcome;
+  for (size_t first = 0; first < moves.size(); first += kMovesAtOnce) {
+    wire::AlterPartitionReassignmentsRequest request;
+    request.timeoutMs = static_cast<int32_t>(client.timeout().count());
+    for (size_t i = first; i < std::min(first + kMovesAtOnce, moves.size()); ++i) {
+      const Move& move = moves[i];
+      if (request.topics.empty() || request.topics.back().name != move.partition.topic)
+        request.topics.push_back({.name = move.partition.topic});
+      request.topics.back().partitions.push_back({.partitionIndex = move.partition.partition, .replicas = move.target});
+    }
+    auto answer = client.call(request);
+    if (answer.errorCode != Error::none) outcome.add("reassignment", answer.errorCode, answer.errorMessage);
+    for (const auto& topic : answer.responses)
+      for (const auto& partition : topic.partitions)
+        outcome.add(fmt::format("{}-{}", topic.name, partition.partitionIndex), partition.errorCode,
+                    partition.errorMessage);
+  }
+  return outcome.exitCode();
+}
+
+bool waitForMoves(Client& client, const std::set<TopicPartition>& partitions, Clock::time_point deadline) {
+  const bool shows = stderrIsTerminal();
+  for (;;) {
+    Moves moves = movesUnderWay(client);
+    size_t left = 0;
+    for (const auto& topic : moves)
+      for (const auto& partition : topic.partitions)
+        left += partitions.contains({topic.name, partition.partitionIndex});
+    if (shows) {
+      fmt::print(stderr, "\rmq: {} of {} partitions have moved{}", partitions.size() - left, partitions.size(),
+                 left == 0 ? "\n" : "");
+      std::fflush(stderr);
+    }
+    if (left == 0) return true;
+    if (Clock::now() >= deadline) {
+      if (shows) fmt::print(stderr, "\n");
+      explain(client, viewCluster(client), moves, partitions);
+      return false;
+    }
+    std::this_thread::sleep_for(kPause);
+  }
+}
+
+int electLeaders(Client& client, Election type, const std::vector<TopicPartition>& partitions) {
+  wire::ElectLeadersRequest request;
+  request.electionType = static_cast<int8_t>(type);
+  request.timeoutMs = static_cast<int32_t>(client.timeout().count());
+  if (partitions.empty()) {
+    request.topicPartitions.reset();
+  } else {
+    request.topicPartitions.emplace();
+    for (const TopicPartition& partition : partitions) {
+      auto& topics = *request.topicPartitions;
+      if (topics.empty() || topics.back().topic != partition.topic) topics.push_back({.topic = partition.topic});
+      topics.back().partitions.push_back(partition.partition);
+    }
+  }
+  auto answer = client.call(request);
+  failOnError("election", answer.errorCode);
+  Outcome outcome;
+  size_t elected = 0, needless = 0;
+  for (const auto& topic : answer.replicaElectionResults) {
+    for (const auto& result : topic.partitionResult) {
+      if (result.errorCode == Error::electionNotNeeded) {
+        ++needless;
+        continue;
+      }
+      elected += result.errorCode == Error::none;
+      outcome.add(fmt::format("{}-{}", topic.topic, result.partitionId), result.errorCode, result.errorMessage);
+    }
+  }
+  fmt::print(stderr, "mq: {} elected, {} had the right leader\n", elected, needless);
+  return outcome.exitCode();
+}
+
+std::string costText(const Assignment& present, const Assignment& plan) {
+  PlanCost cost = costOf(present, plan);
+  auto counted = [](size_t count, std::string_view what) {
+    return fmt::format("{} {}{}", count, what, count == 1 ? "" : "s");
+  };
+  return fmt::format("{} change: {} to copy, {} to remove, {} in another order only", counted(plan.size(), "partition"),
+                     counted(cost.copied, "replica"), counted(cost.removed, "replica"), cost.reordered);
+}
+
+void printLoads(const ClusterView& view, const Assignment& plan) {
+  Assignment then = view.assigned;
+  for (const auto& [partition, replicas] : plan) then[partition] = replicas;
+  auto before = loadsOf(view.assigned), after = loadsOf(then);
+  std::set<int32_t> ids;
+  for (const auto& [id, rack] : view.alive) ids.insert(id);
+  for (auto* loads : {&before, &after})
+    for (const auto& [id, load] : *loads) ids.insert(id);
+  for (int32_t id : ids) {
+    auto rack = view.alive.find(id);
+    fmt::print(stderr, "mq: broker {}{}: {} replicas -> {}, {} leaders -> {}\n", id,
+               rack == view.alive.end() ? " (not alive)"
+               : rack->second           ? " in " + *rack->second
+                                        : "",
+               before[id].holds, after[id].holds, before[id].leads, after[id].leads);
+  }
+}
+
+}  // namespace mq::cli

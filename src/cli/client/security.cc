@@ -1,0 +1,80 @@
+#include "cli/client/security.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+
+#include "cli/client/admin.h"
+#include "cli/output.h"
+#include "cli/profiles.h"
+
+namespace mq::cli {
+namespace {
+[[noreturn]] void refuse(std::string_view what) {
+  fail(exitUsage, "{}, so nothing was sent; see: mq help security", what);
+}
+}  // namespace
+
+void Security::take(std::string_view key, std::string_view value) {
+  if (key == "security.protocol") {
+    protocol = value;
+    for (char& c : protocol) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  }
+  if (key == "sasl.mechanism" || key == "sasl.mechanisms") mechanism = value;
+  if (key == "sasl.username") user = value;
+  if (key == "sasl.password") password = value;
+}
+
+bool isSecurityProperty(std::string_view text) {
+  return text.starts_with("security.") || text.starts_with("sasl.") || text.starts_with("ssl.");
+}
+
+Security securityOf(const Arguments& arguments) {
+  Security security;
+  for (const std::string& text : arguments.all("property")) {
+    auto [key, value] = keyValue(text, "-X");
+    security.take(key, value);
+  }
+  return security;
+}
+
+void settleSecurity(Arguments& arguments, bool mayAsk) {
+  const Security security = securityOf(arguments);
+  constexpr std::string_view kProtocols[] = {"plaintext", "ssl", "sasl_plaintext", "sasl_ssl"};
+  if (!std::ranges::count(kProtocols, security.protocol))
+    refuse(fmt::format("security.protocol '{}' is none of {}", security.protocol, fmt::join(kProtocols, ", ")));
+  std::vector<std::string> properties = arguments.all("property");
+  for (const std::string& text : properties) {
+    if ((text.starts_with("sasl.") && !security.logsIn()) ||
+        (text.starts_with("ssl.") && !security.protocol.ends_with("ssl")))
+      refuse(
+          fmt::format("{} would not be used with security.protocol={}", keyValue(text, "-X").first, security.protocol));
+  }
+  if (security.mechanism != "PLAIN" && !security.mechanism.starts_with("SCRAM-")) {
+    if (security.password || !security.user.empty())
+      refuse("a user and a password need sasl.mechanism=PLAIN or one of SCRAM");
+    return;
+  }
+  if (security.user.empty()) refuse("sasl.username is missing");
+  if (security.password) return;
+  const char* password = std::getenv(kPasswordVariable);
+  if (!password && mayAsk && stderrIsTerminal())
+    password = ::getpass(fmt::format("password of {}: ", oneLine(security.user)).c_str());
+  if (!password) refuse(fmt::format("there is no sasl.password, no {} and no terminal to ask", kPasswordVariable));
+  properties.push_back(fmt::format("sasl.password={}", password));
+  arguments.set("property", std::move(properties));
+}
+
+std::string loginFlags(const Arguments& arguments) {
+  const Security security = securityOf(arguments);
+  if (!security.logsIn()) return "";
+  if (auto name = arguments.text("profile")) {
+    Security saved{.password = security.password};
+    for (const auto& [key, value] : profileNamed(*name).properties) saved.take(key, value);
+    if (saved == security) return " --profile " + shellWord(*name);
+  }
+  return fmt::format(" -X security.protocol={} -X sasl.mechanism={} -X sasl.username={}", security.protocol,
+                     shellWord(security.mechanism), shellWord(security.user));
+}
+
+}  // namespace mq::cli

@@ -1,0 +1,23 @@
+// The shape of a topic, for commands that write to one, copy it or compare it. Errors end the command.
+#pragma once
+#include <set>
+
+#include "cli/client/client.h"
+
+namespace mq::cli {
+
+struct TopicLayout {
+  int32_t partitions = -1;  // -1: the broker's default, or not known yet
+  int16_t replicas = -1;
+  std::map<std::string, std::string> settings;  // all that are in force; none without the right to look
+  std::set<std::string> ownSettings;            // those set on the topic itself
+  Error settingsError = Error::none;            // why there are none
+};
+
+std::optional<TopicLayout> findLayout(Client& client, const std::string& topic);  // nullopt: no such topic
+// False: it exists already.
+bool createTopic(Client& client, const std::string& topic, const TopicLayout& layout, bool isDryRun);
+// Exit code 5, with the command that creates it.
+[[noreturn]] void failUnknownTopic(const Client& client, const std::string& topic);
+
+}  // namespace mq::cli

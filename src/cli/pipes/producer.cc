@@ -1,0 +1,210 @@
+#include "cli/pipes/producer.h"
+
+#include <algorithm>
+#include <cstring>
+
+#include "cli/output.h"
+
+namespace mq::cli {
+namespace {
+using Clock = std::chrono::steady_clock;
+using LibraryError = std::unique_ptr<rd_kafka_error_t, Destroyer<rd_kafka_error_destroy>>;
+constexpr int kCommitTryMs = 5000;  // then the signals and the time are looked at
+constexpr size_t kGatheredMax = 256;
+constexpr size_t kSmallBytes = 900;  // fits the least message.max.bytes: a record that is too large fails at once
+
+CommandError errorOf(const LibraryError& error, std::string_view doing) {
+  rd_kafka_resp_err_t code = rd_kafka_error_code(error.get());
+  return {exitCodeOf(code),
+          fmt::format("the transaction cannot {}: {}", doing, describeError(code, rd_kafka_error_string(error.get())))};
+}
+
+// The library tells null from empty by the pointer.
+const char* dataOf(const std::optional<Bytes>& bytes) {
+  return !bytes ? nullptr : bytes->empty() ? "" : asText(*bytes).data();
+}
+size_t sizeOf(const std::optional<Bytes>& bytes) { return bytes ? bytes->size() : 0; }
+}  // namespace
+
+Properties producerProperties(size_t batchBytesMax) {
+  return {
+      {"enable.idempotence", "true"},
+      // While it waits for an answer, librdkafka 2.0 spins over every idempotent record that has lingered long enough.
+      {"linger.ms", "25"},
+      {"message.timeout.ms", "30000"},
+      {"message.max.bytes", std::to_string(std::clamp<size_t>(batchBytesMax, 1000, 1'000'000'000))},
+      {"queue.buffering.max.messages", "50000"},
+      {"queue.buffering.max.kbytes", std::to_string(std::max<size_t>(16_MiB, 2 * batchBytesMax) / 1_KiB)},
+      {"partitioner", "murmur2_random"},
+      {"topic.metadata.refresh.interval.ms", "30000"},
+      {"socket.nagle.disable", "true"},
+  };
+}
+
+Producer::Producer(Conf conf, std::function<void(const Delivery&)> delivered)
+    : delivered_(std::move(delivered)), gatheredBytes_(kGatheredMax * kSmallBytes) {
+  rd_kafka_conf_set_opaque(conf.get(), this);
+  rd_kafka_conf_set_dr_msg_cb(conf.get(), onDelivery);
+  rd_kafka_conf_set_error_cb(conf.get(), onError);
+  handle_ = openHandle(RD_KAFKA_PRODUCER, std::move(conf));
+}
+
+void Producer::onDelivery(rd_kafka_t*, const rd_kafka_message_t* message, void* opaque) {
+  auto& self = *static_cast<Producer*>(opaque);
+  if (!message->err) self.trouble_.clear();
+  self.delivered_({reinterpret_cast<uintptr_t>(message->_private), message->err, message});
+}
+
+void Producer::onError(rd_kafka_t* handle, int code, const char* reason, void* opaque) {
+  auto& self = *static_cast<Producer*>(opaque);
+  auto error = static_cast<rd_kafka_resp_err_t>(code);
+  char text[512];
+  if (auto fatal = rd_kafka_fatal_error(handle, text, sizeof text))
+    self.fatal_ = {exitCodeOf(fatal), describeError(fatal, text)};
+  else if (error == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN)
+    self.hasLostAllBrokers_ = true;
+  else if (error != RD_KAFKA_RESP_ERR__AUTHENTICATION)
+    self.trouble_ = reason;
+  else if (!self.fatal_)
+    self.fatal_ = {exitDenied, describeError(error, reason)};
+}
+
+CommandError Producer::explain(const Delivery& failed) const {
+  if (fatal_) return *fatal_;
+  std::string text = describeError(failed.error, nullptr);
+  if (const auto* message = failed.message) {
+    if (message->partition >= 0)
+      text = fmt::format("{}-{}: {}", rd_kafka_topic_name(message->rkt), message->partition, text);
+    if (rd_kafka_message_status(message) != RD_KAFKA_MSG_STATUS_NOT_PERSISTED)
+      text += ", and may be written nevertheless";
+  }
+  if (failed.error == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT && !trouble_.empty()) text += "; " + trouble_;
+  return {exitCodeOf(failed.error), text};
+}
+
+void Producer::send(const Record& record, uint64_t tag, const std::function<void()>& whileFull) {
+  if (txnTimeoutMs_ > 0 && !isOpen_) {
+    if (LibraryError error{rd_kafka_begin_transaction(handle_.get())}) throw errorOf(error, "begin");
+    isOpen_ = true;
+  }
+  if (topic_ == topics_.end() || topic_->first != record.topic) {
+    sendGathered();
+    topic_ = topics_.find(record.topic);
+    if (topic_ == topics_.end())
+      topic_ = topics_.emplace(record.topic, openTopic(handle_.get(), std::string(record.topic))).first;
+  }
+  if (gathered_.empty()) whileFull_ = whileFull;
+  // The library's call for many records takes neither times nor headers, and one partition for all.
+  if (!isOpen_ && !record.timestamp && record.headers.empty() && record.partition == RD_KAFKA_PARTITION_UA &&
+      sizeOf(record.key) + sizeOf(record.value) <= kSmallBytes)
+    return gather(record, tag);
+  sendGathered();
+  sendAlone(record, tag);
+}
+
+void Producer::gather(const Record& record, uint64_t tag) {
+  auto keep = [&](const std::optional<Bytes>& bytes, void*& data, size_t& size) {
+    if (!bytes) return;
+    size = bytes->size();
+    data = std::memcpy(gatheredBytes_.data() + gatheredSize_, dataOf(bytes), size);
+    gatheredSize_ += size;
+  };
+  rd_kafka_message_t& message = gathered_.emplace_back();
+  keep(record.key, message.key, message.key_len);
+  keep(record.value, message.payload, message.len);
+  message._private = reinterpret_cast<void*>(tag);
+  if (gathered_.size() == kGatheredMax) sendGathered();
+}
+
+// Behind the first record that finds the queue full the library takes none, so trying again keeps the order.
+void Producer::sendGathered() {
+  auto messages = std::exchange(gathered_, {});  // whileFull_ may poll(), or throw
+  gatheredSize_ = 0;
+  for (std::span left(messages); !left.empty();) {
+    rd_kafka_produce_batch(topic_->second.get(), RD_KAFKA_PARTITION_UA, RD_KAFKA_MSG_F_COPY, left.data(),
+                           static_cast<int>(left.size()));
+    for (; !left.empty() && !waitsForRoom(left[0].err); left = left.subspan(1))
+      if (left[0].err) delivered_({reinterpret_cast<uintptr_t>(left[0]._private), left[0].err, nullptr});
+  }
+  messages.clear();
+  gathered_ = std::move(messages);
+}
+
+bool Producer::waitsForRoom(rd_kafka_resp_err_t refusal) {
+  if (refusal != RD_KAFKA_RESP_ERR__QUEUE_FULL || fatal_ || rd_kafka_outq_len(handle_.get()) == 0) return false;
+  rd_kafka_poll(handle_.get(), 100);
+  whileFull_();
+  return true;
+}
+
+void Producer::sendAlone(const Record& record, uint64_t tag) {
+  std::unique_ptr<rd_kafka_headers_t, Destroyer<rd_kafka_headers_destroy>> headers(
+      record.headers.empty() ? nullptr : rd_kafka_headers_new(record.headers.size()));
+  for (const auto& [name, value] : record.headers)
+    rd_kafka_header_add(headers.get(), dataOf(name), std::ssize(name), dataOf(value),
+                        static_cast<ssize_t>(sizeOf(value)));
+  const rd_kafka_vu_t fields[] = {
+      {RD_KAFKA_VTYPE_RKT, {.rkt = topic_->second.get()}},
+      {RD_KAFKA_VTYPE_PARTITION, {.i32 = record.partition}},
+      {RD_KAFKA_VTYPE_MSGFLAGS, {.i = RD_KAFKA_MSG_F_COPY}},
+      {RD_KAFKA_VTYPE_KEY, {.mem = {const_cast<char*>(dataOf(record.key)), sizeOf(record.key)}}},
+      {RD_KAFKA_VTYPE_VALUE, {.mem = {const_cast<char*>(dataOf(record.value)), sizeOf(record.value)}}},
+      {RD_KAFKA_VTYPE_TIMESTAMP, {.i64 = record.timestamp.value_or(0)}},
+      {RD_KAFKA_VTYPE_HEADERS, {.headers = headers.get()}},
+      {RD_KAFKA_VTYPE_OPAQUE, {.ptr = reinterpret_cast<void*>(tag)}},
+  };
+  while (LibraryError error{rd_kafka_produceva(handle_.get(), fields, std::size(fields))}) {
+    rd_kafka_resp_err_t code = rd_kafka_error_code(error.get());
+    if (!waitsForRoom(code)) return delivered_({tag, code, nullptr});
+  }
+  headers.release();  // the message has them now
+}
+
+void Producer::poll() {
+  sendGathered();
+  rd_kafka_poll(handle_.get(), 0);
+  if (fatal_) throw *fatal_;
+}
+
+// The library would try the same credentials until every record has timed out.
+void Producer::purgeIfDenied() {
+  if (fatal_ && fatal_->exitCode == exitDenied) rd_kafka_purge(handle_.get(), RD_KAFKA_PURGE_F_QUEUE);
+}
+
+void Producer::flush(const std::function<void()>& meanwhile) {
+  sendGathered();
+  while (rd_kafka_flush(handle_.get(), 200)) {
+    purgeIfDenied();
+    meanwhile();
+  }
+}
+
+void Producer::initTransactions(std::chrono::milliseconds timeout) {
+  txnTimeoutMs_ = static_cast<int>(timeout.count());
+  if (LibraryError error{rd_kafka_init_transactions(handle_.get(), txnTimeoutMs_)}) {
+    poll();  // wrong credentials say more than a time-out
+    throw errorOf(error, "begin");
+  }
+}
+
+void Producer::commit() {
+  if (!isOpen_) return;
+  // Behind its time-out the coordinator has ended the transaction itself.
+  const auto deadline =
+      Clock::now() +
+      std::chrono::milliseconds(std::stoi(*propertyOf(rd_kafka_conf(handle_.get()), "transaction.timeout.ms")));
+  while (LibraryError error{rd_kafka_commit_transaction(handle_.get(), kCommitTryMs)}) {
+    isInDoubt_ = rd_kafka_error_is_retriable(error.get());
+    if (!isInDoubt_ || Interrupts::any() || Clock::now() >= deadline) throw errorOf(error, "be committed");
+  }
+  isOpen_ = isInDoubt_ = false;
+}
+
+void Producer::abort() {
+  if (!std::exchange(isOpen_, false) || isInDoubt_) return;
+  LibraryError error(rd_kafka_abort_transaction(handle_.get(), txnTimeoutMs_));
+  if (error && !rd_kafka_error_is_fatal(error.get()))  // who fenced it has ended it
+    complain(errorOf(error, "be aborted, its time-out will do that").message);
+}
+
+}  // namespace mq::cli

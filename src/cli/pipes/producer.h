@@ -1,0 +1,68 @@
+// Producer: records to brokers through librdkafka, each answered by exactly one Delivery. One thread: the answers come
+// inside of the calls to it. What will not get better ends the command (CommandError).
+#pragma once
+#include <functional>
+
+#include "cli/client/kafka_client.h"
+
+namespace mq::cli {
+
+inline constexpr std::string_view kTimeZeroWarning =
+    "the timestamp 0 cannot be sent (to librdkafka it means no time): it becomes now";
+
+struct Delivery {
+  uint64_t tag;
+  rd_kafka_resp_err_t error;
+  const rd_kafka_message_t* message;  // null: it failed before it was queued
+};
+
+// Ordered, without duplicates, in bounded memory, for a topic that takes batches of this size.
+Properties producerProperties(size_t batchBytesMax);
+
+class Producer {
+ public:
+  Producer(Conf conf, std::function<void(const Delivery&)> delivered);  // `delivered` must not throw
+  Producer(Producer&&) = delete;
+
+  // Copies the record, and waits while the queue is full. Partition -1: the partitioner chooses.
+  // Small records are gathered until the next poll() or flush(), which may then wait and call `whileFull` too.
+  void send(const Record& record, uint64_t tag, const std::function<void()>& whileFull = [] {});
+  void poll();
+  // Until every record is answered, which message.timeout.ms bounds. `meanwhile` is called five times a second.
+  void flush(const std::function<void()>& meanwhile);
+  CommandError explain(const Delivery& failed) const;
+  bool hasLostAllBrokers() const { return hasLostAllBrokers_; }  // at some time
+  const std::string& trouble() const { return trouble_; }        // the last one with a connection
+
+  // Ends what an earlier run has left open under the id, and fences it. From now on send() begins transactions.
+  void initTransactions(std::chrono::milliseconds timeout);
+  void commit();                                 // of the open transaction, if there is one
+  void abort();                                  // the same; never throws
+  bool isInDoubt() const { return isInDoubt_; }  // a commit was asked for and not answered
+
+ private:
+  static void onDelivery(rd_kafka_t*, const rd_kafka_message_t* message, void* opaque);
+  static void onError(rd_kafka_t*, int code, const char* reason, void* opaque);
+  void purgeIfDenied();
+  void gather(const Record& record, uint64_t tag);
+  void sendGathered();
+  void sendAlone(const Record& record, uint64_t tag);
+  bool waitsForRoom(rd_kafka_resp_err_t refusal);  // false: trying again will not help
+
+  std::function<void(const Delivery&)> delivered_;
+  std::optional<CommandError> fatal_;
+  std::string trouble_;
+  bool hasLostAllBrokers_ = false;
+  int txnTimeoutMs_ = 0;  // 0: no transactions
+  bool isOpen_ = false, isInDoubt_ = false;
+  Handle handle_;
+  std::map<std::string, TopicHandle, std::less<>> topics_;
+  decltype(topics_)::iterator topic_ = topics_.end();  // of the last record
+  std::function<void()> whileFull_;
+  // For topic_. The library reads its clocks and locks the topic once for all of them.
+  std::vector<rd_kafka_message_t> gathered_;
+  Buffer gatheredBytes_;  // what they point into; never grows
+  size_t gatheredSize_ = 0;
+};
+
+}  // namespace mq::cli

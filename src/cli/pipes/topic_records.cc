@@ -1,0 +1,232 @@
+// The verbs of `mq topic` that read its records: tail, count, keys, clone and diff. They see what is committed, up to
+// the end as it is when they start.
+#include <algorithm>
+#include <unordered_map>
+
+#include "cli/client/admin.h"
+#include "cli/client/topic_layout.h"
+#include "cli/commands.h"
+#include "cli/flag_values.h"
+#include "cli/formats/record_text.h"
+#include "cli/output.h"
+#include "cli/pipes/fetcher.h"
+#include "cli/pipes/producer.h"
+#include "cli/pipes/record_filter.h"
+
+namespace mq::cli {
+namespace {
+constexpr Flag kRange = {
+    .name = "offset", .shortNames = "o", .value = "RANGE", .help = "only this part (mq help offsets)"};
+constexpr Flag kPartitions = {
+    .name = "partition", .shortNames = "p", .value = "N,...", .help = "only these partitions", .repeats = true};
+constexpr Flag kNoRecords = {.name = "no-records", .help = "only partitions, replicas and settings"};
+
+// `mq consume` with the flags that were given, and one more.
+int consumeWith(const Arguments& given, std::string_view flag, const std::string& value) {
+  const Command& consume = *findCommand("consume");
+  Arguments arguments(consume);
+  for (const Flag& row : given.command().flags) arguments.set(row.name, given.all(row.name));
+  auto properties = given.all("property");
+  std::erase_if(properties, std::not_fn(isSecurityProperty));  // those would choose librdkafka
+  arguments.set("property", properties);
+  arguments.set("topic", given.positionals());
+  arguments.set(flag, {value});
+  return consume.run(arguments);
+}
+
+int runTail(const Arguments& arguments) { return consumeWith(arguments, "tail", arguments.text("tail", "10")); }
+int runCount(const Arguments& arguments) { return consumeWith(arguments, "count", ""); }
+
+Spans spansWanted(Client& client, const Arguments& arguments) {
+  auto range = parseOffsetRange(arguments.text("offset", "start"), wallClockMs());
+  if (!range) fail(exitUsage, "--offset: {}", range.failure().message);
+  return spansOf(client, *arguments.positional(0), *range, true, Read::committed);
+}
+
+TopicLayout layoutOf(Client& client, const std::string& topic) {
+  auto layout = findLayout(client, topic);
+  if (!layout) failUnknownTopic(client, topic);
+  failOnError(fmt::format("the settings of topic '{}'", topic), layout->settingsError);
+  if (layout->settings.empty()) fail(exitFailed, "topic '{}': {} does not tell its settings", topic, client.where());
+  return *layout;
+}
+
+int runKeys(const Arguments& arguments) {
+  struct Use {
+    uint64_t records = 0, bytes = 0;
+    int32_t partition = 0;
+  };
+  const size_t shownMax = arguments.number("number", 1, INT64_MAX).value_or(10);
+  Client client(clientOptions(arguments));
+  std::unordered_map<std::string, Use> uses;
+  uint64_t keyless = 0;
+  for (Fetcher fetcher({clientOptions(arguments)}, spansWanted(client, arguments));
+       const Record* record = fetcher.nextOrEnd();) {
+    keyless += !record->key;
+    if (!record->key) continue;
+    Use& use = uses[std::string(asText(*record->key))];
+    use = {use.records + 1, use.bytes + record->value.value_or(Bytes()).size(), record->partition};
+  }
+  std::vector<std::pair<std::string, Use>> top(std::min(shownMax, uses.size()));
+  std::partial_sort_copy(uses.begin(), uses.end(), top.begin(), top.end(), [](const auto& a, const auto& b) {
+    return std::tie(b.second.records, a.first) < std::tie(a.second.records, b.first);
+  });
+  Table table({"KEY", "RECORDS", "BYTES", "PARTITION"}, {false, true, true, true});
+  for (const auto& [key, use] : top)
+    table.row({key, std::to_string(use.records), std::to_string(use.bytes), std::to_string(use.partition)});
+  if (keyless > 0) complain(fmt::format("{} records have no key", keyless));
+  return printTable(table, arguments);
+}
+
+uint64_t copyRecords(const Arguments& arguments, const Spans& spans, const std::string& target, size_t batchBytesMax) {
+  Interrupts interrupts;
+  uint64_t copied = 0;
+  std::optional<CommandError> problem;
+  Properties properties = producerProperties(batchBytesMax);
+  Producer producer(makeConf(arguments, properties), [&](const Delivery& delivery) {
+    copied += !delivery.error;
+    if (delivery.error && !problem) problem = producer.explain(delivery);
+  });
+  try {
+    Fetcher fetcher({clientOptions(arguments)}, spans);
+    bool hasToldOfZero = false;
+    for (Record copy; const Record* record = problem ? nullptr : fetcher.nextOrEnd();) {
+      if (record->timestamp == 0 && !std::exchange(hasToldOfZero, true))
+        complain(fmt::format("{}: {}", whereIs(*record), kTimeZeroWarning));
+      copy = *record;
+      copy.topic = target;
+      producer.send(copy, 0);
+    }
+  } catch (const CommandError& error) {
+    problem = {error.exitCode, error.message.empty() ? "interrupted" : error.message};
+  }
+  producer.flush([] {});
+  if (problem)
+    fail(problem->exitCode, "topic '{}' is incomplete, with {} records: {}", target, copied, problem->message);
+  return copied;
+}
+
+int runClone(const Arguments& arguments) {
+  atMostOneOf(arguments, {"no-records", "offset"});
+  const std::string source = *arguments.positional(0), target = *arguments.positional(1);
+  Client client(clientOptions(arguments));
+  Spans spans = spansWanted(client, arguments);
+  TopicLayout layout = layoutOf(client, source);
+  if (!createTopic(client, target, layout, arguments.has("dry-run")))
+    fail(exitConflict, "topic '{}': {}; a clone needs a new name", target,
+         describeError(Error::topicAlreadyExists, std::nullopt));
+  std::string what =
+      fmt::format("{} to {} ({} partitions, {} settings", source, target, layout.partitions, layout.ownSettings.size());
+  if (arguments.has("dry-run")) return printLine("would clone " + what + ")");
+  if (arguments.has("no-records")) return printLine("cloned " + what + ")");
+  if (layout.settings["message.timestamp.type"] == "LogAppendTime")
+    complain("the topics use LogAppendTime: the timestamps change");
+  uint64_t copied =
+      copyRecords(arguments, spans, target, integerOf(layout.settings["max.message.bytes"]).value_or(1_MiB));
+  return printLine(fmt::format("cloned {}, {} records)", what, copied));
+}
+
+// The first field in which they differ; empty: none.
+std::string_view differenceOf(const Record& a, const Record& b, bool withTimes) {
+  auto same = [](std::optional<Bytes> x, std::optional<Bytes> y) {
+    return x && y ? asText(*x) == asText(*y) : !x && !y;
+  };
+  auto sameHeader = [&](auto& x, auto& y) { return same(x.first, y.first) && same(x.second, y.second); };
+  if (!same(a.key, b.key)) return "key";
+  if (!same(a.value, b.value)) return "value";
+  if (!std::ranges::equal(a.headers, b.headers, sameHeader)) return "headers";
+  return withTimes && a.timestamp != b.timestamp ? "timestamp" : "";
+}
+
+int runDiff(const Arguments& arguments) {
+  const std::string first = *arguments.positional(0), second = *arguments.positional(1);
+  Client client(clientOptions(arguments));
+  TopicLayout a = layoutOf(client, first), b = layoutOf(client, second);
+  std::vector<std::vector<std::string>> rows;
+  auto compare = [&](const std::string& what, const auto& x, const auto& y) {
+    if (x != y) rows.push_back({what, fmt::to_string(x), fmt::to_string(y)});
+  };
+  compare("partitions", a.partitions, b.partitions);
+  compare("replicas", a.replicas, b.replicas);
+  for (const auto& [name, value] : b.settings) a.settings.try_emplace(name);
+  for (const auto& [name, value] : a.settings) compare(name, value, b.settings[name]);
+
+  if (!arguments.has("no-records")) {
+    const bool withTimes = !arguments.has("no-times");
+    Spans spans = spansOf(client, first, {}, true, Read::committed);
+    spans.merge(spansOf(client, second, {}, true, Read::committed));
+    auto open = [&](TopicPartition at) { return Fetcher({clientOptions(arguments)}, {{at, spans.at(at)}}); };
+    auto place = [](const Record* record) { return record ? fmt::format("offset {}", record->offset) : "end"; };
+    for (int32_t partition = 0; spans.contains({first, partition}) && spans.contains({second, partition});
+         ++partition) {
+      for (Fetcher left = open({first, partition}), right = open({second, partition});;) {
+        const Record *x = left.nextOrEnd(), *y = right.nextOrEnd();
+        if (!x && !y) break;
+        std::string_view field = x && y ? differenceOf(*x, *y, withTimes) : "length";
+        if (field.empty()) continue;
+        rows.push_back({fmt::format("partition {}: {}", partition, field), place(x), place(y)});
+        break;
+      }
+    }
+  }
+  if (rows.empty()) return exitDone;
+  Table table({"WHAT", "FIRST", "SECOND"});
+  for (auto& row : rows) table.row(std::move(row));
+  printTable(table, arguments);
+  return exitConflict;
+}
+
+}  // namespace
+
+std::vector<Command> topicRecordCommands() {
+  const Positional topic = {.name = "TOPIC", .help = "the topic"};
+  return {
+      {.path = "topic tail",
+       .summary = "Print the newest records of a topic",
+       .details = "Of all partitions together, merged by time: mq consume --tail.",
+       .positionals = {topic},
+       .flags = withBrokerFlags(withRecordStyleFlags(withFilterFlags({
+           {.name = "tail", .shortNames = "n", .value = "N", .help = "how many (default 10)"},
+           {.name = "follow", .shortNames = "F", .help = "then wait for new ones"},
+           kPartitions,
+       }))),
+       .examples = {{"mq topic tail orders -n 3 -J", "the last three, with keys and times"}},
+       .run = runTail},
+      {.path = "topic count",
+       .summary = "Count the records of a topic",
+       .details = "It reads them, so the number is exact: what is compacted away or aborted and the markers of "
+                  "transactions do not count. mq topic offsets gives an upper bound at once.",
+       .positionals = {topic},
+       .flags = withBrokerFlags(withFilterFlags({kRange, kPartitions})),
+       .examples = {{"mq topic count orders -o @-1h", "those of the last hour"}},
+       .run = runCount},
+      {.path = "topic keys",
+       .summary = "Show the keys that have the most records",
+       .details = "With the bytes of their values, and a partition that has them. The counts are exact, so every key "
+                  "is kept in memory; -o narrows a large topic.",
+       .positionals = {topic},
+       .flags = withBrokerFlags(withTableFlags(
+           {{.name = "number", .shortNames = "n", .value = "N", .help = "how many (default 10)"}, kRange})),
+       .examples = {{"mq topic keys orders -o -10000", "what makes a partition hot"}},
+       .run = runKeys},
+      {.path = "topic clone",
+       .summary = "Make a new topic with the settings and records of another",
+       .details = "Committed records keep their partition, order, key, headers and time; their offsets begin at 0 and "
+                  "have no gaps. A clone that fails is left as far as it got.",
+       .positionals = {topic, {.name = "NAME", .help = "of the new one"}},
+       .flags = withBrokerFlags({kRange, kNoRecords, kDryRun}),
+       .examples = {{"mq topic clone orders orders-trial", "a copy to try something on"}},
+       .run = runClone},
+      {.path = "topic diff",
+       .summary = "Compare the settings and records of two topics",
+       .details =
+           "Lists each setting that differs, and for each partition the first record that does, and then ends with 6. "
+           "Equal topics print nothing. Committed records are compared in their order, whatever their offsets.",
+       .positionals = {topic, {.name = "TOPIC", .help = "the second one"}},
+       .flags = withBrokerFlags(withTableFlags({kNoRecords, {.name = "no-times", .help = "timestamps may differ"}})),
+       .examples = {{"mq topic clone orders orders-kept && mq topic diff orders orders-kept", "a copy, checked"}},
+       .run = runDiff},
+  };
+}
+
+}  // namespace mq::cli
