@@ -63,7 +63,7 @@ def guarded():
 
 WORKING = ["produce sealed <<< x", "produce sealed --txn a <<< x", "consume sealed -e", "consume sealed -e -X fetch.min.bytes=1",
            "consume sealed -e -g a", "consume sealed -e -g b --protocol consumer", "topic tail sealed", "topic count sealed",
-           "topic clone sealed copy", "group describe a", "txn describe a", "broker describe 1", "broker disks", "cluster quorum",
+           "topic verify sealed", "topic clone sealed copy", "group describe a", "txn describe a", "broker describe 1", "broker disks", "cluster quorum",
            "reassign status", "leader balance", "doctor", "bench consume sealed"]
 
 
