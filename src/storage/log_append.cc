@@ -514,7 +514,8 @@ void Log::flush() {
       metrics_.appendedBatches.add(!queued.bytes.empty());
       metrics_.appendedBytes.add(queued.bytes.size());
     }
-    bool sync = settings_.durability == config::Durability::fsync || !listed_;
+    // One sync gets a log listed; more of them would keep the disk from the list.
+    bool sync = settings_.durability == config::Durability::fsync || !(listed_ || listing_ || syncing_);
     if (unsyncedRecords_ >= settings_.flushMessages) {
       held_ = OffsetRange{held_ ? held_->first : end, end_};
       sync = true;

@@ -619,3 +619,17 @@ TEST_CASE("SyncRounds: a slow log holds up no other, and is in one round at a ti
          CHECK(slow.done == 2);
        }));
 }
+
+TEST_CASE("Log: under page-cache a new log is synced once, however busy it is while it gets listed") {
+  TestDirectory temp;
+  live(temp / "data", End::close, keep([](Life& life) -> Co<void> {
+         auto settings = plainSettings();
+         settings.durability = config::Durability::pageCache;
+         Log* log = co_await life.open("t", settings);
+         for (int i = 0; i < 200; ++i) {
+           co_await put(*log, makeBatch({}));
+           if (i % 10 == 9) co_await life.shard.after(1ms);
+         }
+         CHECK(life.logs.figures().syncRounds == 1);
+       }));
+}
