@@ -9,8 +9,10 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cerrno>
 #include <charconv>
+#include <chrono>
 #include <utility>
 
 namespace mq {
@@ -21,6 +23,12 @@ namespace {
 // kernel looks hard for large folios.
 constexpr size_t kWriteBytesMax = 256 * 1024;
 constexpr size_t kPiecesMax = 64;
+
+// Reserving may have to read the file system's bitmaps, behind all that is being written back, and its caller is a
+// loop. After such a wait nobody reserves for a hundred times as long: a plain write leaves that to the kernel.
+constexpr Duration kSlowReserve = 20ms;
+constexpr Duration kReservePauseMax = 60s;
+std::atomic<std::chrono::steady_clock::time_point> reserveFrom;
 
 class Descriptor {
  public:
@@ -123,11 +131,15 @@ class RealFile final : public File {
   bool reserve(uint64_t size) override {
     uint64_t from = this->size();
     if (size <= from) return true;
+    const auto began = std::chrono::steady_clock::now();
+    if (began < reserveFrom.load()) return false;
     int failed = 0;
     do {
       failed = ::fallocate(descriptor_.get(), FALLOC_FL_KEEP_SIZE, static_cast<off_t>(from),
                            static_cast<off_t>(size - from));
     } while (failed != 0 && errno == EINTR);
+    if (const Duration took = std::chrono::steady_clock::now() - began; took > kSlowReserve)
+      reserveFrom = began + std::min(100 * took, kReservePauseMax);
     return failed == 0;
   }
 
