@@ -1,4 +1,5 @@
 """A cluster of real processes: it begins, replicates, and goes on when a node dies, is wiped, is added or restarted."""
+import contextlib
 import errno
 import json
 import re
@@ -37,7 +38,8 @@ class Load:
     def end(self, within=60):
         self.stopping = True
         self.thread.join(10)
-        self.process.stdin.close()
+        with contextlib.suppress(BrokenPipeError):  # it has ended, and says why
+            self.process.stdin.close()
         error = self.process.stderr.read()
         code = self.process.wait(within)
         assert code == 0, f"produce ended with {code}:\n{error}\n{self.cluster.logs()}"

@@ -252,6 +252,9 @@ def test_leaders_that_are_paused_and_come_back_do_not_diverge():  # B73
             cluster.wait_in_sync("t")
             cluster.mq("leader", "balance", check=False)
             number = cluster.describe("t")[0]["replicas"][0]
+            written = lambda: cluster.mq("topic", "count", "t", check=False).stdout
+            before = int(eventually(written))
+            assert eventually(lambda: int(written() or 0) > before + 1, 25)  # else the producer only ever meets a paused leader
             with records.Client(cluster[number].port) as client:
                 cluster[number].process.send_signal(signal.SIGSTOP)
                 client.send(records.produce("t", 0, records.batch([b"maybe"], int(time.time() * 1000)), 1, 1))  # it wakes up to this
