@@ -281,13 +281,13 @@ def run(seconds, clients, made_by, workers=3, rate=500, gap=5.0, assignor="range
 
         end = time.monotonic() + seconds
         told = time.monotonic()
-        # Both happen at least once in the shortest of runs; afterwards chance decides.
-        victims = ["worker", "broker"]
+        # Both happen at least once in a run that is longer than a gap; afterwards chance decides.
+        victims = ["worker", "broker"] if seconds > gap else []
         chance.shuffle(victims)
         while True:
             moment = time.monotonic() + chance.uniform(0.4, 1.6) * gap
-            live(min(moment, end))
-            if moment >= end:
+            live(moment if victims else min(moment, end))
+            if moment >= end and not victims:
                 break
             if (victims.pop() if victims else chance.choice(["worker", "broker"])) == "worker":
                 worker = chance.choice(group)
