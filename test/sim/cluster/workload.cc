@@ -340,6 +340,7 @@ Co<void> createTopic(Workload& w, ClusterClient& client, std::string name) {
       w.history.created(name);
       co_return;
     }
+    if (!answered || error == Error::requestTimedOut) w.inDoubt.insert(name);
     // While brokers are away.
     const bool isTooMany = error == Error::invalidReplicationFactor && w.replicas > 1;
     if (answered && !isPassing(error) && !isTooMany) unexpected("CreateTopics", error, message);
@@ -350,6 +351,7 @@ Co<void> createTopic(Workload& w, ClusterClient& client, std::string name) {
 namespace {
 
 Co<void> deleteTopic(Workload& w, ClusterClient& client, std::string name) {
+  if (w.inDoubt.contains(name)) co_return;
   w.history.deleting(name);
   bool unanswered = false;
   while (!w.stopping) {

@@ -4,6 +4,7 @@
 // into the History. All live in one process of their own, which no fault touches.
 #pragma once
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -27,6 +28,7 @@ struct Workload {
   bool isDamaged = false;    // a bit was flipped: readers may meet a bad checksum, and ask again
   uint32_t nextProducer = 0;
   uint64_t retries = 0, duplicatesAnswered = 0, deletedTopics = 0, trims = 0, belowMinInSync = 0, referrals = 0;
+  std::set<std::string> inDoubt = {};  // never deleted: a request to create them may still be on its way
 };
 
 // Sends rounds of batches, several under way at a time, and goes on with the next round when all are acknowledged.
