@@ -75,7 +75,7 @@ Co<void> InSync::serve() {
 
 void InSync::look(const TopicIdPartition& id) {
   Partition* partition = find_(id);
-  if (partition == nullptr || !partition->isLeader()) {
+  if (partition == nullptr) {
     watched_.erase(id);
     return;
   }

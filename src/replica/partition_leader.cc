@@ -99,10 +99,8 @@ void Partition::releaseDeletions() {
 // --- the in-sync replicas
 
 void Partition::lookAtFollowers(bool mayEnter) {
-  if (!isWatched_ && (followers_.someoneLags() || followers_.isUndecided())) {
-    isWatched_ = true;
-    watcher_.lags(*this);
-  }
+  // Also a candidate that cannot be proposed just now: it may never say anything again.
+  if (!isWatched_ && isInSyncWatched()) watcher_.lags(*this);
   if (mayEnter && followers_.mayPropose() && shard_.now() >= proposeAfter_ &&
       followers_.someoneMayEnter(wantedOfFollowers())) {
     isWatched_ = true;

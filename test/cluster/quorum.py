@@ -86,7 +86,8 @@ class Quorum:
             except (AssertionError, OSError):
                 return False
         if not eventually(whole, within):
-            raise AssertionError(f"{topic} is not in sync after {within} s: {self.describe(topic)}\n{self.logs()}")
+            short = {index: row for index, row in self.describe(topic).items() if len(row["isr"]) != replicas or row["leader"] < 0}
+            raise AssertionError(f"{topic} is not in sync after {within} s: {short}\n{self.logs()}")
 
     def wait_equal(self, topic, within=30):
         if not eventually(lambda: self.mq("topic", "verify", topic, check=False).returncode == 0, within, 0.3):

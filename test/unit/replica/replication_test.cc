@@ -705,6 +705,40 @@ TEST_CASE("Throttles: a replica that is added or listed catches up at the rate, 
   }
 }
 
+TEST_CASE("InSync: who catches up in the pause after a refusal comes in, though nothing more is written") {
+  withReplicas(
+      3,
+      [&](ReplicaWorld& w) -> Co<void> {
+        w.answers = ReplicaWorld::Answers::refuse;
+        w.lead(1, {1, 2}, {1, 2, 3});
+        co_await w.opened();
+        CHECK(co_await w.within(5s, [&] { return !w.proposals.empty(); }));
+        w.answers = ReplicaWorld::Answers::take;
+        w.kill(3);
+        co_await w.sleep(50ms);
+        w.start(3);  // the leader looks at a new broker at once, and finds no candidate
+        CHECK(co_await w.within(10s, [&] { return w.isr() == "1 2 3"; }));
+      },
+      {}, false);
+}
+
+TEST_CASE("InSync: a leader that was deposed while somebody lagged notices lag when it leads again") {
+  withReplicas(
+      3,
+      [&](ReplicaWorld& w) -> Co<void> {
+        w.answers = ReplicaWorld::Answers::refuse;
+        w.isolate(3);
+        w.lead(1, {1, 2, 3}, {1, 2, 3});
+        co_await w.opened();
+        w.lead(2, {1, 2, 3});
+        co_await w.sleep(1500ms);
+        w.lead(1, {1, 2, 3});
+        w.answers = ReplicaWorld::Answers::take;
+        CHECK(co_await w.within(10s, [&] { return w.isr() == "1 2"; }));
+      },
+      {}, false);
+}
+
 TEST_CASE("CatchUp: all of the disk without producers, its share beside them, and never less than keeps pace") {
   struct Case {
     bool hasProducers;
