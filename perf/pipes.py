@@ -40,7 +40,7 @@ def main():
         tuned = "-X queued.min.messages=10000000 -X queued.max.messages.kbytes=2000000 -X fetch.wait.max.ms=5"
         rows = [("produce lines", "mq", f"{MQ} produce new", plain), ("produce lines", "kcat", "kcat -P -t new", plain),
                 ("produce lines", "kcat, idempotent", "kcat -P -t new -X enable.idempotence=true", plain),
-                ("produce lines", "mq, large queue", f"{MQ} produce new -X queue.buffering.max.messages=20000 -X batch.num.messages=10000", plain),
+                ("produce lines", "mq, small queue", f"{MQ} produce new -X queue.buffering.max.messages=8000 -X batch.num.messages=4000", plain),
                 ("produce JSON", "mq", f"{MQ} produce new -J", json), ("produce JSON", "kcat, unparsed", "kcat -P -t new", json)]
         for work, flag in (("consume lines", ""), ("consume JSON", "-J")):
             rows += [(work, "mq", f"{MQ} consume full -e {flag}", None), (work, "kcat", f"kcat -C -t full -e {flag}", None),

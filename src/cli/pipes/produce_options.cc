@@ -136,11 +136,8 @@ void ProduceOptions::readTransactions(const Arguments& arguments) {
 
 Conf ProduceOptions::conf(const Arguments& arguments, size_t batchBytesMax, int32_t partitions) const {
   Properties all = producerProperties(batchBytesMax);
-  // A partition has one batch on its way and one that fills; more would only wait in memory, at 200 bytes a record.
-  if (partitions == 1 || arguments.has("partition")) {
-    all.emplace_back("batch.num.messages", "4000");
-    all.emplace_back("queue.buffering.max.messages", "8000");
-  }
+  // A partition has one batch of up to 10,000 on its way and one that fills; more would only wait in memory.
+  if (partitions == 1 || arguments.has("partition")) all.emplace_back("queue.buffering.max.messages", "20000");
   all.insert(all.end(), properties_.begin(), properties_.end());
   Conf made = makeConf(arguments, all);
   // With these the summary would not be true.
