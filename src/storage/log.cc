@@ -289,7 +289,7 @@ kj::Promise<Result<Offset>> Log::deleteRecordsTo(Offset offset) {
   if (offset > end_ || offset.value() < 0) {
     return Result<Offset>(failure(Error::offsetOutOfRange, "{} is not in [{}, {}] of {}", offset, start_, end_, name_));
   }
-  if (offset <= storedStart_) return Result<Offset>(start_);
+  if (offset <= storedStart_) return Result<Offset>(storedStart_);  // a crash may still undo a later one
   auto paf = kj::newPromiseAndFulfiller<Result<Offset>>();
   if (offset > start_) {
     advanceStart(offset, kj::mv(paf.fulfiller));

@@ -633,3 +633,15 @@ TEST_CASE("Log: under page-cache a new log is synced once, however busy it is wh
          CHECK(life.logs.figures().syncRounds == 1);
        }));
 }
+
+TEST_CASE("Log: a deletion answers with a start that is stored, not with one that is on its way") {
+  TestDirectory temp;
+  live(temp / "data", End::close, keep([](Life& life) -> Co<void> {
+         Log* log = co_await life.open("t", plainSettings());
+         co_await put(*log, makeBatch({.records = 9}));
+         std::ignore = co_await log->deleteRecordsTo(Offset(3));
+         auto later = log->deleteRecordsTo(Offset(7));
+         CHECK(*co_await log->deleteRecordsTo(Offset(2)) == Offset(3));
+         CHECK(*co_await later == Offset(7));
+       }));
+}
