@@ -124,7 +124,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
     virtual bool isInRack(NodeId node, const std::string& rack) const = 0;
     // A leader with followers:
     virtual void written(Partition& partition) = 0;       // its log end moved
-    virtual void lags(Partition& partition) = 0;          // an in-sync follower is behind, or something is proposed
+    virtual void lags(Partition& partition) = 0;          // somebody is behind or may enter, or something is proposed
     virtual void hasCandidate(Partition& partition) = 0;  // a follower may come into the ISR
     // A follower:
     virtual void followAnew(Partition& partition) = 0;   // from its place as it is now; see followPlace()
