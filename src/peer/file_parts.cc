@@ -11,16 +11,10 @@ constexpr size_t kPartsMax = 256;  // a reader takes 511 segments
 constexpr size_t kWordBytes = 8;
 alignas(kWordBytes) kj::byte zeros[2 << 20];  // never written, so it takes no memory
 
-bool isCached(const File& file, uint64_t position) {
-  uint8_t byte[1];
-  return file.readCached(position, byte) == 1;
-}
-
 }  // namespace
 
 std::optional<FileParts::Piece> FileParts::standIn(FileRef file, uint64_t position, uint32_t length) {
   if (length < BufferedStream::kLargeBytes || length > sizeof zeros || parts_.size() == kPartsMax) return std::nullopt;
-  if (!isCached(*file, position) || !isCached(*file, position + length - 1)) return std::nullopt;
   parts_.push_back({std::move(file), position, length});
   return Piece(zeros, length);
 }

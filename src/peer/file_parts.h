@@ -19,8 +19,8 @@ class FileParts {
 
   explicit FileParts(Stream& stream) : stream_(stream) {}
 
-  // For Orphanage::referenceExternalData, in the order of the calls. nullopt: it has to be read, as it is small, huge,
-  // or not in memory.
+  // For Orphanage::referenceExternalData, in the order of the calls. nullopt: it has to be read, as it is small or
+  // huge.
   std::optional<Piece> standIn(FileRef file, uint64_t position, uint32_t length);
   void forget() { parts_.clear(); }  // those of a message that was never sent
   // As Stream::write; rejects when a file was cut meanwhile.

@@ -69,7 +69,7 @@ class Conversation {
               capnp::Orphanage::getForMessageContaining(partitions).referenceExternalData(*standIns[i]));
         } else if (one.length > 0 && one.file) {
           auto into = partitions[i].initBytes(one.length);
-          if (!co_await fill({into.begin(), into.size()}, one)) {
+          if (!fill({into.begin(), into.size()}, one)) {
             partitions[i].disownBytes();
             one.error = Error::kafkaStorageError;
           }
@@ -85,29 +85,16 @@ class Conversation {
     }
   }
 
-  // What is in memory is read here and copied once. The rest is read by a thread that may go on when this connection
-  // and its message are gone, so into memory of its own.
-  Co<bool> fill(MutableBytes into, const replica::Followed& slice) {
-    size_t cached = slice.file->readCached(slice.position, into);
-    if (cached == into.size()) co_return true;
-    MutableBytes rest = into.subspan(cached);
+  // The session has seen to it that the bytes are in memory.
+  bool fill(MutableBytes into, const replica::Followed& slice) {
     try {
-      Buffer read = co_await shard_.run(Pool::read,
-                                        [file = slice.file, position = slice.position + cached, length = rest.size()] {
-                                          Buffer bytes(length);
-                                          bytes.resize(file->read(position, bytes));
-                                          return bytes;
-                                        });
-      if (read.size() == rest.size()) {
-        std::memcpy(rest.data(), read.data(), read.size());
-        co_return true;
-      }
+      if (slice.file->read(slice.position, into) == into.size()) return true;
       shard_.log().warning("replication-read-failed", "{}: {} bytes at {} are not there", slice.file->path(),
                            slice.length, slice.position);
     } catch (...) {
       shard_.log().error("replication-read-failed", "{}", describe(caughtException()));
     }
-    co_return false;
+    return false;
   }
 
   Shard& shard_;

@@ -311,12 +311,15 @@ Fetched Partition::fetch(const Fetch& request) {
   }
   Offset upTo = request.isolation == Isolation::readCommitted ? fetched.lastStableOffset : fetched.highWatermark;
   if (request.from >= upTo || (request.bytesMax == 0 && !request.firstBatchWhole)) return fetched;
-  Result<storage::LogSlice> slice = log_->read(request.from, request.bytesMax, upTo, request.firstBatchWhole);
+  Result<storage::LogSlice> slice =
+      log_->read(request.from, request.bytesMax, upTo, request.firstBatchWhole, request.disk);
   if (!slice) {
     const bool isBeingMended = slice.errorCode() == Error::corruptMessage && replicas_.size() > 1 && !isBeyondRepair_;
     fetched.error = isBeingMended ? Error::kafkaStorageError : slice.errorCode();
     return fetched;
   }
+  fetched.cold = std::move(slice->cold);
+  if (fetched.cold.file) return fetched;
   noteRead(request.from);
   bytesOut_.add(slice->length, shard_.now());
   if (request.isolation == Isolation::readCommitted && slice->file) fetched.aborted = abortedIn(*slice, upTo);

@@ -56,6 +56,7 @@ struct Fetch {
   LeaderEpoch lastFetchedEpoch = kNoLeaderEpoch;    // for divergence checks; -1: none
   std::string rack;                                 // the consumer's; empty: not told
   bool followerMayServe = false;                    // a consumer that may read from a replica near it (KIP-392)
+  storage::Disk disk = storage::Disk::await;
 };
 
 struct AbortedTransaction {
@@ -81,6 +82,9 @@ struct Fetched {
   LeaderEpoch leaderEpoch = kNoLeaderEpoch;  // ours; sent with NOT_LEADER_OR_FOLLOWER and FENCED_LEADER_EPOCH
   NodeId leader = kNoNode;
   NodeId readFrom = kNoNode;  // instead of bytes: a replica in the consumer's rack
+  storage::ColdRange cold;    // instead of bytes, with Disk::avoid: to be loaded before it is asked again
+
+  uint64_t cost() const { return length + cold.length; }  // against a request's limit
 
   // The consumer has to act: it hears of this at once, and each time.
   bool isUrgent() const { return error != Error::none || diverging.end.value() >= 0 || readFrom != kNoNode; }
@@ -196,7 +200,8 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   // What the follower hears of the partition, from the place that it named: an error, a divergence, bytes up to the log
   // end, or none of these. unknownLeaderEpoch: not yet, ask again when something has changed. `isNew`: the place was
   // not looked at before; if it lies in our log it counts from now on.
-  Followed follow(const FollowerId& who, const FollowPlace& place, bool isNew, uint32_t bytesMax, bool firstBatchWhole);
+  Followed follow(const FollowerId& who, const FollowPlace& place, bool isNew, uint32_t bytesMax, bool firstBatchWhole,
+                  storage::Disk disk);
   void report(const FollowerId& who, const DurableReport& report);
   void followerGone(const FollowerId& who);
   // Consumers were sent to a follower, so a new high watermark is worth an answer of its own.

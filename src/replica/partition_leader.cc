@@ -4,7 +4,7 @@
 namespace mq::replica {
 
 Followed Partition::follow(const FollowerId& who, const FollowPlace& place, bool isNew, uint32_t bytesMax,
-                           bool firstBatchWhole) {
+                           bool firstBatchWhole, storage::Disk disk) {
   Followed news{.id = id_, .leaderEpoch = leaderEpoch_};
   news.error = unserved(place.leaderEpoch);
   if (news.error != Error::none) return news;
@@ -34,7 +34,7 @@ Followed Partition::follow(const FollowerId& who, const FollowPlace& place, bool
     news.highWatermark = highWatermark_;
   }
   if (place.from >= log_->end() || (bytesMax == 0 && !firstBatchWhole)) return news;
-  Result<storage::LogSlice> slice = log_->read(place.from, bytesMax, log_->end(), firstBatchWhole);
+  Result<storage::LogSlice> slice = log_->read(place.from, bytesMax, log_->end(), firstBatchWhole, disk);
   if (!slice) {
     news.error = slice.errorCode();
     return news;
@@ -42,6 +42,7 @@ Followed Partition::follow(const FollowerId& who, const FollowPlace& place, bool
   news.file = std::move(slice->file);
   news.position = slice->position;
   news.length = slice->length;
+  news.cold = std::move(slice->cold);
   return news;
 }
 

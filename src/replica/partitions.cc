@@ -360,7 +360,8 @@ void Partitions::leave(const TopicIdPartition& id, std::set<uint64_t> Audience::
   if (left.waits.empty() && left.readers.empty() && left.followers.empty()) audiences_.erase(found);
 }
 
-std::vector<Reader::Found> Partitions::look(uint64_t token, const ReaderChanges& changes, uint64_t bytesMax) {
+std::vector<Reader::Found> Partitions::look(uint64_t token, const ReaderChanges& changes, uint64_t bytesMax,
+                                            storage::Disk disk) {
   Reader& reader = readers_[token];
   for (const TopicIdPartition& id : changes.served) reader.serveLast(id);
   for (const TopicIdPartition& id : changes.dropped) {
@@ -371,7 +372,8 @@ std::vector<Reader::Found> Partitions::look(uint64_t token, const ReaderChanges&
     reader.name(place);
     audiences_[place.id].readers.insert(token);
   }
-  return reader.look(bytesMax, [this](const TopicIdPartition& id, const Fetch& request) {
+  return reader.look(bytesMax, [&](const TopicIdPartition& id, Fetch& request) {
+    request.disk = disk;
     Partition* partition = find(id);
     return partition ? partition->fetch(request) : Fetched{.error = whyMissing(id).error};
   });

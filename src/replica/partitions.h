@@ -79,7 +79,8 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
     std::vector<TopicIdPartition> served;  // their bytes were sent, so they come last now
   };
   // What the reader should hear of since its last look. `bytesMax`: of all of them, as for Partition::fetch.
-  std::vector<Reader::Found> look(uint64_t token, const ReaderChanges& changes, uint64_t bytesMax);
+  std::vector<Reader::Found> look(uint64_t token, const ReaderChanges& changes, uint64_t bytesMax,
+                                  storage::Disk disk = storage::Disk::await);
   // Until bytesWanted more than the last look saw are readable, or as waitForData(). cancelWait() ends it too.
   kj::Promise<void> waitForNews(uint64_t token, uint64_t bytesWanted, Duration atMost);
   void endReader(uint64_t token);

@@ -85,8 +85,8 @@ std::vector<Reader::Found> Reader::look(uint64_t bytesMax, Fn fetch) {
     request.bytesMax = static_cast<uint32_t>(std::min<uint64_t>(request.bytesMax, bytesMax));
     request.firstBatchWhole = first;
     Fetched fetched = fetch(*at, request);
-    if (fetched.length > 0) first = false;
-    bytesMax -= std::min<uint64_t>(bytesMax, fetched.length);
+    if (fetched.cost() > 0) first = false;
+    bytesMax -= std::min<uint64_t>(bytesMax, fetched.cost());
     Offset end = request.isolation == Isolation::readCommitted ? fetched.lastStableOffset : fetched.highWatermark;
     bool hasAll = !fetched.isUrgent() && fetched.length == 0 && request.from >= end;
     if (hasAll) {

@@ -20,6 +20,7 @@
 #include "base/error.h"
 #include "base/types.h"
 #include "runtime/file.h"
+#include "storage/cold_range.h"
 
 namespace mq::replica {
 
@@ -66,7 +67,8 @@ struct Followed {
   FileRef file;  // the leader's side: whole batches [position, position + length) of it; null: none
   uint64_t position = 0;
   uint32_t length = 0;
-  MutableBytes bytes;  // the follower's side: the same bytes, in the answer's buffer
+  MutableBytes bytes;       // the follower's side: the same bytes, in the answer's buffer
+  storage::ColdRange cold;  // never sent: what the leader has to load first
 };
 
 struct FollowResponse {

@@ -78,7 +78,8 @@ void ServedFollower::take(const FollowRequest& request) {
     }
     kept.place = place;
     kept.isNew = true;
-    kept.isAwaited = false;
+    kept.isAwaited = kept.isCold = false;
+    kept.loads = 0;
     makeDue(place.id, kept);
     if (isFirst) home_->hear(place.id, *this);
   }
@@ -123,6 +124,7 @@ FollowResponse ServedFollower::look(uint32_t bytesMax) {
   for (auto next = due_.begin(); next != due_.end();) {
     const TopicIdPartition id = *next++;
     Kept& kept = places_.at(id);
+    if (kept.isCold && isLoading_) continue;
     Partition* partition = home_->partitionOf(id);
     if (partition == nullptr) {  // we may have it soon
       notDue(kept);
@@ -132,7 +134,8 @@ FollowResponse ServedFollower::look(uint32_t bytesMax) {
     if (throttle && heldFor_ == 0s) heldFor_ = throttle->delay(shard_.now());
     const bool isHeld = throttle && heldFor_ > 0s;
     Followed news = partition->follow(who_, kept.place, kept.isNew, isHeld ? 0 : std::min(left, kPartitionBytesMax),
-                                      isFirst && !isHeld);
+                                      isFirst && !isHeld,
+                                      kept.loads < storage::kLoadsMax ? storage::Disk::avoid : storage::Disk::await);
     if (news.error == Error::unknownLeaderEpoch) {
       notDue(kept);
       continue;
@@ -143,6 +146,8 @@ FollowResponse ServedFollower::look(uint32_t bytesMax) {
       continue;
     }
     kept.isNew = false;
+    kept.isCold = news.cold.file != nullptr;
+    if (kept.isCold && !isLoading_) load_ = load(id, std::move(news.cold)).eagerlyEvaluate(nullptr);
     if (news.length > 0) {
       isNews_ = true;
       isFirst = false;
@@ -157,11 +162,21 @@ FollowResponse ServedFollower::look(uint32_t bytesMax) {
       isNews_ |= partition->isReadElsewhere();
       isNews_ |= kept.toldStart.value() >= 0 && news.logStart != kept.toldStart;  // somebody may wait for that
     } else {
-      continue;  // there is more than fits, or its indexes are being looked at
+      continue;  // there is more than fits, or it is not in memory yet
     }
     response.partitions.push_back(std::move(news));
   }
   return response;
+}
+
+// One at a time and beside the answers: producers of the session's other partitions do not wait for the disk.
+Co<void> ServedFollower::load(TopicIdPartition id, storage::ColdRange range) {
+  isLoading_ = true;
+  const bool isLoaded = co_await storage::load(shard_, {std::move(range)});
+  isLoading_ = false;
+  if (auto kept = places_.find(id); kept != places_.end()) kept->second.loads += isLoaded ? 1 : storage::kLoadsMax;
+  isUrgent_ = true;
+  wake();
 }
 
 void ServedFollower::noteTold(const FollowResponse& response) {

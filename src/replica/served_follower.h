@@ -58,6 +58,8 @@ class ServedFollower final : public FollowerSession {
     bool isNew = true;       // not looked at with success
     bool isAwaited = false;  // the follower was told to move
     bool isDue = false;
+    bool isCold = false;  // at the last look
+    int loads = 0;        // for this place
     Due::iterator due;
     Offset toldHighWatermark{-1};
     Offset toldStart{-1};
@@ -69,6 +71,7 @@ class ServedFollower final : public FollowerSession {
   void notDue(Kept& kept);
   // What there is to say; isNews_ if some of it is worth an answer before the time is over.
   FollowResponse look(uint32_t bytesMax);
+  Co<void> load(TopicIdPartition id, storage::ColdRange range);
   void noteTold(const FollowResponse& response);
   kj::Promise<void> wait(Duration atMost);
   void wake();
@@ -84,8 +87,10 @@ class ServedFollower final : public FollowerSession {
   bool isNews_ = false;
   Duration heldFor_{0};   // by the throttle, at the last look
   bool isAsked_ = false;  // a follow() is being served
+  bool isLoading_ = false;
   Instant lastAsked_;
   kj::Own<kj::PromiseFulfiller<void>> waiting_;
+  kj::Promise<void> load_ = nullptr;
 };
 
 }  // namespace mq::replica

@@ -78,8 +78,9 @@ struct LogSlice {
   FileRef file;  // null: no bytes
   uint64_t position = 0;
   uint32_t length = 0;
-  Offset base;  // of the first batch: may be below the offset asked for
-  Offset end;   // behind the last record of the slice
+  Offset base;     // of the first batch: may be below the offset asked for
+  Offset end;      // behind the last record of the slice
+  ColdRange cold;  // with Disk::avoid, instead of bytes
 };
 
 struct TimestampedOffset {
@@ -165,7 +166,7 @@ class Log final : private Syncable {
   // batch even if it is larger. No bytes when from == min(upTo, end()), and when the segment's indexes must be looked
   // at or rebuilt first, after which observer.readable() is called. OFFSET_OUT_OF_RANGE below start() and above end();
   // CORRUPT_MESSAGE when `from` is in a batch that scrubbing found damaged.
-  Result<LogSlice> read(Offset from, uint32_t bytesMax, Offset upTo, bool atLeastOne);
+  Result<LogSlice> read(Offset from, uint32_t bytesMax, Offset upTo, bool atLeastOne, Disk disk = Disk::await);
   // Every aborted transaction that overlaps [first, end).
   Result<std::vector<AbortedTransaction>> abortedTransactions(Offset first, Offset end);
   // min(highWatermark, first offset of the oldest transaction that is open or whose marker is not below highWatermark).

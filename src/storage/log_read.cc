@@ -72,7 +72,7 @@ bool Log::indexesReady(Segment& segment) {
   return false;
 }
 
-Result<LogSlice> Log::read(Offset from, uint32_t bytesMax, Offset upTo, bool atLeastOne) {
+Result<LogSlice> Log::read(Offset from, uint32_t bytesMax, Offset upTo, bool atLeastOne, Disk disk) {
   if (auto failure = unusable(); failure && !closing_) return std::move(*failure);
   if (from < start_ || from > end_) {
     return failure(Error::offsetOutOfRange, "offset {} is not in [{}, {}] of {}", from, start_, end_, name_);
@@ -96,12 +96,14 @@ Result<LogSlice> Log::read(Offset from, uint32_t bytesMax, Offset upTo, bool atL
       auto found = segment.read({.offset = from,
                                  .upper = std::min(upper, segment.end()),
                                  .bytesMax = bytesMax,
-                                 .atLeastOneBatch = atLeastOne});
+                                 .atLeastOneBatch = atLeastOne},
+                                disk);
       if (!found) {
         suspect(from);
         return found.failure();
       }
       Slice& slice = *found;
+      if (slice.cold.file) return LogSlice{.base = from, .end = from, .cold = std::move(slice.cold)};
       if (slice.length == 0 && slice.firstBatchBytes == 0) continue;
       return LogSlice{.file = slice.length > 0 ? std::move(slice.file) : nullptr,
                       .position = slice.position,

@@ -1,6 +1,7 @@
 #include "storage/segment.h"
 
 #include <algorithm>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -17,6 +18,8 @@ namespace {
 
 constexpr uint64_t kReserveFrom = 1_MiB;       // smaller segments: not worth a call
 constexpr uint64_t kReserveBytesMax = 16_MiB;  // at a time
+constexpr uint64_t kLoadBytesMax = 8_MiB;      // on a guess, before the slice is known
+constexpr uint64_t kWalkBytes = 64_KiB;        // that the search for its ends reads beside it
 
 Failure brokenAt(const File& log, uint64_t position) {
   return failure(Error::corruptMessage, "{}: no batch begins at position {}, where one must", log.path(), position);
@@ -44,14 +47,13 @@ struct Found {
 // The one read algorithm, over any source of index entries: floorOffset(offset) is the last entry at or below an
 // offset, floorPosition(position) the last at or below a position.
 template <class FloorOffset, class FloorPosition>
-Result<Found> readSlice(const FileRef& log, const SegmentFacts& facts, const ReadWish& wish,
-                        std::optional<uint64_t> hint, FloorOffset floorOffset, FloorPosition floorPosition,
-                        bool* badIndex) {
+Result<Found> readSlice(const File& log, const SegmentFacts& facts, const ReadWish& wish, std::optional<uint64_t> hint,
+                        FloorOffset floorOffset, FloorPosition floorPosition, bool* badIndex) {
   Found found;
   Slice& slice = found.slice;
   slice.end = facts.end;
   Offset upper = std::min(wish.upper, facts.end);
-  HeaderWalk walk(*log, 0, facts.size);
+  HeaderWalk walk(log, 0, facts.size);
   if (hint)
     walk.moveTo(*hint);
   else if (!startAt(walk, floorOffset(wish.offset)))
@@ -63,10 +65,9 @@ Result<Found> readSlice(const FileRef& log, const SegmentFacts& facts, const Rea
     header = walk.current();
   }
   if (!header) {
-    if (walk.broken()) return brokenAt(*log, walk.position());
+    if (walk.broken()) return brokenAt(log, walk.position());
     return found;  // compaction took what there was
   }
-  slice.file = log;
   slice.position = walk.position();
   slice.base = header->baseOffset();
   slice.firstBatchBytes = header->sizeBytes();
@@ -103,7 +104,7 @@ Result<Found> readSlice(const FileRef& log, const SegmentFacts& facts, const Rea
     }
     slice.length = walk.position() - slice.position;
   }
-  if (slice.length == 0) return brokenAt(*log, walk.position());
+  if (slice.length == 0) return brokenAt(log, walk.position());
   header = walk.current();
   // Behind a damaged header nothing is known; what comes before it may be read.
   slice.end = header ? header->baseOffset() : walk.broken() ? found.endFrom : facts.end;
@@ -118,13 +119,14 @@ Result<Found> readSlice(const FileRef& log, const SegmentFacts& facts, const Rea
 Result<Slice> SegmentView::read(const ReadWish& wish) {
   FileEntries<OffsetIndexEntry> entries(offsetIndex_.get(), offsetEntries_, facts_.base);
   auto found = readSlice(
-      log_, facts_, wish, std::nullopt,
+      *log_, facts_, wish, std::nullopt,
       [&](Offset offset) { return entries.lastWhere([&](const auto& entry) { return entry.offset <= offset; }); },
       [&](uint64_t position) {
         return entries.lastWhere([&](const auto& entry) { return entry.position <= position; });
       },
       &badIndex_);
   if (!found) return found.failure();
+  if (found->slice.firstBatchBytes > 0) found->slice.file = log_;
   return found->slice;
 }
 
@@ -423,25 +425,39 @@ void Segment::synced(uint64_t size) {
 
 // --- reading
 
-Result<Slice> Segment::read(const ReadWish& wish) {
+Result<Slice> Segment::read(const ReadWish& wish, Disk disk) {
+  try {
+    return find(wish, indexesChecked_ ? disk : Disk::await);
+  } catch (ColdRange& cold) {
+    return Slice{.cold = std::move(cold)};
+  }
+}
+
+Result<Slice> Segment::find(const ReadWish& wish, Disk disk) {
   std::optional<uint64_t> hint;
   for (const Hint& known : hints_) {
     if (wish.offset >= known.first && wish.offset <= known.last) hint = known.position;
   }
   FileRef log = logFile();
+  const CachedFile cached(log, facts_.size, 0, std::min(wish.bytesMax, kLoadBytesMax) + kWalkBytes);
   FileRef index;  // opened when a look-up needs it
   auto lastWhere = [&](auto before) {
     if (index == nullptr) index = indexFile(offsetSlot_, kOffsetIndexSuffix, offsetIndex_.written());
-    return offsetIndex_.lastWhere(index.get(), before);
+    if (index == nullptr || disk == Disk::await) return offsetIndex_.lastWhere(index.get(), before);
+    const uint64_t bytes = offsetIndex_.written() * OffsetIndexEntry::kBytes;
+    const CachedFile cachedIndex(index, bytes, bytes, bytes);
+    return offsetIndex_.lastWhere(&cachedIndex, before);
   };
   bool badIndex = false;
   auto found = readSlice(
-      log, facts_, wish, hint,
+      disk == Disk::avoid ? cached : std::as_const(*log), facts_, wish, hint,
       [&](Offset offset) { return lastWhere([&](const auto& entry) { return entry.offset <= offset; }); },
       [&](uint64_t position) { return lastWhere([&](const auto& entry) { return entry.position <= position; }); },
       &badIndex);
   if (badIndex) forgetIndexes();
   if (!found) return found.failure();
+  if (disk == Disk::avoid) cached.probe(found->slice.position, found->slice.length);
+  if (found->slice.firstBatchBytes > 0) found->slice.file = std::move(log);
   if (found->slice.length > 0) {
     hints_[nextHint_] = {found->endFrom, found->slice.end, found->slice.position + found->slice.length};
     nextHint_ = (nextHint_ + 1) % hints_.size();

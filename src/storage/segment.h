@@ -22,6 +22,7 @@
 #include <string>
 
 #include "base/error.h"
+#include "storage/cold_range.h"
 #include "storage/file_cache.h"
 #include "storage/offset_index.h"
 #include "storage/segment_scan.h"
@@ -50,6 +51,7 @@ struct Slice {
   Offset base;                   // of the first batch: at or below the offset asked for, unless compaction left a gap
   Offset end;                    // every record in the slice is below, every one behind it in this segment at or above
   uint64_t firstBatchBytes = 0;  // size of the batch that holds the offset asked for, or the next one; 0: none in here
+  ColdRange cold;                // instead of all that
 };
 
 struct ReadWish {
@@ -133,8 +135,9 @@ class Segment {
 
   // --- reading
 
-  // Errors as SegmentView::read. Without checked indexes it walks from the first batch or from where a reader stopped.
-  Result<Slice> read(const ReadWish& wish);
+  // Errors as SegmentView::read. Without checked indexes it walks from the first batch or from where a reader stopped,
+  // and always waits for the disk.
+  Result<Slice> read(const ReadWish& wish, Disk disk = Disk::await);
   // Position of the first batch that reaches `offset` (holds it, or is the next one); size() if there is none.
   Result<uint64_t> positionOf(Offset offset);
   void forgetReaders() { hints_ = {}; }  // where they stopped was learned from headers that have been mended since
@@ -163,6 +166,7 @@ class Segment {
   void markDeleted();
 
  private:
+  Result<Slice> find(const ReadWish& wish, Disk disk);  // throws a ColdRange
   FileRef logFile();
   FileRef indexFile(FileCache::Slot& slot, std::string_view suffix, size_t written);
   void resumeIndexes();

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <set>
 #include <utility>
 
 #include "base/check.h"
@@ -25,11 +26,17 @@ struct SimDisk::Inode {
   uint64_t durableSize = 0;
   std::map<uint64_t, std::vector<uint8_t>> dirty;    // page number to what the platter has; cut at the durable size
   std::map<uint64_t, std::vector<uint8_t>> inDoubt;  // the same, after a sync that failed
+  std::set<uint64_t> cold;                           // pages that have left the cache
 
   // Of a directory.
   std::map<std::string, InodeRef> entries;
   std::map<std::string, InodeRef> durableEntries;
   std::vector<std::shared_ptr<Operation>> pending;
+
+  void evict(uint64_t end) {
+    for (uint64_t page = 0; page * kPageBytes < std::min<uint64_t>(end, content.size()); ++page)
+      if (!dirty.contains(page)) cold.insert(page);
+  }
 
   void remember(uint64_t page) {  // before it changes
     if (dirty.contains(page)) return;
@@ -95,11 +102,14 @@ class SimFile final : public File {
     if (offset >= content.size()) return 0;
     size_t count = std::min<size_t>(into.size(), content.size() - offset);
     std::copy_n(content.begin() + static_cast<ptrdiff_t>(offset), count, into.begin());
+    for (uint64_t page = offset / SimDisk::kPageBytes; count > 0 && page * SimDisk::kPageBytes < offset + count; ++page)
+      disk_.pagesRead_ += inode_->cold.erase(page);
     return count;
   }
 
   size_t readCached(uint64_t offset, MutableBytes into) const override {
-    if (disk_.random_.chance(1, 4)) into = into.first(disk_.random_.below(into.size() + 1));
+    if (auto page = inode_->cold.lower_bound(offset / SimDisk::kPageBytes); page != inode_->cold.end())
+      into = into.first(std::min<uint64_t>(into.size(), std::max(*page * SimDisk::kPageBytes, offset) - offset));
     return read(offset, into);
   }
 
@@ -143,6 +153,7 @@ class SimFile final : public File {
   }
 
   bool reserve(uint64_t) override { return !*frozen_; }
+  void evict(uint64_t end) override { inode_->evict(end); }
 
   uint64_t size() const override { return inode_->content.size(); }
 
@@ -163,6 +174,7 @@ class SimFile final : public File {
     for (uint64_t page = offset / SimDisk::kPageBytes; page <= (offset + bytes.size() - 1) / SimDisk::kPageBytes;
          ++page) {
       inode_->remember(page);
+      inode_->cold.erase(page);
     }
     std::ranges::copy(bytes, inode_->content.begin() + static_cast<ptrdiff_t>(offset));
   }
@@ -504,6 +516,11 @@ void SimDisk::loseUnsyncedData(Inode& file) {
   file.inDoubt.clear();
 }
 
+void SimDisk::dropCache() {
+  for (auto& [number, weak] : all_)
+    if (auto inode = weak.lock()) inode->evict(UINT64_MAX);
+}
+
 void SimDisk::loseUnsynced() {
   std::vector<InodeRef> inodes;
   for (auto& [number, weak] : all_) {
@@ -513,6 +530,7 @@ void SimDisk::loseUnsynced() {
   for (auto& inode : inodes) {
     if (!inode->directory) {
       loseUnsyncedData(*inode);
+      inode->evict(UINT64_MAX);
       continue;
     }
     size_t kept = inode->pending.empty() ? 0 : random_.below(inode->pending.size() + 1);

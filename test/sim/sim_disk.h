@@ -53,7 +53,9 @@ class SimDisk {
   void setClock(std::function<WallMs()> clock) { clock_ = std::move(clock); }  // for DirectoryEntry::modified
   uint64_t used() const { return used_; }
   void loseUnsynced();
-  void wipe();  // an empty disk in its place; no process may run
+  void dropCache();                                  // what is synced has to be read from the disk again
+  uint64_t pagesRead() const { return pagesRead_; }  // that were not in the cache
+  void wipe();                                       // an empty disk in its place; no process may run
   // Changes what is stored, behind everybody's back. False: no such byte.
   bool flipBit(const std::string& path, uint64_t offset, unsigned bit);
   // How often a process that had crashed tried to change something: destructors must not.
@@ -91,6 +93,7 @@ class SimDisk {
   uint64_t capacity_ = UINT64_MAX;
   uint64_t used_ = 0;  // by files with a name or a handle, as processes see them
   uint64_t changesAfterCrash_ = 0;
+  uint64_t pagesRead_ = 0;
   uint64_t operations_ = 0;
   uint64_t inodes_ = 0;
   std::map<uint64_t, std::weak_ptr<Inode>> all_;  // by number, so that chance falls the same way each time

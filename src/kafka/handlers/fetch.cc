@@ -54,6 +54,9 @@ struct Plan {
   FetchSessionUse session;
   std::map<uint64_t, size_t> placeOf;  // of a session's entry, by number, in items
   bool fullAnswer = true;              // lists every partition, changed or not
+  int loads = 0;                       // of what was not in memory
+
+  storage::Disk disk() const { return loads < storage::kLoadsMax ? storage::Disk::avoid : storage::Disk::await; }
 };
 
 // What one shard is asked about: its items, by place.
@@ -79,7 +82,8 @@ replica::Fetch fetchOf(const FetchWish& asked, const Plan& plan) {
           .currentLeaderEpoch = asked.currentLeaderEpoch,
           .lastFetchedEpoch = asked.lastFetchedEpoch,
           .rack = plan.rack,
-          .followerMayServe = plan.version >= kFollowersFrom};
+          .followerMayServe = plan.version >= kFollowersFrom,
+          .disk = plan.disk()};
 }
 
 // Runs on the owner of the partitions.
@@ -98,9 +102,9 @@ std::vector<replica::Fetched> look(replica::Partitions& partitions, const std::v
     fetch.bytesMax = static_cast<uint32_t>(std::min<uint64_t>(fetch.bytesMax, bytesMax));
     fetch.firstBatchWhole = first;
     found.push_back(partition->fetch(fetch));
-    uint64_t length = found.back().length;
-    if (length > 0) first = false;
-    bytesMax -= std::min(bytesMax, length);
+    const uint64_t cost = found.back().cost();
+    if (cost > 0) first = false;
+    bytesMax -= std::min(bytesMax, cost);
   }
   return found;
 }
@@ -218,9 +222,8 @@ Co<void> lookForNews(Server& server, Plan& plan) {
   std::vector<std::pair<uint32_t, kj::Promise<Found>>> asked;
   for (uint32_t shard : session.owners) {
     replica::Partitions& partitions = server.partitionsOf(shard);
-    auto look = [&partitions, token = session.token, changes = std::move(changes[shard]), bytesMax = plan.bytesMax] {
-      return partitions.look(token, changes, bytesMax);
-    };
+    auto look = [&partitions, token = session.token, changes = std::move(changes[shard]), bytesMax = plan.bytesMax,
+                 disk = plan.disk()] { return partitions.look(token, changes, bytesMax, disk); };
     asked.emplace_back(shard, shard == here ? kj::Promise<Found>(look()) : server.shard().call(shard, std::move(look)));
   }
   // Another owner goes first each time, as what it found is kept when there is more than fits.
@@ -251,6 +254,13 @@ uint64_t bytesFound(const Plan& plan) {
   uint64_t bytes = 0;
   for (const Item& item : plan.items) bytes += item.found.length;
   return bytes;
+}
+
+std::vector<storage::ColdRange> takeCold(Plan& plan) {
+  std::vector<storage::ColdRange> ranges;
+  for (Item& item : plan.items)
+    if (item.found.cold.file) ranges.push_back(std::exchange(item.found.cold, {}));
+  return ranges;
 }
 
 // Something that the client should hear of without waiting.
@@ -554,6 +564,13 @@ Co<Response> serveFetch(Request& request, Plan plan, Duration wait) {
       co_await lookEverywhere(server, plan);
     }
     uint64_t bytes = bytesFound(plan);
+    // Whatever max_wait says: it is about records that do not exist yet. Where there is enough without them, the next
+    // request finds them.
+    if (auto cold = takeCold(plan); !cold.empty()) {
+      const bool isLoaded = co_await storage::load(server.shard(), std::move(cold));
+      plan.loads += isLoaded ? 1 : storage::kLoadsMax;
+      if (!isLoaded || bytes == 0 || bytes < plan.bytesMin) continue;
+    }
     bool isEmpty = plan.session ? plan.session->size() == 0 : plan.items.empty();
     if (bytes >= plan.bytesMin || isEmpty || isUrgent(plan) || request.session.isLeaving) break;
     Duration left = deadline - server.shard().now();

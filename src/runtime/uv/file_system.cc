@@ -20,8 +20,8 @@ namespace mq {
 namespace {
 
 // Fresh page-cache pages cost 0.2 CPU s per GB in writes of 64-256 KiB, and up to 1.6 in writes of 1 MiB, where the
-// kernel looks hard for large folios.
-constexpr size_t kWriteBytesMax = 256 * 1024;
+// kernel looks hard for large folios. So a write ends at the second multiple of this, at the latest.
+constexpr size_t kFolioBytes = 256 * 1024;
 constexpr size_t kPiecesMax = 64;
 
 // Reserving may have to read the file system's bitmaps, behind all that is being written back, and its caller is a
@@ -80,8 +80,10 @@ class RealFile final : public File {
       ssize_t count = ::preadv2(descriptor_.get(), &rest, 1, static_cast<off_t>(offset + done), RWF_NOWAIT);
       if (count > 0) {
         done += static_cast<size_t>(count);
-      } else if (count == 0 || errno != EINTR) {
-        break;  // the end, not in memory, or a file system that cannot say: read() tells
+      } else if (count == 0 || errno == EAGAIN) {
+        break;
+      } else if (errno != EINTR) {
+        return read(offset, into);  // a file system that cannot say, or an error to be told
       }
     }
     return done;
@@ -92,8 +94,10 @@ class RealFile final : public File {
     for (;;) {
       iovec vectors[kPiecesMax];
       size_t count = 0, bytes = 0;
-      for (size_t p = piece, skip = within; p < pieces.size() && count < kPiecesMax && bytes < kWriteBytesMax; ++p) {
-        size_t length = std::min(pieces[p].size() - skip, kWriteBytesMax - bytes);
+      // Cuts fall between folios, and a batch of the usual size needs none.
+      const size_t bytesMax = 2 * kFolioBytes - offset % kFolioBytes;
+      for (size_t p = piece, skip = within; p < pieces.size() && count < kPiecesMax && bytes < bytesMax; ++p) {
+        size_t length = std::min(pieces[p].size() - skip, bytesMax - bytes);
         if (length > 0) vectors[count++] = {const_cast<uint8_t*>(pieces[p].data()) + skip, length};
         bytes += length;
         skip = 0;

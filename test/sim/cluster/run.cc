@@ -425,6 +425,7 @@ class Cluster {
     auto faults = [&]() -> Co<void> {
       for (uint64_t count = random_.between(1, 8); count > 0; --count) {
         co_await world_.sleep(Duration(std::chrono::milliseconds(random_.between(100, 4000))));
+        if (random_.chance(1, 2)) anyBroker().node.disk().dropCache();
         if (!isAlone()) {
           // Who was struck while it started, or gave up.
           for (auto& broker : brokers_)
