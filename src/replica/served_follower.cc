@@ -94,7 +94,7 @@ void ServedFollower::moved(const TopicIdPartition& id, bool isUrgent) {
 }
 
 void ServedFollower::report(const std::vector<DurableReport>& reports) {
-  if (home_ == nullptr || !wasRecognised_) return;
+  if (home_ == nullptr) return;
   for (const DurableReport& report : reports) {
     if (report.durable.value() < 0) {
       isUrgent_ = isNews_ = true;
@@ -204,7 +204,9 @@ kj::Promise<FollowResponse> ServedFollower::follow(FollowRequest request) {
 Co<FollowResponse> ServedFollower::serve(FollowRequest request) {
   const Instant deadline = shard_.now() + std::clamp<Duration>(request.atMost, Duration::zero(), kWaitMax);
   const uint32_t bytesMax = std::clamp<uint32_t>(request.bytesMax, 1, kBytesMax);
-  bool isTaken = false;
+  isNews_ = false;
+  // Also while the node is not recognised: no place counts before a look, and reports that come meanwhile need them.
+  if (home_ != nullptr) take(request);
   for (;;) {
     if (home_ == nullptr) {
       throw kj::Exception(kj::Exception::Type::DISCONNECTED, __FILE__, __LINE__, kj::str(ended_.c_str()));
@@ -216,12 +218,9 @@ Co<FollowResponse> ServedFollower::serve(FollowRequest request) {
         home_->recognised(*this);
         continue;
       }
+      isUrgent_ = false;
       if (left <= Duration::zero()) end("the metadata does not know the node in this incarnation");
     } else {
-      if (!std::exchange(isTaken, true)) {
-        isNews_ = false;
-        take(request);
-      }
       FollowResponse response = look(bytesMax);
       if (isNews_ || left <= Duration::zero()) {
         noteTold(response);

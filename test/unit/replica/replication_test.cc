@@ -267,6 +267,26 @@ TEST_CASE("A session of a life that the metadata does not know waits for it, and
   });
 }
 
+TEST_CASE("What a session reports before the metadata knows its life counts from then on") {
+  withReplicas(2, [](ReplicaWorld& w) -> Co<void> {
+    w.isolate(2);
+    Sent sent = w.produce(1, 5);
+    co_await w.sleep(100ms);
+    w.node(2).incarnation = Uuid::fromHalves(9, 9);
+    auto session = w.node(1).partitions->serveFollower({NodeId(2), w.node(2).incarnation});
+    const LeaderEpoch epoch(1);
+    const FollowPlace place{
+        .id = kPartition, .leaderEpoch = epoch, .from = Offset(5), .lastEpoch = epoch, .durable = Offset(0)};
+    auto asked = session->follow({.places = {place}, .bytesMax = 1000, .atMost = 1s});
+    session->report({{kPartition, epoch, Offset(5)}});
+    co_await w.sleep(100ms);
+    CHECK_FALSE(sent.isDone());
+    w.registerBroker(2);
+    co_await asked;
+    CHECK(sent.error() == Error::none);
+  });
+}
+
 TEST_CASE("min.insync.replicas: with fewer in sync the high watermark stands still and acks=all is refused") {
   withReplicas(3, [](ReplicaWorld& w) -> Co<void> {
     w.isolate(1);
