@@ -34,7 +34,7 @@ kj::Promise<void> Registration::begin() {
         break;
       }
       const Failure& why = answer.failure();
-      if (isFinal(why.error) || !self.interval_)
+      if (isFinal(why.error) || (!self.interval_ && why.error != Error::requestTimedOut))
         kj::throwFatalException(KJ_EXCEPTION(FAILED, "broker registration refused", why.message.c_str()));
       if (self.shard_.now() >= tellAt) {
         self.shard_.log().warning("not-registered-yet", "{}", why.message);

@@ -136,7 +136,7 @@ class Controller::Impl final : public StateMachine {
     std::string why;
     while (true) {
       checkOpen();
-      Result<Answered> answer = isLeading_ ? co_await perform(request) : co_await askLeader(request, end);
+      Result<Answered> answer = isLeading_ ? co_await performBy(request, end) : co_await askLeader(request, end);
       if (answer && !co_await isReached(answer->offset, end))
         co_return failure(Error::requestTimedOut, "done, but this node has not heard of it yet");
       if (answer || answer.errorCode() != Error::notController) co_return answer;
@@ -500,6 +500,14 @@ class Controller::Impl final : public StateMachine {
     ++performing_;
     KJ_DEFER(if (--performing_ == 0 && idle_) idle_->fulfill());
     co_return co_await std::visit([this](const auto& one) { return performOne(one); }, request);
+  }
+
+  // A leader whose disk stands still stays one as long as the others answer.
+  kj::Promise<Result<Answered>> performBy(const Request& request, Instant end) {
+    auto late = shard_.after(std::max<Duration>(end - shard_.now(), kRetryEvery)).then([]() -> Result<Answered> {
+      return failure(Error::requestTimedOut, "the metadata log has not committed it in time; it may still be done");
+    });
+    return perform(request).exclusiveJoin(kj::mv(late));
   }
 
   kj::Promise<Result<Answered>> performOne(const CreateTopicsRequest& r) { return plan(&Planner::createTopics, r); }

@@ -35,6 +35,8 @@
 
 namespace mq::controller {
 
+inline constexpr Duration kAskWithin = 15s;
+
 struct ControllerOptions {
   NodeId node{0};
   std::string directory;   // of the metadata log: <data>/metadata
@@ -68,7 +70,7 @@ class Controller {
   kj::Promise<kj::Exception> failed();
 
   // Answered by whoever leads. Refused: requestTimedOut when none did within the limit, or when the outcome is open.
-  kj::Promise<Result<Answered>> ask(Request request, Duration limit = 15s);
+  kj::Promise<Result<Answered>> ask(Request request, Duration limit = kAskWithin);
 
   // --- for peers
   kj::Promise<Result<Answered>> askHere(Request request);  // notController: this node does not lead
@@ -96,7 +98,10 @@ class ControllerClient {
  public:
   ControllerClient(Shard& shard, Controller& controller) : shard_(shard), controller_(controller) {}
 
-  kj::Promise<Result<Answered>> ask(Request request, Duration limit = 15s);
+  // The same with the timeoutMs of a client's request, held to what is sensible. 0 or less: the usual limit.
+  ControllerClient within(int32_t timeoutMs) const;
+
+  kj::Promise<Result<Answered>> ask(Request request);
 
   kj::Promise<std::vector<Event>> events();
 
@@ -116,6 +121,7 @@ class ControllerClient {
  private:
   Shard& shard_;
   Controller& controller_;
+  Duration limit_ = kAskWithin;
 };
 
 }  // namespace mq::controller

@@ -25,8 +25,14 @@ kj::Promise<Result<Expected>> resulting(kj::Promise<Result<Answered>> answer) {
 
 }  // namespace
 
-kj::Promise<Result<Answered>> ControllerClient::ask(Request request, Duration limit) {
-  return shard_.call(0, [&there = controller_, request = std::move(request), limit]() mutable {
+ControllerClient ControllerClient::within(int32_t timeoutMs) const {
+  ControllerClient limited = *this;
+  if (timeoutMs > 0) limited.limit_ = std::clamp<Duration>(timeoutMs * 1ms, 1s, 300s);
+  return limited;
+}
+
+kj::Promise<Result<Answered>> ControllerClient::ask(Request request) {
+  return shard_.call(0, [&there = controller_, request = std::move(request), limit = limit_]() mutable {
     return there.ask(std::move(request), limit);
   });
 }

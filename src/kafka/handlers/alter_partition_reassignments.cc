@@ -20,7 +20,7 @@ Co<wire::AlterPartitionReassignmentsResponse> alterPartitionReassignments(
       for (int32_t node : *partition.replicas) into.replicas->push_back(NodeId(node));
     }
   }
-  auto answered = co_await request.server.controller().ask(std::move(wish));
+  auto answered = co_await request.server.controller().within(asked.timeoutMs).ask(std::move(wish));
   wire::AlterPartitionReassignmentsResponse response;
   response.allowReplicationFactorChange = asked.allowReplicationFactorChange;
   response.errorCode = answered.errorCode();

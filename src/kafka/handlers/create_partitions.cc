@@ -30,7 +30,7 @@ Co<wire::CreatePartitionsResponse> createPartitions(Request& request, wire::Crea
       for (int32_t broker : assignment.brokerIds) replicas.push_back(NodeId(broker));
     }
   }
-  auto created = co_await request.server.controller().createPartitions(std::move(wish));
+  auto created = co_await request.server.controller().within(asked.timeoutMs).createPartitions(std::move(wish));
   if (!asked.validateOnly) co_await request.server.whenOpened();
 
   for (const auto& topic : created.topics) {

@@ -39,7 +39,7 @@ void describe(Server& server, const controller::CreatedTopic& created,
 Co<wire::CreateTopicsResponse> createTopics(Request& request, wire::CreateTopicsRequest asked) {
   controller::CreateTopicsRequest wish{.validateOnly = asked.validateOnly};
   for (auto& topic : asked.topics) wish.topics.push_back(wanted(std::move(topic)));
-  auto created = co_await request.server.controller().createTopics(std::move(wish));
+  auto created = co_await request.server.controller().within(asked.timeoutMs).createTopics(std::move(wish));
   if (!asked.validateOnly) co_await request.server.whenOpened();
 
   wire::CreateTopicsResponse response;

@@ -42,7 +42,7 @@ Co<wire::DeleteTopicsResponse> deleteTopics(Request& request, wire::DeleteTopics
     }
     wish.topics.push_back({.name = topic.name.value_or(""), .id = topic.topicId});
   }
-  auto deleted = co_await request.server.controller().deleteTopics(std::move(wish));
+  auto deleted = co_await request.server.controller().within(asked.timeoutMs).deleteTopics(std::move(wish));
   for (const auto& topic : deleted.topics) {
     auto& into = response.responses.emplace_back();
     into.name = topic.name;

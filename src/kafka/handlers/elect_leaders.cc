@@ -26,7 +26,7 @@ Co<wire::ElectLeadersResponse> electLeaders(Request& request, wire::ElectLeaders
       for (int32_t partition : topic.partitions) wish.partitions.push_back({topic.topic, partition});
   }
   std::vector<TopicPartition> partitions = wish.partitions;
-  auto answered = co_await request.server.controller().ask(std::move(wish));
+  auto answered = co_await request.server.controller().within(asked.timeoutMs).ask(std::move(wish));
   if (!answered && request.version >= kErrorFrom) response.errorCode = answered.failure().error;
   auto results = resultsOf<controller::ElectLeadersResponse>(std::move(answered), std::move(partitions));
   forEachTopic(results, [&](const std::string& topic, auto of) {

@@ -43,7 +43,7 @@ Co<wire::ListPartitionReassignmentsResponse> listPartitionReassignments(Request&
   wire::ListPartitionReassignmentsResponse response;
   response.errorMessage.reset();
   // A read of the quorum: what was answered to anybody before, here or at another node, is in our image afterwards.
-  auto current = co_await server.controller().ask(controller::DescribeQuorumRequest());
+  auto current = co_await server.controller().within(asked.timeoutMs).ask(controller::DescribeQuorumRequest());
   if (!current) {
     response.errorCode = current.failure().error;
     response.errorMessage = messageOf(current);

@@ -32,7 +32,7 @@ Co<wire::UpdateFeaturesResponse> updateFeatures(Request& request, wire::UpdateFe
     wish.features.push_back({std::move(update.feature), update.maxVersionLevel, kind});
   }
   if (response.errorCode == Error::none && !wish.features.empty()) {
-    auto updated = co_await request.server.controller().updateFeatures(std::move(wish));
+    auto updated = co_await request.server.controller().within(asked.timeoutMs).updateFeatures(std::move(wish));
     if (!updated) fail(updated.failure());
   }
   if (request.version <= 1) {
