@@ -121,9 +121,10 @@ std::optional<Instant> Neighbours::refusedAt(NodeId node) const {
 
 void Neighbours::changed(NodeId node) {
   const peer::Link* link = links_.control(node);
+  if (link != nullptr && link->isUp() && controller_ != nullptr) controller_->peerReached();
   if (link == nullptr || !link->wasRefused()) return;
   refused_[node] = first_.now();
-  if (controller_ != nullptr) controller_->peersChanged();
+  if (controller_ != nullptr) controller_->peerDied();
 }
 
 }  // namespace mq::broker

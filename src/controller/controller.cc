@@ -184,9 +184,15 @@ class Controller::Impl final : public StateMachine {
     if (leader() != before) wake();
   }
 
-  void peersChanged() {
+  void peerDied() {
     if (isLeading_) tasks_.add(fenceGone());
     if (driver_ && !isStopping_ && peers_->refusedAt(leader())) driver_->leaderGone();
+  }
+
+  // If nobody has led or campaigned since our start, perhaps all were down.
+  void peerReached() {
+    if (driver_ && !isStopping_ && !isPublishing_ && leader() == kNoNode && driver_->core().term() == startTerm_)
+      driver_->leaderGone();
   }
 
   NodeId leader() const { return driver_ ? driver_->core().leader() : kNoNode; }
@@ -301,6 +307,7 @@ class Controller::Impl final : public StateMachine {
           if (peers_) peers_->send(message);
         },
         std::move(options));
+    startTerm_ = driver_->core().term();
     tasks_.add(driver_->failed().then([this](kj::Exception&& reason) { fail(kj::mv(reason)); }));
   }
 
@@ -696,6 +703,7 @@ class Controller::Impl final : public StateMachine {
   ImageRef committed_;         // and applied
   ImageRef decided_;           // leading: with what is on its way
   std::deque<Decided> queue_;  // leading: that, by index
+  int64_t startTerm_ = 0;
   bool isPublishing_ = false, isStopping_ = false;
   bool isLeading_ = false;   // and has taken up its office
   int64_t leadsIn_ = 0;      // term; 0: does not lead
@@ -727,7 +735,8 @@ kj::Promise<Result<Answered>> Controller::askHere(Request request) { return impl
 NodeStatus Controller::status() const { return impl_->status(); }
 NodeStatus Controller::join(const JoinRequest& request) { return impl_->join(request); }
 void Controller::receive(raft::Message message) { impl_->receive(std::move(message)); }
-void Controller::peersChanged() { impl_->peersChanged(); }
+void Controller::peerReached() { impl_->peerReached(); }
+void Controller::peerDied() { impl_->peerDied(); }
 NodeId Controller::leader() const { return impl_->leader(); }
 const ImageRef& Controller::image() const { return impl_->committed(); }
 std::vector<Event> Controller::events() const { return impl_->publisher().events(); }

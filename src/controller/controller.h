@@ -77,7 +77,8 @@ class Controller {
   NodeStatus status() const;
   NodeStatus join(const JoinRequest& request);
   void receive(raft::Message message);
-  void peersChanged();  // one came, went, or is dead
+  void peerDied();  // its process has ended: Peers::refusedAt
+  void peerReached();
 
   NodeId leader() const;                    // kNoNode: not known
   const metadata::ImageRef& image() const;  // the committed one; for shard 0 the same as its feed's

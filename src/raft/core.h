@@ -62,7 +62,8 @@ class Core {
   // --- what happens
   void tick(Instant now);
   void step(Message message);
-  // The leader's process is known to have ended: its time-out is not waited for. A mistake costs a pre-vote.
+  // The leader's process has ended, or none is to be expected: the time-out is not waited for. A mistake costs a
+  // pre-vote.
   void leaderGone();
   // The entry's position: it is committed when an entry with this index and term is applied, lost when one with
   // another term is. Refused: not the leader, handing over, too large, too much uncommitted.

@@ -11,7 +11,7 @@ void Core::setElectionTimer() {
 
 // All hear of it at about the same moment, so they ask in the order of their ids and do not split the vote.
 void Core::leaderGone() {
-  if (state_ != State::follower || leader_.id == kNoNode) return;
+  if (state_ != State::follower) return;
   Duration wait = options_.heartbeat / 2;
   for (const Member& member : members_.latest().members)
     if (member.isVoter && member.replica.id < self_.id && member.replica != leader_) wait += options_.heartbeat;
