@@ -26,6 +26,13 @@ FAULTS = {
     "high watermark: written counts as durable": (FOLLOWERS, "std::min(durable.end, position);", "position;"),
     "high watermark: it moves below min.insync.replicas": (PARTITION, " || followers_.inSync().size() < inSyncNeeded()", ""),
     "ISR: who has not caught up comes in": (LEADER, "std::max(highWatermark_, epochStart_)", "log_->start()"),
+    "ISR: a candidate that has to wait is forgotten": (LEADER, " || followers_.someoneMayEnter(wantedOfFollowers()));", ");"),
+    "ISR: a leader that comes back watches nobody": (
+        "src/replica/in_sync.cc", "(partition == nullptr) {", "(partition == nullptr || !partition->isLeader()) {"),
+    "ISR: what an unrecognised session reports is lost": (
+        "src/replica/served_follower.cc", "nullptr) return;\n  for (const DurableReport", "nullptr || !wasRecognised_) return;\n  for (const DurableReport"),
+    "cold: followers that are read give up their pages": (FOLLOWER, "shard_.now() >= cachedUntil_ && ", ""),
+    "cold: the middle of a slice is not looked at": ("src/storage/segment.cc", "if (disk == Disk::avoid) cached.probe(", "if (false) cached.probe("),
     "ISR: a wiped replica stays": ("src/controller/planner_brokers.cc", "bool lacks = isMoved_ || (", "bool lacks = ("),
     "ISR: a replica that was killed unsynced stays": ("src/controller/planner_brokers.cc", " || (mayLack_ && !rules.isSynced)", ""),
     "election: any replica may lead": (ELECTIONS, "if (rules.unclean) {", "{"),

@@ -129,7 +129,9 @@ constexpr const char* kMarks[] = {"acknowledged",
                                   "replica-withdrawn",
                                   "reassigned",
                                   "reassignment-cancelled",
-                                  "sent-to-rack"};
+                                  "sent-to-rack",
+                                  "quiet",
+                                  "cold-pages"};
 
 int suite() {
   std::map<std::string, uint64_t> sum;

@@ -99,7 +99,7 @@ Co<void> createLooseTopic(Workload& w) {
 Co<void> produceLooselyUntilStopped(Workload& w) {
   ClusterClient client(w.shard, w.brokers);
   record::Workspace workspace;
-  for (int32_t number = 0; !w.stopping; ++number) {
+  for (int32_t number = 0; !w.stopping && !w.isQuiet; ++number) {
     record::BatchBuilder builder({});
     builder.add({.timestamp = w.shard.wallNow(), .value = asBytes(std::to_string(number))});
     const Buffer batch = builder.build(workspace);

@@ -88,6 +88,7 @@ class Cluster {
       draw("replica.fetch.wait.max.ms", isLarge() ? 500 : 10, 1000);
       draw("replica.fetch.backoff.ms", 10, 1000);
       if (random_.chance(1, 2)) draw("replica.fetch.response.max.bytes", 1024, 100'000);
+      if (random_.chance(1, 2)) set("auto.leader.rebalance.enable", "false");  // a new epoch hides what is stuck
       draw("leader.imbalance.check.interval.seconds", 1, 60);
       draw("shutdown.timeout.ms", 3000, 30'000);
       if (random_.chance(1, 2)) draw("leader.hot.bytes.per.second", 1, 10'000);
@@ -425,6 +426,10 @@ class Cluster {
     auto faults = [&]() -> Co<void> {
       for (uint64_t count = random_.between(1, 8); count > 0; --count) {
         co_await world_.sleep(Duration(std::chrono::milliseconds(random_.between(100, 4000))));
+        if (!isAlone() && count <= 2 && random_.chance(1, 3)) {
+          ++marks["quiet"];
+          workload_->isQuiet = true;
+        }
         if (random_.chance(1, 2)) anyBroker().node.disk().dropCache();
         if (!isAlone()) {
           // Who was struck while it started, or gave up.
@@ -453,6 +458,7 @@ class Cluster {
     co_await ensureServing();
     co_await clientsEnded.addBranch().exclusiveJoin(watch());
     for (auto& broker : brokers_) {
+      marks["cold-pages"] += broker->node.disk().pagesRead();
       KJ_REQUIRE(broker->node.disk().changesAfterCrash() == 0, "a process changed the disk after it had died",
                  broker->node.disk().changesAfterCrash());
     }

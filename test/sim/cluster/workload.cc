@@ -54,7 +54,7 @@ class Producer {
   Co<void> run() {
     while (!w_.stopping) {
       auto topics = w_.history.livingTopics();
-      if (topics.empty()) {
+      if (topics.empty() || w_.isQuiet) {
         co_await w_.shard.after(100ms);
         continue;
       }

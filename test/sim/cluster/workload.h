@@ -21,6 +21,7 @@ struct Workload {
   History& history;
   Prng random;  // each actor forks its own
   bool stopping = false;
+  bool isQuiet = false;      // no new records: nothing but the cluster itself stirs a partition that got stuck
   int partitions = 2;        // of each topic
   int16_t replicas = 1;      // of each partition
   bool singles = false;      // some topics have one replica nevertheless
