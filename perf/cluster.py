@@ -4,6 +4,7 @@
     cluster.py failover     3,000 partitions: idle cost; kill -9 of a broker that leads 1,000; kill -9 of all
     cluster.py gaps         6 partitions: the longest wait for an acknowledgement in a rolling restart; loss of the controller
     cluster.py catchup --loadgen FILE                  an empty replica is filled beside 1,000 records a second
+    cluster.py replay --loadgen FILE                   a consumer reads from the disk beside 1,000 records a second
     cluster.py soak --loadgen FILE --power DIR         full load with disk stalls and pauses: is anybody fenced?
 
 Times are of a client that asks again after 10 ms; a library adds its own back-off. Rounds are printed one by one.
@@ -121,6 +122,11 @@ def loadgen(options, cluster, words):
     return json.loads(done.stdout)
 
 
+def ack_p99(options, cluster):
+    """Milliseconds, at 1,000 records a second."""
+    return loadgen(options, cluster, "latency --topic t --rate 1000 --linger-ms 0 --warmup 1 --seconds 5")["ack_p99_us"] / 1000
+
+
 def catchup(options):
     with Quorum(3) as cluster:
         cluster.create("t", partitions=6)
@@ -129,7 +135,7 @@ def catchup(options):
         move("1,2", "--wait", "600")
         loadgen(options, cluster, "rawproduce --topic big --max-mb 3000 --seconds 120")
         copied = lambda: sum(path.stat().st_size for path in cluster[3].data.glob("big-*/*.log"))
-        latency = lambda: loadgen(options, cluster, "latency --topic t --rate 1000 --linger-ms 0 --warmup 1 --seconds 5")["ack_p99_us"] / 1000
+        latency = lambda: ack_p99(options, cluster)
 
         def speed(meanwhile):
             before, began, outcome = copied(), time.monotonic(), meanwhile()
@@ -145,6 +151,20 @@ def catchup(options):
             print(f"{percent} %: {shared:.0f} MB/s beside the producer, whose p99 is {beside:.1f} ms, {beside / usual:.2f} of {usual:.1f} ms; "
                   f"the rest alone at {alone:.0f} MB/s", flush=True)
             move("1,2", "--wait", "600")
+
+
+def replay(options):
+    with Quorum(3) as cluster:
+        cluster.create("t", partitions=6, durability="page-cache")  # waits for the loops alone, not for the disk
+        cluster.create("big", partitions=6, replicas=1, compression_type="producer")
+        loadgen(options, cluster, "rawproduce --topic big --max-mb 6000 --seconds 120")
+        for _ in range(5):
+            for segment in (path for node in cluster.nodes.values() for path in node.data.glob("big-*/*")):
+                with segment.open() as file:
+                    os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+            usual = ack_p99(options, cluster)
+            reading = POOL.submit(loadgen, options, cluster, "rawconsume --topic big --max-mb 6000 --seconds 120")
+            print(f"p99 {ack_p99(options, cluster):.1f} ms (usually {usual:.1f}) beside {reading.result()['mb_s']:.0f} MB/s", flush=True)
 
 
 def soak(options):
@@ -174,7 +194,7 @@ def soak(options):
 
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("what", choices=["failover", "gaps", "catchup", "soak"])
+    parser.add_argument("what", choices=["failover", "gaps", "catchup", "replay", "soak"])
     parser.add_argument("--loadgen", help="the load generator of the benchmark")
     parser.add_argument("--power", help="a directory with powerloss.so and powerloss")
     parser.add_argument("--seconds", type=int, default=3600)

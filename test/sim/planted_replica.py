@@ -31,7 +31,9 @@ FAULTS = {
         "src/replica/in_sync.cc", "(partition == nullptr) {", "(partition == nullptr || !partition->isLeader()) {"),
     "ISR: what an unrecognised session reports is lost": (
         "src/replica/served_follower.cc", "nullptr) return;\n  for (const DurableReport", "nullptr || !wasRecognised_) return;\n  for (const DurableReport"),
-    "cold: followers that are read give up their pages": (FOLLOWER, "shard_.now() >= cachedUntil_ && ", ""),
+    "cold: a backlog stays in memory": (FOLLOWER, ".isCold = isCold", ".isCold = isCold && false"),
+    "ISR: a fenced leader proposes": ("src/replica/in_sync.cc", " || self->fenced", ""),
+    "ISR: a refusal that is explained is waited out": ("src/replica/in_sync.cc", "isOvertaken_ = true;", ""),
     "cold: the middle of a slice is not looked at": ("src/storage/segment.cc", "if (disk == Disk::avoid) cached.probe(", "if (false) cached.probe("),
     "ISR: a wiped replica stays": ("src/controller/planner_brokers.cc", "bool lacks = isMoved_ || (", "bool lacks = ("),
     "ISR: a replica that was killed unsynced stays": ("src/controller/planner_brokers.cc", " || (mayLack_ && !rules.isSynced)", ""),

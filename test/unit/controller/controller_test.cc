@@ -129,6 +129,19 @@ TEST_CASE("An answer leaves when every shard has the image, and the next process
   machine.run(lasting(again));
 }
 
+TEST_CASE("A request waits for a slow disk as long as its client says, and is done all the same") {
+  Machine machine;
+  auto body = [&](Shard& first, Parts& parts) -> Co<void> {
+    machine.node.options().sync = {20s, 20s};
+    const Instant began = first.now();
+    CHECK(outcome(co_await parts.client->within(2000).createTopics(topic("a"))) == "a REQUEST_TIMED_OUT\n");
+    CHECK(first.now() - began < 3s);
+    CHECK(outcome(co_await parts.client->within(120'000).createTopics(topic("b"))) == "b NONE\n");
+    CHECK(parts.controller->image()->topic("a"));
+  };
+  machine.run(lasting(body));
+}
+
 TEST_CASE("Requests of one turn share a sync, and a thousand partitions are one entry") {
   Machine machine;
   auto body = [&](Shard&, Parts& parts) -> Co<void> {

@@ -142,6 +142,20 @@ TEST_CASE("Fetch: offsets out of range, unknown topics and newer epochs are erro
   CHECK(Clock::now() - begin < 5s);
 }
 
+TEST_CASE("Fetch: records that are not in memory come with the first answer, also to who does not wait") {
+  TestServer server({{"durability", "fsync"}, {"compression.type", "producer"}});
+  Client client(server);
+  std::string topic = createTopic(client);
+  produce(client, topic, 0, batchOf({std::string(900'000, 'a')}));
+  for (int32_t sessionEpoch : {-1, 0}) {
+    server.dropCache();
+    auto request = fetchRequest(topic, {{0, 0}});
+    request.maxWaitMs = request.minBytes = 0;
+    request.sessionEpoch = sessionEpoch;
+    CHECK(bytesOf(client.call(request, 12).responses.at(0).partitions.at(0)) > 900'000);
+  }
+}
+
 TEST_CASE("Fetch sessions: only what changed is answered") {
   Client client(sharedServer());
   std::string topic = createTopic(client, 3);

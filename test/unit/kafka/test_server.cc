@@ -2,11 +2,14 @@
 
 #include <arpa/inet.h>
 #include <doctest/doctest.h>
+#include <fcntl.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
+
+#include <filesystem>
 
 #include <cstdlib>
 #include <future>
@@ -87,6 +90,14 @@ TestServer::TestServer(std::vector<Setting> settings, uint32_t shards) {
   } catch (const kj::Exception& e) {
     thread_.join();
     throw std::runtime_error(e.getDescription().cStr());
+  }
+}
+
+void TestServer::dropCache() const {
+  for (const auto& entry : std::filesystem::recursive_directory_iterator(directory_ / "")) {
+    const int file = ::open(entry.path().c_str(), O_RDONLY);
+    ::posix_fadvise(file, 0, 0, POSIX_FADV_DONTNEED);
+    ::close(file);
   }
 }
 

@@ -30,6 +30,7 @@ class TestServer {
 
   uint16_t port(size_t listener = 0) const { return ports_[listener]; }
   void stop();
+  void dropCache() const;                          // its files leave the page cache
   const std::string& log() const { return log_; }  // after stop()
 
  private:

@@ -323,6 +323,7 @@ class ReplicaWorld {
   }
 
   Shard& shard;
+  sim::SimNode* machine = nullptr;
 
  private:
   static std::vector<NodeId> ids(const std::vector<int>& numbers) {
@@ -377,6 +378,7 @@ void withReplicas(int nodes, Body body, config::TopicSettings settings = {}, boo
   world.run([&]() -> Co<void> {
     node.start(1, [&](Shard& shard) -> Co<void> {
       ReplicaWorld replicas(shard, nodes, settings);
+      replicas.machine = &node;
       if (lead) {
         std::vector<int> all;
         for (int i = 1; i <= nodes; ++i) all.push_back(i);

@@ -878,4 +878,75 @@ TEST_CASE("Nothing that is said once is lost, whatever it meets: then an idle pa
   }
 }
 
+TEST_CASE("Cold records: a read never waits for the disk, and after a few loads finds what a waiting one does") {
+  withReplicas(1, [](ReplicaWorld& w) -> Co<void> {
+    sim::SimDisk& disk = w.machine->disk();
+    for (int i = 0; i < 900; ++i) {  // so many that the index has a file
+      w.produce(1, 1, Acks::all, i % 100 == 99 ? 900'000 : 5000);
+      co_await w.sleep(20ms);
+    }
+    for (int64_t from : {0, 99, 450, 795, 899}) {
+      for (uint32_t bytesMax : {1, 20'000, 1'000'000, 50'000'000}) {
+        CAPTURE(from);
+        CAPTURE(bytesMax);
+        disk.dropCache();
+        Fetch fetch{.from = Offset(from), .bytesMax = bytesMax, .firstBatchWhole = true, .disk = storage::Disk::avoid};
+        Fetched fetched;
+        for (int loads = 0; loads <= storage::kLoadsMax && !fetched.file; ++loads) {
+          const uint64_t before = disk.pagesRead();
+          fetched = w.partition(1).fetch(fetch);
+          Buffer bytes(fetched.length);
+          if (fetched.file) fetched.file->read(fetched.position, bytes);
+          CHECK(disk.pagesRead() == before);
+          if (fetched.cold.file) CHECK(co_await storage::load(w.shard, {fetched.cold}));
+        }
+        fetch.disk = storage::Disk::await;
+        const Fetched usual = w.partition(1).fetch(fetch);
+        CHECK(fetched.length > 0);
+        CHECK(fetched.position == usual.position);
+        CHECK(fetched.length == usual.length);
+      }
+    }
+  });
+}
+
+TEST_CASE("Cold records: a follower gets them when a pool has loaded them") {
+  withReplicas(2, [](ReplicaWorld& w) -> Co<void> {
+    w.isolate(2);
+    w.produce(1, 5);
+    co_await w.sleep(1s);
+    w.machine->disk().dropCache();
+    w.machine->options().read = {3s, 3s};
+    w.heal();
+    co_await w.sleep(2s);
+    CHECK(w.log(2).end() == Offset(0));
+    co_await w.sleep(2s);
+    CHECK(w.log(2).end() == Offset(5));
+  });
+}
+
+TEST_CASE("A backlog leaves the page cache of the follower that copies it; what one in sync gets stays") {
+  withReplicas(3, [](ReplicaWorld& w) -> Co<void> {
+    auto isCached = [&](int node, int64_t from) {
+      return w.partition(node)
+                 .fetch({.from = Offset(from),
+                         .firstBatchWhole = true,
+                         .followerMayServe = true,
+                         .disk = storage::Disk::avoid})
+                 .length > 0;
+    };
+    w.isolate(2);
+    for (int i = 0; i < 20; ++i) {
+      w.produce(1, 1, Acks::all, 500'000);
+      co_await w.sleep(1s);
+    }
+    w.heal();
+    co_await w.sleep(5s);
+    CHECK(isCached(3, 0));
+    CHECK(isCached(1, 0));
+    CHECK_FALSE(isCached(2, 0));
+    CHECK(isCached(2, 19));
+  });
+}
+
 }  // namespace mq::replica
