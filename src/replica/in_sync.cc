@@ -36,6 +36,7 @@ void InSync::hasCandidate(const TopicIdPartition& id) {
 }
 
 void InSync::brokersChanged() {
+  isOvertaken_ = true;
   due_.insert(watched_.begin(), watched_.end());
   wake();
 }
@@ -89,7 +90,7 @@ void InSync::look(const TopicIdPartition& id) {
     return;
   }
   const metadata::Broker* self = image_->broker(options_.self);
-  if (self == nullptr) return;  // not registered yet: a later look
+  if (self == nullptr || self->fenced) return;  // it would be refused; brokersChanged() brings a look
   controller::AlterPartitionsRequest::Partition proposal{
       .id = id, .leaderEpoch = partition->leaderEpoch(), .partitionEpoch = partition->partitionEpoch(), .isr = {}};
   for (NodeId node : *wanted) {
@@ -105,6 +106,7 @@ void InSync::look(const TopicIdPartition& id) {
 Co<void> InSync::propose() {
   using Outcome = Followers::Outcome;
   controller::AlterPartitionsRequest asked = std::exchange(request_, {});
+  isOvertaken_ = false;
   auto settleAll = [&](Outcome outcome) {
     for (const auto& each : asked.partitions) {
       if (Partition* partition = find_(each.id))
@@ -137,7 +139,9 @@ Co<void> InSync::propose() {
       shard_.log().debug("in-sync-refused", "{}: {} {}", partition->name(), result->second->failure().error,
                          result->second->failure().message);
     }
-    partition->inSyncAnswered(each.leaderEpoch, each.partitionEpoch, outcome, options_.backoff);
+    // A broker that came or went meanwhile explains a refusal, and producers may be waiting for the next proposal.
+    const bool isExplained = outcome == Outcome::refused && isOvertaken_;
+    partition->inSyncAnswered(each.leaderEpoch, each.partitionEpoch, outcome, isExplained ? 0s : options_.backoff);
   }
 }
 

@@ -59,6 +59,7 @@ class InSync {
   std::set<TopicIdPartition> due_;      // looked at now
   controller::AlterPartitionsRequest request_;
   kj::Own<kj::PromiseFulfiller<void>> waiting_;
+  bool isOvertaken_ = false;  // brokers have changed since the last request left
   Tasks tasks_;
 };
 

@@ -949,4 +949,25 @@ TEST_CASE("A backlog leaves the page cache of the follower that copies it; what 
   });
 }
 
+TEST_CASE("ISR: no back-off is waited out for a broker that was fenced a moment ago, leader or candidate") {
+  for (int fenced : {1, 2}) {
+    withReplicas(2, [&](ReplicaWorld& w) -> Co<void> {
+      co_await w.sleep(1s);
+      w.answers = fenced == 1 ? Answers::refuse : Answers::wait;
+      w.fence(1, fenced == 1);
+      w.setIsr({1});
+      co_await w.sleep(10ms);
+      if (fenced == 2) {
+        w.fence(2, true);
+        w.answer(true);
+        co_await w.sleep(10ms);
+      }
+      w.answers = Answers::take;
+      w.fence(fenced, false);
+      co_await w.sleep(10ms);
+      CHECK(w.isr() == "1 2");
+    });
+  }
+}
+
 }  // namespace mq::replica
