@@ -360,3 +360,10 @@ def test_a_broker_that_holds_partitions_does_not_become_a_controller_only():
         cluster[4].start()
         assert '"clean":true' in cluster[4].log().splitlines()[-1]
         assert read_all(cluster, "t") == ["x"]
+
+
+def test_without_a_quorum_a_command_hears_why_before_its_own_time_is_over():
+    with Quorum(3) as cluster:
+        cluster[2].kill()
+        cluster[3].kill()
+        assert eventually(lambda: "no controller has answered" in cluster[1].mq("topic", "create", "t", "--request-timeout", "3000", check=False).stderr)

@@ -199,7 +199,7 @@ int changeQuorum(const Arguments& arguments, bool joins) {
     request.clusterId.reset();
     request.voterId = id;
     request.voterDirectoryId = replica->replicaDirectoryId;
-    request.timeoutMs = static_cast<int32_t>(client.timeout().count());
+    request.timeoutMs = client.brokerTimeoutMs();
     auto answer = client.call(request);
     outcome.add(what, answer.errorCode, answer.errorMessage);
   } else {

@@ -92,7 +92,7 @@ int runFinalize(const Arguments& arguments) {
   if (isUnsafe && !request.validateOnly)
     confirm(arguments, fmt::format("go back to {}, and lose what only the later level can express?", wishes));
   Client client(clientOptions(arguments));
-  request.timeoutMs = static_cast<int32_t>(client.timeout().count());
+  request.timeoutMs = client.brokerTimeoutMs();
   auto answer = client.call(request, Client::kController);
   Outcome outcome;
   outcome.add(wishes, answer.errorCode, answer.errorMessage);

@@ -19,8 +19,6 @@
 namespace mq::cli {
 namespace {
 
-int32_t timeoutMs(const Arguments& arguments) { return static_cast<int32_t>(clientOptions(arguments).timeout.count()); }
-
 std::string joined(const std::vector<int32_t>& numbers) { return fmt::format("{}", fmt::join(numbers, ",")); }
 
 int runCreate(const Arguments& arguments) {
@@ -28,7 +26,6 @@ int runCreate(const Arguments& arguments) {
   auto replicas = arguments.number("replication-factor", 1, INT16_MAX).value_or(-1);
   wire::CreateTopicsRequest request;
   request.validateOnly = arguments.has("dry-run");
-  request.timeoutMs = timeoutMs(arguments);
   for (const std::string& name : arguments.positionals()) {
     auto& topic = request.topics.emplace_back();
     topic.name = name;
@@ -42,6 +39,7 @@ int runCreate(const Arguments& arguments) {
     }
   }
   Client client(clientOptions(arguments));
+  request.timeoutMs = client.brokerTimeoutMs();
   auto response = client.call(request, Client::kController);
   Outcome outcome;
   Output out;
@@ -135,8 +133,7 @@ int runDescribe(const Arguments& arguments) {
 }
 
 void growTo(Client& client, const std::string& topic, int64_t count, bool isDryRun) {
-  wire::CreatePartitionsRequest request{.timeoutMs = static_cast<int32_t>(client.timeout().count()),
-                                        .validateOnly = isDryRun};
+  wire::CreatePartitionsRequest request{.timeoutMs = client.brokerTimeoutMs(), .validateOnly = isDryRun};
   request.topics.push_back({.name = topic, .count = static_cast<int32_t>(count), .assignments = std::nullopt});
   const auto result = client.call(request, Client::kController).results.at(0);
   failOnError(fmt::format("topic '{}'", topic), result.errorCode, result.errorMessage);
@@ -175,7 +172,7 @@ int runDelete(const Arguments& arguments) {
   auto metadata = client.metadata(&names);
   std::string list;
   wire::DeleteTopicsRequest request;
-  request.timeoutMs = timeoutMs(arguments);
+  request.timeoutMs = client.brokerTimeoutMs();
   // By name up to version 5, by name or id from 6 on: both lists are filled, the codec takes the one of the version.
   int16_t version = client.versionOf(wire::DeleteTopicsRequest::kApiKey, wire::DeleteTopicsRequest::kVersionMin,
                                      wire::DeleteTopicsRequest::kVersionMax, Client::kController);

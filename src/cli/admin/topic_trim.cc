@@ -25,9 +25,8 @@ Offsets deleteRecords(Client& client, const std::string& topic, const Offsets& b
   for (auto& [leader, part] : byLeader) {
     part.name = topic;
     // Half of our own limit, so that the broker can still say which partitions are late.
-    auto response = client.call(
-        wire::DeleteRecordsRequest{.topics = {part}, .timeoutMs = static_cast<int32_t>(client.timeout().count() / 2)},
-        leader);
+    auto response =
+        client.call(wire::DeleteRecordsRequest{.topics = {part}, .timeoutMs = client.brokerTimeoutMs()}, leader);
     for (const auto& result : response.topics) {
       for (const auto& partition : result.partitions) {
         outcome.add(fmt::format("{}-{} on {}", topic, partition.partitionIndex, client.where()), partition.errorCode,

@@ -97,7 +97,7 @@ std::vector<int32_t> brokerIds(const std::string& text, std::string_view flag) {
 
 Moves movesUnderWay(Client& client) {
   wire::ListPartitionReassignmentsRequest request;
-  request.timeoutMs = static_cast<int32_t>(client.timeout().count());
+  request.timeoutMs = client.brokerTimeoutMs();
   request.topics.reset();
   auto answer = client.call(request);
   failOnError(client.where(), answer.errorCode, answer.errorMessage);
@@ -135,7 +135,7 @@ int startMoves(Client& client, const std::vector<Move>& moves) {
   Outcome outcome;
   for (size_t first = 0; first < moves.size(); first += kMovesAtOnce) {
     wire::AlterPartitionReassignmentsRequest request;
-    request.timeoutMs = static_cast<int32_t>(client.timeout().count());
+    request.timeoutMs = client.brokerTimeoutMs();
     for (size_t i = first; i < std::min(first + kMovesAtOnce, moves.size()); ++i) {
       const Move& move = moves[i];
       if (request.topics.empty() || request.topics.back().name != move.partition.topic)
@@ -178,7 +178,7 @@ bool waitForMoves(Client& client, const std::set<TopicPartition>& partitions, Cl
 int electLeaders(Client& client, Election type, const std::vector<TopicPartition>& partitions) {
   wire::ElectLeadersRequest request;
   request.electionType = static_cast<int8_t>(type);
-  request.timeoutMs = static_cast<int32_t>(client.timeout().count());
+  request.timeoutMs = client.brokerTimeoutMs();
   if (partitions.empty()) {
     request.topicPartitions.reset();
   } else {

@@ -38,8 +38,7 @@ std::optional<TopicLayout> findLayout(Client& client, const std::string& topic) 
 }
 
 bool createTopic(Client& client, const std::string& topic, const TopicLayout& layout, bool isDryRun) {
-  wire::CreateTopicsRequest request{.timeoutMs = static_cast<int32_t>(client.timeout().count()),
-                                    .validateOnly = isDryRun};
+  wire::CreateTopicsRequest request{.timeoutMs = client.brokerTimeoutMs(), .validateOnly = isDryRun};
   request.topics.push_back({.name = topic, .numPartitions = layout.partitions, .replicationFactor = layout.replicas});
   for (const std::string& name : layout.ownSettings)
     request.topics[0].configs.push_back({.name = name, .value = layout.settings.at(name)});
