@@ -542,7 +542,7 @@ void Log::takeBack(std::vector<Queued>& writes, Offset end, uint64_t size, const
   bool full = isNoSpace(reason);
   if (full) {
     try {
-      active.truncate(size, end);
+      active.truncate(size, active.end());  // below `end` where an empty log starts inside a batch
     } catch (...) {
       full = false;
       home_.diskFailed("cutting back " + active.path(), caughtException());

@@ -970,4 +970,30 @@ TEST_CASE("ISR: no back-off is waited out for a broker that was fenced a moment 
   }
 }
 
+TEST_CASE("A follower that begins anew survives a full disk, wherever in a batch the log starts") {
+  config::TopicSettings settings;
+  settings.minInSyncReplicas = 1;
+  for (int64_t start : {2, 5, 7}) {
+    withReplicas(
+        2,
+        [&](ReplicaWorld& w) -> Co<void> {
+          w.isolate(2);
+          w.setIsr({1});
+          w.produce(1, 5);
+          w.produce(1, 5);
+          co_await w.sleep(1s);
+          CHECK((co_await w.partition(1).deleteRecords(Offset(start))).has_value());
+          w.machine->disk().setFault([](sim::DiskOperation operation, const std::string& path) {
+            return operation == sim::DiskOperation::write && path.ends_with(".log") ? ENOSPC : 0;
+          });
+          w.heal();
+          co_await w.sleep(2s);
+          w.machine->disk().setFault(nullptr);
+          co_await w.sleep(5s);
+          CHECK(w.content(2) == w.content(1));
+        },
+        settings);
+  }
+}
+
 }  // namespace mq::replica
