@@ -36,8 +36,9 @@ class File {
   // Sets disk space aside up to `size` for appends to come, so that they cost less; size() stays, and nothing is read
   // there. A wish: false if the system cannot, and a lack of space is left for write() to tell.
   virtual bool reserve(uint64_t size) = 0;
-  // A wish: what is synced below `end` need not stay in the page cache.
-  virtual void evict(uint64_t /*end*/) {}
+  // What is synced in [first, end) leaves the page cache, perhaps with bytes before it, and is read from the disk
+  // again. The system keeps pages that are being sent.
+  virtual void evict(uint64_t /*first*/, uint64_t /*end*/) {}
   virtual uint64_t size() const = 0;
   virtual int descriptor() const = 0;  // for sendfile; -1 in simulation (the fake socket then uses read())
 

@@ -513,6 +513,7 @@ void Log::flush() {
       if (queued.aborted) active->segment->noteAborted(*queued.aborted);
       metrics_.appendedBatches.add(!queued.bytes.empty());
       metrics_.appendedBytes.add(queued.bytes.size());
+      home_.wrote(queued.bytes.size());
     }
     // One sync gets a log listed; more of them would keep the disk from the list.
     bool sync = settings_.durability == config::Durability::fsync || !(listed_ || listing_ || syncing_);

@@ -410,6 +410,11 @@ class Recovery {
         return false;
       }
     }
+    // Up to the mark all was synced, first the names, then the bytes.
+    if (const uint64_t size = log->size(); size > facts.size) {
+      log->sync();
+      if (settings_.readsDisk) log->evict(facts.size, size);
+    }
     scan =
         scanSegment(*log, base, {.from = facts.size, .nextOffset = facts.end, .checkCrc = true, .dense = dense}, take);
     log_.scannedBytes += scan.validEnd;
@@ -424,10 +429,9 @@ class Recovery {
            kept.empty() ? "What was cut is all zeros." : "What was cut is kept in " + kept);
       log_.cutBytes += size - facts.size;
       log->truncate(facts.size);
+      log->sync();
       changedNames_ = true;
     }
-    // Up to the mark all was synced, first the names, then the bytes.
-    if (cut || facts.end > settings_.mark) log->sync();
     if (base >= settings_.mark) changedNames_ = true;
     add(facts);
     RecoveredSegment& segment = log_.segments.back();

@@ -2,15 +2,13 @@
 // Pool::background before the log is used; they touch that partition's directory and their arguments, nothing else.
 //
 // The durable mark (a log end that was synced) divides the log:
-//   below it     everything was safe once, so a missing file, a hole or a batch that does not parse is corruption:
-//   nothing
-//                is cut, `damage` says what is wrong in which file at which offset, and the log stays offline;
-//   from it on   pages were written back in any order, so the first bad batch ends the log, whatever follows: the rest
-//   of its
-//                file is kept beside it as <offset>.cut, later segments as <base>.log.cut, reported with numbers, and
-//                cut.
-// What was scanned behind the mark may sit in the page cache only: files and directory are synced before the end
-// counts.
+//   below it    everything was safe once, so a missing file, a hole or a batch that does not parse is corruption:
+//               nothing is cut, `damage` says what is wrong in which file at which offset, and the log stays offline;
+//   from it on  pages were written back in any order, so the first bad batch ends the log, whatever follows: the rest
+//               of its file is kept beside it as <offset>.cut, later segments as <base>.log.cut, reported, and cut.
+// What lies behind the mark may sit in the page cache only: files and directory are synced before the end counts. That
+// is not enough if a sync of the last process failed: Linux then keeps the pages, as clean ones that no later sync
+// writes (Rebello et al., "Can Applications Recover from fsync Failures?", ATC 2020). Hence `readsDisk`.
 //
 // After a clean stop the mark is the log end, so no batch is read but the headers behind the last index entry.
 // Otherwise the headers from the newest usable producer snapshot on are read, and from the mark on the batches whole.
@@ -36,6 +34,7 @@ namespace mq::storage {
 struct RecoverySettings {
   std::optional<TopicId> topic;  // what partition.metadata has to say; unset: it is not looked at
   bool clean = false;            // the last stop was clean: the mark is the log end
+  bool readsDisk = false;        // behind the mark, not the page cache: for a log that promises to survive power loss
   Offset mark{0};
   Offset start{0};           // as last stored
   bool gapsAllowed = false;  // everywhere; else only below what the file `compacted` says

@@ -95,6 +95,8 @@ Co<void> ShardLogs::openNow(TopicPartition name, TopicId topic, config::TopicSet
     const std::string directory = options.path + "/" + fmt::format("{}", name);
     RecoverySettings how{.topic = topic,
                          .clean = ticket.clean,
+                         .readsDisk = settings.durability == config::Durability::fsync ||
+                                      settings.flushMessages != config::TopicSettings::kUnlimited,
                          .mark = ticket.mark,
                          .start = ticket.start,
                          .indexIntervalBytes = static_cast<uint32_t>(settings.indexIntervalBytes),
@@ -218,6 +220,7 @@ std::vector<std::pair<TopicPartition, Offset>> ShardLogs::movedMarks() {
 }
 
 void ShardLogs::markMoved() {
+  bytesSinceMarks_ = 0;
   if (std::exchange(marksSoon_, true)) return;
   tasks_.add(kj::evalLast([this] {
     marksSoon_ = false;
@@ -226,6 +229,11 @@ void ShardLogs::markMoved() {
     shard.post(
         0, [&directory = directory_, moved = std::move(moved)]() mutable { directory.noteMarks(std::move(moved)); });
   }));
+}
+
+void ShardLogs::wrote(uint64_t bytes) {
+  constexpr uint64_t kBytesBetweenMarks = 256_MiB;
+  if ((bytesSinceMarks_ += bytes) >= kBytesBetweenMarks) markMoved();
 }
 
 Co<void> ShardLogs::storeMarksRegularly() {

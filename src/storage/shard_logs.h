@@ -48,7 +48,8 @@ class ShardLogs {
   kj::Promise<void> storeStart(TopicPartition name, Offset start);
   kj::Promise<void> storeMark(TopicPartition name, Offset mark);
   kj::Promise<void> storeCleaned(TopicPartition name, Offset cleanedTo);
-  void markMoved();  // a durable mark has moved by a whole segment: it is stored soon
+  void markMoved();            // a durable mark has moved by a whole segment: it is stored soon
+  void wrote(uint64_t bytes);  // marks are stored every so many, which bounds what a start after a crash has to read
   // An I/O error that is not lack of space: the directory goes offline, for all shards.
   void diskFailed(const std::string& what, const kj::Exception& reason);
   void goOffline(const std::string& reason);
@@ -99,6 +100,7 @@ class ShardLogs {
   std::vector<Log*> toFlush_;
   std::vector<std::unique_ptr<record::Workspace>> idle_;
   bool turnEnds_ = false;
+  uint64_t bytesSinceMarks_ = 0;
   bool marksSoon_ = false;
   uint32_t dirtyPercent_ = 0;
   std::unique_ptr<Scrubber> scrubber_;

@@ -17,7 +17,7 @@ constexpr uint64_t kWarmBytes = 2_MiB;  // an append to a page that has left wou
 void sync(FileSystem& files, const Unsynced& what) {
   for (const FileRef& file : what.files) {
     file->sync();
-    if (what.isCold) file->evict(std::max(file->size(), kWarmBytes) - kWarmBytes);
+    if (what.isCold) file->evict(0, std::max(file->size(), kWarmBytes) - kWarmBytes);
   }
   for (const std::string& directory : what.directories) files.syncDirectory(directory);
 }

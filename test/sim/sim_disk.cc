@@ -33,9 +33,19 @@ struct SimDisk::Inode {
   std::map<std::string, InodeRef> durableEntries;
   std::vector<std::shared_ptr<Operation>> pending;
 
-  void evict(uint64_t end) {
-    for (uint64_t page = 0; page * kPageBytes < std::min<uint64_t>(end, content.size()); ++page)
-      if (!dirty.contains(page)) cold.insert(page);
+  void evict(uint64_t first, uint64_t end) {
+    for (uint64_t page = first / kPageBytes; page * kPageBytes < std::min<uint64_t>(end, content.size()); ++page)
+      if (!dirty.contains(page) && !inDoubt.contains(page)) cold.insert(page);
+  }
+
+  // What a failed sync has left in the cache gives way to what the platter has.
+  void revert(uint64_t first, uint64_t end) {
+    for (auto at = inDoubt.lower_bound(first / kPageBytes); at != inDoubt.end() && at->first * kPageBytes < end;
+         at = inDoubt.erase(at)) {
+      const auto& [page, old] = *at;
+      for (size_t i = 0; i < kPageBytes && page * kPageBytes + i < content.size(); ++i)
+        content[page * kPageBytes + i] = i < old.size() ? old[i] : 0;
+    }
   }
 
   void remember(uint64_t page) {  // before it changes
@@ -153,7 +163,10 @@ class SimFile final : public File {
   }
 
   bool reserve(uint64_t) override { return !*frozen_; }
-  void evict(uint64_t end) override { inode_->evict(end); }
+  void evict(uint64_t first, uint64_t end) override {
+    inode_->revert(first, end);
+    inode_->evict(first, end);
+  }
 
   uint64_t size() const override { return inode_->content.size(); }
 
@@ -518,7 +531,7 @@ void SimDisk::loseUnsyncedData(Inode& file) {
 
 void SimDisk::dropCache() {
   for (auto& [number, weak] : all_)
-    if (auto inode = weak.lock()) inode->evict(UINT64_MAX);
+    if (auto inode = weak.lock()) inode->evict(0, UINT64_MAX);
 }
 
 void SimDisk::loseUnsynced() {
@@ -530,7 +543,7 @@ void SimDisk::loseUnsynced() {
   for (auto& inode : inodes) {
     if (!inode->directory) {
       loseUnsyncedData(*inode);
-      inode->evict(UINT64_MAX);
+      inode->evict(0, UINT64_MAX);
       continue;
     }
     size_t kept = inode->pending.empty() ? 0 : random_.below(inode->pending.size() + 1);

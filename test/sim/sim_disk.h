@@ -9,7 +9,8 @@
 //   - an unsynced change of size is kept or lost, or the file ends at some page between;
 //   - of the unsynced operations of a directory a prefix survives (a journal is ordered, but ends anywhere);
 //   - syncing a file does not make its name durable.
-// A sync that fails leaves its pages in doubt for good: later syncs do not write them, as Linux does.
+// A sync that fails leaves its pages in doubt for good: later syncs do not write them, as Linux does. They are read
+// as they were written until a power cut, or until File::evict() shows what the platter has.
 //
 // Faults come from the hook: it is asked before each operation and may answer an errno.
 #pragma once

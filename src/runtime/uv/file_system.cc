@@ -147,8 +147,11 @@ class RealFile final : public File {
     return failed == 0;
   }
 
-  void evict(uint64_t end) override {
-    if (end > 0) ::posix_fadvise(descriptor_.get(), 0, static_cast<off_t>(end), POSIX_FADV_DONTNEED);
+  void evict(uint64_t first, uint64_t end) override {
+    if (first >= end) return;
+    constexpr uint64_t kLargestFolioBytes = 2_MiB;  // one that lies only in part in the range would stay
+    first -= first % kLargestFolioBytes;
+    ::posix_fadvise(descriptor_.get(), static_cast<off_t>(first), static_cast<off_t>(end - first), POSIX_FADV_DONTNEED);
   }
 
   uint64_t size() const override {

@@ -283,6 +283,10 @@ class Cluster {
         co_await world_.sleep(hold);
         broker.node.disk().setFault(nullptr);
         // What a disk may have lost is known only after a new start.
+        if (random_.chance(1, 2)) {  // which may find the page cache as it was left
+          co_await down(broker, false);
+          co_await world_.sleep(hold);
+        }
         co_await down(broker, powerCuts_);
         break;
       }

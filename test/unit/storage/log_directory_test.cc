@@ -288,6 +288,52 @@ TEST_CASE("LogShard: a sync that fails takes the directory offline once, for goo
   runOn(world, node, body);
 }
 
+TEST_CASE("LogShard: what the start after a failed sync calls durable survives a power cut") {
+  for (uint64_t seed = 0; seed < 24; ++seed) {
+    CAPTURE(seed);
+    sim::SimWorld world({.seed = seed});
+    sim::SimNode& node = world.addNode();
+    int starts = 0;
+    Offset promised(0);
+    auto body = [&](Shard& first) -> Co<void> {
+      Options options;
+      options.path = "/data";
+      options.reserveBytes = options.tuning.freeBytesMin = 0;
+      LogDirectory directory(first, options, {.clusterId = {}, .node = NodeId(1)});
+      LogShard logs(first, directory);
+      Life life{first, directory, logs};
+      auto settings = plainSettings();
+      if (seed % 2 == 1) settings.segmentBytes = 30'000;  // the failure lies in a sealed segment
+      Log* log = co_await life.open("t", settings);
+      REQUIRE(log->end() >= promised);
+      co_await put(*log, makeBatch({.records = 2}));
+      co_await log->whenDurable(promised = log->end());
+      if (++starts == 1) {
+        node.disk().setFault([](sim::DiskOperation operation, const std::string& path) {
+          return operation == sim::DiskOperation::sync && path.ends_with(".log") ? EIO : 0;
+        });
+        for (int i = 0; i < 3; ++i) {
+          Buffer batch = makeBatch({.records = 1, .valueBytes = 12'000});
+          (void)co_await log->append({.bytes = batch});
+        }
+        co_await first.after(1s);
+        REQUIRE(logs.offlineReason().has_value());
+        node.disk().setFault(nullptr);
+      }
+      co_await first.after(1h);
+    };
+    auto lives = [&]() -> Co<void> {
+      for (bool losesPower : {false, true, true}) {
+        node.start(1, [&](Shard& first) -> kj::Promise<void> { return body(first); });
+        co_await world.sleep(5s);
+        losesPower ? node.crash() : node.kill();
+      }
+    };
+    world.run([&]() -> kj::Promise<void> { return lives(); });
+    CHECK(starts == 3);
+  }
+}
+
 TEST_CASE("Log: a start that could not be stored for lack of space is not acknowledged when it is asked for again") {
   sim::SimWorld world({.seed = 10});
   sim::SimNode& node = world.addNode();
