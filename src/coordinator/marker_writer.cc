@@ -20,7 +20,7 @@ kj::Promise<Result<void>> append(Shard& shard, replica::Partition& partition, co
   // The log may write from the bytes after the caller is gone, so the shard keeps them.
   auto outcome = kj::newPromiseAndFulfiller<Result<void>>();
   MutableBytes bytes(batch);
-  shard.spawn(partition.append(bytes, replica::Acks::all, nullptr, storage::Origin::coordinator)
+  shard.spawn(partition.append(bytes, replica::Acks::all, {.origin = storage::Origin::coordinator})
                   .then([to = kj::mv(outcome.fulfiller)](Result<replica::Produced>&& result) mutable {
                     to->fulfill(result ? Result<void>() : Result<void>(result.failure()));
                   })

@@ -223,7 +223,8 @@ void Runtime::perform(Effects effects) {
 void Runtime::append(Revision revision, Buffer bytes, uint64_t guard) {
   auto outcome = kj::newPromiseAndFulfiller<Result<replica::Produced>>();
   if (replica::Partition* partition = partitions_.find(options_.partition)) {
-    auto appended = partition->append(bytes, replica::Acks::all, nullptr, storage::Origin::coordinator, guard);
+    auto appended =
+        partition->append(bytes, replica::Acks::all, {.origin = storage::Origin::coordinator, .guard = guard});
     shard_.spawn(appended
                      .then([to = kj::mv(outcome.fulfiller)](Result<replica::Produced>&& result) mutable {
                        to->fulfill(kj::mv(result));

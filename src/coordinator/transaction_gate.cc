@@ -35,7 +35,7 @@ void TransactionGate::stop() {
 }
 
 kj::Promise<Result<replica::Produced>> TransactionGate::append(Asked asked, MutableBytes batch, replica::Acks acks,
-                                                               std::vector<record::RecordError>* recordErrors) {
+                                                               replica::AppendOptions options) {
   if (stopped_) return Result<replica::Produced>(stopping());
   Key key{asked.id, asked.producer.id};
   auto line = lines_.find(key);
@@ -43,10 +43,10 @@ kj::Promise<Result<replica::Produced>> TransactionGate::append(Asked asked, Muta
     replica::Partition* partition = partitions_.find(asked.id);
     if (partition == nullptr) return Result<replica::Produced>(partitions_.whyMissing(asked.id));
     if (partition->isInTransaction(asked.producer.id, asked.producer.epoch))
-      return partition->append(batch, acks, recordErrors);
+      return partition->append(batch, acks, options);
   }
   auto paf = kj::newPromiseAndFulfiller<Result<replica::Produced>>();
-  lines_[key].push_back({std::move(asked), batch, acks, recordErrors, kj::mv(paf.fulfiller)});
+  lines_[key].push_back({std::move(asked), batch, acks, options, kj::mv(paf.fulfiller)});
   if (line == lines_.end()) tasks_.add(serve(key));
   return kj::mv(paf.promise);
 }
@@ -70,7 +70,8 @@ void TransactionGate::append(Waiting waiting, uint64_t guard) {
   replica::Partition* partition = partitions_.find(waiting.asked.id);
   if (partition == nullptr)
     return waiting.answer->fulfill(Result<replica::Produced>(partitions_.whyMissing(waiting.asked.id)));
-  auto appended = partition->append(waiting.batch, waiting.acks, waiting.recordErrors, storage::Origin::client, guard);
+  waiting.options.guard = guard;
+  auto appended = partition->append(waiting.batch, waiting.acks, waiting.options);
   // It is answered also when the node stops meanwhile.
   shard_.spawn(appended.then([&partitions = partitions_, id = waiting.asked.id, producer = waiting.asked.producer.id,
                               guard, answer = kj::mv(waiting.answer)](Result<replica::Produced>&& result) mutable {

@@ -37,7 +37,7 @@ class TransactionGate {
   // Partition::append for a batch of a transaction. The bytes live until it has resolved. Where the coordinator cannot
   // tell yet: NOT_ENOUGH_REPLICAS, on which every client tries again.
   kj::Promise<Result<replica::Produced>> append(Asked asked, MutableBytes batch, replica::Acks acks,
-                                                std::vector<record::RecordError>* recordErrors);
+                                                replica::AppendOptions options);
 
   // write(guard) in the turn in which a batch of the transaction would be taken.
   template <class Answered, class Write>
@@ -62,7 +62,7 @@ class TransactionGate {
     Asked asked;
     MutableBytes batch;
     replica::Acks acks;
-    std::vector<record::RecordError>* recordErrors;
+    replica::AppendOptions options;
     kj::Own<kj::PromiseFulfiller<Result<replica::Produced>>> answer;
   };
 

@@ -6,6 +6,7 @@
 #include <kj/async.h>
 
 #include "base/types.h"
+#include "kafka/batches_in_flight.h"
 #include "runtime/socket.h"
 
 namespace mq::kafka {
@@ -28,6 +29,7 @@ struct Session {
   // The connection is about to end: long polls answer with what there is.
   kj::ForkedPromise<void> leaving;
   bool isLeaving = false;
+  BatchesInFlight inFlight;
 
   // Whether batches may be sent as lz4 that the client's producer did not choose itself (compression.type=auto).
   bool decodesLz4() const;

@@ -134,14 +134,11 @@ std::optional<Failure> Partition::lost(uint64_t reign) const {
   return std::nullopt;
 }
 
-kj::Promise<Result<Produced>> Partition::append(MutableBytes batch, Acks acks,
-                                                std::vector<record::RecordError>* recordErrors, storage::Origin origin,
-                                                uint64_t guard) {
+kj::Promise<Result<Produced>> Partition::append(MutableBytes batch, Acks acks, AppendOptions options) {
   // The coroutine outlives this replica's removal: it keeps the object, and after each wait looks at stopped_.
   auto self = shared_from_this();
   auto run = [](std::shared_ptr<Partition> self, MutableBytes batch, Acks acks,
-                std::vector<record::RecordError>* recordErrors, storage::Origin origin,
-                uint64_t guard) -> Co<Result<Produced>> {
+                AppendOptions options) -> Co<Result<Produced>> {
     if (Error error = self->unserved(kNoLeaderEpoch); error != Error::none) {
       if (error == Error::kafkaStorageError) co_return storageFailure(self->offlineReason().value_or(""));
       co_return error;
@@ -152,8 +149,8 @@ kj::Promise<Result<Produced>> Partition::append(MutableBytes batch, Acks acks,
                         self->name_, inSync(), self->inSyncNeeded());
     }
     const uint64_t reign = self->reign_;
-    Result<storage::Appended> appended =
-        co_await self->log_->append({batch, origin, self->leaderEpoch_, recordErrors, guard});
+    Result<storage::Appended> appended = co_await self->log_->append(
+        {batch, options.origin, self->leaderEpoch_, options.recordErrors, options.guard, options.hasPredecessor});
     if (!appended) {
       self->appendFailed(appended.failure());
       co_return appended.failure();
@@ -177,11 +174,10 @@ kj::Promise<Result<Produced>> Partition::append(MutableBytes batch, Acks acks,
     co_return produced;
   };
   // A rejection is the log going away or offline under the wait: an answer, since the client can do something about it.
-  return run(self, batch, acks, recordErrors, origin, guard)
-      .catch_([self](kj::Exception&& exception) -> Result<Produced> {
-        if (self->stopped_) return *self->stopped_;
-        return storageFailure(std::string(exception.getDescription().cStr()));
-      });
+  return run(self, batch, acks, options).catch_([self](kj::Exception&& exception) -> Result<Produced> {
+    if (self->stopped_) return *self->stopped_;
+    return storageFailure(std::string(exception.getDescription().cStr()));
+  });
 }
 
 uint64_t Partition::guardTransaction(ProducerId producer, int16_t epoch) {

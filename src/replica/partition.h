@@ -41,6 +41,13 @@ namespace mq::replica {
 enum class Acks : int16_t { none = 0, leader = 1, all = -1 };
 enum class Isolation : int8_t { readUncommitted = 0, readCommitted = 1 };
 
+struct AppendOptions {                               // as in storage::AppendRequest
+  storage::Origin origin = storage::Origin::client;  // or one of our own coordinators
+  std::vector<record::RecordError>* recordErrors = nullptr;
+  uint64_t guard = 0;
+  bool hasPredecessor = false;
+};
+
 struct Produced {
   Offset baseOffset;
   WallMs logAppendTime = kNoTimestamp;  // set for LogAppendTime topics
@@ -165,11 +172,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   // due:
   //   none    once written;   leader  once durable here;   all  once the high watermark has passed it,
   // where durable means synced under durability=fsync and written under page-cache. Errors are Kafka's for Produce.
-  // `recordErrors`, if given, lives as long as the batch and gets the records that alone made it be refused.
-  // `origin`: a client, or one of our own coordinators. `guard`: see guardTransaction().
-  kj::Promise<Result<Produced>> append(MutableBytes batch, Acks acks,
-                                       std::vector<record::RecordError>* recordErrors = nullptr,
-                                       storage::Origin origin = storage::Origin::client, uint64_t guard = 0);
+  kj::Promise<Result<Produced>> append(MutableBytes batch, Acks acks, AppendOptions options = {});
 
   // Before a producer's first batch of a transaction here; as those of storage::Log.
   uint64_t guardTransaction(ProducerId producer, int16_t epoch);

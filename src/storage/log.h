@@ -63,8 +63,9 @@ struct AppendRequest {
   LeaderEpoch leaderEpoch;  // stamped into the batch; replica: unused
   // If given, gets the records that alone made the batch be refused. Lives as long as `bytes`.
   std::vector<record::RecordError>* recordErrors = nullptr;
-  uint64_t guard = 0;   // of guardTransaction(): for a client's batch that begins a transaction here
-  bool isCold = false;  // old records that nobody is about to read: once synced they leave the page cache
+  uint64_t guard = 0;           // of guardTransaction(): for a client's batch that begins a transaction here
+  bool hasPredecessor = false;  // its producer has just sent the batch before it, so must be known here
+  bool isCold = false;          // old records that nobody is about to read: once synced they leave the page cache
 };
 
 struct Appended {

@@ -286,6 +286,11 @@ Result<void> Log::queueBatch(std::unique_ptr<Pending>& pending, MutableBytes byt
                      data->epoch, name_);
     }
     if (!duplicate) return duplicate.failure();
+    if (pending->request.hasPredecessor && !producers_.producers().contains(data->producer)) {
+      return failure(Error::notEnoughReplicas,
+                     "the batch of producer {} before sequence {} was refused: send both again", data->producer,
+                     data->firstSequence);
+    }
     if (isDuplicate) {
       Appended first{.offsets = {(*duplicate)->firstOffset, (*duplicate)->lastOffset + 1}, .duplicate = true};
       if (settings_.timestampType == config::TimestampType::logAppendTime)

@@ -26,6 +26,7 @@ constexpr int16_t kAddsToTransactionFrom = 12;                 // KIP-890
 constexpr std::string_view kAdministrator = "__admin_client";  // as in Kafka: who repairs coordinator state by hand
 
 struct Outcome {
+  BatchesInFlight::Ticket ticket;
   std::optional<Result<replica::Produced>> result;
   std::vector<record::RecordError> recordErrors;  // the owner's until there is a result
 };
@@ -44,9 +45,8 @@ struct Appends : kj::Refcounted {
 };
 
 kj::Promise<Result<replica::Produced>> append(replica::Partitions& partitions, const TopicIdPartition& id,
-                                              MutableBytes batch, replica::Acks acks,
-                                              std::vector<record::RecordError>* recordErrors) {
-  if (replica::Partition* partition = partitions.find(id)) return partition->append(batch, acks, recordErrors);
+                                              MutableBytes batch, replica::Acks acks, replica::AppendOptions options) {
+  if (replica::Partition* partition = partitions.find(id)) return partition->append(batch, acks, options);
   return Result<replica::Produced>(partitions.whyMissing(id));
 }
 
@@ -77,7 +77,7 @@ bool isTransactional(Bytes batch) {
 kj::Promise<Result<replica::Produced>> appendInTransaction(Server& server, const Transactional& transaction,
                                                            const TopicIdPartition& id, const std::string& topic,
                                                            MutableBytes batch, replica::Acks acks,
-                                                           std::vector<record::RecordError>* recordErrors) {
+                                                           replica::AppendOptions options) {
   record::BatchView view(batch);
   coordinator::TransactionGate::Asked asked{.id = id,
                                             .topic = topic,
@@ -87,9 +87,9 @@ kj::Promise<Result<replica::Produced>> appendInTransaction(Server& server, const
                                             .knowsAbortable = transaction.knowsAbortable};
   uint32_t owner = server.shardOf(id);
   coordinator::TransactionGate& gate = server.gateOf(owner);
-  if (owner == server.shard().index()) return gate.append(std::move(asked), batch, acks, recordErrors);
-  return server.shard().call(owner, [&gate, asked = std::move(asked), batch, acks, recordErrors]() mutable {
-    return gate.append(std::move(asked), batch, acks, recordErrors);
+  if (owner == server.shard().index()) return gate.append(std::move(asked), batch, acks, options);
+  return server.shard().call(owner, [&gate, asked = std::move(asked), batch, acks, options]() mutable {
+    return gate.append(std::move(asked), batch, acks, options);
   });
 }
 
@@ -97,11 +97,13 @@ void start(Request& request, kj::Own<Appends>& appends, size_t place, const Topi
            const std::string& topic, MutableBytes batch, replica::Acks acks, const Transactional& transaction) {
   Server& server = request.server;
   ++appends->outstanding;
-  auto* recordErrors = &appends->outcomes[place].recordErrors;
+  Outcome& outcome = appends->outcomes[place];
+  const replica::AppendOptions options{.recordErrors = &outcome.recordErrors,
+                                       .hasPredecessor = outcome.ticket.hasPredecessor};
   auto promise = isTransactional(batch)
-                     ? appendInTransaction(server, transaction, id, topic, batch, acks, recordErrors)
-                     : atOwner(server, id, [id, batch, acks, recordErrors](replica::Partitions& partitions) {
-                         return append(partitions, id, batch, acks, recordErrors);
+                     ? appendInTransaction(server, transaction, id, topic, batch, acks, options)
+                     : atOwner(server, id, [id, batch, acks, options](replica::Partitions& partitions) {
+                         return append(partitions, id, batch, acks, options);
                        });
   auto held = kj::addRef(*appends);
   Appends& state = *held;
@@ -143,6 +145,7 @@ void fill(Request& request, const TopicIdPartition& id, wire::ProduceResponse::P
           Outcome& outcome) {
   const Result<replica::Produced>& result = *outcome.result;
   if (result) {
+    request.session.inFlight.acknowledged(outcome.ticket);
     into.baseOffset = result->baseOffset.value();
     into.logAppendTimeMs = result->logAppendTime.value();
     into.logStartOffset = result->logStart.value();
@@ -228,11 +231,14 @@ kj::Promise<Response> produce(Request& request, wire::ProduceRequest asked) {
     auto& answered = response.responses.emplace_back();
     answered.name = std::move(topic.name);
     answered.topicId = topic.topicId;
+    const std::string_view named = byId ? asText(topic.topicId.bytes) : answered.name;
     answered.partitionResponses.resize(topic.partitionData.size());
     for (size_t i = 0; i < topic.partitionData.size(); ++i, ++place) {
       const auto& part = topic.partitionData[i];
       auto& into = answered.partitionResponses[i];
       into.index = part.index;
+      Bytes view = part.records ? part.records->view() : Bytes();
+      appends->outcomes[place].ticket = request.session.inFlight.add(named, part.index, view);
       if (!acksValid) {
         fill(into, Error::invalidRequiredAcks);
         continue;
@@ -250,7 +256,6 @@ kj::Promise<Response> produce(Request& request, wire::ProduceRequest asked) {
         fill(into, {Error::invalidTopicException, "the records of this topic are the coordinators' own"});
         continue;
       }
-      Bytes view = part.records ? part.records->view() : Bytes();
       if (auto refused = refusal(view, request.version); refused.error != Error::none) {
         fill(into, refused);
         continue;

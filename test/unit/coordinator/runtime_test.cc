@@ -22,7 +22,7 @@ TEST_CASE("Runtime: a new leader reads what its log holds when that is committed
     site.topic(topic, {{.leader = 1}, {.leader = 1}});
     replica::Partition* partition = co_await site.open(topic, 0);
     Buffer batch = batchOf();
-    auto appended = co_await partition->append(batch, replica::Acks::all, nullptr, storage::Origin::coordinator);
+    auto appended = co_await partition->append(batch, replica::Acks::all, {.origin = storage::Origin::coordinator});
     CHECK(appended.errorCode() == Error::none);
     co_await site.until([&] { return site.groups.figures().loading == 0; });
   });

@@ -16,7 +16,7 @@ Co<Result<replica::Produced>> produce(Site& site, int32_t sequence, bool adds = 
                           .isTransactional = true});
   TransactionGate::Asked asked{
       .id = {Site::idOf("t"), 0}, .topic = "t", .transactionalId = "txn", .producer = kProducer, .adds = adds};
-  co_return co_await site.gate.append(std::move(asked), batch, replica::Acks::all, nullptr);
+  co_return co_await site.gate.append(std::move(asked), batch, replica::Acks::all, {});
 }
 
 TEST_CASE("TransactionGate: the coordinator is asked on whichever node leads its partition") {

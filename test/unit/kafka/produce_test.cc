@@ -2,6 +2,7 @@
 
 #include "base/crc32c.h"
 #include "batches.h"
+#include "kafka/batches_in_flight.h"
 #include "record/batch.h"
 #include "wire/metadata_request.h"
 #include "wire/metadata_response.h"
@@ -34,6 +35,45 @@ TEST_CASE("Produce: what was acknowledged is read back byte for byte, but for of
     CHECK(record::BatchView(records).baseOffset() == Offset(3));
     CHECK(std::ranges::equal(records.subspan(16, batch.size() - 16), Bytes(batch).subspan(16)));
   }
+}
+
+Buffer sequenced(int32_t sequence, int64_t producer = 7) {
+  return batchOf({"a", "b"}, {.producerId = ProducerId(producer), .producerEpoch = 0, .baseSequence = sequence});
+}
+
+TEST_CASE("Produce: a producer's first batch that was refused is not overtaken by those behind it") {
+  for (int32_t first : {0, 40, INT32_MAX - 1}) {  // a new producer, and ones that were forgotten
+    for (bool isGivenUp : {false, true}) {
+      CAPTURE(first);
+      CAPTURE(isGivenUp);
+      Client client(sharedServer());
+      const std::string topic = newTopicName();
+      auto send = [&](int32_t number) {
+        const Buffer batch = sequenced(record::sequenceAfter(first, 2 * number));
+        return client.call(produceRequest(topic, 0, batch), 9).responses.at(0).partitionResponses.at(0).errorCode;
+      };
+      CHECK(send(0) == Error::unknownTopicOrPartition);
+      client.call(wire::CreateTopicsRequest{.topics = {{.name = topic, .numPartitions = 1, .replicationFactor = 1}}},
+                  7);
+      CHECK(produce(client, topic, 0, sequenced(record::sequenceAfter(first, 2), 8)).errorCode == Error::none);
+      CHECK(send(1) == Error::notEnoughReplicas);
+      CHECK(send(2) == Error::notEnoughReplicas);
+      for (int32_t number = isGivenUp ? 1 : 0; number < 4; ++number) CHECK(send(number) == Error::none);
+    }
+  }
+}
+
+TEST_CASE("BatchesInFlight: what is acknowledged is forgotten, and the rest is bounded") {
+  BatchesInFlight batches;
+  CHECK_FALSE(batches.add("t", 0, sequenced(0)).hasPredecessor);
+  const auto second = batches.add("t", 0, sequenced(2));
+  CHECK(second.hasPredecessor);
+  batches.acknowledged(second);
+  batches.add("t", 0, batchOf({"not idempotent"}));
+  CHECK(batches.size() == 0);
+  for (int32_t partition = 0; partition < 10'000; ++partition)
+    REQUIRE_FALSE(batches.add("t", partition, sequenced(2 * partition)).hasPredecessor);
+  CHECK(batches.size() <= BatchesInFlight::kKeptMax);
 }
 
 TEST_CASE("Produce: every version is answered") {
