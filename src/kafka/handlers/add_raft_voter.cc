@@ -9,9 +9,9 @@
 namespace mq::kafka {
 
 Co<wire::AddRaftVoterResponse> addRaftVoter(Request& request, wire::AddRaftVoterRequest asked) {
-  auto changed =
-      co_await changeVoter(request.server, std::move(asked.clusterId),
-                           {.id = NodeId(asked.voterId), .directory = asked.voterDirectoryId, .isVoter = true});
+  auto changed = co_await changeVoter(
+      request.server, std::move(asked.clusterId),
+      {.id = NodeId(asked.voterId), .directory = asked.voterDirectoryId, .isVoter = true}, asked.timeoutMs);
   wire::AddRaftVoterResponse response;
   response.errorCode = changed.errorCode();
   response.errorMessage = messageOf(changed);

@@ -8,15 +8,15 @@
 namespace mq::kafka {
 
 // Makes a member of the quorum a voter, or one that only follows. What Kafka calls an error though nothing is to be
-// done is one here too.
+// done is one here too. `timeoutMs` holds for each of its two questions to the controller.
 inline Co<Result<void>> changeVoter(Server& server, std::optional<std::string> cluster,
-                                    controller::ChangeVoterRequest wish) {
+                                    controller::ChangeVoterRequest wish, int32_t timeoutMs = 0) {
   const std::string here = server.image().clusterId().toString();
   if (cluster && *cluster != here)
     co_return failure(Error::inconsistentClusterId, "this is cluster {}, not {}", here, *cluster);
   if (wish.id < NodeId(0) || wish.directory.isZero())
     co_return failure(Error::invalidRequest, "a voter has a node id and the id of its directory");
-  auto present = co_await server.controller().ask(controller::DescribeQuorumRequest());
+  auto present = co_await server.controller().within(timeoutMs).ask(controller::DescribeQuorumRequest());
   if (!present) co_return present.failure();
   const auto& voters = std::get<controller::QuorumState>(present->response).voters;
   bool isVoter = std::ranges::any_of(
@@ -25,7 +25,7 @@ inline Co<Result<void>> changeVoter(Server& server, std::optional<std::string> c
     co_return failure(Error::duplicateVoter, "node {} with directory {} votes already", wish.id, wish.directory);
   if (!isVoter && !wish.isVoter)
     co_return failure(Error::voterNotFound, "node {} with directory {} is no voter", wish.id, wish.directory);
-  auto changed = co_await server.controller().ask(wish);
+  auto changed = co_await server.controller().within(timeoutMs).ask(wish);
   if (!changed) co_return changed.failure();
   co_return Result<void>();
 }
