@@ -29,6 +29,8 @@ constexpr size_t kRackBytesMax = 255;            // it is kept with each partiti
 constexpr uint8_t kLz4Bit = 1 << static_cast<int>(record::Codec::lz4);
 constexpr uint8_t kZstdBit = 1 << static_cast<int>(record::Codec::zstd);
 
+constexpr Duration kLoadWithin = 5s;  // well below what clients wait for an answer
+
 // One partition of the request, in the order of service.
 struct Item {
   FetchWish wish;                        // without a session
@@ -567,7 +569,15 @@ Co<Response> serveFetch(Request& request, Plan plan, Duration wait) {
     // Whatever max_wait says: it is about records that do not exist yet. Where there is enough without them, the next
     // request finds them.
     if (auto cold = takeCold(plan); !cold.empty()) {
-      const bool isLoaded = co_await storage::load(server.shard(), std::move(cold));
+      bool isLate = false;
+      const bool isLoaded = co_await storage::load(server.shard(), std::move(cold))
+                                .exclusiveJoin(server.shard().after(kLoadWithin).then([&] { return isLate = true; }));
+      if (isLate) {
+        server.shard().log().warning("read-stalled",
+                                     "the disk has not answered a read for {} s: a fetch goes without those records",
+                                     kLoadWithin / 1s);
+        break;
+      }
       plan.loads += isLoaded ? 1 : storage::kLoadsMax;
       if (!isLoaded || bytes == 0 || bytes < plan.bytesMin) continue;
     }

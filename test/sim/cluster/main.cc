@@ -131,7 +131,9 @@ constexpr const char* kMarks[] = {"acknowledged",
                                   "reassignment-cancelled",
                                   "sent-to-rack",
                                   "quiet",
-                                  "cold-pages"};
+                                  "cold-pages",
+                                  "read-stalled",
+                                  "read-failed"};
 
 int suite() {
   std::map<std::string, uint64_t> sum;

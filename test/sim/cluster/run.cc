@@ -136,7 +136,7 @@ class Cluster {
   // What only the nodes themselves can tell of.
   void logged(std::string_view event, std::string_view text) {
     for (const char* mark : {"truncated", "broker-fenced", "log-begins-anew", "unclean-election", "incarnation-fenced",
-                             "batch-mended", "replica-refilled", "replica-withdrawn"})
+                             "batch-mended", "replica-refilled", "replica-withdrawn", "read-stalled"})
       if (event == mark) ++marks[mark];
     if (event == "controller-leads" && ++leaderships_ > 1) ++marks["controller-change"];
     if (event == "raft-snapshot") ++marks["snapshot-installed"];
@@ -256,10 +256,14 @@ class Cluster {
       }
       case 6: {
         ++marks["slow-disk"];
-        Latency usual = broker.node.options().sync;
+        const NodeOptions usual = broker.node.options();
         broker.node.options().sync = {50ms, 800ms};
+        if (random_.chance(1, 2)) {
+          broker.node.options().read = {1s, 8s};
+          broker.node.disk().dropCache();
+        }
         co_await world_.sleep(hold);
-        broker.node.options().sync = usual;
+        broker.node.options() = usual;
         break;
       }
       case 7: {
@@ -274,10 +278,13 @@ class Cluster {
         if (!isAlone() && !powerCuts_) break;  // it would have to be taken down, whoever is in sync
         ++marks["io-error"];
         uint64_t left = random_.between(1, 30);
-        bool sync = random_.chance(1, 2);
-        broker.node.disk().setFault([this, left, sync](DiskOperation operation, const std::string&) mutable {
-          if (operation != (sync ? DiskOperation::sync : DiskOperation::write) || left == 0 || --left > 0) return 0;
-          ++marks[sync ? "sync-failed" : "write-failed"];
+        static constexpr std::pair<DiskOperation, const char*> kFailures[] = {{DiskOperation::sync, "sync-failed"},
+                                                                              {DiskOperation::write, "write-failed"},
+                                                                              {DiskOperation::read, "read-failed"}};
+        const auto failing = kFailures[random_.below(std::size(kFailures))];
+        broker.node.disk().setFault([this, left, failing](DiskOperation operation, const std::string&) mutable {
+          if (operation != failing.first || left == 0 || --left > 0) return 0;
+          ++marks[failing.second];
           return EIO;
         });
         co_await world_.sleep(hold);
