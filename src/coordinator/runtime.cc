@@ -112,12 +112,17 @@ Co<Result<void>> Runtime::load() {
       continue;
     }
     if (fetched.length > kReadBytesMax) co_return failure(Error::corruptMessage, "a batch of {} bytes", fetched.length);
-    Buffer bytes =
-        co_await shard_.run(Pool::read, [file = fetched.file, position = fetched.position, length = fetched.length] {
-          Buffer read(length);
-          read.resize(file->read(position, read));
-          return read;
-        });
+    Buffer bytes;
+    try {
+      bytes =
+          co_await shard_.run(Pool::read, [file = fetched.file, position = fetched.position, length = fetched.length] {
+            Buffer read(length);
+            read.resize(file->read(position, read));
+            return read;
+          });
+    } catch (...) {
+      co_return Failure(Error::kafkaStorageError, describe(caughtException()));
+    }
     Offset before = at;
     Bytes left(bytes);
     while (left.size() >= record::Layout::kHeaderBytes) {

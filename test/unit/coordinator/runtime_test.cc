@@ -55,5 +55,26 @@ TEST_CASE("Runtime: a new leader reads what its log holds when that is committed
   });
 }
 
+TEST_CASE("Runtime: whichever read fails while it loads, it tries again") {
+  sim::SimWorld world({.seed = 1});
+  const std::string topic(kOffsetsTopic);
+  live(world, [&](Site& site) -> Co<void> {
+    site.topic(topic, {{.leader = 1}});
+    replica::Partition* partition = co_await site.open(topic, 0);
+    Buffer batch = batchOf();
+    CHECK(
+        (co_await partition->append(batch, replica::Acks::all, {.origin = storage::Origin::coordinator})).has_value());
+    for (int failing = 0; failing < 4; ++failing) {
+      world.node(1).disk().setFault([left = failing](sim::DiskOperation operation, const std::string&) mutable {
+        return operation == sim::DiskOperation::read && left-- == 0 ? EIO : 0;
+      });
+      site.move(topic, 0, {.leader = 1, .leaderEpoch = failing + 1});
+      co_await site.shard.after(10s);
+      CHECK(co_await ask(site, 0) == Error::none);
+    }
+    world.node(1).disk().setFault(nullptr);
+  });
+}
+
 }  // namespace
 }  // namespace mq::coordinator
