@@ -45,7 +45,7 @@ Co<void> Healer::serve() {
     try {
       for (auto& [id, ailing] : cases_) {
         Partition& partition = *ailing.partition;
-        if (partition.offlineReason()) ailing.needsRefill = true;
+        if (partition.offlineReason() || partition.isUnreadable()) ailing.needsRefill = true;
         if (!ailing.needsRefill) co_await mend(ailing);
         if (ailing.needsRefill) partition.holdBack(true);
         if (partition.takeLackOfSpace() || ailing.needsRefill) request.partitions.push_back({id, ailing.needsRefill});

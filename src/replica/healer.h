@@ -3,7 +3,7 @@
 //   a damaged batch ──▶ copied from any other replica, written in place; leader and ISR stay as they are
 //        │ good copies do not fit (compaction), or it is a leader's and cannot be committed
 //        ▼
-//   a log that cannot be used ──▶ withdrawn at the controller ──▶ files to quarantine ──▶ follows from nothing
+//   a log that cannot be used or read ──▶ withdrawn at the controller ──▶ files to quarantine ──▶ follows from nothing
 //
 //   no space for an append ──▶ withdrawn, if enough others stay in sync; it comes back by catching up
 //

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "record/batch.h"
 #include "runtime/coro.h"
+#include "storage/batch_walk.h"
 #include "storage/transaction_index.h"
 
 namespace mq::replica {
@@ -317,27 +318,37 @@ Fetched Partition::fetch(const Fetch& request) {
   fetched.cold = std::move(slice->cold);
   if (fetched.cold.file) return fetched;
   noteRead(request.from);
+  if (request.isolation == Isolation::readCommitted && slice->file) {
+    auto aborted = abortedIn(*slice, upTo);
+    fetched.error = aborted.errorCode();
+    if (!aborted) return fetched;  // without the list, aborted records would pass for committed ones
+    fetched.aborted = std::move(*aborted);
+  }
   bytesOut_.add(slice->length, shard_.now());
-  if (request.isolation == Isolation::readCommitted && slice->file) fetched.aborted = abortedIn(*slice, upTo);
   fetched.file = std::move(slice->file);
   fetched.position = slice->position;
   fetched.length = slice->length;
   return fetched;
 }
 
-std::vector<AbortedTransaction> Partition::abortedIn(const storage::LogSlice& slice, Offset upTo) {
+Result<std::vector<AbortedTransaction>> Partition::abortedIn(const storage::LogSlice& slice, Offset upTo) {
   Result<std::vector<storage::AbortedTransaction>> found = log_->abortedTransactions(slice.base, upTo);
   std::vector<AbortedTransaction> aborted;
-  if (!found || found->empty()) return aborted;
+  if (!found) return found.failure();
+  if (found->empty()) return aborted;
   // Exactly those that overlap the bytes, no more: some clients take an entry whose marker they never see for one that
   // still waits, and then drop a later transaction of the same producer. Walk the headers to learn where the bytes end.
   Offset end = slice.base;
-  uint8_t header[record::Layout::kHeaderBytes];
-  for (uint64_t at = 0; at + sizeof header <= slice.length;) {
-    if (slice.file->read(slice.position + at, header) < sizeof header) break;
-    record::BatchView view{Bytes(header)};
-    end = view.nextOffset();
-    at += view.sizeBytes();
+  try {
+    storage::HeaderWalk walk(*slice.file, slice.position, slice.position + slice.length);
+    while (auto header = walk.current()) {
+      end = std::max(end, header->nextOffset());
+      walk.next(*header);
+    }
+    if (walk.broken()) end = upTo;
+  } catch (const kj::Exception& reason) {
+    shard_.log().error("read-failed", "{} at offset {}: {}", name_, slice.base, describe(reason));
+    return Error::kafkaStorageError;
   }
   for (const storage::AbortedTransaction& transaction : *found) {
     if (transaction.first < end) aborted.push_back({transaction.producer, transaction.first});

@@ -243,6 +243,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   // As those of storage::Log.
   void suspect(Offset offset);
   std::vector<OffsetRange> damage() const;
+  bool isUnreadable() const { return log_ && log_->isUnreadable(); }
   kj::Promise<storage::Mended> mend(Offset first, Buffer copy);
   kj::Promise<Result<Buffer>> copy(Offset from);  // see CopyRequest
   // Until then readers that meet damage are told to try again (KAFKA_STORAGE_ERROR), from then on CORRUPT_MESSAGE.
@@ -298,7 +299,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   void releaseDeletions();
   Failure notYet() const;
   Offset readableEnd(Isolation isolation) const;
-  std::vector<AbortedTransaction> abortedIn(const storage::LogSlice& slice, Offset upTo);
+  Result<std::vector<AbortedTransaction>> abortedIn(const storage::LogSlice& slice, Offset upTo);
 
   const TopicIdPartition id_;
   const TopicPartition name_;

@@ -23,7 +23,8 @@ size_t goodBytes(Bytes batches) {
 }  // namespace
 
 bool Partition::ails() const {
-  return isHeldBack_ || (replicas_.size() > 1 && (offlineReason() || lacksSpace_ || !damage().empty()));
+  return isHeldBack_ ||
+         (replicas_.size() > 1 && (offlineReason() || isUnreadable() || lacksSpace_ || !damage().empty()));
 }
 
 void Partition::callHealer() {

@@ -207,6 +207,7 @@ class Log final : private Syncable {
   // A reader could not use what lies at this offset: the scrubber looks there first. Cheap, and may be wrong.
   void suspect(Offset offset);
   std::vector<OffsetRange> damage() const;  // found and not mended, ascending
+  bool isUnreadable() const;                // the disk keeps refusing bytes of a segment; the rest is served
   // Writes another replica's committed batches, from `first` on, over the damage that begins there.
   kj::Promise<Mended> mend(Offset first, Buffer copy);
 
@@ -264,6 +265,7 @@ class Log final : private Syncable {
   void sequence(std::unique_ptr<Pending> pending);
   Result<void> queueBatch(std::unique_ptr<Pending>& pending, MutableBytes batch, bool last);
   std::optional<Failure> makeRoom(uint64_t bytes, OffsetRange batch);
+  Offset gapsEnd();  // from there on no offset is missing; may read a file, and throw
   std::optional<Failure> noteGaps(Offset below);
   bool mustRoll(const Held& active, uint64_t bytes, Offset last);
   void makeDirectory();
@@ -324,6 +326,7 @@ class Log final : private Syncable {
   bool isUnchanged(const ScrubTarget& target);            // but for appends
   void indexesScrubbed(const SegmentFacts& facts, const IndexCounts& counts);
   void damageFound(const ScrubTarget& target, const Damage& damage);
+  void unreadableFound(const ScrubTarget& target, const std::string& why);
   Co<Mended> mendNow(Offset first, std::shared_ptr<const Buffer> copy);
 
   // compaction
@@ -392,6 +395,7 @@ class Log final : private Syncable {
   std::set<Offset> checking_;         // segments whose indexes a job looks at
   std::set<Offset> checkFailed_;      // and those where it failed
   std::map<Offset, Damage> damaged_;  // what scrubbing found, by first offset
+  std::optional<Offset> unreadable_;  // base of a segment that it could not read
 
   std::deque<std::unique_ptr<Pending>> pending_;
   std::vector<Queued> writes_;

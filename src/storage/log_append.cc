@@ -379,8 +379,7 @@ std::optional<Failure> Log::noteGaps(Offset below) {
   if (replacing_) return Failure(Error::kafkaStorageError, "a compaction writes the same note");
   try {
     FileSystem& system = home_.shard.files();
-    if (!gapsBelow_) gapsBelow_ = gapsBelow(system, context_.directory);
-    if (below <= *gapsBelow_) return std::nullopt;
+    if (below <= gapsEnd()) return std::nullopt;
     const bool isNew = !system.exists(path(kCompactedFile));
     FileRef file = system.open(path(kCompactedFile), OpenMode::create);
     file->write(0, asBytes(fmt::format("{}\n", below)));

@@ -47,6 +47,16 @@ void Log::damageFound(const ScrubTarget& target, const Damage& damage) {
   if (observer_ != nullptr) observer_->foundDamage(damage.offsets);
 }
 
+void Log::unreadableFound(const ScrubTarget& target, const std::string& why) {
+  if (isUnreadable()) return;
+  unreadable_ = target.facts.base;
+  home_.shard.log().error("segment-unreadable",
+                          "{}: look at the disk; if there are other replicas, this one is refilled", why);
+  if (observer_ != nullptr) observer_->foundDamage({target.facts.base, target.facts.end});
+}
+
+bool Log::isUnreadable() const { return unreadable_ && segments_.contains(*unreadable_); }
+
 void Log::suspect(Offset offset) { home_.suspect(name_, offset); }
 
 std::vector<OffsetRange> Log::damage() const {

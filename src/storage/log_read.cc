@@ -72,6 +72,11 @@ bool Log::indexesReady(Segment& segment) {
   return false;
 }
 
+Offset Log::gapsEnd() {
+  if (!gapsBelow_) gapsBelow_ = gapsBelow(home_.shard.files(), context_.directory);
+  return *gapsBelow_;
+}
+
 Result<LogSlice> Log::read(Offset from, uint32_t bytesMax, Offset upTo, bool atLeastOne, Disk disk) {
   if (auto failure = unusable(); failure && !closing_) return std::move(*failure);
   if (from < start_ || from > end_) {
@@ -104,6 +109,13 @@ Result<LogSlice> Log::read(Offset from, uint32_t bytesMax, Offset upTo, bool atL
       }
       Slice& slice = *found;
       if (slice.cold.file) return LogSlice{.base = from, .end = from, .cold = std::move(slice.cold)};
+      // Nobody would see the checksum of a header that makes its reader skip it, or wait for it without end.
+      const bool skips = (slice.firstBatchBytes > 0 ? slice.base : segment.end()) > from && from >= gapsEnd();
+      const bool overhangs = slice.firstBatchBytes > 0 && slice.length == 0 && atLeastOne && upper >= segment.end();
+      if (skips || overhangs) {
+        suspect(from);
+        return failure(Error::corruptMessage, "{}: a batch at offset {} has a damaged header", segment.path(), from);
+      }
       if (slice.length == 0 && slice.firstBatchBytes == 0) continue;
       return LogSlice{.file = slice.length > 0 ? std::move(slice.file) : nullptr,
                       .position = slice.position,
@@ -114,6 +126,7 @@ Result<LogSlice> Log::read(Offset from, uint32_t bytesMax, Offset upTo, bool atL
   } catch (...) {
     kj::Exception reason = caughtException();
     home_.shard.log().error("read-failed", "{} at offset {}: {}", name_, from, describe(reason));
+    suspect(from);
     return Failure(Error::kafkaStorageError, describe(reason));
   }
   return LogSlice{.file = nullptr, .base = from, .end = from};

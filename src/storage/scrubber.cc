@@ -11,6 +11,18 @@ namespace {
 
 constexpr uint32_t kPieceBytes = 1_MiB;
 constexpr Duration kSuspectEvery = 100ms;
+constexpr int kReadAttempts = 3;
+
+// An error: the disk has refused it several times.
+Result<CheckedPiece> checkPatiently(const File& log, const SegmentFacts& facts, SegmentPlace at, bool dense) {
+  for (int attempt = 1;; ++attempt) {
+    try {
+      return checkPiece(log, facts, at, kPieceBytes, dense);
+    } catch (const kj::Exception& reason) {
+      if (attempt == kReadAttempts) return Failure(Error::kafkaStorageError, describe(reason));
+    }
+  }
+}
 
 }  // namespace
 
@@ -46,8 +58,11 @@ Co<void> Scrubber::run() {
       for (auto base = at->second->segmentAfter(Offset(-1), active); base;) {
         try {
           co_await scrub(name, *base, Pace::bounded);
-        } catch (...) {  // most likely the segment was deleted meanwhile
-          logs_.shard.log().debug("scrub-failed", "{} at {}: {}", name, *base, describe(caughtException()));
+        } catch (...) {
+          if (Log* log = find(name); log && log->segmentAfter(*base - 1, true) == base) {  // not deleted meanwhile
+            logs_.shard.log().warning("scrub-failed", "{} at {}: {}", name, *base, describe(caughtException()));
+            suspect(name, *base);
+          }
         }
         Log* log = find(name);
         base = log ? log->segmentAfter(*base, active) : std::nullopt;
@@ -73,16 +88,16 @@ Co<void> Scrubber::scrub(TopicPartition name, Offset offset, Pace pace) {
           std::optional<IndexCounts> counts;
           if (indexes) counts = checkIndexes(system, target.directory, target.facts, target.indexInterval);
           const bool dense = target.facts.base >= gapsBelow(system, target.directory);
-          return std::pair(counts,
-                           checkPiece(*system.open(target.path, OpenMode::read), target.facts, at, kPieceBytes, dense));
+          return std::pair(counts, checkPatiently(*system.open(target.path, OpenMode::read), target.facts, at, dense));
         });
     busy = nullptr;
     if (!isUnchanged()) co_return;
     if (counts) log->indexesScrubbed(target->facts, *counts);
-    for (const Damage& damage : piece.damage) log->damageFound(*target, damage);
-    const uint64_t bytes = piece.next.position - at.position;
+    if (!piece) co_return log->unreadableFound(*target, piece.failure().message);
+    for (const Damage& damage : piece->damage) log->damageFound(*target, damage);
+    const uint64_t bytes = piece->next.position - at.position;
     logs_.figures.scrubbedBytes += bytes;
-    at = piece.next;
+    at = piece->next;
     if (pace == Pace::atOnce) continue;
     const Duration due(static_cast<int64_t>(bytes * 1'000'000'000 / logs_.tuning.scrubBytesPerSecond));
     if (Duration spent = logs_.shard.now() - began; due > spent) co_await logs_.shard.after(due - spent);
@@ -115,14 +130,19 @@ Co<void> Scrubber::lookAtSuspects() {
 Co<bool> Scrubber::looksGood(TopicPartition name, Offset offset) {
   Log* log = find(name);
   auto holdsIt = [&](OffsetRange known) { return known.first <= offset && offset < known.end; };
-  if (!log || !log->scrubTarget(offset) || std::ranges::any_of(log->damage(), holdsIt)) co_return true;
+  if (!log || !log->scrubTarget(offset) || log->isUnreadable() || std::ranges::any_of(log->damage(), holdsIt))
+    co_return true;
   auto slice = log->read(offset, kPieceBytes, log->end(), true);
-  if (!slice || !slice->file) co_return slice.errorCode() != Error::corruptMessage;
-  co_return co_await logs_.shard.run(Pool::background, [slice = *slice] {
-    const uint64_t end = slice.position + slice.length;
-    return scanSegment(*slice.file, slice.base, {.from = slice.position, .nextOffset = slice.base, .sizeMax = end})
-               .validEnd == end;
-  });
+  if (!slice || !slice->file) co_return slice || slice.errorCode() == Error::offsetOutOfRange;
+  co_return co_await logs_.shard
+      .run(Pool::background,
+           [slice = *slice] {
+             const uint64_t end = slice.position + slice.length;
+             return scanSegment(*slice.file, slice.base,
+                                {.from = slice.position, .nextOffset = slice.base, .sizeMax = end})
+                        .validEnd == end;
+           })
+      .catch_([](kj::Exception&&) { return false; });
 }
 
 }  // namespace mq::storage

@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include <kj/debug.h>
+
 #include "base/check.h"
 #include "record/records.h"
 #include "storage/batch_walk.h"
@@ -23,6 +25,10 @@ constexpr uint64_t kWalkBytes = 64_KiB;        // that the search for its ends r
 
 Failure brokenAt(const File& log, uint64_t position) {
   return failure(Error::corruptMessage, "{}: no batch begins at position {}, where one must", log.path(), position);
+}
+
+Failure damagedAt(const File& log, uint64_t position, std::string_view what) {
+  return failure(Error::corruptMessage, "{}: the batch at position {} is damaged: {}", log.path(), position, what);
 }
 
 // Places the walk at the index entry, if that is what it says; else at the first batch.
@@ -60,9 +66,17 @@ Result<Found> readSlice(const File& log, const SegmentFacts& facts, const ReadWi
     *badIndex = true;
 
   auto header = walk.current();
+  uint64_t passedBytes = 0;
   while (header && header->lastOffset() < wish.offset) {
+    passedBytes = header->sizeBytes();
     walk.next(*header);
     header = walk.current();
+  }
+  // A gap is believed only behind a sound batch: a damaged one may hold more offsets than it says.
+  if (passedBytes > 0 && wish.offset < upper && (!header || header->baseOffset() > wish.offset)) {
+    const uint64_t passed = walk.position() - passedBytes;
+    if (Buffer batch; !loadBatch(log, passed, passedBytes, batch))
+      return damagedAt(log, passed, "the checksum is wrong");
   }
   if (!header) {
     if (walk.broken()) return brokenAt(log, walk.position());
@@ -131,10 +145,6 @@ Result<Slice> SegmentView::read(const ReadWish& wish) {
 }
 
 namespace {
-
-Failure damagedAt(const File& log, uint64_t position, std::string_view what) {
-  return failure(Error::corruptMessage, "{}: the batch at position {} is damaged: {}", log.path(), position, what);
-}
 
 // Opens the batch at `position` and calls take(record) for its records until that answers false.
 template <class Take>
@@ -493,6 +503,9 @@ bool Segment::collectAborted(Offset first, Offset end, std::vector<AbortedTransa
   bool complete = false;
   if (transactionIndex_.count() == 0) return false;
   FileRef file = indexFile(transactionSlot_, kTransactionIndexSuffix, transactionIndex_.written());
+  if (file && file->size() < transactionIndex_.written() * AbortedTransaction::kBytes)
+    throw KJ_EXCEPTION(
+        FAILED, kj::str(file->path().c_str(), " was cut or removed: remove it and restart, then it is made anew"));
   transactionIndex_.visitAfter(
       file.get(), [&](const AbortedTransaction& entry) { return entry.last < first; },
       [&](const AbortedTransaction& entry) {

@@ -67,7 +67,7 @@ FAULTS = {
     "offsets of a committed transaction do not count": (
         "src/coordinator/groups_transactions.cc", "if (committed && !pending.isOvertaken) {", "if (committed && pending.isOvertaken) {"),
     "readers are not told what was aborted": (
-        "src/replica/partition.cc", "fetched.aborted = abortedIn(*slice, upTo);", "(void)abortedIn(*slice, upTo);"),
+        "src/replica/partition.cc", "fetched.aborted = std::move(*aborted);", ""),
     "a batch joins a transaction that its coordinator does not know of": (
         "src/coordinator/transaction_gate.cc", "    auto allowed = co_await askCoordinator(asked);", "    Result<void> allowed;"),
 }

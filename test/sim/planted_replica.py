@@ -50,6 +50,11 @@ FAULTS = {
     "throttles: replicas in sync are held back": (
         LEADER, "  if (replica == self_ ? isInSync_ : followers_.isInSync(replica)) return false;\n", ""),
     "healing: damage is not mended": (HEALER, "        if (!ailing.needsRefill) co_await mend(ailing);\n", ""),
+    "reads: an unreadable list of aborted transactions is empty": (PARTITION, "if (!found) return found.failure();\n  if (found->empty())", "if (!found || found->empty())"),
+    "reads: a header that overhangs is waited for": ("src/storage/log_read.cc", "skips || overhangs", "skips || (overhangs && false)"),
+    "reads: any gap is believed": ("src/storage/log_read.cc", " && from >= gapsEnd()", " && false"),
+    "reads: a gap behind a damaged batch is believed": ("src/storage/segment.cc", "passedBytes > 0 &&", "false &&"),
+    "reads: an unreadable replica stays": (HEALER, " || partition.isUnreadable()", ""),
     "healing: an offline leader drops its followers": (LEADER, "if (offlineReason())", "if (false)"),
 }
 

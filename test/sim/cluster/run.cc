@@ -282,6 +282,7 @@ class Cluster {
                                                                               {DiskOperation::write, "write-failed"},
                                                                               {DiskOperation::read, "read-failed"}};
         const auto failing = kFailures[random_.below(std::size(kFailures))];
+        const bool goesOn = failing.first == DiskOperation::read && broker.isServing();  // a start needs all its reads
         broker.node.disk().setFault([this, left, failing](DiskOperation operation, const std::string&) mutable {
           if (operation != failing.first || left == 0 || --left > 0) return 0;
           ++marks[failing.second];
@@ -289,6 +290,7 @@ class Cluster {
         });
         co_await world_.sleep(hold);
         broker.node.disk().setFault(nullptr);
+        if (goesOn) break;
         // What a disk may have lost is known only after a new start.
         if (random_.chance(1, 2)) {  // which may find the page cache as it was left
           co_await down(broker, false);

@@ -14,9 +14,9 @@ bool isInQuarantine(ReplicaWorld& w, int node) {
 }
 size_t batchBytes() { return storage::makeBatch({.records = 5, .valueBytes = 20}).size(); }
 
-void flip(ReplicaWorld& w, int node, size_t batch, size_t byte = 70) {
+void flip(ReplicaWorld& w, int node, size_t batch, size_t byte = 70, int bit = 4) {
   const size_t at = batch * batchBytes() + byte;
-  const uint8_t flipped = bytesOf(w, node).at(at) ^ 0x10;
+  const uint8_t flipped = bytesOf(w, node).at(at) ^ static_cast<uint8_t>(1 << bit);
   w.shard.files().open(segmentOf(node), OpenMode::readWrite)->write(at, Bytes(&flipped, 1));
 }
 
@@ -55,6 +55,87 @@ TEST_CASE("Healer: a flipped bit in any field is mended in place, at leader and 
     }
     CHECK(w.state.partitionEpoch == 1);
     CHECK(w.content(1) == w.content(3));
+  });
+}
+
+TEST_CASE("Healer: a header that tells wrong offsets makes no reader skip records or wait for good") {
+  withReplicas(2, [](ReplicaWorld& w) -> Co<void> {
+    co_await fill(w);
+    const std::string good = bytesOf(w, 2);
+    for (size_t byte : {0, 4, 7, 23, 25, 26}) {  // of the base offset and the last offset delta
+      for (int bit = 0; bit < 8; ++bit) {
+        for (size_t batch : {2, kBatches - 1}) {
+          flip(w, 1, batch, byte, bit);
+          const Offset from(static_cast<int64_t>(5 * batch + 3));
+          bool isServed = false;
+          for (int i = 0; i < 3; ++i) {
+            const Fetched got = w.partition(1).fetch({.from = from, .bytesMax = 1_MiB, .firstBatchWhole = true});
+            isServed = got.length > 0;
+            if (isServed) CHECK_MESSAGE(got.position == batch * batchBytes(), byte, " ", bit);
+          }
+          // A small change of the base offset, which has no checksum, is left to the scrubber's pass.
+          if (isServed && byte == 7) flip(w, 1, batch, byte, bit);
+          co_await w.sleep(2s);
+          REQUIRE_MESSAGE((bytesOf(w, 1) == good), byte, " ", bit, " ", batch);
+        }
+      }
+    }
+  });
+}
+
+TEST_CASE("Healer: where compaction may have left gaps, one behind a damaged batch is not believed") {
+  withReplicas(2, [](ReplicaWorld& w) -> Co<void> {
+    co_await fill(w);
+    w.shard.files().replaceFile("/n1/t-0/compacted", "1000\n");
+    flip(w, 1, 2, 26, 2);  // five records seem to be one
+    CHECK(read(w, 1, 13) == Error::kafkaStorageError);
+    co_await w.sleep(2s);
+    CHECK(bytesOf(w, 1) == bytesOf(w, 2));
+  });
+}
+
+TEST_CASE("Healer: a leader whose disk keeps refusing a read hands over and is refilled; one refusal moves nobody") {
+  withReplicas(2, [](ReplicaWorld& w) -> Co<void> {
+    co_await fill(w);
+    for (int refusals : {1, 1000}) {
+      w.machine->disk().setFault([&w, left = refusals](sim::DiskOperation operation, const std::string& path) mutable {
+        const bool isHit = operation == sim::DiskOperation::read && path == segmentOf(1) && w.state.leader == NodeId(1);
+        return isHit && left-- > 0 ? EIO : 0;
+      });
+      CHECK(read(w, 1, 5) == Error::kafkaStorageError);
+      co_await w.sleep(5s);
+      CHECK(isInQuarantine(w, 1) == (refusals > 1));
+    }
+    w.machine->disk().setFault(nullptr);
+    CHECK(w.isr() == "2 1");
+    CHECK(bytesOf(w, 1) == bytesOf(w, 2));
+  });
+}
+
+TEST_CASE("Partition: whichever read fails, records of an aborted transaction never leave without their entry") {
+  withReplicas(1, [](ReplicaWorld& w) -> Co<void> {
+    const ProducerId producer(5);
+    Partition& partition = w.partition(1);
+    Buffer batch =
+        storage::makeBatch({.records = 2, .producer = producer, .epoch = 0, .sequence = 0, .transactional = true});
+    const uint64_t guard = partition.guardTransaction(producer, 0);
+    REQUIRE((co_await partition.append(batch, Acks::all, {.guard = guard})).has_value());
+    Buffer marker = record::endTxnMarker(record::ControlType::abort, producer, 0, 1, WallMs(1));
+    REQUIRE((co_await partition.append(marker, Acks::all, {.origin = storage::Origin::coordinator})).has_value());
+    REQUIRE(w.log(1).roll());  // the entry is in its file only
+    const Fetch all{.from = Offset(0), .bytesMax = 1_MiB, .isolation = Isolation::readCommitted};
+    for (int failing = 0, reads = 1; failing <= reads; ++failing) {
+      reads = 0;
+      w.machine->disk().setFault([&](sim::DiskOperation operation, const std::string&) {
+        return operation == sim::DiskOperation::read && reads++ == failing ? EIO : 0;
+      });
+      const Fetched got = partition.fetch(all);
+      w.machine->disk().setFault(nullptr);
+      CHECK(got.error == (failing < reads ? Error::kafkaStorageError : Error::none));
+      CHECK((got.length > 0) == (got.aborted.size() == 1));
+    }
+    w.shard.files().open("/n1/t-0/00000000000000000000.txnindex", OpenMode::readWrite)->truncate(0);
+    CHECK(partition.fetch(all).error == Error::kafkaStorageError);
   });
 }
 

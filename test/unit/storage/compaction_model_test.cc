@@ -157,7 +157,9 @@ class Driver {
       bool counts = path.find(".cleaned") != std::string::npos || path.find(".swap") != std::string::npos ||
                     path.find(".deleted") != std::string::npos || path.find("cleaner-offset") != std::string::npos ||
                     path.ends_with("compacted") || operation == sim::DiskOperation::syncDirectory;
-      if (counts && operation != sim::DiskOperation::read && ++seen == n) diskStopped_ = true;
+      const bool onlyReads = operation == sim::DiskOperation::read ||
+                             (operation == sim::DiskOperation::open && path.ends_with("compacted"));
+      if (counts && !onlyReads && ++seen == n) diskStopped_ = true;
       return diskStopped_ ? EIO : 0;
     });
   }
