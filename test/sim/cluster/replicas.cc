@@ -217,6 +217,9 @@ Co<void> compareReplicas(Workload& w, std::map<TopicPartition, FinalPartition> p
         if (w.shard.now() > limit) violated("replicas-equal: {}", difference);
         co_await w.shard.after(200ms);
         auto news = co_await patiently<Metadata>(w.shard, "Metadata", look);  // leaders may still move
+        // A node that was cut off may have named a topic that is gone. It has to learn that.
+        auto isIt = [&](const auto& one) { return one.name == topic.name; };
+        if (w.history.mayBeDeleted(*topic.name) && std::ranges::none_of(news.message.topics, isIt)) break;
         for (const auto& one : news.message.topics)
           for (const auto& each : one.partitions)
             if (TopicPartition{*one.name, each.partitionIndex} == partition && each.leaderId >= 0)
