@@ -52,7 +52,8 @@ Co<void> Runtime::serve() {
       continue;
     }
     if (!loaded) {
-      shard_.log().warning("coordinator-load-failed", "{}: {}; trying again", options_.name, loaded.failure().message);
+      shard_.log().warning("coordinator-load-failed", "{}: {} {}; trying again", options_.name, loaded.errorCode(),
+                           loaded.failure().message);
       co_await shard_.after(kRetryAfter);
       continue;
     }
