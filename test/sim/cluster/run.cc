@@ -135,8 +135,9 @@ class Cluster {
 
   // What only the nodes themselves can tell of.
   void logged(std::string_view event, std::string_view text) {
-    for (const char* mark : {"truncated", "broker-fenced", "log-begins-anew", "unclean-election", "incarnation-fenced",
-                             "batch-mended", "replica-refilled", "replica-withdrawn", "read-stalled"})
+    for (const char* mark :
+         {"truncated", "broker-fenced", "log-begins-anew", "unclean-election", "incarnation-fenced", "batch-mended",
+          "replica-refilled", "replica-withdrawn", "read-stalled", "directory-offline"})
       if (event == mark) ++marks[mark];
     if (event == "controller-leads" && ++leaderships_ > 1) ++marks["controller-change"];
     if (event == "raft-snapshot") ++marks["snapshot-installed"];
@@ -277,6 +278,7 @@ class Cluster {
       case 8: {
         if (!isAlone() && !powerCuts_) break;  // it would have to be taken down, whoever is in sync
         ++marks["io-error"];
+        const uint64_t offline = marks["directory-offline"];
         uint64_t left = random_.between(1, 30);
         static constexpr std::pair<DiskOperation, const char*> kFailures[] = {{DiskOperation::sync, "sync-failed"},
                                                                               {DiskOperation::write, "write-failed"},
@@ -290,7 +292,7 @@ class Cluster {
         });
         co_await world_.sleep(hold);
         broker.node.disk().setFault(nullptr);
-        if (goesOn) break;
+        if (goesOn && marks["directory-offline"] == offline) break;  // as it is when the read was part of an append
         // What a disk may have lost is known only after a new start.
         if (random_.chance(1, 2)) {  // which may find the page cache as it was left
           co_await down(broker, false);
