@@ -222,15 +222,14 @@ void Groups::consumerHeartbeat(const Caller& caller, wire::ConsumerGroupHeartbea
   const std::string id = asked.groupId;
   if (asked.memberId.empty()) asked.memberId = now.random.uuid().toString();
   Group* group = find(id);
-  if (asked.memberEpoch != kJoin && group != nullptr && !group->consumer &&
-      (group->classic->isEmpty() || group->classic->isOfConsumers())) {
-    // It was fenced, and the group went to its classic members, or is about to. It may join again, which Kafka's
+  if (asked.memberEpoch != kJoin && (group == nullptr || !group->consumer)) {
+    if (group != nullptr && !group->classic->isEmpty() && !group->classic->isOfConsumers())
+      return effects.answer(std::move(answer),
+                            failure(Error::groupIdNotFound, "Group {} is not a consumer group.", id));
+    // It was fenced, and the group went to classic members or, being empty, is gone. It may join again, which Kafka's
     // answer, that there is no such group, would keep it from.
     return effects.answer(std::move(answer), failure(Error::unknownMemberId, "Member {} is not a member of group {}.",
                                                      asked.memberId, id));
-  }
-  if (asked.memberEpoch != kJoin && (group == nullptr || !group->consumer)) {
-    return effects.answer(std::move(answer), failure(Error::groupIdNotFound, "Group {} is not a consumer group.", id));
   }
   if (asked.memberEpoch == kJoin) {
     if (auto changed = becomeConsumer(id, now, effects); !changed) {
