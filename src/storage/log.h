@@ -198,6 +198,7 @@ class Log final : private Syncable {
   // Cuts everything at or above `offset` (a follower whose log diverged). Appends called later wait for it.
   kj::Promise<Result<void>> truncateTo(Offset offset);
   // Throws everything away and begins anew at `offset` (a follower that is wholly behind its leader's start).
+  // Resolves once the new start is durable, which on a full disk is when there is space again.
   kj::Promise<Result<void>> restartAt(Offset offset);
   // Seals the active segment if it holds anything.
   Result<void> roll();
@@ -355,6 +356,7 @@ class Log final : private Syncable {
 
   // one at a time, appends wait
   Co<void> truncateNow(Offset offset, kj::Own<kj::PromiseFulfiller<Result<void>>> answer);
+  Co<std::optional<Failure>> storeNewStart();
   Co<void> restartNow(Offset offset, kj::Own<kj::PromiseFulfiller<Result<void>>> answer);
   Co<void> removeSegmentsFrom(Offset base);
   Co<std::optional<Failure>> lowerMark(Offset mark);

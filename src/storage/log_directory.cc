@@ -341,10 +341,12 @@ Co<OpenTicket> LogDirectory::State::prepareOpen(TopicPartition name, TopicId top
     co_await stored();
     co_return OpenTicket{};
   }
-  if (unlisted.erase(nameOf(name)) == 0) co_return OpenTicket{};
+  const bool isThere = unlisted.erase(nameOf(name)) > 0;
   // Written, but not listed when the process ended: it is ours if it says so.
-  if (topicOf(nameOf(name)) == topic) co_return OpenTicket{.files = true, .start = ticket.start};
-  co_await quarantine(nameOf(name));
+  if (isThere && topicOf(nameOf(name)) == topic) co_return OpenTicket{.files = true, .start = ticket.start};
+  // A start that outlived its log would hide records of this one. That is stored before this one is listed.
+  if (starts.contains(name)) forgetOffsets(name);
+  if (isThere) co_await quarantine(nameOf(name));
   co_return OpenTicket{};
 }
 

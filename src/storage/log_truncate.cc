@@ -50,6 +50,7 @@ Co<void> Log::removeSegmentsFrom(Offset base) {
     std::erase(sealed_, segment.base());
     segments_.erase(std::prev(segments_.end()));
   }
+  if (unreadable_ >= base) unreadable_.reset();
   sealedBytes_ = 0;
   for (const auto& [at, held] : segments_) {
     if (at != segments_.rbegin()->first) sealedBytes_ += held.segment->size();
@@ -177,6 +178,31 @@ void Log::finishCut(std::optional<Failure> failed, kj::PromiseFulfiller<Result<v
   checkIdle();
 }
 
+// An empty log is nothing but its start. Were that forgotten, a replica that counts as in sync would come back at an
+// earlier offset and, as leader, give offsets out twice. So it is listed even without a record, and lack of space is
+// waited out: the wait ends with the log.
+Co<std::optional<Failure>> Log::storeNewStart() {
+  constexpr Duration kPauseMax = 250ms;
+  storedStart_ = Offset(0);
+  for (Duration pause = 1ms; !unusable(); pause = std::min(2 * pause, kPauseMax)) {
+    try {
+      if (listed_) {
+        co_await home_.storeStart(name_, start_);
+        storedStart_ = start_;
+        co_return std::nullopt;
+      }
+      makeDirectory();
+      if (hasUnsynced()) home_.syncs.request(*this);  // the first sync lists it
+    } catch (...) {
+      kj::Exception reason = caughtException();
+      if (!isNoSpace(reason)) throw reason;
+      home_.shard.log().warning("disk-full", "{} waits for space to begin anew at {}", name_, start_);
+    }
+    co_await home_.shard.after(pause);
+  }
+  co_return unusable();
+}
+
 Co<void> Log::restartNow(Offset offset, kj::Own<kj::PromiseFulfiller<Result<void>>> answer) {
   // Should we stop half-way, the log is one that lost its end, not one that claims to be whole.
   std::optional<Failure> failed = co_await lowerMark(Offset(0));
@@ -192,8 +218,7 @@ Co<void> Log::restartNow(Offset offset, kj::Own<kj::PromiseFulfiller<Result<void
   changed_ = true;
   try {
     co_await removeSegmentsFrom(Offset(0));
-    if (listed_) co_await home_.storeStart(name_, offset);
-    storedStart_ = listed_ ? offset : Offset(0);  // else it is stored with the list
+    failed = co_await storeNewStart();
   } catch (...) {
     kj::Exception reason = caughtException();
     if (!isNoSpace(reason)) home_.diskFailed("starting " + context_.directory + " anew", reason);

@@ -51,6 +51,13 @@ std::string refusal(const std::string& path, DirectoryOwner owner = {.clusterId 
   return reason;
 }
 
+Options withoutFloors() {
+  Options options;
+  options.path = "/data";
+  options.reserveBytes = options.tuning.freeBytesMin = 0;
+  return options;
+}
+
 // One life of a process on a simulated node, to its end.
 void runOn(sim::SimWorld& world, sim::SimNode& node, const std::function<Co<void>(Shard& first)>& body) {
   world.run([&] {
@@ -296,10 +303,7 @@ TEST_CASE("LogShard: what the start after a failed sync calls durable survives a
     int starts = 0;
     Offset promised(0);
     auto body = [&](Shard& first) -> Co<void> {
-      Options options;
-      options.path = "/data";
-      options.reserveBytes = options.tuning.freeBytesMin = 0;
-      LogDirectory directory(first, options, {.clusterId = {}, .node = NodeId(1)});
+      LogDirectory directory(first, withoutFloors(), {.clusterId = {}, .node = NodeId(1)});
       LogShard logs(first, directory);
       Life life{first, directory, logs};
       auto settings = plainSettings();
@@ -332,6 +336,87 @@ TEST_CASE("LogShard: what the start after a failed sync calls durable survives a
     world.run([&]() -> kj::Promise<void> { return lives(); });
     CHECK(starts == 3);
   }
+}
+
+TEST_CASE(
+    "Log: where it began anew survives, whatever it had before, however full the disk and however the process ends") {
+  for (uint64_t variant = 0; variant < 36; ++variant) {
+    CAPTURE(variant);
+    const auto [before, ending, isFull, isSynced] =
+        std::tuple(variant % 3, variant / 3 % 3, variant / 9 % 2, variant / 18);
+    sim::SimWorld world({.seed = variant});
+    sim::SimNode& node = world.addNode();
+    Offset promised(0), next(0);
+    auto body = [&](Shard& first) -> Co<void> {
+      LogDirectory directory(first, withoutFloors(), {.clusterId = {}, .node = NodeId(1)});
+      LogShard logs(first, directory);
+      auto settings = plainSettings();
+      settings.durability = isSynced ? config::Durability::fsync : config::Durability::pageCache;
+      Life life{first, directory, logs};
+      Log* log = co_await life.open("t", settings);
+      CHECK_FALSE(log->offlineReason().has_value());
+      CHECK(log->start() == promised);
+      CHECK(log->end() == promised);
+      if (before > 0) co_await put(*log, makeBatch({.records = 2}));
+      if (before > 1) co_await log->whenDurable(log->end());
+      if (isFull) {
+        node.disk().setFault([&first, until = first.now() + 2s](sim::DiskOperation operation, const std::string& path) {
+          return operation == sim::DiskOperation::write && path.contains("log-start") && first.now() < until ? ENOSPC
+                                                                                                             : 0;
+        });
+      }
+      CHECK((co_await log->restartAt(next)).has_value());
+      node.disk().setFault(nullptr);
+      if (ending == 0) {
+        co_await logs.close();
+        co_await directory.close();
+      }
+      promised = next;
+      co_await first.after(1h);
+    };
+    auto lives = [&]() -> Co<void> {
+      for (int64_t start : {9, 40, 20, 0, 1}) {
+        next = Offset(start);
+        node.start(1, [&](Shard& first) -> kj::Promise<void> { return body(first); });
+        for (int ms = 0; ms < 10'000 && promised != next; ++ms) co_await world.sleep(1ms);
+        CHECK(promised == next);
+        ending == 1 ? node.kill() : node.crash();
+      }
+    };
+    world.run([&]() -> kj::Promise<void> { return lives(); });
+  }
+}
+
+TEST_CASE("LogDirectory: the start of a log that a power cut took before it was listed hides nothing of the next one") {
+  for (bool hasRemains : {false, true}) {
+    TestDirectory temp;
+    live(temp / "data", End::kill, keep([](Life&) -> Co<void> { co_return; }));
+    write(temp / "data/log-start-offset-checkpoint", "0\n1\nt 0 5\n");
+    if (hasRemains) std::filesystem::create_directory(temp / "data/t-0");
+    live(temp / "data", End::kill, keep([](Life& life) -> Co<void> { co_await appendTo(life, "t", 9); }));
+    live(temp / "data", End::close, keep([](Life& life) -> Co<void> {
+           Log* log = co_await life.open("t", plainSettings());
+           CHECK(log->end() - log->start() == 9);
+         }));
+  }
+}
+
+TEST_CASE("LogShard: marks are stored after many bytes as well as after some time, so that recovery stays short") {
+  TestDirectory temp;
+  live(temp / "data", End::kill, keep([&](Life& life) -> Co<void> {
+         auto settings = plainSettings();
+         settings.segmentBytes = 1 << 30;  // a roll would store one too
+         Log* log = co_await life.open("t", settings);
+         const Buffer batch = makeBatch({.records = 1, .valueBytes = 1'000'000});
+         auto isMarked = [&] { return read(temp / "data/recovery-point-offset-checkpoint").contains("t 0 "); };
+         while (log->sizeBytes() < 200_MiB) co_await put(*log, batch);
+         co_await log->whenDurable(log->end());
+         CHECK_FALSE(isMarked());
+         while (log->sizeBytes() < 260_MiB) co_await put(*log, batch);
+         for (int i = 0; i < 600 && !isMarked(); ++i) co_await life.shard.after(100ms);
+         CHECK(isMarked());
+       }),
+       nullptr, [](Options& options) { options.markInterval = 1h; });
 }
 
 TEST_CASE("Log: a start that could not be stored for lack of space is not acknowledged when it is asked for again") {
