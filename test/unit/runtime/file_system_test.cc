@@ -2,8 +2,11 @@
 #include "runtime/uv/file_system.h"
 
 #include <doctest/doctest.h>
+#include <linux/magic.h>
+#include <sys/mman.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -92,6 +95,31 @@ TEST_CASE("RealFileSystem: reserved space is no part of the file, and truncate g
   file->truncate(6);
   CHECK(contentOf(*file) == "012345");
   CHECK(allocated() == before);
+}
+
+TEST_CASE("RealFileSystem: what is evicted comes from the disk again, and what is not synced is not lost by it") {
+  TestDirectory directory;
+  auto files = realFileSystem();
+  FileRef file = files->open(directory / "f", OpenMode::create);
+  const std::string text(300'000, 'x');
+  file->write(0, asBytes(text));
+  file->evict(0, text.size());
+  CHECK(contentOf(*file) == text);
+  file->sync();
+  file->evict(100'000, text.size());
+
+  struct statfs system;
+  REQUIRE(::fstatfs(file->descriptor(), &system) == 0);
+  if (system.f_type == EXT4_SUPER_MAGIC || system.f_type == XFS_SUPER_MAGIC) {  // others may have no disk
+    void* mapped = ::mmap(nullptr, text.size(), PROT_READ, MAP_SHARED, file->descriptor(), 0);
+    const auto pageBytes = static_cast<size_t>(::getpagesize());
+    std::vector<unsigned char> resident(text.size() / pageBytes + 1);
+    REQUIRE(::mincore(mapped, text.size(), resident.data()) == 0);
+    ::munmap(mapped, text.size());
+    CHECK(resident[100'000 / pageBytes] % 2 == 0);  // the pages at both ends lie only in part in the range
+    CHECK(resident.back() % 2 == 0);
+  }
+  CHECK(contentOf(*file) == text);
 }
 
 TEST_CASE("RealFileSystem: open modes keep, make or refuse as they say") {
