@@ -56,6 +56,7 @@ FAULTS = {
     "reads: a gap behind a damaged batch is believed": ("src/storage/segment.cc", "passedBytes > 0 &&", "false &&"),
     "reads: an unreadable replica stays": (HEALER, " || partition.isUnreadable()", ""),
     "healing: an offline leader drops its followers": (LEADER, "if (offlineReason())", "if (false)"),
+    "start: a log without files forgets where it began anew": ("src/storage/log_truncate.cc", "failed = co_await storeNewStart();", "if (listed_) failed = co_await storeNewStart();"),
 }
 
 TARGETS = ["test/sim/cluster/mq_sim", "test/unit/replica/replica_test", "test/scenario/controller_scenario"]

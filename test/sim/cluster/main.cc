@@ -131,6 +131,7 @@ constexpr const char* kMarks[] = {"acknowledged",
                                   "reassignment-cancelled",
                                   "sent-to-rack",
                                   "quiet",
+                                  "emptied",
                                   "cold-pages",
                                   "read-stalled",
                                   "read-failed"};

@@ -400,6 +400,18 @@ class Cluster {
     if (kind == 0) ++marks["wiped-refilled"];
   }
 
+  // Logs without a record have nothing but their start to tell where they are.
+  Co<void> strikeEmptyLogs() {
+    ++marks["emptied"];
+    world_.network().heal();
+    startAll();
+    workload_->isQuiet = workload_->isExpiring = true;
+    co_await world_.sleep(4s);
+    co_await harm(anyBroker());
+    co_await downTogether();
+    workload_->isQuiet = random_.chance(1, 2);
+  }
+
   void damageSegment(SimDisk& disk, bool isLost) {
     auto files = disk.mount(std::make_shared<bool>(false), 0);
     std::vector<std::string> segments;
@@ -457,6 +469,7 @@ class Cluster {
         }
         co_await strike(anyBroker());
       }
+      if (isHarming_ && powerCuts_ && random_.chance(1, 2)) co_await strikeEmptyLogs();
       co_await world_.sleep(Duration(std::chrono::milliseconds(random_.between(0, 2000))));
     };
     // A violation that a client meets ends the run at once.

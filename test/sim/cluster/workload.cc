@@ -375,7 +375,7 @@ Co<void> deleteTopic(Workload& w, ClusterClient& client, std::string name) {
 Co<void> trim(Workload& w, ClusterClient& client, TopicPartition partition, Prng& random) {
   auto end = co_await offsetAt(client, partition, kLatest);
   if (!end) co_return;
-  auto offset = static_cast<int64_t>(random.between(0, static_cast<uint64_t>(*end)));
+  auto offset = w.isQuiet ? *end : static_cast<int64_t>(random.between(0, static_cast<uint64_t>(*end)));
   w.history.trimming(partition, offset);
   wire::DeleteRecordsRequest request{.timeoutMs = 5000};
   request.topics = {
@@ -414,6 +414,10 @@ Co<void> administerUntilStopped(Workload& w, int topicsMax) {
     uint64_t what = random.below(10);
     if (topics.size() < 2 || (what < 2 && made < topicsMax)) {
       co_await createTopic(w, client, fmt::format("t{}", ++made));
+    } else if (std::exchange(w.isExpiring, false)) {
+      for (const std::string& topic : topics)
+        for (int32_t number = 0; number < w.partitions; ++number)
+          co_await attempted(trim(w, client, {topic, number}, random));
     } else if (what == 2) {
       co_await deleteTopic(w, client, topics[random.below(topics.size())]);
     } else if (what < 6) {

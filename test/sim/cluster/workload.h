@@ -21,6 +21,7 @@ struct Workload {
   History& history;
   Prng random;  // each actor forks its own
   bool stopping = false;
+  bool isExpiring = false;   // all records are to be deleted, as retention does to an idle topic
   bool isQuiet = false;      // no new records: nothing but the cluster itself stirs a partition that got stuck
   int partitions = 2;        // of each topic
   int16_t replicas = 1;      // of each partition
