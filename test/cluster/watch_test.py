@@ -153,6 +153,7 @@ QUIET = {
     "mq_fetch_decompressed_batches": "a client that cannot lz4: kafka/fetch_test",
     "mq_fetch_decompressed_bytes": "the same",
     "mq_fetch_sessions": "librdkafka has none: kafka/fetch_sessions_test",
+    "mq_fetch_stalled_reads": "a disk that stands still: the simulation",
     "mq_fetches_waiting": "asked for while a consumer waits, below",
     "mq_group_answers_waiting": "between two requests it is 0",
     "mq_group_partitions_loading": "once a node is up it is 0",

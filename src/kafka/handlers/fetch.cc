@@ -573,6 +573,7 @@ Co<Response> serveFetch(Request& request, Plan plan, Duration wait) {
       const bool isLoaded = co_await storage::load(server.shard(), std::move(cold))
                                 .exclusiveJoin(server.shard().after(kLoadWithin).then([&] { return isLate = true; }));
       if (isLate) {
+        server.metrics().fetchStalled.add();
         server.shard().log().warning("read-stalled",
                                      "the disk has not answered a read for {} s: a fetch goes without those records",
                                      kLoadWithin / 1s);
