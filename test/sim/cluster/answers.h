@@ -1,5 +1,6 @@
 // How simulated clients take what they are told: which answers a broker in trouble may give, and which are a mistake.
 #pragma once
+#include <fmt/format.h>
 #include <kj/debug.h>
 
 #include <optional>
@@ -21,6 +22,11 @@ bool isPassing(Error error);
 [[noreturn]] void unexpected(const char* where, Error error, const std::string& message = {});
 // Runs one attempt; false: the connection failed, and what was asked may or may not have been done.
 Co<bool> attempted(kj::Promise<void> attempt);
+
+template <class... Args>
+[[noreturn]] void violated(fmt::format_string<Args...> format, Args&&... args) {
+  kj::throwFatalException(KJ_EXCEPTION(FAILED, kj::str(fmt::format(format, std::forward<Args>(args)...).c_str())));
+}
 
 // When all is healed: attempts, as leaders may still move, until one of them has something to say.
 template <class T, class Ask>

@@ -2,6 +2,7 @@
 
 #include "answers.h"
 #include "record/builder.h"
+#include "table.h"
 #include "wire/alter_partition_reassignments_request.h"
 #include "wire/alter_partition_reassignments_response.h"
 #include "wire/create_topics_request.h"
@@ -43,14 +44,6 @@ Co<void> set(ClusterClient& client, int8_t type, std::string resource, std::stri
   co_await attempted(client.call(std::move(request), 1, kPatience).ignoreResult());
 }
 
-Co<void> create(Workload& w, wire::CreateTopicsRequest request) {
-  ClusterClient client(w.shard, w.brokers);
-  co_await patiently<bool>(w.shard, "CreateTopics", [&]() -> Co<std::optional<bool>> {
-    Error error = errorOf((co_await client.call(request, 7, kPatience)).message);
-    co_return error == Error::none || error == Error::topicAlreadyExists ? std::optional(true) : std::nullopt;
-  });
-}
-
 }  // namespace
 
 Co<void> operateUntilStopped(Workload& w, std::map<std::string, uint64_t>& marks) {
@@ -60,7 +53,7 @@ Co<void> operateUntilStopped(Workload& w, std::map<std::string, uint64_t>& marks
   while (!w.stopping) {
     // Often the same partition again, while the last change is under way.
     if (auto topics = w.history.livingTopics(); !topics.empty() && random.chance(1, 2)) {
-      topics.insert(topics.end(), {"__consumer_offsets", "__transaction_state"});
+      topics.insert(topics.end(), {"__consumer_offsets", "__transaction_state", std::string(kTableTopic)});
       partition = {topics[random.below(topics.size())],
                    static_cast<int32_t>(random.below(static_cast<uint64_t>(w.partitions)))};
       co_await w.shard.after(random.between(0, 3000) * 1ms);
@@ -89,11 +82,19 @@ Co<void> operateUntilStopped(Workload& w, std::map<std::string, uint64_t>& marks
   }
 }
 
+Co<void> createTopics(Workload& w, wire::CreateTopicsRequest request) {
+  ClusterClient client(w.shard, w.brokers);
+  co_await patiently<bool>(w.shard, "CreateTopics", [&]() -> Co<std::optional<bool>> {
+    Error error = errorOf((co_await client.call(request, 7, kPatience)).message);
+    co_return error == Error::none || error == Error::topicAlreadyExists ? std::optional(true) : std::nullopt;
+  });
+}
+
 Co<void> createLooseTopic(Workload& w) {
-  return create(w, {.topics = {{.name = std::string(kLooseTopic),
-                                .numPartitions = kLoosePartitions,
-                                .replicationFactor = 2,
-                                .configs = {{.name = "unclean.leader.election.enable", .value = "true"}}}}});
+  return createTopics(w, {.topics = {{.name = std::string(kLooseTopic),
+                                      .numPartitions = kLoosePartitions,
+                                      .replicationFactor = 2,
+                                      .configs = {{.name = "unclean.leader.election.enable", .value = "true"}}}}});
 }
 
 Co<void> produceLooselyUntilStopped(Workload& w) {
@@ -117,7 +118,7 @@ Co<void> createWideTopics(Workload& w, int32_t partitions) {
     request.topics = {{.name = fmt::format("{}{}", kWideTopics, i),
                        .numPartitions = kWidePartitions,
                        .replicationFactor = w.replicas}};
-    co_await create(w, std::move(request));
+    co_await createTopics(w, std::move(request));
   }
 }
 

@@ -1,6 +1,7 @@
 // What people do to a running cluster of several brokers, at any moment and whatever is broken: none of it may cost a
 // record.
 #pragma once
+#include "wire/create_topics_request.h"
 #include "workload.h"
 
 namespace mq::sim {
@@ -12,6 +13,8 @@ inline constexpr std::string_view kWideTopics = "wide-";  // many partitions wit
 
 // Begins, replaces and cancels reassignments, throttles them, asks for preferred leaders, drains brokers.
 Co<void> operateUntilStopped(Workload& workload, std::map<std::string, uint64_t>& marks);
+// Before the first fault.
+Co<void> createTopics(Workload& workload, wire::CreateTopicsRequest request);
 Co<void> createLooseTopic(Workload& workload);
 Co<void> produceLooselyUntilStopped(Workload& workload);
 Co<void> createWideTopics(Workload& workload, int32_t partitions);

@@ -8,6 +8,7 @@
 #include "answers.h"
 #include "operator.h"
 #include "record/batch.h"
+#include "table.h"
 #include "wire/fetch_request.h"
 #include "wire/fetch_response.h"
 #include "wire/metadata_request.h"
@@ -20,11 +21,6 @@ constexpr Duration kLookWithin = 3s;
 constexpr Duration kEqualWithin = 60s;
 
 using Metadata = Answer<wire::MetadataResponse>;
-
-template <class... Args>
-[[noreturn]] void violated(fmt::format_string<Args...> format, Args&&... args) {
-  kj::throwFatalException(KJ_EXCEPTION(FAILED, kj::str(fmt::format(format, std::forward<Args>(args)...).c_str())));
-}
 
 Co<std::optional<Metadata>> metadataOf(KafkaClient& client) {
   std::optional<Metadata> metadata;
@@ -206,7 +202,7 @@ Co<void> compareReplicas(Workload& w, std::map<TopicPartition, FinalPartition> p
   auto metadata = co_await patiently<Metadata>(w.shard, "Metadata", look);
   const Instant limit = w.shard.now() + kEqualWithin;
   for (const auto& topic : metadata.message.topics) {
-    if (topic.isInternal || topic.name->starts_with(kWideTopics)) continue;
+    if (topic.isInternal || *topic.name == kTableTopic || topic.name->starts_with(kWideTopics)) continue;
     for (const auto& row : topic.partitions) {
       const TopicPartition partition{*topic.name, row.partitionIndex};
       auto read = partitions.find(partition);

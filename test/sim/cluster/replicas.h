@@ -1,9 +1,7 @@
 // What clients can see of the replicas of a cluster: who leads, who is in sync, and whether all hold the same.
 //
-//   in-sync-again   once all is healed every partition has a leader, all its replicas are in sync, and all brokers say
-//   so replicas-equal  then every replica serves the same batches, byte by byte, from the same log start to the same
-//   high
-//                   watermark
+//   in-sync-again   once all is healed all brokers say that every partition has a leader and all replicas in sync
+//   replicas-equal  then every replica serves the same batches, byte by byte, up to the same high watermark
 //
 // A violation is thrown as kj::Exception that begins with the check's name.
 #pragma once
@@ -24,7 +22,7 @@ Co<InSyncState> lookAtReplicas(Workload& workload);
 Co<void> awaitInSync(Workload& workload, Duration limit);
 // Leaders that change, replicas that leave the ISR and come back: counted as marks.
 Co<void> watchReplicasUntilStopped(Workload& workload, std::map<std::string, uint64_t>& marks);
-// `partitions`: what was read of the leaders. Of all topics but internal ones, which are compacted by each replica in
+// `partitions`: what was read of the leaders. Of all topics but those that are compacted, by each replica in
 // its own time.
 Co<void> compareReplicas(Workload& workload, std::map<TopicPartition, FinalPartition> partitions);
 

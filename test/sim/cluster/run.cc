@@ -14,6 +14,7 @@
 #include "replicas.h"
 #include "runtime/tasks.h"
 #include "sim_world.h"
+#include "table.h"
 #include "transactions.h"
 #include "workload.h"
 
@@ -78,6 +79,10 @@ class Cluster {
     draw("transaction.state.log.num.partitions", 1, 3);
     set("transaction.abort.timed.out.transaction.cleanup.interval.ms", "500");
     draw("log.scrub.bytes.per.second", 0, 1'000'000);
+    draw("log.cleaner.backoff.ms", 100, 5000);
+    set("log.cleaner.dedupe.buffer.size", "1048576");
+    set("log.cleaner.min.cleanable.ratio", random_.chance(1, 2) ? "0.01" : "0.5");
+    if (random_.chance(1, 2)) draw("log.roll.ms", 500, 8000);  // so that the coordinators' logs are compacted, too
     if (!isAlone()) {
       set("offsets.topic.replication.factor", std::to_string(replicas()));
       set("transaction.state.log.replication.factor", std::to_string(replicas()));
@@ -137,7 +142,7 @@ class Cluster {
   void logged(std::string_view event, std::string_view text) {
     for (const char* mark :
          {"truncated", "broker-fenced", "log-begins-anew", "unclean-election", "incarnation-fenced", "batch-mended",
-          "replica-refilled", "replica-withdrawn", "read-stalled", "directory-offline"})
+          "replica-refilled", "replica-withdrawn", "read-stalled", "directory-offline", "compacted"})
       if (event == mark) ++marks[mark];
     if (event == "controller-leads" && ++leaderships_ > 1) ++marks["controller-change"];
     if (event == "raft-snapshot") ++marks["snapshot-installed"];
@@ -415,7 +420,8 @@ class Cluster {
   void damageSegment(SimDisk& disk, bool isLost) {
     auto files = disk.mount(std::make_shared<bool>(false), 0);
     std::vector<std::string> segments;
-    for (const std::string& topic : history_.livingTopics()) {
+    for (const std::string& topic :
+         random_.chance(1, 3) ? std::vector{std::string(kTableTopic)} : history_.livingTopics()) {
       const std::string directory = fmt::format("/data/{}-0", topic);
       if (!files->exists(directory)) continue;
       for (const DirectoryEntry& entry : files->list(directory))
@@ -529,8 +535,12 @@ class Cluster {
     w.replicasMin = w.singles && powerCuts_ ? 1 : 3;
     if (!isAlone()) co_await createLooseTopic(w);
     if (isLarge()) co_await createWideTopics(w, kPartitionsPerBroker * static_cast<int32_t>(brokers_.size()));
+    Table table(w);
+    co_await table.create();
     started->fulfill();
     std::vector<kj::Promise<void>> actors;
+    actors.push_back(table.produceUntilStopped());
+    actors.push_back(table.readUntilStopped());
     for (uint64_t count = random_.between(1, 3); count > 0; --count) actors.push_back(produceUntilStopped(w, true));
     for (uint64_t count = random_.between(0, 2); count > 0; --count) actors.push_back(produceUntilStopped(w, false));
     for (uint64_t count = random_.between(1, 2); count > 0; --count) actors.push_back(readUntilStopped(w));
@@ -560,6 +570,7 @@ class Cluster {
     auto partitions = co_await readAll(w);
     history_.check(partitions);
     if (!isAlone()) co_await compareReplicas(w, std::move(partitions));
+    co_await table.checkReplicas();
     groups_.mayBeDeposed(false);
     co_await checkCommits(w, groups_, groupNames_);
     if (!transactions_.producers().empty()) co_await checkTransactions(w, transactions_);

@@ -38,11 +38,6 @@ constexpr Duration kStableWithin = 60s;  // time-out, its check, markers
 constexpr int kProduceAttempts = 8;
 constexpr uint32_t kRecordProducers = 1000;  // first number of those in RecordId
 
-template <class... Args>
-[[noreturn]] void violated(fmt::format_string<Args...> format, Args&&... args) {
-  kj::throwFatalException(KJ_EXCEPTION(FAILED, kj::str(fmt::format(format, std::forward<Args>(args)...).c_str())));
-}
-
 // Ask again: the coordinator or the partition is not there, or not yet.
 bool isWaiting(Error error) {
   return isPassing(error) || error == Error::notCoordinator || error == Error::coordinatorLoadInProgress ||

@@ -9,6 +9,7 @@
 #include "operator.h"
 #include "record/builder.h"
 #include "runtime/tasks.h"
+#include "table.h"
 #include "wire/create_topics_request.h"
 #include "wire/create_topics_response.h"
 #include "wire/delete_records_request.h"
@@ -449,7 +450,7 @@ Co<std::map<TopicPartition, FinalPartition>> readAll(Workload& w) {
   for (const auto& topic : metadata.message.topics) {
     // Nobody writes to the one; the others have checks of their own.
     if (topic.isInternal || *topic.name == kGroupTopic || topic.name->starts_with("txn-")) continue;
-    if (*topic.name == kLooseTopic || topic.name->starts_with(kWideTopics)) continue;
+    if (*topic.name == kLooseTopic || *topic.name == kTableTopic || topic.name->starts_with(kWideTopics)) continue;
     if (topic.errorCode != Error::none) unexpected("Metadata", topic.errorCode, *topic.name);
     for (const auto& row : topic.partitions) {
       TopicPartition name{*topic.name, row.partitionIndex};

@@ -1,0 +1,166 @@
+#include "table.h"
+
+#include <deque>
+
+#include "answers.h"
+#include "operator.h"
+#include "record/builder.h"
+#include "wire/create_topics_request.h"
+#include "wire/fetch_request.h"
+#include "wire/fetch_response.h"
+#include "wire/init_producer_id_request.h"
+#include "wire/init_producer_id_response.h"
+#include "wire/metadata_request.h"
+#include "wire/metadata_response.h"
+#include "wire/produce_request.h"
+#include "wire/produce_response.h"
+
+namespace mq::sim {
+namespace {
+
+const std::string kTopic(kTableTopic);
+
+// nullopt: a tombstone. No run is as long as delete.retention.ms, so they stay.
+std::optional<std::string> valueAt(int64_t offset) {
+  return offset % 7 == 0 ? std::nullopt : std::optional(fmt::format("{:60}", offset));
+}
+
+}  // namespace
+
+Co<void> Table::create() {
+  return createTopics(w_, {.topics = {{.name = kTopic,
+                                       .numPartitions = 1,
+                                       .replicationFactor = w_.replicas,
+                                       .configs = {{.name = "cleanup.policy", .value = "compact"},
+                                                   {.name = "internal.segment.bytes",
+                                                    .value = std::to_string(random_.between(2000, 20'000))}}}}});
+}
+
+Co<std::optional<ProducerId>> Table::askProducerId(ClusterClient& client) {
+  auto answer = co_await client.call(wire::InitProducerIdRequest{.transactionalId = std::nullopt}, 4, kPatience);
+  if (answer.message.errorCode != Error::none) co_return std::nullopt;
+  co_return ProducerId(answer.message.producerId);
+}
+
+Buffer Table::nextBatch(ProducerId producer) {
+  record::BatchOptions options;
+  options.producerId = producer;
+  options.producerEpoch = 0;
+  options.baseSequence = static_cast<int32_t>(keys_.size());
+  record::BatchBuilder builder(options);
+  for (uint64_t count = random_.between(1, 8); count > 0; --count) {
+    // Most keys come again soon, so that whole batches and segments go; a few never do.
+    const std::string key = std::to_string(random_.below(random_.chance(1, 30) ? 1000 : 6));
+    const auto value = valueAt(latest_[key] = std::ssize(keys_));
+    keys_.push_back(key);
+    builder.add({.timestamp = w_.shard.wallNow(),
+                 .key = asBytes(key),
+                 .value = value ? std::optional(asBytes(*value)) : std::nullopt});
+  }
+  record::Workspace workspace;
+  return builder.build(workspace);
+}
+
+Co<void> Table::send(ClusterClient& client, const Buffer& batch) {
+  wire::ProduceRequest request{.acks = -1, .timeoutMs = 5000};
+  request.topicData = {{.name = kTopic, .partitionData = {{.index = 0, .records = wire::Blob(batch)}}}};
+  auto answer = co_await client.call(std::move(request), 9, kPatience);
+  const auto& result = answer.message.responses.at(0).partitionResponses.at(0);
+  if (result.errorCode == Error::none) {
+    if (result.baseOffset != acknowledged_)
+      violated("table-once: the batch for offset {} is at {}", acknowledged_, result.baseOffset);
+    acknowledged_ = std::ssize(keys_);
+  } else if (!isPassing(result.errorCode)) {
+    unexpected("Produce to the table", result.errorCode, result.errorMessage.value_or(""));
+  }
+}
+
+Co<void> Table::produceUntilStopped() {
+  ClusterClient client(w_.shard, w_.brokers);
+  std::optional<ProducerId> producer;
+  Buffer batch;
+  while (!w_.stopping || acknowledged_ < std::ssize(keys_)) {
+    co_await w_.shard.after(random_.between(1, 40) * 1ms);
+    if (!producer) {
+      co_await attempted(askProducerId(client).then([&](auto&& id) { producer = id; }));
+    } else if (acknowledged_ < std::ssize(keys_)) {
+      co_await attempted(send(client, batch));
+    } else if (!w_.isQuiet) {
+      batch = nextBatch(*producer);
+    }
+  }
+}
+
+void Table::checkLeftOut(int64_t first, int64_t end) const {
+  for (int64_t offset = first; offset < end; ++offset) {
+    const std::string& key = keys_.at(static_cast<size_t>(offset));
+    if (latest_.at(key) == offset)
+      violated("table-whole: [{}, {}) is left out, though {} is the last of key {}", first, end, offset, key);
+  }
+}
+
+Co<int64_t> Table::read(KafkaClient& broker, int64_t from) {
+  const auto bytesMax = static_cast<int32_t>(random_.between(1, 20'000));
+  wire::FetchRequest request{.maxWaitMs = 0, .minBytes = 0, .maxBytes = bytesMax};
+  request.topics = {{.topic = kTopic, .partitions = {{.fetchOffset = from, .partitionMaxBytes = bytesMax}}}};
+  auto answer = co_await broker.call(std::move(request), 12, kPatience);
+  if (errorOf(answer.message) != Error::none) co_return from;
+  const auto& bytes = answer.message.responses.at(0).partitions.at(0).records;
+  record::Workspace workspace;
+  for (Bytes left = bytes ? bytes->view() : Bytes();;) {
+    const record::NextBatch batch = record::nextBatch(left);
+    if (batch.kind != record::NextBatch::Kind::whole) co_return from;
+    left = left.subspan(batch.sizeBytes);
+    const record::BatchView view(batch.batch);
+    if (!view.crcOk() && w_.isDamaged) co_return from;
+    auto records = record::openRecords(view, workspace);
+    if (!view.crcOk() || !records || view.nextOffset().value() > std::ssize(keys_))
+      violated("table-right: the batch at {} is broken", view.baseOffset());
+    for (record::RecordView record; records->next(record);) {
+      const int64_t offset = record.offset.value();
+      if (offset < from) continue;
+      auto text = [](Bytes field) { return std::string(field.begin(), field.end()); };
+      if (record.key.transform(text) != keys_.at(static_cast<size_t>(offset)) ||
+          record.value.transform(text) != valueAt(offset))
+        violated("table-right: offset {} has another record", offset);
+      checkLeftOut(std::exchange(from, offset + 1), offset);
+    }
+    checkLeftOut(from, view.nextOffset().value());
+    from = std::max(from, view.nextOffset().value());
+  }
+}
+
+Co<void> Table::readUntilStopped() {
+  std::deque<KafkaClient> brokers;
+  for (const Address& broker : w_.brokers) brokers.emplace_back(w_.shard, broker);
+  while (!w_.stopping) {
+    co_await w_.shard.after(random_.between(1, 200) * 1ms);
+    const auto from = static_cast<int64_t>(random_.between(0, static_cast<uint64_t>(acknowledged_)));
+    co_await attempted(read(brokers[random_.below(brokers.size())], from).ignoreResult());
+  }
+}
+
+Co<void> Table::checkReplicas() {
+  ClusterClient client(w_.shard, w_.brokers);
+  using Replicas = std::vector<int32_t>;
+  const Replicas replicas = co_await patiently<Replicas>(w_.shard, "Metadata", [&]() -> Co<std::optional<Replicas>> {
+    wire::MetadataRequest request{.allowAutoTopicCreation = false};
+    request.topics.emplace().push_back({.name = kTopic});
+    co_return (co_await client.call(std::move(request), 9, kPatience))
+        .message.topics.at(0)
+        .partitions.at(0)
+        .replicaNodes;
+  });
+  for (int32_t replica : replicas) {
+    KafkaClient broker(w_.shard, w_.brokers.at(static_cast<size_t>(replica) - 1));
+    for (int64_t from = 0; from < acknowledged_;) {
+      const std::string what = fmt::format("the table at node {} from {} of {}", replica, from, acknowledged_);
+      from = co_await patiently<int64_t>(w_.shard, what.c_str(), [&]() -> Co<std::optional<int64_t>> {
+        const int64_t next = co_await read(broker, from);
+        co_return next > from ? std::optional(next) : std::nullopt;
+      });
+    }
+  }
+}
+
+}  // namespace mq::sim

@@ -1,0 +1,42 @@
+// A compacted partition under the faults of the cluster. Each replica compacts in its own time, so they differ, and
+// a follower may have to go on in what its leader has thinned out.
+//
+// One idempotent producer writes it, one batch after the other: so a record's offset is its sequence.
+//
+//   table-once   a batch is acknowledged at that offset, however often it was sent
+//   table-right  what any replica serves at an offset is what was sent for it
+//   table-whole  what it leaves out has a later record of the same key; in the end each serves all the rest
+//
+// A violation is thrown as kj::Exception that begins with the check's name.
+#pragma once
+#include "workload.h"
+
+namespace mq::sim {
+
+inline constexpr std::string_view kTableTopic = "table";
+
+class Table {
+ public:
+  explicit Table(Workload& workload) : w_(workload), random_(workload.random.fork()) {}
+
+  Co<void> create();
+  Co<void> produceUntilStopped();
+  Co<void> readUntilStopped();  // anywhere in it, at any broker
+  Co<void> checkReplicas();     // when all is healed and in sync
+
+ private:
+  Co<std::optional<ProducerId>> askProducerId(ClusterClient& client);
+  Buffer nextBatch(ProducerId producer);
+  Co<void> send(ClusterClient& client, const Buffer& batch);
+  // Checks what one fetch brings; the offset to go on at.
+  Co<int64_t> read(KafkaClient& broker, int64_t from);
+  void checkLeftOut(int64_t first, int64_t end) const;
+
+  Workload& w_;
+  Prng random_;
+  std::vector<std::string> keys_;          // by offset
+  std::map<std::string, int64_t> latest_;  // the last offset of each key
+  int64_t acknowledged_ = 0;
+};
+
+}  // namespace mq::sim
