@@ -58,7 +58,7 @@ class Replay {
 struct Found {
   std::vector<Offset> bases;  // of .log files, growing
   std::vector<Offset> snapshots;
-  std::vector<Offset> orphans;  // of derived files without a log
+  std::vector<std::string> orphans;  // derived files without a log
 };
 
 // No log of ours is older (2020): a time below is that of a clock that had not been set.
@@ -99,6 +99,10 @@ class Recovery {
     }
     if (!log_.damage) settleEnd();
     if (log_.damage) return std::move(log_);
+    for (const std::string& name : found.orphans) {  // not before: they may be what shows the damage
+      note("{}/{} has no log and is removed", directory_, name);
+      removeFile(name);
+    }
     checkTransactions();
     for (Offset snapshot : found.snapshots) {
       if (snapshot > log_.end) removeFile(fileName(snapshot, kSnapshotSuffix));
@@ -245,9 +249,10 @@ class Recovery {
       }
     }
     for (const std::string& name : derived) {
-      if (std::ranges::binary_search(found.bases, parseFileName(name)->base)) continue;
-      note("{}/{} has no log and is removed", directory_, name);
-      removeFile(name);
+      const Offset base = parseFileName(name)->base;
+      if (std::ranges::binary_search(found.bases, base)) continue;
+      found.orphans.push_back(name);
+      if (name.ends_with(kTransactionIndexSuffix)) lostBases_.push_back(base);
     }
     return found;
   }
@@ -339,7 +344,11 @@ class Recovery {
     return true;
   }
 
-  bool joins(Offset end, Offset next) const { return end == next || (end < next && next <= gapsBelow_); }
+  // Compaction leaves gaps, but in none of them the transaction index that every sealed segment has.
+  bool joins(Offset end, Offset next) const {
+    if (end >= next || next > gapsBelow_) return end == next;
+    return std::ranges::none_of(lostBases_, [&](Offset base) { return base >= end && base < next; });
+  }
 
   bool lastBatchGood(const SegmentFacts& facts) {
     if (facts.size == 0) return true;
@@ -558,6 +567,7 @@ class Recovery {
   RecoveredLog log_;
   std::map<Offset, WallMs> modified_;                 // of .log files, by base: when they were last appended to
   std::map<Offset, uint64_t> transactionIndexBytes_;  // of .txnindex files, by base
+  std::vector<Offset> lostBases_;                     // of those without a log
   std::vector<EpochStart> epochsOnDisk_;
   bool epochsLost_ = false;
   bool changedNames_ = false;

@@ -430,8 +430,9 @@ std::string keepCutTail(FileSystem& system, const std::string& directory, Offset
 }
 
 namespace {
-constexpr std::array kSegmentSuffixes = {kLogSuffix, kOffsetIndexSuffix, kTimeIndexSuffix, kTransactionIndexSuffix};
-}
+// The log goes last: so an index without its log tells recovery of a loss.
+constexpr std::array kSegmentSuffixes = {kOffsetIndexSuffix, kTimeIndexSuffix, kTransactionIndexSuffix, kLogSuffix};
+}  // namespace
 
 void markFilesDeleted(FileSystem& system, const std::string& directory, Offset base) {
   for (std::string_view suffix : kSegmentSuffixes) {

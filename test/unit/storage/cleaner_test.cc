@@ -444,5 +444,11 @@ TEST_CASE("cleaner: a clean that stops between any two steps of putting segments
       CHECK_FALSE(entry.name.ends_with(kSwapSuffix));
       CHECK_FALSE(entry.name.ends_with(kDeletedSuffix));
     }
+
+    // A log that is lost afterwards does not pass for a gap, at any start.
+    files->remove(path(steps < 8 ? 10 : 12, ".log"));
+    for (int start = 0; start < 2; ++start)
+      CHECK(
+          recoverLog(*files, directory.path(), {.mark = Offset(20 + steps % 2), .now = WallMs(1)}).damage.has_value());
   }
 }
