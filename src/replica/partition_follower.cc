@@ -124,6 +124,9 @@ void Partition::followStart() {
 // --- cuts: the log does them by itself, and is not touched until they are done
 
 void Partition::cutTo(Offset end) {
+  // Logs may differ in records that both have deleted, which is no loss.
+  const bool isAll = end < log_->start();
+  if (isAll) end = std::max(end, leaderStart_);
   if (end < highWatermark_) {
     shard_.log().warning("committed-records-lost", "{}: cut to {}, below its high watermark {}, to follow node {}",
                          name_, end, highWatermark_, leader_);
@@ -131,7 +134,7 @@ void Partition::cutTo(Offset end) {
     shard_.log().info("truncated", "{}: from {} to {}, to follow node {} in epoch {}", name_, log_->end(), end, leader_,
                       leaderEpoch_);
   }
-  if (end < log_->start()) return beginAt(std::max(end, leaderStart_));
+  if (isAll) return beginAt(end);
   isCutting_ = true;
   shard_.spawn(log_->truncateTo(end)
                    .catch_([](kj::Exception&& exception) -> Result<void> {
