@@ -258,7 +258,12 @@ Result<void> Log::queueBatch(std::unique_ptr<Pending>& pending, MutableBytes byt
   const bool isFirst = origin == Origin::replica && segments_.empty() && batch.baseOffset().value() >= 0 &&
                        batch.baseOffset() < next_ && next_ < batch.nextOffset();
   const Offset first = isFirst ? batch.baseOffset() : std::max(next_, batch.baseOffset());
+  const Offset before = next_;
   if (auto full = makeRoom(bytes.size(), {isFirst ? first : next_, first + batch.lastOffsetDelta()})) return *full;
+  // A copy keeps its offsets: behind batches that were taken back it would leave a hole, which passes for compaction's.
+  if (origin == Origin::replica && next_ != before) {
+    return failure(Error::kafkaStorageError, "no space for offsets [{}, {}) of {}", next_, before, name_);
+  }
   Queued queued;
   std::optional<ProducerMarker> marker = markerOf(batch, home_.workspace);
   if (marker) marker->timestamp = pending->now;
@@ -371,8 +376,6 @@ Result<void> Log::mayEnd(const ProducerMarker& marker, bool strict) const {
   return {};
 }
 
-// Afterwards the active segment exists and has room. What was queued may have been written for that; producer state,
-// offsets and epochs are then those of the log's end.
 // A start takes a gap for loss unless the file `compacted` says otherwise. That is synced in the round that makes what
 // is behind the gap durable, and written over in place: half of it says that there may be gaps everywhere.
 std::optional<Failure> Log::noteGaps(Offset below) {
@@ -394,6 +397,8 @@ std::optional<Failure> Log::noteGaps(Offset below) {
   return std::nullopt;
 }
 
+// Afterwards the active segment exists and has room. What was queued may have been written for that; producer state,
+// offsets and epochs are then those of the log's end.
 // `batch`: from the base that a new segment would have to its last offset.
 std::optional<Failure> Log::makeRoom(uint64_t bytes, OffsetRange batch) {
   try {

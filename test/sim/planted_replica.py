@@ -56,6 +56,7 @@ FAULTS = {
     "reads: a gap behind a damaged batch is believed": ("src/storage/segment.cc", "passedBytes > 0 &&", "false &&"),
     "reads: an unreadable replica stays": (HEALER, " || partition.isUnreadable()", ""),
     "healing: an offline leader drops its followers": (LEADER, "if (offlineReason())", "if (false)"),
+    "full disk: a copy goes on behind a write that failed": ("src/storage/log_append.cc", " && next_ != before", " && next_ != before && false"),
     "start: a log without files forgets where it began anew": ("src/storage/log_truncate.cc", "failed = co_await storeNewStart();", "if (listed_) failed = co_await storeNewStart();"),
 }
 

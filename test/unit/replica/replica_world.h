@@ -324,6 +324,7 @@ class ReplicaWorld {
 
   Shard& shard;
   sim::SimNode* machine = nullptr;
+  std::set<std::string> events;  // that any node has logged
 
  private:
   static std::vector<NodeId> ids(const std::vector<int>& numbers) {
@@ -379,6 +380,8 @@ void withReplicas(int nodes, Body body, config::TopicSettings settings = {}, boo
     node.start(1, [&](Shard& shard) -> Co<void> {
       ReplicaWorld replicas(shard, nodes, settings);
       replicas.machine = &node;
+      world.watchLog([&](uint32_t, std::string_view event, std::string_view) { replicas.events.emplace(event); });
+      KJ_DEFER(world.watchLog(nullptr));
       if (lead) {
         std::vector<int> all;
         for (int i = 1; i <= nodes; ++i) all.push_back(i);
