@@ -1,0 +1,84 @@
+// The log of a follower where copying meets a full disk or deleted records.
+#include <doctest/doctest.h>
+
+#include "replica_world.h"
+
+namespace mq::replica {
+
+TEST_CASE("A follower that begins anew survives a full disk, wherever in a batch the log starts") {
+  config::TopicSettings settings;
+  settings.minInSyncReplicas = 1;
+  for (int64_t start : {2, 5, 7}) {
+    withReplicas(
+        2,
+        [&](ReplicaWorld& w) -> Co<void> {
+          w.isolate(2);
+          w.setIsr({1});
+          w.produce(1, 5);
+          w.produce(1, 5);
+          co_await w.sleep(1s);
+          CHECK((co_await w.partition(1).deleteRecords(Offset(start))).has_value());
+          w.machine->disk().setFault([](sim::DiskOperation operation, const std::string& path) {
+            return operation == sim::DiskOperation::write && path.ends_with(".log") ? ENOSPC : 0;
+          });
+          w.heal();
+          co_await w.sleep(2s);
+          w.machine->disk().setFault(nullptr);
+          co_await w.sleep(5s);
+          CHECK(w.content(2) == w.content(1));
+        },
+        settings);
+  }
+}
+
+TEST_CASE("A follower that copies several segments at once leaves no hole, whichever of its writes finds no space") {
+  config::TopicSettings settings;
+  settings.minInSyncReplicas = 1;
+  settings.segmentBytes = 400;
+  for (int failing = 0; failing < 30; ++failing) {
+    CAPTURE(failing);
+    withReplicas(
+        2,
+        [&](ReplicaWorld& w) -> Co<void> {
+          w.isolate(2);
+          w.setIsr({1});
+          for (int i = 0; i < 60; ++i) w.produce(1, 1);
+          co_await w.sleep(1s);
+          w.machine->disk().setFault([left = failing](sim::DiskOperation operation, const std::string&) mutable {
+            return operation == sim::DiskOperation::write && left-- == 0 ? ENOSPC : 0;
+          });
+          w.heal();
+          co_await w.sleep(5s);
+          CHECK(w.log(2).end() == Offset(60));
+          CHECK(w.content(2) == w.content(1));
+        },
+        settings);
+  }
+}
+
+TEST_CASE("Logs that differ only in deleted records raise no alarm") {
+  withReplicas(3, [](ReplicaWorld& w) -> Co<void> {
+    w.produce(1, 5);
+    co_await w.sleep(1s);
+    w.isolate(1);
+    w.produce(1, 5);
+    co_await w.sleep(100ms);
+    w.lead(2, {2, 3});
+    w.produce(2, 5);
+    co_await w.sleep(1s);
+    CHECK((co_await w.partition(2).deleteRecords(Offset(10))).has_value());
+    w.heal();
+    CHECK(co_await w.within(3s, [&] { return w.log(1).start() == Offset(10); }));
+    co_await w.sleep(1s);
+    for (int id : {1, 2}) {  // recovery finds the epochs of what was deleted again
+      w.kill(id);
+      w.start(id);
+    }
+    w.lead(2, {2, 3});
+    co_await w.opened();
+    CHECK(co_await w.within(5s, [&] { return w.isr() == "2 3 1"; }));
+    CHECK_FALSE(w.events.contains("committed-records-lost"));
+  });
+}
+
+}  // namespace mq::replica
