@@ -34,7 +34,6 @@ TEST_CASE("A follower that begins anew survives a full disk, wherever in a batch
 TEST_CASE("A follower that copies several segments at once leaves no hole, whichever of its writes finds no space") {
   config::TopicSettings settings;
   settings.minInSyncReplicas = 1;
-  settings.segmentBytes = 400;
   for (int failing = 0; failing < 30; ++failing) {
     CAPTURE(failing);
     withReplicas(
@@ -44,6 +43,9 @@ TEST_CASE("A follower that copies several segments at once leaves no hole, which
           w.setIsr({1});
           for (int i = 0; i < 60; ++i) w.produce(1, 1);
           co_await w.sleep(1s);
+          auto smaller = settings;  // a leader sends from one segment at a time
+          smaller.segmentBytes = 2000;
+          w.log(2).setSettings(smaller);
           w.machine->disk().setFault([left = failing](sim::DiskOperation operation, const std::string&) mutable {
             return operation == sim::DiskOperation::write && left-- == 0 ? ENOSPC : 0;
           });
