@@ -48,6 +48,10 @@ kj::Promise<Partition::Next> Partition::replicate(Followed news, std::shared_ptr
     // Our last records up to the leader's epoch may end before its do (KIP-279).
     storage::EpochBoundary own = log_->epochEnd(news.diverging.epoch);
     Offset cut = own.end.value() >= 0 ? std::min(news.diverging.end, own.end) : news.diverging.end;
+    if (cut >= log_->end() && log_->start() == log_->end() && log_->lastEpoch() != kNoLeaderEpoch) {
+      beginAt(log_->end());  // all that is left to differ in is the epoch of deleted records
+      return Next::stay;
+    }
     if (cut >= log_->end()) return Next::later;  // an answer that makes no sense must not be asked for again at once
     leaderStart_ = news.logStart;
     cutTo(cut);

@@ -16,14 +16,19 @@ Followed Partition::follow(const FollowerId& who, const FollowPlace& place, bool
   news.logStart = log_->start();
   // Where the follower's last epoch ended earlier here, or never was, it has records that are not ours (KIP-101,
   // KIP-279). Only then is an end behind ours out of range: both say so together.
+  bool isForeign = false;
   if (place.lastEpoch != kNoLeaderEpoch) {
     EpochEnd end = boundaryOf(place.lastEpoch);
     if (end.end.value() >= 0 && (end.epoch < place.lastEpoch || end.end < place.from)) {
       news.diverging = {end.epoch, end.end};
       return news;
     }
+    // Epochs are forgotten with their records. A log that ends where ours starts, in an epoch of which we know nothing,
+    // may have held other records, and would remember their producers: it begins anew, as a shorter one does.
+    const bool isKnown = end.end > log_->start() || place.lastEpoch == log_->lastEpoch();
+    isForeign = !isKnown && place.from == log_->start() && !followers_.isInSync(who.node);
   }
-  if (place.from < log_->start() || place.from > log_->end()) {
+  if (isForeign || place.from < log_->start() || place.from > log_->end()) {
     news.error = Error::offsetOutOfRange;
     return news;
   }

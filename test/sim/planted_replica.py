@@ -42,6 +42,8 @@ FAULTS = {
         ELECTIONS, "partition.isr.size() >= rules.minInSync", "partition.isr.size() > rules.minInSync"),
     "election: a removed replica stays eligible": (ELECTIONS, " || !has(partition.replicas, node)", ""),
     "epochs: a follower's last epoch is not looked at": (LEADER, "place.lastEpoch != kNoLeaderEpoch", "false"),
+    "epochs: an empty log keeps an epoch that its leader has not": (FOLLOWER, "if (cut >= log_->end() && log_->start()", "if (false && log_->start()"),
+    "epochs: deleted records are taken on trust": (LEADER, "isForeign = !isKnown &&", "isForeign = false && !isKnown &&"),
     "epochs: a client's later epoch is not refused": (
         PARTITION, "    if (currentLeaderEpoch > leaderEpoch_) return Error::unknownLeaderEpoch;\n", ""),
     "a deposed leader acknowledges what waited": (PARTITION, "      ++reign_;\n", ""),

@@ -83,4 +83,58 @@ TEST_CASE("Logs that differ only in deleted records raise no alarm") {
   });
 }
 
+// Node 1 is left with [0, 5) of epoch 1 that nobody else has; the others get their own [0, 5) in epoch 2 and delete it.
+static Co<void> differInDeletedRecords(ReplicaWorld& w) {
+  w.isolate(1);
+  Buffer batch = storage::makeBatch({.records = 5, .producer = ProducerId(7), .epoch = 0, .sequence = 0});
+  CHECK((co_await w.partition(1).append(batch, Acks::leader)).has_value());
+  w.lead(2, {2, 3});
+  w.produce(2, 5);
+  co_await w.sleep(1s);
+  CHECK((co_await w.partition(2).deleteRecords(Offset(5))).has_value());
+}
+
+TEST_CASE("A follower forgets the producers of deleted records that its leader cannot vouch for") {
+  withReplicas(3, [](ReplicaWorld& w) -> Co<void> {
+    co_await differInDeletedRecords(w);
+    w.heal();
+    CHECK(co_await w.within(5s, [&] { return w.isr() == "2 3 1"; }));
+    CHECK(w.log(1).producers().empty());  // else, as leader, it would take the producer's retry for a duplicate
+  });
+}
+
+TEST_CASE("A follower keeps the producers of deleted records that are its leader's") {
+  for (bool hasNewLeader : {false, true}) {
+    withReplicas(3, [&](ReplicaWorld& w) -> Co<void> {
+      Buffer batch = storage::makeBatch({.records = 5, .producer = ProducerId(7), .epoch = 0, .sequence = 0});
+      CHECK((co_await w.partition(1).append(batch, Acks::all)).has_value());
+      CHECK((co_await w.partition(1).deleteRecords(Offset(5))).has_value());
+      if (hasNewLeader) {
+        w.lead(2, {1, 2, 3});
+        w.produce(2, 1);
+      } else {
+        w.lead(1, {1, 2});
+      }
+      co_await w.sleep(3s);
+      CHECK(w.state.isr.size() == 3);
+      CHECK(w.log(3).producers().size() == 1);
+    });
+  }
+}
+
+TEST_CASE("Empty logs that ended in different epochs follow each other") {
+  for (int leader : {1, 2}) {
+    withReplicas(3, [&](ReplicaWorld& w) -> Co<void> {
+      co_await differInDeletedRecords(w);
+      CHECK((co_await w.log(1).deleteRecordsTo(Offset(5))).has_value());
+      w.lead(leader, {leader});
+      w.heal();
+      CHECK(co_await w.within(5s, [&] { return w.state.isr.size() == 3; }));
+      w.produce(leader, 2);
+      co_await w.sleep(1s);
+      for (int id : {1, 2, 3}) CHECK(w.content(id) == "[5, 5-6@3");
+    });
+  }
+}
+
 }  // namespace mq::replica
