@@ -236,6 +236,11 @@ bool ClusterClient::isPrepared(const TopicPartition& partition) const {
   return connected(toLeader(partition.topic, partition.partition)) != nullptr;
 }
 
+bool ClusterClient::asksFor(const std::string& group, const std::string& broker) const {
+  const Broker* coordinator = known(toGroup(group));
+  return coordinator != nullptr && *coordinator == broker;
+}
+
 void ClusterClient::close(const char* why) {
   for (auto& [broker, client] : connections_) client->close(why);
 }

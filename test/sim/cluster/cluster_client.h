@@ -117,7 +117,8 @@ class ClusterClient {
   // A connection to the leader, so that calls that follow begin at once and in their order.
   Co<void> prepare(TopicPartition partition, Duration limit);
   bool isPrepared(const TopicPartition& partition) const;
-  void close(const char* why);  // all connections
+  bool asksFor(const std::string& group, const std::string& broker) const;  // takes it for the coordinator
+  void close(const char* why);                                              // all connections
 
  private:
   using Broker = std::string;  // its address

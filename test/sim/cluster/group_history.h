@@ -1,7 +1,8 @@
 // GroupHistory: what simulated members of consumer groups were told, and whether it fits together.
 //
 //   one-owner     in one generation of a group no two members have the same partition
-//   two-owners    in the consumer protocol no partition is a member's before the one that had it has given it back
+//   two-owners    in the consumer protocol no partition is a member's before the one that had it has given it back;
+//                 what a deposed coordinator says does not count
 //   generations   a member's generations grow
 //   commits       an offset that is read is at least the last one that was acknowledged before the read began, and at
 //                 most the highest that was ever sent: a commit is undone only by a later one. Members commit ever

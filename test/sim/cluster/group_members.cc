@@ -109,6 +109,17 @@ Co<bool> findCoordinator(ClusterClient& client, std::string group) {
   co_return answer.message.errorCode == Error::none;
 }
 
+// The moment of a request. A coordinator that does not know yet that it is deposed answers from memory what needs no
+// record, as Kafka's does: its word is no promise that nobody else gets the partitions, and is not held against it.
+struct Asked {
+  Asked(const Workload& w, const std::string& group)
+      : at(w.shard.now()), group(group), coordinator(w.coordinatorOf(group)) {}
+  bool wasRightful(const ClusterClient& client) const { return client.asksFor(group, coordinator); }
+
+  const Instant at;
+  const std::string group, coordinator;
+};
+
 class Member {
  public:
   // `isMixed`: the group may have members of the other protocol. This one gives up all that it has before it joins.
@@ -189,16 +200,17 @@ class Member {
             {.memberId = joined.message.members[i].memberId, .assignment = wire::Blob(Bytes(assignments[i]))});
       }
     }
-    Instant asked = w_.shard.now();
+    const Asked asked(w_, group_);
     auto synced = co_await client_.call(std::move(sync), 3, kJoinPatience);
     if (synced.message.errorCode != Error::none) {
       if (!forgets(synced.message.errorCode)) unexpected("SyncGroup", synced.message.errorCode);
       co_return false;
     }
+    if (isMixed_ && !asked.wasRightful(client_)) co_return false;
     auto owned = isMixed_ ? decodeAssignment(synced.message.assignment.view())
                           : decodePartitions(synced.message.assignment.view());
     owned_ = owned;
-    owns(owned, asked);
+    owns(owned, asked.at);
     // A static member that was replaced within a generation hands its partitions to itself. A group that changes its
     // protocol while it is empty begins to count anew.
     if (!isMixed_) groups_.assigned(group_, generation_, instance_.value_or(id_), owned);
@@ -230,7 +242,7 @@ class Member {
       if (isMixed_ && w_.shard.now() >= until_) co_return;
       wire::HeartbeatRequest beat{.groupId = group_, .generationId = generation_, .memberId = id_};
       beat.groupInstanceId = instance_;
-      Instant asked = w_.shard.now();
+      const Asked asked(w_, group_);
       auto alive = co_await client_.call(std::move(beat), 3, kPatience);
       if (alive.message.errorCode != Error::none) {
         if (!forgets(alive.message.errorCode)) unexpected("Heartbeat", alive.message.errorCode);
@@ -238,7 +250,7 @@ class Member {
         continue;
       }
       if (isMixed_ && w_.shard.now() >= until_) co_return;
-      owns(owned_, asked);
+      if (asked.wasRightful(client_)) owns(owned_, asked.at);
       if (random_.chance(2, 3) && !co_await commit()) co_return;
     }
   }
@@ -364,7 +376,7 @@ class Consumer {
     if (!owned_.empty()) request.topicPartitions->push_back({.topicId = topic_, .partitions = owned_});
     if (epoch <= 0) request.topicPartitions->clear();
     if (epoch < 0) out();  // gives everything back before it says so
-    Instant asked = w_.shard.now();
+    const Asked asked(w_, group_);
     auto answer = co_await client_.call(std::move(request), 1, kPatience);
     const auto& told = answer.message;
     if (told.errorCode != Error::none) {
@@ -385,8 +397,9 @@ class Consumer {
     }
     // An answer from before it gave up is about a life that is over.
     if (epoch > 0 && epoch_ == 0) co_return;
-    if (w_.shard.now() - asked > kGivesUp) co_return out();  // it tells of what may have been given away since
-    const Instant heardBefore = std::exchange(heardAt_, asked);
+    if (w_.shard.now() - asked.at > kGivesUp) co_return out();  // it tells of what may have been given away since
+    if (!asked.wasRightful(client_)) co_return;                 // as if it was lost
+    const Instant heardBefore = std::exchange(heardAt_, asked.at);
     if (!next_) giveBackBy_.reset();  // it has said that it gave back what it was asked to
     epoch_ = told.memberEpoch;
     if (!told.assignment) {

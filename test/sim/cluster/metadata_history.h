@@ -7,6 +7,7 @@
 #include <map>
 #include <string>
 
+#include "coordinator/led_partitions.h"
 #include "metadata/image.h"
 #include "metadata/print.h"
 
@@ -14,7 +15,10 @@ namespace mq::sim {
 
 class MetadataHistory {
  public:
-  void published(const metadata::Image& image, const metadata::Delta& delta) {
+  void published(NodeId node, const metadata::ImageRef& published, const metadata::Delta& delta) {
+    const metadata::Image& image = *published;
+    known_[node] = published;
+    if (!latest_ || image.offset() > latest_->offset()) latest_ = published;
     // Of a large one, printing would be most of the run.
     const size_t hash = std::hash<std::string>()(image.partitionCount() < 1000
                                                      ? metadata::print(image)
@@ -23,6 +27,18 @@ class MetadataHistory {
       violation = fmt::format("metadata-linear: there are two images of entry {}", image.offset());
     for (const auto& changed : delta.changed)
       for (int32_t index : changed.partitions) look(*changed.after, index);
+  }
+
+  // Who coordinates the group by the latest image that anybody has; kNoNode also while it has not heard of that itself.
+  NodeId coordinatorOf(std::string_view group) const {
+    auto partitionIn = [&](const metadata::Image& image) -> const metadata::Partition* {
+      const metadata::TopicRef topic = image.topic("__consumer_offsets");
+      return topic ? topic->partition(coordinator::partitionOf(group, topic->partitionCount())) : nullptr;
+    };
+    const metadata::Partition* latest = partitionIn(*latest_);
+    if (latest == nullptr || !known_.contains(latest->leader)) return kNoNode;
+    const metadata::Partition* own = partitionIn(*known_.at(latest->leader));
+    return own != nullptr && own->leaderEpoch == latest->leaderEpoch ? latest->leader : kNoNode;
   }
 
   std::string violation;  // empty: none. Not thrown, since a subscriber must not
@@ -40,6 +56,8 @@ class MetadataHistory {
           fmt::format("replicas-only: {}-{} in partition epoch {}", topic.name, index, partition.partitionEpoch);
   }
 
+  metadata::ImageRef latest_;
+  std::map<NodeId, metadata::ImageRef> known_;
   std::map<int64_t, size_t> images_;
   std::map<std::pair<TopicIdPartition, LeaderEpoch>, NodeId> leaders_;
 };

@@ -198,6 +198,7 @@ Co<void> watchReplicasUntilStopped(Workload& w, std::map<std::string, uint64_t>&
 
 Co<void> compareReplicas(Workload& w, std::map<TopicPartition, FinalPartition> partitions) {
   auto clients = connectionsTo(w);
+  ClusterClient client(w.shard, w.brokers);
   auto look = [&] { return metadataOf(*clients.front()); };
   auto metadata = co_await patiently<Metadata>(w.shard, "Metadata", look);
   const Instant limit = w.shard.now() + kEqualWithin;
@@ -206,7 +207,7 @@ Co<void> compareReplicas(Workload& w, std::map<TopicPartition, FinalPartition> p
     for (const auto& row : topic.partitions) {
       const TopicPartition partition{*topic.name, row.partitionIndex};
       auto read = partitions.find(partition);
-      const int64_t start = read == partitions.end() ? 0 : read->second.logStart;  // others are never trimmed
+      int64_t start = read == partitions.end() ? 0 : read->second.logStart;  // others are never trimmed
       for (int32_t leader = row.leaderId;;) {
         std::string difference = co_await differenceIn(clients, partition, leader, row.replicaNodes, start);
         if (difference.empty()) break;
@@ -220,6 +221,10 @@ Co<void> compareReplicas(Workload& w, std::map<TopicPartition, FinalPartition> p
           for (const auto& each : one.partitions)
             if (TopicPartition{*one.name, each.partitionIndex} == partition && each.leaderId >= 0)
               leader = each.leaderId;
+        // This one may have got a deletion that was not acknowledged.
+        if (!w.history.mayBeTrimmed(partition, start)) continue;
+        const int64_t earliest = co_await earliestOffset(w, client, partition);
+        if (earliest > start && w.history.mayBeTrimmed(partition, earliest - 1)) start = earliest;
       }
     }
   }

@@ -39,6 +39,19 @@ struct Broker {
   bool isServing() const { return ready && node.running(); }
 };
 
+// kj::joinPromises waits for all, also when one has failed: a trace would end long after its violation.
+kj::Promise<void> allOrFirstFailure(std::vector<kj::Promise<void>> promises) {
+  auto failed = kj::newPromiseAndFulfiller<void>();
+  auto all = kj::heapArrayBuilder<kj::Promise<void>>(promises.size());
+  for (auto& promise : promises) {
+    all.add(promise.catch_([&to = *failed.fulfiller](kj::Exception&& why) -> kj::Promise<void> {
+      to.reject(kj::mv(why));
+      return kj::NEVER_DONE;
+    }));
+  }
+  return kj::joinPromises(all.finish()).exclusiveJoin(kj::mv(failed.promise)).attach(kj::mv(failed.fulfiller));
+}
+
 class Cluster {
  public:
   explicit Cluster(const RunOptions& options)
@@ -171,8 +184,8 @@ class Cluster {
   Co<void> process(Broker& broker, Shard& first, kj::Promise<void> stopped, uint64_t start) {
     broker::Node node(first, {.config = *broker.config, .dataDirectory = "/data"});
     auto serving = co_await node.start([](broker::RecoveryProgress) {});
-    auto watched =
-        node.watchMetadata([this](const auto& image, const auto& delta) { metadata_.published(*image, delta); });
+    auto watched = node.watchMetadata(
+        [this, id = serving.node](const auto& image, const auto& delta) { metadata_.published(id, image, delta); });
     if (start == broker.starts) broker.ready = true;
     if (!serving.wasClean && !serving.newDirectory) ++marks["recovery"];
     if (serving.wasClean && !serving.newDirectory) ++marks["clean-start"];
@@ -525,6 +538,10 @@ class Cluster {
     workload_ = kj::heap<Workload>(
         Workload{.shard = shard, .brokers = std::move(addresses), .history = history_, .random = random_.fork()});
     Workload& w = *workload_;
+    w.coordinatorOf = [this, &w](std::string_view group) {
+      const NodeId node = metadata_.coordinatorOf(group);
+      return node == kNoNode ? std::string() : w.brokers.at(static_cast<size_t>(node.value()) - 1).toString();
+    };
     w.partitions = static_cast<int>(random_.between(1, 4));
     w.replicas = static_cast<int16_t>(replicas());
     w.singles = !isAlone() && !isHarming_;  // a wiped node is no reason to lose a record
@@ -559,9 +576,7 @@ class Cluster {
         actors.push_back(transactUntilStopped(w, transactions_, fmt::format("transactional{}", count)));
       actors.push_back(readCommittedUntilStopped(w, transactions_));
     }
-    auto builder = kj::heapArrayBuilder<kj::Promise<void>>(actors.size());
-    for (auto& actor : actors) builder.add(actor.eagerlyEvaluate(nullptr));
-    co_await kj::joinPromises(builder.finish());
+    co_await allOrFirstFailure(std::move(actors));
     if (!isAlone()) {
       world_.tell("the clients are done; waiting until all is in sync");
       co_await awaitInSync(w, kInSyncWithin);

@@ -439,6 +439,10 @@ Co<int64_t> latestOffset(Workload& w, ClusterClient& client, TopicPartition part
   co_return co_await patiently<int64_t>(w.shard, "ListOffsets", [&] { return offsetAt(client, partition, kLatest); });
 }
 
+Co<int64_t> earliestOffset(Workload& w, ClusterClient& client, TopicPartition partition) {
+  co_return co_await patiently<int64_t>(w.shard, "ListOffsets", [&] { return offsetAt(client, partition, kEarliest); });
+}
+
 Co<std::map<TopicPartition, FinalPartition>> readAll(Workload& w) {
   std::map<TopicPartition, FinalPartition> all;
   ClusterClient client(w.shard, w.brokers);
@@ -455,8 +459,7 @@ Co<std::map<TopicPartition, FinalPartition>> readAll(Workload& w) {
     for (const auto& row : topic.partitions) {
       TopicPartition name{*topic.name, row.partitionIndex};
       FinalPartition& partition = all[name];
-      auto start =
-          co_await patiently<int64_t>(w.shard, "ListOffsets", [&] { return offsetAt(client, name, kEarliest); });
+      const int64_t start = co_await earliestOffset(w, client, name);
       const int64_t end = co_await latestOffset(w, client, name);
       for (int64_t next = start;;) {
         Fetched fetched = co_await patiently<Fetched>(w.shard, "Fetch", [&]() -> Co<std::optional<Fetched>> {
@@ -465,6 +468,12 @@ Co<std::map<TopicPartition, FinalPartition>> readAll(Workload& w) {
             co_return std::nullopt;
           co_return got;
         });
+        // Another leader, with a deletion that was not acknowledged.
+        if (fetched.error == Error::offsetOutOfRange && w.history.mayBeTrimmed(name, next)) {
+          partition.records.clear();
+          next = co_await earliestOffset(w, client, name);
+          continue;
+        }
         if (fetched.error != Error::none) unexpected("the last Fetch", fetched.error, name.topic);
         partition.logStart = fetched.logStart;
         partition.highWatermark = fetched.highWatermark;

@@ -3,6 +3,7 @@
 // Each runs until it is told to stop and retries for ever: a fault may slow it down, never end it. What it learns goes
 // into the History. All live in one process of their own, which no fault touches.
 #pragma once
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -20,6 +21,8 @@ struct Workload {
   std::vector<Address> brokers;
   History& history;
   Prng random;  // each actor forks its own
+  // As no client can know it: the address of the broker that is the group's coordinator just now; empty: none is.
+  std::function<std::string(std::string_view group)> coordinatorOf = {};
   bool stopping = false;
   bool isExpiring = false;   // all records are to be deleted, as retention does to an idle topic
   bool isQuiet = false;      // no new records: nothing but the cluster itself stirs a partition that got stuck
@@ -45,6 +48,7 @@ Co<void> createTopic(Workload& workload, ClusterClient& client, std::string name
 // When all is healed: the end of what was committed. A new leader tells it only once it knows it, though its high
 // watermark is lower at first.
 Co<int64_t> latestOffset(Workload& workload, ClusterClient& client, TopicPartition partition);
+Co<int64_t> earliestOffset(Workload& workload, ClusterClient& client, TopicPartition partition);
 // What the cluster holds, read from the log starts to the high watermarks.
 Co<std::map<TopicPartition, FinalPartition>> readAll(Workload& workload);
 
