@@ -3,6 +3,7 @@
 // A log takes any sequence from a producer of which it knows nothing, for it may have forgotten that one. But if a
 // producer's first batch is refused for a passing reason (the topic is not known here yet, too few replicas are in
 // sync) and the second is taken, the first is out of order for good. The log never saw it; only the connection knows.
+// Likewise a gap behind a refused batch is no reason to tell a client that its sequence is broken.
 //
 // Batches are known by a hash. A wrong match costs the client one retry. Pure; belongs to the connection's shard.
 #pragma once

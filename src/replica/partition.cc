@@ -150,8 +150,14 @@ kj::Promise<Result<Produced>> Partition::append(MutableBytes batch, Acks acks, A
                         self->name_, inSync(), self->inSyncNeeded());
     }
     const uint64_t reign = self->reign_;
-    Result<storage::Appended> appended = co_await self->log_->append(
-        {batch, options.origin, self->leaderEpoch_, options.recordErrors, options.guard, options.hasPredecessor});
+    Result<storage::Appended> appended =
+        co_await self->log_->append({.bytes = batch,
+                                     .origin = options.origin,
+                                     .leaderEpoch = self->leaderEpoch_,
+                                     .recordErrors = options.recordErrors,
+                                     .guard = options.guard,
+                                     .hasPredecessor = options.hasPredecessor,
+                                     .hadOtherLeader = self->leaderEpoch_ > LeaderEpoch(0)});
     if (!appended) {
       self->appendFailed(appended.failure());
       co_return appended.failure();

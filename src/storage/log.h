@@ -44,6 +44,7 @@
 #include "storage/producer_state.h"
 #include "storage/recovery.h"
 #include "storage/segment.h"
+#include "storage/sequence_gaps.h"
 #include "storage/sync_rounds.h"
 
 namespace mq::storage {
@@ -64,7 +65,8 @@ struct AppendRequest {
   // If given, gets the records that alone made the batch be refused. Lives as long as `bytes`.
   std::vector<record::RecordError>* recordErrors = nullptr;
   uint64_t guard = 0;           // of guardTransaction(): for a client's batch that begins a transaction here
-  bool hasPredecessor = false;  // its producer has just sent the batch before it, so must be known here
+  bool hasPredecessor = false;  // its producer has just sent the batch before it, which is not acknowledged
+  bool hadOtherLeader = false;  // so a batch before it may be on its way there (sequence_gaps.h)
   bool isCold = false;          // old records that nobody is about to read: once synced they leave the page cache
 };
 
@@ -155,7 +157,7 @@ class Log final : private Syncable {
   // dropping the promise does not take the append back. Errors are Kafka's for Produce: CORRUPT_MESSAGE,
   // INVALID_RECORD, MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE, INVALID_TIMESTAMP, UNSUPPORTED_COMPRESSION_TYPE,
   // OUT_OF_ORDER_SEQUENCE_NUMBER, INVALID_PRODUCER_EPOCH, INVALID_TXN_STATE, TRANSACTION_COORDINATOR_FENCED,
-  // KAFKA_STORAGE_ERROR.
+  // KAFKA_STORAGE_ERROR; NOT_ENOUGH_REPLICAS, as any retriable one, for a batch that may have overtaken another.
   kj::Promise<Result<Appended>> append(AppendRequest request);
   // The replica has got another role: what was accepted and has no offsets yet is refused with this; what has them is
   // written now.
@@ -265,6 +267,7 @@ class Log final : private Syncable {
   void pump();
   void sequence(std::unique_ptr<Pending> pending);
   Result<void> queueBatch(std::unique_ptr<Pending>& pending, MutableBytes batch, bool last);
+  bool mayHaveOvertaken(const ProducerBatch& batch, Error verdict, const AppendRequest& request);
   std::optional<Failure> makeRoom(uint64_t bytes, OffsetRange batch);
   Offset gapsEnd();  // from there on no offset is missing; may read a file, and throw
   std::optional<Failure> noteGaps(Offset below);
@@ -386,6 +389,7 @@ class Log final : private Syncable {
   Offset highWatermark_{0};
   uint64_t sealedBytes_ = 0;  // of all segments but the last
   ProducerState producers_;
+  SequenceGaps sequenceGaps_;
   struct Guard {
     uint64_t number;
     uint32_t holders;

@@ -290,12 +290,12 @@ Result<void> Log::queueBatch(std::unique_ptr<Pending>& pending, MutableBytes byt
       return failure(Error::invalidTxnState, "producer {} epoch {} has no transaction open on {}", data->producer,
                      data->epoch, name_);
     }
-    if (!duplicate) return duplicate.failure();
-    if (pending->request.hasPredecessor && !producers_.producers().contains(data->producer)) {
+    if (origin == Origin::client && mayHaveOvertaken(*data, duplicate.errorCode(), pending->request)) {
       return failure(Error::notEnoughReplicas,
-                     "the batch of producer {} before sequence {} was refused: send both again", data->producer,
-                     data->firstSequence);
+                     "the batch of producer {} before sequence {} is not here: send again what is not acknowledged",
+                     data->producer, data->firstSequence);
     }
+    if (!duplicate) return duplicate.failure();
     if (isDuplicate) {
       Appended first{.offsets = {(*duplicate)->firstOffset, (*duplicate)->lastOffset + 1}, .duplicate = true};
       if (settings_.timestampType == config::TimestampType::logAppendTime)
@@ -342,6 +342,16 @@ Result<void> Log::queueBatch(std::unique_ptr<Pending>& pending, MutableBytes byt
     storeStart({});
   }
   return {};
+}
+
+// `verdict`: of the producer state.
+bool Log::mayHaveOvertaken(const ProducerBatch& batch, Error verdict, const AppendRequest& request) {
+  const bool isUnknown = !producers_.producers().contains(batch.producer);
+  const bool leavesGap = isUnknown ? batch.firstSequence != 0 : verdict == Error::outOfOrderSequenceNumber;
+  if (request.hasPredecessor && (isUnknown || leavesGap)) return true;
+  if (leavesGap) return request.hadOtherLeader && sequenceGaps_.note(batch);
+  sequenceGaps_.forget(batch.producer);
+  return false;
 }
 
 bool Log::isInTransaction(ProducerId producer, int16_t epoch) const {

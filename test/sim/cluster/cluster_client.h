@@ -117,6 +117,7 @@ class ClusterClient {
   // A connection to the leader, so that calls that follow begin at once and in their order.
   Co<void> prepare(TopicPartition partition, Duration limit);
   bool isPrepared(const TopicPartition& partition) const;
+  const std::string& leaderOf(const TopicPartition& partition) const { return leaders_.at(partition); }  // if prepared
   bool asksFor(const std::string& group, const std::string& broker) const;  // takes it for the coordinator
   void close(const char* why);                                              // all connections
 

@@ -35,10 +35,13 @@ namespace {
 constexpr int16_t kProduceVersion = 9;
 constexpr int16_t kFetchVersion = 12;
 constexpr size_t kBatchBytesMax = 12'000;  // but for its last record
+constexpr size_t kInFlightMax = 5;
+
 struct Batch {
   TopicPartition to;
   std::vector<RecordId> ids;
   Buffer bytes;
+  std::string sentTo = {};  // last
   bool acknowledged = false;
   bool abandoned = false;  // its topic is being deleted
 };
@@ -65,7 +68,10 @@ class Producer {
         continue;
       }
       std::vector<Batch> round;
-      for (uint64_t count = random_.between(1, 5); count > 0; --count) round.push_back(makeBatch(topics));
+      for (uint64_t count = random_.between(1, kInFlightMax); count > 0; --count) {
+        round.push_back(makeBatch({topics[random_.below(topics.size())],
+                                   static_cast<int32_t>(random_.below(static_cast<uint64_t>(w_.partitions)))}));
+      }
       co_await sendAll(round);
       if (random_.chance(1, 3)) co_await w_.shard.after(Duration(std::chrono::milliseconds(random_.between(1, 400))));
     }
@@ -82,10 +88,8 @@ class Producer {
     }
   }
 
-  Batch makeBatch(const std::vector<std::string>& topics) {
-    Batch batch;
-    batch.to = {topics[random_.below(topics.size())],
-                static_cast<int32_t>(random_.below(static_cast<uint64_t>(w_.partitions)))};
+  Batch makeBatch(TopicPartition to) {
+    Batch batch{.to = std::move(to)};
     record::BatchOptions options;
     static constexpr record::Codec kCodecs[] = {record::Codec::none, record::Codec::none, record::Codec::lz4,
                                                 record::Codec::zstd, record::Codec::gzip, record::Codec::snappy};
@@ -118,6 +122,7 @@ class Producer {
         if (w_.history.mayBeDeleted(batch.to.topic)) batch.abandoned = true;
         if (!batch.acknowledged && !batch.abandoned) co_await attempted(client_.prepare(batch.to, kPatience));
       }
+      if (idempotent_ && round.size() < kInFlightMax) co_await overtake(round);
       for (Batch& batch : round)
         if (!batch.acknowledged && !batch.abandoned) answers.push_back(attempted(send(batch)).ignoreResult());
       for (auto& answer : answers) co_await kj::mv(answer);
@@ -129,9 +134,23 @@ class Producer {
     }
   }
 
+  // As librdkafka may: a new leader gets the next batch before the one that went to the former leader.
+  Co<void> overtake(std::vector<Batch>& round) {
+    auto hasMoved = [&](const Batch& batch) {
+      return !batch.acknowledged && !batch.abandoned && !batch.sentTo.empty() && client_.isPrepared(batch.to) &&
+             batch.sentTo != client_.leaderOf(batch.to);
+    };
+    auto late = std::ranges::find_if(round, hasMoved);
+    if (late == round.end() || random_.chance(1, 2)) co_return;
+    ++w_.overtakings;
+    round.push_back(makeBatch(late->to));
+    co_await attempted(send(round.back()));
+  }
+
   Co<void> send(Batch& batch) {
     // Each batch on a connection of its own could overtake the others.
     if (!client_.isPrepared(batch.to)) kj::throwFatalException(KJ_EXCEPTION(DISCONNECTED, "the connection broke"));
+    batch.sentTo = client_.leaderOf(batch.to);
     for (RecordId id : batch.ids) w_.history.sending(id, batch.to, idempotent_);
     w_.shard.log().info("produce", "{}/{}+{} to {}", batch.ids.front().producer, batch.ids.front().number,
                         batch.ids.size(), batch.to);
@@ -149,10 +168,8 @@ class Producer {
     }
     w_.shard.log().info("produce", "{}/{} to {}: {} {}", batch.ids.front().producer, batch.ids.front().number, batch.to,
                         result.errorCode, result.errorMessage.value_or(""));
-    if (result.errorCode == Error::notEnoughReplicas || result.errorCode == Error::notEnoughReplicasAfterAppend)
-      ++w_.belowMinInSync;
-    // Behind a batch of this round that was not taken.
-    if (result.errorCode == Error::outOfOrderSequenceNumber && idempotent_) co_return;
+    w_.belowMinInSync += result.errorMessage.value_or("").contains("min.insync.replicas");
+    // Not OUT_OF_ORDER_SEQUENCE_NUMBER either: real clients begin a new epoch then, and may write a batch twice.
     if (!isPassing(result.errorCode)) unexpected("Produce", result.errorCode, result.errorMessage.value_or(""));
   }
 

@@ -33,6 +33,7 @@ struct Workload {
   bool isDamaged = false;    // a bit was flipped: readers may meet a bad checksum, and ask again
   uint32_t nextProducer = 0;
   uint64_t retries = 0, duplicatesAnswered = 0, deletedTopics = 0, trims = 0, belowMinInSync = 0, referrals = 0;
+  uint64_t overtakings = 0;
   std::set<std::string> inDoubt = {};  // never deleted: a request to create them may still be on its way
 };
 
