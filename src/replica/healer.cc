@@ -77,7 +77,8 @@ Co<void> Healer::mend(Case& ailing) {
       if (node == self_ || (outcome && *outcome == Mended::done)) continue;
       outcome = co_await mendFrom(node, partition, damage);
       ++others;
-      unfit += outcome && *outcome == Mended::unfit;
+      // Or it has deleted these records, which nobody has acknowledged: then they go here too.
+      unfit += outcome ? *outcome == Mended::unfit : outcome.errorCode() == Error::offsetOutOfRange;
       damaged += outcome.errorCode() == Error::corruptMessage;
     }
     if (outcome && *outcome == Mended::done) continue;

@@ -66,6 +66,7 @@ void Partition::appendFailed(const Failure& why) {
 
 kj::Promise<Result<Buffer>> Partition::copy(Offset from) {
   if (stopped_ || isCutting_) return Result<Buffer>(Error::notLeaderOrFollower);
+  if (from > log_->end()) return Result<Buffer>(Buffer());  // not yet
   Result<storage::LogSlice> slice = log_->read(from, kCopyBytes, highWatermark_, true);
   if (!slice) return Result<Buffer>(slice.failure());
   if (!slice->file) return Result<Buffer>(Buffer());

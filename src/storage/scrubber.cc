@@ -116,7 +116,8 @@ Co<void> Scrubber::lookAtSuspects() {
   for (auto at = suspects_.begin(); !suspects_.empty(); at = suspects_.erase(at)) {
     co_await logs_.shard.after(kSuspectEvery);
     if (at == suspects_.end()) at = suspects_.begin();
-    const auto [name, offset] = *at;
+    const TopicPartition name = at->first;
+    const Offset offset = behindGap(name, at->second);
     try {
       // Only a walk from the beginning of the segment knows which batch is the bad one.
       if (!co_await looksGood(name, offset)) co_await scrub(name, offset, Pace::atOnce);
@@ -124,6 +125,18 @@ Co<void> Scrubber::lookAtSuspects() {
       logs_.shard.log().warning("scrub-failed", "{} at {}: {}", name, offset, describe(caughtException()));
     }
   }
+}
+
+// Who reads in a gap at the end of a compacted segment gets the first batch of a later one.
+Offset Scrubber::behindGap(const TopicPartition& name, Offset offset) {
+  Log* log = find(name);
+  while (log != nullptr) {
+    const auto target = log->scrubTarget(offset);
+    const auto next = log->segmentAfter(offset, true);
+    if (!target || !next || (offset < target->facts.end && target->facts.size > 0)) break;
+    offset = *next;
+  }
+  return offset;
 }
 
 // What a reader gets there. Damage that is known already is no news.

@@ -32,6 +32,7 @@ class Scrubber {
   Co<void> run();
   Co<void> scrub(TopicPartition name, Offset offset, Pace pace);
   Co<void> lookAtSuspects();
+  Offset behindGap(const TopicPartition& name, Offset offset);
   Co<bool> looksGood(TopicPartition name, Offset offset);
 
   ShardLogs& logs_;

@@ -58,6 +58,19 @@ TEST_CASE("Healer: a flipped bit in any field is mended in place, at leader and 
   });
 }
 
+TEST_CASE("Healer: damage in records that the others have deleted does not hold readers up for good") {
+  withReplicas(3, [](ReplicaWorld& w) -> Co<void> {
+    co_await fill(w);
+    for (int node : {2, 3}) CHECK((co_await w.log(node).deleteRecordsTo(Offset(20))).has_value());
+    flip(w, 1, 1);
+    w.partition(1).suspect(Offset(5));
+    co_await w.sleep(10s);
+    CHECK(w.state.isr.size() == 3);
+    CHECK(read(w, 1, 5) == Error::offsetOutOfRange);
+    CHECK(w.content(1) == w.content(3));
+  });
+}
+
 TEST_CASE("Healer: a header that tells wrong offsets makes no reader skip records or wait for good") {
   withReplicas(2, [](ReplicaWorld& w) -> Co<void> {
     co_await fill(w);
@@ -81,6 +94,29 @@ TEST_CASE("Healer: a header that tells wrong offsets makes no reader skip record
       }
     }
   });
+}
+
+TEST_CASE("Healer: a reader in a gap at the end of a segment points to the damage in the next one") {
+  for (size_t left : {0, 2}) {  // batches of the first segment
+    withReplicas(2, [&](ReplicaWorld& w) -> Co<void> {
+      co_await fill(w);
+      REQUIRE(w.log(1).roll());
+      co_await fill(w);
+      co_await w.stop(1);
+      FileSystem& files = w.shard.files();
+      files.replaceFile("/n1/t-0/compacted", "30\n");
+      files.open(segmentOf(1), OpenMode::readWrite)->truncate(left * batchBytes());
+      w.start(1);
+      co_await w.opened();
+      co_await w.sleep(2s);
+      const std::string next = "/n1/t-0/00000000000000000030.log", good = files.readFile(next, 1_MiB);
+      const uint8_t flipped = good.at(70) ^ 1;
+      files.open(next, OpenMode::readWrite)->write(70, Bytes(&flipped, 1));
+      for (int i = 0; i < 3; ++i) CHECK(read(w, 1, 15) == Error::none);
+      co_await w.sleep(3s);
+      CHECK(files.readFile(next, 1_MiB) == good);
+    });
+  }
 }
 
 TEST_CASE("Healer: where compaction may have left gaps, one behind a damaged batch is not believed") {
