@@ -129,9 +129,13 @@ class Node::Impl {
     co_await controller_->publish();
     phase_ = Phase::recovering;
     co_await recover(progress);
-    // What no topic of the committed metadata claimed: only a delete record deletes, else it is moved aside.
-    co_await directory_.settleUnknown(
-        [image = controller_->image()](const TopicId& topic) { return image->wasDeleted(topic); });
+    // What nobody has opened goes only for a committed reason, else it is moved aside.
+    co_await directory_.settleUnknown([this](const TopicIdPartition& id) {
+      const metadata::Image& image = *controller_->image();
+      const metadata::Partition* partition = image.partition(id);
+      if (partition == nullptr) return image.wasDeleted(id.topic);
+      return std::ranges::count(partition->replicas, node_) == 0;
+    });
 
     if (isBroker()) {
       co_await startServers();

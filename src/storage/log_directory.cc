@@ -358,21 +358,25 @@ std::optional<TopicId> LogDirectory::State::topicOf(const std::string& directory
   return id ? std::optional(*id) : std::nullopt;
 }
 
-Co<void> LogDirectory::State::settleUnknown(std::function<bool(const TopicId&)> wasDeleted) {
+Co<void> LogDirectory::State::settleUnknown(std::function<bool(const TopicIdPartition&)> wasTaken) {
   surveyed = true;
   for (const auto& [directory, there] : std::exchange(unlisted, {})) {
     auto topic = topicOf(directory);
-    if (!topic || !wasDeleted(*topic)) {
+    const size_t dash = directory.rfind('-');
+    const TopicPartition name{directory.substr(0, dash), *number<int32_t>(directory.substr(dash + 1))};
+    if (!topic || !wasTaken({*topic, name.partition})) {
       co_await quarantine(directory);
       continue;
     }
-    shard.log().info("deleted", "{} belongs to a topic that was deleted: it goes", path(directory));
-    co_await discard(directory, deletedName(*topic, directory.substr(directory.rfind('-') + 1)));
+    shard.log().info("deleted", "{} was deleted or moved away while this node was down: it goes", path(directory));
+    co_await discard(directory, deletedName(*topic, std::to_string(name.partition)));
   }
   for (const auto& [name, topic] : std::map(listed)) {
     if (open.contains(name)) continue;
-    if (wasDeleted(topic)) {
-      shard.log().info("deleted", "{} belongs to a topic that was deleted: it goes", path(nameOf(name)));
+    if (wasTaken({topic, name.partition})) {
+      shard.log().info("deleted", "{} was deleted or moved away while this node was down: it goes", path(nameOf(name)));
+      open[name] = {};  // should it be given to us again meanwhile, that waits
+      KJ_DEFER(release(name));
       co_await removePartition(name, topic);
       continue;
     }
@@ -449,11 +453,13 @@ Co<void> LogDirectory::State::removePartition(TopicPartition name, TopicId topic
     if (isListed && !offline) co_await stored();
     if (renamed) tasks.add(unlinkDirectory(deletedName(topic, std::to_string(name.partition))));
   }
-  if (isOpen) {
-    auto waiters = std::move(open.at(name).waiting);
-    open.erase(name);
-    for (auto& waiter : waiters) waiter->fulfill();
-  }
+  if (isOpen) release(name);
+}
+
+void LogDirectory::State::release(const TopicPartition& name) {
+  auto waiters = std::move(open.at(name).waiting);
+  open.erase(name);
+  for (auto& waiter : waiters) waiter->fulfill();
 }
 
 // False: it is not there.
@@ -697,8 +703,8 @@ void LogDirectory::tune(const Tuning& tuning) {
   }
 }
 
-kj::Promise<void> LogDirectory::settleUnknown(std::function<bool(const TopicId&)> wasDeleted) {
-  return state_->settleUnknown(std::move(wasDeleted));
+kj::Promise<void> LogDirectory::settleUnknown(std::function<bool(const TopicIdPartition&)> wasTaken) {
+  return state_->settleUnknown(std::move(wasTaken));
 }
 
 kj::Promise<void> LogDirectory::close() { return state_->close(); }

@@ -90,9 +90,10 @@ class LogDirectory {
   // New values for all shards, in force within Options::spaceCheckInterval.
   void tune(const Tuning& tuning);
 
-  // Settles what nobody opened, once all of the node's partitions have been: partitions of a topic that was deleted are
-  // deleted, as remove() would have if the process had not ended; all else goes to quarantine.
-  kj::Promise<void> settleUnknown(std::function<bool(const TopicId&)> wasDeleted);
+  // Settles what nobody opened, once all of the node's partitions have been: those that were taken from it (with their
+  // topic, or by a reassignment) are deleted, as remove() would have if the process had run; all else goes to
+  // quarantine.
+  kj::Promise<void> settleUnknown(std::function<bool(const TopicIdPartition&)> wasTaken);
 
   // After all LogShards are closed: writes marks, starts and the clean-shutdown mark.
   kj::Promise<void> close();

@@ -51,10 +51,11 @@ struct LogDirectory::State {
   void forgetOffsets(const TopicPartition& name);
   void goOffline(const std::string& reason);
 
-  Co<void> settleUnknown(std::function<bool(const TopicId&)> wasDeleted);
+  Co<void> settleUnknown(std::function<bool(const TopicIdPartition&)> wasTaken);
   Co<void> close();
 
   // --- inside
+  void release(const TopicPartition& name);  // of `open`: who waits for the name goes on
   std::string path(std::string_view name) const { return options.path + "/" + std::string(name); }
   uint64_t floorBytes(const DiskSpace& space) const;
   uint64_t reserveBytes(const DiskSpace& space) const;
