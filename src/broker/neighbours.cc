@@ -22,6 +22,7 @@ void Neighbours::serve(kj::Own<Listener> socket, controller::Controller& control
   self_.directory = controller.directoryId();
   tellShards();
   peer::Handlers handlers;
+  handlers.greeted = [&controller](const peer::Identity& caller) { controller.greeted(caller.node, caller.address); };
   handlers.raft = [&controller](raft::Message message) { controller.receive(std::move(message)); };
   handlers.status = [&controller] { return controller.status(); };
   handlers.join = [&controller](const controller::JoinRequest& request) { controller.join(request); };

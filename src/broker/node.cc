@@ -223,7 +223,8 @@ class Node::Impl {
   }
 
   peer::Identity identity() {
-    peer::Identity self{.node = node_, .incarnation = incarnation_, .version = options_.version};
+    peer::Identity self{
+        .node = node_, .incarnation = incarnation_, .version = options_.version, .address = peerAddress(settings_)};
     if (!directory_.clusterId().isZero()) self.cluster = directory_.clusterId();
     return self;
   }
@@ -375,7 +376,7 @@ class Node::Impl {
       registration.listeners.push_back(std::move(row));
     }
     registration.isAlone = !isClustered();
-    if (isClustered()) registration.peer = settings_.peerListen.front().address;
+    if (isClustered()) registration.peer = peerAddress(settings_);
     return registration;
   }
 

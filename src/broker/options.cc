@@ -75,6 +75,12 @@ coordinator::TransactionCoordinator::Options transactionOptions(const config::Br
   return options;
 }
 
+Address peerAddress(const config::BrokerSettings& settings) {
+  for (const config::Voter& voter : settings.controllers)
+    if (voter.id == settings.nodeId) return voter.address;
+  return settings.peerListen.front().address;
+}
+
 controller::ControllerOptions controllerOptions(const config::BrokerConfig& config, const std::string& dataDirectory,
                                                 const Uuid& clusterId, bool mustExist) {
   controller::ControllerOptions options;
@@ -83,7 +89,7 @@ controller::ControllerOptions controllerOptions(const config::BrokerConfig& conf
   options.clusterId = clusterId;
   options.mustExist = mustExist;
   options.config = config;
-  options.address = config.settings().peerListen.front().address;
+  options.address = peerAddress(config.settings());
   return options;
 }
 

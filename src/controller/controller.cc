@@ -9,6 +9,7 @@
 #include <kj/debug.h>
 
 #include "base/check.h"
+#include "controller/address_book.h"
 #include "controller/broker_sessions.h"
 #include "controller/discovery.h"
 #include "controller/planner.h"
@@ -67,6 +68,7 @@ class Controller::Impl final : public StateMachine {
         peers_(peers),
         planner_({options_.node, options_.config, options_.producerIdBlock}),
         sessions_(options_.node, peers, std::chrono::milliseconds(settings_.brokerSessionTimeoutMs)),
+        addresses_(options_.node, settings_.controllers),
         publisher_(shard, std::move(feeds)),
         committed_(metadata::emptyImage()),
         decided_(committed_),
@@ -78,11 +80,7 @@ class Controller::Impl final : public StateMachine {
                           .newDirectoryId = newId(shard.random()),
                           .mustExist = options_.mustExist && !peers_,
                           .segmentBytes = segmentBytes()});
-    if (peers_) {
-      for (const config::Voter& voter : settings_.controllers)
-        if (NodeId(voter.id) != options_.node) addresses_[NodeId(voter.id)] = voter.address;
-      tellPeers();
-    }
+    tellPeers();
     if (isLogEmpty() && !peers_) bootstrap({{{self(), true}}});
     if (!isLogEmpty()) begin();
     if (!peers_) checkAlone();
@@ -107,7 +105,7 @@ class Controller::Impl final : public StateMachine {
 
   kj::Promise<void> publish() {
     isPublishing_ = true;
-    publish(
+    publisher_.publish(
         {{committed_, std::make_shared<metadata::Delta>(metadata::difference(*metadata::emptyImage(), *committed_))}});
     return publisher_.published();
   }
@@ -166,12 +164,18 @@ class Controller::Impl final : public StateMachine {
     }
     for (const config::Voter& voter : settings_.controllers)
       status.controllers.emplace_back(NodeId(voter.id), voter.address);
+    status.addresses.assign(addresses_.all().begin(), addresses_.all().end());
     return status;
+  }
+
+  void greeted(NodeId node, const Address& address) {
+    addresses_.said(node, address);
+    tellPeers();
   }
 
   NodeStatus join(const JoinRequest& request) {
     if (peers_ && request.replica.id != options_.node && !request.address.host.empty()) {
-      if (std::exchange(addresses_[request.replica.id], request.address) != request.address) tellPeers();
+      greeted(request.replica.id, request.address);
       if (isLeading_) admit(request.replica);
     }
     return status();
@@ -210,9 +214,11 @@ class Controller::Impl final : public StateMachine {
       for (const raft::Entry& entry : entries) {
         updates.push_back(appliedOf(entry));
         if (isPublishing_) publisher_.remember(eventsOf(*committed_, updates.back(), shard_.wallNow()));
+        addresses_.follow(*committed_, *updates.back().image, *updates.back().delta);
         committed_ = updates.back().image;
       }
-      if (isPublishing_) publish(std::move(updates));
+      tellPeers();
+      if (isPublishing_) publisher_.publish(std::move(updates));
       wakeReached();
     } catch (...) {
       fail(caughtException());
@@ -241,8 +247,10 @@ class Controller::Impl final : public StateMachine {
   void install(raft::SnapshotId id, Bytes snapshot) override {
     ImageRef before = committed_;
     committed_ = metadata::apply(metadata::emptyImage(), decode(snapshot, "its snapshot"), id.index, id.term).image;
-    if (isPublishing_)
-      publish({{committed_, std::make_shared<metadata::Delta>(metadata::difference(*before, *committed_))}});
+    auto delta = std::make_shared<metadata::Delta>(metadata::difference(*before, *committed_));
+    addresses_.follow(*before, *committed_, *delta);
+    tellPeers();
+    if (isPublishing_) publisher_.publish({{committed_, std::move(delta)}});
     wakeReached();
   }
 
@@ -353,18 +361,23 @@ class Controller::Impl final : public StateMachine {
     }
   }
 
-  // A node that has no place in the quorum, or has not been heard of by its leader, makes itself known.
+  // A node that has no place in the quorum, or is out of touch with its leader, makes itself known, and learns where
+  // the voters are: they need not be those that it was given.
   Co<void> stayMember() {
+    NodeId named = kNoNode;  // as leader, by another node
     while (!isStopping_) {
       const raft::Core& core = driver_->core();
-      if (!core.membership().has(self()) || core.leader() == kNoNode) {
-        std::vector<NodeId> whom;
-        if (NodeId known = core.leader(); known != kNoNode) whom.push_back(known);
-        for (const config::Voter& voter : settings_.controllers) whom.emplace_back(voter.id);
-        for (NodeId node : whom) {
+      const bool isInTouch = core.leader() == options_.node || peers_->directoryOf(core.leader()).has_value();
+      if (!core.membership().has(self()) || !isInTouch) {
+        for (NodeId node : whomToJoin(core, named, settings_.controllers)) {
           if (node == options_.node) continue;
           try {
-            NodeStatus status = co_await peers_->join(node, {self(), options_.address}, kJoinWithin);
+            const NodeStatus status = co_await peers_->join(node, {self(), options_.address}, kJoinWithin);
+            if (status.leader != kNoNode) named = status.leader;
+            for (const auto& [id, address] : status.addresses)
+              if (id == status.leader || votes(status.members, id) || votes(core.membership(), id))
+                addresses_.heard(id, address);
+            tellPeers();
             if (status.leader == node) break;
           } catch (...) {
             shard_.log().debug("join-unheard", "node {}: {}", node, describe(caughtException()));
@@ -375,20 +388,8 @@ class Controller::Impl final : public StateMachine {
     }
   }
 
-  // The other nodes' addresses: as listed, as registered, as they said when they joined.
   void tellPeers() {
-    if (!peers_) return;
-    std::map<NodeId, Address> all = addresses_;
-    for (const auto& [id, broker] : committed_->brokers())
-      if (!broker->peer.host.empty() && !isListed(id)) all[id] = broker->peer;
-    all.erase(options_.node);
-    if (all == toldPeers_) return;
-    toldPeers_ = all;
-    peers_->setPeers(all);
-  }
-  bool isListed(NodeId node) const {
-    return std::ranges::any_of(settings_.controllers,
-                               [&](const config::Voter& voter) { return NodeId(voter.id) == node; });
+    if (peers_ && !isStopping_ && addresses_.takeChanged()) peers_->setPeers(addresses_.all());
   }
 
   // --- leading
@@ -413,6 +414,7 @@ class Controller::Impl final : public StateMachine {
     Instant balanceAt = shard_.now() + balanceEvery();
     while (leadsIn_ == term && !isStopping_) {
       co_await fenceGone();
+      dismissSilent();
       if (isLeading_ && std::exchange(reviewedAt_, decided_->offset()) != decided_->offset()) {
         std::ignore = co_await decide([&](Now now) { return planner_.electUnclean(now); });
         // Who is drained by now, or was and leads again since nobody else could.
@@ -466,6 +468,15 @@ class Controller::Impl final : public StateMachine {
           "voter-lost",
           "node {} has come back with another metadata directory: it is an observer until it is made a voter again",
           replica.id);
+  }
+
+  // So that nobody calls for ever a node that was switched off for good. Should it come back, it joins again.
+  void dismissSilent() {
+    if (!isLeading_) return;
+    const Instant since = shard_.now() - std::chrono::milliseconds(settings_.brokerSessionTimeoutMs);
+    const NodeId node = silentObserver(driver_->core(), *decided_, since);
+    if (node != kNoNode && changeMembers([&] { return driver_->removeMember(node); }))
+      shard_.log().info("observer-dismissed", "node {} is silent, has no vote and is no broker: it is forgotten", node);
   }
 
   template <class Change>
@@ -645,12 +656,6 @@ class Controller::Impl final : public StateMachine {
     return metadata::apply(committed_, records, entry.index, entry.term);
   }
 
-  void publish(Updates updates) {
-    if (std::ranges::any_of(updates, [](const Applied& applied) { return !applied.delta->brokers.empty(); }))
-      tellPeers();
-    publisher_.publish(std::move(updates));
-  }
-
   void wakeReached() {
     int64_t offset = committed_->offset();
     for (auto at = undecided_.begin(); at != undecided_.end() && at->first <= offset; at = undecided_.erase(at))
@@ -661,6 +666,7 @@ class Controller::Impl final : public StateMachine {
 
   // Every shard has the image of that entry. False: not by then.
   Co<bool> isReached(int64_t offset, Instant end) {
+    if (failure_) throw kj::Exception(*failure_);
     if (committed_->offset() < offset) {
       auto paf = kj::newPromiseAndFulfiller<void>();
       awaited_.emplace(offset, kj::mv(paf.fulfiller));
@@ -698,6 +704,7 @@ class Controller::Impl final : public StateMachine {
   Peers* peers_;  // null: alone
   Planner planner_;
   BrokerSessions sessions_;  // leading
+  AddressBook addresses_;
   Publisher publisher_;
   std::shared_ptr<RaftLog> log_;
   ImageRef committed_;         // and applied
@@ -710,7 +717,6 @@ class Controller::Impl final : public StateMachine {
   int64_t reviewedAt_ = -1;  // leading: the image in which leaders were last held against the settings
   size_t performing_ = 0;
   kj::Own<kj::PromiseFulfiller<void>> idle_;  // stop() waits for them
-  std::map<NodeId, Address> addresses_, toldPeers_;
   std::multimap<int64_t, kj::Own<kj::PromiseFulfiller<bool>>> undecided_;
   std::multimap<int64_t, kj::Own<kj::PromiseFulfiller<void>>> awaited_;
   std::vector<kj::Own<kj::PromiseFulfiller<void>>> changed_;
@@ -734,6 +740,7 @@ kj::Promise<Result<Answered>> Controller::ask(Request request, Duration limit) {
 kj::Promise<Result<Answered>> Controller::askHere(Request request) { return impl_->askHere(std::move(request)); }
 NodeStatus Controller::status() const { return impl_->status(); }
 NodeStatus Controller::join(const JoinRequest& request) { return impl_->join(request); }
+void Controller::greeted(NodeId node, const Address& address) { impl_->greeted(node, address); }
 void Controller::receive(raft::Message message) { impl_->receive(std::move(message)); }
 void Controller::peerReached() { impl_->peerReached(); }
 void Controller::peerDied() { impl_->peerDied(); }

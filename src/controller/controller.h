@@ -46,7 +46,7 @@ struct ControllerOptions {
   // was started with. The committed dynamic ones are put on top of them here.
   config::BrokerConfig config;
   int32_t producerIdBlock = 1000;  // ids per block
-  Address address;                 // where this node listens for peers
+  Address address;                 // where its peers find this node
 };
 
 class Controller {
@@ -76,6 +76,7 @@ class Controller {
   kj::Promise<Result<Answered>> askHere(Request request);  // notController: this node does not lead
   NodeStatus status() const;
   NodeStatus join(const JoinRequest& request);
+  void greeted(NodeId node, const Address& address);  // it has connected, and listens there itself
   void receive(raft::Message message);
   void peerDied();  // its process has ended: Peers::refusedAt
   void peerReached();

@@ -50,6 +50,33 @@ QuorumState quorumState(const raft::Core& core, Instant now, WallMs wall) {
   return state;
 }
 
+bool votes(const raft::Membership& members, NodeId node) {
+  const raft::Member* member = members.find(node);
+  return member != nullptr && member->isVoter;
+}
+
+std::vector<NodeId> whomToJoin(const raft::Core& core, NodeId named, const std::vector<config::Voter>& listed) {
+  std::vector<NodeId> whom;
+  auto add = [&](NodeId node) {
+    if (node != kNoNode && std::ranges::count(whom, node) == 0) whom.push_back(node);
+  };
+  add(core.leader());
+  add(named);
+  for (const config::Voter& voter : listed) add(NodeId(voter.id));
+  for (const raft::Member& member : core.membership().members)
+    if (member.isVoter) add(member.replica.id);
+  return whom;
+}
+
+NodeId silentObserver(const raft::Core& core, const metadata::Image& image, Instant since) {
+  for (const raft::Member& member : core.membership().members) {
+    if (member.isVoter || image.broker(member.replica.id) != nullptr) continue;
+    const raft::Progress* progress = core.progressOf(member.replica.id);
+    if (progress != nullptr && progress->heardAt < since) return member.replica.id;
+  }
+  return kNoNode;
+}
+
 NodeId successor(const raft::Core& core, const Peers& peers) {
   NodeId best = kNoNode;
   int64_t match = -1;

@@ -2,7 +2,9 @@
 #pragma once
 #include <vector>
 
+#include "config/broker_settings.h"
 #include "controller/peers.h"
+#include "metadata/image.h"
 #include "metadata/record.h"
 #include "raft/core.h"
 
@@ -16,5 +18,11 @@ const metadata::ClusterRecord* findCluster(const std::vector<metadata::Record>& 
 QuorumState quorumState(const raft::Core& core, Instant now, WallMs wall);
 // Of the voters that `core`, which leads, can reach, the one with most of the log; or kNoNode.
 NodeId successor(const raft::Core& core, const Peers& peers);
+
+bool votes(const raft::Membership& members, NodeId node);
+// Whom a node asks for its place in the quorum, those that are likely to lead first. `named`: by another node.
+std::vector<NodeId> whomToJoin(const raft::Core& core, NodeId named, const std::vector<config::Voter>& listed);
+// At the leader: an observer that is no registered broker and was last heard before `since`; kNoNode: there is none.
+NodeId silentObserver(const raft::Core& core, const metadata::Image& image, Instant since);
 
 }  // namespace mq::controller

@@ -302,6 +302,7 @@ struct NodeStatus {
   NodeId leader = kNoNode;   // of the quorum; kNoNode: not known
   int64_t term = 0;
   std::vector<std::pair<NodeId, Address>> controllers;  // as its settings list them
+  std::vector<std::pair<NodeId, Address>> addresses;    // of the other nodes, as far as it knows them
 };
 
 // A node that is no member yet wants the metadata log. The leader makes it an observer; any other node answers with who

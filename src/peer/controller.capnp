@@ -330,6 +330,7 @@ struct NodeStatus {
   leader @4 :Int32;
   term @5 :Int64;
   controllers @6 :List(Controller);
+  addresses @7 :List(Controller);  # of any nodes
   struct Controller {
     node @0 :Int32;
     address @1 :Address;

@@ -722,23 +722,26 @@ void write(schema::NodeStatus::Builder into, const controller::NodeStatus& statu
   write(into.initMembers(countOf(status.members.members)), status.members);
   into.setLeader(status.leader.value());
   into.setTerm(status.term);
-  fill(into.initControllers(countOf(status.controllers)), status.controllers,
-       [](schema::NodeStatus::Controller::Builder item, const auto& controller) {
-         item.setNode(controller.first.value());
-         write(item.initAddress(), controller.second);
-       });
+  auto writePlace = [](schema::NodeStatus::Controller::Builder item, const auto& place) {
+    item.setNode(place.first.value());
+    write(item.initAddress(), place.second);
+  };
+  fill(into.initControllers(countOf(status.controllers)), status.controllers, writePlace);
+  fill(into.initAddresses(countOf(status.addresses)), status.addresses, writePlace);
 }
 
 controller::NodeStatus read(schema::NodeStatus::Reader status) {
+  auto readPlace = [](schema::NodeStatus::Controller::Reader item) {
+    return std::pair(NodeId(atLeast(0, item.getNode())), read(item.getAddress()));
+  };
   NodeStatus result{.replica = read(status.getReplica()),
                     .cluster = {},
                     .isEmpty = status.getIsEmpty(),
                     .members = read(status.getMembers()),
                     .leader = NodeId(atLeast(-1, status.getLeader())),
                     .term = atLeast(int64_t{0}, status.getTerm()),
-                    .controllers = listOf(status.getControllers(), [](schema::NodeStatus::Controller::Reader item) {
-                      return std::pair(NodeId(atLeast(0, item.getNode())), read(item.getAddress()));
-                    })};
+                    .controllers = listOf(status.getControllers(), readPlace),
+                    .addresses = listOf(status.getAddresses(), readPlace)};
   if (status.hasCluster()) result.cluster = asUuid(status.getCluster());
   // As everybody who looks a member up expects them.
   for (size_t i = 1; i < result.members.members.size(); ++i) {

@@ -45,6 +45,7 @@ void write(schema::Hello::Builder into, const Greeting& greeting) {
   into.setWanted(greeting.wanted.value());
   into.setChannel(static_cast<uint8_t>(greeting.channel));
   into.setVersion(identity.version);
+  if (!identity.address.host.empty()) into.setAddress(identity.address.toString());
   into.setShard(greeting.shard);
   into.setCallerShard(greeting.callerShard);
   into.setShards(greeting.shards);
@@ -60,6 +61,11 @@ Greeting read(schema::Hello::Reader hello) {
   identity.directory = uuidOf(hello.getDirectory(), "directory");
   identity.incarnation = uuidOf(hello.getIncarnation(), "incarnation");
   identity.version = textOf(hello.getVersion());
+  if (hello.getAddress().size() > 0) {
+    auto address = Address::parse(textOf(hello.getAddress()));
+    KJ_REQUIRE(address.has_value(), "a greeting whose address is none", address.failure().message.c_str());
+    identity.address = std::move(*address);
+  }
   greeting.wanted = NodeId(hello.getWanted());
   KJ_REQUIRE(hello.getChannel() <= static_cast<uint8_t>(Channel::inquiry), "a channel that is not known",
              hello.getChannel());

@@ -3,6 +3,7 @@
 #include <optional>
 #include <string>
 
+#include "base/address.h"
 #include "base/types.h"
 
 namespace mq::peer {
@@ -13,6 +14,7 @@ struct Identity {
   Uuid directory;    // of its data: another one under the same node id is another replica
   Uuid incarnation;  // drawn at each start
   std::string version;
+  Address address = {};  // where its peers find it; no host: it has not said
 };
 
 // What a connection carries. Apart, so that what keeps a leader in office never queues behind data.

@@ -23,6 +23,7 @@ struct Hello {
   shard @8 :Int32;       # replication: the wanted shard of the answering node; -1: only its Welcome is wanted
   callerShard @9 :Int32; # replication: the caller's own
   shards @10 :UInt32;    # how many the sender has
+  address @11 :Text;     # HOST:PORT, where the sender is found; empty: not told
 }
 
 struct Welcome {

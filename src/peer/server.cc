@@ -139,6 +139,7 @@ class ServicesOf final : public schema::Services::Server {
 };
 
 constexpr Duration kTellEvery = 10s;
+constexpr Duration kAliveFor = 3s;  // a caller pings every second
 
 }  // namespace
 
@@ -162,7 +163,7 @@ class Server::Impl {
   // A connection that was accepted. On the frame of its serve().
   struct Session {
     Greeting greeting;
-    std::string address;
+    Address from;
     Instant heard;
     kj::Own<kj::PromiseFulfiller<void>> replaced;
   };
@@ -228,7 +229,7 @@ class Server::Impl {
       co_return;
     }
     auto refusal = refusalOf(self_, *heard);
-    if (!refusal) refusal = collision(heard->identity);
+    if (!refusal) refusal = collision(heard->identity, stream->peer().host);
     bool isReplication = heard->channel == Channel::replication;
     if (!refusal && isReplication && heard->shard != kNoShard && handlers_.replication.empty())
       refusal = fmt::format("node {} has no records to replicate", self_.node);
@@ -239,9 +240,10 @@ class Server::Impl {
     }
     if (isReplication && heard->shard != kNoShard) co_return handOver(*stream, std::move(*heard));
     co_await shard_.within(options_.greetingTimeout, peer::accept(*stream, self_, shard_.count()));
-    if (isReplication) co_return;                           // that was all it wanted
-    if ((refusal = collision(heard->identity))) co_return;  // another one was quicker; the next attempt hears why
-    co_await serve(kj::mv(stream), std::move(*heard), std::move(address));
+    if (isReplication) co_return;  // that was all it wanted
+    if (collision(heard->identity, stream->peer().host))
+      co_return;  // another one was quicker; the next attempt hears why
+    co_await serve(kj::mv(stream), std::move(*heard));
   }
 
   void handOver(Stream& stream, Greeting greeting) {
@@ -253,13 +255,14 @@ class Server::Impl {
                  self = self_]() mutable { server.serve(descriptor, std::move(greeting), std::move(self)); });
   }
 
-  Co<void> serve(kj::Own<Stream> stream, Greeting greeting, std::string address) {
+  Co<void> serve(kj::Own<Stream> stream, Greeting greeting) {
     Key key{greeting.identity.node, greeting.channel};
     if (auto before = sessions_.find(key); before != sessions_.end()) before->second->replaced->fulfill();
     auto replaced = kj::newPromiseAndFulfiller<void>();
-    Session session{std::move(greeting), std::move(address), shard_.now(), kj::mv(replaced.fulfiller)};
+    Session session{std::move(greeting), stream->peer(), shard_.now(), kj::mv(replaced.fulfiller)};
     Entry entry(*this, key, session);
     ++figures_.accepted;
+    if (handlers_.greeted) handlers_.greeted(session.greeting.identity);
     Connection connection(shard_, kj::mv(stream), options_.messageBytesMax,
                           kj::heap<ServicesOf>(session.greeting.identity, handlers_, shard_, session.heard, tasks_),
                           options_.unansweredBytesMax);
@@ -273,16 +276,28 @@ class Server::Impl {
       co_await shard_.after(end - shard_.now());
     }
     shard_.log().warning("peer-silent", "node {} at {} has said nothing for {} s", session.greeting.identity.node,
-                         session.address, options_.idleTimeout / 1s);
+                         session.from.toString(), options_.idleTimeout / 1s);
   }
 
-  // Somebody with the same node id and other data is connected.
-  std::optional<std::string> collision(const Identity& caller) const {
+  // Somebody else with the same node id is connected: with other data, or with a copy of the same and at another place.
+  // One that has moved, and whose former host closed nothing, gets in when that connection has fallen silent.
+  std::optional<std::string> collision(const Identity& caller, const std::string& host) const {
     for (Channel channel : {Channel::control, Channel::bulk, Channel::inquiry}) {
       auto there = sessions_.find({caller.node, channel});
-      if (there == sessions_.end() || there->second->greeting.identity.directory == caller.directory) continue;
-      return fmt::format("node id {} is in use by the node at {} (directory {}, the caller's is {})", caller.node,
-                         there->second->address, there->second->greeting.identity.directory, caller.directory);
+      if (there == sessions_.end()) continue;
+      const Session& session = *there->second;
+      const Identity& first = session.greeting.identity;
+      if (first.directory != caller.directory) {
+        return fmt::format("node id {} is in use by the node at {} (directory {}, the caller's is {})", caller.node,
+                           session.from.toString(), first.directory, caller.directory);
+      }
+      const bool isElsewhere = first.address != caller.address || session.from.host != host;
+      if (first.incarnation != caller.incarnation && isElsewhere && shard_.now() - session.heard < kAliveFor) {
+        return fmt::format(
+            "node id {} is in use by the node at {}, with the same directory {}: a copy of a node's data must "
+            "not run beside it",
+            caller.node, session.from.toString(), caller.directory);
+      }
     }
     return std::nullopt;
   }

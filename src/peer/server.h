@@ -2,8 +2,8 @@
 // says why it is refused, and the close; a node of the cluster gets RPC until it goes or falls silent.
 //
 // A node has one connection for each channel, but replication, which is ReplicationServer's: a new one ends the one
-// before, which its caller has given up. But not one of another data directory: two nodes with one id are told apart
-// here, and the later one is refused while the first one lives.
+// before, which its caller has given up. But not one of another data directory, or from another place: two nodes with
+// one id are told apart here, and the later one is refused while the first one lives.
 #pragma once
 #include <functional>
 #include <memory>
@@ -21,7 +21,8 @@ namespace mq::peer {
 
 // What other nodes may ask of this one. What is not set is refused as not known.
 struct Handlers {
-  std::function<void(raft::Message)> raft = {};  // from the replica that the connection is of, which is checked
+  std::function<void(const Identity&)> greeted = {};  // a connection was accepted; not those of replication
+  std::function<void(raft::Message)> raft = {};       // from the replica that the connection is of, which is checked
   std::function<controller::NodeStatus()> status = {};
   // Of the replica that calls, which is checked. Answered by status().
   std::function<void(controller::JoinRequest)> join = {};

@@ -86,7 +86,9 @@ void Core::on(const Message& message, Heartbeat& beat) {
   if (!follow(message.from)) return;
   if (beat.commit > log_.lastIndex())
     return fail(
-        fmt::format("node {}, leader of term {}, has our word that entry {} is on our disk, but the last one is {}",
+        fmt::format("node {}, leader of term {}, has our word that entry {} is on our disk, but the last one is {}"
+                    ": the data directory is an older copy, or the disk has lost what it had synced. Start with an "
+                    "empty one; the others will fill it",
                     leader_.id, hard_.term, beat.commit, log_.lastIndex()));
   setCommit(beat.commit);
   send(message.from, HeartbeatReply{beat.round});

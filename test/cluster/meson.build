@@ -3,7 +3,7 @@ cluster_env = environment({'MQ_BIN': mq.full_path()})
 foreach name : ['admin', 'completion', 'examples', 'hints', 'security',
                 'serve', 'watch', 'pipeline', 'log', 'hostile', 'durability', 'storage', 'compaction', 'group_cli',
                 'tour', 'kcat', 'round_trip', 'pipe_faults', 'rebalance',
-                'transactions', 'txn_cli', 'delivery', 'quorum', 'replicas', 'network', 'doctor', 'racks']
+                'transactions', 'txn_cli', 'delivery', 'quorum', 'members', 'replicas', 'network', 'doctor', 'racks']
   test('cluster ' + name, python, args: [files('run.py'), files(name + '_test.py')], suite: 'cluster', env: cluster_env,
     depends: mq, timeout: 600, is_parallel: false)
 endforeach

@@ -15,6 +15,7 @@ def ip(*commands):
 
 def plug_in(n, node):
     node.host, node.prefix = f"10.9.0.{n}", ["ip", "netns", "exec", f"n{n}"]
+    node.peer_host = "0.0.0.0"  # as in a container: only the list of controllers tells where it is
     ip(f"netns add n{n}", f"link add v{n} type veth peer name eth0 netns n{n}", f"link set v{n} master switch up",
        f"-n n{n} address add {node.host}/24 dev eth0", f"-n n{n} link set eth0 up", f"-n n{n} link set lo up")
 

@@ -40,6 +40,7 @@ class Node:
         self.base = pathlib.Path(tempfile.mkdtemp(prefix="mq-test-"))
         self.data = pathlib.Path(directory) if directory else self.base / "data"
         self.host = "127.0.0.1"
+        self.peer_host = None  # where it listens for peers, if not at host
         self.prefix = []  # of its command line
         self.port = free_port()
         self.peer_port = free_port()
@@ -58,7 +59,7 @@ class Node:
 
     def command(self):
         return [*self.prefix, self.binary, "serve", "--data-dir", str(self.data), "--listen", self.address,
-                "--peer-listen", f"{self.host}:{self.peer_port}", *self.arguments]
+                "--peer-listen", f"{self.peer_host or self.host}:{self.peer_port}", *self.arguments]
 
     def start(self, wait=30.0):
         return self.spawn().ready(wait)

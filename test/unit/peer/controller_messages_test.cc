@@ -64,6 +64,7 @@ TEST_CASE("controller messages: every request, answer and state survives the way
     REQUIRE(told.leader == status.leader);
     REQUIRE(told.term == status.term);
     REQUIRE(told.controllers == status.controllers);
+    REQUIRE(told.addresses == status.addresses);
 
     controller::JoinRequest join = samples.joinRequest();
     auto joins = survives<schema::JoinRequest>(join);

@@ -174,7 +174,8 @@ class ControllerSamples {
         .members = {},
         .leader = flag() ? kNoNode : node(),
         .term = number(),
-        .controllers = some<std::pair<NodeId, Address>>([&] { return std::pair(node(), address()); })};
+        .controllers = some<std::pair<NodeId, Address>>([&] { return std::pair(node(), address()); }),
+        .addresses = some<std::pair<NodeId, Address>>([&] { return std::pair(node(), address()); })};
     if (flag()) status.cluster = id();
     for (int32_t i = 0; i < small() % 5; ++i)
       status.members.members.push_back({.replica = {NodeId(i), id()}, .isVoter = flag()});
