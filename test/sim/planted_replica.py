@@ -46,6 +46,13 @@ FAULTS = {
     "epochs: deleted records are taken on trust": (LEADER, "isForeign = !isKnown &&", "isForeign = false && !isKnown &&"),
     "epochs: a client's later epoch is not refused": (
         PARTITION, "    if (currentLeaderEpoch > leaderEpoch_) return Error::unknownLeaderEpoch;\n", ""),
+    "order: a new leader judges a gap at once": (PARTITION, ".hadOtherLeader = self", ".hadOtherLeader = false && self"),
+    "order: a gap behind a refused batch breaks the sequence": ("src/storage/log_append.cc", "(isUnknown || leavesGap)", "isUnknown"),
+    "healing: records that the others have deleted are waited for": (HEALER, "outcome.errorCode() == Error::offsetOutOfRange", "false"),
+    "healing: a suspicion in a gap stays in its segment": ("src/storage/scrubber.cc", "    offset = *next;\n", "    break;\n"),
+    "start: a replica that was moved away is kept": ("src/broker/node.cc", "return std::ranges::count(partition", "return false && std::ranges::count(partition"),
+    "peers: a greeting tells no address": ("src/peer/server.cc", "if (handlers_.greeted)", "if (false)"),
+    "peers: nobody tells where the voters are": ("src/controller/controller.cc", "addresses_.heard(id, address);", "std::ignore = address;"),
     "a deposed leader acknowledges what waited": (PARTITION, "      ++reign_;\n", ""),
     "a new leader tells a latest offset at once": (PARTITION, "if (highWatermark_ < epochStart_) return Result", "if (false) return Result"),
     "racks: a follower serves what is not committed": (FOLLOWER, "std::min(leaderHighWatermark_, log_->end())", "log_->end()"),

@@ -3,16 +3,22 @@
 #include "answers.h"
 #include "record/builder.h"
 #include "table.h"
+#include "wire/add_raft_voter_request.h"
+#include "wire/add_raft_voter_response.h"
 #include "wire/alter_partition_reassignments_request.h"
 #include "wire/alter_partition_reassignments_response.h"
 #include "wire/create_topics_request.h"
 #include "wire/create_topics_response.h"
+#include "wire/describe_quorum_request.h"
+#include "wire/describe_quorum_response.h"
 #include "wire/elect_leaders_request.h"
 #include "wire/elect_leaders_response.h"
 #include "wire/incremental_alter_configs_request.h"
 #include "wire/incremental_alter_configs_response.h"
 #include "wire/produce_request.h"
 #include "wire/produce_response.h"
+#include "wire/remove_raft_voter_request.h"
+#include "wire/remove_raft_voter_response.h"
 
 namespace mq::sim {
 namespace {
@@ -44,7 +50,38 @@ Co<void> set(ClusterClient& client, int8_t type, std::string resource, std::stri
   co_await attempted(client.call(std::move(request), 1, kPatience).ignoreResult());
 }
 
+// Any member gets a vote, or loses it.
+Co<void> changeVoter(ClusterClient& client, Prng& random, bool mayRemove, std::map<std::string, uint64_t>& marks) {
+  wire::DescribeQuorumRequest look;
+  look.topics = {{.topicName = "__cluster_metadata", .partitions = {{.partitionIndex = 0}}}};
+  auto quorum = co_await client.call(std::move(look), 2, kPatience);
+  if (quorum.message.errorCode != Error::none) co_return;
+  const auto& state = quorum.message.topics.at(0).partitions.at(0);
+  const size_t chosen = random.below(state.currentVoters.size() + state.observers.size());
+  if (chosen >= state.currentVoters.size()) {
+    const auto& observer = state.observers[chosen - state.currentVoters.size()];
+    wire::AddRaftVoterRequest add{
+        .timeoutMs = 5000, .voterId = observer.replicaId, .voterDirectoryId = observer.replicaDirectoryId};
+    add.clusterId.reset();
+    marks["voter-added"] += (co_await client.call(std::move(add), 0, kPatience)).message.errorCode == Error::none;
+  } else if (mayRemove) {
+    const auto& voter = state.currentVoters[chosen];
+    wire::RemoveRaftVoterRequest remove{.voterId = voter.replicaId, .voterDirectoryId = voter.replicaDirectoryId};
+    remove.clusterId.reset();
+    marks["voter-removed"] += (co_await client.call(std::move(remove), 0, kPatience)).message.errorCode == Error::none;
+  }
+}
+
 }  // namespace
+
+Co<void> changeVotersUntilStopped(Workload& w, bool mayRemove, std::map<std::string, uint64_t>& marks) {
+  Prng random = w.random.fork();
+  ClusterClient client(w.shard, w.brokers);
+  while (!w.stopping) {
+    co_await w.shard.after(random.between(1, random.chance(1, 2) ? 30 : 4000) * 1ms);
+    co_await attempted(changeVoter(client, random, mayRemove, marks));
+  }
+}
 
 Co<void> operateUntilStopped(Workload& w, std::map<std::string, uint64_t>& marks) {
   Prng random = w.random.fork();

@@ -13,6 +13,8 @@ inline constexpr std::string_view kWideTopics = "wide-";  // many partitions wit
 
 // Begins, replaces and cancels reassignments, throttles them, asks for preferred leaders, drains brokers.
 Co<void> operateUntilStopped(Workload& workload, std::map<std::string, uint64_t>& marks);
+// Gives votes on the metadata and takes them away, until perhaps none of the listed controllers has one.
+Co<void> changeVotersUntilStopped(Workload& workload, bool mayRemove, std::map<std::string, uint64_t>& marks);
 // Before the first fault.
 Co<void> createTopics(Workload& workload, wire::CreateTopicsRequest request);
 Co<void> createLooseTopic(Workload& workload);

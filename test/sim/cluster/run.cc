@@ -6,6 +6,7 @@
 #include <cstdlib>
 #include <memory>
 
+#include "answers.h"
 #include "broker/node.h"
 #include "group_members.h"
 #include "metadata_history.h"
@@ -14,6 +15,7 @@
 #include "replicas.h"
 #include "runtime/tasks.h"
 #include "sim_world.h"
+#include "storage/partition_metadata.h"
 #include "table.h"
 #include "transactions.h"
 #include "workload.h"
@@ -30,7 +32,8 @@ constexpr Duration kInSyncWithin = 120s;
 // One broker of the cluster, and its process if it has one.
 struct Broker {
   SimNode& node;
-  std::optional<config::BrokerConfig> config;
+  config::StartInput input = {};
+  bool mayMove = false;  // nobody has listed it: it listens for peers at another port in each life
   Duration clockOffset{0};
   uint64_t starts = 0;
   bool ready = false;
@@ -113,7 +116,7 @@ class Cluster {
       isHarming_ = count >= 3 && random_.chance(1, 2);
     }
     std::string controllers;
-    const uint32_t voters = count < 3 ? 1 : count < 5 ? 3 : 5;
+    const uint32_t voters = count < 3 ? 1 : count < 5 || shape.chance(1, 2) ? 3 : 5;
     for (uint32_t i = 0; i < voters; ++i)
       controllers += fmt::format("{}{}@{}:9093", i == 0 ? "" : ",", i + 1, brokers_[i]->node.host());
     for (uint32_t i = 0; i < count; ++i) {
@@ -126,13 +129,14 @@ class Cluster {
       if (!isAlone()) {
         setOwn("node.id", std::to_string(i + 1));
         setOwn("broker.rack", fmt::format("rack{}", i % 3));
-        if (i >= voters) setOwn("roles", "broker");
-        setOwn("controllers", controllers);
-        setOwn("peer.listen", brokers_[i]->node.host() + ":9093");
+        // A controller that came later, of which the lists of the others know nothing.
+        const bool isLater = i >= voters && !isLarge() && shape.chance(1, 2);
+        if (i >= voters && !isLater) setOwn("roles", "broker");
+        setOwn("controllers",
+               controllers + (isLater ? fmt::format(",{}@{}:9093", i + 1, brokers_[i]->node.host()) : ""));
+        brokers_[i]->mayMove = i >= voters && !isLater && shape.chance(1, 2);
       }
-      auto config = config::BrokerConfig::load(own);
-      if (!config) kj::throwFatalException(KJ_EXCEPTION(FAILED, config.error().front().toString().c_str()));
-      brokers_[i]->config.emplace(std::move(*config));
+      brokers_[i]->input = std::move(own);
     }
   }
 
@@ -182,7 +186,13 @@ class Cluster {
   }
 
   Co<void> process(Broker& broker, Shard& first, kj::Promise<void> stopped, uint64_t start) {
-    broker::Node node(first, {.config = *broker.config, .dataDirectory = "/data"});
+    config::StartInput input = broker.input;
+    const Address peer{broker.node.host(), static_cast<uint16_t>(9093 + (broker.mayMove ? start : 0))};
+    if (!isAlone()) input.flags.push_back({"peer.listen", peer.toString(), "sim"});
+    auto config = config::BrokerConfig::load(input);
+    if (!config) kj::throwFatalException(KJ_EXCEPTION(FAILED, config.error().front().toString().c_str()));
+    if (broker.mayMove && start > 1) ++marks["broker-moved"];
+    broker::Node node(first, {.config = std::move(*config), .dataDirectory = "/data"});
     auto serving = co_await node.start([](broker::RecoveryProgress) {});
     auto watched = node.watchMetadata(
         [this, id = serving.node](const auto& image, const auto& delta) { metadata_.published(id, image, delta); });
@@ -509,14 +519,30 @@ class Cluster {
       KJ_REQUIRE(broker->node.disk().changesAfterCrash() == 0, "a process changed the disk after it had died",
                  broker->node.disk().changesAfterCrash());
     }
+    if (marks["replica-refilled"] == 0) checkNothingSetAside();
     KJ_REQUIRE(metadata_.violation.empty(), metadata_.violation.c_str());
     KJ_REQUIRE(lost_.empty(), "committed-kept: a node threw away what it knew to be committed", lost_.c_str());
     if (workload_.get() != nullptr) {
       marks["retries"] += workload_->retries;
       marks["topics-deleted"] += workload_->deletedTopics;
       marks["sent-to-rack"] += workload_->referrals;
+      marks["batch-overtook"] += workload_->overtakings;
       marks["trims"] += workload_->trims;
       marks["below-min-in-sync"] += workload_->belowMinInSync;
+    }
+  }
+
+  // Only damage is a reason to keep a log that nobody reads: one that was deleted or moved away goes, also when its
+  // node was down then. A directory whose making was cut short does not say whose it is.
+  void checkNothingSetAside() {
+    for (auto& broker : brokers_) {
+      auto files = broker->node.disk().mount(std::make_shared<bool>(false), 0);
+      if (!files->exists("/data/quarantine")) continue;
+      for (const DirectoryEntry& entry : files->list("/data/quarantine")) {
+        const std::string metadata = "/data/quarantine/" + entry.name + "/partition.metadata";
+        if (files->exists(metadata) && storage::decodePartitionMetadata(files->readFile(metadata, 64_KiB)))
+          violated("nothing-set-aside: node {} keeps {}", broker->node.id(), entry.name);
+      }
     }
   }
 
@@ -567,6 +593,8 @@ class Cluster {
       actors.push_back(readNearbyUntilStopped(w));
       actors.push_back(produceLooselyUntilStopped(w));
       if (random_.chance(2, 3)) actors.push_back(operateUntilStopped(w, marks));
+      // Where a voter may be wiped, the others must stay a majority.
+      if (!isLarge() && random_.chance(1, 2)) actors.push_back(changeVotersUntilStopped(w, w.singles, marks));
     }
     groups_.mayBeDeposed(!isAlone());
     co_await startGroups(w, actors);
