@@ -30,6 +30,18 @@ def test_all_controllers_are_replaced_by_ones_that_nobody_has_listed():
         check(cluster, "t", load.end())
 
 
+def test_a_leader_that_nobody_has_listed_or_registered_tells_where_it_is():
+    with Quorum(1) as cluster:
+        late = cluster.nodes[2] = Node("--node-id", "2", "--roles=controller", start=False)
+        late.arguments += ["--controllers", f"{cluster.controllers},2@{late.host}:{late.peer_port}"]
+        late.start()
+        cluster.mq("cluster", "join", "2")
+        cluster.mq("cluster", "leave", "1", "--yes")
+        cluster[1].kill()
+        cluster[1].start()
+        cluster.create("t", replicas=1)
+
+
 def test_a_broker_comes_back_at_another_address():
     with Quorum(3) as cluster:
         moving = cluster.add(4)

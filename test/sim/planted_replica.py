@@ -4,8 +4,10 @@
     test/sim/planted_replica.py [--list] [--seeds 40] [--build build] [NAME...]        in a tree without changes
 
 Each breaks one rule of src/replica/README.md or controller/elections.h. Hunted by random runs of four nodes, by the directed
-runs of test/unit/replica/ in the same simulated world, and by the controller's scenarios; all that find it are named.
+runs of test/unit/replica/ in the same simulated world, and by the controller's scenarios; all that find it are named. What
+none of them finds is left to the processes of test/cluster/members_test.py.
 """
+import os
 import pathlib
 import re
 import sys
@@ -80,7 +82,15 @@ def hunt(directory, seeds):
         found.append(f"seed {broken[1]} ({broken[2][:70]})" if broken else f"a failed check in a run ({ran.stderr[:100]!r})")
     if planting.run([directed], timeout=600).returncode != 0:
         found.append("directed runs")
-    return found + planting.broken_scenarios(directory, "controller")
+    return found + planting.broken_scenarios(directory, "controller") or with_processes(directory)
+
+
+def with_processes(directory):
+    if not planting.build(directory, ["mq"]):
+        return []
+    environment = dict(os.environ, MQ_BIN=str(pathlib.Path(directory).resolve() / "mq"))
+    ran = planting.run([sys.executable, "test/cluster/run.py", "test/cluster/members_test.py"], env=environment, timeout=600)
+    return ["processes"] if ran.returncode != 0 else []
 
 
 if __name__ == "__main__":
