@@ -496,9 +496,9 @@ class Controller::Impl final : public StateMachine {
     Result<raft::Position> position = changeMembers([&] { return driver_->setMember({replica, request.isVoter}); });
     if (!position) co_return position.failure();
     co_await committedUpTo(position->index);
-    // A leader that removes itself steps down when that is committed, before it is applied.
-    const raft::Core& core = driver_->core();
-    if (core.commitIndex() < position->index || core.log().termAt(position->index) != position->term)
+    // A leader that removes itself steps down before that is applied, and a last voter may take over even sooner.
+    if (!co_await isReached(position->index, shard_.now() + kHandOverWithin) ||
+        (std::ranges::count(committed_->voters(), replica.id, &metadata::Voter::id) > 0) != request.isVoter)
       co_return failure(Error::requestTimedOut, "leadership was lost");
     co_return Answered{position->index, std::monostate()};
   }
