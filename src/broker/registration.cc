@@ -9,6 +9,7 @@ namespace {
 
 constexpr Duration kRetryEvery = 100ms;
 constexpr Duration kRegisterWithin = 10s;
+constexpr Duration kElectionWithin = 2s;
 constexpr Duration kMeasureEvery = 2s;
 constexpr Duration kTellEvery = 5s;
 
@@ -109,8 +110,9 @@ kj::Promise<void> Registration::leave(Duration limit) {
   auto run = [](Registration& self, Duration limit) -> Co<void> {
     Instant end = self.shard_.now() + limit;
     while (self.shard_.now() < end) {
-      auto state = co_await self.beatOnce(std::max<Duration>(end - self.shard_.now(), 1ms));
+      auto state = co_await self.beatOnce(std::clamp<Duration>(end - self.shard_.now(), 1ms, kElectionWithin));
       if (state && state->mayStop) co_return;
+      if (!state && self.controller_.leader() == kNoNode) break;  // as when all nodes are stopped at once
       co_await self.shard_.after(kRetryEvery);
     }
     self.shard_.log().warning("leave-unanswered", "broker {} stops without having handed over what it leads",

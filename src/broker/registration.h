@@ -26,7 +26,8 @@ class Registration {
   // `measure` is asked now and then, apart from the heartbeats: those must not wait for a busy shard.
   using Measure = std::function<kj::Promise<controller::BrokerLoad>()>;
   kj::Promise<void> serve(Measure measure);
-  // Resolves when what it led is led by others, as far as there are any, or when `limit` has passed.
+  // Resolves when what it led is led by others, as far as there are any; or when no controller is to be
+  // found, or `limit` has passed.
   kj::Promise<void> leave(Duration limit);
   void stop();
   int64_t epoch() const { return epoch_; }

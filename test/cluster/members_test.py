@@ -102,3 +102,11 @@ def test_a_copy_of_a_node_does_not_disturb_it_and_an_old_one_does_not_replace_it
         original.start()
         cluster.wait_in_sync("t", replicas=4)
         check(cluster, "t", load.end())
+
+
+def test_a_broker_does_not_wait_long_for_controllers_that_were_stopped_before_it():
+    with Quorum(1, "--set", "shutdown.timeout.ms=600000", brokers=1) as cluster:
+        cluster.create("t", replicas=1)
+        assert cluster[1].stop() == 0
+        assert cluster[2].stop(wait=60) == 0
+        assert '"text":"clean"' in cluster[2].log(), cluster.logs()
