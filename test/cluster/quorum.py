@@ -28,7 +28,11 @@ class Quorum:
         for number in range(count + 1, count + 1 + brokers):
             self.add(number, start=False)
         if start:
-            self.start()
+            try:
+                self.start()
+            except BaseException:
+                self.close()  # no `with` has it yet
+                raise
 
     def __getitem__(self, number):
         return self.nodes[number]
