@@ -6,11 +6,6 @@ cli_sources = files(
   'client/group_admin.cc', 'client/group_lag.cc', 'client/kafka_client.cc', 'client/offset_range.cc',
   'client/partition_admin.cc', 'client/reassign_plan.cc', 'client/security.cc', 'client/topic_layout.cc',
   'client/txn_admin.cc',
-  'admin/broker.cc', 'admin/cluster.cc', 'admin/cluster_events.cc', 'admin/config.cc', 'admin/debug.cc',
-  'admin/diagnosis.cc', 'admin/disk.cc', 'admin/doctor.cc', 'admin/features.cc', 'admin/group.cc',
-  'admin/group_change.cc', 'admin/leader.cc', 'admin/log.cc', 'admin/log_print.cc', 'admin/profile.cc',
-  'admin/reassign.cc', 'admin/topic.cc', 'admin/topic_trim.cc', 'admin/topic_verify.cc', 'admin/txn.cc',
-  'admin/txn_change.cc',
   'formats/base64.cc', 'formats/decode.cc', 'formats/format.cc', 'formats/format_print.cc', 'formats/format_scan.cc',
   'formats/input.cc', 'formats/json_record.cc', 'formats/json_value.cc', 'formats/record_text.cc',
   'pipes/bench.cc', 'pipes/child.cc', 'pipes/classic_member.cc', 'pipes/consume.cc', 'pipes/fetcher.cc',
@@ -18,9 +13,10 @@ cli_sources = files(
   'pipes/pace.cc', 'pipes/produce.cc', 'pipes/produce_options.cc', 'pipes/producer.cc', 'pipes/reading.cc',
   'pipes/record_editor.cc', 'pipes/record_filter.cc', 'pipes/rejects.cc', 'pipes/topic_records.cc',
   'kcat/kcat.cc', 'kcat/kcat_consume.cc', 'kcat/kcat_list.cc', 'kcat/kcat_print.cc', 'kcat/kcat_produce.cc',
-  'help/completion.cc', 'help/help.cc', 'help/help_text.cc', 'help/help_topics.cc', 'help/manual.cc',
 )
-cli_lib = static_library('cli', cli_sources, version_header,
+subdir('admin')
+subdir('help')
+cli_lib = static_library('cli', cli_sources, cli_admin_sources, cli_help_sources, version_header,
   cpp_pch: '../base/precompiled.h', include_directories: src_inc,
   dependencies: [base_dep, broker_dep, config_dep, runtime_dep, runtime_uv_dep, wire_dep, kj_dep, rdkafka_dep, json_dep, kj_http_dep, re2_dep, toml_dep,
                  simdjson_dep, cli11_dep.partial_dependency(includes: true, compile_args: true)])
