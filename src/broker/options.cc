@@ -2,10 +2,11 @@
 
 #include <algorithm>
 
+#include "base/saturating.h"
+
 namespace mq::broker {
 namespace {
 constexpr uint32_t kOpenFilesMin = 16;  // of a shard
-constexpr int64_t kBackoffMsMax = int64_t{1000} * 86400 * 365;
 }  // namespace
 
 storage::Tuning storageTuning(const config::BrokerSettings& settings, uint32_t shards) {
@@ -19,7 +20,7 @@ storage::Tuning storageTuning(const config::BrokerSettings& settings, uint32_t s
   const auto threads = static_cast<uint32_t>(settings.cleanerThreads);
   const uint32_t share = std::max<uint32_t>(threads, 1);
   tuning.cleansMax = settings.cleanerEnable ? threads : 0;
-  tuning.cleanBackoff = std::chrono::milliseconds(std::clamp<int64_t>(settings.cleanerBackoffMs, 1, kBackoffMsMax));
+  tuning.cleanBackoff = durationOfMs(std::max<int64_t>(settings.cleanerBackoffMs, 1));
   tuning.cleanBytesPerSecond = settings.cleanerBytesPerSecond / std::min(share, shards);
   tuning.cleanMapBytes = static_cast<uint64_t>(settings.cleanerDedupeBytes) / share;
   tuning.cleanLoadFactor = settings.cleanerLoadFactor;
@@ -34,23 +35,22 @@ storage::Options storageOptions(const config::BrokerSettings& settings, const st
   options.otherNames = {"metadata"};
   options.tuning = storageTuning(settings, shards);
   options.reserveBytes = static_cast<uint64_t>(settings.diskReserveBytes);
-  options.markInterval = std::chrono::milliseconds(settings.durableMarkMs);
+  options.markInterval = durationOfMs(settings.durableMarkMs);
   options.syncParallel = static_cast<uint32_t>(settings.syncThreads);
-  options.retentionInterval = std::chrono::milliseconds(settings.retentionCheckMs);
-  options.producerExpiration = std::chrono::milliseconds(settings.producerIdExpirationMs);
-  options.producerCheckInterval = std::chrono::milliseconds(settings.producerIdExpirationCheckMs);
+  options.retentionInterval = durationOfMs(settings.retentionCheckMs);
+  options.producerExpiration = durationOfMs(settings.producerIdExpirationMs);
+  options.producerCheckInterval = durationOfMs(settings.producerIdExpirationCheckMs);
   options.openFilesMax = std::max(static_cast<uint32_t>(settings.openFilesMax) / shards, kOpenFilesMin);
   return options;
 }
 
 coordinator::GroupCoordinator::Options coordinatorOptions(const config::BrokerSettings& settings) {
-  using std::chrono::milliseconds;
   coordinator::GroupCoordinator::Options options;
   options.node = NodeId(settings.nodeId);
-  options.commitWithin = milliseconds(settings.offsetsCommitTimeoutMs);
-  options.settings.sessionMin = milliseconds(settings.groupSessionMinMs);
-  options.settings.sessionMax = milliseconds(settings.groupSessionMaxMs);
-  options.settings.initialDelay = milliseconds(settings.groupInitialDelayMs);
+  options.commitWithin = durationOfMs(settings.offsetsCommitTimeoutMs);
+  options.settings.sessionMin = durationOfMs(settings.groupSessionMinMs);
+  options.settings.sessionMax = durationOfMs(settings.groupSessionMaxMs);
+  options.settings.initialDelay = durationOfMs(settings.groupInitialDelayMs);
   options.settings.consumer = config::GroupLimits::of(settings);
   using Policy = config::MigrationPolicy;
   const Policy policy = settings.consumerMigration;
@@ -58,20 +58,19 @@ coordinator::GroupCoordinator::Options coordinatorOptions(const config::BrokerSe
   options.settings.downgrades = policy == Policy::downgrade || policy == Policy::bidirectional;
   options.settings.consumerSizeMax = settings.consumerSizeMax;
   options.settings.sizeMax = settings.groupSizeMax;
-  options.settings.offsetsRetention = std::chrono::minutes(settings.offsetsRetentionMinutes);
-  options.settings.offsetsCheckEvery = milliseconds(settings.offsetsRetentionCheckMs);
+  options.settings.offsetsRetention = durationOf(settings.offsetsRetentionMinutes, 1min);
+  options.settings.offsetsCheckEvery = durationOfMs(settings.offsetsRetentionCheckMs);
   options.settings.metadataBytesMax = settings.offsetMetadataBytesMax;
   return options;
 }
 
 coordinator::TransactionCoordinator::Options transactionOptions(const config::BrokerSettings& settings) {
-  using std::chrono::milliseconds;
   coordinator::TransactionCoordinator::Options options;
   options.node = NodeId(settings.nodeId);
-  options.settings.timeoutMax = milliseconds(settings.transactionTimeoutMaxMs);
-  options.settings.abortEvery = milliseconds(settings.transactionAbortCheckMs);
-  options.settings.idExpiration = milliseconds(settings.transactionalIdExpirationMs);
-  options.settings.idExpirationEvery = milliseconds(settings.transactionalIdExpirationCheckMs);
+  options.settings.timeoutMax = durationOfMs(settings.transactionTimeoutMaxMs);
+  options.settings.abortEvery = durationOfMs(settings.transactionAbortCheckMs);
+  options.settings.idExpiration = durationOfMs(settings.transactionalIdExpirationMs);
+  options.settings.idExpirationEvery = durationOfMs(settings.transactionalIdExpirationCheckMs);
   return options;
 }
 

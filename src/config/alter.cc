@@ -14,6 +14,14 @@ std::optional<std::string> normalised(const Setting& row, std::string_view value
   return row.field->normalise(row, value);
 }
 
+void canonicalize(Table table, Overrides& overrides) {
+  for (auto& [name, value] : overrides) {
+    const Setting* row = find(table, name);
+    if (row == nullptr) continue;
+    if (std::optional<std::string> plain = normalised(*row, value)) value = std::move(*plain);
+  }
+}
+
 Result<Overrides> alter(const Overrides& now, std::span<const Alteration> alterations,
                         const std::function<const Setting*(std::string_view)>& find,
                         const std::function<Failure(std::string_view)>& unknown,

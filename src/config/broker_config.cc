@@ -134,6 +134,11 @@ BrokerConfig BrokerConfig::withDynamic(const Overrides& clusterWide, const Overr
   return config;
 }
 
+bool BrokerConfig::isSet(std::string_view name) const {
+  const Setting* row = find(brokerTable(), name);
+  return row != nullptr && synonyms(*row).size() > 1;
+}
+
 std::vector<Synonym> BrokerConfig::synonyms(const Setting& row) const {
   std::vector<Synonym> found;
   auto dynamic = [&](const Overrides& overrides, Source source) {

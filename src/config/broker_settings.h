@@ -186,8 +186,8 @@ struct Problem {
 
 // What the process was started with. config/ reads nothing itself.
 struct StartInput {
-  std::string tomlPath;                                          // for messages only
-  std::string toml;                                              // its content; empty: none
+  std::string tomlPath;                                          // for messages, and to tell TOML from Java properties
+  std::string toml;                                              // its bytes; empty: none
   std::vector<std::pair<std::string, std::string>> environment;  // all of it
   std::vector<Given> flags;                                      // in the order of the command line
 };
@@ -204,6 +204,10 @@ class BrokerConfig {
   BrokerConfig withDynamic(const Overrides& clusterWide, const Overrides& own) const;
 
   const BrokerSettings& settings() const { return settings_; }
+  // Whether any layer above the default gives this broker setting a value.
+  bool isSet(std::string_view name) const;
+  // What the operator should be told once at the start, such as the keys that have no effect.
+  const std::vector<std::string>& notices() const { return notices_; }
 
   // By setting name, in order of name, as Kafka lists them; aliases with a value of their own come under their own
   // names.
@@ -220,6 +224,7 @@ class BrokerConfig {
   BrokerSettings resolve() const;
 
   std::vector<Fixed> fixed_;  // each name at most once per layer
+  std::vector<std::string> notices_;
   Overrides clusterWide_;
   Overrides own_;
   BrokerSettings settings_;

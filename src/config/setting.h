@@ -6,8 +6,8 @@
 // name, as in Kafka. Values travel as text (TOML, flags, the protocol, metadata records); they are parsed where they
 // enter and refused there, so that code which reads a struct never sees a value out of range.
 //
-// A number written with a blank, a unit ("7d", "168h") or a sign of the wrong kind is an error that says what is
-// allowed; it is never guessed at. Pure: no clock, file or environment.
+// The protocol takes the spellings that Kafka takes, so it refuses units ("7d"). Files and command lines convert them
+// first with withoutUnit(). Pure: no clock, file or environment.
 #pragma once
 #include <array>
 #include <cstdint>
@@ -82,7 +82,11 @@ struct Setting {
   const Field* field = nullptr;
   int64_t min = std::numeric_limits<int64_t>::min();
   int64_t max = std::numeric_limits<int64_t>::max();
+  // Kafka accepts some values that mq cannot use. A value within [min, max] is moved into [floor, ceiling].
+  int64_t floor = std::numeric_limits<int64_t>::min();
+  int64_t ceiling = std::numeric_limits<int64_t>::max();
   Change change = Change::restart;
+  bool unused = false;                  // accepted because Kafka has it, but without effect; `doc` says so
   bool secret = false;                  // its value is shown to nobody
   bool hidden = false;                  // accepted, but listed nowhere (for tests)
   std::array<int64_t, 2> sim = {0, 0};  // the simulation draws from [first, second]; {0, 0}: keeps the default
@@ -102,6 +106,14 @@ std::string nearest(std::string_view misspelt, std::span<const std::string_view>
 
 // Parses one value into the struct. The failure's message is for a person: key, value, what is allowed.
 Result<void> assign(const Setting& row, std::string_view value, void* object);
+
+// Converts a value with a unit into the plain number that the setting's name asks for: retention.ms=7d gives
+// "604800000", segment.bytes=1G "1073741824", log.retention.hours=2d "48". Any other value is returned unchanged.
+std::string withoutUnit(std::string_view name, std::string_view value);
+
+// Rewrites accepted values in the one spelling that every version of mq reads: " +5" becomes "5". Call it before
+// overrides are committed.
+void canonicalize(Table table, Overrides& overrides);
 
 // A value as a message shows it: without control characters, at most a line, in quotes if a blank would hide.
 std::string quoted(std::string_view value);

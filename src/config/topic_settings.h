@@ -43,7 +43,8 @@ struct TopicSettings {
   int32_t lz4Level = 9;
   int32_t zstdLevel = 3;
 
-  int32_t maxMessageBytes = 1048588;  // of a batch, as stored
+  int32_t maxMessageBytes = 1048588;          // of a batch, as stored
+  int32_t maxDecompressedBytes = 2147483639;  // of one record in a compressed batch
   TimestampType timestampType = TimestampType::createTime;
   int64_t timestampBeforeMaxMs = kUnlimited;
   int64_t timestampAfterMaxMs = 3600000;
@@ -76,7 +77,7 @@ struct TopicSettings {
   bool remoteCopyDisabled = false;
   bool remoteDeleteOnDisable = false;
   int64_t remoteCopyLagMs = 0;  // -1: as the local retention
-  int64_t remoteCopyLagBytes = 0;
+  int64_t remoteCopyLagBytes = -1;
 
   friend bool operator==(const TopicSettings&, const TopicSettings&) = default;
 };
