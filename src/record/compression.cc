@@ -217,6 +217,8 @@ struct Compressor::Contexts {
     LZ4F_preferences_t preferences = LZ4F_INIT_PREFERENCES;
     preferences.frameInfo.blockSizeID = LZ4F_max64KB;
     preferences.frameInfo.blockMode = LZ4F_blockIndependent;
+    // Java and librdkafka leave the size out. Fetch takes it as the sign that the broker, not the producer, chose lz4.
+    preferences.frameInfo.contentSize = plain.size();
     preferences.compressionLevel = level == levelsOf(Codec::lz4).standard ? 0 : level;
     preferences.autoFlush = 1;
     size_t at = out.size();

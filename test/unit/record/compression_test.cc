@@ -30,8 +30,8 @@ Buffer bomb(Codec codec, size_t count) {
   Buffer once = compressed(codec, zeros);
   Buffer all;
   if (codec == Codec::lz4) {  // one frame: header, blocks again and again, end mark
-    size_t headerBytes = 7, endBytes = 4;
-    append(all, Bytes(once).first(headerBytes));
+    size_t headerBytes = 15, endBytes = 4;
+    all = {0x04, 0x22, 0x4D, 0x18, 0x60, 0x40, 0x82};  // a header without the content size
     Bytes blocks = Bytes(once).subspan(headerBytes, once.size() - headerBytes - endBytes);
     for (size_t i = 0; i < count; ++i) append(all, blocks);
     append(all, Bytes(once).last(endBytes));
