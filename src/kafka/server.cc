@@ -58,6 +58,7 @@ void Server::imageChanged(const metadata::ImageRef& image, const metadata::Delta
   }
   for (const metadata::TopicRef& topic : delta.deleted) {
     fetched_.erase(fetched_.lower_bound({topic->id, 0}), fetched_.upper_bound({topic->id, INT32_MAX}));
+    registry_.forgetTopic(topic->name);
   }
 }
 

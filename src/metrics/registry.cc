@@ -1,5 +1,8 @@
 #include "metrics/registry.h"
 
+#include <climits>
+#include <type_traits>
+
 namespace mq::metrics {
 namespace {
 
@@ -18,6 +21,44 @@ void Snapshot::merge(const Snapshot& other) {
   mergeValues(std::get<Values<ProcessMetrics>>(values), std::get<Values<ProcessMetrics>>(other.values));
 }
 
+Registration Registry::add(PartitionMetrics& set, Labels labels, std::function<void()> refresh) {
+  uint64_t key = 0;
+  if (auto retired = retired_.find(labels); retired != retired_.end()) {
+    key = retired->second;
+    retired_.erase(retired);
+  } else {
+    key = next_++;
+  }
+  PartitionSlot& slot = partitions_[key];
+  slot.set = &set;
+  slot.labels = std::move(labels);
+  slot.refresh = std::move(refresh);
+  return Registration([this, key] { retire(key); });
+}
+
+void Registry::retire(uint64_t key) {
+  PartitionSlot& slot = partitions_.at(key);
+  bool hasCounts = false;
+  PartitionMetrics::rows([&](const Family&, auto member) {
+    if constexpr (std::is_same_v<decltype(member), Counter PartitionMetrics::*>) {
+      slot.earlier.*member += slot.set->*member;
+      hasCounts = hasCounts || (slot.earlier.*member).value > 0;
+    }
+  });
+  if (!hasCounts) {
+    partitions_.erase(key);
+    return;
+  }
+  slot.set = nullptr;
+  slot.refresh = nullptr;
+  retired_.emplace(slot.labels, key);
+}
+
+void Registry::forgetTopic(const std::string& topic) {
+  auto at = retired_.lower_bound(Labels{topic, INT32_MIN});
+  for (; at != retired_.end() && at->first.value == topic; at = retired_.erase(at)) partitions_.erase(at->second);
+}
+
 template <class Set>
 void Registry::collect(Snapshot& into) const {
   auto& values = std::get<Values<Set>>(into.values);
@@ -34,16 +75,17 @@ Snapshot Registry::snapshot(Detail detail, Cursor& cursor, size_t partitionsMax)
     collect<DirectoryMetrics>(part);
     collect<ProcessMetrics>(part);
   }
-  const auto& partitions = std::get<Slots<PartitionMetrics>>(slots_);
   auto& values = std::get<Values<PartitionMetrics>>(part.values);
-  auto slot = partitions.lower_bound(cursor.next);
-  for (size_t count = 0; slot != partitions.end() && count < partitionsMax; ++slot, ++count) {
-    const auto& [set, labels, refresh] = slot->second;
+  auto slot = partitions_.lower_bound(cursor.next);
+  for (size_t count = 0; slot != partitions_.end() && count < partitionsMax; ++slot, ++count) {
+    const auto& [set, labels, refresh, earlier] = slot->second;
     if (refresh) refresh();
-    metrics::merge(values[{labels.value, detail == Detail::partition ? labels.partition : -1}], *set);
+    PartitionMetrics& sum = values[{labels.value, detail == Detail::partition ? labels.partition : -1}];
+    metrics::merge(sum, earlier);
+    if (set != nullptr) metrics::merge(sum, *set);
   }
   // Refreshing may set gauges of the shard, so it is copied last.
-  cursor.done = slot == partitions.end();
+  cursor.done = slot == partitions_.end();
   if (cursor.done) std::get<Values<ShardMetrics>>(part.values)[Labels{}] = shard;
   cursor.next = cursor.done ? next_ : slot->first;
   return part;
@@ -51,7 +93,7 @@ Snapshot Registry::snapshot(Detail detail, Cursor& cursor, size_t partitionsMax)
 
 Snapshot Registry::snapshot(Detail detail) const {
   Cursor cursor;
-  return snapshot(detail, cursor, std::get<Slots<PartitionMetrics>>(slots_).size());
+  return snapshot(detail, cursor, partitions_.size());
 }
 
 }  // namespace mq::metrics

@@ -2,7 +2,8 @@
 // summed per label), and one shard merges and prints them (openmetrics.h): nobody reads a counter of another shard, and
 // the data path waits for nothing.
 //
-// A set is registered while its Registration lives; then its series are gone.
+// A set is registered while its Registration lives; then its series are gone. The counters of a partition are the
+// exception: they are summed per topic, and a sum must not fall, so they stay until forgetTopic().
 #pragma once
 #include <cstddef>
 #include <cstdint>
@@ -85,6 +86,10 @@ class Registry {
     return Registration([&slots, key] { slots.erase(key); });
   }
 
+  Registration add(PartitionMetrics& set, Labels labels = {}, std::function<void()> refresh = nullptr);
+  // Drops the counters that outlived their registrations. For a topic that was deleted.
+  void forgetTopic(const std::string& topic);
+
   // The next part of a scrape: at most `partitionsMax` partitions, so that a turn stays short with many thousands; all
   // else comes with the first part.
   Snapshot snapshot(Detail detail, Cursor& cursor, size_t partitionsMax) const;
@@ -102,7 +107,18 @@ class Registry {
   template <class Set>
   void collect(Snapshot& into) const;
 
-  std::tuple<Slots<ApiMetrics>, Slots<PartitionMetrics>, Slots<DirectoryMetrics>, Slots<ProcessMetrics>> slots_;
+  // A slot keeps its key when its registration ends or is renewed, so a scrape in parts counts it exactly once.
+  struct PartitionSlot {
+    PartitionMetrics* set = nullptr;  // null: retired
+    Labels labels;
+    std::function<void()> refresh;
+    PartitionMetrics earlier;  // the counters of registrations that have ended
+  };
+  void retire(uint64_t key);
+
+  std::tuple<Slots<ApiMetrics>, Slots<DirectoryMetrics>, Slots<ProcessMetrics>> slots_;
+  std::map<uint64_t, PartitionSlot> partitions_;
+  std::multimap<Labels, uint64_t> retired_;  // keys of partitions_
   uint64_t next_ = 0;
 };
 

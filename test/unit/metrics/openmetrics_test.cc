@@ -80,7 +80,7 @@ TEST_CASE("metrics: a scrape in parts is the scrape at once, also when registrat
   keep.erase(keep.begin() + 4);  // the next one due
   keep.erase(keep.begin());      // one that was counted
   while (!cursor.done) all.merge(registry.snapshot(Detail::topic, cursor, 4));
-  CHECK(has(openMetricsText(all, {}), "mq_log_append_records_total{topic=\"t\"} 9"));
+  CHECK(has(openMetricsText(all, {}), "mq_log_append_records_total{topic=\"t\"} 10"));
   CHECK(has(openMetricsText(all, {}), "mq_connections_accepted_total 7"));
   CHECK(has(openMetricsText(all, {}), "mq_requests_total{api=\"Fetch\"} 3"));
 }
@@ -98,6 +98,27 @@ TEST_CASE("metrics: a set's series end with its registration") {
   CHECK(page(registry).find("kept") != std::string::npos);
   keep = Registration();
   CHECK(page(registry).find("kept") == std::string::npos);
+}
+
+TEST_CASE("metrics: a topic's counters do not fall when a partition leaves or returns, and end with the topic") {
+  Registry registry;
+  PartitionMetrics stays, moves, returns;
+  for (PartitionMetrics* set : {&stays, &moves, &returns}) {
+    set->appendedRecords.add(100);
+    set->size.set(7);
+  }
+  auto first = registry.add(stays, {"t", 0});
+  auto second = registry.add(moves, {"t", 1});
+  second = Registration();
+  CHECK(has(page(registry), "mq_log_append_records_total{topic=\"t\"} 200"));
+  CHECK(has(page(registry), "mq_log_size_bytes{topic=\"t\"} 7"));
+  second = registry.add(returns, {"t", 1});
+  CHECK(has(page(registry, Detail::partition), "mq_log_append_records_total{topic=\"t\",partition=\"1\"} 200"));
+  first = Registration();
+  second = Registration();
+  CHECK(has(page(registry), "mq_log_append_records_total{topic=\"t\"} 300"));
+  registry.forgetTopic("t");
+  CHECK(page(registry).find("topic=") == std::string::npos);
 }
 
 TEST_CASE("metrics: gauges can be asked for at the time of the scrape") {
