@@ -126,7 +126,12 @@ Co<wire::MetadataResponse> metadata(Request& request, wire::MetadataRequest aske
       describe(image, *topic, operations, response.topics.emplace_back());
   } else {
     response.topics.reserve(asked.topics->size());
+    std::set<std::pair<TopicId, std::string_view>> seen;  // a topic that is named twice is described once
     for (const Asked& topic : *asked.topics) {
+      const bool isByName = topic.topicId.isZero() && topic.name;
+      const metadata::TopicRef known = isByName ? image.topic(*topic.name) : nullptr;
+      const std::string_view unknownName = isByName && !known ? std::string_view(*topic.name) : std::string_view();
+      if (!seen.emplace(known ? known->id : topic.topicId, unknownName).second) continue;
       response.topics.push_back(describe(image, topic, request.version, operations));
       Topic& described = response.topics.back();
       if (described.errorCode != Error::unknownTopicOrPartition) continue;
