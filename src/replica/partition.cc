@@ -163,6 +163,7 @@ kj::Promise<Result<Produced>> Partition::append(MutableBytes batch, Acks acks, A
       co_return appended.failure();
     }
     self->bytesIn_.add(batch.size(), self->shard_.now());
+    if (options.onWritten) options.onWritten();
     Produced produced{appended->offsets.first, appended->logAppendTime, self->logStart()};
     if (acks == Acks::none) co_return produced;
     if (auto why = self->lost(reign)) co_return *why;
@@ -313,7 +314,11 @@ Fetched Partition::fetch(const Fetch& request) {
     return fetched;
   }
   Offset upTo = request.isolation == Isolation::readCommitted ? fetched.lastStableOffset : fetched.highWatermark;
-  if (request.from >= upTo || (request.bytesMax == 0 && !request.firstBatchWhole)) return fetched;
+  if (request.from >= upTo) return fetched;
+  if (request.bytesMax == 0 && !request.firstBatchWhole) {
+    fetched.hasMore = true;
+    return fetched;
+  }
   Result<storage::LogSlice> slice =
       log_->read(request.from, request.bytesMax, upTo, request.firstBatchWhole, request.disk);
   if (!slice) {
@@ -334,6 +339,7 @@ Fetched Partition::fetch(const Fetch& request) {
   fetched.file = std::move(slice->file);
   fetched.position = slice->position;
   fetched.length = slice->length;
+  fetched.hasMore = slice->end < upTo;
   return fetched;
 }
 

@@ -46,6 +46,12 @@ struct AppendOptions {                               // as in storage::AppendReq
   std::vector<record::RecordError>* recordErrors = nullptr;
   uint64_t guard = 0;
   bool hasPredecessor = false;
+  // Called on the partition's shard when the batch is written and the wait for its acknowledgement begins. From then on
+  // the caller may free the batch. Not called if the append fails before.
+  std::function<void()> onWritten = nullptr;
+  // Bounds the wait of acks=all for followers (REQUEST_TIMED_OUT), not the leader's own write and sync.
+  std::optional<Duration> timeout = std::nullopt;
+  bool startsAtSequenceZero = false;  // Produce v12 and later: a producer's first batch must have sequence 0
 };
 
 struct Produced {
@@ -90,6 +96,7 @@ struct Fetched {
   NodeId leader = kNoNode;
   NodeId readFrom = kNoNode;  // instead of bytes: a replica in the consumer's rack
   storage::ColdRange cold;    // instead of bytes, with Disk::avoid: to be loaded before it is asked again
+  bool hasMore = false;       // readable records follow that a size limit or the end of the segment left out
 
   uint64_t cost() const { return length + cold.length; }  // against a request's limit
 
