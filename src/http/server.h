@@ -17,6 +17,7 @@
 #include <string>
 #include <vector>
 
+#include "metrics/condition.h"
 #include "metrics/registry.h"
 #include "runtime/shard.h"
 
@@ -43,6 +44,8 @@ struct Providers {
   // Both are called on the server's shard, for each request that asks.
   std::function<std::vector<Check>()> readiness;
   std::function<std::vector<metrics::Registry*>()> registries;  // by shard, as far as they exist; they stay
+  // What is wrong with the node or its cluster, for /readyz?verbose. Does not change the status. May be null.
+  std::function<kj::Promise<std::vector<metrics::Condition>>()> conditions = nullptr;
 };
 
 class Server {

@@ -5,6 +5,7 @@
 // Handlers reach partitions of other shards through partitionsOf(), whose objects are touched only by tasks posted
 // there.
 #pragma once
+#include <functional>
 #include <map>
 #include <memory>
 #include <vector>
@@ -17,6 +18,7 @@
 #include "kafka/connection.h"
 #include "kafka/fetch_sessions.h"
 #include "kafka/request.h"
+#include "metrics/condition.h"
 #include "metrics/registry.h"
 #include "replica/partitions.h"
 #include "runtime/shard.h"
@@ -28,6 +30,8 @@ struct ServerOptions {
   NodeId node{1};
   config::BrokerConfig config;  // as started; dynamic values are put on top of it here
   std::string logDirectory;     // where the partitions lie, for DescribeLogDirs
+  // What is wrong with the node or its cluster, for DescribeCluster. Called on the given shard. May be null.
+  std::function<kj::Promise<std::vector<metrics::Condition>>(Shard&)> conditions = nullptr;
 };
 
 class Server {

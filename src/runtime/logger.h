@@ -17,6 +17,15 @@ class Logger {
   virtual bool enabled(LogLevel level) const = 0;
   virtual void write(LogLevel level, std::string_view event, std::string_view text) = 0;  // any thread
 
+  // The lowest level that is written, and its change while the node runs. Any thread. A logger with a fixed level
+  // ignores the change.
+  LogLevel level() const {
+    for (LogLevel each : {LogLevel::debug, LogLevel::info, LogLevel::warning})
+      if (enabled(each)) return each;
+    return LogLevel::error;
+  }
+  virtual void setLevel(LogLevel) {}
+
   template <class... Args>
   void debug(std::string_view event, fmt::format_string<Args...> format, Args&&... args) {
     if (enabled(LogLevel::debug)) write(LogLevel::debug, event, fmt::format(format, std::forward<Args>(args)...));

@@ -91,7 +91,7 @@ class Shard {
   virtual void atEnd(Task task) = 0;
   virtual const TurnStats& turns() const = 0;
 
-  // Resolves a moment after `wait` from now (never before).
+  // Resolves a moment after `wait` from now (never before). Takes any value: a wait is cut to [0, 100 years].
   kj::Promise<void> after(Duration wait);
   // The job's result or exception, on this shard. Dropping the promise lets the job run to its end unobserved.
   template <class Job>

@@ -3,6 +3,8 @@
 //
 // Dropping the promise of a read or write cancels it at once; the buffers are free from then on.
 #pragma once
+#include <vector>
+
 #include <kj/async-io.h>
 
 #include "base/address.h"
@@ -20,6 +22,9 @@ class Stream : public kj::AsyncIoStream {
   // Bytes that can be had without waiting; 0: none now. False in *open once the peer has closed or the stream failed.
   // For parsing every whole frame before going back to the loop.
   virtual size_t readNow(MutableBytes into, bool* open) = 0;
+  // Resolves when the peer has closed its side, even if bytes that it sent are still unread. One promise at a time. A
+  // stream that cannot tell never resolves it; a read then finds the end.
+  virtual kj::Promise<void> whenPeerClosed();
   virtual const Address& peer() const = 0;   // numeric
   virtual const Address& local() const = 0;  // the address the peer reached: numeric
   virtual void cork(bool on) = 0;            // hold small writes back until uncorked (TCP_CORK)
@@ -37,6 +42,9 @@ class Listener {
   virtual const Address& local() const = 0;  // with the real port when 0 was asked
 };
 
+// The port on which a connection was accepted. When descriptors run short, connections are refused in this order.
+enum class Port : uint8_t { kafka, http, peer };
+
 class Network {
  public:
   virtual ~Network() = default;
@@ -45,6 +53,12 @@ class Network {
   // As listen(), but clients are refused until the first accept(): the address is had early and served late.
   virtual kj::Own<Listener> reserve(const Address& address) = 0;
   virtual kj::Promise<kj::Own<Stream>> connect(const Address& address) = 0;
+  // The numeric addresses of a host, at least one, in the order in which to try them. May take as long as the name
+  // server does, so a caller starts its deadline for connecting afterwards. Rejects as DISCONNECTED.
+  virtual kj::Promise<std::vector<Address>> lookUp(const Address& address);
+  // Whether a connection that was just accepted has taken a descriptor of the share that is reserved for more important
+  // uses, such as log files. The caller must then close it.
+  virtual bool isReserved(int descriptor, Port port) const;
   // Takes ownership; from Listener::acceptDescriptor or Stream::release.
   virtual kj::Own<Stream> adopt(int descriptor) = 0;
 };

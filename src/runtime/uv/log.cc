@@ -5,6 +5,7 @@
 #include <spdlog/spdlog.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <chrono>
 #include <mutex>
 
@@ -44,7 +45,8 @@ class StderrLogger final : public Logger {
   }
   ~StderrLogger() override { reportLeftOut(INT64_MAX); }
 
-  bool enabled(LogLevel level) const override { return level >= threshold_; }
+  bool enabled(LogLevel level) const override { return level >= threshold_.load(std::memory_order_relaxed); }
+  void setLevel(LogLevel level) override { threshold_.store(level, std::memory_order_relaxed); }
 
   void write(LogLevel level, std::string_view event, std::string_view text) override {
     if (!enabled(level)) return;
@@ -70,7 +72,7 @@ class StderrLogger final : public Logger {
     }
   }
 
-  const LogLevel threshold_;
+  std::atomic<LogLevel> threshold_;
   const bool json_;
   const bool journal_;
   std::mutex mutex_;
