@@ -1,29 +1,61 @@
 #!/usr/bin/env python3
-"""Adds up what `meson test` wrote in the build directories named and closes on `N passed, N failed`.
+"""Adds up what `meson test` wrote in the build directories named. The last line is `N passed, N failed, N skipped`.
 
-Exit 1 when something failed, or when a directory has no results at all: a run without tests proves nothing.
+A program that reports its own counts (doctest, cluster/run.py, unittest) adds those; any other counts as one test.
+Exits with 1 if a test failed, or if a directory has no results at all.
 """
 import json
 import pathlib
+import re
 import sys
 
-passed, failed, skipped = 0, [], []
-for directory in sys.argv[1:]:
-    log = pathlib.Path(directory) / "meson-logs" / "testlog.json"
-    results = [json.loads(line) for line in log.read_text().splitlines()] if log.exists() else []
-    if not results:
-        failed.append(f"{directory}: no test ran")
-    for result in results:
-        name = f"{directory}: {result['name']}"
-        if result["result"] in ("OK", "EXPECTEDFAIL"):
-            passed += 1
-        elif result["result"] == "SKIP":
-            skipped.append(name)
-        else:
-            failed.append(f"{name}: {result['result']}")
-for line in skipped:
-    print(f"skipped {line}")
-for line in failed:
-    print(f"FAILED {line}")
-print(f"{passed} passed, {len(failed)} failed" + (f", {len(skipped)} skipped" if skipped else ""))
-sys.exit(1 if failed else 0)
+SUMMARIES = [
+    r"^\[doctest\] test cases: *\d+ \| *(\d+) passed \| *(\d+) failed \| *(\d+) skipped",
+    r"^(\d+) passed, (\d+) failed, (\d+) skipped$",
+]
+
+
+def reported(output):
+    """(passed, failed, skipped) by the program's own summary, or None."""
+    for pattern in SUMMARIES:
+        if found := re.findall(pattern, output, flags=re.M):
+            return tuple(map(int, found[-1]))
+    if found := re.search(r"^Ran (\d+) tests? in .*\n\n(?:OK|FAILED)(.*)$", output, flags=re.M):
+        counts = {name: int(count) for name, count in re.findall(r"(\w+)=(\d+)", found[2])}
+        failed, skipped = counts.get("failures", 0) + counts.get("errors", 0), counts.get("skipped", 0)
+        return max(0, int(found[1]) - failed - skipped), failed, skipped
+    return None
+
+
+def count(verdict, output):
+    passed, failed, skipped = reported(output) or (int(verdict == "OK"), 0, 0)
+    if verdict == "EXPECTEDFAIL":
+        return 1, 0, 0
+    if verdict == "SKIP":
+        return 0, 0, max(skipped, 1)
+    # A program can also fail after its summary, as when a sanitizer finds a leak at exit.
+    return passed, failed if verdict == "OK" else max(failed, 1), skipped
+
+
+def main(directories):
+    totals, skips, failures = [0, 0, 0], [], []
+    for directory in directories:
+        log = pathlib.Path(directory) / "meson-logs" / "testlog.json"
+        results = [json.loads(line) for line in log.read_text().splitlines()] if log.exists() else []
+        if not results:
+            totals[1] += 1
+            failures.append(f"FAILED {directory}: no test ran")
+        for result in results:
+            name, output = f"{directory}: {result['name']}", f"{result.get('stdout') or ''}\n{result.get('stderr') or ''}"
+            _, failed, skipped = counts = count(result["result"], output)
+            totals = [total + more for total, more in zip(totals, counts)]
+            if skipped:
+                skips += [f"skipped {name}: {why}" for why in re.findall(r"^skipped (.*)", output, flags=re.M) or [f"{skipped} of its tests"]]
+            if failed:
+                failures += [f"FAILED {name}: {what}" for what in re.findall(r"^FAILED  (.*)", output, flags=re.M) or [result["result"]]]
+    print(*skips, *failures, "{} passed, {} failed, {} skipped".format(*totals), sep="\n")
+    return 1 if totals[1] else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))

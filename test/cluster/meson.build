@@ -1,8 +1,30 @@
 # Tests with real processes, files and sockets. Every SUBJECT_test.py of this folder is a test; MQ_BIN is the binary just built.
-cluster_env = environment({'MQ_BIN': mq.full_path(), 'MQ_EOS_WORKER': eos_worker.full_path()})
+cluster_env = environment({'MQ_BIN': mq.full_path(), 'MQ_EOS_WORKER': eos_worker.full_path(), 'MQ_POWERLOSS': powerloss_dir})
+cluster_depends = [mq, eos_worker, powerloss_library]
 cluster_files = run_command(python, '-c', 'import glob, sys; print(*sorted(glob.glob("*_test.py", root_dir=sys.argv[1])))',
   meson.current_source_dir(), check: true).stdout().split()
+
+# The files run side by side, except these, which run last and alone: they expect a cluster under load to react in time.
+cluster_alone = ['eos', 'hostile', 'members', 'network', 'quorum', 'racks', 'replicas']
+# These are also part of `./dev test quick`.
+cluster_quick = ['kcat', 'tour', 'transactions']
+
 foreach file : cluster_files
-  test('cluster ' + file.replace('_test.py', ''), python, args: files('run.py', file), suite: 'cluster', env: cluster_env,
-    depends: [mq, eos_worker], timeout: 600, is_parallel: false)
+  name = file.replace('_test.py', '')
+  test('cluster ' + name, python, args: files('run.py', file), suite: name in cluster_quick ? ['cluster', 'quick'] : 'cluster',
+    env: cluster_env, depends: cluster_depends, timeout: 600, is_parallel: name not in cluster_alone,
+    priority: name in cluster_alone ? -2 : -1)
 endforeach
+
+# `./dev test long`
+foreach name, args : {
+  'kills': [files('crash.py'), '--rounds', '200'],
+  'power losses': [files('crash.py'), '--rounds', '200', '--power', powerloss_dir],
+  'exactly once': [files('eos_loop.py'), '--seconds', '600', '--worker', eos_worker.full_path()],
+  'lint javascript': [files('run.py', '../tidy/lint_test.py'), 'eslint_finds_an_undefined_name'],
+}
+  test('long ' + name, python, args: args, suite: 'long', env: cluster_env, depends: cluster_depends, timeout: 3600, is_parallel: false)
+endforeach
+test('long sim cluster', mq_sim, args: ['--fresh', '2000'], suite: 'long', timeout: 0)
+test('long sim 60 nodes', mq_sim, args: ['--fresh', '1', '--nodes', '60'], suite: 'long', timeout: 0)
+test('long sim raft', mq_raft_sim, args: ['--fresh', '2000'], suite: 'long', timeout: 0)

@@ -21,15 +21,33 @@ import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 MQ = os.environ.get("MQ_BIN") or str(ROOT / "build" / "mq")
+os.environ.setdefault("MQ_POWERLOSS", str(ROOT / "build" / "test" / "powerloss"))  # for tests that are started by hand
 
 
 _ports = itertools.count(random.randrange(20000))
+_claims = {}  # block of 100 ports -> the socket that claims it for this process
+
+
+def _claim(block):
+    """Tests run side by side, and the port of a stopped node looks free. So a process uses only blocks that it has claimed.
+    A claim is a socket in the abstract namespace, which the kernel releases when the process ends."""
+    if block not in _claims:
+        claim = socket.socket(socket.AF_UNIX)
+        try:
+            claim.bind(f"\0mq-test-ports-{block}")
+        except OSError:
+            claim.close()
+            return False
+        _claims[block] = claim
+    return True
 
 
 def free_port():
     """Below those that the kernel gives to connections: one of these could take it while its node is down."""
     while True:
         port = 12000 + next(_ports) % 20000
+        if not _claim(port // 100):
+            continue
         with socket.socket() as s, contextlib.suppress(OSError):
             s.bind(("127.0.0.1", port))
             return port

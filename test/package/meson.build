@@ -1,2 +1,2 @@
 test('package', python, args: files('../cluster/run.py', 'package_test.py'), suite: 'package', env: cluster_env, depends: mq,
-  timeout: 900, is_parallel: false)
+  timeout: 900, is_parallel: false, priority: -3)

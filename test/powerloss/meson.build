@@ -1,0 +1,6 @@
+# Tests find both files in the directory that MQ_POWERLOSS names.
+powerloss_library = shared_module('powerloss', 'preload.cc', name_prefix: '', dependencies: thread_dep)
+configure_file(input: 'powerloss', output: 'powerloss', copy: true)
+powerloss_dir = meson.current_build_dir()
+test('powerloss', python, args: files('../cluster/run.py', 'powerloss_test.py'), suite: 'unit', env: {'MQ_POWERLOSS': powerloss_dir},
+  depends: powerloss_library, timeout: 120)

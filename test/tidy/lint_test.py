@@ -1,0 +1,116 @@
+"""Each linter accepts a clean new file, finds a fault planted in it, and ignores the same fault in an old file."""
+import contextlib
+import json
+import pathlib
+import shutil
+import tempfile
+
+import lint
+
+
+class Project:
+    """A tree with the project's lint settings and one build target, src/part, whose unity file includes a.cc."""
+
+    def __init__(self, root):
+        self.root = root
+        for name in (".clang-tidy", "ruff.toml"):
+            shutil.copy(lint.ROOT / name, root)
+        self.write("test/tidy/old_files.txt", "")
+        unity = "src/part/libpart.a.p/part-unity0.cc"
+        self.write(f"build/{unity}", f"#include<{root}/src/part/a.cc>\n")
+        entry = {"directory": str(root / "build"), "file": unity, "output": f"{unity}.o",
+                 "command": f"clang++-19 -I../src -DFROM_TARGET=1 -std=c++23 -o {unity}.o -c {unity}"}
+        self.write("build/compile_commands.json", json.dumps([entry]))
+
+    def write(self, name, text):
+        (self.root / name).parent.mkdir(parents=True, exist_ok=True)
+        (self.root / name).write_text(text)
+
+    def problems(self):
+        lint.lint_cpp.includes.cache_clear()
+        lint.lint_cpp.direct_dependencies.cache_clear()
+        return "\n".join(lint.lint(self.root, self.root / "build", self.root / "build-tools"))
+
+
+@contextlib.contextmanager
+def project():
+    with tempfile.TemporaryDirectory() as directory:
+        yield Project(pathlib.Path(directory).resolve())
+
+
+def expect_found(name, clean, faulty, finding):
+    with project() as tree:
+        tree.write(name, clean)
+        assert not (problems := tree.problems()), problems
+        tree.write(name, faulty)
+        for _ in range(2):  # a finding is never cached as clean
+            assert finding in (problems := tree.problems()), problems
+        tree.write("test/tidy/old_files.txt", name + "\n")
+        assert not (problems := tree.problems()), problems
+
+
+def test_clang_tidy_finds_a_use_after_move():
+    code = "#include <utility>\nstruct S { S(); S(S&&) noexcept; int n; };\nint f(S a) { S b = std::move(a); return %s.n + FROM_TARGET; }\n"
+    expect_found("src/part/a.cc", code % "b", code % "a", "bugprone-use-after-move")
+
+
+def test_the_analyzer_finds_a_null_dereference_in_cpp_and_c():
+    code = "int f(int* p) { if (%s) return *p; return 0; }\n"
+    for name in ("src/part/a.cc", "test/b.c"):
+        expect_found(name, code % "p", code % "!p", "clang-analyzer-core.NullDereference")
+
+
+def test_clang_tidy_finds_a_fault_in_a_header_that_nothing_includes():
+    code = "#pragma once\ninline double half(int n) { return 1.0 * (n / %s); }\n"
+    expect_found("src/part/b.h", code % "2.0", code % "2", "bugprone-integer-division")
+
+
+def test_clang_tidy_finds_a_capture_in_a_coroutine():
+    code = """#include <coroutine>
+struct Task { struct promise_type { Task get_return_object(); std::suspend_never initial_suspend();
+  std::suspend_never final_suspend() noexcept; void return_value(int); void unhandled_exception(); }; };
+Task f(int n) { return %s; }
+"""
+    expect_found("src/part/a.cc", code % "[](int m) -> Task { co_return m; }(n)", code % "[n]() -> Task { co_return n; }()",
+                 "avoid-capturing-lambda-coroutines")
+
+
+def test_a_changed_header_invalidates_the_cached_result():
+    with project() as tree:
+        tree.write("test/tidy/old_files.txt", "src/part/old.h\n")
+        tree.write("src/part/a.cc", '#include "part/old.h"\nint f(int n) { return n / divisor(); }\n')
+        tree.write("src/part/old.h", "inline int divisor() { return 1; }\n")
+        assert not (problems := tree.problems()), problems
+        tree.write("src/part/old.h", "inline int divisor() { return 0; }\n")
+        assert "DivideZero" in tree.problems()
+
+
+def test_files_that_do_not_compile_together_are_checked_apart():
+    with project() as tree:
+        tree.write("src/part/a.cc", "int main() { return 0; }\n")
+        tree.write("src/part/b.cc", "int main() { int* p = nullptr; return *p; }\n")
+        problems = tree.problems()
+        assert "NullDereference" in problems and "redefinition" not in problems, problems
+
+
+def test_ruff_finds_an_undefined_name():
+    expect_found("test/a.py", "print(1)\n", "print(missing)\n", "F821")
+
+
+def test_mypy_finds_a_wrong_type_and_a_missing_annotation():
+    clean = "def f(n: int) -> int:\n    return n\n"
+    expect_found("perf/a.py", clean, clean + 'f("1")\n', "arg-type")
+    expect_found("perf/a.py", clean, "def f(n):\n    return n\n", "no-untyped-def")
+
+
+def test_shellcheck_finds_an_unquoted_variable_in_a_script_without_suffix():
+    expect_found("etc/tool", '#!/bin/sh\nls "$1"\n', "#!/bin/sh\nls $1\n", "SC2086")
+
+
+def eslint_finds_an_undefined_name():
+    """ESLint is installed only for a project that has JavaScript. Until then `./dev test long` runs this by name."""
+    expect_found("src/a.js", "console.log(1);\n", "console.log(missing);\n", "no-undef")
+
+
+if lint.new_files(lint.ROOT)["javascript"]:
+    test_eslint_finds_an_undefined_name = eslint_finds_an_undefined_name
