@@ -59,6 +59,13 @@ doctest_dep = dependency('doctest')
 
 python = import('python').find_installation('python3')
 
+# custom_target(kwargs: joined, input: SOURCES) joins a target's sources into a few translation units (etc/unity.py).
+joined_units = []
+foreach number : range(18)
+  joined_units += 'unit@0@.cc'.format(number)
+endforeach
+joined = {'output': joined_units, 'command': [python, files('etc/unity.py'), '@INPUT@', '--out', '@OUTPUT@']}
+
 subdir('src')
 mq = executable('mq', 'src/main.cc', dependencies: [cli_dep], install: true,
   link_args: cpp.get_supported_link_arguments('-Wl,--gc-sections', '-Wl,-z,pack-relative-relocs'))

@@ -16,7 +16,7 @@ cli_sources = files(
 )
 subdir('admin')
 subdir('help')
-cli_lib = static_library('cli', cli_sources, cli_admin_sources, cli_help_sources, version_header,
+cli_lib = static_library('cli', custom_target(kwargs: joined, input: cli_sources), cli_admin_sources, cli_help_sources, version_header,
   cpp_pch: '../base/precompiled.h', include_directories: src_inc,
   dependencies: [base_dep, broker_dep, config_dep, runtime_dep, runtime_uv_dep, wire_dep, kj_dep, rdkafka_dep, json_dep, kj_http_dep, re2_dep, toml_dep,
                  simdjson_dep, cli11_dep.partial_dependency(includes: true, compile_args: true)])

@@ -1,4 +1,4 @@
-kafka_lib = static_library('kafka', files(
+kafka_lib = static_library('kafka', custom_target(kwargs: joined, input: files(
     'apis.cc', 'buffer_pool.cc', 'connection.cc', 'fetch_sessions.cc', 'frame_reader.cc', 'listener.cc', 'server.cc',
     'batches_in_flight.cc', 'session.cc',
     'handlers/add_offsets_to_txn.cc', 'handlers/add_partitions_to_txn.cc', 'handlers/alter_configs.cc', 'handlers/api_versions.cc', 'handlers/create_partitions.cc', 'handlers/create_topics.cc',
@@ -14,7 +14,7 @@ kafka_lib = static_library('kafka', files(
     'handlers/txn_offset_commit.cc', 'handlers/update_features.cc', 'handlers/write_txn_markers.cc',
     'handlers/add_raft_voter.cc', 'handlers/alter_partition_reassignments.cc', 'handlers/alter_replica_log_dirs.cc', 'handlers/describe_quorum.cc',
     'handlers/elect_leaders.cc', 'handlers/list_partition_reassignments.cc', 'handlers/remove_raft_voter.cc',
-    'handlers/unregister_broker.cc'),
+    'handlers/unregister_broker.cc')),
   cpp_pch: '../runtime/precompiled.h', include_directories: src_inc,
   dependencies: [base_dep, config_dep, metrics_dep, runtime_dep, record_dep, wire_dep, metadata_dep, controller_dep, replica_dep, coordinator_dep])
 kafka_dep = declare_dependency(link_with: kafka_lib,

@@ -1,5 +1,5 @@
 storage_lib = static_library('storage',
-  files(
+  custom_target(kwargs: joined, input: files(
     'batch_walk.cc',
     'checkpoint.cc',
     'clean_job.cc',
@@ -29,7 +29,7 @@ storage_lib = static_library('storage',
     'sync_rounds.cc',
     'time_index.cc',
     'transaction_index.cc',
-  ),
+  )),
   cpp_pch: '../runtime/precompiled.h', include_directories: src_inc, dependencies: [base_dep, metrics_dep, runtime_dep, record_dep, xxhash_dep])
 storage_dep = declare_dependency(link_with: storage_lib, include_directories: src_inc,
   dependencies: [base_dep, metrics_dep, runtime_dep, record_dep])

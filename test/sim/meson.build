@@ -1,5 +1,5 @@
 sim_world_lib = static_library('sim_world',
-  files('sim_disk.cc', 'sim_loop.cc', 'sim_network.cc', 'sim_node.cc', 'sim_world.cc'),
+  custom_target(kwargs: joined, input: files('sim_disk.cc', 'sim_loop.cc', 'sim_network.cc', 'sim_node.cc', 'sim_world.cc')),
   include_directories: src_inc, cpp_pch: '../../src/runtime/precompiled.h', dependencies: [runtime_dep])
 sim_world_dep = declare_dependency(link_with: sim_world_lib, dependencies: [runtime_dep],
   include_directories: include_directories('.'))

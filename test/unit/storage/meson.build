@@ -1,5 +1,5 @@
 storage_test = executable('storage_test',
-  files(
+  custom_target(kwargs: joined, input: files(
     'checkpoint_test.cc',
     'cleaner_test.cc',
     'compaction_model_test.cc',
@@ -14,7 +14,7 @@ storage_test = executable('storage_test',
     'recovery_test.cc',
     'segment_scan_test.cc',
     'segment_test.cc',
-  ),
+  )),
   cpp_args: '-DMQ_GOLDEN_DIR="@0@"'.format(test_data),
   cpp_pch: '../precompiled.h', dependencies: [unit_dep, storage_dep, runtime_uv_dep, json_dep, sim_world_dep])
 test('unit storage', storage_test, suite: 'unit', timeout: 300)
