@@ -163,6 +163,8 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   const std::vector<NodeId>& replicas() const { return replicas_; }
   size_t replicationFactor() const { return replicas_.size() - adding_.size(); }
   size_t inSyncNeeded() const { return config::inSyncNeeded(settings_, replicationFactor()); }
+  const config::TopicSettings& settings() const { return settings_; }
+  bool hasSpace() const { return log_ != nullptr && log_->hasSpace(); }  // false at the free-disk floor
   Offset logStart() const;
   Offset logEnd() const;
   Offset highWatermark() const { return highWatermark_; }
