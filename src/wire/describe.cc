@@ -3,6 +3,8 @@
 #include <cstring>
 #include <iterator>
 
+#include <nlohmann/json.hpp>
+
 #include "wire/codec.h"
 
 namespace mq::wire {
@@ -105,15 +107,7 @@ class Printer {
   }
 
   void text(std::string_view text) {
-    out_ += '"';
-    for (char c : text) {
-      if (c == '"' || c == '\\') out_ += '\\';
-      if (static_cast<unsigned char>(c) < 0x20)
-        fmt::format_to(std::back_inserter(out_), "\\u{:04x}", c);
-      else
-        out_ += c;
-    }
-    out_ += '"';
+    out_ += nlohmann::json(text).dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
   }
 
   void hex(Bytes bytes) {

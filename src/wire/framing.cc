@@ -10,15 +10,16 @@ Result<RequestHeader> decodeRequestHeader(ByteReader& from) {
   ByteReader ahead = from;
   int16_t key = ahead.int16();
   int16_t version = ahead.int16();
-  if (!ahead.ok()) return failure(Error::invalidRequest, "a request of {} bytes", from.left());
+  if (!ahead.ok())
+    return failure(Error::invalidRequest, "the request has only {} bytes, too few for a header", from.left());
   const Api* api = findApi(key);
-  if (!api) return failure(Error::unsupportedVersion, "unknown api key {}", key);
+  if (!api) return failure(Error::unsupportedVersion, "unknown API key {}", key);
   return decode<RequestHeader>(from, api->requestHeaderVersion(version));
 }
 
 Result<void> encodeRequestHeader(const RequestHeader& header, Buffer& into) {
   const Api* api = findApi(header.requestApiKey);
-  if (!api) return failure(Error::unsupportedVersion, "unknown api key {}", header.requestApiKey);
+  if (!api) return failure(Error::unsupportedVersion, "unknown API key {}", header.requestApiKey);
   return encode(header, api->requestHeaderVersion(header.requestApiVersion), into);
 }
 

@@ -3,6 +3,7 @@
 #include <optional>
 
 #include "wire/codec.h"
+#include "wire/text.h"
 
 namespace mq::wire {
 namespace {
@@ -30,7 +31,7 @@ class Reader {
   template <class T>
   bool store(uint8_t* at, T value) {
     std::memcpy(at, &value, sizeof value);
-    return in_.ok() || fail("the message ends here");
+    return in_.ok() || fail("the message is truncated");
   }
   template <class T>
   void numbers(uint8_t* at, size_t count);
@@ -42,7 +43,8 @@ class Reader {
   // Before that many bytes are allocated.
   bool charge(size_t bytes) {
     cost_.bytes += bytes;
-    return cost_.bytes <= cost_.bytesMax || fail(fmt::format("more than {} bytes once decoded", cost_.bytesMax));
+    return cost_.bytes <= cost_.bytesMax ||
+           fail(fmt::format("more than {} bytes of memory are needed to decode the message", cost_.bytesMax));
   }
 
   [[gnu::cold]] bool fail(std::string why) {
@@ -81,7 +83,7 @@ bool Reader::value(const Field& field, uint8_t* at) {
 
   if (field.nullable.contains(version_)) {
     bool present = field.tag < 0 ? in_.int8() >= 0 : in_.unsignedVarint() != 0;
-    if (!in_.ok()) return fail("the message ends here") || within(field.name);
+    if (!in_.ok()) return fail("the message is truncated") || within(field.name);
     if (!present) {
       field.optional->reset(at);
       return true;
@@ -95,7 +97,7 @@ Reader::Prefix Reader::prefix(const Field& field, bool compact, bool wide, size_
   // A compact length is one more than it says, and 0 is null; like Kafka, anything that comes out negative is null.
   int32_t said = compact ? static_cast<int32_t>(in_.unsignedVarint() - 1) : wide ? in_.int32() : in_.int16();
   if (!in_.ok()) {
-    fail("the message ends here");
+    fail("the message is truncated");
     return Prefix::bad;
   }
   if (said < 0) {
@@ -105,7 +107,7 @@ Reader::Prefix Reader::prefix(const Field& field, bool compact, bool wide, size_
   }
   count = static_cast<size_t>(said);
   if (count > in_.left() / bytesEach) {
-    fail(fmt::format("{} announced, but only {} bytes are left", count, in_.left()));
+    fail(fmt::format("the length is {}, but only {} bytes remain", count, in_.left()));
     return Prefix::bad;
   }
   return Prefix::present;
@@ -180,7 +182,7 @@ bool Reader::single(const Field& field, uint8_t* at, bool compact) {
     case Type::string:
     case Type::bytes:
     case Type::records: break;
-    case Type::structure: return fail("not a single value");
+    case Type::structure: return fail("the field is not a scalar");
   }
   bool isText = field.type == Type::string;
   size_t length = 0;
@@ -193,6 +195,8 @@ bool Reader::single(const Field& field, uint8_t* at, bool compact) {
       return true;
     case Prefix::present: break;
   }
+  if (isText && length > kStringBytesMax && message_.kind == MessageKind::request) [[unlikely]]
+    return fail(fmt::format("the string has {} bytes; the limit is {}", length, kStringBytesMax));
   if (isText && length > kTextInPlaceBytes && !charge(length)) return false;
   void* to = optional ? optional->emplace(at) : at;
   if (isText) {
@@ -205,16 +209,16 @@ bool Reader::single(const Field& field, uint8_t* at, bool compact) {
 
 bool Reader::tags(const Structure& structure, uint8_t* object) {
   uint32_t count = in_.unsignedVarint();
-  if (!in_.ok()) return fail("the message ends before its tagged fields");
+  if (!in_.ok()) return fail("the message is truncated before its tagged fields");
   if (count == 0) [[likely]]
     return true;
   std::vector<UnknownTag> unknown;
   for (uint32_t i = 0; i < count; ++i) {
     uint32_t tag = in_.unsignedVarint();
     uint32_t size = in_.unsignedVarint();
-    if (!in_.ok()) return fail("the message ends in its tagged fields");
+    if (!in_.ok()) return fail("the message is truncated in its tagged fields");
     if (size > in_.left()) {
-      return fail(fmt::format("tag {} announces {} bytes, but only {} are left", tag, size, in_.left()));
+      return fail(fmt::format("tag {} has length {}, but only {} bytes remain", tag, size, in_.left()));
     }
     Bytes bytes = in_.bytes(size);
     const Field* known = nullptr;
@@ -239,15 +243,15 @@ bool Reader::taggedValue(const Field& field, uint8_t* at, Bytes bytes) {
   if (!value(field, at)) return false;
   size_t left = in_.left();
   in_ = after;
-  return left == 0 || fail(fmt::format("{} bytes too many in tag {}", left, field.tag)) || within(field.name);
+  return left == 0 || fail(fmt::format("tag {} has {} extra bytes", field.tag, left)) || within(field.name);
 }
 
 }  // namespace
 
 Result<void> decodeInto(const Message& descriptor, ByteReader& from, int16_t version, void* message, DecodeCost* cost) {
   if (!descriptor.versions.contains(version)) {
-    return failure(Error::unsupportedVersion, "{} v{}: known are {} to {}", descriptor.name, version,
-                   descriptor.versions.first, descriptor.versions.last);
+    return failure(Error::unsupportedVersion, "{} v{} is not supported; the supported versions are {} to {}",
+                   descriptor.name, version, descriptor.versions.first, descriptor.versions.last);
   }
   DecodeCost unlimited;
   Reader reader(descriptor, from, version, cost ? *cost : unlimited);
@@ -256,7 +260,7 @@ Result<void> decodeInto(const Message& descriptor, ByteReader& from, int16_t ver
 }
 
 Failure trailingBytes(const Message& descriptor, size_t left) {
-  return failure(Error::invalidRequest, "{}: {} bytes follow it", descriptor.name, left);
+  return failure(Error::invalidRequest, "{}: {} extra bytes follow the message", descriptor.name, left);
 }
 
 }  // namespace mq::wire

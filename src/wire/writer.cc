@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "wire/codec.h"
+#include "wire/text.h"
 
 namespace mq::wire {
 namespace {
@@ -61,6 +62,11 @@ bool isDefault(const Structure& structure, const uint8_t* object) {
     if (!isDefault(field, object + field.offset)) return false;
   }
   return unknownTags(structure, object).empty();
+}
+
+bool isErrorMessage(const Field& field) {
+  const std::string_view name = field.name;
+  return name == "errorMessage" || name.ends_with("ErrorMessage");
 }
 
 class Writer {
@@ -161,7 +167,7 @@ class Writer {
 // True for a field that this version has no place for. Then `ok` says whether it may be left out.
 bool Writer::isAbsent(const Field& field, const uint8_t* at, bool& ok) {
   if (field.versions.contains(version_)) return false;
-  ok = field.isDroppable || isDefault(field, at) || fail("this version has no place for its value") ||
+  ok = field.isDroppable || isDefault(field, at) || fail("this version does not support the field") ||
        within(field.name);
   return true;
 }
@@ -212,7 +218,7 @@ bool Writer::value(const Field& field, const uint8_t* at) {
 
 bool Writer::length(size_t count, bool compact, bool wide) {
   if (count > static_cast<size_t>(!compact && !wide ? INT16_MAX : INT32_MAX - 1)) {
-    return fail(fmt::format("{} is too long", count));
+    return fail(fmt::format("the length {} exceeds the limit", count));
   }
   if (compact)
     unsignedVarint(static_cast<uint32_t>(count) + 1);
@@ -256,7 +262,9 @@ bool Writer::single(const Field& field, const void* value, bool compact) {
     case Type::float64: fixed(load<int64_t>(value)); return true;
     case Type::uuid: bytes(static_cast<const Uuid*>(value)->bytes); return true;
     case Type::string: {
-      auto& text = *static_cast<const std::string*>(value);
+      std::string_view text = *static_cast<const std::string*>(value);
+      if (text.size() > kStringBytesMax && isErrorMessage(field)) [[unlikely]]
+        text = truncated(text, kStringBytesMax);
       if (!length(text.size(), compact, false)) return false;
       bytes(asBytes(text));
       return true;
@@ -275,7 +283,7 @@ bool Writer::single(const Field& field, const void* value, bool compact) {
     }
     case Type::structure: break;
   }
-  return fail("not a single value");
+  return fail("the field is not a scalar");
 }
 
 bool Writer::tags(const Structure& structure, const uint8_t* object) {
@@ -313,11 +321,19 @@ bool Writer::tags(const Structure& structure, const uint8_t* object) {
 
 }  // namespace
 
+std::string_view truncated(std::string_view text, size_t bytesMax) {
+  if (text.size() <= bytesMax) return text;
+  size_t end = bytesMax;
+  auto isContinuation = [&] { return (static_cast<uint8_t>(text[end]) & 0xC0) == 0x80; };
+  while (end > 0 && bytesMax - end < 3 && isContinuation()) --end;
+  return text.substr(0, end);
+}
+
 Result<void> encodeFrom(const Message& descriptor, const void* message, int16_t version, Buffer& into,
                         Splices* splices) {
   if (!descriptor.versions.contains(version)) {
-    return failure(Error::unsupportedVersion, "{} v{}: known are {} to {}", descriptor.name, version,
-                   descriptor.versions.first, descriptor.versions.last);
+    return failure(Error::unsupportedVersion, "{} v{} is not supported; the supported versions are {} to {}",
+                   descriptor.name, version, descriptor.versions.first, descriptor.versions.last);
   }
   size_t before = into.size();
   size_t splicesBefore = splices ? splices->size() : 0;

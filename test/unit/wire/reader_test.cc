@@ -9,7 +9,9 @@
 #include "wire/consumer_group_describe_request.h"
 #include "wire/messages.h"
 #include "wire/metadata_request.h"
+#include "wire/offset_commit_value.h"
 #include "wire/produce_request.h"
+#include "wire/text.h"
 
 using namespace mq;
 using namespace mq::wire;
@@ -92,7 +94,7 @@ TEST_CASE("A count of two billion elements in a dozen bytes allocates nothing") 
   Any message(nullptr, nullptr);
   auto done = decodeGuarded(MetadataRequest::kDescriptor, rigid, 1, message);
   CHECK(done.errorCode() == Error::invalidRequest);
-  CHECK(done.failure().message == "MetadataRequest v1: topics: 2147483647 announced, but only 0 bytes are left");
+  CHECK(done.failure().message == "MetadataRequest v1: topics: the length is 2147483647, but only 0 bytes remain");
 
   Buffer compact;
   ByteWriter(compact).unsignedVarint(INT32_MAX);
@@ -107,7 +109,7 @@ TEST_CASE("A count is measured by the fewest bytes its elements can take in that
   buffer.resize(1 + 2 * 18 - 1);
   auto request = decode<MetadataRequest>(Bytes(buffer), 12);
   REQUIRE_FALSE(request);
-  CHECK(request.failure().message == "MetadataRequest v12: topics: 2 announced, but only 35 bytes are left");
+  CHECK(request.failure().message == "MetadataRequest v12: topics: the length is 2, but only 35 bytes remain");
 }
 
 TEST_CASE("An error names the path of the field") {
@@ -120,7 +122,7 @@ TEST_CASE("An error names the path of the field") {
   auto decoded = decode<ProduceRequest>(Bytes(buffer), 9);
   REQUIRE_FALSE(decoded);
   CHECK(decoded.failure().message ==
-        "ProduceRequest v9: topicData[1].partitionData[2].records: 98 announced, but only 3 bytes are left");
+        "ProduceRequest v9: topicData[1].partitionData[2].records: the length is 98, but only 3 bytes remain");
 }
 
 TEST_CASE("Bytes after a message are the caller's to judge") {
@@ -192,4 +194,14 @@ TEST_CASE("A message that costs more than it may is refused before that is alloc
   DecodeCost exact{.bytesMax = free.bytes};
   ByteReader reader{Bytes(body)};
   CHECK(decode<MetadataRequest>(reader, 9, &exact));
+}
+
+TEST_CASE("A string above 32,767 bytes is refused in a flexible request, but is read from a stored record") {
+  for (size_t length : {kStringBytesMax, kStringBytesMax + 1}) {
+    Buffer request, record;
+    REQUIRE(encode(ConsumerGroupDescribeRequest{.groupIds = {std::string(length, 'g')}}, 0, request));
+    CHECK(decode<ConsumerGroupDescribeRequest>(request, 0).has_value() == (length == kStringBytesMax));
+    REQUIRE(encode(OffsetCommitValue{.metadata = std::string(length, 'm')}, 4, record));
+    CHECK(decode<OffsetCommitValue>(record, 4).has_value());
+  }
 }

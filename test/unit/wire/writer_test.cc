@@ -4,12 +4,14 @@
 #include "wire/codec.h"
 #include "wire/fetch_request.h"
 #include "wire/fetch_response.h"
+#include "wire/find_coordinator_response.h"
 #include "wire/messages.h"
 #include "wire/metadata_request.h"
 #include "wire/metadata_response.h"
 #include "wire/offset_commit_request.h"
 #include "wire/produce_request.h"
 #include "wire/produce_response.h"
+#include "wire/text.h"
 
 using namespace mq;
 using namespace mq::wire;
@@ -21,7 +23,7 @@ TEST_CASE("A value that the version has no place for is refused, and the buffer 
   auto done = encode(request, 3, buffer);
   CHECK(done.errorCode() == Error::invalidRequest);
   CHECK(done.failure().message ==
-        "MetadataRequest v3: allowAutoTopicCreation: this version has no place for its value");
+        "MetadataRequest v3: allowAutoTopicCreation: this version does not support the field");
   CHECK(buffer == Buffer{1, 2, 3});
   CHECK(encode(request, 4, buffer));
 }
@@ -64,7 +66,7 @@ TEST_CASE("Text longer than its length field is refused") {
   request.rackId = std::string(INT16_MAX + 1, 'r');
   Buffer buffer;
   auto done = encode(request, 11, buffer);
-  CHECK(done.failure().message == "FetchRequest v11: rackId: 32768 is too long");
+  CHECK(done.failure().message == "FetchRequest v11: rackId: the length 32768 exceeds the limit");
   CHECK(encode(request, 12, buffer));
 }
 
@@ -133,5 +135,15 @@ TEST_CASE("A fresh message encodes in every version, and decodes to a fresh mess
       CHECK(reader.atEnd());
       CHECK(describe(*descriptor, decoded.get(), version) == describe(*descriptor, message.get(), version));
     }
+  }
+}
+
+TEST_CASE("An overlong error message is truncated between two characters, in every version") {
+  FindCoordinatorResponse response;
+  response.errorMessage = std::string(kStringBytesMax - 1, 'x') + "\u20ac and more";
+  for (int16_t version : {int16_t{1}, int16_t{3}}) {
+    Buffer buffer;
+    REQUIRE(encode(response, version, buffer));
+    CHECK(decode<FindCoordinatorResponse>(buffer, version)->errorMessage == std::string(kStringBytesMax - 1, 'x'));
   }
 }
