@@ -15,21 +15,22 @@ constexpr std::array<std::string_view, 5> kCodecNames = {"none", "gzip", "snappy
 NextBatch look(Bytes bytes, bool headerIsEnough) {
   if (bytes.empty()) return {};
   if (bytes.size() < Layout::kLengthEnd) {
-    return {.kind = NextBatch::Kind::torn, .batch = bytes, .reason = "ends inside a batch header"};
+    return {.kind = NextBatch::Kind::torn, .batch = bytes, .reason = "the data ends inside a batch header"};
   }
   int32_t length = loadBigEndian<int32_t>(bytes.data() + Layout::kBatchLength);
   if (bytes.size() > Layout::kMagic) {
     int8_t magic = loadBigEndian<int8_t>(bytes.data() + Layout::kMagic);
-    if (magic == 0 && length == 0) return {.kind = NextBatch::Kind::bad, .reason = "zeros instead of a batch"};
-    if (magic == 0 || magic == 1) return {.kind = NextBatch::Kind::bad, .reason = "message format 0 or 1, not 2"};
+    if (magic == 0 && length == 0) return {.kind = NextBatch::Kind::bad, .reason = "the batch header is all zeros"};
+    if (magic == 0 || magic == 1)
+      return {.kind = NextBatch::Kind::bad, .reason = "the message format is 0 or 1; only format 2 is supported"};
     if (magic != kMagic) return {.kind = NextBatch::Kind::bad, .reason = "unknown magic number"};
   }
   if (length < Layout::kBatchLengthMin)
-    return {.kind = NextBatch::Kind::bad, .reason = "batch length below its header's"};
+    return {.kind = NextBatch::Kind::bad, .reason = "the batch length is smaller than a batch header"};
   size_t size = Layout::kLengthEnd + static_cast<size_t>(length);
   Bytes here = bytes.first(std::min(size, bytes.size()));
   if (here.size() < (headerIsEnough ? Layout::kHeaderBytes : size)) {
-    return {.kind = NextBatch::Kind::torn, .batch = here, .sizeBytes = size, .reason = "ends inside a batch"};
+    return {.kind = NextBatch::Kind::torn, .batch = here, .sizeBytes = size, .reason = "the data ends inside a batch"};
   }
   return {.kind = NextBatch::Kind::whole, .batch = here, .sizeBytes = size};
 }

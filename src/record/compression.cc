@@ -89,13 +89,14 @@ void compressSnappy(Bytes plain, Buffer& out) {
 Result<void> decompressSnappyBlock(Bytes block, size_t plainBytesMax, Scratch& out) {
   auto* from = reinterpret_cast<const char*>(block.data());
   size_t declared = 0;
-  if (!snappy::GetUncompressedLength(from, block.size(), &declared)) return corrupt(Codec::snappy, "no length");
+  if (!snappy::GetUncompressedLength(from, block.size(), &declared))
+    return corrupt(Codec::snappy, "the uncompressed length is missing");
   if (declared > plainBytesMax - out.size()) return tooLarge(Codec::snappy, plainBytesMax);
   if (declared > block.size() * kSnappyExpansionMax)
-    return corrupt(Codec::snappy, "length beyond what the block can hold");
+    return corrupt(Codec::snappy, "the uncompressed length is too large for the block");
   MutableBytes to = out.room(declared);
   if (!snappy::RawUncompress(from, block.size(), reinterpret_cast<char*>(to.data()))) {
-    return corrupt(Codec::snappy, "broken block");
+    return corrupt(Codec::snappy, "a block is corrupt");
   }
   out.advance(declared);
   return {};
@@ -108,7 +109,7 @@ Result<void> decompressSnappy(Bytes compressed, size_t plainBytesMax, Scratch& o
     if (compressed.size() < sizeof(int32_t)) return {};  // as Java reads: too short for a length is the end
     auto length = loadBigEndian<uint32_t>(compressed.data());
     compressed = compressed.subspan(sizeof(int32_t));
-    if (length > compressed.size()) return corrupt(Codec::snappy, "block reaches past the end");
+    if (length > compressed.size()) return corrupt(Codec::snappy, "a block is truncated");
     auto done = decompressSnappyBlock(compressed.first(length), plainBytesMax, out);
     if (!done) return done;
     compressed = compressed.subspan(length);
@@ -132,8 +133,8 @@ uint32_t loadLittleEndian32(const uint8_t* from) { return std::byteswap(loadBigE
 
 std::string_view problemOfLz4Header(Bytes frame) {
   if (frame.size() <= kLz4FlagsAt || loadLittleEndian32(frame.data()) != kLz4Magic) return "not an lz4 frame";
-  if ((frame[kLz4FlagsAt] & kLz4FlagsReserved) != 0) return "reserved bits or a dictionary";
-  if ((frame[kLz4FlagsAt] & kLz4BlocksIndependent) == 0) return "blocks that depend on each other";
+  if ((frame[kLz4FlagsAt] & kLz4FlagsReserved) != 0) return "reserved bits and dictionaries are not supported";
+  if ((frame[kLz4FlagsAt] & kLz4BlocksIndependent) == 0) return "dependent blocks are not supported";
   return {};
 }
 
@@ -145,7 +146,7 @@ std::string_view problemOfZstdHeader(Bytes frame) {
   if ((frame[kZstdDescriptorAt] & kZstdSingleSegment) != 0) return {};
   int exponent = frame[kZstdDescriptorAt + 1] >> 3;
   int mantissa = frame[kZstdDescriptorAt + 1] & 7;
-  if (10 + exponent + (mantissa > 0 ? 1 : 0) > kZstdWindowLogMax) return "window above 128 MiB";
+  if (10 + exponent + (mantissa > 0 ? 1 : 0) > kZstdWindowLogMax) return "the window is larger than 128 MiB";
   return {};
 }
 
@@ -225,7 +226,7 @@ struct Compressor::Contexts {
     out.resize(at + LZ4F_compressFrameBound(plain.size(), &preferences));
     size_t end = at;
     auto append = [&](size_t count) {
-      MQ_CHECK(!LZ4F_isError(count), std::string_view(LZ4F_getErrorName(count)));
+      if (LZ4F_isError(count)) throw std::bad_alloc();  // the output has room, so only an allocation can fail
       end += count;
     };
     append(LZ4F_compressBegin(lz4.get(), out.data() + end, out.size() - end, &preferences));
@@ -240,7 +241,7 @@ struct Compressor::Contexts {
     size_t at = out.size();
     out.resize(at + ZSTD_compressBound(plain.size()));
     size_t written = ZSTD_compressCCtx(zstd.get(), out.data() + at, out.size() - at, plain.data(), plain.size(), level);
-    MQ_CHECK(!ZSTD_isError(written), std::string_view(ZSTD_getErrorName(written)));
+    if (ZSTD_isError(written)) throw std::bad_alloc();  // the output has room, so only an allocation can fail
     out.resize(at + written);
   }
 };
@@ -294,10 +295,10 @@ struct Decompressor::Contexts {
         continue;
       }
       if (done == Z_BUF_ERROR || (done == Z_OK && gzip->avail_in == 0 && gzip->avail_out > 0)) {
-        return corrupt(Codec::gzip, "ends too early");
+        return corrupt(Codec::gzip, "the data is truncated");
       }
       if (done == Z_MEM_ERROR) throw std::bad_alloc();
-      if (done != Z_OK) return corrupt(Codec::gzip, gzip->msg == nullptr ? "broken stream" : gzip->msg);
+      if (done != Z_OK) return corrupt(Codec::gzip, gzip->msg == nullptr ? "the stream is corrupt" : gzip->msg);
     }
   }
 
@@ -320,7 +321,7 @@ struct Decompressor::Contexts {
       compressed = compressed.subspan(taken);
       if (out.size() > plainBytesMax) return tooLarge(Codec::lz4, plainBytesMax);
       if (hint == 0) return {};
-      if (written == 0 && taken == 0) return corrupt(Codec::lz4, "ends too early");
+      if (written == 0 && taken == 0) return corrupt(Codec::lz4, "the data is truncated");
     }
   }
 
@@ -378,7 +379,7 @@ Result<void> Decompressor::decompress(Codec codec, Bytes compressed, size_t plai
       case Codec::lz4: return contexts_->decompressLz4(compressed, plainBytesMax, out);
       case Codec::zstd: return contexts_->decompressZstd(compressed, plainBytesMax, out);
     }
-    return failure(Error::unsupportedCompressionType, "codec {} does not exist", static_cast<int>(codec));
+    return failure(Error::unsupportedCompressionType, "unknown compression codec {}", static_cast<int>(codec));
   }();
   if (!done) out.releaseAbove(kScratchKeptBytesMax);
   return done;

@@ -23,7 +23,7 @@ void rebuildUnsealed(BatchView batch, Bytes plain, Codec codec, Level level, Wor
 }
 
 Failure tooLargeToStore(size_t sizeBytes, Codec codec, const StoreRules& rules) {
-  return failure(Error::messageTooLarge, "{} bytes as this topic stores the batch (codec {}), more than the {} allowed",
+  return failure(Error::messageTooLarge, "the batch has {} bytes with the topic's codec {}; max.message.bytes is {}",
                  sizeBytes, nameOf(codec), rules.batchBytesMax);
 }
 

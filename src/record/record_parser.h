@@ -111,9 +111,8 @@ struct ParsedRecord {
                                                            ParsedRecord& record) {
   VarintCursor outer(at, end);
   int32_t length = outer.varint();
-  if (!outer.ok()) return "the length of a record is cut off or overlong";
-  if (length < 0 || static_cast<size_t>(length) > outer.left())
-    return "a record is longer than what is left of its batch";
+  if (!outer.ok()) return "the length of a record is truncated or invalid";
+  if (length < 0 || static_cast<size_t>(length) > outer.left()) return "a record is longer than the rest of its batch";
   record.end = outer.at() + length;
 
   constexpr std::string_view kFieldsTooLong = "the fields of a record do not fit its length";

@@ -54,10 +54,10 @@ bool RecordReader::stop(std::string_view problem) {
 
 bool RecordReader::next(RecordView& record) {
   if (left_ <= 0) {
-    if (left_ < 0) return stop("a batch says it has fewer than no records");
-    return at_ == end_ ? false : stop("there are bytes after the last record of a batch");
+    if (left_ < 0) return stop("the batch has a negative record count");
+    return at_ == end_ ? false : stop("extra bytes follow the last record of the batch");
   }
-  if (at_ == end_) return stop("a batch has fewer records than it says");
+  if (at_ == end_) return stop("the batch has fewer records than its header states");
   ParsedRecord parsed;
   std::string_view problem = parseRecord(at_, end_, parsed);
   if (!problem.empty()) return stop(problem);
@@ -92,7 +92,7 @@ Result<ControlRecord> readControlRecord(BatchView batch, Workspace& workspace) {
   if (!records) return records.failure();
   RecordView record;
   if (!batch.isControl() || !records->next(record) || !record.key) {
-    return failure(Error::corruptMessage, "no control record in the batch at offset {}", batch.baseOffset());
+    return failure(Error::corruptMessage, "the batch at offset {} has no control record", batch.baseOffset());
   }
   if (record.key->size() < kControlKeyBytesMin) {
     return failure(Error::corruptMessage, "the key of the control record at offset {} is too short", record.offset);

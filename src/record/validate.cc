@@ -18,11 +18,12 @@ Failure invalid(std::string_view what) { return Failure(Error::invalidRecord, st
 Result<Bytes> theOneBatch(Bytes bytes) {
   NextBatch first = nextBatch(bytes);
   switch (first.kind) {
-    case NextBatch::Kind::end: return invalid("no batch at all");
-    case NextBatch::Kind::torn: return failure(Error::invalidRecord, "no whole batch: {}", first.reason);
+    case NextBatch::Kind::end: return invalid("the records field contains no batch");
+    case NextBatch::Kind::torn: return failure(Error::invalidRecord, "the batch is incomplete: {}", first.reason);
     case NextBatch::Kind::whole: break;
     case NextBatch::Kind::bad: {
-      if (bytes.size() < kBytesToJudge) return failure(Error::invalidRecord, "no whole batch: {}", first.reason);
+      if (bytes.size() < kBytesToJudge)
+        return failure(Error::invalidRecord, "the batch is incomplete: {}", first.reason);
       int8_t magic = loadBigEndian<int8_t>(bytes.data() + Layout::kMagic);
       int32_t length = loadBigEndian<int32_t>(bytes.data() + Layout::kBatchLength);
       bool olderFormat = (magic == 0 || magic == 1) && length >= kAnyBatchLengthMin;
@@ -31,9 +32,9 @@ Result<Bytes> theOneBatch(Bytes bytes) {
     }
   }
   NextBatch second = nextBatch(bytes.subspan(first.sizeBytes));
-  if (second.kind == NextBatch::Kind::whole) return invalid("more than one batch");
+  if (second.kind == NextBatch::Kind::whole) return invalid("the records field contains more than one batch");
   if (second.kind == NextBatch::Kind::bad) {
-    return failure(Error::corruptMessage, "after the batch: {}", second.reason);
+    return failure(Error::corruptMessage, "invalid data follows the batch: {}", second.reason);
   }
   return first.batch;
 }
@@ -41,35 +42,38 @@ Result<Bytes> theOneBatch(Bytes bytes) {
 Result<void> checkHeader(BatchView batch, const ValidationRules& rules) {
   bool fromClient = rules.origin == Origin::client;
   if (fromClient && batch.baseOffset() != Offset(0)) {
-    return failure(Error::invalidRecord, "base offset {}, not 0", batch.baseOffset());
+    return failure(Error::invalidRecord, "the base offset is {}; it must be 0", batch.baseOffset());
   }
   // What a coordinator writes in one step stays together, however large.
   if (fromClient && batch.sizeBytes() > rules.batchBytesMax) {
-    return failure(Error::messageTooLarge, "a batch of {} bytes, more than the {} allowed here", batch.sizeBytes(),
+    return failure(Error::messageTooLarge, "the batch has {} bytes; max.message.bytes is {}", batch.sizeBytes(),
                    rules.batchBytesMax);
   }
   if (uint32_t computed = batch.computeCrc(); computed != batch.crc()) {
-    return failure(Error::corruptMessage, "CRC {:08x} in the batch, {:08x} of its bytes", batch.crc(), computed);
+    return failure(Error::corruptMessage, "CRC mismatch: the batch has {:08x}, its contents give {:08x}", batch.crc(),
+                   computed);
   }
   if (!isKnown(batch.codec())) {
-    return failure(Error::invalidRecord, "codec {} does not exist", static_cast<int>(batch.codec()));
+    return failure(Error::invalidRecord, "unknown compression codec {}", static_cast<int>(batch.codec()));
   }
   if (batch.codec() == Codec::zstd && !rules.zstdAllowed) {
     return Failure(Error::unsupportedCompressionType, "zstd needs Produce version 7");
   }
-  if (batch.recordCount() <= 0) return failure(Error::invalidRecord, "record count {}", batch.recordCount());
+  if (batch.recordCount() <= 0) return failure(Error::invalidRecord, "invalid record count {}", batch.recordCount());
   if (int64_t{batch.lastOffsetDelta()} + 1 != batch.recordCount()) {
-    return failure(Error::invalidRecord, "last offset delta {} with {} records", batch.lastOffsetDelta(),
-                   batch.recordCount());
+    return failure(Error::invalidRecord, "the last offset delta {} does not match the record count {}",
+                   batch.lastOffsetDelta(), batch.recordCount());
   }
-  if (batch.isControl() && fromClient) return invalid("a control batch, which only brokers write");
+  if (batch.isControl() && fromClient) return invalid("clients may not write control batches");
   if (batch.hasProducerId()) {
-    if (batch.producerEpoch() < 0) return failure(Error::invalidRecord, "producer epoch {}", batch.producerEpoch());
+    if (batch.producerEpoch() < 0)
+      return failure(Error::invalidRecord, "invalid producer epoch {}", batch.producerEpoch());
     if (batch.baseSequence() < 0 && fromClient) {
-      return failure(Error::invalidRecord, "base sequence {} of producer {}", batch.baseSequence(), batch.producerId());
+      return failure(Error::invalidRecord, "invalid base sequence {} from producer {}", batch.baseSequence(),
+                     batch.producerId());
     }
   } else if (batch.isTransactional()) {
-    return invalid("transactional without a producer id");
+    return invalid("the transactional batch has no producer id");
   }
   return {};
 }
@@ -104,6 +108,7 @@ class RecordWalk {
         baseTimestamp_(batch.baseTimestamp().value()),
         byProducerClock_(rules.timestampType == TimestampType::createTime),
         saysAppendTime_(batch.isLogAppendTime()),
+        recordBytesMax_(batch.isCompressed() && rules.origin == Origin::client ? rules.recordBytesMax : SIZE_MAX),
         rules_(rules),
         faults_(faults) {}
 
@@ -116,12 +121,14 @@ class RecordWalk {
     int64_t timestamp = 0;
     ParsedRecord record;
     for (int32_t index = 0; index < count_; ++index) {
-      if (at == end) return "fewer records than the batch says";
+      if (at == end) return "the batch has fewer records than its header states";
       std::string_view problem = parseRecord(at, end, record);
       if (!problem.empty()) return problem;
+      if (static_cast<size_t>(record.end - at) > recordBytesMax_ && bodyBytes(at, end) > recordBytesMax_) [[unlikely]]
+        return "a decompressed record is larger than max.decompressed.message.bytes";
       at = record.end;
       if (record.offsetDelta != index) [[unlikely]]
-        return "offset deltas do not count up from 0";
+        return "the offset deltas do not increase by 1 from 0";
       timestamp = wrappingAdd(baseTimestamp_, record.timestampDelta);
       if (index == 0) facts.firstTimestamp = WallMs(timestamp);
       if (timestamp > maxTimestamp) {
@@ -129,12 +136,12 @@ class RecordWalk {
         maxIndex = index;
       }
       if (rules_.keyRequired && record.keyLength < 0) [[unlikely]] {
-        faults_.add(Error::invalidRecord, index, "no key, which a compacted topic needs");
+        faults_.add(Error::invalidRecord, index, "the record has no key, but the topic is compacted");
       } else if (!timestampOk(timestamp)) [[unlikely]] {
         faults_.add(Error::invalidTimestamp, index, timestampProblem(timestamp));
       }
     }
-    if (at != end) return "bytes after the last record";
+    if (at != end) return "extra bytes follow the last record";
     facts.lastTimestamp = WallMs(timestamp);
     facts.maxTimestamp = WallMs(maxTimestamp);
     facts.maxTimestampOffsetDelta = maxIndex;
@@ -142,6 +149,10 @@ class RecordWalk {
   }
 
  private:
+  static size_t bodyBytes(const uint8_t* at, const uint8_t* end) {
+    return static_cast<size_t>(VarintCursor(at, end).varint());
+  }
+
   // Differences wrap around, as they do in Kafka: times 300 million years away are refused for one reason or another.
   bool timestampOk(int64_t timestamp) const {
     if (!byProducerClock_ || timestamp == kNoTimestamp.value()) return !saysAppendTime_;
@@ -151,15 +162,16 @@ class RecordWalk {
 
   std::string timestampProblem(int64_t timestamp) const {
     if (!byProducerClock_ || timestamp == kNoTimestamp.value())
-      return "a producer says that its times are append times";
-    return fmt::format("timestamp {} is not from {} ms before to {} ms after the broker's {}", timestamp,
-                       rules_.timestampBeforeMaxMs, rules_.timestampAfterMaxMs, rules_.now.value());
+      return "a producer may not set the timestamp type to LogAppendTime";
+    return fmt::format("timestamp {} is out of range: it may be at most {} ms before or {} ms after the broker time {}",
+                       timestamp, rules_.timestampBeforeMaxMs, rules_.timestampAfterMaxMs, rules_.now.value());
   }
 
   int32_t count_;
   int64_t baseTimestamp_;
   bool byProducerClock_;
   bool saysAppendTime_;
+  size_t recordBytesMax_;
   const ValidationRules& rules_;
   RecordFaults& faults_;
 };

@@ -33,6 +33,8 @@ struct ValidationRules {
   WallMs now{0};
   bool keyRequired = false;  // the topic is compacted
   bool zstdAllowed = true;   // false for Produce below version 7
+  // max.decompressed.message.bytes: of one record in a client's compressed batch, without its length prefix.
+  size_t recordBytesMax = std::numeric_limits<size_t>::max();
 };
 
 // What the append needs to know, and only a look at every record tells. With TimestampType::logAppendTime all times

@@ -88,7 +88,7 @@ TEST_CASE("a reader stays at the end once it stopped") {
   CHECK(reader->next(record));
   CHECK(reader->next(record));
   CHECK_FALSE(reader->next(record));
-  CHECK(reader->problem() == "a batch has fewer records than it says");
+  CHECK(reader->problem() == "the batch has fewer records than its header states");
   CHECK_FALSE(reader->next(record));
   CHECK_FALSE(reader->ok());
 }

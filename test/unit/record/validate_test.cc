@@ -222,3 +222,19 @@ TEST_CASE("every built batch is taken, and every changed byte behind the leader 
     }
   }
 }
+
+TEST_CASE("max.decompressed.message.bytes limits each record of a compressed batch") {
+  Workspace workspace;
+  const std::string value(50, 'v');
+  constexpr size_t kBodyBytes = 56;  // attributes, two deltas, two lengths, the value, the header count
+  auto verdict = [&](Codec codec, size_t limit) {
+    BatchBuilder builder({.codec = codec});
+    builder.add({.timestamp = kNow, .value = asBytes(value)});
+    builder.add({.timestamp = kNow, .value = asBytes(value)});
+    const Buffer batch = builder.build(workspace);
+    return validateProduceBatch(batch, {.now = kNow, .recordBytesMax = limit}, workspace).errorCode();
+  };
+  CHECK(verdict(Codec::lz4, kBodyBytes) == Error::none);
+  CHECK(verdict(Codec::lz4, kBodyBytes - 1) == Error::invalidRecord);
+  CHECK(verdict(Codec::none, 1) == Error::none);
+}
