@@ -117,14 +117,16 @@ void balanceGeneral(Start& start) {
   }
 }
 
+bool allReadTheSame(const AssignorInput& input) {
+  return std::all_of(input.members.begin(), input.members.end(),
+                     [&](const auto& entry) { return entry.second.topics == input.members.begin()->second.topics; });
+}
+
 Assignments uniform(const AssignorInput& input) {
   Assignments result;
   if (input.members.empty()) return result;
   Start start = startOf(input);
-  const auto& first = input.members.begin()->second.topics;
-  bool isEqual = std::all_of(input.members.begin(), input.members.end(),
-                             [&](const auto& entry) { return entry.second.topics == first; });
-  if (isEqual) {
+  if (allReadTheSame(input)) {
     size_t total = start.free.size();
     for (const Load& load : start.loads) total += load.has.size();
     balanceEqual(start, total);
@@ -152,15 +154,21 @@ Assignments range(const AssignorInput& input) {
     if (aStatic != bStatic) return aStatic;
     return a.first < b.first;
   });
+  const bool isEqual = allReadTheSame(input);
+  std::vector<const std::string*> readers;
   for (const auto& [topic, count] : input.partitions) {
-    std::vector<const std::string*> readers;
-    for (const auto& [name, id] : order) {
-      if (input.members.at(*id).topics.contains(topic)) readers.push_back(id);
+    if (isEqual && !readers.empty()) {
+      if (!input.members.begin()->second.topics.contains(topic)) continue;
+    } else {
+      readers.clear();
+      for (const auto& [name, id] : order) {
+        if (input.members.at(*id).topics.contains(topic)) readers.push_back(id);
+      }
     }
     if (readers.empty()) continue;
     auto size = static_cast<int32_t>(readers.size());
     int32_t least = count / size, more = count % size, next = 0;
-    for (int32_t i = 0; i < size; ++i) {
+    for (int32_t i = 0; i < size && next < count; ++i) {
       int32_t end = next + least + (i < more ? 1 : 0);
       for (; next < end; ++next) result[*readers[static_cast<size_t>(i)]][topic].insert(next);
     }

@@ -5,6 +5,7 @@
 //            subscriptions get the same partitions of equally large topics
 #pragma once
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -17,11 +18,31 @@ namespace mq::coordinator {
 
 using Assignment = std::map<TopicId, std::set<int32_t>>;  // no topic without partitions
 
+// The member epoch at which each partition was assigned to a member (KIP-1251).
+using AssignmentEpochs = std::map<TopicIdPartition, int32_t>;
+
+// An immutable set of topics. Copies share it, so members with one subscription cost one set and compare at once.
+class TopicSet {
+ public:
+  TopicSet() = default;
+  explicit TopicSet(std::set<TopicId> topics) : topics_(std::make_shared<const std::set<TopicId>>(std::move(topics))) {}
+
+  bool contains(const TopicId& topic) const { return topics_->contains(topic); }
+  auto begin() const { return topics_->begin(); }
+  auto end() const { return topics_->end(); }
+  friend bool operator==(const TopicSet& a, const TopicSet& b) {
+    return a.topics_ == b.topics_ || *a.topics_ == *b.topics_;
+  }
+
+ private:
+  std::shared_ptr<const std::set<TopicId>> topics_ = std::make_shared<const std::set<TopicId>>();
+};
+
 struct AssignorInput {
   struct Member {
     std::optional<std::string> instance;
-    std::set<TopicId> topics;  // that it subscribes to and that exist
-    Assignment before;         // its last target
+    TopicSet topics;    // that it subscribes to and that exist
+    Assignment before;  // its last target
   };
   std::map<std::string, Member> members;
   std::map<TopicId, int32_t> partitions;  // of every topic that anybody subscribes to

@@ -6,16 +6,29 @@
 #include "base/check.h"
 #include "coordinator/consumer_protocol.h"
 #include "coordinator/records.h"
+#include "wire/text.h"
 
 namespace mq::coordinator {
 namespace {
 
 constexpr size_t kReasonMax = 512;
+// How often a rebalance looks again for static members that are all absent. A rebalance timeout may be 0.
+constexpr Duration kAbsentMembersCheckMin = 1s;
 
 Duration ofMs(int32_t ms) { return std::chrono::milliseconds(ms); }
 int32_t inMs(Duration duration) { return static_cast<int32_t>(duration / 1ms); }
 
 }  // namespace
+
+void noteRebalance(std::deque<Rebalance>& history, std::string_view reason, int32_t generation, WallMs now) {
+  const std::string text(wire::truncated(reason, kReasonMax));
+  if (!history.empty() && history.back().ended == kNoTimestamp) {
+    if (history.back().reason.size() < kReasonMax) history.back().reason += "; then " + text;
+    return;
+  }
+  if (history.size() == kHistoryMax) history.pop_front();
+  history.push_back({.began = now, .generation = generation, .reason = text});
+}
 
 std::string_view ClassicGroup::nameOf(State state) {
   switch (state) {
@@ -47,8 +60,9 @@ ClassicGroup::ClassicGroup(std::string id, const GroupSettings& settings, const 
         .sessionTimeout = ofMs(from.sessionTimeout),
         .assignment = wire::Blob::copyOf(from.assignment.view())};
     if (protocol_) member.protocols.push_back({*protocol_, wire::Blob::copyOf(from.subscription.view()), {}});
-    take(std::move(member));
+    if (!members_.contains(member.id)) take(std::move(member));
   }
+  if (!members_.contains(leader_)) leader_ = members_.empty() ? std::string() : members_.begin()->first;
 }
 
 void ClassicGroup::take(ClassicMember&& from) {
@@ -77,8 +91,8 @@ ClassicGroup::ClassicGroup(std::string id, const GroupSettings& settings, Migrat
   leader_ = members_.begin()->first;
   protocol_ = select();
   restart(now);
-  record(effects);
-  prepare("the last member of the consumer protocol is gone", now, effects);
+  record(effects);  // if the log refuses it, the record after the rebalance is the group's first
+  prepare("the last member that used the consumer protocol left", now, effects);
 }
 
 ClassicGroup::Migrated ClassicGroup::release(Effects& effects) {
@@ -163,7 +177,17 @@ void ClassicGroup::becomeStable(wire::SyncGroupRequest& asked, const Now& now, E
     if (found != members_.end()) found->second.assignment = std::move(given.assignment);
   }
   enter(State::stable, now);
-  record(effects);
+  if (Error error = record(effects); error != Error::none) {
+    for (auto& [id, member] : members_) {
+      member.assignment = {};
+      if (!member.sync) continue;
+      keepAlive(member, now);
+      effects.answer(std::move(member.sync), error);
+    }
+    return prepare(effects.canWrite ? "the assignment is too large for one record of __consumer_offsets"
+                                    : "the assignment cannot be stored because __consumer_offsets refuses writes",
+                   now, effects);
+  }
   for (auto& [id, member] : members_) {
     if (!member.sync) continue;
     keepAlive(member, now);
@@ -178,8 +202,8 @@ void ClassicGroup::becomeStable(wire::SyncGroupRequest& asked, const Now& now, E
     history_.back().generation = generation_;
     history_.back().members = members_.size();
   }
-  effects.notes.push_back({"group-stable", fmt::format("{}: generation {}, {} members, {}", id_, generation_,
-                                                       members_.size(), protocol_.value_or("no protocol"))});
+  effects.notes.push_back({"group-stable", fmt::format("{}: stable at generation {} (members: {}, protocol: {})", id_,
+                                                       generation_, members_.size(), protocol_.value_or("none"))});
 }
 
 wire::LeaveGroupResponse::MemberResponse ClassicGroup::leave(const wire::LeaveGroupRequest::MemberIdentity& asked,
@@ -246,13 +270,9 @@ void ClassicGroup::prepare(std::string reason, const Now& now, Effects& effects)
   unsynced_.clear();
   initial_ = state_ == State::empty;
   enter(State::preparingRebalance, now);
-  effects.notes.push_back({"group-rebalance", fmt::format("{}: generation {} ends: {}", id_, generation_, reason)});
-  if (!history_.empty() && history_.back().ended == kNoTimestamp) {  // the one before did not come to its end
-    if (history_.back().reason.size() < kReasonMax) history_.back().reason += "; then " + reason;
-  } else {
-    if (history_.size() == kHistoryMax) history_.pop_front();
-    history_.push_back({.began = now.wall, .generation = generation_, .reason = std::move(reason)});
-  }
+  effects.notes.push_back(
+      {"group-rebalance", fmt::format("{}: rebalancing after generation {}: {}", id_, generation_, reason)});
+  noteRebalance(history_, reason, generation_, now.wall);
   Duration atMost = rebalanceTimeoutMax();
   if (initial_) {
     Duration delay = std::min(settings_.initialDelay, atMost);
@@ -292,7 +312,8 @@ void ClassicGroup::completeJoin(const Now& now, Effects& effects) {
     if (!member.join && !member.instance) absent.push_back(id);  // a static one keeps its place for its session
   }
   for (const std::string& id : absent) {
-    effects.notes.push_back({"group-member-removed", fmt::format("{}: {} did not join in time", id_, id)});
+    effects.notes.push_back(
+        {"group-member-removed", fmt::format("{}: member {} did not rejoin within the rebalance timeout", id_, id)});
     remove(id, Error::unknownMemberId, effects);
   }
   initial_ = false;
@@ -301,7 +322,7 @@ void ClassicGroup::completeJoin(const Now& now, Effects& effects) {
     auto present = std::find_if(members_.begin(), members_.end(),
                                 [](const auto& entry) { return static_cast<bool>(entry.second.join); });
     if (present == members_.end()) {  // static members alone, none of them here: until their sessions end
-      joinEnd_ = now.instant + rebalanceTimeoutMax();
+      joinEnd_ = now.instant + std::max(rebalanceTimeoutMax(), kAbsentMembersCheckMin);
       return;
     }
     leader_ = present->first;
@@ -310,11 +331,11 @@ void ClassicGroup::completeJoin(const Now& now, Effects& effects) {
   if (members_.empty()) {
     protocol_.reset();
     enter(State::empty, now);
-    record(effects);
+    record(effects);  // if the log refuses it, the next coordinator lets the recorded sessions expire again
     history_.back().ended = now.wall;
     history_.back().generation = generation_;
     history_.back().members = 0;
-    effects.notes.push_back({"group-empty", fmt::format("{}: generation {}", id_, generation_)});
+    effects.notes.push_back({"group-empty", fmt::format("{}: empty at generation {}", id_, generation_)});
     return;
   }
   protocol_ = select();
@@ -361,7 +382,9 @@ Duration ClassicGroup::rebalanceTimeoutMax() const {
 }
 
 void ClassicGroup::countProtocols(const Member& member, int by) {
+  std::set<std::string_view> counted;  // a request may list a protocol twice
   for (const auto& protocol : member.protocols) {
+    if (!counted.insert(protocol.name).second) continue;
     auto at = protocolCounts_.try_emplace(protocol.name, 0).first;
     at->second += by;
     if (at->second == 0) protocolCounts_.erase(at);
@@ -393,20 +416,20 @@ void ClassicGroup::expire(const Now& now, Effects& effects) {
   if (!unsynced_.empty() && syncEnd_ <= now.instant) {
     std::vector<std::string> late(unsynced_.begin(), unsynced_.end());
     for (const std::string& id : late) remove(id, Error::unknownMemberId, effects);
-    removed(fmt::format("{} did not ask for its assignment in time", fmt::join(late, ", ")), now, effects);
+    removed(fmt::format("{} did not send SyncGroup within the rebalance timeout", fmt::join(late, ", ")), now, effects);
   } else if (!gone.empty()) {
     for (const std::string& id : gone) {
-      effects.notes.push_back({"group-member-removed", fmt::format("{}: the session of {} ended", id_, id)});
+      effects.notes.push_back({"group-member-removed", fmt::format("{}: the session of {} timed out", id_, id)});
       remove(id, Error::unknownMemberId, effects);
     }
-    removed(fmt::format("the session of {} ended", fmt::join(gone, ", ")), now, effects);
+    removed(fmt::format("the session of {} timed out", fmt::join(gone, ", ")), now, effects);
   }
   if (state_ == State::preparingRebalance && joinEnd_ <= now.instant) joinTimeIsUp(now, effects);
 }
 
 // --- what is told
 
-void ClassicGroup::record(Effects& effects) {
+Error ClassicGroup::record(Effects& effects) {
   wire::GroupMetadataValue value;
   value.protocolType = protocolType_;
   value.generation = generation_;
@@ -423,8 +446,11 @@ void ClassicGroup::record(Effects& effects) {
                              .subscription = wire::Blob(subscriptionOf(member)),
                              .assignment = wire::Blob(member.assignment.view())});
   }
+  LogRecord made = groupRecord(id_, value);
+  if (Error error = effects.admit(made.sizeBytes(), Error::unknownServerError); error != Error::none) return error;
   recorded_ = true;
-  effects.records.push_back(groupRecord(id_, value));
+  effects.records.push_back(std::move(made));
+  return Error::none;
 }
 
 const Bytes ClassicGroup::subscriptionOf(const Member& member) const {

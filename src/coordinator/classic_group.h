@@ -69,6 +69,9 @@ struct Rebalance {
   std::string reason;  // the first one; later ones fall into the same rebalance
 };
 
+// Adds a rebalance to a group's history, or adds its reason to the rebalance that is still in progress.
+void noteRebalance(std::deque<Rebalance>& history, std::string_view reason, int32_t generation, WallMs now);
+
 struct ClassicMember {
   std::string id;
   std::optional<std::string> instance;
@@ -114,6 +117,7 @@ class ClassicGroup {
   const std::string& protocolType() const { return protocolType_; }  // empty: offsets only
   WallMs stateSince() const { return stateSince_; }
   size_t memberCount() const { return members_.size(); }
+  bool hasInstance(const std::string& instance) const { return instances_.contains(instance); }
   bool subscribes(std::string_view topic) const;  // as far as members say what they read
   const std::deque<Rebalance>& history() const { return history_; }
 
@@ -180,7 +184,8 @@ class ClassicGroup {
   std::optional<std::string> select() const;
   Duration rebalanceTimeoutMax() const;
   bool allJoined() const;
-  void record(Effects& effects);
+  // Writes the group's record. An error: the log would refuse it, and nothing was written.
+  Error record(Effects& effects);
 
   Error known(const std::string& member, const std::optional<std::string>& instance) const;
   void take(ClassicMember&& member);

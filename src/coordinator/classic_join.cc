@@ -3,6 +3,8 @@
 
 #include "base/check.h"
 #include "coordinator/classic_group.h"
+#include "coordinator/consumer_protocol.h"
+#include "wire/text.h"
 
 namespace mq::coordinator {
 namespace {
@@ -11,6 +13,7 @@ constexpr int16_t kMemberIdRequiredFrom = 4;  // KIP-394
 constexpr int16_t kSkipAssignmentFrom = 9;    // KIP-814
 // How long a member that has not been told its id yet may wait for the others: nobody can send heartbeats in its name.
 constexpr Duration kNewMemberWait = 300s;
+constexpr size_t kMemberIdSuffixBytes = 37;  // a dash and a UUID
 
 bool sameProtocols(const std::vector<wire::JoinGroupRequest::JoinGroupRequestProtocol>& a,
                    const std::vector<wire::JoinGroupRequest::JoinGroupRequestProtocol>& b) {
@@ -22,7 +25,10 @@ bool sameProtocols(const std::vector<wire::JoinGroupRequest::JoinGroupRequestPro
 
 void ClassicGroup::join(const Caller& caller, wire::JoinGroupRequest&& asked, const Now& now, JoinAnswer answer,
                         Effects& effects) {
-  if (!admits(asked.memberId)) return effects.answer(std::move(answer), Error::groupMaxSizeReached);
+  // A static member that restarts takes its own place, also in a full group.
+  auto holder = asked.groupInstanceId ? instances_.find(*asked.groupInstanceId) : instances_.end();
+  if (!admits(holder != instances_.end() ? holder->second : asked.memberId))
+    return effects.answer(std::move(answer), Error::groupMaxSizeReached);
   if (!supports(asked.protocolType, asked.protocols))
     return effects.answer(std::move(answer), Error::inconsistentGroupProtocol);
   Joining joining{caller, asked, now, effects};
@@ -62,7 +68,8 @@ bool ClassicGroup::supports(const std::string& type, const Protocols& protocols)
 
 std::string ClassicGroup::newMemberId(const Joining& joining) const {
   Uuid random = joining.now.random.uuid();
-  const auto& name = joining.asked.groupInstanceId ? *joining.asked.groupInstanceId : joining.caller.clientId;
+  const auto& whole = joining.asked.groupInstanceId ? *joining.asked.groupInstanceId : joining.caller.clientId;
+  const std::string_view name = wire::truncated(whole, wire::kStringBytesMax - kMemberIdSuffixBytes);
   const auto& b = random.bytes;
   return fmt::format("{}-{:02x}-{:02x}-{:02x}-{:02x}-{:02x}", name, fmt::join(b.begin(), b.begin() + 4, ""),
                      fmt::join(b.begin() + 4, b.begin() + 6, ""), fmt::join(b.begin() + 6, b.begin() + 8, ""),
@@ -134,8 +141,8 @@ void ClassicGroup::joinAgain(Joining joining, JoinAnswer answer) {
       }
       break;
   }
-  std::string reason = joinReason(
-      joining, isSame ? "asked for a new assignment as leader" : "changed what it reads or supports", member.id);
+  std::string reason =
+      joinReason(joining, isSame ? "rejoined as the leader" : "changed its subscription or protocols", member.id);
   update(member, joining);
   await(member, std::move(answer), joining.effects);
   prepare(std::move(reason), joining.now, joining.effects);
@@ -163,17 +170,19 @@ void ClassicGroup::replaceStatic(Joining joining, const std::string& oldId, Join
   update(member, joining);
   keepAlive(member, joining.now);
   effects.notes.push_back(
-      {"group-member-replaced", fmt::format("{}: instance {} is {} now, not {}", id_, *member.instance, id, oldId)});
+      {"group-member-replaced",
+       fmt::format("{}: static member {} restarted; member id {} replaces {}", id_, *member.instance, id, oldId)});
 
   switch (state_) {
     case State::preparingRebalance:
       await(member, std::move(answer), effects);
       return completeIfAllJoined(joining.now, effects);
     case State::stable: {
-      Bytes now = subscriptionOf(member);
-      if (select() == protocol && std::equal(now.begin(), now.end(), subscription.begin(), subscription.end())) {
+      // The bytes of a subscription differ after every restart: the owned partitions and the generation are gone.
+      const bool hasOtherTopics =
+          protocolType_ == kConsumerProtocol && changesTopics(subscription, subscriptionOf(member));
+      if (select() == protocol && !hasOtherTopics && record(effects) == Error::none) {
         // Nothing changes for the others, nor for its assignment.
-        record(effects);
         wire::JoinGroupResponse response = joined(member);
         if (id == leader_ && joining.caller.version < kSkipAssignmentFrom) {
           // It would compute an assignment that nobody waits for: it is told that the old process leads.
@@ -190,7 +199,7 @@ void ClassicGroup::replaceStatic(Joining joining, const std::string& oldId, Join
     case State::empty: break;
   }
   await(member, std::move(answer), effects);
-  prepare(joinReason(joining, "came back changed", id), joining.now, effects);
+  prepare(joinReason(joining, "restarted and needs a new assignment", id), joining.now, effects);
 }
 
 ClassicGroup::Member& ClassicGroup::add(Joining& joining, const std::string& id) {

@@ -61,6 +61,13 @@ Result<ConsumerGroup::Member*> ConsumerGroup::classicMember(const std::string& i
 
 Result<wire::JoinGroupResponse> ConsumerGroup::joinClassic(const Caller& caller, const wire::JoinGroupRequest& asked,
                                                            const Now& now, const Write& write, Effects& effects) {
+  if (!effects.canWrite) {
+    if (auto member = classicMember(asked.memberId, asked.groupInstanceId)) {  // it is not late for the rebalance
+      (*member)->sessionEnd = now.instant + session(**member, now.image);
+      (*member)->classicEnd.reset();
+    }
+    return Error::coordinatorNotAvailable;
+  }
   if (!supportsClassic(asked)) return Error::inconsistentGroupProtocol;
   auto subscription = readSubscription(asked.protocols.front().metadata.view());
   if (!subscription) return Error::inconsistentGroupProtocol;
@@ -99,13 +106,17 @@ Result<wire::JoinGroupResponse> ConsumerGroup::joinClassic(const Caller& caller,
   wants.classicMemberMetadata = metadataOf(asked.sessionTimeoutMs, asked.protocols);
   bool changed = isNew || wants.subscribedTopicNames != found->second.wants.subscribedTopicNames ||
                  wants.subscribedTopicRegex != found->second.wants.subscribedTopicRegex;
-  if (isNew || !(wants == found->second.wants)) write(memberRecord(id_, id, wants));
+  if (isNew || !(wants == found->second.wants)) {
+    LogRecord record = memberRecord(id_, id, wants);
+    if (record.sizeBytes() > effects.batchBytesMax) return Error::unknownServerError;
+    write(std::move(record));
+  }
   const auto& reason = asked.reason;
   refresh(changed ? fmt::format("member {}{} {}{}", id, instance ? " (" + *instance + ")" : "",
-                                isNew ? "joined in the classic protocol" : "changed what it reads",
+                                isNew ? "joined with the classic protocol" : "changed its subscription",
                                 reason && !reason->empty() ? " (" + *reason + ")" : "")
                   : "",
-          now, write, effects);
+          Assigning::atOnce, now, write, effects);
   reconcile(id, assignmentOf(subscription->ownedPartitions, now.image), now, write);
   settleHistory(now, effects);
 
@@ -139,7 +150,7 @@ Error ConsumerGroup::heartbeatClassic(const std::string& id, const std::optional
   if (!member) return member.errorCode();
   if (generation != (*member)->epoch) return Error::illegalGeneration;
   (*member)->sessionEnd = now.instant + session(**member, now.image);
-  refresh("", now, write, effects);
+  refresh("", Assigning::atOnce, now, write, effects);
   settleHistory(now, effects);
   if (!mustRejoin(id, **member)) return Error::none;
   if (!(*member)->classicEnd)
@@ -186,13 +197,14 @@ void ConsumerGroup::adopt(ClassicGroup::Migrated from, const Now& now, const Wri
     wants.classicMemberMetadata = metadataOf(static_cast<int32_t>(member.sessionTimeout / 1ms), member.protocols);
     write(memberRecord(id_, member.id, wants));
   }
-  write(consumerGroupRecord(id_, {.epoch = from.generation, .metadataHash = hashOf(now.image)}));
+  write(consumerGroupRecord(id_, {.epoch = from.generation, .metadataHash = subscriptions_.hash(now.image)}));
   for (const ClassicMember& member : from.members) {
     Assignment has = readAssignment(member.assignment.view(), now.image).value_or(Assignment());
     write(targetRecord(id_, member.id, has));
-    write(currentRecord(
-        id_, member.id,
-        {.epoch = from.generation, .previousEpoch = from.generation, .state = 0, .assigned = has, .pending = {}}));
+    writeCurrent(
+        member.id,
+        {.epoch = from.generation, .previousEpoch = from.generation, .state = 0, .assigned = has, .pending = {}},
+        write);
   }
   write(targetEpochRecord(id_, {.assignmentEpoch = from.generation, .assignmentTimestamp = now.wall.value()}));
   for (auto& [id, member] : members_) member.sessionEnd = now.instant + session(member, now.image);
@@ -200,7 +212,8 @@ void ConsumerGroup::adopt(ClassicGroup::Migrated from, const Now& now, const Wri
 
 bool ConsumerGroup::isForClassic() const {
   return settings_.downgrades && !members_.empty() && members_.size() <= static_cast<size_t>(settings_.sizeMax) &&
-         std::all_of(members_.begin(), members_.end(), [](const auto& entry) { return isClassic(entry.second); });
+         std::all_of(members_.begin(), members_.end(),
+                     [](const auto& entry) { return isClassic(entry.second) && !entry.second.isInvalid; });
 }
 
 ClassicGroup::Migrated ConsumerGroup::release(const Now& now, std::vector<LogRecord>& records) {

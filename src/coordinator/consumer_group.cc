@@ -3,8 +3,6 @@
 
 #include <algorithm>
 
-#include "base/check.h"
-#include "base/crc32c.h"
 #include "coordinator/records.h"
 
 namespace mq::coordinator {
@@ -14,9 +12,12 @@ using Response = wire::ConsumerGroupHeartbeatResponse;
 
 // Member epochs that are requests; -1 is to leave for good.
 constexpr int32_t kJoin = 0, kLeaveStatic = -2;
-constexpr size_t kReasonMax = 512;
 constexpr int16_t kClientNamesMemberFrom = 1;
 constexpr Duration kHeartbeatWhileMoving = 1s;  // at most
+// An assignment costs time in proportion to the members and partitions. Above this many members it is computed at most
+// once per interval, so that a burst of joins does not cost that for each join (as KIP-1263).
+constexpr size_t kBatchAssignmentsAbove = 32;
+constexpr Duration kAssignmentInterval = 500ms;
 
 Assignment assignmentOf(const std::vector<wire::ConsumerGroupHeartbeatRequest::TopicPartitions>& topics) {
   Assignment assignment;
@@ -68,10 +69,8 @@ Result<void> ConsumerGroup::check(const wire::ConsumerGroupHeartbeatRequest& ask
     if (asked.rebalanceTimeoutMs == -1) return invalid("RebalanceTimeoutMs must be provided in first request.");
     if (!asked.topicPartitions || !asked.topicPartitions->empty())
       return invalid("TopicPartitions must be empty when (re-)joining.");
-    bool hasNames = asked.subscribedTopicNames && !asked.subscribedTopicNames->empty();
-    bool hasRegex = asked.subscribedTopicRegex && !asked.subscribedTopicRegex->empty();
-    if (!hasNames && !hasRegex)
-      return invalid("Either SubscribedTopicNames or SubscribedTopicRegex must be non-empty when (re-)joining.");
+    if (!asked.subscribedTopicNames && !asked.subscribedTopicRegex)
+      return invalid("Either SubscribedTopicNames or SubscribedTopicRegex must be non-null when (re-)joining.");
   }
   if (asked.serverAssignor && findAssignor(*asked.serverAssignor) == nullptr) {
     return failure(Error::unsupportedAssignor,
@@ -82,20 +81,24 @@ Result<void> ConsumerGroup::check(const wire::ConsumerGroupHeartbeatRequest& ask
 
 Result<Response> ConsumerGroup::heartbeat(const Caller& caller, const wire::ConsumerGroupHeartbeatRequest& asked,
                                           const Now& now, const Write& write, Effects& effects) {
+  if (!effects.canWrite) return keepAlive(asked, now);
   if (asked.memberEpoch < 0) return leave(asked, now, write, effects);
+  Result<std::shared_ptr<TopicMatcher::Expression>> expression;  // stays compiled until the member's record uses it
+  if (!asked.subscribedTopicRegex.value_or("").empty()) expression = matcher_.use(*asked.subscribedTopicRegex);
+  if (!expression) return expression.failure();
   if (auto known = identify(asked, write, effects); !known) return known.failure();
   const std::string& id = asked.memberId;
   bool isNew = !members_.contains(id);
-  auto changed = updateMember(caller, asked, write);
+  auto changed = updateMember(caller, asked, write, effects);
   if (!changed) return changed.failure();
   Member& member = members_.at(id);
   member.sessionEnd = now.instant + session(member, now.image);
   member.classicEnd.reset();
   const auto& instance = asked.instanceId;
   refresh(*changed ? fmt::format("member {}{} {}", id, instance ? " (" + *instance + ")" : "",
-                                 isNew ? "joined" : "changed what it reads")
+                                 isNew ? "joined" : "changed its subscription")
                    : "",
-          now, write, effects);
+          Assigning::batched, now, write, effects);
 
   std::optional<Assignment> owned;
   if (asked.topicPartitions) owned = assignmentOf(*asked.topicPartitions);
@@ -119,14 +122,38 @@ Result<Response> ConsumerGroup::heartbeat(const Caller& caller, const wire::Cons
   return response;
 }
 
-void ConsumerGroup::refresh(std::string reason, const Now& now, const Write& write, Effects& effects) {
+Result<Response> ConsumerGroup::keepAlive(const wire::ConsumerGroupHeartbeatRequest& asked, const Now& now) {
+  auto found = members_.find(asked.memberId);
+  if (found == members_.end() || asked.memberEpoch <= kJoin) return Error::coordinatorNotAvailable;
+  Member& member = found->second;
+  member.sessionEnd = now.instant + session(member, now.image);
+  const bool reportsChange = asked.subscribedTopicNames || asked.subscribedTopicRegex || asked.topicPartitions ||
+                             asked.serverAssignor || asked.rackId || asked.rebalanceTimeoutMs != -1;
+  // The member may have revoked its partitions in time; only its report cannot be stored.
+  if (member.revocationEnd && asked.topicPartitions &&
+      !overlaps(assignmentOf(*asked.topicPartitions), member.pendingRevocation)) {
+    member.revocationEnd = std::max(*member.revocationEnd, member.sessionEnd);
+  }
+  if (reportsChange || asked.memberEpoch != member.epoch) return Error::coordinatorNotAvailable;
+  Response response;
+  response.memberId = asked.memberId;
+  response.memberEpoch = member.epoch;
+  response.heartbeatIntervalMs = static_cast<int32_t>(heartbeatInterval(now) / 1ms);
+  return response;
+}
+
+void ConsumerGroup::refresh(std::string reason, Assigning assigning, const Now& now, const Write& write,
+                            Effects& effects) {
+  if (!effects.canWrite) return;
   if (!reason.empty() || hashedAt_ != now.image.offset()) {
     hashedAt_ = now.image.offset();
-    int64_t hash = hashOf(now.image);
-    if (reason.empty() && hash != hash_) reason = "topics changed";
+    int64_t hash = subscriptions_.hash(now.image);
+    if (reason.empty() && hash != hash_) reason = "the subscribed topics changed";
     if (!reason.empty()) bump(std::move(reason), hash, now, write, effects);
   }
-  if (epoch_ > targetEpoch_) assign(now, write);
+  const bool waits = assigning == Assigning::batched && members_.size() > kBatchAssignmentsAbove && assignedAt_ &&
+                     now.instant - *assignedAt_ < kAssignmentInterval;
+  if (epoch_ > targetEpoch_ && !waits) assign(now, write);
 }
 
 // Nothing moves but with a heartbeat: who has to give something back hears of it in one, and who gets it in another. So
@@ -158,7 +185,9 @@ Result<void> ConsumerGroup::identify(const wire::ConsumerGroupHeartbeatRequest& 
   if (asked.instanceId) {
     auto holder = instances_.find(*asked.instanceId);
     if (joins && holder != instances_.end() && holder->second != asked.memberId) {
-      if (members_.at(holder->second).epoch != kLeaveStatic) {
+      // A static member of the classic protocol never says that it leaves, so its new process may replace it at once.
+      const Member& old = members_.at(holder->second);
+      if (old.epoch != kLeaveStatic && !isClassic(old)) {
         return failure(Error::unreleasedInstanceId, "Static member {} is owned by member {}, which has not left.",
                        *asked.instanceId, holder->second);
       }
@@ -174,7 +203,8 @@ Result<void> ConsumerGroup::identify(const wire::ConsumerGroupHeartbeatRequest& 
   if (found == members_.end()) {
     if (!joins) return failure(Error::unknownMemberId, "Member {} is not a member of group {}.", asked.memberId, id_);
     if (members_.size() >= static_cast<size_t>(settings_.consumerSizeMax)) {
-      return failure(Error::groupMaxSizeReached, "The group has its maximum of {} members.", settings_.consumerSizeMax);
+      return failure(Error::groupMaxSizeReached, "The group has reached its maximum size of {} members.",
+                     settings_.consumerSizeMax);
     }
     return {};
   }
@@ -185,28 +215,49 @@ Result<void> ConsumerGroup::identify(const wire::ConsumerGroupHeartbeatRequest& 
                    (!asked.topicPartitions || contains(member.assigned, assignmentOf(*asked.topicPartitions)));
   if (missedOne && asked.memberEpoch < member.epoch) return {};
   return failure(Error::fencedMemberEpoch,
-                 "The member is at epoch {}, the request says {}: it must give up its partitions and join again.",
+                 "The member epoch is {}, but the request has {}. The member must abandon its partitions and rejoin.",
                  member.epoch, asked.memberEpoch);
 }
 
 // A static member that comes back under another id takes the place, the target and the partitions of the old one.
 void ConsumerGroup::replace(const std::string& oldId, const std::string& newId, const Write& write, Effects& effects) {
   effects.notes.push_back(
-      {"group-member-replaced", fmt::format("{}: instance {} is {} now, not {}", id_,
+      {"group-member-replaced", fmt::format("{}: static member {} restarted; member id {} replaces {}", id_,
                                             members_.at(oldId).wants.instanceId.value_or(""), newId, oldId)});
   auto wants = members_.at(oldId).wants;
   Assignment assigned = members_.at(oldId).assigned, target = target_[oldId];
   remove(oldId, write);
   write(memberRecord(id_, newId, wants));
   write(targetRecord(id_, newId, target));
-  write(currentRecord(id_, newId,
-                      {.epoch = kJoin, .previousEpoch = kJoin, .state = 0, .assigned = assigned, .pending = {}}));
+  writeCurrent(newId, {.epoch = kJoin, .previousEpoch = kJoin, .state = 0, .assigned = assigned, .pending = {}}, write);
+}
+
+// A partition keeps its assignment epoch for as long as the member owns it. A static member that leaves holds its
+// partitions for a successor, whose epochs start again.
+void ConsumerGroup::writeCurrent(const std::string& id, const CurrentAssignment& next, const Write& write) {
+  const AssignmentEpochs& before = members_.at(id).assignedAt;
+  AssignmentEpochs epochs;
+  for (const Assignment* part : {&next.assigned, &next.pending}) {
+    for (const auto& [topic, partitions] : *part) {
+      for (int32_t partition : partitions) {
+        auto kept = before.find({topic, partition});
+        epochs[{topic, partition}] = next.epoch <= kJoin ? kJoin : kept != before.end() ? kept->second : next.epoch;
+      }
+    }
+  }
+  write(currentRecord(id_, id, next, epochs));
 }
 
 Result<bool> ConsumerGroup::updateMember(const Caller& caller, const wire::ConsumerGroupHeartbeatRequest& asked,
-                                         const Write& write) {
+                                         const Write& write, const Effects& effects) {
   auto found = members_.find(asked.memberId);
   const bool isNew = found == members_.end();
+  const bool isPlain = !asked.subscribedTopicNames && !asked.subscribedTopicRegex && !asked.serverAssignor &&
+                       !asked.rackId && asked.rebalanceTimeoutMs == -1;
+  if (!isNew && isPlain && !isClassic(found->second) && found->second.wants.clientId == caller.clientId &&
+      found->second.wants.clientHost == caller.host) {
+    return false;  // the usual heartbeat, which must not pay for a copy of the subscription
+  }
   wire::ConsumerGroupMemberMetadataValue wants = isNew ? noWishes() : found->second.wants;
   wants.classicMemberMetadata.reset();
   if (asked.instanceId) wants.instanceId = asked.instanceId;
@@ -217,45 +268,38 @@ Result<bool> ConsumerGroup::updateMember(const Caller& caller, const wire::Consu
     std::set<std::string> sorted(asked.subscribedTopicNames->begin(), asked.subscribedTopicNames->end());
     wants.subscribedTopicNames.assign(sorted.begin(), sorted.end());
   }
-  if (asked.subscribedTopicRegex) {
-    const std::string& expression = *asked.subscribedTopicRegex;
-    if (!expression.empty() && !patterns_.contains(expression)) {
-      auto pattern = TopicPattern::compile(expression);
-      if (!pattern) return pattern.failure();
-      patterns_.emplace(expression, std::move(*pattern));
-    }
-    wants.subscribedTopicRegex = expression;
-  }
+  if (asked.subscribedTopicRegex) wants.subscribedTopicRegex = asked.subscribedTopicRegex;
   wants.clientId = caller.clientId;
   wants.clientHost = caller.host;
   bool changed = isNew || wants.subscribedTopicNames != found->second.wants.subscribedTopicNames ||
                  wants.subscribedTopicRegex != found->second.wants.subscribedTopicRegex;
-  if (isNew || !(wants == found->second.wants)) write(memberRecord(id_, asked.memberId, wants));
+  if (!isNew && wants == found->second.wants) return false;
+  LogRecord record = memberRecord(id_, asked.memberId, wants);
+  if (record.sizeBytes() > effects.batchBytesMax) {
+    return failure(Error::invalidRequest, "The subscription needs {} bytes; the limit is {}.", record.sizeBytes(),
+                   effects.batchBytesMax);
+  }
+  write(std::move(record));
   return changed;
 }
 
 // Members have gone.
 void ConsumerGroup::lost(std::string reason, const Now& now, const Write& write, Effects& effects) {
-  if (isForClassic()) return begin(std::move(reason), now, effects);  // its members may go on with their generation
-  bump(std::move(reason), hashOf(now.image), now, write, effects);
+  if (isForClassic()) return begin(reason, now, effects);  // its members may go on with their generation
+  bump(std::move(reason), subscriptions_.hash(now.image), now, write, effects);
   if (members_.empty()) emptySince_ = now.wall;
   settleHistory(now, effects);
 }
 
 void ConsumerGroup::bump(std::string reason, int64_t hash, const Now& now, const Write& write, Effects& effects) {
-  begin(std::move(reason), now, effects);
+  begin(reason, now, effects);
   bumped_ = now.instant;
   write(consumerGroupRecord(id_, {.epoch = epoch_ + 1, .metadataHash = hash}));
 }
 
-void ConsumerGroup::begin(std::string reason, const Now& now, Effects& effects) {
-  effects.notes.push_back({"group-rebalance", fmt::format("{}: epoch {} ends: {}", id_, epoch_, reason)});
-  if (!history_.empty() && history_.back().ended == kNoTimestamp) {
-    if (history_.back().reason.size() < kReasonMax) history_.back().reason += "; then " + reason;
-  } else {
-    if (history_.size() == kHistoryMax) history_.pop_front();
-    history_.push_back({.began = now.wall, .generation = epoch_, .reason = std::move(reason)});
-  }
+void ConsumerGroup::begin(const std::string& reason, const Now& now, Effects& effects) {
+  effects.notes.push_back({"group-rebalance", fmt::format("{}: rebalancing after epoch {}: {}", id_, epoch_, reason)});
+  noteRebalance(history_, reason, epoch_, now.wall);
 }
 
 void ConsumerGroup::settleHistory(const Now& now, Effects& effects) {
@@ -266,7 +310,8 @@ void ConsumerGroup::settleHistory(const Now& now, Effects& effects) {
   history_.back().generation = epoch_;
   history_.back().members = members_.size();
   effects.notes.push_back({at == State::empty ? "group-empty" : "group-stable",
-                           fmt::format("{}: epoch {}, {} members", id_, epoch_, members_.size())});
+                           fmt::format("{}: {} at epoch {} (members: {})", id_, at == State::empty ? "empty" : "stable",
+                                       epoch_, members_.size())});
 }
 
 // The one that most members ask for; of equals the first by name.
@@ -287,16 +332,13 @@ std::string ConsumerGroup::preferredAssignor() const {
 }
 
 void ConsumerGroup::assign(const Now& now, const Write& write) {
+  assignedAt_ = now.instant;
   AssignorInput input;
+  for (const auto& topic : subscriptions_.topics(now.image)) input.partitions[topic->id] = topic->partitionCount();
   for (const auto& [id, member] : members_) {
     AssignorInput::Member& in = input.members[id];
     in.instance = member.wants.instanceId;
-    for (const std::string& name : namesOf(member, now.image)) {
-      if (auto topic = now.image.topic(name)) {
-        in.topics.insert(topic->id);
-        input.partitions[topic->id] = topic->partitionCount();
-      }
-    }
+    if (member.subscription) in.topics = Subscriptions::topicsOf(*member.subscription, now.image);
     if (auto before = target_.find(id); before != target_.end()) in.before = before->second;
   }
   for (auto& [id, assignment] : findAssignor(preferredAssignor())(input)) {
@@ -343,7 +385,7 @@ void ConsumerGroup::reconcile(const std::string& id, const std::optional<Assignm
   }
   bool isSame = next.epoch == member.epoch && next.state == static_cast<int8_t>(member.state) &&
                 next.assigned == member.assigned && next.pending == member.pendingRevocation;
-  if (!isSame) write(currentRecord(id_, id, next));
+  if (!isSame) writeCurrent(id, next, write);
   if (member.state == MemberState::unrevoked) {
     // Each revocation has its own time, also right after another.
     member.revocationEnd = now.instant + std::chrono::milliseconds(member.wants.rebalanceTimeoutMs);
@@ -371,13 +413,12 @@ Result<Response> ConsumerGroup::leave(const wire::ConsumerGroupHeartbeatRequest&
   response.memberEpoch = asked.memberEpoch;
   response.assignment.reset();
   if (asked.memberEpoch == kLeaveStatic) {  // it means to come back within its session
-    const Member& member = found->second;
-    write(currentRecord(id_, id,
-                        {.epoch = kLeaveStatic,
-                         .previousEpoch = member.epoch,
-                         .state = 0,
-                         .assigned = member.assigned,
-                         .pending = {}}));
+    Member& member = found->second;
+    member.revocationEnd.reset();
+    writeCurrent(
+        id,
+        {.epoch = kLeaveStatic, .previousEpoch = member.epoch, .state = 0, .assigned = member.assigned, .pending = {}},
+        write);
     return response;
   }
   remove(id, write);
@@ -413,12 +454,14 @@ void ConsumerGroup::remove(const std::string& id, const Write& write) {
 void ConsumerGroup::expire(const Now& now, const Write& write, Effects& effects) {
   std::vector<std::pair<std::string, std::string>> gone;
   for (const auto& [id, member] : members_) {
-    if (member.sessionEnd <= now.instant) {
-      gone.emplace_back(id, fmt::format("the session of {} ended", id));
+    if (member.isInvalid) {
+      gone.emplace_back(id, fmt::format("{} has an id or name longer than {} bytes", id, INT16_MAX));
+    } else if (member.sessionEnd <= now.instant) {
+      gone.emplace_back(id, fmt::format("the session of {} timed out", id));
     } else if (member.revocationEnd && *member.revocationEnd <= now.instant) {
-      gone.emplace_back(id, fmt::format("{} did not give back its partitions in time", id));
+      gone.emplace_back(id, fmt::format("{} did not revoke its partitions within the rebalance timeout", id));
     } else if (member.classicEnd && *member.classicEnd <= now.instant) {
-      gone.emplace_back(id, fmt::format("{} did not join again, or ask for its assignment, in time", id));
+      gone.emplace_back(id, fmt::format("{} did not send JoinGroup or SyncGroup within the rebalance timeout", id));
     }
   }
   for (const auto& [id, reason] : gone) {
@@ -426,40 +469,6 @@ void ConsumerGroup::expire(const Now& now, const Write& write, Effects& effects)
     remove(id, write);
     lost(reason, now, write, effects);
   }
-}
-
-std::set<std::string> ConsumerGroup::namesOf(const Member& member, const metadata::Image& image) const {
-  std::set<std::string> names(member.wants.subscribedTopicNames.begin(), member.wants.subscribedTopicNames.end());
-  const std::string expression = member.wants.subscribedTopicRegex.value_or("");
-  if (expression.empty()) return names;
-  auto pattern = patterns_.find(expression);
-  if (pattern == patterns_.end()) {  // of a member that the log brought back
-    auto compiled = TopicPattern::compile(expression);
-    if (!compiled) return names;
-    pattern = patterns_.emplace(expression, std::move(*compiled)).first;
-  }
-  for (const auto& [name, topic] : image.topics()) {
-    if (pattern->second.matches(name)) names.insert(name);
-  }
-  return names;
-}
-
-// Of the topics that are read and their sizes: another one means that the target may be another.
-int64_t ConsumerGroup::hashOf(const metadata::Image& image) const {
-  std::set<std::string> names;
-  for (const auto& [id, member] : members_) names.merge(namesOf(member, image));
-  Buffer bytes;
-  ByteWriter writer(bytes);
-  for (const std::string& name : names) {
-    auto topic = image.topic(name);
-    if (topic == nullptr) continue;
-    writer.uuid(topic->id);
-    writer.int32(topic->partitionCount());
-  }
-  uint64_t low = crc32c(bytes);
-  writer.int8(1);
-  uint64_t high = crc32c(bytes);
-  return static_cast<int64_t>(high << 32 | low);
 }
 
 }  // namespace mq::coordinator

@@ -23,7 +23,7 @@
 #include "coordinator/assignors.h"
 #include "coordinator/classic_group.h"
 #include "coordinator/state_machine.h"
-#include "coordinator/topic_pattern.h"
+#include "coordinator/subscriptions.h"
 #include "wire/consumer_group_current_member_assignment_value.h"
 #include "wire/consumer_group_describe_response.h"
 #include "wire/consumer_group_heartbeat_request.h"
@@ -35,13 +35,16 @@
 
 namespace mq::coordinator {
 
+struct CurrentAssignment;  // records.h
+
 class ConsumerGroup {
  public:
   // Takes a record into the step's batch and applies it.
   using Write = std::function<void(LogRecord record)>;
   enum class State : uint8_t { empty, assigning, reconciling, stable };
 
-  ConsumerGroup(std::string id, const GroupSettings& settings) : id_(std::move(id)), settings_(settings) {}
+  ConsumerGroup(std::string id, const GroupSettings& settings, TopicMatcher& matcher)
+      : id_(std::move(id)), settings_(settings), matcher_(matcher), subscriptions_(matcher) {}
   void restart(const Now& now);
 
   State state() const;
@@ -50,7 +53,9 @@ class ConsumerGroup {
   size_t memberCount() const { return members_.size(); }
   int32_t epoch() const { return epoch_; }
   WallMs emptySince() const { return emptySince_; }  // none: has members, or has been empty since before the start
-  bool subscribes(std::string_view topic, const metadata::Image& image) const;
+  bool subscribes(const std::string& topic, const metadata::Image& image) const {
+    return subscriptions_.includes(topic, image);
+  }
   const std::deque<Rebalance>& history() const { return history_; }
 
   // What a request alone shows to be wrong; its message is for the client.
@@ -75,7 +80,8 @@ class ConsumerGroup {
   Error removeMember(const wire::LeaveGroupRequest::MemberIdentity& asked, const Now& now, const Write& write,
                      Effects& effects);
   // Whether a commit, or a read of offsets, may be taken from that member at that epoch; -1 and no member: a tool.
-  Error admitCommit(const std::string& member, int32_t epoch) const;
+  // A commit with an older epoch is valid for partitions that the member has owned since that epoch (KIP-1251).
+  Error admitCommit(const std::string& member, int32_t epoch, const std::vector<TopicIdPartition>& partitions) const;
   Error admitFetch(const std::optional<std::string>& member, int32_t epoch) const;
   wire::ConsumerGroupDescribeResponse::DescribedGroup describe(const metadata::Image& image) const;
   // The records that make the group be no more; it is empty.
@@ -100,6 +106,9 @@ class ConsumerGroup {
     MemberState state = MemberState::stable;
     Assignment assigned;
     Assignment pendingRevocation;
+    AssignmentEpochs assignedAt;                        // of both
+    std::optional<Subscriptions::Handle> subscription;  // none: the member's metadata record is not loaded yet
+    bool isInvalid = false;  // loaded with a string that the protocol cannot carry; removed at once
     Instant sessionEnd;
     std::optional<Instant> revocationEnd;
     std::optional<Instant> classicEnd;  // classic: has been told to join, or to sync, by then
@@ -108,6 +117,9 @@ class ConsumerGroup {
 
   Result<wire::ConsumerGroupHeartbeatResponse> leave(const wire::ConsumerGroupHeartbeatRequest& asked, const Now& now,
                                                      const Write& write, Effects& effects);
+  // While the log refuses writes: extends the session, and succeeds if the request changes nothing.
+  Result<wire::ConsumerGroupHeartbeatResponse> keepAlive(const wire::ConsumerGroupHeartbeatRequest& asked,
+                                                         const Now& now);
   // Who heartbeats; its member exists afterwards, unless it is new.
   Result<void> identify(const wire::ConsumerGroupHeartbeatRequest& asked, const Write& write, Effects& effects);
   void replace(const std::string& oldId, const std::string& newId, const Write& write, Effects& effects);
@@ -119,10 +131,15 @@ class ConsumerGroup {
   Duration session(const Member& member, const metadata::Image& image);
   Duration heartbeatInterval(const Now& now);
   // A new epoch and target if there is a reason, or if the topics have changed.
-  void refresh(std::string reason, const Now& now, const Write& write, Effects& effects);
-  Result<bool> updateMember(const Caller& caller, const wire::ConsumerGroupHeartbeatRequest& asked, const Write& write);
+  // `batched`: a large group computes its target at intervals, not for each change.
+  enum class Assigning : uint8_t { atOnce, batched };
+  void refresh(std::string reason, Assigning assigning, const Now& now, const Write& write, Effects& effects);
+  // True if the subscription has changed.
+  Result<bool> updateMember(const Caller& caller, const wire::ConsumerGroupHeartbeatRequest& asked, const Write& write,
+                            const Effects& effects);
+  void writeCurrent(const std::string& id, const CurrentAssignment& next, const Write& write);
   void lost(std::string reason, const Now& now, const Write& write, Effects& effects);
-  void begin(std::string reason, const Now& now, Effects& effects);  // of a rebalance, for the history
+  void begin(const std::string& reason, const Now& now, Effects& effects);  // of a rebalance, for the history
   void bump(std::string reason, int64_t hash, const Now& now, const Write& write, Effects& effects);
   void assign(const Now& now, const Write& write);
   void reconcile(const std::string& id, const std::optional<Assignment>& owned, const Now& now, const Write& write);
@@ -131,25 +148,25 @@ class ConsumerGroup {
 
   // The group's own settings, which AlterConfigs changes.
   const config::ConsumerGroupSettings& times(const metadata::Image& image);
-  std::set<std::string> namesOf(const Member& member, const metadata::Image& image) const;
-  int64_t hashOf(const metadata::Image& image) const;
   std::string preferredAssignor() const;
   bool isFree(const TopicId& topic, int32_t partition, const std::string& forWhom) const;
   void own(const std::string& id, const Assignment& assignment, bool owns);
 
   const std::string id_;
   const GroupSettings& settings_;
+  TopicMatcher& matcher_;
+  Subscriptions subscriptions_;
   int32_t epoch_ = 0;
   int64_t hash_ = 0;
   int32_t targetEpoch_ = 0;
-  std::optional<Instant> bumped_;  // last, in this life
+  std::optional<Instant> bumped_;      // last, in this life
+  std::optional<Instant> assignedAt_;  // when the target was last computed, in this life
   Members members_;
   std::map<std::string, std::string> instances_;  // instance id → member id
   std::map<std::string, Assignment> target_;
   std::map<std::pair<TopicId, int32_t>, std::string> owners_;
 
-  mutable std::map<std::string, TopicPattern> patterns_;  // compiled, of the members' expressions
-  int64_t hashedAt_ = -1;                                 // the image that hash_ was last held against
+  int64_t hashedAt_ = -1;  // the image that hash_ was last held against
   config::ConsumerGroupSettings times_;
   int64_t timesAt_ = -1;  // the image that they are of
   WallMs emptySince_ = kNoTimestamp;

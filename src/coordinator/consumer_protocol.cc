@@ -2,8 +2,7 @@
 
 #include <algorithm>
 
-#include "base/check.h"
-#include "wire/codec.h"
+#include "coordinator/record_encoding.h"
 #include "wire/consumer_protocol_assignment.h"
 
 namespace mq::coordinator {
@@ -36,6 +35,12 @@ std::optional<wire::ConsumerProtocolSubscription> readSubscription(Bytes metadat
   return read<wire::ConsumerProtocolSubscription>(metadata);
 }
 
+bool changesTopics(Bytes before, Bytes after) {
+  auto was = readSubscription(before), is = readSubscription(after);
+  if (!was || !is) return false;
+  return std::set(was->topics.begin(), was->topics.end()) != std::set(is->topics.begin(), is->topics.end());
+}
+
 int16_t protocolVersionOf(Bytes metadata) {
   ByteReader reader(metadata);
   return std::clamp<int16_t>(reader.int16(), 0, wire::ConsumerProtocolAssignment::kVersionMax);
@@ -59,11 +64,7 @@ Buffer writeAssignment(const Assignment& assignment, int16_t version, const meta
     if (auto topic = image.topic(id); topic != nullptr)
       message.assignedPartitions.push_back({topic->name, {partitions.begin(), partitions.end()}});
   }
-  Buffer bytes;
-  ByteWriter(bytes).int16(version);
-  auto written = wire::encode(message, version, bytes);
-  MQ_CHECK(written.has_value(), version);
-  return bytes;
+  return encodeWithPrefix(message, version, version);
 }
 
 }  // namespace mq::coordinator

@@ -16,6 +16,8 @@ inline constexpr std::string_view kConsumerProtocol = "consumer";  // the protoc
 
 std::optional<wire::ConsumerProtocolSubscription> readSubscription(Bytes metadata);  // none: it is none
 int16_t protocolVersionOf(Bytes metadata);                                           // of what readSubscription read
+// Whether both are subscriptions, and to different topics.
+bool changesTopics(Bytes before, Bytes after);
 
 // Partitions of topics that the image does not know are left out.
 std::optional<Assignment> readAssignment(Bytes assignment, const metadata::Image& image);

@@ -3,6 +3,7 @@
 
 #include "coordinator/consumer_group.h"
 #include "coordinator/records.h"
+#include "wire/text.h"
 
 namespace mq::coordinator {
 namespace {
@@ -14,6 +15,28 @@ Assignment read(const Topics& topics) {
     if (!topic.partitions.empty()) assignment[topic.topicId].insert(topic.partitions.begin(), topic.partitions.end());
   }
   return assignment;
+}
+
+// A record without assignment epochs counts as assigned at the member's epoch.
+template <class Topics>
+void readEpochs(const Topics& topics, int32_t memberEpoch, AssignmentEpochs& into) {
+  for (const auto& topic : topics) {
+    const auto& epochs = topic.assignmentEpochs;
+    const bool hasEpochs = epochs && epochs->size() == topic.partitions.size();
+    for (size_t i = 0; i < topic.partitions.size(); ++i)
+      into[{topic.topicId, topic.partitions[i]}] = std::max(hasEpochs ? (*epochs)[i] : memberEpoch, 0);
+  }
+}
+
+// No request can carry a longer string, but a stored member record can. Neither clients nor the record of a classic
+// group can take such a member.
+bool hasOverlongString(const wire::ConsumerGroupMemberMetadataValue& member) {
+  auto isOverlong = [](const std::string& text) { return text.size() > wire::kStringBytesMax; };
+  if (isOverlong(member.instanceId.value_or("")) || isOverlong(member.rackId.value_or(""))) return true;
+  if (isOverlong(member.clientId) || std::ranges::any_of(member.subscribedTopicNames, isOverlong)) return true;
+  return member.classicMemberMetadata &&
+         std::ranges::any_of(member.classicMemberMetadata->supportedProtocols,
+                             [&](const auto& protocol) { return isOverlong(protocol.name); });
 }
 
 constexpr int8_t kClassicMember = 0, kConsumerMember = 1;  // of ConsumerGroupDescribe
@@ -49,6 +72,7 @@ const config::ConsumerGroupSettings& ConsumerGroup::times(const metadata::Image&
 
 void ConsumerGroup::restart(const Now& now) {
   for (auto& [id, member] : members_) {
+    member.isInvalid = hasOverlongString(member.wants);
     member.sessionEnd = now.instant + session(member, now.image);
     if (member.state == MemberState::unrevoked)
       member.revocationEnd = now.instant + std::chrono::milliseconds(member.wants.rebalanceTimeoutMs);
@@ -60,7 +84,7 @@ std::optional<Instant> ConsumerGroup::deadline() const {
   std::optional<Instant> first;
   auto consider = [&](Instant at) { first = first ? std::min(*first, at) : at; };
   for (const auto& [id, member] : members_) {
-    consider(member.sessionEnd);
+    consider(member.isInvalid ? Instant() : member.sessionEnd);
     if (member.revocationEnd) consider(*member.revocationEnd);
     if (member.classicEnd) consider(*member.classicEnd);
   }
@@ -84,10 +108,17 @@ void ConsumerGroup::applyMember(const std::string& id, const wire::ConsumerGroup
     if (found == members_.end()) return;
     own(id, found->second.assigned, false);
     own(id, found->second.pendingRevocation, false);
+    if (found->second.subscription) subscriptions_.remove(*found->second.subscription);
     members_.erase(found);
     return;
   }
-  auto& wants = members_[id].wants = *value;
+  Member& member = members_[id];
+  auto& wants = member.wants = *value;
+  const auto before = std::exchange(
+      member.subscription, subscriptions_.add(wants.subscribedTopicNames, wants.subscribedTopicRegex.value_or("")));
+  if (before) subscriptions_.remove(*before);
+  if (wants.classicMemberMetadata && wants.classicMemberMetadata->supportedProtocols.empty())
+    wants.classicMemberMetadata.reset();
   if (wants.classicMemberMetadata) {  // its bytes are the record's
     for (auto& protocol : wants.classicMemberMetadata->supportedProtocols)
       protocol.metadata = wire::Blob::copyOf(protocol.metadata.view());
@@ -112,10 +143,12 @@ void ConsumerGroup::applyCurrent(const std::string& id, const wire::ConsumerGrou
   if (found == members_.end()) {
     if (value == nullptr) return;
     found = members_.try_emplace(id).first;  // its other record lies behind, in a compacted log
+    found->second.wants = noWishes();
   }
   Member& member = found->second;
   own(id, member.assigned, false);
   own(id, member.pendingRevocation, false);
+  member.assignedAt.clear();
   if (value == nullptr) {
     member.epoch = member.previousEpoch = 0;
     member.state = MemberState::stable;
@@ -130,6 +163,8 @@ void ConsumerGroup::applyCurrent(const std::string& id, const wire::ConsumerGrou
                                      : MemberState::stable;
   member.assigned = read(value->assignedPartitions);
   member.pendingRevocation = read(value->partitionsPendingRevocation);
+  readEpochs(value->assignedPartitions, member.epoch, member.assignedAt);
+  readEpochs(value->partitionsPendingRevocation, member.epoch, member.assignedAt);
   own(id, member.assigned, true);
   own(id, member.pendingRevocation, true);
 }
@@ -153,11 +188,17 @@ void ConsumerGroup::forget(std::vector<LogRecord>& records) const {
 
 // --- offsets
 
-Error ConsumerGroup::admitCommit(const std::string& member, int32_t epoch) const {
+Error ConsumerGroup::admitCommit(const std::string& member, int32_t epoch,
+                                 const std::vector<TopicIdPartition>& partitions) const {
   if (epoch < 0 && isEmpty()) return Error::none;
   auto found = members_.find(member);
   if (found == members_.end()) return Error::unknownMemberId;
   if (epoch == found->second.epoch) return Error::none;
+  auto ownedSince = [&assignedAt = found->second.assignedAt, epoch](const TopicIdPartition& partition) {
+    auto at = assignedAt.find(partition);
+    return at != assignedAt.end() && at->second <= epoch;
+  };
+  if (epoch < found->second.epoch && std::ranges::all_of(partitions, ownedSince)) return Error::none;
   return isClassic(found->second) ? Error::illegalGeneration : Error::staleMemberEpoch;
 }
 
@@ -166,11 +207,6 @@ Error ConsumerGroup::admitFetch(const std::optional<std::string>& member, int32_
   auto found = members_.find(member.value_or(""));
   if (found == members_.end()) return Error::unknownMemberId;
   return epoch == found->second.epoch ? Error::none : Error::staleMemberEpoch;
-}
-
-bool ConsumerGroup::subscribes(std::string_view topic, const metadata::Image& image) const {
-  return std::any_of(members_.begin(), members_.end(),
-                     [&](const auto& entry) { return namesOf(entry.second, image).contains(std::string(topic)); });
 }
 
 wire::ConsumerGroupDescribeResponse::DescribedGroup ConsumerGroup::describe(const metadata::Image& image) const {

@@ -46,12 +46,14 @@ class GroupCoordinator {
     size_t waiting = 0;  // answers that wait for a commit
   };
   Figures figures();
+  std::vector<LoadProblem> loadProblems() const { return led_.loadProblems(); }
   const Groups::Counters& counters() const { return counters_; }
 
  private:
   const Options options_;
   Groups::Counters counters_;
   LedPartitions led_;
+  int64_t imageOffset_ = -1;  // of the last image from the feed
   kj::Own<void> subscription_;
 };
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/saturating.h"
 #include "coordinator/offset_records.h"
 #include "coordinator/records.h"
 
@@ -131,6 +132,8 @@ void Groups::heartbeat(const std::string& id, const std::string& member, const s
 void Groups::leave(const std::string& id, const MemberIdentities& members, const Now& now,
                    Answer<wire::LeaveGroupResponse> answer, Effects& effects) {
   Group* group = find(id);
+  if (group != nullptr && group->consumer && !effects.canWrite)
+    return effects.answer(std::move(answer), Error::coordinatorNotAvailable);
   wire::LeaveGroupResponse response;
   for (const auto& member : members) {
     if (group != nullptr && group->consumer) {
@@ -166,7 +169,7 @@ ConsumerGroup::Write Groups::writer(Effects& effects) {
 bool Groups::becomeClassic(const std::string& id, Effects& effects) {
   Group* group = find(id);
   if (group == nullptr || !group->consumer) return true;
-  if (!group->consumer->isEmpty()) return false;
+  if (!group->consumer->isEmpty() || !effects.canWrite) return false;
   std::vector<LogRecord> records;
   group->consumer->forget(records);
   auto write = writer(effects);
@@ -174,39 +177,40 @@ bool Groups::becomeClassic(const std::string& id, Effects& effects) {
   return true;
 }
 
-Result<void> Groups::becomeConsumer(const std::string& id, const Now& now, Effects& effects) {
+Result<void> Groups::becomeConsumer(const std::string& id, const std::optional<std::string>& instance, const Now& now,
+                                    Effects& effects) {
   Group* group = find(id);
   if (group != nullptr && group->consumer) return {};
+  if (!effects.canWrite) return Error::coordinatorNotAvailable;
   ClassicGroup::Migrated members;
   if (group != nullptr && !group->classic->isEmpty()) {
     const ClassicGroup& classic = *group->classic;
-    if (!settings_.upgrades || !classic.isOfConsumers() ||
-        classic.memberCount() >= static_cast<size_t>(settings_.consumerSizeMax)) {
-      return failure(Error::groupIdNotFound,
-                     "Group {} has members in the classic protocol, {}: they have to leave before it can change.", id,
-                     !settings_.upgrades        ? "and group.consumer.migration.policy does not let it change with them"
-                     : !classic.isOfConsumers() ? "and is not read as one of consumers"
-                                                : "and as many as group.consumer.max.size allows");
+    const size_t sizeAfter = classic.memberCount() + (instance && classic.hasInstance(*instance) ? 0 : 1);
+    if (!settings_.upgrades || !classic.isOfConsumers() || sizeAfter > static_cast<size_t>(settings_.consumerSizeMax)) {
+      return failure(Error::groupIdNotFound, "Cannot upgrade classic group {} while it has members: {}.", id,
+                     !settings_.upgrades        ? "group.consumer.migration.policy does not allow it"
+                     : !classic.isOfConsumers() ? "they are not consumers with valid subscriptions"
+                                                : "it would exceed group.consumer.max.size");
     }
     members = group->classic->release(effects);
     effects.notes.push_back(
         {"group-upgraded",
-         fmt::format("{}: to the consumer protocol, with {} members of the classic one", id, members.members.size())});
+         fmt::format("{}: upgraded to the consumer protocol (classic members: {})", id, members.members.size())});
   }
   if (group != nullptr && group->classic->isRecorded()) writer(effects)(groupTombstone(id));
   Group& made = findOrMake(id);
   made.classic.emplace(id, settings_);
-  made.consumer = std::make_unique<ConsumerGroup>(id, settings_);
+  made.consumer = std::make_unique<ConsumerGroup>(id, settings_, matcher_);
   if (!members.members.empty()) made.consumer->adopt(std::move(members), now, writer(effects));
   return {};
 }
 
 void Groups::becomeClassicWithMembers(const std::string& id, const Now& now, Effects& effects) {
   Group* group = find(id);
-  if (group == nullptr || !group->consumer || !group->consumer->isForClassic()) return;
+  if (group == nullptr || !group->consumer || !effects.canWrite || !group->consumer->isForClassic()) return;
   std::vector<LogRecord> records;
   ClassicGroup::Migrated members = group->consumer->release(now, records);
-  effects.notes.push_back({"group-downgraded", fmt::format("{}: back to the classic protocol, with {} members", id,
+  effects.notes.push_back({"group-downgraded", fmt::format("{}: downgraded to the classic protocol (members: {})", id,
                                                            members.members.size())});
   auto write = writer(effects);
   for (LogRecord& record : records) write(std::move(record));
@@ -232,7 +236,7 @@ void Groups::consumerHeartbeat(const Caller& caller, wire::ConsumerGroupHeartbea
                                                      asked.memberId, id));
   }
   if (asked.memberEpoch == kJoin) {
-    if (auto changed = becomeConsumer(id, now, effects); !changed) {
+    if (auto changed = becomeConsumer(id, asked.instanceId, now, effects); !changed) {
       effects.answer(std::move(answer), changed.failure());
       return settle(id, effects);
     }
@@ -250,6 +254,8 @@ void Groups::consumerHeartbeat(const Caller& caller, wire::ConsumerGroupHeartbea
 void Groups::describeConsumer(const std::string& id, bool history, const Now& now,
                               Answer<wire::ConsumerGroupDescribeResponse::DescribedGroup> answer, Effects& effects) {
   Group* group = find(id);
+  // A group with the empty id can only hold offsets. GROUP_ID_NOT_FOUND makes clients ask DescribeGroups for it.
+  if (group == nullptr && id.empty()) return effects.answer(std::move(answer), Error::invalidGroupId);
   if (group == nullptr || !group->consumer) {
     return effects.answer(std::move(answer),
                           failure(Error::groupIdNotFound, "{}",
@@ -274,13 +280,14 @@ void Groups::commit(wire::OffsetCommitRequest asked, int16_t version, const Now&
                           version >= kMemberEpochFrom ? Error::groupIdNotFound : Error::illegalGeneration);
   }
   if (group == nullptr) group = &findOrMake(id);
-  Error error = group->consumer ? group->consumer->admitCommit(asked.memberId, generation)
+  Error error = group->consumer ? group->consumer->admitCommit(asked.memberId, generation, committedPartitions(asked))
                                 : group->classic->admitCommit(asked.memberId, asked.groupInstanceId, generation, now);
   if (error != Error::none) {
     effects.answer(std::move(answer), error);
     return settle(id, effects);
   }
-  const int64_t expires = asked.retentionTimeMs >= 0 ? now.wall.value() + asked.retentionTimeMs : kNoTimestamp.value();
+  const int64_t expires =
+      asked.retentionTimeMs >= 0 ? saturatingAdd(now.wall.value(), asked.retentionTimeMs) : kNoTimestamp.value();
   auto response = recordOffsets<wire::OffsetCommitRequest, wire::OffsetCommitResponse>(asked, expires, now, effects);
   effects.answer(std::move(answer), std::move(response));
   settle(id, effects);
@@ -344,7 +351,9 @@ void Groups::deleteOffsets(const wire::OffsetDeleteRequest& asked, const Now& no
   if (group == nullptr) return effects.answer(std::move(answer), Error::groupIdNotFound);
   if (!group->isEmpty() && !group->consumer && group->classic->protocolType() != kConsumer)
     return effects.answer(std::move(answer), Error::nonEmptyGroup);
+  if (!effects.canWrite) return effects.answer(std::move(answer), Error::coordinatorNotAvailable);
   wire::OffsetDeleteResponse response;
+  std::set<std::pair<std::string_view, int32_t>> deleted;  // a request may name a partition twice
   for (const auto& topic : asked.topics) {
     auto& told = response.topics.emplace_back();
     told.name = topic.name;
@@ -357,6 +366,7 @@ void Groups::deleteOffsets(const wire::OffsetDeleteRequest& asked, const Now& no
         outcome.errorCode = Error::groupSubscribedToTopic;
       } else if (group->offsets.find(topic.name, partition.partitionIndex) != nullptr ||
                  pending_.has({asked.groupId, topic.name, partition.partitionIndex})) {
+        if (!deleted.emplace(topic.name, partition.partitionIndex).second) continue;
         effects.records.push_back(offsetTombstone({asked.groupId, topic.name, partition.partitionIndex}));
       }
     }
@@ -404,6 +414,7 @@ void Groups::deleteGroup(const std::string& id, Answer<Left> answer, Effects& ef
   Group* group = find(id);
   if (group == nullptr) return effects.answer(std::move(answer), Error::groupIdNotFound);
   if (!group->isEmpty()) return effects.answer(std::move(answer), Error::nonEmptyGroup);
+  if (!effects.canWrite) return effects.answer(std::move(answer), Error::coordinatorNotAvailable);
   for (const auto& [name, topic] : group->offsets.topics()) {
     for (const auto& entry : topic.entries) effects.records.push_back(offsetTombstone({id, name, entry.partition}));
   }
@@ -499,7 +510,7 @@ void Groups::applyConsumer(const ConsumerKey& key, std::optional<Bytes> value, R
   auto found = groups_.find(key.group);
   if (!value && (found == groups_.end() || !found->second.consumer)) return;
   Group& group = found == groups_.end() ? findOrMake(key.group) : found->second;
-  if (!group.consumer) group.consumer = std::make_unique<ConsumerGroup>(key.group, settings_);
+  if (!group.consumer) group.consumer = std::make_unique<ConsumerGroup>(key.group, settings_, matcher_);
   group.written = revision;
   ConsumerGroup& consumer = *group.consumer;
   auto take = [&](auto read, auto take) {
@@ -541,7 +552,7 @@ void Groups::applyConsumer(const ConsumerKey& key, std::optional<Bytes> value, R
 void Groups::loaded(const Now& now) {
   isLoaded_ = true;
   loadedAt_ = now.wall;
-  nextSweep_ = now.instant + settings_.offsetsCheckEvery;
+  nextSweep_ = saturatingAdd(now.instant, settings_.offsetsCheckEvery);
   for (auto& [id, group] : groups_) {
     group.classic->restart(now);
     if (group.consumer) group.consumer->restart(now);
@@ -570,6 +581,11 @@ void Groups::expire(const Now& now, Effects& effects) {
     wakes_.erase(wakes_.begin());
     Group& group = groups_.at(id);
     group.wake.reset();
+    if (group.consumer && !effects.canWrite) {
+      group.wake = now.instant + kWriteRetryInterval;
+      wakes_.emplace(*group.wake, id);
+      return;
+    }
     if (group.consumer) {
       int32_t epoch = group.consumer->epoch();
       group.consumer->expire(now, writer(effects), effects);
@@ -583,14 +599,18 @@ void Groups::expire(const Now& now, Effects& effects) {
     return settle(id, effects);
   }
   if (!nextSweep_ || *nextSweep_ > now.instant) return;
-  auto next = sweepAfter_.empty() ? groups_.begin() : groups_.upper_bound(sweepAfter_);
+  if (!effects.canWrite) {
+    nextSweep_ = now.instant + kWriteRetryInterval;
+    return;
+  }
+  auto next = sweepAfter_ ? groups_.upper_bound(*sweepAfter_) : groups_.begin();
   for (; next != groups_.end() && effects.records.empty(); ++next) {
     sweepAfter_ = next->first;
     sweep(next->first, next->second, now, effects);
   }
   if (next != groups_.end()) return;
-  sweepAfter_.clear();
-  nextSweep_ = now.instant + settings_.offsetsCheckEvery;
+  sweepAfter_.reset();
+  nextSweep_ = saturatingAdd(now.instant, settings_.offsetsCheckEvery);
 }
 
 // Offsets go when their topic is gone, and with the group when that has been empty for offsets.retention.minutes
@@ -598,7 +618,9 @@ void Groups::expire(const Now& now, Effects& effects) {
 // the group has members.
 void Groups::sweep(const std::string& id, Group& group, const Now& now, Effects& effects) {
   const ClassicGroup& classic = *group.classic;
-  const int64_t retention = settings_.offsetsRetention / 1ms;
+  auto hasExpired = [&](WallMs since) {
+    return settings_.offsetsRetention < kForever && since <= now.wall - settings_.offsetsRetention / 1ms;
+  };
   const bool isSimple = !group.consumer && classic.protocolType().empty();
   const WallMs emptySince = group.consumer ? group.consumer->emptySince() : classic.stateSince();
   size_t kept = 0;
@@ -606,7 +628,7 @@ void Groups::sweep(const std::string& id, Group& group, const Now& now, Effects&
     bool isGone = !topic.id.isZero() && now.image.wasDeleted(topic.id);
     for (const auto& entry : topic.entries) {
       WallMs from = isSimple || emptySince.value() < 0 ? entry.committed : emptySince;
-      bool isOld = entry.expires.value() >= 0 ? now.wall >= entry.expires : now.wall - from >= retention;
+      bool isOld = entry.expires.value() >= 0 ? now.wall >= entry.expires : hasExpired(from);
       bool isAwaited = pending_.has({id, name, entry.partition});
       if (!isAwaited && (isGone || (group.isEmpty() && isOld))) {
         effects.records.push_back(offsetTombstone({id, name, entry.partition}));
@@ -616,12 +638,13 @@ void Groups::sweep(const std::string& id, Group& group, const Now& now, Effects&
       }
     }
   }
-  bool isOver = group.isEmpty() && kept == 0 && !pending_.has(id) && now.wall - emptySince >= retention;
+  bool isOver = group.isEmpty() && kept == 0 && !pending_.has(id) && hasExpired(emptySince);
   if (isOver && group.consumer) group.consumer->forget(effects.records);
   if (isOver && !group.consumer && classic.isRecorded()) effects.records.push_back(groupTombstone(id));
   if (effects.records.empty()) return;
-  effects.notes.push_back({"offsets-expired", fmt::format("{}: {} of {} records removed", id, effects.records.size(),
-                                                          effects.records.size() + kept)});
+  effects.notes.push_back(
+      {"offsets-expired", fmt::format("{}: deleted {} of {} records, which expired or belong to deleted topics", id,
+                                      effects.records.size(), effects.records.size() + kept)});
 }
 
 }  // namespace mq::coordinator

@@ -81,6 +81,10 @@ class Groups final : public StateMachine {
                 Effects& effects);
   void deleteGroup(const std::string& group, Answer<Left> answer, Effects& effects);
 
+  // Keeps the matches of regular expressions up to date without a scan of all topics. See TopicMatcher::follow.
+  void followTopics(int64_t before, const metadata::Image& image, const metadata::Delta& delta) {
+    matcher_.follow(before, image, delta);
+  }
   // Topics were deleted: what was committed for them goes soon.
   void sweepSoon(const Now& now) { nextSweep_ = now.instant; }
 
@@ -122,7 +126,8 @@ class Groups final : public StateMachine {
   // A group changes its protocol when somebody comes with the other one: to the classic one only without members
   // (false: it has some), to the consumer protocol also with them; a failure is for who came.
   bool becomeClassic(const std::string& id, Effects& effects);
-  Result<void> becomeConsumer(const std::string& id, const Now& now, Effects& effects);
+  Result<void> becomeConsumer(const std::string& id, const std::optional<std::string>& instance, const Now& now,
+                              Effects& effects);
   // The last member of the consumer protocol may just have gone.
   void becomeClassicWithMembers(const std::string& id, const Now& now, Effects& effects);
   // After a step on the group: when it wants to be woken, or that it is no more.
@@ -137,12 +142,13 @@ class Groups final : public StateMachine {
   Counters& counters_;
   size_t offsets_ = 0;
   PendingOffsets pending_;
+  TopicMatcher matcher_;  // outlives the groups
   std::map<std::string, Group> groups_;
   std::set<std::pair<Instant, std::string>> wakes_;
   bool isLoaded_ = false;
   WallMs loadedAt_ = kNoTimestamp;
-  std::optional<Instant> nextSweep_;  // of offsets that have expired or whose topic is gone
-  std::string sweepAfter_;            // the last group that this sweep has seen
+  std::optional<Instant> nextSweep_;       // of offsets that have expired or whose topic is gone
+  std::optional<std::string> sweepAfter_;  // the last group that this sweep has seen
 };
 
 }  // namespace mq::coordinator

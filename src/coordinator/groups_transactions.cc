@@ -16,7 +16,7 @@ void Groups::commitPending(wire::TxnOffsetCommitRequest asked, const Now& now,
     error = group->classic->admitCommit(asked.memberId, asked.groupInstanceId, generation, now,
                                         ClassicGroup::CommitKind::transactional);
   } else if (generation >= 0 || !asked.memberId.empty() || asked.groupInstanceId) {
-    error = group->consumer->admitCommit(asked.memberId, generation);
+    error = group->consumer->admitCommit(asked.memberId, generation, committedPartitions(asked));
     if (error == Error::staleMemberEpoch) error = Error::illegalGeneration;  // clients know no other here
   }
   if (error != Error::none) {
@@ -31,6 +31,7 @@ void Groups::commitPending(wire::TxnOffsetCommitRequest asked, const Now& now,
 }
 
 void Groups::endTransaction(const TransactionMarker& marker, Answer<Left> answer, Effects& effects) {
+  if (!effects.canWrite) return effects.answer(std::move(answer), Error::coordinatorNotAvailable);
   effects.marker = marker;
   effects.answer(std::move(answer), Result<Left>());
 }

@@ -42,7 +42,7 @@ int32_t partitionOf(std::string_view name, int32_t partitions) {
   constexpr uint32_t kLowest = 0x80000000;
   if (hash == kLowest) return 0;
   uint32_t magnitude = hash > kLowest ? ~hash + 1 : hash;
-  return static_cast<int32_t>(magnitude % static_cast<uint32_t>(partitions));
+  return static_cast<int32_t>(magnitude % static_cast<uint32_t>(std::max(partitions, 1)));
 }
 
 LedPartitions::LedPartitions(Shard& shard, replica::Partitions& partitions, controller::MetadataFeed& feed,
@@ -89,6 +89,15 @@ std::vector<int32_t> LedPartitions::list() const {
 size_t LedPartitions::loading() const {
   return static_cast<size_t>(std::count_if(runtimes_.begin(), runtimes_.end(),
                                            [](const auto& led) { return !led.second.runtime->isActive(); }));
+}
+
+std::vector<LoadProblem> LedPartitions::loadProblems() const {
+  std::vector<LoadProblem> problems;
+  for (const auto& [index, led] : runtimes_) {
+    if (auto reason = led.runtime->loadProblem())
+      problems.push_back({{options_.topic, index}, shard_.now() - led.runtime->loadingSince(), std::move(*reason)});
+  }
+  return problems;
 }
 
 size_t LedPartitions::waitingAnswers() const {

@@ -16,6 +16,13 @@ namespace mq::coordinator {
 // Kafka's tools agree.
 int32_t partitionOf(std::string_view name, int32_t partitions);
 
+// A partition that this node leads but cannot serve: its last load or write failed, or its load takes too long.
+struct LoadProblem {
+  TopicPartition partition;
+  Duration waited{};  // since the partition was last served, or since leadership began
+  std::string reason;
+};
+
 class LedPartitions {
  public:
   struct Options {
@@ -58,6 +65,7 @@ class LedPartitions {
   std::vector<int32_t> list() const;
   size_t size() const { return runtimes_.size(); }
   size_t loading() const;
+  std::vector<LoadProblem> loadProblems() const;
   size_t waitingAnswers() const;
   template <class Machine, class Fn>
   void forEachActive(Fn fn) const {

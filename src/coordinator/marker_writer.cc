@@ -37,7 +37,8 @@ kj::Promise<Result<void>> writeMarker(Shard& shard, const CoordinatorShard& ther
                                 .epoch = marker.producer.epoch,
                                 .coordinatorEpoch = marker.coordinatorEpoch,
                                 .aborted = !marker.commits};
-  if (auto may = partition->mayEnd(asked, strict); !may) return may;
+  // The last epoch cannot be bumped, so an open transaction of that epoch is the marker's own and not a later one.
+  if (auto may = partition->mayEnd(asked, strict && asked.epoch < INT16_MAX); !may) return may;
   if (partition->name().topic != kOffsetsTopic) return append(shard, *partition, marker);
   auto ended = there.groups->ask<Left>(id.partition,
                                        [&marker](Groups& groups, const Now&, Answer<Left> answer, Effects& effects) {
@@ -80,9 +81,10 @@ Co<void> MarkerWriter::writeUntilDone(const EndedTransaction& ended, const Topic
     auto written = co_await tryOnce(ended, partition);
     if (written) co_return;
     const Failure& why = written.failure();
-    // The producer has gone on there, or another coordinator writes: what the marker would end is ended.
-    if (why.error == Error::invalidProducerEpoch || why.error == Error::transactionCoordinatorFenced) {
-      shard_.log().warning("marker-refused", "{}: {} takes no marker of producer {} epoch {}: {}",
+    // The partition has seen a later epoch or transaction of the producer, which it accepts only after this one ended.
+    // TRANSACTION_COORDINATOR_FENCED proves nothing of the kind. It is retried until this node loses the leadership.
+    if (why.error == Error::invalidProducerEpoch) {
+      shard_.log().warning("marker-refused", "{}: the transaction on {} of producer {} epoch {} has already ended: {}",
                            ended.transactionalId, partition, ended.producer.id, ended.producer.epoch, why.message);
       co_return;
     }
@@ -90,8 +92,8 @@ Co<void> MarkerWriter::writeUntilDone(const EndedTransaction& ended, const Topic
     if (topic == nullptr || topic->partition(partition.partition) == nullptr) co_return;  // deleted
     if (!isTold && shard_.now() - began > kTellAfter) {
       isTold = true;
-      shard_.log().warning("marker-slow", "{}: {} has no marker yet: {} {}; trying on", ended.transactionalId,
-                           partition, why.error, why.message);
+      shard_.log().warning("marker-slow", "{}: cannot write the transaction marker to {}: {} {}; retrying",
+                           ended.transactionalId, partition, why.error, why.message);
     }
     co_await shard_.after(pause);
   }

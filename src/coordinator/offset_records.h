@@ -5,9 +5,20 @@
 
 namespace mq::coordinator {
 
+template <class Request>
+std::vector<TopicIdPartition> committedPartitions(const Request& request) {
+  std::vector<TopicIdPartition> partitions;
+  for (const auto& topic : request.topics) {
+    for (const auto& partition : topic.partitions) partitions.push_back({topic.topicId, partition.partitionIndex});
+  }
+  return partitions;
+}
+
 template <class Asked, class Response>
 Response Groups::recordOffsets(Asked& asked, int64_t expireTimestamp, const Now& now, Effects& effects) {
   Response response;
+  size_t bytes = 0;
+  Error refused = Error::none;
   for (auto& topic : asked.topics) {
     auto& told = response.topics.emplace_back();
     told.name = topic.name;
@@ -20,6 +31,7 @@ Response Groups::recordOffsets(Asked& asked, int64_t expireTimestamp, const Now&
         outcome.errorCode = Error::offsetMetadataTooLarge;
         continue;
       }
+      if (refused != Error::none) continue;
       wire::OffsetCommitValue value;
       value.offset = partition.committedOffset;
       value.leaderEpoch = partition.committedLeaderEpoch;
@@ -28,9 +40,19 @@ Response Groups::recordOffsets(Asked& asked, int64_t expireTimestamp, const Now&
       value.expireTimestamp = expireTimestamp;
       value.topicId = topic.topicId;
       effects.records.push_back(offsetRecord({asked.groupId, topic.name, partition.partitionIndex}, value));
-      ++counters_.commits;
+      if (!effects.records.empty()) bytes += effects.records.back().sizeBytes();
+      refused = effects.admit(bytes, Error::invalidCommitOffsetSize);
     }
   }
+  if (refused != Error::none) {  // a commit is atomic
+    effects.records.clear();
+    for (auto& topic : response.topics) {
+      for (auto& partition : topic.partitions) {
+        if (partition.errorCode == Error::none) partition.errorCode = refused;
+      }
+    }
+  }
+  counters_.commits += effects.records.size();
   return response;
 }
 

@@ -1,7 +1,6 @@
 #include "coordinator/records.h"
 
-#include "base/check.h"
-#include "wire/codec.h"
+#include "coordinator/record_encoding.h"
 #include "wire/consumer_group_current_member_assignment_key.h"
 #include "wire/consumer_group_member_metadata_key.h"
 #include "wire/consumer_group_metadata_key.h"
@@ -20,17 +19,8 @@ constexpr int16_t kOffsetVersion = 4;
 constexpr int16_t kExpiringOffsetVersion = 1;  // the only one with an expiry of its own
 
 template <class M>
-Buffer encoded(const M& message, int16_t prefix, int16_t version) {
-  Buffer bytes;
-  ByteWriter(bytes).int16(prefix);
-  auto done = wire::encode(message, version, bytes);
-  MQ_CHECK(done.has_value(), done ? std::string() : done.failure().message);
-  return bytes;
-}
-
-template <class M>
 Buffer keyOf(const M& key) {
-  return encoded(key, M::kRecordType, 0);
+  return encodeWithPrefix(key, M::kRecordType, 0);
 }
 
 Buffer keyOf(const OffsetKey& key) {
@@ -44,7 +34,7 @@ Result<M> readValue(Bytes value) {
   ByteReader reader(value);
   int16_t version = reader.int16();
   if (!reader.ok() || version < M::kVersionMin || version > M::kVersionMax) {
-    return failure(Error::invalidRecord, "a value of version {}", version);
+    return failure(Error::invalidRecord, "the record value has the unknown version {}", version);
   }
   return wire::decode<M>(reader, version);
 }
@@ -74,7 +64,14 @@ void write(const Assignment& assignment, Topics& into) {
     auto& row = into.emplace_back();
     row.topicId = topic;
     row.partitions.assign(partitions.begin(), partitions.end());
-    if constexpr (requires { row.assignmentEpochs; }) row.assignmentEpochs.reset();
+  }
+}
+
+template <class Topics>
+void writeEpochs(const AssignmentEpochs& epochs, Topics& topics) {
+  for (auto& topic : topics) {
+    auto& list = topic.assignmentEpochs.emplace();
+    for (int32_t partition : topic.partitions) list.push_back(epochs.at({topic.topicId, partition}));
   }
 }
 
@@ -88,38 +85,41 @@ using ExpressionKey = wire::ConsumerGroupRegularExpressionKey;
 }  // namespace
 
 LogRecord consumerGroupRecord(std::string_view group, const wire::ConsumerGroupMetadataValue& value) {
-  return {consumerKeyOf<ConsumerMetadataKey>(group), encoded(value, 0, 0)};
+  return {consumerKeyOf<ConsumerMetadataKey>(group), encodeWithPrefix(value, 0, 0)};
 }
 LogRecord consumerGroupTombstone(std::string_view group) {
   return {consumerKeyOf<ConsumerMetadataKey>(group), std::nullopt};
 }
 LogRecord memberRecord(std::string_view group, std::string_view member,
                        const wire::ConsumerGroupMemberMetadataValue& value) {
-  return {consumerKeyOf<MemberKey>(group, member), encoded(value, 0, 0)};
+  return {consumerKeyOf<MemberKey>(group, member), encodeWithPrefix(value, 0, 0)};
 }
 LogRecord memberTombstone(std::string_view group, std::string_view member) {
   return {consumerKeyOf<MemberKey>(group, member), std::nullopt};
 }
 LogRecord targetEpochRecord(std::string_view group, const wire::ConsumerGroupTargetAssignmentMetadataValue& value) {
-  return {consumerKeyOf<TargetEpochKey>(group), encoded(value, 0, 0)};
+  return {consumerKeyOf<TargetEpochKey>(group), encodeWithPrefix(value, 0, 0)};
 }
 LogRecord targetEpochTombstone(std::string_view group) { return {consumerKeyOf<TargetEpochKey>(group), std::nullopt}; }
 LogRecord targetRecord(std::string_view group, std::string_view member, const Assignment& assignment) {
   wire::ConsumerGroupTargetAssignmentMemberValue value;
   write(assignment, value.topicPartitions);
-  return {consumerKeyOf<TargetKey>(group, member), encoded(value, 0, 0)};
+  return {consumerKeyOf<TargetKey>(group, member), encodeWithPrefix(value, 0, 0)};
 }
 LogRecord targetTombstone(std::string_view group, std::string_view member) {
   return {consumerKeyOf<TargetKey>(group, member), std::nullopt};
 }
-LogRecord currentRecord(std::string_view group, std::string_view member, const CurrentAssignment& assignment) {
+LogRecord currentRecord(std::string_view group, std::string_view member, const CurrentAssignment& assignment,
+                        const AssignmentEpochs& epochs) {
   wire::ConsumerGroupCurrentMemberAssignmentValue value;
   value.memberEpoch = assignment.epoch;
   value.previousMemberEpoch = assignment.previousEpoch;
   value.state = assignment.state;
   write(assignment.assigned, value.assignedPartitions);
   write(assignment.pending, value.partitionsPendingRevocation);
-  return {consumerKeyOf<CurrentKey>(group, member), encoded(value, 0, 0)};
+  writeEpochs(epochs, value.assignedPartitions);
+  writeEpochs(epochs, value.partitionsPendingRevocation);
+  return {consumerKeyOf<CurrentKey>(group, member), encodeWithPrefix(value, 0, 0)};
 }
 LogRecord currentTombstone(std::string_view group, std::string_view member) {
   return {consumerKeyOf<CurrentKey>(group, member), std::nullopt};
@@ -127,13 +127,13 @@ LogRecord currentTombstone(std::string_view group, std::string_view member) {
 
 LogRecord offsetRecord(const OffsetKey& key, const wire::OffsetCommitValue& value) {
   int16_t version = value.expireTimestamp >= 0 ? kExpiringOffsetVersion : kOffsetVersion;
-  return {keyOf(key), encoded(value, version, version)};
+  return {keyOf(key), encodeWithPrefix(value, version, version)};
 }
 
 LogRecord offsetTombstone(const OffsetKey& key) { return {keyOf(key), std::nullopt}; }
 
 LogRecord groupRecord(std::string_view group, const wire::GroupMetadataValue& value) {
-  return {groupKeyOf(group), encoded(value, kGroupVersion, kGroupVersion)};
+  return {groupKeyOf(group), encodeWithPrefix(value, kGroupVersion, kGroupVersion)};
 }
 
 LogRecord groupTombstone(std::string_view group) { return {groupKeyOf(group), std::nullopt}; }
@@ -141,7 +141,7 @@ LogRecord groupTombstone(std::string_view group) { return {groupKeyOf(group), st
 Result<GroupRecordKey> readGroupKey(Bytes key) {
   ByteReader reader(key);
   int16_t type = reader.int16();
-  if (!reader.ok()) return failure(Error::invalidRecord, "a key of {} bytes", key.size());
+  if (!reader.ok()) return failure(Error::invalidRecord, "the record key has only {} bytes", key.size());
   switch (type) {
     case wire::LegacyOffsetCommitKey::kRecordType:  // the same fields
     case wire::OffsetCommitKey::kRecordType: {

@@ -56,7 +56,9 @@ struct CurrentAssignment {
   Assignment assigned;
   Assignment pending;  // to be given back
 };
-LogRecord currentRecord(std::string_view group, std::string_view member, const CurrentAssignment& assignment);
+// `epochs` has an entry for every assigned and pending partition.
+LogRecord currentRecord(std::string_view group, std::string_view member, const CurrentAssignment& assignment,
+                        const AssignmentEpochs& epochs);
 LogRecord currentTombstone(std::string_view group, std::string_view member);
 
 Result<GroupRecordKey> readGroupKey(Bytes key);

@@ -2,19 +2,23 @@
 
 #include <algorithm>
 
-#include "base/check.h"
+#include "base/saturating.h"
 #include "record/batch.h"
 #include "record/builder.h"
 #include "record/records.h"
+#include "wire/text.h"
 
 namespace mq::coordinator {
 namespace {
 
-constexpr uint32_t kReadBytes = 64_KiB;      // of the log in one turn: about a millisecond
-constexpr uint32_t kReadBytesMax = 128_MiB;  // of one batch
+constexpr uint32_t kReadBytes = 64_KiB;  // of the log in one turn: about a millisecond
 constexpr Duration kRetryAfter = 1s;
 constexpr Duration kLookAgainAfter = 20ms;
 constexpr Duration kProgressEvery = 5s;
+constexpr Duration kReportStallAfter = 10s;
+constexpr Duration kReportLoadAfter = 120s;
+constexpr int kPauseDoublingsMax = 3;
+constexpr size_t kNoteBytesMax = 2000;  // of a log line, which may quote several ids of 32 KiB
 
 }  // namespace
 
@@ -28,6 +32,7 @@ Runtime::Runtime(Shard& shard, replica::Partitions& partitions, controller::Meta
       make_(std::move(make)),
       wall_(shard),
       loadingSince_(shard.now()),
+      progressAt_(shard.now()),
       tasks_(shard.log(), "coordinator-failed") {
   tasks_.add(serve());
 }
@@ -42,52 +47,95 @@ Runtime::~Runtime() {
 
 Now Runtime::now() { return {shard_.now(), wall_.now(), shard_.random(), *feed_.image()}; }
 
+std::optional<std::string> Runtime::loadProblem() const {
+  if (isActive_) return std::nullopt;
+  if (!failure_.empty()) return failure_;
+  if (shard_.now() - progressAt_ > kReportStallAfter) return fmt::format("the load is waiting for {}", waitsFor_);
+  if (shard_.now() - loadingSince_ > kReportLoadAfter) return "the load is still in progress";
+  return std::nullopt;
+}
+
 Co<void> Runtime::serve() {
   for (;;) {
-    loadingSince_ = shard_.now();
-    auto loaded = co_await load();
-    if (loaded.errorCode() == Error::notLeaderOrFollower) {
-      // It is being cut or opened before it leads; or another has been elected, of which we are about to hear.
-      co_await shard_.after(kLookAgainAfter);
-      continue;
+    Result<void> loaded;
+    try {
+      progressAt_ = shard_.now();
+      loaded = co_await load().exclusiveJoin(failWhenStalled());
+      if (loaded) machine_->loaded(now());
+    } catch (...) {
+      loaded = Failure(Error::unknownServerError, describe(caughtException()));
     }
-    if (!loaded) {
-      shard_.log().warning("coordinator-load-failed", "{}: {} {}; trying again", options_.name, loaded.errorCode(),
-                           loaded.failure().message);
-      co_await shard_.after(kRetryAfter);
-      continue;
+    if (loaded) {
+      auto failed = kj::newPromiseAndFulfiller<void>();
+      failed_ = kj::mv(failed.fulfiller);
+      failure_.clear();
+      isActive_ = true;
+      if (failuresInARow_ > 1)
+        writesPausedUntil_ = shard_.now() + kRetryAfter * (1 << std::min(failuresInARow_ - 1, kPauseDoublingsMax));
+      armTimer();
+      co_await failed.promise;
+    } else {
+      const Failure& why = loaded.failure();
+      failure_ = fmt::format("the load failed: {}", why.message.empty() ? meaningOf(why.error) : why.message);
+      shard_.log().warning("coordinator-load-failed", "{}: {} ({}); retrying", options_.name, failure_, why.error);
     }
-    auto failed = kj::newPromiseAndFulfiller<void>();
-    failed_ = kj::mv(failed.fulfiller);
-    isActive_ = true;
-    machine_->loaded(now());
-    armTimer();
-    co_await failed.promise;
+    // Not in fail(): a step may run inside a task that the machine owns.
+    deeds_.clear();
+    machine_ = nullptr;
+    answers_.clear();
     co_await shard_.after(kRetryAfter);
   }
 }
 
 // --- the log into the machine
 
+void Runtime::noteProgress(std::string_view nextWait) {
+  progressAt_ = shard_.now();
+  waitsFor_ = nextWait;
+}
+
+Co<Result<void>> Runtime::failWhenStalled() {
+  while (shard_.now() - progressAt_ < stallLimit_) co_await shard_.after(progressAt_ + stallLimit_ - shard_.now());
+  const Duration waited = std::exchange(stallLimit_, std::min<Duration>(stallLimit_ * 2, 1h));
+  co_return failure(Error::requestTimedOut, "timed out after {} s of waiting for {}", waited / 1s, waitsFor_);
+}
+
+// Waits until the replica is open and leads; it may have to be truncated first. Also returns if it cannot be opened.
+Co<void> Runtime::awaitPartition() {
+  for (Duration pause = 1ms;; pause = std::min(pause * 2, kLookAgainAfter)) {
+    replica::Partition* partition = partitions_.find(options_.partition);
+    if (partition != nullptr && partition->isLeader()) co_return;
+    if (partition == nullptr && partitions_.whyMissing(options_.partition).error != Error::notLeaderOrFollower)
+      co_return;
+    co_await shard_.after(pause);
+  }
+}
+
 Co<Result<void>> Runtime::load() {
   LoadQueue::Ticket turn;
   replica::Partition* partition = nullptr;
-  while (!(partition = partitions_.find(options_.partition))) {
-    Failure why = partitions_.whyMissing(options_.partition);
-    if (why.error != Error::notLeaderOrFollower) co_return why;
-    co_await partitions_.whenOpened();
-    if (!partitions_.find(options_.partition)) co_return partitions_.whyMissing(options_.partition);
-  }
   // What the log holds may be committed, and the leader before may have told of it, though our high watermark does not
   // know yet. The followers may take their time: others are read meanwhile.
-  do {
+  noteProgress("the replica to open and become leader");
+  for (;;) {
     turn = {};
+    co_await awaitPartition();
+    partition = partitions_.find(options_.partition);  // after each wait
+    if (!partition) co_return partitions_.whyMissing(options_.partition);
+    waitsFor_ = "the in-sync replicas to confirm the end of the log";
     auto committed = co_await partition->whenCommitted(partition->logEnd());
+    if (committed.errorCode() == Error::notLeaderOrFollower) {
+      waitsFor_ = "the replica to become leader";
+      co_await shard_.after(kLookAgainAfter);
+      continue;
+    }
     if (!committed) co_return committed.failure();
+    noteProgress("other partitions to load");
     turn = co_await loads_.enter();
     partition = partitions_.find(options_.partition);
-    if (!partition) co_return partitions_.whyMissing(options_.partition);
-  } while (partition->highWatermark() < partition->logEnd());
+    if (partition && partition->highWatermark() >= partition->logEnd()) break;
+  }
+  noteProgress("the log to be read");
   const Offset end = partition->logEnd();
   ++life_;
   written_ = committed_ = 0;
@@ -106,13 +154,12 @@ Co<Result<void>> Runtime::load() {
       continue;
     }
     if (fetched.error != Error::none) {
-      co_return failure(fetched.error, "reading at offset {}: {}", at, meaningOf(fetched.error));
+      co_return failure(fetched.error, "cannot read at offset {}: {}", at, meaningOf(fetched.error));
     }
     if (!fetched.file) {  // indexes are being looked at
       co_await shard_.after(10ms);
       continue;
     }
-    if (fetched.length > kReadBytesMax) co_return failure(Error::corruptMessage, "a batch of {} bytes", fetched.length);
     Buffer bytes;
     try {
       bytes =
@@ -126,9 +173,9 @@ Co<Result<void>> Runtime::load() {
     }
     Offset before = at;
     Bytes left(bytes);
-    while (left.size() >= record::Layout::kHeaderBytes) {
-      record::BatchView batch(left);
-      if (batch.sizeBytes() > left.size()) break;
+    for (auto next = record::nextBatch(left); next.kind == record::NextBatch::Kind::whole;
+         next = record::nextBatch(left)) {
+      record::BatchView batch(next.batch);
       if (!batch.crcOk()) {
         if ((partition = partitions_.find(options_.partition))) partition->suspect(at);
         co_return failure(Error::corruptMessage, "the batch at offset {} has a wrong checksum", at);
@@ -137,15 +184,19 @@ Co<Result<void>> Runtime::load() {
       at = std::max(at, batch.nextOffset());
       left = left.subspan(batch.sizeBytes());
     }
-    if (at == before) co_return failure(Error::corruptMessage, "no batch at offset {}", at);
+    if (at == before) {
+      if ((partition = partitions_.find(options_.partition))) partition->suspect(at);
+      co_return failure(Error::corruptMessage, "there is no valid batch at offset {}", at);
+    }
+    progressAt_ = shard_.now();
     if (shard_.now() - told > kProgressEvery) {
       told = shard_.now();
-      shard_.log().info("coordinator-loading", "{}: offset {} of {}", options_.name, at, end);
+      shard_.log().info("coordinator-loading", "{}: loaded up to offset {} of {}", options_.name, at, end);
     }
   }
   Duration took = shard_.now() - loadingSince_;
   if (end > Offset(0)) {
-    shard_.log().info("coordinator-loaded", "{}: {} offsets in {} ms", options_.name, end, took / 1ms);
+    shard_.log().info("coordinator-loaded", "{}: loaded up to offset {} in {} ms", options_.name, end, took / 1ms);
   }
   co_return Result<void>();
 }
@@ -176,8 +227,60 @@ void Runtime::apply(Bytes bytes) {
 
 // --- steps
 
+Effects Runtime::beginStep() {
+  Effects effects{.revision = written_ + 1};
+  const replica::Partition* partition = partitions_.find(options_.partition);
+  effects.canWrite = partition != nullptr && partition->hasSpace() && shard_.now() >= writesPausedUntil_ &&
+                     partition->followers().inSync().size() >= partition->inSyncNeeded();
+  if (partition != nullptr) {
+    const auto segment = std::max<int64_t>(partition->settings().segmentBytes, record::Layout::kHeaderBytes);
+    effects.batchBytesMax = std::min(kBatchBytesMax, static_cast<size_t>(segment) - record::Layout::kHeaderBytes);
+  }
+  return effects;
+}
+
+void Runtime::stepFailed() { fail(Failure(Error::unknownServerError, describe(caughtException()))); }
+
+void Runtime::appendRecords(const Effects& effects, Revision revision) {
+  const WallMs at = wall_.now();
+  record::BatchOptions options;
+  if (effects.transaction) {
+    options.producerId = effects.transaction->id;
+    options.producerEpoch = effects.transaction->epoch;
+    options.isTransactional = true;
+  }
+  record::BatchBuilder builder(options);
+  size_t bytes = 0;
+  for (size_t i = 0; i < effects.records.size(); ++i) {
+    const LogRecord& record = effects.records[i];
+    if (bytes + record.sizeBytes() > effects.batchBytesMax) {
+      append(revision - 1, builder.build(workspace_), effects.guard);  // only the last batch commits the step
+      builder = record::BatchBuilder(options);
+      bytes = 0;
+    }
+    bytes += record.sizeBytes();
+    std::optional<Bytes> value;
+    if (record.value) value = Bytes(*record.value);
+    builder.add({.timestamp = at, .key = Bytes(record.key), .value = value, .headers = {}});
+    if (i < effects.applied) continue;
+    if (effects.transaction)
+      machine_->applyPending(effects.transaction->id, record.key, value, revision);
+    else
+      machine_->apply(record.key, value, revision);
+  }
+  append(revision, builder.build(workspace_), effects.guard);
+}
+
 void Runtime::perform(Effects effects) {
-  for (const auto& note : effects.notes) shard_.log().info(note.event, "{}", note.text);
+  for (const LogRecord& record : effects.records) {
+    if (record.sizeBytes() <= effects.batchBytesMax) continue;
+    return fail(failure(Error::recordListTooLarge, "a record has {} bytes; the limit is {} (segment.bytes)",
+                        record.sizeBytes(), effects.batchBytesMax));
+  }
+  for (const auto& note : effects.notes) {
+    shard_.log().info(note.event, "{}{}", wire::truncated(note.text, kNoteBytesMax),
+                      note.text.size() > kNoteBytesMax ? "..." : "");
+  }
   Revision after = effects.after;
   if (effects.marker) {
     after = ++written_;
@@ -187,26 +290,7 @@ void Runtime::perform(Effects effects) {
     append(after, record::endTxnMarker(type, producer.id, producer.epoch, coordinatorEpoch, wall_.now()), 0);
   } else if (!effects.records.empty()) {
     after = ++written_;
-    WallMs at = wall_.now();
-    record::BatchOptions options;
-    if (effects.transaction) {
-      options.producerId = effects.transaction->id;
-      options.producerEpoch = effects.transaction->epoch;
-      options.isTransactional = true;
-    }
-    record::BatchBuilder builder(options);
-    for (size_t i = 0; i < effects.records.size(); ++i) {
-      const LogRecord& record = effects.records[i];
-      std::optional<Bytes> value;
-      if (record.value) value = Bytes(*record.value);
-      builder.add({.timestamp = at, .key = Bytes(record.key), .value = value, .headers = {}});
-      if (i < effects.applied) continue;
-      if (effects.transaction)
-        machine_->applyPending(effects.transaction->id, record.key, value, after);
-      else
-        machine_->apply(record.key, value, after);
-    }
-    append(after, builder.build(workspace_), effects.guard);
+    appendRecords(effects, after);
   }
   for (auto& answer : effects.answers) {
     if (after <= committed_) {
@@ -251,6 +335,7 @@ void Runtime::append(Revision revision, Buffer bytes, uint64_t guard) {
 
 void Runtime::committed(Revision revision) {
   committed_ = std::max(committed_, revision);
+  failuresInARow_ = 0;
   release(answers_);
   release(deeds_);
 }
@@ -271,13 +356,13 @@ void Runtime::release(std::deque<Waiting>& waiting) {
 
 void Runtime::fail(const Failure& why) {
   if (!isActive_) return;
-  shard_.log().warning("coordinator-append-failed", "{}: {} {}; its state is read again from the log", options_.name,
-                       why.error, why.message);
+  failure_ = fmt::format("a write failed: {}", why.message.empty() ? meaningOf(why.error) : why.message);
+  shard_.log().warning("coordinator-append-failed", "{}: {} ({}); reloading the partition", options_.name, failure_,
+                       why.error);
   isActive_ = false;
+  loadingSince_ = shard_.now();
   ++life_;
-  deeds_.clear();
-  machine_ = nullptr;
-  answers_.clear();
+  ++failuresInARow_;
   failed_->fulfill();
 }
 
@@ -286,7 +371,7 @@ void Runtime::fail(const Failure& why) {
 void Runtime::armTimer() {
   std::optional<Instant> next = machine_->deadline();
   if (!answers_.empty()) {
-    Instant overdue = answers_.front().since + options_.commitWithin;
+    Instant overdue = saturatingAdd(answers_.front().since, options_.commitWithin);
     next = next ? std::min(*next, overdue) : overdue;
   }
   if (!next || (armed_ && *armed_ <= *next)) return;
@@ -308,12 +393,11 @@ void Runtime::timeIsUp() {
     ++given;
   }
   if (given > 0) {
-    shard_.log().warning("coordinator-commit-slow", "{}: {} answers given up: not committed within {} ms",
+    shard_.log().warning("coordinator-commit-slow",
+                         "{}: {} requests timed out because their records were not committed within {} ms",
                          options_.name, given, options_.commitWithin / 1ms);
   }
-  Effects effects{.revision = written_ + 1};
-  machine_->expire(now(), effects);
-  perform(std::move(effects));
+  step<StateMachine>([](StateMachine& machine, const Now& at, Effects& effects) { machine.expire(at, effects); });
 }
 
 }  // namespace mq::coordinator

@@ -6,10 +6,11 @@
 // step without records when what they tell is. Only committed records are read at the start: a new leader waits until
 // its high watermark has reached where its log ended when it became leader.
 //
-// When an append fails, what the machine believes is not what the log holds: it is thrown away with everybody who waits
-// (NOT_COORDINATOR) and made anew. An answer whose batch is not committed within `commitWithin` is given up, the state
-// is not: the batch may still be committed, and then deeds are done. Destroying the runtime, when leadership is lost,
-// answers all who wait.
+// Each step is told whether the log accepts writes and how large a batch may be, so the machine refuses what would
+// fail. If an append fails anyway, or a step throws, the machine no longer matches the log. It is discarded and loaded
+// again, and waiting requests get NOT_COORDINATOR. A response whose batch is not committed within `commitWithin` times
+// out, but the state stays: the batch may still be committed, and then the deeds are done. Destroying the runtime, when
+// leadership is lost, answers all waiting requests.
 //
 // Belongs to the shard of its partition, and is touched only there.
 #pragma once
@@ -45,15 +46,21 @@ class Runtime {
 
   bool isActive() const { return isActive_; }
   Instant loadingSince() const { return loadingSince_; }
+  // Why the partition is not served, if that takes longer than an ordinary load.
+  std::optional<std::string> loadProblem() const;
   size_t waitingAnswers() const { return answers_.size(); }
   StateMachine* machine() { return isActive_ ? machine_.get() : nullptr; }  // null: loading
 
   // Decides and performs. Only while active; `decide` gets the machine as it was made.
   template <class Machine, class Decide>
   void step(Decide decide) {
-    Effects effects{.revision = written_ + 1};
-    decide(static_cast<Machine&>(*machine_), now(), effects);
-    perform(std::move(effects));
+    try {
+      Effects effects = beginStep();
+      decide(static_cast<Machine&>(*machine_), now(), effects);
+      perform(std::move(effects));
+    } catch (...) {
+      stepFailed();
+    }
   }
 
  private:
@@ -66,6 +73,12 @@ class Runtime {
   Now now();
   Co<void> serve();
   Co<Result<void>> load();
+  Co<Result<void>> failWhenStalled();
+  Co<void> awaitPartition();
+  void noteProgress(std::string_view nextWait);
+  Effects beginStep();
+  void stepFailed();  // inside a catch block
+  void appendRecords(const Effects& effects, Revision revision);
   void apply(Bytes batches);
   void perform(Effects effects);
   void append(Revision revision, Buffer batch, uint64_t guard);
@@ -87,7 +100,13 @@ class Runtime {
   std::unique_ptr<StateMachine> machine_;
   uint64_t life_ = 0;  // of the machine: what began in an earlier one is not for this one
   bool isActive_ = false;
-  Instant loadingSince_;
+  Instant loadingSince_;       // when the partition was last served, or leadership began
+  Instant progressAt_;         // of the present load
+  std::string_view waitsFor_;  // what the present load is waiting for; a literal
+  std::string failure_;        // of the last load or append; empty once a load has succeeded
+  Duration stallLimit_ = 30s;  // doubles with each stalled load, so that a very slow disk gets there too
+  int failuresInARow_ = 0;     // reloads without a committed batch between them
+  Instant writesPausedUntil_;  // after repeated failures, so that reads are served between reloads
   Revision written_ = 0;
   Revision committed_ = 0;
   std::deque<Waiting> answers_;  // in the order of the steps

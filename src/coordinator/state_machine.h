@@ -31,6 +31,10 @@ using Revision = uint64_t;
 struct LogRecord {
   Buffer key;
   std::optional<Buffer> value;  // none: deletes the key
+
+  // An upper bound of the space that the record takes in a batch.
+  size_t sizeBytes() const { return kOverheadBytes + key.size() + (value ? value->size() : 0); }
+  static constexpr size_t kOverheadBytes = 36;
 };
 
 // What a decision may look at besides the state.
@@ -83,9 +87,23 @@ struct TransactionMarker {
   bool commits = false;
 };
 
+inline constexpr size_t kBatchBytesMax = 100_MiB;
+// While the log refuses writes, a timer that has to write is postponed by this much at a time.
+inline constexpr Duration kWriteRetryInterval = 1s;
+
 // What a step leads to.
 struct Effects {
-  std::vector<LogRecord> records;  // one batch: all or none
+  // What the log accepts, set before the step. A machine refuses a request that exceeds this before it changes its
+  // state, because a failed append costs a reload of the partition.
+  bool canWrite = true;  // false: too few in-sync replicas, or no disk space
+  size_t batchBytesMax = kBatchBytesMax;
+  // Whether records of that total size can be appended as one batch.
+  Error admit(size_t bytes, Error ifTooLarge) const {
+    if (!canWrite) return Error::coordinatorNotAvailable;
+    return bytes > batchBytesMax ? ifTooLarge : Error::none;
+  }
+
+  std::vector<LogRecord> records;  // one atomic batch; several batches if they exceed batchBytesMax
   Revision revision = 0;           // that these records will have
   size_t applied = 0;              // of them, by the machine itself, where a decision builds on those before it
   std::optional<ProducerEpoch> transaction;  // set: the records count once this transaction is committed

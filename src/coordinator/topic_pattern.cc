@@ -20,15 +20,15 @@ TopicPattern& TopicPattern::operator=(TopicPattern&&) noexcept = default;
 
 Result<TopicPattern> TopicPattern::compile(const std::string& expression) {
   if (expression.size() > kExpressionMax)
-    return failure(Error::invalidRegularExpression, "the expression has {} bytes, over {}", expression.size(),
-                   kExpressionMax);
+    return failure(Error::invalidRegularExpression, "the regular expression has {} bytes; the limit is {}",
+                   expression.size(), kExpressionMax);
   re2::RE2::Options options;
   options.set_log_errors(false);
   options.set_max_mem(kMemoryMax);
   Result<TopicPattern> pattern;
   pattern->compiled_.reset(new Compiled{re2::RE2(expression, options)});
   if (!pattern->compiled_->expression.ok()) {
-    return failure(Error::invalidRegularExpression, "the expression '{}' is not valid: {}", expression,
+    return failure(Error::invalidRegularExpression, "the regular expression '{}' is not valid: {}", expression,
                    pattern->compiled_->expression.error());
   }
   return pattern;

@@ -42,6 +42,7 @@ class TransactionCoordinator {
     size_t loading = 0;
   };
   Figures figures() const;
+  std::vector<LoadProblem> loadProblems() const { return led_.loadProblems(); }
   const Transactions::Counters& counters() const { return counters_; }
 
  private:

@@ -17,7 +17,7 @@ Failure toProducer(const Failure& why) {
     case Error::coordinatorLoadInProgress:
     case Error::coordinatorNotAvailable:
     case Error::notCoordinator:
-      return failure(Error::notEnoughReplicas, "whether the partition is in the transaction cannot be told yet: {} {}",
+      return failure(Error::notEnoughReplicas, "the transaction coordinator cannot verify the partition yet: {} {}",
                      why.error, why.message);
     case Error::invalidTxnState:
     case Error::transactionAbortable: return failure(why.error, "the partition was not added to the transaction");
@@ -60,7 +60,11 @@ Co<void> TransactionGate::serve(Key key) {
     if (guard) {
       append(std::move(waiting), *guard);
     } else {
-      waiting.answer->fulfill(Result<replica::Produced>(toProducer(guard.failure())));
+      const Failure why = toProducer(guard.failure());
+      waiting.answer->fulfill(Result<replica::Produced>(why));
+      // The batches behind it hold request memory, and each would wait for the same absent coordinator.
+      if (why.error != Error::notEnoughReplicas) continue;
+      for (Waiting& behind : std::exchange(line, {})) behind.answer->fulfill(Result<replica::Produced>(why));
     }
   }
   lines_.erase(key);

@@ -48,6 +48,13 @@ class TransactionGate {
     if (partition == nullptr) co_return partitions_.whyMissing(asked.id);
     bool isOpen = partition->admitsTransaction(asked.producer.id, asked.producer.epoch, *guard);
     if (!isOpen) co_return Error::invalidTxnState;
+    // The log would refuse the batch of a fenced producer, and a refused batch makes the coordinator reload.
+    const storage::ProducerMarker probe{
+        .producer = asked.producer.id, .epoch = asked.producer.epoch, .coordinatorEpoch = INT32_MAX};
+    if (auto current = partition->mayEnd(probe, false); !current) {
+      partition->dropGuard(asked.producer.id, *guard);
+      co_return current.failure();
+    }
     auto answered = co_await write(*guard);
     if (replica::Partition* there = partitions_.find(asked.id)) there->dropGuard(asked.producer.id, *guard);
     co_return answered;

@@ -3,8 +3,7 @@
 #include <array>
 #include <map>
 
-#include "base/check.h"
-#include "wire/codec.h"
+#include "coordinator/record_encoding.h"
 #include "wire/transaction_log_key.h"
 #include "wire/transaction_log_value.h"
 
@@ -16,18 +15,9 @@ constexpr std::array<std::string_view, 8> kNames = {"Empty",        "Ongoing",  
                                                     "PrepareAbort", "CompleteCommit",   "CompleteAbort",
                                                     "Dead",         "PrepareEpochFence"};
 
-template <class M>
-Buffer encoded(const M& message, int16_t prefix, int16_t version) {
-  Buffer bytes;
-  ByteWriter(bytes).int16(prefix);
-  auto done = wire::encode(message, version, bytes);
-  MQ_CHECK(done.has_value(), done ? std::string() : done.failure().message);
-  return bytes;
-}
-
 Buffer keyOf(std::string_view transactionalId) {
-  return encoded(wire::TransactionLogKey{.transactionalId = std::string(transactionalId)},
-                 wire::TransactionLogKey::kRecordType, 0);
+  return encodeWithPrefix(wire::TransactionLogKey{.transactionalId = std::string(transactionalId)},
+                          wire::TransactionLogKey::kRecordType, 0);
 }
 
 }  // namespace
@@ -59,7 +49,7 @@ LogRecord transactionRecord(std::string_view transactionalId, const Transaction&
   value.transactionLastUpdateTimestampMs = transaction.updated.value();
   value.transactionStartTimestampMs = transaction.started.value();
   value.clientTransactionVersion = transaction.clientVersion;
-  return {keyOf(transactionalId), encoded(value, kValueVersion, kValueVersion)};
+  return {keyOf(transactionalId), encodeWithPrefix(value, kValueVersion, kValueVersion)};
 }
 
 LogRecord transactionTombstone(std::string_view transactionalId) { return {keyOf(transactionalId), std::nullopt}; }
@@ -68,7 +58,7 @@ Result<std::string> readTransactionKey(Bytes key) {
   ByteReader reader(key);
   int16_t type = reader.int16();
   if (!reader.ok() || type != wire::TransactionLogKey::kRecordType) {
-    return failure(Error::invalidRecord, "a key of type {}", type);
+    return failure(Error::invalidRecord, "the record key has the unknown type {}", type);
   }
   auto read = wire::decode<wire::TransactionLogKey>(reader, 0);
   if (!read) return read.failure();
@@ -80,13 +70,13 @@ Result<Transaction> readTransaction(Bytes bytes) {
   int16_t version = reader.int16();
   using Value = wire::TransactionLogValue;
   if (!reader.ok() || version < Value::kVersionMin || version > Value::kVersionMax) {
-    return failure(Error::invalidRecord, "a value of version {}", version);
+    return failure(Error::invalidRecord, "the record value has the unknown version {}", version);
   }
   auto value = wire::decode<Value>(reader, version);
   if (!value) return value.failure();
   auto last = static_cast<int8_t>(TransactionState::completeAbort);  // the others are in no record
   if (value->transactionStatus < 0 || value->transactionStatus > last) {
-    return failure(Error::invalidRecord, "transaction state {}", value->transactionStatus);
+    return failure(Error::invalidRecord, "unknown transaction state {}", value->transactionStatus);
   }
   Transaction transaction;
   transaction.producer = ProducerId(value->producerId);

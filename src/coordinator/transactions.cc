@@ -2,12 +2,15 @@
 
 #include <algorithm>
 
+#include "base/saturating.h"
+
 namespace mq::coordinator {
 namespace {
 
 using State = TransactionState;
 
-constexpr Duration kWaitForEnd = 1s;     // a batch, for the transaction before its own
+constexpr Duration kWaitForEnd = 1s;  // a batch, for the transaction before its own
+constexpr size_t kEndFieldsBytes = 64;
 constexpr size_t kRecordsPerStep = 100;  // of time-outs and forgotten ids
 
 bool isForgettable(const Transaction& transaction) {
@@ -18,7 +21,8 @@ bool isForgettable(const Transaction& transaction) {
 // What AddPartitionsToTxn comes to: an error, or the transaction as it then is.
 Result<Transaction> added(const Transaction& before, const Transactions::Add& asked, const Now& now) {
   if (before.producer != asked.producer.id) return Error::invalidProducerIdMapping;
-  if (before.epoch != asked.producer.epoch) return Error::producerFenced;
+  // The last epoch is reserved for the markers of the epoch before it.
+  if (before.epoch != asked.producer.epoch || before.epoch == INT16_MAX) return Error::producerFenced;
   if (before.isEnding()) return Error::concurrentTransactions;
   Transaction after = before;
   after.partitions.insert(asked.partitions.begin(), asked.partitions.end());
@@ -48,6 +52,7 @@ void Transactions::init(const Init& asked, const Now& now, Answer<GivenProducer>
   Duration timeout = std::chrono::milliseconds(asked.timeoutMs);
   if (timeout <= Duration::zero() || timeout > settings_.timeoutMax)
     return effects.answer(std::move(answer), Error::invalidTransactionTimeout);
+  if (!effects.canWrite) return effects.answer(std::move(answer), Error::coordinatorNotAvailable);
 
   Entry* entry = find(asked.id);
   const bool isNew = entry == nullptr;
@@ -62,9 +67,9 @@ void Transactions::init(const Init& asked, const Now& now, Answer<GivenProducer>
     if (before.state == State::ongoing) {
       if (asked.expected && asked.expected->epoch != before.epoch)
         return effects.answer(std::move(answer), Error::producerFenced);
-      effects.notes.push_back({"transaction-fenced", fmt::format("{}: another InitProducerId ends the transaction of "
-                                                                 "producer {} epoch {}",
-                                                                 asked.id, before.producer, before.epoch)});
+      effects.notes.push_back(
+          {"transaction-fenced", fmt::format("{}: InitProducerId aborts the open transaction of producer {} epoch {}",
+                                             asked.id, before.producer, before.epoch)});
       fence(asked.id, *entry, now, effects);
       return effects.answer(std::move(answer), Error::concurrentTransactions);  // its next try gets an epoch
     }
@@ -73,18 +78,19 @@ void Transactions::init(const Init& asked, const Now& now, Answer<GivenProducer>
   Transaction after = before;
   int16_t lastEpoch = -1;
   bool matches = !asked.expected || asked.expected->epoch == before.epoch;
-  if (isNew || (before.isExhausted() && matches)) {
+  const bool isRetry = !isNew && !matches && entry->lastEpoch >= 0 && asked.expected->epoch == entry->lastEpoch;
+  if (isNew || (before.isExhausted() && matches) || (before.epoch == INT16_MAX && isRetry)) {
     if (!asked.fresh) return effects.answer(std::move(answer), GivenProducer{.producer = {}, .needsId = true});
     after.producer = *asked.fresh;
     after.previous = isNew ? *asked.fresh : before.producer;
     after.epoch = 0;
-    if (!isNew && asked.expected) lastEpoch = before.epoch;
+    if (!isNew && asked.expected) lastEpoch = asked.expected->epoch;
   } else {
     after.previous = before.producer;
     if (matches) {
       after.epoch = static_cast<int16_t>(before.epoch + 1);
       if (asked.expected) lastEpoch = before.epoch;
-    } else if (entry->lastEpoch >= 0 && asked.expected->epoch == entry->lastEpoch) {
+    } else if (isRetry) {
       lastEpoch = entry->lastEpoch;  // it asks again, for what it did not hear
     } else {
       return effects.answer(std::move(answer), Error::producerFenced);
@@ -119,7 +125,15 @@ void Transactions::add(Add asked, const Now& now, Answer<Left> answer, Effects& 
   }
   auto after = added(before, asked, now);
   if (!after) return effects.answer(std::move(answer), after.failure());
-  if (*after != before) write(asked.id, *after, effects);
+  if (*after != before) {
+    LogRecord record = transactionRecord(asked.id, *after);
+    // The records that end the transaction have a few more fields, and must fit too.
+    if (Error error = effects.admit(record.sizeBytes() + kEndFieldsBytes, Error::unknownServerError);
+        error != Error::none) {
+      return effects.answer(std::move(answer), error);
+    }
+    effects.records.push_back(std::move(record));
+  }
   effects.answer(std::move(answer), Result<Left>());
 }
 
@@ -199,6 +213,8 @@ void Transactions::end(const End& asked, const Now& now, Answer<GivenProducer> a
     case State::completeCommit:
     case State::completeAbort: {
       bool agrees = asked.commits == (before.state == State::completeCommit);
+      if (isRetry && agrees && before.epoch == INT16_MAX)
+        return renewProducerId(asked, *entry, now, std::move(answer), effects);
       if (bumps ? isRetry && agrees : agrees)
         return effects.answer(std::move(answer), GivenProducer{.producer = current});
       begins = bumps && !isRetry && !asked.commits;
@@ -210,6 +226,7 @@ void Transactions::end(const End& asked, const Now& now, Answer<GivenProducer> a
       if (!begins) return effects.answer(std::move(answer), Error::invalidTxnState);
   }
 
+  if (!effects.canWrite) return effects.answer(std::move(answer), Error::coordinatorNotAvailable);
   Transaction next = before;
   next.clientVersion = asked.clientVersion;
   ProducerEpoch given = current;
@@ -226,11 +243,29 @@ void Transactions::end(const End& asked, const Now& now, Answer<GivenProducer> a
   effects.answer(std::move(answer), GivenProducer{.producer = given});
 }
 
+void Transactions::renewProducerId(const End& asked, Entry& entry, const Now& now, Answer<GivenProducer> answer,
+                                   Effects& effects) {
+  if (!effects.canWrite) return effects.answer(std::move(answer), Error::coordinatorNotAvailable);
+  if (!asked.fresh) return effects.answer(std::move(answer), GivenProducer{.producer = {}, .needsId = true});
+  Transaction next = entry.transaction;
+  next.previous = next.producer;
+  next.producer = *asked.fresh;
+  next.epoch = 0;
+  next.updated = now.wall;
+  write(asked.id, next, effects);
+  effects.answer(std::move(answer), GivenProducer{.producer = {next.producer, next.epoch}});
+}
+
 void Transactions::complete(const std::string& id, const ProducerEpoch& producer, const Now& now, Effects& effects) {
   Entry* entry = find(id);
   if (entry == nullptr || !entry->transaction.isEnding()) return;
   Transaction next = entry->transaction;
   if (next.producer != producer.id || next.epoch != producer.epoch) return;
+  if (!effects.canWrite) {
+    if (uncompleted_.empty()) nextCompletions_ = now.instant + kWriteRetryInterval;
+    uncompleted_[id] = producer;
+    return;
+  }
   const bool commits = next.state == State::prepareCommit;
   ++(commits ? counters_.committed : counters_.aborted);
   next.previous = next.producer;
@@ -252,7 +287,14 @@ void Transactions::complete(const std::string& id, const ProducerEpoch& producer
       effects.answer(std::move(waiting.answer), after.failure());
       continue;
     }
-    if (*after != next) write(id, *after, effects);
+    if (*after != next) {
+      LogRecord record = transactionRecord(id, *after);
+      if (record.sizeBytes() + kEndFieldsBytes > effects.batchBytesMax) {
+        effects.answer(std::move(waiting.answer), Error::unknownServerError);
+        continue;
+      }
+      effects.records.push_back(std::move(record));
+    }
     next = std::move(*after);
     effects.answer(std::move(waiting.answer), Result<Left>());
   }
@@ -292,7 +334,9 @@ void Transactions::list(const wire::ListTransactionsRequest& filter, const Now& 
     if (!filter.stateFilters.empty() && !contains(filter.stateFilters, state)) continue;
     if (!filter.producerIdFilters.empty() && !contains(filter.producerIdFilters, transaction.producer.value()))
       continue;
-    if (filter.durationFilter >= 0 && now.wall - transaction.started <= filter.durationFilter) continue;
+    if (filter.durationFilter >= 0 &&
+        saturatingSub(now.wall.value(), transaction.started.value()) <= filter.durationFilter)
+      continue;
     listed.push_back(
         {.transactionalId = id, .producerId = transaction.producer.value(), .transactionState = std::string(state)});
     effects.after = std::max(effects.after, entry.written);
@@ -335,8 +379,8 @@ void Transactions::apply(Bytes key, std::optional<Bytes> value, Revision revisio
 
 void Transactions::loaded(const Now& now) {
   loadedAt_ = now.wall;
-  nextAborts_ = now.instant + settings_.abortEvery;
-  nextForgetting_ = now.instant + settings_.idExpirationEvery;
+  nextAborts_ = saturatingAdd(now.instant, settings_.abortEvery);
+  nextForgetting_ = saturatingAdd(now.instant, settings_.idExpirationEvery);
   for (const auto& [id, entry] : entries_)
     if (entry.transaction.isEnding()) outbox_->write(endedOf(id, entry.transaction));
 }
@@ -350,6 +394,7 @@ std::optional<Instant> Transactions::deadline() const {
   };
   if (!ongoing_.empty()) consider(nextAborts_);
   if (!entries_.empty()) consider(nextForgetting_);
+  if (!uncompleted_.empty()) consider(nextCompletions_);
   for (const std::string& id : waiting_) consider(entries_.at(id).waiting.front().until);
   return next;
 }
@@ -363,12 +408,19 @@ void Transactions::expire(const Now& now, Effects& effects) {
     }
     return waiting.empty();
   });
+  if (!effects.canWrite) {
+    auto postpone = [&](Instant& due) { due = due <= now.instant ? now.instant + kWriteRetryInterval : due; };
+    if (nextAborts_) postpone(*nextAborts_);
+    if (nextForgetting_) postpone(*nextForgetting_);
+    return postpone(nextCompletions_);
+  }
+  for (const auto& [id, producer] : std::exchange(uncompleted_, {})) complete(id, producer, now, effects);
   if (nextAborts_ && *nextAborts_ <= now.instant) abortTimedOut(now, effects);
   if (nextForgetting_ && *nextForgetting_ <= now.instant) forgetOld(now, effects);
 }
 
 void Transactions::abortTimedOut(const Now& now, Effects& effects) {
-  nextAborts_ = now.instant + settings_.abortEvery;
+  nextAborts_ = saturatingAdd(now.instant, settings_.abortEvery);
   for (const std::string& id : ongoing_) {
     Entry& entry = entries_.at(id);
     const Transaction& transaction = entry.transaction;
@@ -382,18 +434,17 @@ void Transactions::abortTimedOut(const Now& now, Effects& effects) {
     ++counters_.timedOut;
     effects.notes.push_back(
         {"transaction-timed-out",
-         fmt::format("{}: the transaction of producer {} epoch {} is open for longer than {} ms and "
-                     "is aborted",
-                     id, transaction.producer, transaction.epoch, transaction.timeoutMs)});
+         fmt::format("{}: aborting the transaction of producer {} epoch {}, which exceeded its timeout of {} ms", id,
+                     transaction.producer, transaction.epoch, transaction.timeoutMs)});
     fence(id, entry, now, effects);
   }
 }
 
 void Transactions::forgetOld(const Now& now, Effects& effects) {
-  nextForgetting_ = now.instant + settings_.idExpirationEvery;
+  nextForgetting_ = saturatingAdd(now.instant, settings_.idExpirationEvery);
   const int64_t expiration = settings_.idExpiration / 1ms;
   for (const auto& [id, entry] : entries_) {
-    if (!isForgettable(entry.transaction) || now.wall - entry.transaction.updated < expiration) continue;
+    if (!isForgettable(entry.transaction) || entry.transaction.updated > now.wall - expiration) continue;
     if (effects.records.size() >= kRecordsPerStep) {
       nextForgetting_ = now.instant;
       return;

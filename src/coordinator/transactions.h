@@ -141,6 +141,8 @@ class Transactions final : public StateMachine {
   void prepare(const std::string& id, Entry& entry, Transaction next, bool commits, const Now& now, Effects& effects);
   // Whom nobody waits for any more: a newer producer has come, or time is up.
   void fence(const std::string& id, Entry& entry, const Now& now, Effects& effects);
+  // Gives a new producer id to a producer that was fenced into the last epoch and is allowed to continue.
+  void renewProducerId(const End& asked, Entry& entry, const Now& now, Answer<GivenProducer> answer, Effects& effects);
   void recount(const std::string& id, const Transaction& transaction, bool comes);
   void abortTimedOut(const Now& now, Effects& effects);
   void forgetOld(const Now& now, Effects& effects);
@@ -150,7 +152,9 @@ class Transactions final : public StateMachine {
   std::map<std::string, Entry> entries_;
   std::set<std::string> ongoing_;
   size_t ending_ = 0;
-  std::set<std::string> waiting_;  // ids whose entries have such
+  std::set<std::string> waiting_;                     // ids whose entries have such
+  std::map<std::string, ProducerEpoch> uncompleted_;  // markers are committed, but the log refused the last record
+  Instant nextCompletions_;
   WallMs loadedAt_ = kNoTimestamp;
   std::optional<Instant> nextAborts_;
   std::optional<Instant> nextForgetting_;

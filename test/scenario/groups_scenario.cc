@@ -3,7 +3,7 @@
 //
 // clang-format off
 //   settings KEY=MS|N ...              initial-delay, session-min, session-max, retention, check, max-size, metadata-max,
-//                                      consumer-session, consumer-max-size, migration=both|none
+//                                      consumer-session, consumer-max-size, migration=both|none, writes=refused|accepted, batch-max
 //   topic NAME [PARTITIONS] | drop NAME | grow NAME PARTITIONS      in the image; made anew a topic has another id
 //   join GROUP WHO [id=M] [instance=I] [session=MS] [rebalance=MS] [type=T] [v=N] [reason=R] PROTOCOL=DATA ...
 //                                      DATA @t,u or @t|t:0,1: a subscription of consumers, and what is owned
@@ -16,6 +16,7 @@
 //   fetch GROUP [TOPIC-PARTITION ...]  without any: all
 //   forget GROUP TOPIC-PARTITION ...   OffsetDelete
 //   list [state=S] [type=T] | describe GROUP | consumer GROUP | delete GROUP | history GROUP
+//   crowd GROUP COUNT TOPIC            so many members join in the consumer protocol; prints only the number of assignments
 //   pass MS                            time passes, in the steps that the machine asks for
 //   restart                            the machine is thrown away and made anew from what was written
 //   log                                the records as a compacted log holds them
@@ -25,6 +26,7 @@
 //   stable GROUP [TOPIC-PARTITION ...]    as fetch, with requireStable
 //
 // WHO names the client; its member id is printed as @WHO (@WHO2 the second one it gets) and is what id= takes.
+// In a join, instance=LONG stands for an instance id of 40,000 bytes, which only a stored record can hold.
 // Without id= a client sends the id it was last given; id=- sends none. In the consumer protocol WHO is the member id.
 // clang-format on
 #include <fmt/ranges.h>
@@ -148,6 +150,7 @@ class GroupsWorld {
 
   // Ids are random; scenarios name them by who got them.
   std::string named(std::string in) {
+    for (size_t at; (at = in.find(overlong_)) != in.npos;) in.replace(at, overlong_.size(), "LONG");
     static const std::regex made("([a-z0-9]+)-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
     for (auto at = std::sregex_iterator(in.begin(), in.end(), made); at != std::sregex_iterator(); ++at)
       name((*at)[1], (*at)[0]);
@@ -215,7 +218,7 @@ class GroupsWorld {
 
   template <class Ask>
   void ask(Ask ask) {
-    Effects effects{.revision = revision_ + 1};
+    Effects effects{.canWrite = canWrite_, .batchBytesMax = batchBytesMax_, .revision = revision_ + 1};
     ask(effects);
     perform(std::move(effects));
   }
@@ -292,6 +295,7 @@ class GroupsWorld {
     if (verb == "topic") return addTopic(command);
     if (verb == "grow") return grow(command.word(0), static_cast<int32_t>(numberOf(command.word(1))));
     if (verb == "hb") return heartbeat(command);
+    if (verb == "crowd") return crowd(command);
     if (verb == "consumer") return describeConsumer(command.word(0));
     if (verb == "drop") return dropTopic(command.word(0));
     if (verb == "join") return join(command);
@@ -340,6 +344,10 @@ class GroupsWorld {
         settings_.consumerSizeMax = static_cast<int32_t>(numberOf(value));
       else if (name == "migration")
         settings_.upgrades = settings_.downgrades = value == "both";
+      else if (name == "writes")
+        canWrite_ = value == "accepted";
+      else if (name == "batch-max")
+        batchBytesMax_ = static_cast<size_t>(numberOf(value));
       else if (name == "metadata-max")
         settings_.metadataBytesMax = static_cast<int32_t>(numberOf(value));
       else
@@ -366,6 +374,7 @@ class GroupsWorld {
     if (auto version = command.take("v")) caller.version = static_cast<int16_t>(numberOf(*version));
     asked.memberId = memberOf(command, who);
     asked.groupInstanceId = command.take("instance");
+    if (asked.groupInstanceId == "LONG") asked.groupInstanceId = overlong_;
     asked.sessionTimeoutMs = static_cast<int32_t>(numberOf(command.take("session").value_or("10000")));
     asked.rebalanceTimeoutMs = static_cast<int32_t>(numberOf(command.take("rebalance").value_or("60000")));
     asked.protocolType = command.take("type").value_or("consumer");
@@ -448,6 +457,16 @@ class GroupsWorld {
     });
   }
 
+  void crowd(const Command& command) {
+    const std::string before = std::exchange(out_, {});
+    for (int64_t i = 1; i <= numberOf(command.word(1)); ++i)
+      run(fmt::format("hb {} m{} epoch=0 rebalance=1000 topics={} owned=", command.word(0), i, command.word(2)));
+    size_t assignments = 0;
+    for (size_t at = 0; (at = out_.find("wrote consumer target epoch", at)) != out_.npos; ++at) ++assignments;
+    out_ = before;
+    print("assignments computed: {}", assignments);
+  }
+
   void describeConsumer(const std::string& id) {
     ask([&](Effects& effects) {
       groups_->describeConsumer(
@@ -528,6 +547,7 @@ class GroupsWorld {
       groups_->leave(
           group, members, now(),
           [this](Result<wire::LeaveGroupResponse> result) {
+            if (!result) return print("leave: {}", result.failure().error);
             for (const auto& member : result->members)
               print("leave {}{}: {}", named(member.memberId),
                     member.groupInstanceId ? "/" + *member.groupInstanceId : "", member.errorCode);
@@ -736,6 +756,9 @@ class GroupsWorld {
     groups_->loaded(now());
   }
 
+  const std::string overlong_ = std::string(40'000, 'i');
+  bool canWrite_ = true;
+  size_t batchBytesMax_ = kBatchBytesMax;
   GroupSettings settings_;
   Groups::Counters counters_;
   Prng random_{7};

@@ -12,13 +12,14 @@ groups_scenario = executable('groups_scenario', 'groups_scenario.cc', link_with:
   dependencies: [coordinator_dep, wire_dep, metadata_dep])
 foreach name : ['joining', 'rebalancing', 'time', 'static', 'offsets', 'expiry', 'administration', 'restart',
               'consumer', 'consumer_rules', 'consumer_static', 'consumer_offsets', 'consumer_pace', 'consumer_revocations', 'migration', 'migration_rules',
-              'transactions']
+              'transactions', 'commit_epochs', 'static_restart', 'limits', 'refused_writes']
   test('scenario groups ' + name, groups_scenario, args: files('groups' / name + '.txt'), suite: 'scenario')
 endforeach
 
 transactions_scenario = executable('transactions_scenario', 'transactions_scenario.cc', link_with: scenario_lib, cpp_args: '-O0',
   dependencies: [coordinator_dep, wire_dep, metadata_dep])
-foreach name : ['producer-ids', 'classic', 'epochs', 'waiting', 'time', 'restart', 'administration']
+foreach name : ['producer-ids', 'classic', 'epochs', 'waiting', 'time', 'restart', 'administration', 'last_epoch',
+              'refused_writes']
   test('scenario transactions ' + name, transactions_scenario, args: files('transactions' / name + '.txt'), suite: 'scenario')
 endforeach
 

@@ -14,6 +14,7 @@
 //   pass MS                     time passes, in the steps that the machine asks for
 //   clock back MS               the wall clock is set back
 //   restart                     the machine is thrown away and made anew from what was written
+//   writes refused|accepted     whether the log accepts records
 //   log                         the records as a compacted log holds them
 //   figures
 #include <map>
@@ -83,7 +84,7 @@ class TransactionsWorld {
 
   template <class Ask>
   void ask(Ask ask) {
-    Effects effects;
+    Effects effects{.canWrite = canWrite_};
     ask(effects);
     for (const auto& note : effects.notes) print("note {}: {}", note.event, note.text);
     for (const LogRecord& record : effects.records) {
@@ -145,6 +146,10 @@ class TransactionsWorld {
       return;
     }
     if (verb == "restart") return restart();
+    if (verb == "writes") {
+      canWrite_ = command.word(0) == "accepted";
+      return;
+    }
     if (verb == "log") {
       for (const auto& [key, record] : log_)
         if (record.value) print("{}", describe(record));
@@ -314,6 +319,7 @@ class TransactionsWorld {
   int64_t nextId_ = 100;
   Instant instant_{1s};
   Revision revision_ = 0;
+  bool canWrite_ = true;
   std::map<std::string, LogRecord> log_;
   std::string out_;
   std::unique_ptr<Transactions> transactions_;  // last: what waits in it prints

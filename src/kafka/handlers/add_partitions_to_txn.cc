@@ -27,8 +27,12 @@ Co<Errors> addTo(Request& request, coordinator::Transactions::Add add, bool veri
   for (const auto& [name, partition] : add.partitions) {
     auto topic = request.server.image().topic(name);
     bool exists = topic != nullptr && topic->partition(partition) != nullptr;
-    exist = exist && exists;
-    errors.push_back(exists ? Error::operationNotAttempted : Error::unknownTopicOrPartition);
+    // As in Kafka, only brokers may add an internal topic. Clients use AddOffsetsToTxn.
+    const bool isForbidden = request.version < kManyFrom && isInternal(name);
+    exist = exist && exists && !isForbidden;
+    errors.push_back(isForbidden ? Error::topicAuthorizationFailed
+                     : exists    ? Error::operationNotAttempted
+                                 : Error::unknownTopicOrPartition);
   }
   if (!exist) co_return errors;
   std::string id = add.id;

@@ -12,10 +12,6 @@ using Described = wire::ConsumerGroupDescribeResponse::DescribedGroup;
 Co<Described> describeGroup(Request& request, std::string id, bool operations, bool history) {
   Described described;
   described.groupId = id;
-  if (id.empty()) {
-    described.errorCode = Error::invalidGroupId;
-    co_return described;
-  }
   auto found = co_await atCoordinator<Described>(
       request.server, id, [id, history](auto& groups, const auto& now, auto answer, auto& effects) {
         groups.describeConsumer(id, history, now, std::move(answer), effects);
@@ -23,7 +19,8 @@ Co<Described> describeGroup(Request& request, std::string id, bool operations, b
   if (found) {
     described = std::move(*found);
   } else {
-    described.errorCode = found.failure().error;
+    const bool isInvalid = id.empty() && found.failure().error == Error::notCoordinator;
+    described.errorCode = isInvalid ? Error::invalidGroupId : found.failure().error;
     if (!found.failure().message.empty()) described.errorMessage = found.failure().message;
   }
   if (operations) described.authorizedOperations = kGroupOperations;
@@ -35,6 +32,7 @@ Co<Described> describeGroup(Request& request, std::string id, bool operations, b
 Co<wire::ConsumerGroupDescribeResponse> consumerGroupDescribe(Request& request,
                                                               wire::ConsumerGroupDescribeRequest asked) {
   std::vector<Co<Described>> groups;
+  dropRepeats(asked.groupIds);
   for (auto& id : asked.groupIds)
     groups.push_back(describeGroup(request, std::move(id), asked.includeAuthorizedOperations, asked.includeHistory));
   wire::ConsumerGroupDescribeResponse response;

@@ -11,7 +11,7 @@ Co<wire::ConsumerGroupHeartbeatResponse> consumerGroupHeartbeat(Request& request
   response.assignment.reset();
   if (!request.server.hasConsumerProtocol()) {
     response.errorCode = Error::unsupportedVersion;
-    response.errorMessage = "The consumer protocol is off: the feature group.version is at level 0.";
+    response.errorMessage = "The consumer protocol is disabled because the feature group.version is at level 0.";
     co_return response;
   }
   std::string group = asked.groupId;

@@ -10,7 +10,6 @@ namespace mq::kafka {
 namespace {
 
 Co<Error> deleteGroup(Server& server, std::string id) {
-  if (id.empty()) co_return Error::invalidGroupId;
   auto deleted = co_await atCoordinator<coordinator::Left>(server, id,
                                                            [id](auto& groups, const auto&, auto answer, auto& effects) {
                                                              groups.deleteGroup(id, std::move(answer), effects);

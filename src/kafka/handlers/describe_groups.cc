@@ -15,10 +15,6 @@ constexpr std::string_view kDead = "Dead";
 Co<Described> describeGroup(Request& request, std::string id, bool operations, bool history) {
   Described described;
   described.groupId = id;
-  if (id.empty()) {
-    described.errorCode = Error::invalidGroupId;
-    co_return described;
-  }
   auto found = co_await atCoordinator<Described>(request.server, id,
                                                  [id, history](auto& groups, const auto&, auto answer, auto& effects) {
                                                    groups.describe(id, history, std::move(answer), effects);
@@ -42,6 +38,7 @@ Co<Described> describeGroup(Request& request, std::string id, bool operations, b
 
 Co<wire::DescribeGroupsResponse> describeGroups(Request& request, wire::DescribeGroupsRequest asked) {
   std::vector<Co<Described>> groups;
+  dropRepeats(asked.groups);
   for (auto& id : asked.groups)
     groups.push_back(describeGroup(request, std::move(id), asked.includeAuthorizedOperations, asked.includeHistory));
   wire::DescribeGroupsResponse response;

@@ -1,3 +1,4 @@
+#include "kafka/handlers/group.h"
 #include "kafka/handlers/handlers.h"
 #include "kafka/handlers/transaction.h"
 #include "wire/describe_transactions_request.h"
@@ -29,6 +30,7 @@ Co<Described> describe(Server& server, std::string id) {
 
 Co<wire::DescribeTransactionsResponse> describeTransactions(Request& request, wire::DescribeTransactionsRequest asked) {
   std::vector<Co<Described>> all;
+  dropRepeats(asked.transactionalIds);
   for (const auto& id : asked.transactionalIds) all.push_back(describe(request.server, id));
   wire::DescribeTransactionsResponse response;
   for (auto& one : all) response.transactionStates.push_back(co_await one);

@@ -24,9 +24,9 @@ Found refused(const Failure& why) {
 
 Failure absence(const Request& request, int8_t keyType) {
   if (keyType != static_cast<int8_t>(KeyType::share) || request.version < kShareFrom) {
-    return failure(Error::invalidRequest, "key type {} is not known in version {}", keyType, request.version);
+    return failure(Error::invalidRequest, "key type {} is not supported in version {}", keyType, request.version);
   }
-  return {Error::coordinatorNotAvailable, "share groups are not served"};
+  return {Error::coordinatorNotAvailable, "share groups are not supported"};
 }
 
 Found find(const Request& request, const metadata::Topic& topic, std::string_view key) {
@@ -37,8 +37,8 @@ Found find(const Request& request, const metadata::Topic& topic, std::string_vie
   std::optional<Server::Endpoint> endpoint;
   if (broker != nullptr && !broker->fenced) endpoint = server.endpoint(*broker, request.session);
   if (!endpoint) {
-    return refused(
-        failure(Error::coordinatorNotAvailable, "{}-{} has no leader that this listener reaches", topic.name, index));
+    return refused(failure(Error::coordinatorNotAvailable,
+                           "{}-{} has no leader that is reachable through this listener", topic.name, index));
   }
   return {.nodeId = endpoint->node.value(), .host = endpoint->host, .port = endpoint->port};
 }

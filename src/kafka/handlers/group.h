@@ -1,6 +1,9 @@
 // Reaching the coordinator of a group: the shard that has its partition of __consumer_offsets.
 #pragma once
+#include <functional>
+#include <set>
 #include <string_view>
+#include <vector>
 
 #include "coordinator/group_coordinator.h"
 #include "kafka/handlers/lookup.h"
@@ -29,6 +32,14 @@ kj::Promise<Result<Answered>> atCoordinator(Server& server, std::string_view gro
   return server.shard().call(owner, [&there, partition, ask = std::move(ask)]() mutable {
     return there.ask<Answered>(partition, std::move(ask));
   });
+}
+
+// Keeps the first of the items that have the same key. A short request that repeats a large group must not make a
+// response of any size.
+template <class Item, class KeyOf = std::identity>
+void dropRepeats(std::vector<Item>& items, KeyOf keyOf = {}) {
+  std::set<std::remove_cvref_t<std::invoke_result_t<KeyOf, const Item&>>> seen;
+  std::erase_if(items, [&](const Item& item) { return !seen.insert(std::invoke(keyOf, item)).second; });
 }
 
 // Decoded bytes are views into the frame; what outlives the request has its own.

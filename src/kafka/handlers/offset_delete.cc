@@ -13,16 +13,16 @@ Co<Deleted> offsetDelete(Request& request, wire::OffsetDeleteRequest asked) {
   const metadata::Image& image = request.server.image();
   Deleted response;
   wire::OffsetDeleteRequest known{.groupId = asked.groupId};
-  for (auto& topic : asked.topics) {
-    if (image.topic(topic.name) != nullptr) {
-      known.topics.push_back(std::move(topic));
-      continue;
-    }
+  for (const auto& topic : asked.topics) {
+    const metadata::TopicRef found = image.topic(topic.name);
     auto& told = response.topics.emplace_back();
-    told.name = topic.name;
+    auto& sent = known.topics.emplace_back();
+    told.name = sent.name = topic.name;
     for (const auto& partition : topic.partitions) {
-      told.partitions.push_back(
-          {.partitionIndex = partition.partitionIndex, .errorCode = Error::unknownTopicOrPartition});
+      const bool exists = found != nullptr && found->partition(partition.partitionIndex) != nullptr;
+      told.partitions.push_back({.partitionIndex = partition.partitionIndex,
+                                 .errorCode = exists ? Error::none : Error::unknownTopicOrPartition});
+      if (exists) sent.partitions.push_back(partition);
     }
   }
   auto deleted = co_await atCoordinator<Deleted>(
@@ -35,7 +35,12 @@ Co<Deleted> offsetDelete(Request& request, wire::OffsetDeleteRequest asked) {
     response.errorCode = deleted.failure().error;
     co_return response;
   }
-  for (auto& topic : deleted->topics) response.topics.push_back(std::move(topic));
+  for (size_t i = 0; i < response.topics.size(); ++i) {
+    auto outcome = deleted->topics[i].partitions.begin();
+    for (auto& partition : response.topics[i].partitions) {
+      if (partition.errorCode == Error::none) partition.errorCode = (outcome++)->errorCode;
+    }
+  }
   co_return response;
 }
 

@@ -3,12 +3,14 @@
 #include "kafka/handlers/handlers.h"
 #include "wire/offset_fetch_request.h"
 #include "wire/offset_fetch_response.h"
+#include "wire/text.h"
 
 namespace mq::kafka {
 
 namespace {
 
 constexpr int16_t kGroupErrorFrom = 2;
+constexpr int16_t kLongMetadataFrom = 6;
 constexpr int16_t kManyGroupsFrom = 8;
 constexpr int16_t kTopicIdsFrom = 10;
 constexpr int64_t kNoOffset = -1;
@@ -43,6 +45,11 @@ Co<Fetched> fetchGroup(Request& request, Group asked, bool stable) {
       }
     }
     asked.topics = std::move(known);
+  }
+  if (asked.topics) {  // each partition is answered once, since its metadata may be large
+    std::set<std::pair<std::string_view, int32_t>> seen;
+    for (auto& topic : *asked.topics)
+      std::erase_if(topic.partitionIndexes, [&](int32_t index) { return !seen.emplace(topic.name, index).second; });
   }
   auto fetched = co_await atCoordinator<Fetched>(
       request.server, group, [asked, stable](auto& groups, const auto& now, auto answer, auto& effects) {
@@ -87,6 +94,14 @@ Answered single(const Request& request, const Asked& asked, Fetched&& fetched) {
     auto& told = response.topics.emplace_back();
     told.name = std::move(topic.name);
     for (auto& partition : topic.partitions) {
+      // Stored metadata can be longer than a string of this version.
+      if (request.version < kLongMetadataFrom && partition.metadata &&
+          partition.metadata->size() > wire::kStringBytesMax) {
+        partition = {.partitionIndex = partition.partitionIndex,
+                     .committedOffset = kNoOffset,
+                     .metadata = "",
+                     .errorCode = Error::offsetMetadataTooLarge};
+      }
       told.partitions.push_back({.partitionIndex = partition.partitionIndex,
                                  .committedOffset = partition.committedOffset,
                                  .committedLeaderEpoch = partition.committedLeaderEpoch,
@@ -114,6 +129,8 @@ Co<Answered> offsetFetch(Request& request, Asked asked) {
     co_return single(request, asked, std::move(fetched));
   }
   std::vector<Co<Fetched>> fetches;
+  std::set<std::string> whole;  // groups of which all offsets are asked for
+  std::erase_if(asked.groups, [&](const Group& group) { return !group.topics && !whole.insert(group.groupId).second; });
   for (auto& group : asked.groups) fetches.push_back(fetchGroup(request, std::move(group), asked.requireStable));
   Answered response;
   for (auto& fetch : fetches) response.groups.push_back(co_await fetch);

@@ -68,9 +68,10 @@ AssignorInput randomInput(Prng& random, bool isEqual) {
   uint64_t topics = random.between(1, 5);
   for (uint64_t i = 1; i <= topics; ++i) input.partitions[idOf(i)] = static_cast<int32_t>(random.between(0, 12));
   for (uint64_t member = random.between(1, 8); member > 0; --member) {
-    auto& in = input.members["m" + std::to_string(member)];
+    std::set<TopicId> subscribed;
     for (const auto& [topic, count] : input.partitions)
-      if (isEqual || random.chance(1, 2)) in.topics.insert(topic);
+      if (isEqual || random.chance(1, 2)) subscribed.insert(topic);
+    input.members["m" + std::to_string(member)].topics = TopicSet(std::move(subscribed));
   }
   return input;
 }
@@ -142,8 +143,10 @@ TEST_CASE("assignors: Kafka's examples") {
     for (const auto& [topic, count] : row["topics"].items()) input.partitions[id(topic)] = count;
     for (const auto& [member, topics] : row["members"].items()) {
       auto& into = input.members[member];
+      std::set<TopicId> subscribed;
       for (const std::string topic : topics)
-        if (row["topics"].contains(topic)) into.topics.insert(id(topic));
+        if (row["topics"].contains(topic)) subscribed.insert(id(topic));
+      into.topics = TopicSet(std::move(subscribed));
       if (row.contains("instanceIds") && row["instanceIds"].contains(member))
         into.instance = row["instanceIds"][member].get<std::string>();
       if (row["before"].contains(member)) into.before = assignmentOf(row["before"][member]);

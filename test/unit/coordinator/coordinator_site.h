@@ -80,6 +80,12 @@ class Site {
   void move(const std::string& topic, int32_t index, const Place& place) {
     publish({metadata::PartitionsRecord{idOf(topic), index, {recordOf(place)}, {}}});
   }
+  void configure(const std::string& topic, const std::string& name, const std::string& value) {
+    publish({metadata::ConfigRecord{.resourceType = static_cast<int8_t>(metadata::ResourceType::topic),
+                                    .resourceName = topic,
+                                    .name = name,
+                                    .value = value}});
+  }
   void remove(const std::string& topic) { publish({metadata::RemoveTopicRecord{idOf(topic), {}}}); }
 
   Co<replica::Partition*> open(std::string topic, int32_t index) {

@@ -52,14 +52,14 @@ TEST_CASE("MarkerWriter: a marker goes to whoever leads the partition, and again
   });
 }
 
-TEST_CASE("MarkerWriter: what ends the trying elsewhere too is a refusal for good, and a topic that is gone") {
+TEST_CASE("MarkerWriter: a marker is not retried for a later producer epoch or a deleted topic") {
   sim::SimWorld world({.seed = 2});
   live(world, [](Site& site) -> Co<void> {
     site.topic("fenced", {{.replicas = {2}, .leader = 2}});
     site.topic("gone", {{.replicas = {2}, .leader = 2}});
     site.others.onMarker = [&](const Others::Marker& marker) -> Result<void> {
       bool isFenced = marker.request.partition.topic == Site::idOf("fenced");
-      return isFenced ? Error::transactionCoordinatorFenced : Error::unknownTopicOrPartition;
+      return isFenced ? Error::invalidProducerEpoch : Error::unknownTopicOrPartition;
     };
     bool done = false;
     MarkerWriter writer(site.shard, site.feed, site.node, LeaderEpoch(7),
@@ -70,6 +70,36 @@ TEST_CASE("MarkerWriter: what ends the trying elsewhere too is a refusal for goo
     CHECK_FALSE(done);
     site.remove("gone");
     co_await site.until([&] { return done; });
+  });
+}
+
+TEST_CASE("MarkerWriter: a marker that is refused for its coordinator epoch does not count as written") {
+  sim::SimWorld world({.seed = 2});
+  live(world, [](Site& site) -> Co<void> {
+    site.topic("t", {{.replicas = {2}, .leader = 2}});
+    site.others.onMarker = [](const Others::Marker&) { return Result<void>(Error::transactionCoordinatorFenced); };
+    bool done = false;
+    MarkerWriter writer(site.shard, site.feed, site.node, LeaderEpoch(7),
+                        [&](const std::string&, const ProducerEpoch&) { done = true; });
+    writer.write({.transactionalId = "txn", .producer = kProducer, .partitions = {{"t", 0}}});
+    co_await site.shard.after(30s);
+    CHECK_FALSE(done);
+  });
+}
+
+TEST_CASE("writeMarkerHere: a transaction that is open in the last producer epoch is ended by a marker of that epoch") {
+  sim::SimWorld world({.seed = 3});
+  live(world, [](Site& site) -> Co<void> {
+    site.topic("t", {{.leader = 1}});
+    replica::Partition* partition = co_await site.open("t", 0);
+    const ProducerEpoch last{ProducerId(5), INT16_MAX};
+    Buffer batch =
+        batchOf({.producerId = last.id, .producerEpoch = last.epoch, .baseSequence = 0, .isTransactional = true});
+    const replica::AppendOptions options{.guard = partition->guardTransaction(last.id, last.epoch)};
+    CHECK((co_await partition->append(batch, replica::Acks::all, options)).errorCode() == Error::none);
+    const MarkerRequest request{.partition = {Site::idOf("t"), 0}, .marker = {last, 7, true}, .strict = true};
+    CHECK((co_await writeMarkerHere(site.shard, site.node.shards, request)).errorCode() == Error::none);
+    CHECK(partition->lastStableOffset() == Offset(2));
   });
 }
 

@@ -1,5 +1,6 @@
 #include "coordinator/runtime.h"
 
+#include "coordinator/records.h"
 #include "coordinator_site.h"
 
 namespace mq::coordinator {
@@ -13,6 +14,88 @@ Co<Error> ask(Site& site, int32_t partition) {
         effects.answer(std::move(answer), Result<Left>());
       });
   co_return answered.errorCode();
+}
+
+// Commits partition 0 of the topic "t" that many times in one request.
+Co<Error> commitOffsets(Site& site, std::string group, size_t count) {
+  wire::OffsetCommitRequest request{.groupId = std::move(group)};
+  request.topics.push_back({.name = "t", .topicId = Site::idOf("t")});
+  request.topics[0].partitions.resize(count);
+  auto step = [&](Groups& groups, const Now& now, Answer<wire::OffsetCommitResponse> answer, Effects& effects) {
+    groups.commit(request, 9, now, std::move(answer), effects);
+  };
+  auto response = co_await site.groups.ask<wire::OffsetCommitResponse>(0, step);
+  co_return response ? response->topics[0].partitions[0].errorCode : response.errorCode();
+}
+
+TEST_CASE("Runtime: a write that the log would refuse fails without a reload, and reads are still served") {
+  sim::SimWorld world({.seed = 1});
+  const std::string topic(kOffsetsTopic);
+  live(world, [&](Site& site) -> Co<void> {
+    site.topic(topic, {{.replicas = {1, 2}, .leader = 1, .isr = {1}}});
+    site.configure(topic, "min.insync.replicas", "2");
+    site.configure(topic, "segment.bytes", "1048576");
+    co_await site.until([&] { return site.groups.figures().loading == 0; });
+    CHECK(co_await commitOffsets(site, "g", 1) == Error::coordinatorNotAvailable);
+    CHECK(co_await ask(site, 0) == Error::none);
+    site.configure(topic, "min.insync.replicas", "1");
+    const std::string longest(INT16_MAX, 'g');
+    CHECK(co_await commitOffsets(site, longest, 100'000) == Error::invalidCommitOffsetSize);
+    CHECK(site.groups.figures().offsets == 0);
+    CHECK(co_await commitOffsets(site, longest, 10) == Error::none);
+  });
+}
+
+TEST_CASE("Runtime: a step larger than a segment is written as several batches") {
+  sim::SimWorld world({.seed = 1});
+  const std::string topic(kOffsetsTopic);
+  live(world, [&](Site& site) -> Co<void> {
+    site.topic(topic, {{.leader = 1}});
+    site.configure(topic, "segment.bytes", "1048576");
+    co_await site.until([&] { return site.groups.figures().loading == 0; });
+    auto step = [](Groups&, const Now&, Answer<Left> answer, Effects& effects) {
+      for (int32_t i = 0; i < 100; ++i) effects.records.push_back(offsetTombstone({std::string(30'000, 'g'), "t", i}));
+      effects.answer(std::move(answer), Result<Left>());
+    };
+    CHECK((co_await site.groups.ask<Left>(0, step)).errorCode() == Error::none);
+    CHECK((co_await site.open(topic, 0))->highWatermark() == Offset(100));
+  });
+}
+
+TEST_CASE("Runtime: a step with a record that cannot be encoded writes nothing, and the partition is served again") {
+  sim::SimWorld world({.seed = 1});
+  const std::string topic(kOffsetsTopic);
+  live(world, [&](Site& site) -> Co<void> {
+    site.topic(topic, {{.leader = 1}});
+    co_await site.until([&] { return site.groups.figures().loading == 0; });
+    CHECK(co_await commitOffsets(site, std::string(INT16_MAX + 1, 'g'), 1) == Error::notCoordinator);
+    CHECK(site.groups.loadProblems().size() == 1);
+    co_await site.until([&] { return site.groups.figures().loading == 0; });
+    CHECK(site.groups.loadProblems().empty());
+    CHECK(site.groups.figures().groups == 0);
+    CHECK((co_await site.open(topic, 0))->logEnd() == Offset(0));
+  });
+}
+
+TEST_CASE("Runtime: a load that hangs is reported with its reason and started again") {
+  sim::SimWorld world({.seed = 1});
+  const std::string topic(kOffsetsTopic);
+  live(world, [&](Site& site) -> Co<void> {
+    site.topic(topic, {{.leader = 1}});
+    co_await site.until([&] { return site.groups.figures().loading == 0; });
+    CHECK(co_await commitOffsets(site, "g", 1) == Error::none);
+    const sim::Latency usual = std::exchange(world.node(1).options().read, {100s, 100s});
+    site.move(topic, 0, {.leader = 1, .leaderEpoch = 1});
+    co_await site.shard.after(1s);
+    CHECK(site.groups.loadProblems().empty());
+    co_await site.shard.after(15s);
+    const std::vector<LoadProblem> problems = site.groups.loadProblems();
+    REQUIRE(problems.size() == 1);
+    CHECK(problems[0].reason == "the load is waiting for the log to be read");
+    world.node(1).options().read = usual;
+    co_await site.until([&] { return site.groups.figures().loading == 0; }, 20s);
+    CHECK(site.groups.figures().offsets == 1);
+  });
 }
 
 TEST_CASE("Runtime: a new leader reads what its log holds when that is committed, and others need not wait for it") {

@@ -456,6 +456,7 @@ TEST_CASE("AddPartitionsToTxn: all or none, many at a time, and asking only") {
   CHECK(refused.at(0).resultsByPartition.at(0).partitionErrorCode == Error::operationNotAttempted);
   CHECK(refused.at(0).resultsByPartition.at(1).partitionErrorCode == Error::unknownTopicOrPartition);
   CHECK(refused.at(1).resultsByPartition.at(0).partitionErrorCode == Error::unknownTopicOrPartition);
+  CHECK(add(client, one, "__transaction_state", 0) == Error::topicAuthorizationFailed);
   CHECK(stateOf(client, one.id) == "Empty");
   Producer nobody{.id = "", .producer = 1, .epoch = 0};
   CHECK(add(client, nobody, topic, 0) == Error::invalidRequest);

@@ -1,0 +1,80 @@
+// Resolves the subscriptions of consumer group members to topics. The work is done once per distinct subscription and
+// once per distinct regular expression, however many members share them.
+#pragma once
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "coordinator/assignors.h"
+#include "coordinator/topic_pattern.h"
+#include "metadata/image.h"
+
+namespace mq::coordinator {
+
+// The regular expressions that the groups of one partition use, each with the topic names that it matches.
+class TopicMatcher {
+ public:
+  class Expression {
+   public:
+    explicit Expression(TopicPattern pattern) : pattern_(std::move(pattern)) {}
+    // Scans all topics, unless follow() has kept the names up to date.
+    const std::set<std::string>& matchesIn(const metadata::Image& image);
+
+   private:
+    friend class TopicMatcher;
+    TopicPattern pattern_;
+    std::set<std::string> names_;
+    std::optional<int64_t> imageOffset_;  // of the image that names_ is true for
+  };
+
+  TopicMatcher() = default;
+  TopicMatcher(const TopicMatcher&) = delete;
+  TopicMatcher& operator=(const TopicMatcher&) = delete;
+
+  // Compiles the expression unless it is in use. The matcher must outlive the result.
+  Result<std::shared_ptr<Expression>> use(const std::string& expression);
+  // `delta` leads from the image at offset `before` to `image`. Only created and deleted topics are matched.
+  void follow(int64_t before, const metadata::Image& image, const metadata::Delta& delta);
+
+ private:
+  std::map<std::string, std::weak_ptr<Expression>> expressions_;  // an entry is erased with its last user
+};
+
+// The distinct subscriptions of one group.
+class Subscriptions {
+  using Key = std::pair<std::vector<std::string>, std::string>;  // topic names, regular expression
+  struct Entry {
+    size_t members = 0;
+    std::shared_ptr<TopicMatcher::Expression> expression;  // null: none
+    TopicSet topics;
+    std::optional<int64_t> imageOffset;  // of the image that `topics` is true for
+  };
+
+ public:
+  using Handle = std::map<Key, Entry>::iterator;
+
+  explicit Subscriptions(TopicMatcher& matcher) : matcher_(matcher) {}
+
+  // One more member has this subscription. An empty or invalid expression matches nothing.
+  Handle add(const std::vector<std::string>& names, const std::string& expression);
+  void remove(Handle handle);
+
+  // The existing topics of one subscription.
+  static const TopicSet& topicsOf(Handle handle, const metadata::Image& image);
+  // The existing topics of all subscriptions, by name.
+  std::vector<metadata::TopicRef> topics(const metadata::Image& image) const;
+  bool includes(const std::string& topic, const metadata::Image& image) const;
+  // Of the ids and partition counts of topics(). When it changes, the target assignment may have to change.
+  int64_t hash(const metadata::Image& image);
+
+ private:
+  TopicMatcher& matcher_;
+  std::map<Key, Entry> entries_;
+  int64_t hash_ = 0;
+  std::optional<int64_t> hashedAt_;  // the image offset; none: the subscriptions have changed
+};
+
+}  // namespace mq::coordinator
