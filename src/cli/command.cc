@@ -12,6 +12,9 @@
 #include <CLI/CLI.hpp>
 
 #include "base/check.h"
+#include "base/escape.h"
+#include "cli/client/client.h"
+#include "cli/flag_values.h"
 #include "cli/help/help_text.h"
 #include "cli/output.h"
 #include "cli/profiles.h"
@@ -46,8 +49,44 @@ void holdStandardDescriptors() {
   for (const Command* command : commandsBelow(path)) names.push_back(command->name());
   std::string_view near = nearest(word, names);
   const std::string above = path.empty() ? "" : fmt::format("{} ", path);
-  if (!near.empty()) fail(exitUsage, "there is no command '{0}{1}'; did you mean 'mq {0}{2}'?", above, word, near);
-  fail(exitUsage, "there is no command '{0}{1}'; 'mq {0}--help' lists what there is", above, word);
+  const std::string typed = quoteShort(above + std::string(word));
+  if (!near.empty()) fail(exitUsage, "unknown command {}; did you mean 'mq {}{}'?", typed, above, near);
+  fail(exitUsage, "unknown command {}; 'mq {}--help' lists the commands", typed, above);
+}
+
+const Command* findSubcommand(std::string_view path, std::string_view word) {
+  for (const Command* command : commandsBelow(path)) {
+    if (command->name() == word || (!word.empty() && std::ranges::count(splitAt(command->aliases, ' '), word) > 0))
+      return command;
+  }
+  return nullptr;
+}
+
+// How many words the connection flag that starts with `word` takes: "-b X" two, "--profile=p" one, other flags none.
+size_t connectionFlagWords(std::string_view word) {
+  const bool isLong = word.starts_with("--");
+  for (const Flag& flag : withBrokerFlags({})) {
+    const std::string_view name = isLong ? word.substr(2, word.find('=') - 2) : word.substr(1, 1);
+    if (name.empty() || (isLong ? name != flag.name && name != flag.aliases : name != flag.shortNames)) continue;
+    const bool hasValue = isLong ? word.contains('=') : word.size() > 2;
+    return flag.value.empty() || hasValue ? 1 : 2;
+  }
+  return 0;
+}
+
+// No name in Kafka's protocol is longer than this, so a longer one is refused before any broker is contacted.
+void refuseOverlongNames(const Arguments& arguments) {
+  constexpr size_t kNameBytesMax = INT16_MAX;
+  auto check = [&](std::string_view what, const std::vector<std::string>& values) {
+    for (const std::string& value : values) {
+      if (value.size() > kNameBytesMax)
+        fail(exitUsage, "{} {} is too long; the limit is {} bytes", what, quoteShort(value), kNameBytesMax);
+    }
+  };
+  check("the argument", arguments.positionals());
+  for (std::string_view flag : {"topic", "group", "txn", "instance", "rack", "brokers", "profile"}) {
+    if (arguments.command().flag(flag)) check(fmt::format("--{}", flag), arguments.all(flag));
+  }
 }
 }  // namespace
 
@@ -106,7 +145,7 @@ std::optional<int64_t> Arguments::number(std::string_view flag, int64_t low, int
   int64_t value = 0;
   auto [end, error] = std::from_chars(given->data(), given->data() + given->size(), value);
   if (error != std::errc() || end != given->data() + given->size() || value < low || value > high) {
-    fail(exitUsage, "--{} takes a whole number from {} to {}, not '{}'", flag, low, high, *given);
+    fail(exitUsage, "--{} takes a whole number from {} to {}, not {}", flag, low, high, quoteShort(*given));
   }
   return value;
 }
@@ -155,32 +194,36 @@ class CommandLine {
   static int run(const std::vector<std::string>& words) {
     std::string path;
     const Command* command = nullptr;
+    std::vector<std::string> rest;
     size_t at = 0;
-    for (; at < words.size(); ++at) {
-      if (words[at].starts_with('-')) break;
-      std::string longer = path.empty() ? words[at] : fmt::format("{} {}", path, words[at]);
-      const Command* found = findCommand(longer);
+    while (at < words.size()) {
+      if (words[at].starts_with('-')) {
+        // Connection flags may come before the command: mq -b HOST topic list.
+        const size_t taken = command && command->run ? 0 : connectionFlagWords(words[at]);
+        if (taken == 0) break;
+        for (const size_t end = std::min(at + taken, words.size()); at < end; ++at) rest.push_back(words[at]);
+        continue;
+      }
+      const Command* found = findSubcommand(path, words[at]);
       if (!found) {
         if (!command || !command->run) unknownWord(path, words[at]);
         break;
       }
       command = found;
-      path = longer;
-      if (command->run && commandsBelow(path).empty()) {
-        ++at;
-        break;
-      }
+      path = found->path;
+      ++at;
+      if (command->run && commandsBelow(path).empty()) break;
     }
-    std::vector<std::string> rest(words.begin() + static_cast<ptrdiff_t>(at), words.end());
+    rest.insert(rest.end(), words.begin() + static_cast<ptrdiff_t>(at), words.end());
     auto asks = [&](std::string_view flag) { return std::ranges::find(rest, flag) < std::ranges::find(rest, "--"); };
     const bool help = asks("--help") || asks("-h");
     if (!command) {
       if (!rest.empty() && rest[0] == "--version")
         command = findCommand("version"), rest.clear();
-      else if (rest.empty() || help)
-        return print(overviewText(terminalWidth()), rest.empty() ? exitUsage : exitDone);
+      else if (at == words.size() || help)
+        return print(overviewText(terminalWidth()), help ? exitDone : exitUsage);
       else
-        fail(exitUsage, "'{}' is not a command; 'mq --help' lists them", rest[0]);
+        fail(exitUsage, "{} is not a command; 'mq --help' lists the commands", quoteShort(words[at]));
     }
     if (help) return print((asks("--help") ? helpText : shortHelpText)(*command, terminalWidth()), exitDone);
     if (!command->run) return print(helpText(*command, terminalWidth()), exitUsage);
@@ -190,6 +233,7 @@ class CommandLine {
       return command->run(unparsed);
     }
     Arguments arguments = parse(*command, rest);
+    if (!command->path.starts_with("completion")) refuseOverlongNames(arguments);
     if (command->flag("no-headers")) settleTableFlags(arguments);
     if (command->flag("profile") && !applyDestination(arguments)) return exitDone;
     countPositionals(*command, arguments);
@@ -253,7 +297,8 @@ class CommandLine {
            usageLine(command));
     }
     if (arguments.positionals_.size() > most) {
-      fail(exitUsage, "'{}' is one argument too many; usage: {}", arguments.positionals_[most], usageLine(command));
+      fail(exitUsage, "{} is one argument too many; usage: {}", quoteShort(arguments.positionals_[most]),
+           usageLine(command));
     }
   }
 
@@ -263,8 +308,8 @@ class CommandLine {
     std::vector<std::string_view> names;
     for (const Flag& flag : command.flags) names.push_back(flag.name);
     std::string_view near = bare.size() > 1 ? nearest(bare, names) : std::string_view();
-    if (!near.empty()) fail(exitUsage, "there is no option {}; did you mean --{}?", word, near);
-    fail(exitUsage, "there is no option {}; 'mq {} --help' lists them", word, command.path);
+    if (!near.empty()) fail(exitUsage, "unknown option {}; did you mean --{}?", quoteShort(word), near);
+    fail(exitUsage, "unknown option {}; 'mq {} --help' lists the options", quoteShort(word), command.path);
   }
 };
 
@@ -287,7 +332,7 @@ int runCommandLine(int argc, char** argv) {
     complain(error.getDescription().cStr());
     return exitFailed;
   } catch (const std::out_of_range& error) {  // of at(), into an answer
-    complain(fmt::format("an answer lacks what was asked for ({})", error.what()));
+    complain(fmt::format("the broker's response is incomplete ({})", error.what()));
     return exitFailed;
   } catch (const std::system_error& error) {  // of std::filesystem, and of fmt where stderr takes nothing
     if (error.code() == std::errc::broken_pipe) return exitPipe;

@@ -54,6 +54,7 @@ struct Command {
   std::vector<Flag> flags = {};
   std::vector<std::pair<std::string_view, std::string_view>> examples = {};  // command line, what it does
   int (*run)(const Arguments&) = nullptr;
+  std::string_view aliases = "";  // other spellings of the last word, separated by spaces: "ls"
 
   std::string_view name() const { return path.substr(path.rfind(' ') + 1); }  // "create"
   const Flag* flag(std::string_view name) const;                              // null: it has none of that name

@@ -1,56 +1,75 @@
 #include "cli/flag_values.h"
 
 #include <algorithm>
+#include <utility>
 
-#include "cli/client/offset_range.h"
+#include "base/escape.h"
+#include "base/units.h"
 #include "cli/formats/decode.h"
 
 namespace mq::cli {
 
-std::optional<std::chrono::milliseconds> timeFlag(const Arguments& arguments, std::string_view flag, int64_t msMin) {
+std::optional<std::chrono::milliseconds> timeFlag(const Arguments& arguments, std::string_view flag,
+                                                  TimeLimits limits) {
   auto text = arguments.text(flag);
   if (!text) return std::nullopt;
-  auto ms = integerOf(*text);
-  if (!ms) ms = parseDurationMs(*text);
-  if (!ms || *ms < msMin || *ms > 86'400'000)
-    fail(exitUsage, "--{} takes a time from {}ms to 24h, such as 250ms or 5s, not '{}'", flag, msMin, *text);
+  auto ms = parseMilliseconds(*text, static_cast<TimeUnit>(limits.bareUnit.count()));
+  if (!ms) fail(exitUsage, "--{}: {} {}", flag, quoteShort(*text), ms.failure().message);
+  if (*ms < limits.min.count() || *ms > limits.max.count()) {
+    fail(exitUsage, "--{} takes a duration from {} to {}, but {} is {}", flag, formatMilliseconds(limits.min.count()),
+         formatMilliseconds(limits.max.count()), quoteShort(*text), formatMilliseconds(*ms));
+  }
   return std::chrono::milliseconds(*ms);
 }
 
-std::optional<double> rateFlag(const Arguments& arguments, std::string_view flag, double kilo) {
+std::optional<size_t> sizeFlag(const Arguments& arguments, std::string_view flag, size_t min, size_t max) {
   auto text = arguments.text(flag);
   if (!text) return std::nullopt;
-  char* end = nullptr;
-  double rate = std::strtod(text->c_str(), &end);
-  std::string_view unit = end;
-  if (unit.ends_with("/s")) unit.remove_suffix(2);
-  rate *= unit.empty() ? 1 : unit == "k" || unit == "K" ? kilo : unit == "M" ? kilo * kilo : 0;
-  if (!(rate >= 0.001 && rate <= 1e12))
-    fail(exitUsage, "--{} takes an amount per second such as 0.5, 500, 20k or 1M, not '{}'", flag, *text);
-  return rate;
+  auto bytes = parseByteSize(*text);
+  if (!bytes) fail(exitUsage, "--{}: {} {}", flag, quoteShort(*text), bytes.failure().message);
+  if (std::cmp_less(*bytes, min) || std::cmp_greater(*bytes, max)) {
+    fail(exitUsage, "--{} takes a size from {} to {}, but {} is {}", flag, formatByteSize(static_cast<int64_t>(min)),
+         formatByteSize(static_cast<int64_t>(std::min<size_t>(max, INT64_MAX))), quoteShort(*text),
+         formatByteSize(*bytes));
+  }
+  return static_cast<size_t>(*bytes);
 }
 
-std::optional<size_t> sizeFlag(const Arguments& arguments, std::string_view flag) {
+namespace {
+// `withUnit` gets the amount, the number at its start and the unit after that; it returns 0 for an unknown unit.
+std::optional<double> perSecondFlag(const Arguments& arguments, std::string_view flag, std::string_view expected,
+                                    double (*withUnit)(std::string_view amount, double number, std::string_view unit)) {
   auto text = arguments.text(flag);
   if (!text) return std::nullopt;
-  size_t digits = std::min(text->find_first_not_of("0123456789"), text->size());
-  int64_t value = integerOf(text->substr(0, digits)).value_or(0);
-  std::string unit = text->substr(digits);
-  int shift = unit.empty() || unit == "B"    ? 0
-              : unit == "K" || unit == "KiB" ? 10
-              : unit == "M" || unit == "MiB" ? 20
-                                             : -1;
-  if (shift < 0 || value == 0 || value > (1 << 30) >> shift)
-    fail(exitUsage, "--{} takes a size such as 64K or 1M, at most 1024M, not '{}'", flag, *text);
-  return static_cast<size_t>(value) << shift;
+  const std::string amount = text->substr(0, text->size() - (text->ends_with("/s") ? 2 : 0));
+  char* unit = nullptr;
+  double rate = std::strtod(amount.c_str(), &unit);
+  if (*unit) rate = withUnit(amount, rate, unit);
+  if (!(rate >= 0.001 && rate <= 1e12)) fail(exitUsage, "--{} takes {}, not {}", flag, expected, quoteShort(*text));
+  return rate;
+}
+}  // namespace
+
+std::optional<double> rateFlag(const Arguments& arguments, std::string_view flag) {
+  return perSecondFlag(arguments, flag, "records per second, such as 0.5, 500, 20k or 1M",
+                       [](std::string_view, double number, std::string_view unit) {
+                         return number * (unit == "k" || unit == "K" ? 1e3 : unit == "M" ? 1e6 : 0);
+                       });
+}
+
+std::optional<double> byteRateFlag(const Arguments& arguments, std::string_view flag) {
+  return perSecondFlag(arguments, flag, "bytes per second, such as 500, 512k or 50MB",
+                       [](std::string_view amount, double, std::string_view) {
+                         return static_cast<double>(parseByteSize(amount).value_or(0));
+                       });
 }
 
 std::string_view choiceFlag(const Arguments& arguments, std::string_view flag,
                             std::initializer_list<std::string_view> words) {
   std::string given = arguments.text(flag, *words.begin());
   if (auto found = std::ranges::find(words, given); found != words.end()) return *found;
-  fail(exitUsage, "--{} takes {} or {}, not '{}'", flag, fmt::join(words.begin(), words.end() - 1, ", "),
-       words.end()[-1], given);
+  fail(exitUsage, "--{} takes {} or {}, not {}", flag, fmt::join(words.begin(), words.end() - 1, ", "), words.end()[-1],
+       quoteShort(given));
 }
 
 std::optional<std::string> delimiterFlag(const Arguments& arguments, std::string_view flag) {
@@ -70,7 +89,7 @@ void atMostOneOf(const Arguments& arguments, std::initializer_list<std::string_v
   std::string_view first;
   for (std::string_view flag : flags) {
     if (!arguments.has(flag)) continue;
-    if (!first.empty()) fail(exitUsage, "--{} contradicts --{}: give only one of them", flag, first);
+    if (!first.empty()) fail(exitUsage, "--{} cannot be combined with --{}", flag, first);
     first = flag;
   }
 }
@@ -80,7 +99,7 @@ char takeEscape(std::string_view& text, std::string_view flag) {
   char letter = text[0];
   text.remove_prefix(1);
   if (size_t at = std::string_view("ntr\\0").find(letter); at != std::string_view::npos) return "\n\t\r\\\0"[at];
-  if (letter != 'x') fail(exitUsage, "--{}: \\{} is no escape (\\n \\t \\r \\0 \\\\ \\xHH are)", flag, letter);
+  if (letter != 'x') fail(exitUsage, "--{}: unknown escape \\{} (use \\n \\t \\r \\0 \\\\ or \\xHH)", flag, letter);
   auto byte = decodeHex(text.substr(0, 2));
   if (!byte || byte->empty()) fail(exitUsage, "--{}: \\x takes two hex digits", flag);
   text.remove_prefix(2);

@@ -9,12 +9,20 @@
 
 namespace mq::cli {
 
-// "250ms", "5s", "1h30m"; a bare number is milliseconds. At most a day.
-std::optional<std::chrono::milliseconds> timeFlag(const Arguments& arguments, std::string_view flag, int64_t msMin = 1);
-// Per second: "500", "0.5", "20k", "1M/s". k is `kilo`, M its square.
-std::optional<double> rateFlag(const Arguments& arguments, std::string_view flag, double kilo);
-// Bytes: "100", "64K", "1M". At most 1024M.
-std::optional<size_t> sizeFlag(const Arguments& arguments, std::string_view flag);
+struct TimeLimits {
+  std::chrono::milliseconds bareUnit{1};  // of a number without a unit: 1 ms, 1 s, 1 min or 1 h
+  std::chrono::milliseconds min{1};
+  std::chrono::milliseconds max = std::chrono::days(24);  // the default fits into 32 bits, as timeouts must
+};
+// "250ms", "1.5s", "1h30m", "7d": base/units.h has the grammar.
+std::optional<std::chrono::milliseconds> timeFlag(const Arguments& arguments, std::string_view flag,
+                                                  TimeLimits limits = {});
+// Bytes: "100", "512k", "1.5G".
+std::optional<size_t> sizeFlag(const Arguments& arguments, std::string_view flag, size_t min = 1, size_t max = 1 << 30);
+// Records per second: "500", "0.5", "20k", "1M/s". k is 1000.
+std::optional<double> rateFlag(const Arguments& arguments, std::string_view flag);
+// Bytes per second: a size, or a fraction such as "0.5"; "/s" may follow.
+std::optional<double> byteRateFlag(const Arguments& arguments, std::string_view flag);
 // One of the words; the first is the default.
 std::string_view choiceFlag(const Arguments& arguments, std::string_view flag,
                             std::initializer_list<std::string_view> words);

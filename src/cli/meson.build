@@ -2,16 +2,19 @@ version_header = configure_file(output: 'version.h', configuration: {'MQ_VERSION
 cli_sources = files(
   'command.cc', 'commands.cc', 'flag_values.cc', 'output.cc', 'profiles.cc', 'secrets.cc', 'serve.cc', 'small_files.cc',
   'table.cc',
-  'client/admin.cc', 'client/client.cc', 'client/cluster_admin.cc', 'client/config_admin.cc', 'client/connection.cc',
+  'client/admin.cc', 'client/client.cc', 'client/client_properties.cc',
+  'client/cluster_admin.cc', 'client/config_admin.cc', 'client/connection.cc',
   'client/group_admin.cc', 'client/group_lag.cc', 'client/kafka_client.cc', 'client/offset_range.cc',
   'client/partition_admin.cc', 'client/reassign_plan.cc', 'client/security.cc', 'client/topic_layout.cc',
   'client/txn_admin.cc',
   'formats/base64.cc', 'formats/decode.cc', 'formats/format.cc', 'formats/format_print.cc', 'formats/format_scan.cc',
-  'formats/input.cc', 'formats/json_record.cc', 'formats/json_value.cc', 'formats/record_text.cc',
+  'formats/input.cc', 'formats/input_warnings.cc',
+  'formats/json_record.cc', 'formats/json_value.cc', 'formats/record_text.cc',
   'pipes/bench.cc', 'pipes/child.cc', 'pipes/classic_member.cc', 'pipes/consume.cc', 'pipes/fetcher.cc',
   'pipes/group_consume.cc', 'pipes/heartbeat_member.cc', 'pipes/last_records.cc', 'pipes/library_reader.cc',
   'pipes/pace.cc', 'pipes/produce.cc', 'pipes/produce_options.cc', 'pipes/producer.cc', 'pipes/reading.cc',
-  'pipes/record_editor.cc', 'pipes/record_filter.cc', 'pipes/rejects.cc', 'pipes/topic_records.cc',
+  'pipes/record_editor.cc', 'pipes/record_filter.cc', 'pipes/rejects.cc', 'pipes/retry_reasons.cc',
+  'pipes/topic_records.cc',
   'kcat/kcat.cc', 'kcat/kcat_consume.cc', 'kcat/kcat_list.cc', 'kcat/kcat_print.cc', 'kcat/kcat_produce.cc',
 )
 subdir('admin')

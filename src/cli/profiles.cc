@@ -10,7 +10,9 @@
 #include <kj/common.h>
 #include <librdkafka/rdkafka.h>
 
+#include "base/escape.h"
 #include "cli/client/admin.h"
+#include "cli/client/client_properties.h"
 #include "cli/client/security.h"
 #include "cli/secrets.h"
 #include "cli/small_files.h"
@@ -37,7 +39,7 @@ std::optional<std::string> variable(const char* name) {
 }
 
 bool isThere(const fs::path& path) { return ::access(path.c_str(), F_OK) == 0; }
-std::string textOrNothing(const std::string& path) { return isThere(path) ? readSmallFile(path) : ""; }
+std::string textOrNothing(const std::string& path) { return isThere(path) ? readTextFile(path) : ""; }
 std::string usePath() { return fs::path(profilesPath()).replace_filename("current-profile"); }
 
 void store(const std::string& path, std::string_view text) {
@@ -50,7 +52,7 @@ toml::table parseTable(std::string_view text, const std::string& path) {
   // toml++ recurses once for each dot of a key, without a bound.
   constexpr ptrdiff_t kDotsMax = 5000;
   if (std::ranges::count(text, '.') > kDotsMax)
-    fail(exitUsage, "{} has more than {} dots: too much to read", path, kDotsMax);
+    fail(exitUsage, "{} is too complex: it has more than {} dots", path, kDotsMax);
   try {
     return toml::parse(text, path);
   } catch (const toml::parse_error& error) {
@@ -77,7 +79,7 @@ void readProperties(const std::string& path, const std::string& prefix, const to
     else if (node.is_boolean())
       into.properties[name] = node.as_boolean()->get() ? "true" : "false";
     else
-      refuse(path, node, name + " takes text, a whole number, true or false");
+      refuse(path, node, name + " must be a string, an integer or a boolean");
   }
 }
 
@@ -111,14 +113,14 @@ Destination byProject(const std::string& path) {
     if (const auto* name = table["profile"].as_string()) return byProfile(name->get(), path);
     if (const auto* brokers = table["brokers"].as_string()) return {{brokers->get()}, path};
   }
-  refuse(path, table, "a project file holds either profile = \"NAME\" or brokers = \"HOST:PORT,...\"");
+  refuse(path, table, "a project file must contain either profile = \"NAME\" or brokers = \"HOST:PORT,...\"");
 }
 
 void listProperties(bool withLibrary) {
-  for (auto [property, flag] : kFlagProperties) std::printf("%-22s as --%s\n", property, flag);
-  std::printf("%-22s the name that brokers are told (default mq)\n", "client.id");
+  for (auto [property, flag] : kFlagProperties) std::printf("%-22s same as --%s\n", property, flag);
+  std::printf("%-22s the client id that is sent to brokers (default mq)\n", "client.id");
   for (const char* key : {"security.protocol", "sasl.mechanism", "sasl.username", "sasl.password"})
-    std::printf("%-22s for a login (mq help security)\n", key);
+    std::printf("%-22s for authentication (mq help security)\n", key);
   if (withLibrary) rd_kafka_conf_properties_show(stdout);
 }
 }  // namespace
@@ -132,7 +134,7 @@ std::map<std::string, Profile> readProfiles() { return parseProfiles(textOrNothi
 std::map<std::string, Profile> parseProfiles(std::string_view text, const std::string& path) {
   std::map<std::string, Profile> profiles;
   for (const auto& [name, entry] : parseTable(text, path)) {
-    if (!entry.is_table()) refuse(path, entry, "a profile begins with [NAME]");
+    if (!entry.is_table()) refuse(path, entry, "a profile must start with [NAME]");
     Profile& profile = profiles[std::string(name.str())];
     for (const auto& [key, node] : *entry.as_table()) {
       if (key == "brokers" && node.is_string())
@@ -140,7 +142,9 @@ std::map<std::string, Profile> parseProfiles(std::string_view text, const std::s
       else if (key == "properties" && node.is_table())
         readProperties(path, "", *node.as_table(), profile);
       else
-        refuse(path, node, fmt::format("{}: a profile has brokers (text) and properties (a table)", key.str()));
+        refuse(path, node,
+               fmt::format("unexpected {}: a profile has only brokers (a string) and properties (a table)",
+                           quoteShort(key.str())));
     }
     if (profile.brokers.empty()) refuse(path, entry, fmt::format("profile '{}' has no brokers", name.str()));
   }
@@ -149,7 +153,8 @@ std::map<std::string, Profile> parseProfiles(std::string_view text, const std::s
 
 Profile profileNamed(const std::string& name) {
   auto found = readProfiles().extract(name);
-  if (!found) fail(exitNotFound, "there is no profile '{}' in {}; see: mq profile list", name, profilesPath());
+  if (!found)
+    fail(exitNotFound, "profile {} does not exist in {}; see: mq profile list", quoteShort(name), profilesPath());
   return std::move(found.mapped());
 }
 
@@ -162,7 +167,8 @@ std::string profileText(const std::string& name, const Profile& profile) {
 
 void addProfile(const std::string& name, const Profile& profile) {
   const std::string before = textOrNothing(profilesPath()), added = profileText(name, profile);
-  if (parseProfiles(added, "the new profile")[name] != profile) fail(exitUsage, "a profile holds only text in UTF-8");
+  if (parseProfiles(added, "the new profile")[name] != profile)
+    fail(exitUsage, "a profile can only contain UTF-8 text");
   store(profilesPath(), before + (before.empty() ? "" : "\n") + added);
 }
 
@@ -177,7 +183,7 @@ ProfileUse readProfileUse() {
   std::istringstream lines(textOrNothing(usePath()));
   std::getline(lines, use.current);
   std::getline(lines, use.previous);
-  return use;
+  return {std::string(trimBlanks(use.current)), std::string(trimBlanks(use.previous))};
 }
 
 void writeProfileUse(const ProfileUse& use) { store(usePath(), fmt::format("{}\n{}\n", use.current, use.previous)); }
@@ -199,7 +205,7 @@ Destination findDestination(const std::optional<std::string>& brokers, const std
 std::string destinationText(const Destination& destination) {
   std::string text = fmt::format("# from {}\nbrokers={}\n", destination.reason, destination.profile.brokers);
   for (const auto& [key, value] : destination.profile.properties)
-    text += fmt::format("{}={}\n", key, isSecretName(key) ? kHidden : value);
+    text += fmt::format("{}={}\n", key, isSecretName(key) ? std::string(kHidden) : escapeText(value));
   return text;
 }
 
@@ -209,7 +215,7 @@ void checkProperty(const std::string& key, const std::string& value) {
   KJ_DEFER(rd_kafka_conf_destroy(conf));
   char error[512];
   if (rd_kafka_conf_set(conf, key.c_str(), value.c_str(), error, sizeof error) != RD_KAFKA_CONF_OK)
-    fail(exitUsage, "-X {}: {}; see: mq produce -X list", key, error);
+    fail(exitUsage, "-X {}: {}; see: mq produce -X list", quoteShort(key), error);
 }
 
 bool applyDestination(Arguments& arguments, bool mayAsk) {
@@ -229,6 +235,10 @@ bool applyDestination(Arguments& arguments, bool mayAsk) {
     if (text == "dump") continue;
     if (auto [key, value] = keyValue(text, "-X"); !becomesFlag(key, value)) typed.push_back(text);
   }
+  std::vector<std::string> fromFile;
+  for (const auto& [key, value] : applyCommandConfig(arguments))
+    if (!becomesFlag(key, value)) fromFile.push_back(key + "=" + value);
+  typed.insert(typed.begin(), fromFile.begin(), fromFile.end());
   Destination destination = findDestination(arguments.text("brokers"), arguments.text("profile"));
   arguments.set("brokers", {destination.profile.brokers});
   if (destination.name) arguments.set("profile", {*destination.name});

@@ -3,7 +3,11 @@
 #include <poll.h>
 
 #include "base/address.h"
+#include "base/escape.h"
+#include "base/text_file.h"
+#include "cli/client/client_properties.h"
 #include "cli/client/connection.h"
+#include "cli/flag_values.h"
 #include "cli/output.h"
 #include "cli/profiles.h"
 #include "wire/api.h"
@@ -21,18 +25,21 @@ std::vector<Flag> withBrokerFlags(std::vector<Flag> own) {
   own.push_back({.name = "brokers",
                  .shortNames = "b",
                  .value = "HOST:PORT,...",
-                 .help = "where to ask first (default: $MQ_BROKERS, a profile, localhost:9092)",
+                 .help = "bootstrap brokers (default: $MQ_BROKERS, then a profile, then localhost:9092)",
                  .aliases = "bootstrap-server"});
-  own.push_back(
-      {.name = "request-timeout", .value = "MS", .help = "for a connection and for each answer (default 10000)"});
-  own.push_back(
-      {.name = "profile", .value = "PROFILE", .help = "take brokers and properties from it (mq help profiles)"});
+  own.push_back({.name = "request-timeout",
+                 .value = "TIME",
+                 .help = "how long to wait for a connection or a response (default 10s; a bare number is ms)"});
+  own.push_back({.name = "profile",
+                 .value = "PROFILE",
+                 .help = "use the brokers and properties of this profile (mq help profiles)"});
+  own.push_back(kCommandConfig);
   own.push_back({.name = "property",
                  .shortNames = "X",
                  .value = "KEY=VALUE",
-                 .help = "a property of the client; -X list names them, -X dump shows what is set",
+                 .help = "set a client property; -X list lists the properties, -X dump shows those that are set",
                  .repeats = true});
-  own.push_back({.name = "verbose", .shortNames = "v", .help = "show each request on stderr"});
+  own.push_back({.name = "verbose", .shortNames = "v", .help = "log each request to stderr"});
   return own;
 }
 
@@ -40,7 +47,10 @@ std::vector<std::string> brokerAddresses(const std::string& list) {
   std::vector<std::string> addresses;
   for (size_t from = 0; from <= list.size();) {
     size_t to = std::min(list.find(',', from), list.size());
-    std::string item = list.substr(from, to - from);
+    std::string item(trimBlanks(std::string_view(list).substr(from, to - from)));
+    if (item.starts_with("PLAINTEXT://")) item.erase(0, item.find("//") + 2);
+    if (item.contains("://"))
+      fail(exitUsage, "--brokers: write {} as HOST:PORT, and the protocol as security.protocol", quoteShort(item));
     from = to + 1;
     if (item.empty()) continue;
     // A bare host means Kafka's port.
@@ -49,7 +59,7 @@ std::vector<std::string> brokerAddresses(const std::string& list) {
     if (auto parsed = Address::parse(addresses.back()); !parsed)
       fail(exitUsage, "--brokers: {}", parsed.failure().message);
   }
-  if (addresses.empty()) fail(exitUsage, "--brokers names no broker");
+  if (addresses.empty()) fail(exitUsage, "--brokers is empty; expected HOST:PORT,...");
   return addresses;
 }
 
@@ -60,7 +70,9 @@ ClientOptions clientOptions(const Arguments& arguments) {
   options.security = securityOf(arguments);
   options.loginFlags = loginFlags(arguments);
   options.showsRequests = arguments.has("verbose") && !arguments.command().flag("verbose")->isForLibrary;
-  if (auto ms = arguments.number("request-timeout", 1, 3'600'000)) options.timeout = std::chrono::milliseconds(*ms);
+  options.timeout = timeFlag(arguments, "request-timeout").value_or(options.timeout);
+  if (options.clientId.size() > INT16_MAX)
+    fail(exitUsage, "client.id {} is too long; the limit is {} bytes", quoteShort(options.clientId), INT16_MAX);
   return options;
 }
 
@@ -110,8 +122,8 @@ int16_t Client::versionOf(int16_t apiKey, int16_t min, int16_t max, int32_t brok
         problems += (problems.empty() ? "" : "; ") + error.message;
       }
     }
-    if (!current_ && problems.ends_with('?')) fail(exitFailed, "{} -b HOST:PORT names another", problems);
-    if (!current_) fail(exitFailed, "{}; -b HOST:PORT names another broker, 'mq serve' starts one", problems);
+    if (!current_ && problems.ends_with('?')) fail(exitFailed, "{} Use -b HOST:PORT for another broker", problems);
+    if (!current_) fail(exitFailed, "{}; use -b HOST:PORT for another broker, or start one with 'mq serve'", problems);
   }
   auto served = current_->versions().find(apiKey);
   if (served == current_->versions().end()) return -1;
@@ -123,7 +135,7 @@ int16_t Client::connectionTo(int32_t broker, int16_t apiKey, int16_t min, int16_
   int16_t version = versionOf(apiKey, min, max, broker);
   if (version < 0) {
     const wire::Api* api = wire::findApi(apiKey);
-    fail(exitFailed, "{} does not serve {} in a version that this mq speaks", where(),
+    fail(exitFailed, "{} does not support any version of {} that this client can use", where(),
          api ? api->name : "this request");
   }
   return version;
@@ -143,6 +155,10 @@ wire::MetadataResponse Client::metadata(const std::vector<std::string>* topics) 
   if (topics) {
     request.topics.emplace();
     for (const std::string& name : *topics) {
+      constexpr size_t kTopicNameBytesMax = 249;
+      if (name.size() > kTopicNameBytesMax)
+        fail(exitCodeOf(Error::invalidTopicException), "the topic name {} is longer than {} characters",
+             quoteShort(name), kTopicNameBytesMax);
       request.topics->emplace_back();
       request.topics->back().name = name;
     }
@@ -198,8 +214,8 @@ int32_t Client::coordinatorOf(const std::string& name, Kind kind) {
       return coordinators_[{kind, name}] = found.nodeId;
     }
     if (!movesOn({kind, name}, found.errorCode, deadline)) {
-      fail(exitCodeOf(found.errorCode), "{} '{}': {} names no coordinator: {}",
-           kind == Kind::group ? "group" : "transactional id", name, where(),
+      fail(exitCodeOf(found.errorCode), "{} {}: {} cannot find its coordinator: {}",
+           kind == Kind::group ? "group" : "transactional id", quoteShort(name), where(),
            describeError(found.errorCode, found.errorMessage));
     }
   }

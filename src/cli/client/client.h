@@ -60,7 +60,8 @@ class Client {
     ByteReader reader(answer);
     auto decoded = wire::decodeInto(Request::Response::kDescriptor, reader, version, &response);
     if (!decoded)
-      fail(exitFailed, "{} answered something that is not Kafka's protocol: {}", where(), decoded.failure().message);
+      fail(exitFailed, "{} sent a response that is not valid in Kafka's protocol: {}", where(),
+           decoded.failure().message);
     return response;
   }
   // The version that call() would use; -1: the broker does not serve the request at all.

@@ -26,7 +26,7 @@ namespace mq::cli {
 namespace {
 using Clock = std::chrono::steady_clock;
 using Handshake = wire::SaslHandshakeRequest;
-constexpr std::string_view kForeign = "what answers there does not speak Kafka's protocol";
+constexpr std::string_view kForeign = "the server does not speak Kafka's protocol";
 constexpr uint32_t kAnswerBytesMax = 512u << 20;  // of metadata: a broken peer must not make us allocate more
 
 int millisecondsLeft(Clock::time_point deadline) {
@@ -45,15 +45,14 @@ Buffer bodyOf(const Request& request, int16_t version) {
 Connection::Connection(std::string address, const ClientOptions& options)
     : address_(std::move(address)), options_(options) {
   if (const Security& security = options.security; security.needsLibrary())
-    fail(exitUsage, "this needs mq's own client, which does not speak {}; nothing was sent; see: mq help security",
+    fail(exitUsage, "this command does not support {}; nothing was sent; see: mq help security",
          security.protocol.ends_with("ssl") ? "TLS" : "sasl.mechanism=" + security.mechanism);
-  connect();
-  learnVersions();
+  open();
   if (options.security.logsIn()) logIn();
 }
 
 void Connection::broken(std::string_view doing, std::string_view reason) const {
-  fail(exitFailed, "{}: {} ({}); is it up, and is this the right address?", address_, reason, doing);
+  fail(exitFailed, "{}: {} (while {}); is the broker running at this address?", address_, reason, doing);
 }
 
 void Connection::wait(short events, Clock::time_point deadline, std::string_view doing) const {
@@ -63,11 +62,12 @@ void Connection::wait(short events, Clock::time_point deadline, std::string_view
     if (ready > 0) return;
     if (ready < 0 && errno != EINTR) broken(doing, strerror(errno));
     if (ready == 0 || Clock::now() >= deadline)
-      broken(doing, fmt::format("no answer within {} ms", options_.timeout.count()));
+      broken(doing, fmt::format("no response within {} ms", options_.timeout.count()));
   }
 }
 
-void Connection::connect() {
+// The name look-up does not count against the timeout: the resolver has limits of its own.
+void Connection::open() {
   Result<Address> parsed = Address::parse(address_);
   if (!parsed) fail(exitUsage, "--brokers: {}", parsed.failure().message);
   addrinfo hints{};
@@ -76,27 +76,65 @@ void Connection::connect() {
   if (int error = getaddrinfo(parsed->host.c_str(), std::to_string(parsed->port).c_str(), &hints, &found))
     fail(exitFailed, "cannot connect to {}: {}", address_, gai_strerror(error));
   KJ_DEFER(freeaddrinfo(found));
+  std::vector<const addrinfo*> candidates;
+  for (const addrinfo* at = found; at; at = at->ai_next) candidates.push_back(at);
+
+  // An address may accept the connection and then stay silent, as a proxy without a backend does.
+  std::optional<CommandError> firstFailure;
   int error = 0;
-  Clock::time_point deadline = Clock::now() + options_.timeout;
-  for (addrinfo* at = found; at; at = at->ai_next) {
-    kj::AutoCloseFd fd(::socket(at->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
-    error = fd.get() >= 0 && ::connect(fd, at->ai_addr, at->ai_addrlen) == 0 ? 0 : errno;
-    if (error == EINPROGRESS) {
-      pollfd item{fd, POLLOUT, 0};
-      int ready = ::poll(&item, 1, millisecondsLeft(deadline));
-      socklen_t size = sizeof error;
-      if (ready <= 0)
-        error = ETIMEDOUT;
-      else
-        getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size);
+  while (!candidates.empty() && (error = connectToAny(candidates)) == 0) {
+    try {
+      return learnVersions();
+    } catch (const CommandError& failure) {
+      if (!firstFailure) firstFailure = failure;
     }
-    if (error) continue;
-    int on = 1;
-    setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-    socket_ = kj::mv(fd);
-    return;
   }
+  if (firstFailure) throw *firstFailure;
   fail(exitFailed, "cannot connect to {}: {}", address_, strerror(error));
+}
+
+// As in RFC 8305: while one attempt is pending, the next starts after a short delay, and the first to connect wins.
+int Connection::connectToAny(std::vector<const addrinfo*>& candidates) {
+  constexpr std::chrono::milliseconds kAttemptDelay{250};
+  std::vector<kj::AutoCloseFd> sockets;  // by candidate
+  std::vector<pollfd> attempts;          // by candidate; fd is -1 once it has failed
+  size_t pending = 0;
+  int error = ETIMEDOUT;
+  Clock::time_point started;
+  for (;;) {
+    const bool hasMore = attempts.size() < candidates.size();
+    if (hasMore && (pending == 0 || Clock::now() >= started + kAttemptDelay)) {
+      const addrinfo& next = *candidates[attempts.size()];
+      const int fd = sockets.emplace_back(::socket(next.ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+      const bool isPending = fd >= 0 && (::connect(fd, next.ai_addr, next.ai_addrlen) == 0 || errno == EINPROGRESS);
+      if (!isPending) error = errno;
+      attempts.push_back({isPending ? fd : -1, POLLOUT, 0});
+      pending += isPending;
+      started = Clock::now();
+      continue;
+    }
+    if (pending == 0) return error;
+    const int ready = ::poll(attempts.data(), attempts.size(),
+                             millisecondsLeft(started + (hasMore ? kAttemptDelay : options_.timeout)));
+    if (ready < 0 && errno == EINTR) continue;
+    if (ready < 0) return errno;
+    if (ready == 0 && !hasMore) return ETIMEDOUT;
+    for (size_t i = 0; i < attempts.size(); ++i) {
+      if (attempts[i].revents == 0) continue;
+      socklen_t size = sizeof error;
+      getsockopt(attempts[i].fd, SOL_SOCKET, SO_ERROR, &error, &size);
+      if (error != 0) {
+        attempts[i].fd = -1;
+        --pending;
+        continue;
+      }
+      const int on = 1;
+      setsockopt(attempts[i].fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+      socket_ = kj::mv(sockets[i]);
+      candidates.erase(candidates.begin() + static_cast<ptrdiff_t>(i));
+      return 0;
+    }
+  }
 }
 
 void Connection::sendAll(Bytes bytes, Clock::time_point deadline) {
@@ -105,9 +143,9 @@ void Connection::sendAll(Bytes bytes, Clock::time_point deadline) {
     if (sent > 0)
       bytes = bytes.subspan(static_cast<size_t>(sent));
     else if (sent < 0 && errno == EAGAIN)
-      wait(POLLOUT, deadline, "sending");
+      wait(POLLOUT, deadline, "sending a request");
     else if (sent < 0 && errno != EINTR)
-      broken("sending", strerror(errno));
+      broken("sending a request", strerror(errno));
   }
 }
 
@@ -116,14 +154,14 @@ void Connection::receiveAll(MutableBytes into, Clock::time_point deadline) {
     ssize_t got = ::recv(socket_, into.data(), into.size(), 0);
     if (got == 0 || (got < 0 && errno == ECONNRESET)) {
       failIfLoginIsWanted();
-      broken("waiting for the answer", "the connection was closed by the broker");
+      broken("waiting for the response", "the connection was closed by the broker");
     }
     if (got > 0)
       into = into.subspan(static_cast<size_t>(got));
     else if (errno == EAGAIN)
-      wait(POLLIN, deadline, "waiting for the answer");
+      wait(POLLIN, deadline, "waiting for the response");
     else if (errno != EINTR)
-      broken("waiting for the answer", strerror(errno));
+      broken("waiting for the response", strerror(errno));
   }
 }
 
@@ -147,7 +185,7 @@ Bytes Connection::exchange(int16_t key, int16_t version, Bytes body) {
   uint8_t length[4];
   receiveAll(length, deadline);
   uint32_t size = loadBigEndian<uint32_t>(length);
-  if (size < 4 || size > kAnswerBytesMax) broken("reading the answer", kForeign);
+  if (size < 4 || size > kAnswerBytesMax) broken("reading the response", kForeign);
   // Grown as bytes arrive: the length alone is only a claim.
   answer_.clear();
   while (answer_.size() < size) {
@@ -157,7 +195,7 @@ Bytes Connection::exchange(int16_t key, int16_t version, Bytes body) {
   }
   ByteReader reader(answer_);
   Result<int32_t> id = wire::decodeResponseHeader(key, version, reader);
-  if (!id || *id != correlation_) broken("reading the answer", kForeign);
+  if (!id || *id != correlation_) broken("reading the response", kForeign);
   return reader.rest();
 }
 
@@ -176,7 +214,7 @@ void Connection::learnVersions() {
     }
     ByteReader answerReader(raw);
     auto response = wire::decode<wire::ApiVersionsResponse>(answerReader, version);
-    if (!response) broken("asking for versions", kForeign);
+    if (!response) broken("requesting API versions", kForeign);
     for (const auto& api : response->apiKeys) versions_[api.apiKey] = {api.minVersion, api.maxVersion};
     return;
   }
@@ -193,15 +231,15 @@ typename Request::Response Connection::call(const Request& request, int16_t vers
 void Connection::logIn() {
   const Security& security = options_.security;
   auto refuse = [&](Error error, const std::optional<std::string>& why) {
-    fail(exitDenied, "{} does not let '{}' log in: {}; see: mq help security", address_, security.user,
+    fail(exitDenied, "{} refused the login of '{}': {}; see: mq help security", address_, security.user,
          describeError(error, why));
   };
   wire::SaslHandshakeResponse offer{.errorCode = Error::illegalSaslState};
   if (versions_.contains(Handshake::kApiKey)) offer = call(Handshake{.mechanism = security.mechanism}, 1);
   if (offer.errorCode != Error::none)
     refuse(offer.errorCode, offer.mechanisms.empty()
-                                ? "it takes no logins at this address"
-                                : fmt::format("it takes only {}", fmt::join(offer.mechanisms, ", ")));
+                                ? "this listener does not support SASL"
+                                : fmt::format("it supports only {}", fmt::join(offer.mechanisms, ", ")));
   const std::string token = '\0' + security.user + '\0' + security.password.value_or("");  // RFC 4616
   const auto verdict = call(wire::SaslAuthenticateRequest{.authBytes = asBytes(token)}, 0);
   if (verdict.errorCode != Error::none) refuse(verdict.errorCode, verdict.errorMessage);
@@ -212,7 +250,8 @@ void Connection::failIfLoginIsWanted() const {
   if (!mayLackLogin_ || !versions_.contains(Handshake::kApiKey)) return;
   const auto offer = Connection(address_, options_).call(Handshake{.mechanism = "PLAIN"}, 1);
   if (!offer.mechanisms.empty())
-    fail(exitDenied, "{} wants a login (SASL {}); see: mq help security", address_, fmt::join(offer.mechanisms, ", "));
+    fail(exitDenied, "{} requires a login (SASL {}); see: mq help security", address_,
+         fmt::join(offer.mechanisms, ", "));
 }
 
 }  // namespace mq::cli

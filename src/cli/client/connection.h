@@ -2,6 +2,8 @@
 //
 // Each failure is a CommandError that names the address. Half an answer may be left then: use it no more.
 #pragma once
+#include <netdb.h>
+
 #include <kj/io.h>
 
 #include "cli/client/client.h"
@@ -19,7 +21,9 @@ class Connection {
 
  private:
   using Clock = std::chrono::steady_clock;
-  void connect();
+  void open();
+  // Takes the candidate that it connects to out of the list. Returns errno, or 0.
+  int connectToAny(std::vector<const addrinfo*>& candidates);
   void learnVersions();
   void logIn();
   void failIfLoginIsWanted() const;

@@ -7,6 +7,7 @@
 #include <cstdlib>
 #include <cstring>
 
+#include "base/escape.h"
 #include "cli/client/admin.h"
 #include "cli/secrets.h"
 
@@ -19,18 +20,19 @@ void onSignal(int number) {
   int none = 0;
   if (!firstSignal.compare_exchange_strong(none, number)) _exit(128 + number);
 }
-
-void onLog(const rd_kafka_t*, int level, const char* facility, const char* text) {
-  fmt::print(stderr, "librdkafka {} {}: {}\n", level, facility, text);
-}
 }  // namespace
+
+void printLibraryLog(const rd_kafka_t*, int level, const char* facility, const char* text) {
+  std::fprintf(stderr, "librdkafka %d %s: %s\n", level, facility, escapeText(text).c_str());
+}
 
 std::vector<Flag> withKafkaFlags(std::vector<Flag> own) {
   own = withBrokerFlags(std::move(own));
   for (Flag& flag : own) {
     if (flag.name == "property")
-      flag.help = "any librdkafka property, which wins; -X list names them, -X dump shows what is set";
-    if (flag.name == "verbose") flag.help = "show what librdkafka logs";
+      flag.help =
+          "set a librdkafka property, overriding flags; -X list lists the properties, -X dump shows those that are set";
+    if (flag.name == "verbose") flag.help = "print librdkafka's log to stderr";
     flag.isForLibrary = flag.name == "property" || flag.name == "verbose";
   }
   return own;
@@ -45,7 +47,7 @@ std::string brokerList(const Arguments& arguments) {
 void setProperty(rd_kafka_conf_t* conf, const std::string& key, const std::string& value) {
   char error[512];
   if (rd_kafka_conf_set(conf, key.c_str(), value.c_str(), error, sizeof error) != RD_KAFKA_CONF_OK)
-    fail(exitUsage, "-X {}={}: {}", key, isSecretName(key) ? kHidden : value, error);
+    fail(exitUsage, "-X {}: {}", quoteShort(key + "=" + (isSecretName(key) ? std::string(kHidden) : value)), error);
 }
 
 std::optional<std::string> propertyOf(const rd_kafka_conf_t* conf, const std::string& key) {
@@ -62,12 +64,17 @@ Conf makeConf(const Arguments& arguments, const Properties& own) {
   setProperty(conf.get(), "client.id", "mq");
   // After a broker's restart nobody waits for the ten seconds of the default.
   setProperty(conf.get(), "reconnect.backoff.max.ms", "1000");
+  // A dead address must leave time for the host's other ones. librdkafka takes them in turn only while it keeps the
+  // result of the look-up; by default it waits 30 s for one address and then shuffles them again.
+  const int64_t setupMs = std::clamp<int64_t>(clientOptions(arguments).timeout.count() / 2, 1000, 60'000);
+  setProperty(conf.get(), "socket.connection.setup.timeout.ms", std::to_string(setupMs));
+  setProperty(conf.get(), "broker.address.ttl", std::to_string(3 * setupMs));
   for (const auto& [key, value] : own) setProperty(conf.get(), key, value);
   for (const std::string& given : arguments.all("property")) {
     auto [key, value] = keyValue(given, "-X");
     setProperty(conf.get(), key, value);
   }
-  rd_kafka_conf_set_log_cb(conf.get(), arguments.has("verbose") ? onLog : nullptr);
+  rd_kafka_conf_set_log_cb(conf.get(), arguments.has("verbose") ? printLibraryLog : nullptr);
   return conf;
 }
 

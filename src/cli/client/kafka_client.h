@@ -38,6 +38,7 @@ inline std::span<rd_kafka_topic_partition_t> itemsOf(rd_kafka_topic_partition_li
 
 // Properties of the command, then those of -X. What librdkafka logs goes to stderr only with -v.
 Conf makeConf(const Arguments& arguments, const Properties& own);
+void printLibraryLog(const rd_kafka_t*, int level, const char* facility, const char* text);  // for -v
 void setProperty(rd_kafka_conf_t* conf, const std::string& key, const std::string& value);
 std::optional<std::string> propertyOf(const rd_kafka_conf_t* conf, const std::string& key);
 Handle openHandle(rd_kafka_type_t type, Conf conf);

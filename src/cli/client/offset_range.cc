@@ -4,6 +4,8 @@
 #include <charconv>
 #include <ctime>
 
+#include "base/escape.h"
+#include "base/units.h"
 #include "cli/client/topic_layout.h"
 #include "cli/output.h"
 #include "wire/list_offsets_request.h"
@@ -17,31 +19,11 @@ bool wholeNumber(std::string_view text, int64_t* value) {
   return error == std::errc() && end == text.data() + text.size() && !text.empty();
 }
 
-// "90s", "1h30m", "2d", "250ms"; milliseconds.
+// "90s", "1h30m", "1.5d" in milliseconds. The unit is required: -30 could be seconds as well as records.
 bool duration(std::string_view text, int64_t* value) {
-  struct Unit {
-    std::string_view name;
-    int64_t ms;
-  };
-  static constexpr Unit units[] = {{"ms", 1},        {"s", 1000},       {"m", 60'000},
-                                   {"h", 3'600'000}, {"d", 86'400'000}, {"w", 604'800'000}};
-  int64_t total = 0;
-  if (text.empty()) return false;
-  while (!text.empty()) {
-    size_t digits = text.find_first_not_of("0123456789");
-    if (digits == 0 || digits == std::string_view::npos || digits > 12) return false;
-    int64_t number = 0;
-    if (!wholeNumber(text.substr(0, digits), &number)) return false;
-    text.remove_prefix(digits);
-    size_t letters = std::min(text.find_first_of("0123456789"), text.size());
-    const Unit* unit = std::find_if(std::begin(units), std::end(units),
-                                    [&](const Unit& u) { return u.name == text.substr(0, letters); });
-    if (unit == std::end(units) || __builtin_mul_overflow(number, unit->ms, &number) ||
-        __builtin_add_overflow(total, number, &total))
-      return false;
-    text.remove_prefix(letters);
-  }
-  *value = total;
+  auto ms = parseMilliseconds(text);
+  if (!ms || !std::isalpha(static_cast<unsigned char>(text.back()))) return false;
+  *value = *ms;
   return true;
 }
 
@@ -122,8 +104,8 @@ bool parseTime(std::string_view text, int64_t nowMs, int64_t* ms) {
 std::optional<OffsetPoint> parsePoint(std::string_view text, int64_t nowMs) {
   using Kind = OffsetPoint::Kind;
   int64_t value = 0;
-  if (text == "start" || text == "beginning") return OffsetPoint{Kind::start, 0};
-  if (text == "end") return OffsetPoint{Kind::end, 0};
+  if (text == "start" || text == "beginning" || text == "earliest") return OffsetPoint{Kind::start, 0};
+  if (text == "end" || text == "latest") return OffsetPoint{Kind::end, 0};
   if (text == "stored") return OffsetPoint{Kind::stored, 0};
   if (text.starts_with('@')) {
     if (!parseTime(text.substr(1), nowMs, &value)) return std::nullopt;
@@ -142,10 +124,10 @@ std::optional<OffsetPoint> parsePoint(std::string_view text, int64_t nowMs) {
 
 Result<OffsetRange> parseRange(std::string_view text, int64_t nowMs, OffsetPoint otherwise) {
   auto refuse = [&](std::string_view part) {
-    return failure(
-        Error::invalidRequest,
-        "'{}' is no offset: start, end, N, -N (from the end), +N (from the start) or @TIME, or two of them as FROM:TO",
-        part);
+    return failure(Error::invalidRequest,
+                   "invalid offset {}: use earliest, latest, N, -N (before the end), +N (after the start), @TIME (such "
+                   "as @-1h or @2024-05-01), or a range FROM:TO",
+                   quoteShort(part));
   };
   OffsetRange range{.from = otherwise};
   // kcat's pair: s@FROM e@TO, where e@ alone is an upper bound.
@@ -180,11 +162,6 @@ Result<OffsetRange> parseRange(std::string_view text, int64_t nowMs, OffsetPoint
 
 }  // namespace
 
-std::optional<int64_t> parseDurationMs(std::string_view text) {
-  int64_t ms = 0;
-  return duration(text, &ms) ? std::optional(ms) : std::nullopt;
-}
-
 std::optional<int64_t> parseTimeMs(std::string_view text, int64_t nowMs) {
   int64_t ms = 0;
   return parseTime(text, nowMs, &ms) ? std::optional(ms) : std::nullopt;
@@ -196,9 +173,9 @@ Result<OffsetRange> parseOffsetRange(std::string_view text, int64_t nowMs, Offse
   auto range = parseRange(text, nowMs, OffsetPoint{isGroup ? Kind::stored : Kind::start, 0});
   if (!range) return range;
   if (range->to && range->to->kind == Kind::stored)
-    return Failure(Error::invalidRequest, "'stored' is where a group begins, not where it stops");
+    return Failure(Error::invalidRequest, "'stored' can only be the start of a range");
   if (!isGroup && range->from.kind == Kind::stored)
-    return Failure(Error::invalidRequest, "'stored' is for members of a consumer group");
+    return Failure(Error::invalidRequest, "'stored' needs a consumer group");
   return range;
 }
 
@@ -260,7 +237,8 @@ std::map<int32_t, int64_t> listOffsets(Client& client, const std::string& topic,
 
 OffsetPoint pointOf(const std::string& text, std::string_view where) {
   auto range = parseOffsetRange(text, wallClockMs());
-  if (!range || range->to) fail(exitUsage, "{}: {}", where, range ? "one point, not a range" : range.failure().message);
+  if (!range || range->to)
+    fail(exitUsage, "{}: {}", where, range ? "expected one offset, not a range" : range.failure().message);
   return range->from;
 }
 

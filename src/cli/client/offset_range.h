@@ -1,7 +1,7 @@
 // Where to begin and where to stop, as people write it:
 //
 //   RANGE := POINT | [POINT] ":" [POINT]
-//   POINT := start | beginning | end | stored | N | -N | +N | @TIME | s@MS | e@MS
+//   POINT := start | beginning | earliest | end | latest | stored | N | -N | +N | @TIME | s@MS | e@MS
 //   TIME  := epoch seconds (10 digits) | epoch ms (13) | RFC 3339 | DATE | -DUR | +DUR
 //
 // -N counts back from the end, +N on from the start. The longest TIME wins. An upper bound is exclusive and pinned when
@@ -35,7 +35,6 @@ Result<OffsetRange> parseOffsetRange(std::string_view text, int64_t nowMs, Offse
 
 // One point, as of now; anything else is a usage error that names `where`.
 OffsetPoint pointOf(const std::string& text, std::string_view where);
-std::optional<int64_t> parseDurationMs(std::string_view text);             // DUR: "250ms", "1h30m"
 std::optional<int64_t> parseTimeMs(std::string_view text, int64_t nowMs);  // TIME
 
 enum class Read { committed, uncommitted };

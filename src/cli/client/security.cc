@@ -3,8 +3,11 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <filesystem>
 
+#include "base/escape.h"
 #include "cli/client/admin.h"
+#include "cli/client/client_properties.h"
 #include "cli/output.h"
 #include "cli/profiles.h"
 
@@ -29,6 +32,10 @@ bool isSecurityProperty(std::string_view text) {
   return text.starts_with("security.") || text.starts_with("sasl.") || text.starts_with("ssl.");
 }
 
+bool isThinClientProperty(std::string_view assignment) {
+  return isSecurityProperty(assignment) || assignment.starts_with("client.id=");
+}
+
 Security securityOf(const Arguments& arguments) {
   Security security;
   for (const std::string& text : arguments.all("property")) {
@@ -42,17 +49,17 @@ void settleSecurity(Arguments& arguments, bool mayAsk) {
   const Security security = securityOf(arguments);
   constexpr std::string_view kProtocols[] = {"plaintext", "ssl", "sasl_plaintext", "sasl_ssl"};
   if (!std::ranges::count(kProtocols, security.protocol))
-    refuse(fmt::format("security.protocol '{}' is none of {}", security.protocol, fmt::join(kProtocols, ", ")));
+    refuse(fmt::format("security.protocol {} is not one of {}", quoteShort(security.protocol),
+                       fmt::join(kProtocols, ", ")));
   std::vector<std::string> properties = arguments.all("property");
   for (const std::string& text : properties) {
     if ((text.starts_with("sasl.") && !security.logsIn()) ||
         (text.starts_with("ssl.") && !security.protocol.ends_with("ssl")))
-      refuse(
-          fmt::format("{} would not be used with security.protocol={}", keyValue(text, "-X").first, security.protocol));
+      refuse(fmt::format("{} has no effect with security.protocol={}", keyValue(text, "-X").first, security.protocol));
   }
   if (security.mechanism != "PLAIN" && !security.mechanism.starts_with("SCRAM-")) {
     if (security.password || !security.user.empty())
-      refuse("a user and a password need sasl.mechanism=PLAIN or one of SCRAM");
+      refuse("sasl.username and sasl.password need sasl.mechanism PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512");
     return;
   }
   if (security.user.empty()) refuse("sasl.username is missing");
@@ -60,7 +67,8 @@ void settleSecurity(Arguments& arguments, bool mayAsk) {
   const char* password = std::getenv(kPasswordVariable);
   if (!password && mayAsk && stderrIsTerminal())
     password = ::getpass(fmt::format("password of {}: ", oneLine(security.user)).c_str());
-  if (!password) refuse(fmt::format("there is no sasl.password, no {} and no terminal to ask", kPasswordVariable));
+  if (!password)
+    refuse(fmt::format("the password is missing (set sasl.password or {}, or run on a terminal)", kPasswordVariable));
   properties.push_back(fmt::format("sasl.password={}", password));
   arguments.set("property", std::move(properties));
 }
@@ -68,6 +76,12 @@ void settleSecurity(Arguments& arguments, bool mayAsk) {
 std::string loginFlags(const Arguments& arguments) {
   const Security security = securityOf(arguments);
   if (!security.logsIn()) return "";
+  if (auto path = arguments.text(kCommandConfig.name); path && std::filesystem::is_regular_file(*path)) {
+    Security saved{.password = security.password};
+    for (const ClientProperties file = readClientProperties(*path); const JavaProperty& entry : file.entries)
+      saved.take(entry.key, entry.value);
+    if (saved == security) return " --command-config " + shellWord(*path);
+  }
   if (auto name = arguments.text("profile")) {
     Security saved{.password = security.password};
     for (const auto& [key, value] : profileNamed(*name).properties) saved.take(key, value);

@@ -23,7 +23,8 @@ struct Security {
   bool operator==(const Security&) const = default;
 };
 
-bool isSecurityProperty(std::string_view text);  // a key, or KEY=VALUE
+bool isSecurityProperty(std::string_view text);          // a key, or KEY=VALUE
+bool isThinClientProperty(std::string_view assignment);  // KEY=VALUE that works without librdkafka
 
 // Of arguments that applyDestination() has seen.
 Security securityOf(const Arguments& arguments);

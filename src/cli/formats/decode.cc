@@ -2,6 +2,7 @@
 
 #include <kj/encoding.h>
 
+#include "base/escape.h"
 #include "cli/formats/base64.h"
 #include "cli/formats/json_value.h"
 
@@ -23,7 +24,7 @@ Result<void> unpack(std::string& into, std::string_view layout, Bytes bytes) {
       case 's': into += asText(reader.rest()); break;
       case '$':
         if (!reader.atEnd())
-          return failure(Error::invalidRecord, "{} bytes are too many for '{}'", bytes.size(), layout);
+          return failure(Error::invalidRecord, "{} bytes are too many for the layout '{}'", bytes.size(), layout);
         break;
       default: {
         size_t index = kIntegers.find(letter), size = size_t{1} << index / 2, unused = 64 - 8 * size;
@@ -32,7 +33,8 @@ Result<void> unpack(std::string& into, std::string_view layout, Bytes bytes) {
         into += index % 2 ? std::to_string(value) : std::to_string(static_cast<int64_t>(value << unused) >> unused);
       }
     }
-    if (!reader.ok()) return failure(Error::invalidRecord, "{} bytes are too few for '{}'", bytes.size(), layout);
+    if (!reader.ok())
+      return failure(Error::invalidRecord, "{} bytes are too few for the layout '{}'", bytes.size(), layout);
   }
   return {};
 }
@@ -47,7 +49,8 @@ Result<Decoder> Decoder::named(std::string_view name) {
   if (name.starts_with("pack:")) {
     std::string layout(name.substr(5));
     if (layout.empty() || layout.find_first_not_of("<> xc.s$bBhHiIqQ") != std::string::npos)
-      return failure(Error::invalidRequest, "'{}' is no layout: it is made of < > b B h H i I q Q c x s $", layout);
+      return failure(Error::invalidRequest, "invalid layout {}; use the characters < > b B h H i I q Q c x s $",
+                     quoteShort(layout));
     return Decoder{Kind::pack, layout};
   }
   for (size_t i = 0; i < kIntegers.size(); ++i) {
@@ -56,7 +59,8 @@ Result<Decoder> Decoder::named(std::string_view name) {
       return Decoder{Kind::pack, {name.ends_with("le") ? '<' : '>', kIntegers[i], '$'}};
   }
   return failure(Error::invalidRequest,
-                 "'{}' is none of string, hex, base64, json, int32be (uint16le, ...), pack:LAYOUT", name);
+                 "unknown type {}; use string, hex, base64, json, int32be (uint16le, ...) or pack:LAYOUT",
+                 quoteShort(name));
 }
 
 Result<void> Decoder::append(std::string& into, Bytes bytes) const {

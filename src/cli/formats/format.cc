@@ -11,21 +11,26 @@
 namespace mq::cli {
 
 const std::string_view kFormatHelp =
-    "A format is text with \\n \\t \\r \\0 \\\\ \\xHH and these fields: %t topic, %k key, %v or %s value; %T{ascii}, "
-    "%K and %V their sizes; %S the size of the value with -1 for null, %R the same as 4 big-endian bytes; %p "
-    "partition, %o offset, %d time in milliseconds, %i a count from 1; %H the number of headers, %h{FORMAT} each "
-    "header with %k %K %v %V, a bare %h all of them as a=1,b=2; %e leader epoch, %x producer id, %y producer epoch, %[ "
-    "log start, %| last stable offset, %] high watermark; %a{compression}, %a{timestamp-type}, %a{transactional-bit}, "
-    "%a{control-bit}; %% %{ %} the characters themselves. A bare %T is the time to kcat and the size of the topic to "
-    "rpk: --dialect says which.\n\n"
-    "Braces behind a number: ascii, hex, hex4 to hex64, big16 to big64, little16 to little64, byte, bool. Behind %d "
-    "also strftime[%F %T.%L] (%L is milliseconds) and go[2006-01-02], both in UTC. Behind text: hex, base64, "
-    "base64raw, json, unpack[LAYOUT]. A LAYOUT has < and > for the byte order, b h i q for signed and B H I Q for "
-    "unsigned numbers of 1, 2, 4 and 8 bytes, c for a character, x to skip a byte, s for the rest and $ for the "
-    "end.\n\n"
-    "On input a text is as long as a size in front of it says (%V{8} is always 8, -1 is null), or one JSON value with "
-    "{json}, or what {re[PATTERN]} matches; otherwise it reaches to the characters that follow it in the format, or to "
-    "the end of the file. %h{FORMAT} needs %H in front. %o %e %x %y are read and dropped.";
+    "A format is literal text with fields. It may contain the escapes \\n \\t \\r \\0 \\\\ and \\xHH. Write %% %{ and "
+    "%} for the characters % { and }.\n\n"
+    "Record fields: %t topic, %k key, %v or %s value, %p partition, %o offset, %d timestamp in milliseconds, %i a "
+    "counter that starts at 1.\n\n"
+    "Sizes: %T{ascii} of the topic, %K of the key, %V of the value. %S is the size of the value with -1 for null, and "
+    "%R is the same as 4 big-endian bytes. A bare %T is the timestamp in kcat and the size of the topic in rpk, so it "
+    "needs --dialect.\n\n"
+    "Headers: %H is their number. %h{FORMAT} applies FORMAT, with %k %K %v %V, to each header. A bare %h prints all "
+    "headers as a=1,b=2.\n\n"
+    "Batch and partition fields: %e leader epoch, %x producer id, %y producer epoch, %[ log start offset, %| last "
+    "stable offset, %] high watermark, %a{compression}, %a{timestamp-type}, %a{transactional-bit}, %a{control-bit}.\n\n"
+    "Braces after a field choose its encoding. Numbers take ascii, hex, hex4 to hex64, big16 to big64, little16 to "
+    "little64, byte or bool. %d also takes strftime[%F %T.%L] (%L is milliseconds) and go[2006-01-02], both in UTC. "
+    "Topic, key and value take hex, base64, base64raw, json or unpack[LAYOUT].\n\n"
+    "In a LAYOUT, < and > set the byte order. b h i q are signed and B H I Q are unsigned integers of 1, 2, 4 and 8 "
+    "bytes. c is a character, x skips a byte, s is the rest, and $ requires the end.\n\n"
+    "On input, a size field gives the length of the topic, key or value that follows it (%V{8} is always 8, and -1 "
+    "means null). With {json} the field is one JSON value, and with {re[PATTERN]} it is the match. Otherwise the field "
+    "ends at the literal text that follows it in the format, or at the end of the file. %h{FORMAT} needs %H before it. "
+    "%o %e %x and %y are read and discarded.";
 
 namespace {
 using Field = FormatPiece::Field;
@@ -72,7 +77,7 @@ struct Parser {
     return true;
   }
   char take() {
-    if (left.empty()) refuse("it ends inside of a field; %% is a percent sign");
+    if (left.empty()) refuse("the format ends in the middle of a field; write %% for a percent sign");
     return std::exchange(left, left.substr(1))[0];
   }
   std::string until(const std::string& closing) {
@@ -119,7 +124,7 @@ struct Parser {
                              : use == FormatUse::scan ? "tkvshTKVSRHpodexy"
                                                       : "tkvshTKVSRHpodiexy[|]a";
     if (!known.contains(letter))
-      refuse(fmt::format("%{} is no field here; there are %{}", letter, fmt::join(known, " %")));
+      refuse(fmt::format("the field %{} cannot be used here; use %{}", letter, fmt::join(known, " %")));
     FormatPiece piece{.field = std::ranges::find(kLetters, letter, &std::pair<char, Field>::first)->second};
     if (isKcat || letter == 'S' || letter == 'R') piece.nullSize = -1;
     if (letter == 'R') number(piece, "big32");
@@ -128,7 +133,7 @@ struct Parser {
       braces(piece);
     } else if (letter == 'T' && dialect == Dialect::either) {
       refuse(
-          "%T is the timestamp to kcat and the length of the topic to rpk: write %d or %T{ascii}, or give --dialect");
+          "%T is the timestamp in kcat and the length of the topic in rpk; write %d or %T{ascii}, or pass --dialect");
     } else if (letter == 'a') {
       attribute(piece, "");
     }
@@ -170,8 +175,8 @@ struct Parser {
       if (name == "little" + std::to_string(bits)) return set(Digits::little, bits / 8);
     }
     if (auto fixed = integerOf(name); fixed >= 0 && use == FormatUse::scan) return set(Digits::constant, *fixed);
-    refuse(fmt::format("{{{}}} is no form of a number: ascii, hex, hex32, big32, little32 (or 8, 16, 64), byte, bool",
-                       name));
+    refuse(fmt::format(
+        "unknown number encoding {{{}}}; use ascii, hex, hex32, big32, little32 (or 8, 16, 64), byte, bool", name));
   }
 
   void attribute(FormatPiece& piece, const std::string& text) const {
@@ -189,21 +194,21 @@ struct Parser {
 
   void checkScannable(const Format& format, bool inHeader) const {
     if (std::ranges::all_of(format, [](auto& piece) { return piece.field == Field::literal; }))
-      refuse("it reads no field; %v is the value");
+      refuse("the format has no field; use %v for the value");
     for (auto at = format.begin(); at != format.end(); ++at) {
       auto follows = [&](Field field) {
         return std::ranges::find(format.begin(), at, field, &FormatPiece::field) != at;
       };
       if (at->field == Field::headerList || (at->field == Field::headers && !follows(Field::headerCount)))
-        refuse("headers are read by their number and a format of one, such as %H %h{%k=%v;}");
+        refuse("reading headers needs their number and the format of one header, such as %H %h{%k=%v;}");
       if (at->field < Field::topic || at->field > Field::value) continue;
-      if (at->decoder.kind == Decoder::Kind::pack) refuse("numbers are unpacked on output only");
+      if (at->decoder.kind == Decoder::Kind::pack) refuse("unpack works only on output");
       Field size = at->field == Field::topic ? Field::topicSize
                    : at->field == Field::key ? Field::keySize
                                              : Field::valueSize;
       bool isDelimited = at + 1 == format.end() ? !inHeader : at[1].field == Field::literal;
       if (!isDelimited && !follows(size) && !at->pattern && at->decoder.kind != Decoder::Kind::json)
-        refuse("a text has no end: put its size in front of it or a delimiter behind it");
+        refuse("a topic, key or value needs its size before it or a delimiter after it");
     }
   }
 };
@@ -217,7 +222,7 @@ std::optional<Format> formatFlag(const Arguments& arguments, std::string_view fl
   Dialect dialect = choiceFlag(arguments, "dialect", {"rpk", "kcat"}) == "kcat" ? Dialect::kcat : Dialect::rpk;
   auto text = arguments.text(flag);
   if (!text) return std::nullopt;
-  if (*text == "json") fail(exitUsage, "--{} takes a format such as '%k %v\\n'; JSON lines are -J", flag);
+  if (*text == "json") fail(exitUsage, "--{} takes a format such as '%k %v\\n'; use -J for JSON lines", flag);
   return parseFormat(*text, arguments.has("dialect") ? dialect : Dialect::either, use, flag);
 }
 

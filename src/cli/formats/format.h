@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "base/escape.h"
 #include "cli/command.h"
 #include "cli/formats/decode.h"
 #include "cli/formats/record.h"
@@ -64,14 +65,15 @@ using Format = std::vector<FormatPiece>;
 // Ends the command with a usage error that names `flag`.
 Format parseFormat(std::string_view text, Dialect dialect, FormatUse use, std::string_view flag);
 inline constexpr Flag kDialect = {
-    .name = "dialect", .value = "rpk|kcat", .help = "whose meaning %T and %K have in a format"};
+    .name = "dialect", .value = "rpk|kcat", .help = "read the format as rpk or as kcat does; they differ in %T and %K"};
 std::optional<Format> formatFlag(const Arguments& arguments, std::string_view flag, FormatUse use);
 bool needsBatches(const Format& format);  // it prints what only a Fetcher knows
 
 struct PrintOptions {
-  uint64_t ordinal = 0;        // %i
-  bool escape = false;         // for a terminal
-  std::string_view emptyText;  // in place of a null or empty key or value
+  uint64_t ordinal = 0;                       // %i
+  bool escape = false;                        // for a terminal
+  std::string_view emptyText;                 // in place of a null or empty key or value
+  LineBreaks valueBreaks = LineBreaks::keep;  // with `escape`; in keys and headers they are always escaped
 };
 // Fails where a decoder does.
 Result<void> appendFormatted(std::string& into, const Format& format, const Record& record,
@@ -82,5 +84,7 @@ Result<void> appendFormatted(std::string& into, const Format& format, const Reco
 Result<size_t> scanFormatted(std::string_view text, bool isLast, const Format& format, JsonRecord& record);
 // Each record is one line, so that a line which does not fit costs only itself.
 bool scansLines(const Format& format);
+// The input is text with fields in it. False where it has sizes or binary numbers, or only values taken as they are.
+bool scansText(const Format& format);
 
 }  // namespace mq::cli

@@ -2,7 +2,6 @@
 #include <ctime>
 
 #include "cli/formats/format.h"
-#include "cli/output.h"
 #include "record/batch.h"
 
 namespace mq::cli {
@@ -61,7 +60,7 @@ void appendDate(std::string& into, std::string layout, int64_t ms) {
 }
 
 Result<void> appendText(std::string& into, const Decoder& decoder, const std::optional<Bytes>& bytes,
-                        const PrintOptions& options) {
+                        const PrintOptions& options, LineBreaks breaks) {
   if (!bytes || bytes->empty()) {
     into += options.emptyText;
     return {};
@@ -69,7 +68,7 @@ Result<void> appendText(std::string& into, const Decoder& decoder, const std::op
   if (!options.escape) return decoder.append(into, *bytes);
   std::string text;
   auto done = decoder.append(text, *bytes);
-  appendEscaped(into, asBytes(text));
+  into += escapeText(text, breaks);
   return done;
 }
 
@@ -77,7 +76,7 @@ void appendHeaderList(std::string& into, const Record& record, bool escape) {
   std::string list;
   for (const auto& [name, value] : record.headers)
     list += fmt::format("{}{}={}", list.empty() ? "" : ",", asText(name), value ? asText(*value) : "NULL");
-  escape ? appendEscaped(into, asBytes(list)) : void(into += list);
+  into += escape ? escapeText(list) : list;
 }
 }  // namespace
 
@@ -92,13 +91,16 @@ Result<void> appendFormatted(std::string& into, const Format& format, const Reco
         auto bytes = piece.field == Field::value ? record.value
                      : piece.field == Field::key ? record.key
                                                  : asBytes(record.topic);
-        if (auto done = appendText(into, piece.decoder, bytes, options); !done) return done;
+        const LineBreaks breaks = piece.field == Field::value ? options.valueBreaks : LineBreaks::escape;
+        if (auto done = appendText(into, piece.decoder, bytes, options, breaks); !done) return done;
         break;
       }
       case Field::headers:
         for (Record header; const auto& pair : record.headers) {
           std::tie(header.key, header.value) = pair;
-          if (auto done = appendFormatted(into, piece.each, header, options); !done) return done;
+          PrintOptions oneLine = options;
+          oneLine.valueBreaks = LineBreaks::escape;
+          if (auto done = appendFormatted(into, piece.each, header, oneLine); !done) return done;
         }
         break;
       case Field::headerList: appendHeaderList(into, record, options.escape); break;

@@ -27,7 +27,7 @@ struct Scanner {
 
   bool literal(std::string_view text) {
     if (left.starts_with(text)) return take(text.size()), true;
-    return text.starts_with(left) ? false : refuse(fmt::format("{:?} is missing", text));
+    return text.starts_with(left) ? false : refuse(fmt::format("expected {:?}", text));
   }
 
   bool number(const FormatPiece& piece, int64_t& value) {
@@ -37,7 +37,7 @@ struct Scanner {
       auto [end, error] = std::from_chars(left.begin(), left.end(), value, piece.digits == Digits::hex ? 16 : 10);
       if (!isLast && (end == left.end() || left == "-")) return false;
       take(end - left.begin());
-      return error == std::errc() || refuse("a number is missing");
+      return error == std::errc() || refuse("expected a number");
     }
     if (left.size() < piece.width) return false;
     std::string_view digits = take(piece.width);
@@ -45,7 +45,7 @@ struct Scanner {
     if (piece.digits != Digits::hex)
       bits = loadUnsigned(asBytes(digits), piece.digits == Digits::little);
     else if (std::from_chars(digits.begin(), digits.end(), bits, 16).ptr != digits.end())
-      return refuse("a hexadecimal number is missing");
+      return refuse("expected a hexadecimal number");
     bool has32Bits = piece.width == (piece.digits == Digits::hex ? 8 : 4);
     value = has32Bits && bits == UINT32_MAX ? -1 : static_cast<int64_t>(bits);
     return true;
@@ -69,7 +69,7 @@ struct Scanner {
     size = rest.size() > 1 ? left.find(rest[1].text) : left.npos;
     if (size != left.npos) return true;
     size = left.size();
-    return isLast && ((closesRecord && rest.size() <= 2) || refuse(fmt::format("{:?} is missing", rest[1].text)));
+    return isLast && ((closesRecord && rest.size() <= 2) || refuse(fmt::format("expected {:?}", rest[1].text)));
   }
 
   bool text(std::span<const FormatPiece> rest, bool closesRecord, std::optional<int64_t> given, MaybeBytes& into) {
@@ -84,7 +84,7 @@ struct Scanner {
       case Decoder::Kind::base64raw: into = decodeBase64(std::string(found).append((4 - size % 4) % 4, '=')); break;
       default: into.emplace(found.begin(), found.end());
     }
-    return into || refuse("its hex or base64 is damaged");
+    return into || refuse("invalid hex or base64");
   }
 
   bool headers(const Format& each, int64_t count, JsonRecord& record) {
@@ -92,7 +92,7 @@ struct Scanner {
       JsonRecord header;
       size_t before = left.size();
       if (!fields(each, false, header)) return false;
-      if (left.size() == before) return refuse("the format of a header reads nothing");
+      if (left.size() == before) return refuse("the header format matches no input");
       record.headers.emplace_back(asText(header.key.value_or(Buffer())), std::move(header.value));
     }
     return true;
@@ -120,7 +120,7 @@ struct Scanner {
         case Field::headerCount: headerCount = value; break;
         case Field::timestamp: record.timestamp = value; break;
         case Field::partition:
-          ok = (value >= 0 && value <= INT32_MAX) || refuse(fmt::format("{} is no partition number", value));
+          ok = (value >= 0 && value <= INT32_MAX) || refuse(fmt::format("{} is not a valid partition number", value));
           record.partition = static_cast<int32_t>(value);
           break;
         default: break;  // the broker gives these
@@ -152,10 +152,21 @@ Result<size_t> scanFormatted(std::string_view text, bool isLast, const Format& f
     if (scanner.problem.empty()) return size_t{0};
     return Failure(Error::invalidRecord, scanner.problem);
   }
-  if (scanner.left.size() == text.size()) return Failure(Error::invalidRecord, "the format reads nothing");
+  if (scanner.left.size() == text.size()) return Failure(Error::invalidRecord, "the format matches no input");
   return text.size() - scanner.left.size();
 }
 
 bool scansLines(const Format& format) { return newlinesIn(format) == 1 && format.back().text.ends_with('\n'); }
+
+bool scansText(const Format& format) {
+  auto isBinary = [](const FormatPiece& piece) {
+    return (piece.field >= Field::topicSize && piece.field <= Field::valueSize) || piece.digits == Digits::big ||
+           piece.digits == Digits::little;
+  };
+  auto isVerbatim = [](const FormatPiece& piece) {
+    return piece.field == Field::literal || (piece.field == Field::value && piece.decoder.kind == Decoder::Kind::plain);
+  };
+  return std::ranges::none_of(format, isBinary) && !std::ranges::all_of(format, isVerbatim);
+}
 
 }  // namespace mq::cli

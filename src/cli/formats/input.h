@@ -1,6 +1,6 @@
 // Records out of a stream of bytes, for `mq produce`: lines, NUL or another delimiter, length-prefixed, chunks of a
-// size, JSON lines, or a format. Memory is bounded: a record over the limit is read past and reported, the next one is
-// read as usual.
+// size, JSON lines, or a format. Memory is bounded: a record is reported as soon as it exceeds the limit, and the next
+// call skips the rest of it.
 #pragma once
 #include <functional>
 #include <optional>
@@ -28,6 +28,11 @@ struct InputOptions {
   Format format;             // formatted, or delimited: of each line
   // Called before each read, and every few milliseconds while there is nothing to read; false ends it.
   std::function<bool()> whileIdle = nullptr;
+  // The input is text with fields: byte order marks are dropped, and UTF-16 is refused. JSON always is.
+  bool isText = false;
+  uint64_t skipBytesMax = UINT64_MAX;  // an oversize record with no delimiter within so many bytes ends the command
+
+  bool readsText() const { return isText || framing == Framing::json; }
 };
 
 struct InputRecord {
@@ -35,13 +40,19 @@ struct InputRecord {
   uint64_t offset = 0;       // of its first byte in the input
   std::optional<Bytes> key;  // views until the next call
   std::optional<Bytes> value;
-  uint64_t oversize = 0;             // not 0: over the limit by its size; nothing else is set
+  uint64_t oversize = 0;             // not 0: over the limit, and at least this large; nothing else is set
   const JsonRecord* json = nullptr;  // JSON and formats: all of it
   std::string problem;               // JSON and formats: not a record, and why
   Bytes raw;                         // as it stood in the input, with its framing; empty if oversize
 };
 
 kj::AutoCloseFd openInput(const std::string& path);  // "-" is stdin; ends the command if it cannot be opened
+
+inline constexpr std::string_view kUtf8Bom = "\xEF\xBB\xBF";
+// If input that begins with `start` is UTF-16 or UTF-32: the name of that encoding for `iconv -f`.
+std::optional<std::string_view> wideEncodingOf(std::string_view start, const InputOptions& options);
+// Ends the command if text input is a regular file in such an encoding. Consumes nothing, and leaves pipes to Input.
+void checkEncodingOfFile(const std::string& path, const InputOptions& options);
 
 class Input {
  public:
@@ -59,6 +70,12 @@ class Input {
   bool nextLengthPrefixed(InputRecord& record);
   bool nextChunk(InputRecord& record);
   bool nextFormatted(InputRecord& record);
+  bool nextLine(InputRecord& record, Bytes& whole);  // nextDelimited() without what text input drops
+  bool joinIndentedJson(InputRecord& record);
+  void checkEncoding();
+  std::optional<size_t> findDelimiter(std::string_view delimiter);  // its distance from at_
+  bool skipOversizeLine();
+  Bytes withoutBom(Bytes line) const;
   void scanLine(InputRecord& record);
   bool isCutShort() const;  // the input has not ended, but reading has
   void take(size_t bytes);
@@ -74,6 +91,10 @@ class Input {
   uint64_t number_ = 0;
   bool ended_ = false;
   bool isGivenUp_ = false;  // by whileIdle
+  bool isInOversizeLine_ = false;
+  uint64_t oversizeLeft_ = 0;    // bytes of a length-prefixed record that are still to be skipped
+  uint64_t oversizeOffset_ = 0;  // where that record begins
+  std::string joined_;           // the lines of an indented JSON object
   JsonRecord json_;
 };
 

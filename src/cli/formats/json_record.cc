@@ -2,6 +2,7 @@
 
 #include <simdjson.h>
 
+#include "cli/client/offset_range.h"
 #include "cli/formats/base64.h"
 #include "cli/formats/json_value.h"
 
@@ -21,26 +22,66 @@ Result<void> readBytes(std::string_view field, Json json, MaybeBytes& into) {
     (into ? *into : into.emplace()).assign(asBytes(text).begin(), asBytes(text).end());
   } else if (simdjson::dom::object object; !json.get(object) && object.size() == 1 && !object["base64"].get(text)) {
     into = decodeBase64(text);
-    if (!into) return wrong(field, "its base64 is damaged");
+    if (!into) return wrong(field, "invalid base64");
   } else {
     return wrong(field, "must be a string, null or {\"base64\":\"...\"}; write nested JSON as a string");
   }
   return {};
 }
 
+Result<void> addHeader(Json name, std::optional<Json> value, JsonRecord& record) {
+  MaybeBytes nameBytes, valueBytes;
+  if (auto done = readBytes("headers", name, nameBytes); !done) return done;
+  if (auto done = value ? readBytes("headers", *value, valueBytes) : Result<void>(); !done) return done;
+  if (!nameBytes) return wrong("headers", "a name cannot be null");
+  record.headers.emplace_back(asText(*nameBytes), std::move(valueBytes));
+  return {};
+}
+
+std::optional<Json> fieldOf(Json json, std::string_view name) {
+  Json field;
+  if (json[name].get(field)) return std::nullopt;
+  return field;
+}
+
+// mq: [["a","1"]]. kcat: ["a","1"], or {"a":"1"} in its older versions. rpk: [{"key":"a","value":"1"}].
 Result<void> readHeaders(Json json, JsonRecord& record) {
-  constexpr std::string_view kShape = "must be a list of [name, value] pairs";
+  constexpr std::string_view kShape =
+      R"(must be [["name","value"],...], ["name","value",...] or [{"key":"name","value":"value"},...])";
+  if (simdjson::dom::object object; !json.get(object)) {
+    for (auto [name, value] : object) {
+      if (auto done = readBytes("headers", value, record.headers.emplace_back(name, std::nullopt).second); !done)
+        return done;
+    }
+    return {};
+  }
   simdjson::dom::array list, pair;
   if (json.get(list)) return wrong("headers", kShape);
-  for (Json item : list) {
-    if (item.get(pair) || pair.size() != 2) return wrong("headers", kShape);
-    MaybeBytes name, value;
-    if (auto done = readBytes("headers", *pair.begin(), name); !done) return done;
-    if (auto done = readBytes("headers", *++pair.begin(), value); !done) return done;
-    if (!name) return wrong("headers", "a name cannot be null");
-    record.headers.emplace_back(asText(*name), std::move(value));
+  for (auto at = list.begin(); at != list.end(); ++at) {
+    const Json item = *at;
+    Result<void> done;
+    if (!item.get(pair)) {
+      if (pair.size() != 2) return wrong("headers", kShape);
+      done = addHeader(*pair.begin(), *++pair.begin(), record);
+    } else if (auto name = fieldOf(item, "key")) {
+      done = addHeader(*name, fieldOf(item, "value"), record);
+    } else {
+      if (++at == list.end()) return wrong("headers", kShape);
+      done = addHeader(item, *at, record);
+    }
+    if (!done) return done;
   }
   return {};
+}
+
+// rpk writes milliseconds; other tools write them, or RFC 3339, as a string.
+void readForeignTimestamp(Json json, JsonRecord& record) {
+  std::string_view text;
+  if (int64_t number = 0; !json.get(number))
+    record.timestamp = number;
+  else if (!json.get(text) && !text.starts_with('-') && !text.starts_with('+'))
+    record.timestamp = parseTimeMs(text, 0);
+  record.hasUnreadableTimestamp = !record.timestamp && !json.is_null();
 }
 
 Result<void> readField(std::string_view name, Json json, JsonRecord& record) {
@@ -57,10 +98,10 @@ Result<void> readField(std::string_view name, Json json, JsonRecord& record) {
     if (json.get(number) || number < 0 || number > INT32_MAX) return wrong(name, "must be a partition number");
     record.partition = static_cast<int32_t>(number);
   } else if (name == "ts") {
-    if (json.get(number)) return wrong(name, "must be milliseconds since 1970 as a whole number");
+    if (json.get(number)) return wrong(name, "must be a whole number of milliseconds since 1970");
     record.timestamp = number;
   } else if (name == "tstype") {
-    record.logAppendTime = !json.get(text) && text == "append";
+    record.logAppendTime = !json.get(text) && (text == "append" || text == "logappend");
   }
   return {};
 }
@@ -80,7 +121,10 @@ Result<void> parseJsonRecord(std::string_view line, JsonRecord& record) {
     error = parser.parse(line.data(), line.size()).get(json);
   if (error == simdjson::NUMBER_ERROR) error = parser.parse(withHugeNumbersRounded(line)).get(json);
   if (error == simdjson::UTF8_ERROR)
-    return Failure(Error::invalidRecord, R"(not valid JSON: bytes that are not UTF-8 are written {"base64":"..."})");
+    return Failure(Error::invalidRecord,
+                   R"(not valid JSON: the line is not UTF-8; write binary data as {"base64":"..."})");
+  if (line.starts_with('[') && (error || json.is_array()))
+    return Failure(Error::invalidRecord, "not a JSON object; convert an array to lines with: jq -c '.[]'");
   if (error) return Failure(Error::invalidRecord, "not valid JSON");
   simdjson::dom::object object;
   if (json.get(object)) return Failure(Error::invalidRecord, "not a JSON object");
@@ -88,14 +132,26 @@ Result<void> parseJsonRecord(std::string_view line, JsonRecord& record) {
   record.partition.reset();
   record.timestamp.reset();
   record.headers.clear();
-  record.logAppendTime = false;
+  record.logAppendTime = record.hasUnreadableTimestamp = record.lacksValue = false;
+  std::optional<Json> payload, timestamp;
   bool hasKey = false, hasValue = false;
   for (auto [name, field] : object) {
     if (auto done = readField(name, field, record); !done) return done.failure();
     hasKey |= name == "key";
     hasValue |= name == "value";
+    if (name == "payload") payload = field;
+    if (name == "timestamp") timestamp = field;
   }
-  if (!hasValue) return Failure(Error::invalidRecord, "no \"value\" (a tombstone is \"value\":null)");
+  if (timestamp && !record.timestamp) readForeignTimestamp(*timestamp, record);
+  if (!hasValue && payload) {
+    if (auto done = readBytes("payload", *payload, record.value); !done) return done;
+  } else if (!hasValue) {
+    // With --meta-only, rpk writes "value_size" in place of a value that exists.
+    record.lacksValue = timestamp && fieldOf(json, "offset") && !fieldOf(json, "value_size");
+    if (!record.lacksValue)
+      return Failure(Error::invalidRecord, R"("value" is missing (write "value":null for a tombstone))");
+    record.value.reset();
+  }
   if (!hasKey) record.key.reset();
   return {};
 }
@@ -103,32 +159,16 @@ Result<void> parseJsonRecord(std::string_view line, JsonRecord& record) {
 bool isUtf8(Bytes bytes) { return bytes.empty() || simdjson::validate_utf8(asText(bytes)); }
 
 void appendJsonString(std::string& into, std::string_view text, JsonEscapes escapes) {
-  const bool isKcat = escapes == JsonEscapes::kcat;
-  into += '"';
-  size_t from = 0;
-  for (size_t i = 0; i < text.size(); ++i) {
-    uint8_t c = static_cast<uint8_t>(text[i]);
-    if (c >= 0x20 && c != '"' && c != '\\' && (c != 0x7F || isKcat)) continue;
-    into.append(text, from, i - from);
-    from = i + 1;
-    switch (c) {
-      case '"': into += "\\\""; break;
-      case '\\': into += "\\\\"; break;
-      case '\n': into += "\\n"; break;
-      case '\r': into += "\\r"; break;
-      case '\t': into += "\\t"; break;
-      case '\b': into += "\\b"; break;
-      case '\f': into += "\\f"; break;
-      default: {
-        const char* hex = isKcat ? "0123456789ABCDEF" : "0123456789abcdef";
-        into += "\\u00";
-        into += hex[c >> 4];
-        into += hex[c & 15];
-      }
-    }
+  // simdjson's own serializer, which allocates nothing per string.
+  thread_local simdjson::internal::mini_formatter formatter;
+  formatter.clear();
+  formatter.string(text);
+  size_t at = into.size();
+  into += formatter.str();
+  if (escapes != JsonEscapes::kcat) return;
+  for (; (at = into.find('\\', at)) != into.npos; at += 2) {
+    if (into[at + 1] == 'u') into[at + 5] = static_cast<char>(std::toupper(into[at + 5]));  // the last digit
   }
-  into.append(text, from);
-  into += '"';
 }
 
 void appendJsonRecord(std::string& into, const PrintedRecord& record, unsigned fields) {

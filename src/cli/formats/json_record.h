@@ -26,7 +26,9 @@ struct JsonRecord {
   std::vector<std::pair<std::string, MaybeBytes>> headers;
   MaybeBytes key;
   MaybeBytes value;
-  bool logAppendTime = false;  // "tstype" said so
+  bool logAppendTime = false;           // "tstype" said so
+  bool hasUnreadableTimestamp = false;  // "timestamp" is there but is no time; an error unless a flag replaces it
+  bool lacksValue = false;  // rpk leaves "value" out for a tombstone, and in old versions for an empty value too
 };
 
 // One that is printed; what it points at belongs to others.
@@ -49,11 +51,12 @@ inline constexpr unsigned kAllJsonFields = ~0u;
 // With its newline. Bit N of `fields` asks for kJsonFieldNames[N].
 void appendJsonRecord(std::string& into, const PrintedRecord& record, unsigned fields = kAllJsonFields);
 
+// Also reads kcat's -J ("payload", headers as one flat list) and rpk's JSON ("timestamp", headers as objects).
 // Unknown fields are ignored. The message says what is wrong: no value, nested JSON, a field of the wrong type.
 Result<JsonRecord> parseJsonRecord(std::string_view line);
 Result<void> parseJsonRecord(std::string_view line, JsonRecord& record);  // the same, into the buffers it has
 
-enum class JsonEscapes { own, kcat };  // kcat's spelling: capital hex digits, DEL as it is
+enum class JsonEscapes { own, kcat };  // kcat's spelling: capital hex digits
 // Quoted; text must be valid UTF-8.
 void appendJsonString(std::string& into, std::string_view text, JsonEscapes escapes = JsonEscapes::own);
 // A string, or {"base64":"..."}.

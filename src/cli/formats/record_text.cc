@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "base/escape.h"
 #include "cli/flag_values.h"
 #include "cli/formats/json_value.h"
 #include "cli/output.h"
@@ -14,44 +15,45 @@ namespace {
 // In the order of kJsonFieldNames.
 constexpr std::string_view kFieldFormats[] = {"%t", "%p", "%o", "%d", "%a{timestamp-type}", "%e", "%h", "%k", "%v"};
 static_assert(std::size(kFieldFormats) == std::size(kJsonFieldNames));
+}  // namespace
 
-// JSON may hold U+0080 to U+009F as they are, but terminals obey them.
-std::string withoutControls(std::string_view json) {
+// JSON may hold DEL and U+0080 to U+009F as they are, but terminals obey them.
+std::string jsonForTerminal(std::string_view json) {
   std::string safe;
   for (size_t i = 0; i < json.size(); ++i) {
     if (json[i] == '\xC2' && i + 1 < json.size() && static_cast<uint8_t>(json[i + 1]) < 0xA0)
       safe += fmt::format("\\u{:04x}", static_cast<uint8_t>(json[++i]));
+    else if (json[i] == '\x7F')
+      safe += "\\u007f";
     else
       safe += json[i];
   }
   return safe;
 }
-}  // namespace
 
 std::vector<Flag> withRecordStyleFlags(std::vector<Flag> own) {
   own.push_back(
-      {.name = "json", .shortNames = "J", .help = "JSON lines with everything a record has; mq produce -J reads them"});
+      {.name = "json", .shortNames = "J", .help = "print each record as a line of JSON, which mq produce -J can read"});
   own.push_back(
-      {.name = "raw", .help = "value bytes, nothing between them; with another framing: no escapes on a terminal"});
-  own.push_back({.name = "len", .help = "each value behind 4 bytes of big-endian length; FFFFFFFF is null"});
-  own.push_back({.name = "delimiter",
-                 .shortNames = "D",
-                 .value = "TEXT",
-                 .help = "what is printed behind a record (default \\n)"});
-  own.push_back({.name = "null-delimiter", .shortNames = "0", .help = "a NUL byte behind each record"});
+      {.name = "raw", .help = "print values with no delimiter; with other output flags: do not escape on a terminal"});
+  own.push_back(
+      {.name = "len", .help = "prefix each value with its length as 4 big-endian bytes; FFFFFFFF means null"});
+  own.push_back(
+      {.name = "delimiter", .shortNames = "D", .value = "TEXT", .help = "print this after each record (default \\n)"});
+  own.push_back({.name = "null-delimiter", .shortNames = "0", .help = "print a NUL byte after each record"});
   own.push_back({.name = "key-delimiter",
                  .shortNames = "K",
                  .value = "TEXT",
-                 .help = "print the key and this in front of each value"});
+                 .help = "print the key and this text before each value"});
   own.push_back({.name = "format",
                  .shortNames = "f",
                  .value = "FORMAT",
-                 .help = "each record by a format such as '%p %o %k %v\\n'; see mq help format"});
+                 .help = "print each record in a format such as '%p %o %k %v\\n'; see mq help format"});
   own.push_back(kDialect);
   own.push_back({.name = "fields",
                  .value = "NAME,...",
-                 .help = "only these fields of -J; without -J they are printed with tabs between them"});
-  own.push_back({.name = "pretty", .help = "JSON as of -J, indented for people"});
+                 .help = "print only these JSON fields; without -J they are separated by tabs"});
+  own.push_back({.name = "pretty", .help = "like -J, but indented"});
   return own;
 }
 
@@ -70,7 +72,7 @@ RecordStyle recordStyle(const Arguments& arguments, std::string ending) {
     for (const std::string& name : splitAt(*list, ',')) {
       size_t index = std::ranges::find(kJsonFieldNames, name) - kJsonFieldNames;
       if (index == std::size(kJsonFieldNames))
-        fail(exitUsage, "--fields: '{}' is none of {}", name, fmt::join(kJsonFieldNames, ", "));
+        fail(exitUsage, "--fields: unknown field {}; use {}", quoteShort(name), fmt::join(kJsonFieldNames, ", "));
       style.jsonFields |= 1u << index;
       columns.append(columns.empty() ? "" : "\t").append(kFieldFormats[index]);
     }
@@ -96,7 +98,7 @@ Result<void> appendRecord(std::string& into, const Record& record, const RecordS
   }
   appendJsonRecord(into, record, style.jsonFields);
   if (style.isPretty) into.replace(before, into.npos, indentedJson(std::string_view(into).substr(before)) + '\n');
-  if (style.escape) into.replace(before, into.npos, withoutControls(std::string_view(into).substr(before)));
+  if (style.escape) into.replace(before, into.npos, jsonForTerminal(std::string_view(into).substr(before)));
   return {};
 }
 

@@ -20,7 +20,8 @@ std::vector<Flag> withRecordStyleFlags(std::vector<Flag> own);
 RecordStyle recordStyle(const Arguments& arguments, std::string ending = "\n");
 // `ordinal` counts from 1. Fails, with nothing appended, where a decoder of the format does.
 Result<void> appendRecord(std::string& into, const Record& record, const RecordStyle& style, uint64_t ordinal);
-std::string whereIs(const Record& record);  // "orders-3 offset 7"
+std::string jsonForTerminal(std::string_view json);  // the same JSON, with all control characters escaped
+std::string whereIs(const Record& record);           // "orders-3 offset 7"
 
 // Ends the command with 141 if the reader of stdout has left: for times when there is nothing to write.
 void endIfPipeIsClosed();

@@ -2,16 +2,17 @@
 #include "cli/kcat/kcat.h"
 
 #include <getopt.h>
-#include <re2/re2.h>
 #include <unistd.h>
 
 #include <algorithm>
 
+#include "base/escape.h"
+#include "base/units.h"
 #include "cli/client/admin.h"
+#include "cli/client/client_properties.h"
 #include "cli/commands.h"
 #include "cli/flag_values.h"
 #include "cli/output.h"
-#include "cli/small_files.h"
 #include "version.h"
 
 namespace mq::cli {
@@ -26,6 +27,7 @@ char parseWords(std::vector<std::string> words, Kcat& kcat) {
     letters.append(flag.shortNames).append(flag.value.empty() ? "" : ":");
     options.push_back(
         {flag.name.data(), flag.value.empty() ? no_argument : required_argument, nullptr, flag.shortNames[0]});
+    if (!flag.aliases.empty()) options.push_back({flag.aliases.data(), required_argument, nullptr, flag.shortNames[0]});
   }
   options.emplace_back();
   words.insert(words.begin(), "kcat");
@@ -38,7 +40,7 @@ char parseWords(std::vector<std::string> words, Kcat& kcat) {
     if (flag == flags.end()) {
       fail(exitUsage, "{} {}; 'mq kcat --help' lists the options",
            optopt ? fmt::format("-{:c}", static_cast<char>(optopt)) : argv[optind - 1],
-           letter == ':' ? "needs a value" : "is no option");
+           letter == ':' ? "needs a value" : "is not a known option");
     }
     std::vector<std::string> values = kcat.arguments.all(flag->name);
     values.push_back(optarg ? optarg : "");
@@ -59,20 +61,15 @@ void set(Kcat& kcat, const std::string& key, const std::string& value) {
 
 void readConfigFile(Kcat& kcat, const std::string& path) {
   kcat.tell("Reading configuration from file " + path, kcat.arguments.has("config") ? 1 : 3);
-  for (int number = 0; const std::string& line : splitAt(readSmallFile(path), '\n')) {
-    ++number;
-    std::string key, value, user, password;
-    if (RE2::FullMatch(line, R"(\s*(#\C*)?)")) continue;
-    if (!RE2::FullMatch(line, R"(\s*([^=]+)=(\C*?)\s*)", &key, &value))
-      fail(exitUsage, "{}:{}: not KEY=VALUE", path, number);
-    if (key == "sasl.jaas.config" &&
-        RE2::PartialMatch(value, R"re(username="([^"]*)"\s+password="([^"]*)")re", &user, &password)) {
-      set(kcat, "sasl.username", user);  // files that are shared with Java's tools
-      set(kcat, "sasl.password", password);
-    } else {
-      set(kcat, key, value);
+  const ClientProperties file = readClientProperties(path, PropertySyntax::librdkafka);
+  for (const JavaProperty& entry : file.entries) {
+    try {
+      set(kcat, entry.key, entry.value);
+    } catch (const CommandError& error) {
+      fail(error.exitCode, "{}:{}: {}", path, entry.line, error.message);
     }
   }
+  if (!file.unused.empty()) kcat.tell(fmt::format("{}: not used: {}", path, fmt::join(file.unused, ", ")), 0);
 }
 
 std::vector<std::string> configFiles(const Arguments& arguments) {
@@ -121,9 +118,11 @@ int runMode(const Arguments& unparsed) {
   Kcat kcat{.arguments = Arguments(unparsed.command()), .conf = Conf(rd_kafka_conf_new())};
   rd_kafka_conf_set_default_topic_conf(kcat.conf.get(), rd_kafka_topic_conf_new());
   char mode = parseWords(unparsed.positionals(), kcat);
-  if (kcat.arguments.has("version"))
-    return printLine(fmt::format("mq {} as kcat\nVersion 1.7.1 (JSON, Transactions, IncrementalAssign, librdkafka {})",
-                                 MQ_VERSION, rd_kafka_version_str()));
+  if (kcat.arguments.has("version")) {
+    fmt::print("mq {} as kcat\nVersion 1.7.1 (JSON, Transactions, IncrementalAssign, librdkafka {})\n", MQ_VERSION,
+               rd_kafka_version_str());
+    return exitDone;
+  }
   if (!configure(kcat)) return exitDone;
   if (!propertyOf(kcat.conf.get(), "metadata.broker.list")) fail(exitUsage, "-b HOST:PORT is missing");
   if (kcat.verbosity == 0 && !kcat.arguments.has("debug")) rd_kafka_conf_set_log_cb(kcat.conf.get(), nullptr);
@@ -132,8 +131,9 @@ int runMode(const Arguments& unparsed) {
     kcat.tell(fmt::format("Auto-selecting {} mode (use -P or -C to override)", mode == 'C' ? "Consumer" : "Producer"));
   }
   if (!kcat.words.empty() && mode != 'P' && mode != 'G')
-    fail(exitUsage, "'{}': only -P takes files and only -G topics", kcat.words[0]);
-  if (kcat.arguments.has("unpack") && mode != 'C' && mode != 'G') fail(exitUsage, "-s belongs to -C and -G");
+    fail(exitUsage, "unexpected argument {}: only -P (files) and -G (topics) take arguments",
+         quoteShort(kcat.words[0]));
+  if (kcat.arguments.has("unpack") && mode != 'C' && mode != 'G') fail(exitUsage, "-s needs -C or -G");
   return (mode == 'P' ? kcatProduce : mode == 'L' ? kcatList : mode == 'Q' ? kcatQuery : kcatConsume)(kcat);
 }
 
@@ -154,7 +154,9 @@ int64_t Kcat::number(std::string_view flag, int64_t otherwise) const {
 }
 
 int Kcat::timeoutMs() const {
-  double seconds = std::strtod(arguments.text("timeout", "5").c_str(), nullptr);
+  const std::string text = arguments.text("timeout", "5");
+  const auto ms = parseMilliseconds(text, TimeUnit::seconds);
+  const double seconds = ms ? static_cast<double>(*ms) / 1000 : std::strtod(text.c_str(), nullptr);  // as kcat reads it
   return seconds > 0 ? static_cast<int>(std::min(seconds, 86'400.0) * 1000) : 1;
 }
 
@@ -164,65 +166,76 @@ std::string Kcat::topic() const {
 }
 
 void Kcat::tell(const std::string& line, int level) const {
-  if (verbosity >= level) std::fprintf(stderr, "%% %s\n", line.c_str());
+  if (verbosity >= level) std::fprintf(stderr, "%% %s\n", escapeText(line).c_str());
 }
 
 Command kcatCommand() {
   return {
       .path = "kcat",
-      .summary = "Stand in for kcat 1.7.1",
+      .summary = "Run as a drop-in replacement for kcat 1.7.1",
       .details =
-          "With kcat's letters, outputs, exit codes (0 or 1), configuration file and defaults: its partitioner is not "
-          "Java's, and it drops empty lines. A link to mq that is named kcat or kafkacat does the same. Without a mode "
-          "it consumes when stdin is a terminal and produces otherwise.\n\n"
-          "On purpose it differs in this: \\0 in a delimiter or format is a NUL byte; bytes that are not UTF-8 are "
-          "{\"base64\":\"...\"} in -J, so that every line "
-          "is JSON; a closed pipe ends it silently with 141; only what stdout has taken is committed; the command line "
-          "always wins over a configuration file; errors have other words. As in Debian's kcat there is no Avro.",
-      .positionals = {{.name = "WORD",
-                       .help = "-P: files, each one record; -G: topics, or expressions that begin with ^",
-                       .required = false,
-                       .repeats = true}},
+          "Uses kcat's options, output formats, exit codes (0 or 1), configuration file and defaults. As in kcat, the "
+          "partitioner differs from the Java producer's, and empty lines are dropped. A link to the executable that is "
+          "named kcat or kafkacat runs this command. Without a mode, it consumes if stdin is a terminal and produces "
+          "otherwise.\n\n"
+          "These differences from kcat are deliberate. \\0 in a delimiter or format is a NUL byte. -J writes bytes "
+          "that are not UTF-8 as {\"base64\":\"...\"}, so that every line is valid JSON. Control characters in records "
+          "are escaped when stdout is a terminal. A closed pipe ends the command silently with exit code 141. Only "
+          "records that were written to stdout are committed. The command line always overrides the configuration "
+          "file, which may also use the Java client's property names. Error messages are worded differently. Like "
+          "Debian's kcat, it does not support Avro.",
+      .positionals =
+          {{.name = "WORD",
+            .help =
+                "with -P: files, each sent as one record; with -G: topics, or regular expressions that start with ^",
+            .required = false,
+            .repeats = true}},
       .flags =
           {
-              {"consume", "C", "", "mode: records to stdout"},
-              {"produce", "P", "", "mode: records from stdin or files"},
-              {"list", "L", "", "mode: brokers, topics and partitions"},
-              {"query", "Q", "", "mode: the offset of each -t TOPIC:PARTITION:MS"},
-              {"group", "G", "GROUP", "mode: consume as a member"},
-              {"brokers", "b", "HOST:PORT,...", "where to ask first"},
-              {"topic", "t", "TOPIC", "the topic"},
-              {"partition", "p", "N", "only this one"},
-              {"offset", "o", "OFFSET", "beginning, end, stored, N, -N, s@MS (from), e@MS (up to)", true},
-              {"exit", "e", "", "stop at the end"},
+              {"consume", "C", "", "mode: consume records to stdout"},
+              {"produce", "P", "", "mode: produce records from stdin or files"},
+              {"list", "L", "", "mode: list brokers, topics and partitions"},
+              {"query", "Q", "", "mode: look up the offset for each -t TOPIC:PARTITION:MS"},
+              {"group", "G", "GROUP", "mode: consume as a member of this group"},
+              {"brokers", "b", "HOST:PORT,...", "bootstrap brokers"},
+              {"topic", "t", "TOPIC", "the topic to use"},
+              {"partition", "p", "N", "use only this partition"},
+              {"offset", "o", "OFFSET",
+               "start at beginning (earliest), end (latest), stored, N, -N or s@MS; stop at e@MS", true},
+              {"exit", "e", "", "stop at the end of each partition"},
               {"count", "c", "N", "stop after N records"},
-              {"delimiter", "D", "TEXT", "between records (default \\n)"},
-              {"key-delimiter", "K", "TEXT", "between key and value"},
+              {"delimiter", "D", "TEXT", "the delimiter between records (default \\n)"},
+              {"key-delimiter", "K", "TEXT", "the delimiter between key and value"},
               {"format", "f", "FORMAT",
                "%t topic, %p partition, %o offset, %T time, %h headers, %k key, %s value, %K %S %R their sizes"},
-              {"json", "J", "", "JSON in kcat's shape"},
+              {"json", "J", "", "print JSON in kcat's format"},
               {"unpack", "s", "[key=|value=]LAYOUT",
-               "binary numbers as text (mq help format); as in kcat, < has no effect", true},
-              {"null", "Z", "", "empty is sent as null, and printed as NULL"},
-              {"unbuffered", "u", "", "one write for each record"},
-              {"offsets", "O", "", "without effect, as in kcat 1.7.1"},
-              {"key", "k", "TEXT", "of records that have none"},
-              {"header", "H", "NAME[=VALUE]", "added to every record", true},
-              {"lines", "l", "", "split the one file as stdin is"},
-              {"tee", "T", "", "copy what is sent to stdout"},
+               "decode binary numbers (mq help format); as in kcat, < has no effect", true},
+              {"null", "Z", "", "send empty keys and values as null, and print null as NULL"},
+              {"unbuffered", "u", "", "flush stdout after each record"},
+              {"offsets", "O", "", "has no effect, as in kcat 1.7.1"},
+              {"key", "k", "TEXT", "the key for records that have none"},
+              {"header", "H", "NAME[=VALUE]", "add a header to every record", true},
+              {"lines", "l", "", "split a single file into records, like stdin"},
+              {"tee", "T", "", "copy the sent records to stdout"},
               {"compression", "z", "CODEC", "gzip, snappy, lz4 or zstd"},
               {"property", "X", "KEY=VALUE",
-               "of librdkafka; also list and dump. With transactional.id all is one transaction", true},
-              {"config", "F", "FILE", "of properties (default $KCAT_CONFIG, ~/.config/kcat.conf; - is none)"},
-              {"timeout", "m", "SECONDS", "for metadata and transactions (default 5)"},
-              {"keep-going", "E", "", "wait when all brokers are down"},
-              {"debug", "d", "WHAT,...", "logs of librdkafka: broker, protocol, all"},
-              {"quiet", "q", "", "only errors on stderr"},
-              {"verbose", "v", "", "more on stderr"},
+               "set a librdkafka property; also -X list and -X dump. With transactional.id, all records form one "
+               "transaction",
+               true},
+              {"config", "F", "FILE",
+               "read properties from this file (default $KCAT_CONFIG, then ~/.config/kcat.conf; - for none)", false,
+               "command-config"},
+              {"timeout", "m", "SECONDS", "timeout for metadata and transactions: 5, 500ms (default 5 seconds)"},
+              {"keep-going", "E", "", "keep waiting when all brokers are down"},
+              {"debug", "d", "WHAT,...", "enable librdkafka debug logs: broker, protocol, all"},
+              {"quiet", "q", "", "print only errors on stderr"},
+              {"verbose", "v", "", "print more details on stderr"},
               {"version", "V", "", "print the version"},
           },
-      .examples = {{"mq kcat -b \"$MQ_BROKERS\" -L", "what the cluster has"},
-                   {"mq kcat -b \"$MQ_BROKERS\" -C -t orders -e -f '%o %T %s\\n'", "offset, time and value"}},
+      .examples = {{"mq kcat -b \"$MQ_BROKERS\" -L", "list brokers and topics"},
+                   {"mq kcat -b \"$MQ_BROKERS\" -C -t orders -e -f '%o %T %s\\n'",
+                    "print offset, timestamp and value"}},
       .run = runKcat};
 }
 

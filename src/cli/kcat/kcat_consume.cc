@@ -20,7 +20,7 @@ class KcatConsumer {
         isUnbuffered_(kcat.arguments.has("unbuffered")),
         left_(kcat.number("count", -1)) {
     for (const std::string& text : kcat.arguments.all("offset")) readOffset(text);
-    if (group_ && (fromTime_ || toTime_)) fail(exitUsage, "-o with a time does not go with -G");
+    if (group_ && (fromTime_ || toTime_)) fail(exitUsage, "-o with a timestamp cannot be combined with -G");
     if (left_ == 0) left_ = -1;
     rd_kafka_conf_t* conf = kcat.conf.get();
     isStoring_ =
@@ -62,11 +62,11 @@ class KcatConsumer {
       return;
     }
     const int64_t number = std::max<int64_t>(std::strtoll(text.c_str(), nullptr, 10), INT64_MIN / 2);
-    offset_ = text == "beginning" ? RD_KAFKA_OFFSET_BEGINNING
-              : text == "end"     ? RD_KAFKA_OFFSET_END
-              : text == "stored"  ? RD_KAFKA_OFFSET_STORED
-              : number < 0        ? RD_KAFKA_OFFSET_TAIL(-number)
-                                  : number;
+    offset_ = text == "beginning" || text == "earliest" ? RD_KAFKA_OFFSET_BEGINNING
+              : text == "end" || text == "latest"       ? RD_KAFKA_OFFSET_END
+              : text == "stored"                        ? RD_KAFKA_OFFSET_STORED
+              : number < 0                              ? RD_KAFKA_OFFSET_TAIL(-number)
+                                                        : number;
   }
 
   void startPartitions() {
@@ -93,7 +93,7 @@ class KcatConsumer {
   }
 
   void subscribe() {
-    if (kcat_.words.empty()) fail(exitUsage, "-G takes its topics as arguments");
+    if (kcat_.words.empty()) fail(exitUsage, "-G needs one or more topics as arguments");
     rd_kafka_poll_set_consumer(handle_.get());
     PartitionList list(rd_kafka_topic_partition_list_new(0));
     for (const std::string& word : kcat_.words) rd_kafka_topic_partition_list_add(list.get(), word.c_str(), -1);
@@ -151,7 +151,7 @@ class KcatConsumer {
   // With -E; otherwise it is the end.
   void passOver(const std::string& problem) {
     if (kcat_.arguments.has("keep-going")) return kcat_.tell("ERROR: " + problem, 0);
-    problem_ = {exitFailed, problem + "; -E goes on"};
+    problem_ = {exitFailed, problem + "; pass -E to continue"};
   }
 
   static void onError(rd_kafka_t*, int code, const char* reason, void* opaque) {

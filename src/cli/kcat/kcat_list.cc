@@ -63,14 +63,14 @@ void printText(const rd_kafka_metadata_t& all, int32_t controller, const std::st
 Metadata kcatMetadata(const Kcat& kcat, rd_kafka_t* handle, rd_kafka_topic_t* topic) {
   const rd_kafka_metadata_t* metadata = nullptr;
   if (auto error = rd_kafka_metadata(handle, !topic, topic, &metadata, kcat.timeoutMs()))
-    fail(exitFailed, "no metadata from {}: {}; -m SECONDS waits longer",
+    fail(exitFailed, "no metadata from {}: {}; use -m SECONDS to wait longer",
          *propertyOf(rd_kafka_conf(handle), "metadata.broker.list"), describeError(error, nullptr));
   return Metadata(metadata);
 }
 
 void kcatOffsetsAtTimes(const Kcat& kcat, rd_kafka_t* handle, const PartitionList& list) {
   if (auto error = rd_kafka_offsets_for_times(handle, list.get(), kcat.timeoutMs()))
-    fail(exitFailed, "no offsets for these times: {}", describeError(error, nullptr));
+    fail(exitFailed, "cannot look up offsets by timestamp: {}", describeError(error, nullptr));
 }
 
 int kcatList(Kcat& kcat) {

@@ -1,6 +1,8 @@
 #include "cli/kcat/kcat_print.h"
 
 #include "cli/flag_values.h"
+#include "cli/formats/record_text.h"
+#include "cli/output.h"
 
 namespace mq::cli {
 namespace {
@@ -29,7 +31,8 @@ void appendJson(std::string& into, const Record& record, int32_t broker) {
 }  // namespace
 
 KcatStyle::KcatStyle(const Arguments& arguments)
-    : isJson_(arguments.has("json")), options_{.emptyText = arguments.has("null") ? "NULL" : ""} {
+    : isJson_(arguments.has("json")),
+      options_{.escape = stdoutIsTerminal(), .emptyText = arguments.has("null") ? "NULL" : ""} {
   if (auto text = arguments.text("format")) {
     format_ = parseFormat(*text, Dialect::kcat, FormatUse::print, "format");
   } else {
@@ -51,7 +54,9 @@ KcatStyle::KcatStyle(const Arguments& arguments)
 
 Result<void> KcatStyle::append(std::string& into, const Record& record, int32_t broker) const {
   if (!isJson_) return appendFormatted(into, format_, record, options_);
+  const size_t before = into.size();
   appendJson(into, record, broker);
+  if (options_.escape) into.replace(before, into.npos, jsonForTerminal(std::string_view(into).substr(before)));
   if (!format_.empty()) into += format_[0].text;
   return {};
 }

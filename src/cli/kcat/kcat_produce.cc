@@ -1,6 +1,6 @@
 // `mq kcat -P`.
 #include "cli/flag_values.h"
-#include "cli/formats/input.h"
+#include "cli/formats/input_warnings.h"
 #include "cli/kcat/kcat.h"
 #include "cli/output.h"
 #include "cli/pipes/producer.h"
@@ -15,7 +15,8 @@ class KcatProducer {
         topic_(kcat.topic()),
         bytesMax_(std::stoul(*propertyOf(kcat.conf.get(), "message.max.bytes"))),
         isTransactional_(propertyOf(kcat.conf.get(), "transactional.id")),
-        producer_(std::move(kcat.conf), [this](const Delivery& delivery) { delivered(delivery); }) {
+        producer_(std::move(kcat.conf), Producer::LibraryLog::asConfigured,
+                  [this](const Delivery& delivery) { delivered(delivery); }) {
     record_.topic = topic_;
     record_.partition = static_cast<int32_t>(kcat.number("partition", -1));
     if (kcat.arguments.has("key")) key_ = asBytes(kcat.arguments.all("key").back());
@@ -28,7 +29,7 @@ class KcatProducer {
 
   int run() {
     const bool isSplit = kcat_.words.empty() || kcat_.arguments.has("lines");
-    if (isSplit && kcat_.words.size() > 1) fail(exitUsage, "-l takes one file");
+    if (isSplit && kcat_.words.size() > 1) fail(exitUsage, "-l takes only one file");
     if (isTransactional_) producer_.initTransactions(std::chrono::milliseconds(kcat_.timeoutMs()));
     Interrupts interrupts;
     KJ_DEFER(producer_.abort());
@@ -54,7 +55,7 @@ class KcatProducer {
     producer_.poll();
     out_.flush();
     if (producer_.hasLostAllBrokers() && !kcat_.arguments.has("keep-going"))
-      fail(exitFailed, "all brokers are down: {}; -E waits for them", producer_.trouble());
+      fail(exitFailed, "all brokers are down: {}; pass -E to wait for them", producer_.trouble());
     return true;
   }
 
@@ -75,9 +76,11 @@ class KcatProducer {
     const bool isTee = arguments.has("tee");
     kj::AutoCloseFd descriptor = openInput(path);
     Input input(descriptor, path, options);
+    InputWarnings warnings(options);  // the bytes are sent as kcat sends them
     int64_t sent = 0, limit = kcat_.number("count", 0);
     for (InputRecord given; input.next(given);) {
       if (given.oversize > 0) return delivered({0, RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE, nullptr});
+      if (auto warning = warnings.check(given)) kcat_.tell(fmt::format("line {}: {}", given.number, *warning));
       std::string_view line = asText(given.raw);
       if (line.ends_with(options.delimiter)) line.remove_suffix(options.delimiter.size());
       if (line.empty()) continue;

@@ -11,6 +11,7 @@
 
 #include "base/random.h"
 #include "cli/commands.h"
+#include "cli/flag_values.h"
 #include "cli/output.h"
 #include "cli/pipes/library_reader.h"
 
@@ -82,16 +83,20 @@ struct Load {
   size_t size;
   uint64_t records;
   double seconds;
-  int64_t rate;  // records a second; 0: as fast as they go
+  double rate;  // records a second; 0: as fast as they go
 };
 
-Load loadOf(const Arguments& arguments, int64_t rateDefault) {
+double secondsFlag(const Arguments& arguments, std::chrono::seconds otherwise) {
+  const auto time = timeFlag(arguments, "seconds", {.bareUnit = std::chrono::seconds(1)});
+  return std::chrono::duration<double>(time.value_or(otherwise)).count();
+}
+
+Load loadOf(const Arguments& arguments, double rateDefault) {
   Load load;
-  load.size = static_cast<size_t>(arguments.number("size", 8, 100'000'000).value_or(1024));
+  load.size = sizeFlag(arguments, "size", 8, 100_MiB).value_or(1024);
   load.records = static_cast<uint64_t>(arguments.number("number", 1, INT64_MAX).value_or(INT64_MAX));
-  load.seconds =
-      static_cast<double>(arguments.number("seconds", 1, 86'400).value_or(arguments.has("number") ? 86'400 : 10));
-  load.rate = arguments.number("rate", 1, 100'000'000).value_or(rateDefault);
+  load.seconds = secondsFlag(arguments, std::chrono::seconds(arguments.has("number") ? 86'400 : 10));
+  load.rate = rateFlag(arguments, "rate").value_or(rateDefault);
   return load;
 }
 
@@ -159,9 +164,7 @@ void send(const Arguments& arguments, const Load& load, Measured& measured) {
   int64_t end = begin + static_cast<int64_t>(load.seconds * 1e9);
   for (uint64_t i = 0; i < load.records && !Interrupts::any() && !isDenied(); ++i) {
     int64_t now = nanosecondsNow();
-    int64_t due = load.rate > 0
-                      ? begin + static_cast<int64_t>(static_cast<double>(i) * 1e9 / static_cast<double>(load.rate))
-                      : now;
+    int64_t due = load.rate > 0 ? begin + static_cast<int64_t>(static_cast<double>(i) * 1e9 / load.rate) : now;
     if (std::max(now, due) >= end) break;
     while (now < due && !Interrupts::any()) {
       // Rounded up it would be late, and that would count as the broker's latency.
@@ -199,7 +202,7 @@ int runProduce(const Arguments& arguments) {
 
 int runConsume(const Arguments& arguments) {
   const uint64_t limit = arguments.number("number", 1, INT64_MAX).value_or(INT64_MAX);
-  const auto seconds = static_cast<double>(arguments.number("seconds", 1, 86'400).value_or(86'400));
+  const auto seconds = secondsFlag(arguments, std::chrono::hours(24));
   Client client(clientOptions(arguments));
   auto reader =
       libraryReader(arguments, spansOf(client, *arguments.positional(0), {}, true, Read::committed), Read::committed);
@@ -262,50 +265,58 @@ int runFanout(const Arguments& arguments) {
 }
 
 std::vector<Flag> withLoadFlags(std::vector<Flag> own) {
-  own.push_back({.name = "size", .value = "BYTES", .help = "of a value (default 1024)"});
-  own.push_back({.name = "number", .shortNames = "n", .value = "N", .help = "records"});
-  own.push_back({.name = "seconds", .value = "N", .help = "how long (default 10, without -n)"});
-  own.push_back({.name = "rate",
-                 .value = "N",
-                 .help = "records a second, due at fixed times (produce: as fast as they go; otherwise 1000)"});
-  own.push_back({.name = "acks", .value = "N", .help = "0, 1 or all (default all)"});
-  own.push_back({.name = "compression", .shortNames = "z", .value = "CODEC", .help = "of the producer (default none)"});
+  own.push_back({.name = "size", .value = "SIZE", .help = "size of each value: 100, 64k (default 1k)"});
+  own.push_back({.name = "number", .shortNames = "n", .value = "N", .help = "stop after N records"});
+  own.push_back({.name = "seconds",
+                 .value = "TIME",
+                 .help = "how long to run (default 10s without -n; a bare number is seconds)"});
+  own.push_back(
+      {.name = "rate",
+       .value = "N",
+       .help = "records per second, sent on a fixed schedule (default: unlimited for produce, otherwise 1000)"});
+  own.push_back({.name = "acks", .value = "N", .help = "acknowledgements to wait for: 0, 1 or all (default all)"});
+  own.push_back({.name = "compression",
+                 .shortNames = "z",
+                 .value = "CODEC",
+                 .help = "the producer's compression codec (default none)"});
   return own;
 }
 
-const Positional kTopic = {.name = "TOPIC", .help = "a topic that is there; bench writes to it"};
+const Positional kTopic = {.name = "TOPIC", .help = "an existing topic; the benchmark writes records to it"};
 
 }  // namespace
 
 std::vector<Command> benchCommands() {
-  Flag json = {.name = "json", .shortNames = "J", .help = "one line of JSON"};
-  Flag rack = {.name = "rack", .value = "RACK", .help = "of the readers"};
+  Flag json = {.name = "json", .shortNames = "J", .help = "print each result as a line of JSON"};
+  Flag rack = {.name = "rack", .value = "RACK", .help = "the consumers' rack, for fetching from followers"};
   return {
       {.path = "bench", .summary = "Measure produce, consume and end-to-end latency"},
       {.path = "bench produce",
-       .summary = "Write records and measure throughput and the time to their acknowledgement",
+       .summary = "Measure produce throughput and acknowledgement latency",
        .positionals = {kTopic},
        .flags = withKafkaFlags(withLoadFlags({json})),
        .run = runProduce},
       {.path = "bench consume",
-       .summary = "Read a topic from its start and measure throughput",
-       .positionals = {{.name = "TOPIC", .help = "what to read"}},
-       .flags = withKafkaFlags({{.name = "number", .shortNames = "n", .value = "N", .help = "records"},
-                                {.name = "seconds", .value = "N", .help = "at most so long"},
-                                rack,
-                                json}),
+       .summary = "Measure consume throughput from the beginning of a topic",
+       .positionals = {{.name = "TOPIC", .help = "the topic to read"}},
+       .flags = withKafkaFlags(
+           {{.name = "number", .shortNames = "n", .value = "N", .help = "stop after N records"},
+            {.name = "seconds", .value = "TIME", .help = "stop after this time (a bare number is seconds)"},
+            rack,
+            json}),
        .run = runConsume},
       {.path = "bench e2e",
-       .summary = "Write at a rate, read in the same process, and measure both latencies",
+       .summary = "Measure acknowledgement and end-to-end latency at a fixed rate",
        .positionals = {kTopic},
        .flags = withKafkaFlags(withLoadFlags({rack, json})),
        .run = runEndToEnd},
       {.path = "bench fanout",
-       .summary = "As e2e, with many readers that each get every record",
+       .summary = "Measure end-to-end latency with many consumers that each read every record",
        .positionals = {kTopic},
        .flags = withKafkaFlags(
-           withLoadFlags({{.name = "readers", .value = "N", .help = "clients (default 10)"}, rack, json})),
-       .examples = {{"mq bench fanout orders --readers 3 -n 100", "the latencies of 300 deliveries"}},
+           withLoadFlags({{.name = "readers", .value = "N", .help = "number of consumers (default 10)"}, rack, json})),
+       .examples = {{"mq bench fanout orders --readers 3 -n 100",
+                     "measure 300 deliveries: 100 records to each of 3 consumers"}},
        .run = runFanout},
   };
 }

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <span>
 
+#include "base/escape.h"
 #include "cli/output.h"
 #include "cli/pipes/library_reader.h"
 
@@ -46,7 +47,8 @@ ClassicMember::ClassicMember(const Arguments& arguments, const Subscription& sub
   if (auto instance = arguments.text("instance")) properties.emplace_back("group.instance.id", *instance);
   handle_ = makeHandle(RD_KAFKA_CONSUMER, arguments, properties, this, [](rd_kafka_conf_t* conf) {
     if (propertyOf(conf, "enable.auto.offset.store") == "true")
-      fail(exitUsage, "-X enable.auto.offset.store would commit records that were not handed over; leave it out");
+      fail(exitUsage,
+           "enable.auto.offset.store=true is not supported, because it would commit records that were not delivered");
     rd_kafka_conf_set_rebalance_cb(conf, onRebalance);
     rd_kafka_conf_set_error_cb(conf, onError);
   });
@@ -56,7 +58,7 @@ ClassicMember::ClassicMember(const Arguments& arguments, const Subscription& sub
   for (const std::string& topic : topics)
     rd_kafka_topic_partition_list_add(list.get(), topic.c_str(), RD_KAFKA_PARTITION_UA);
   if (auto error = rd_kafka_subscribe(handle_.get(), list.get()))
-    fail(exitCodeOf(error), "group '{}': {}", group_, describeError(error, nullptr));
+    fail(exitCodeOf(error), "group {}: {}", quoteShort(group_), describeError(error, nullptr));
 }
 
 const Record* ClassicMember::next(milliseconds atMost) {
@@ -123,8 +125,8 @@ void ClassicMember::leave() {
   }
   close();
   if (error != RD_KAFKA_RESP_ERR_NO_ERROR) {
-    fail(exitFailed, "group '{}': what was delivered last could not be committed and will be delivered again: {}",
-         group_, describeError(error, nullptr));
+    fail(exitFailed, "group {}: the last records could not be committed and will be delivered again: {}",
+         quoteShort(group_), describeError(error, nullptr));
   }
 }
 
@@ -180,7 +182,7 @@ Message ClassicMember::poll(milliseconds atMost) {
   if (problem_) std::rethrow_exception(std::exchange(problem_, nullptr));
   if (message) aloneSince_.reset();
   if (isBounded_ && aloneSince_ && !isPaused_ && Clock::now() - *aloneSince_ > 3 * clientOptions(arguments_).timeout)
-    fail(exitFailed, "group '{}': no broker of {} answers", group_, brokerList(arguments_));
+    fail(exitFailed, "group {}: none of the brokers {} responds", quoteShort(group_), brokerList(arguments_));
   return message;
 }
 
@@ -223,15 +225,15 @@ bool ClassicMember::isWanted(const rd_kafka_message_t& message) {
   }
   std::string text = describeError(message.err, static_cast<const char*>(message.payload));
   if (message.err == RD_KAFKA_RESP_ERR__MAX_POLL_EXCEEDED) {
-    complain(fmt::format("group '{}': {}; joining again", group_, text));
+    complain(fmt::format("group {}: {}; rejoining", quoteShort(group_), text));
     return false;
   }
   char reason[512];
   if (rd_kafka_fatal_error(handle_.get(), reason, sizeof reason) == RD_KAFKA_RESP_ERR_FENCED_INSTANCE_ID)
-    fail(exitConflict, "group '{}': another member took the instance id '{}': {}", group_,
-         arguments_.text("instance", ""), describeError(RD_KAFKA_RESP_ERR_FENCED_INSTANCE_ID, reason));
+    fail(exitConflict, "group {}: another member took the instance id {}: {}", quoteShort(group_),
+         quoteShort(arguments_.text("instance", "")), describeError(RD_KAFKA_RESP_ERR_FENCED_INSTANCE_ID, reason));
   // Leader changes and lost connections are retried by the library; what arrives here is final.
-  fail(exitCodeOf(message.err), "group '{}': {}", group_, text);
+  fail(exitCodeOf(message.err), "group {}: {}", quoteShort(group_), text);
 }
 
 void ClassicMember::lookForGap(const rd_kafka_message_t& message, Assigned& state) {
@@ -239,8 +241,8 @@ void ClassicMember::lookForGap(const rd_kafka_message_t& message, Assigned& stat
   if (expected < 0) return;
   const char* topic = rd_kafka_topic_name(message.rkt);
   if (message.offset < expected) {
-    complain(fmt::format("{}-{}: group '{}' was at {}, which is past the end: from {} on", topic, message.partition,
-                         group_, expected, message.offset));
+    complain(fmt::format("{}-{}: group {} was at offset {}, which is past the end; continuing from offset {}", topic,
+                         message.partition, quoteShort(group_), expected, message.offset));
     return;
   }
   if (Clock::now() - state.lookedAtStart < kLookAgain) return;
@@ -248,8 +250,8 @@ void ClassicMember::lookForGap(const rd_kafka_message_t& message, Assigned& stat
   int64_t start = 0, end = 0;
   rd_kafka_query_watermark_offsets(handle_.get(), topic, message.partition, &start, &end, 5000);
   if (start > expected) {
-    complain(fmt::format("{}-{}: the records from {} to {} are gone, deleted before group '{}' had read them", topic,
-                         message.partition, expected, std::min(start, message.offset) - 1, group_));
+    complain(fmt::format("{}-{}: offsets {} to {} were deleted before group {} read them", topic, message.partition,
+                         expected, std::min(start, message.offset) - 1, quoteShort(group_)));
   }
 }
 
@@ -288,7 +290,7 @@ bool ClassicMember::isCooperative() const {
 }
 
 void ClassicMember::assign(rd_kafka_topic_partition_list_t* list) {
-  tellDetail(fmt::format("group '{}': assigned {}", group_, namesOf(list)));
+  tellDetail(fmt::format("group {}: assigned {}", quoteShort(group_), namesOf(list)));
   PartitionList stored(rd_kafka_topic_partition_list_copy(list));
   bool isKnown =
       list->cnt == 0 || rd_kafka_committed(handle_.get(), stored.get(), static_cast<int>(kAnswerWait.count())) == 0;
@@ -319,13 +321,14 @@ void ClassicMember::assign(rd_kafka_topic_partition_list_t* list) {
     assigned_[at] = state;
   }
   if (!fresh.empty() && !arguments_.has("quiet"))
-    complain(fmt::format("group '{}' has no offset stored for {}: from the start", group_, fresh));
+    complain(
+        fmt::format("group {} has no committed offset for {}; starting at the beginning", quoteShort(group_), fresh));
   lastState_ = nullptr;
   isAssigned_ = true;
   if (isCooperative()) {
     if (rd_kafka_error_t* error = rd_kafka_incremental_assign(handle_.get(), list)) refused(error);
   } else if (auto error = rd_kafka_assign(handle_.get(), list)) {
-    fail(exitFailed, "group '{}': {}", group_, describeError(error, nullptr));
+    fail(exitFailed, "group {}: {}", quoteShort(group_), describeError(error, nullptr));
   }
   for (const auto& [at, state] : assigned_) {
     if (state.isDone || isPaused_) pause(at);
@@ -335,9 +338,10 @@ void ClassicMember::assign(rd_kafka_topic_partition_list_t* list) {
 void ClassicMember::revoke(rd_kafka_topic_partition_list_t* list) {
   bool isLost = rd_kafka_assignment_lost(handle_.get()) != 0;
   if (isLost && list->cnt > 0)
-    complain(fmt::format("group '{}': lost {}; what is not committed will be read again", group_, namesOf(list)));
+    complain(fmt::format("group {}: lost the partitions {}; uncommitted records will be read again", quoteShort(group_),
+                         namesOf(list)));
   else
-    tellDetail(fmt::format("group '{}': gives up {}", group_, namesOf(list)));
+    tellDetail(fmt::format("group {}: revoked {}", quoteShort(group_), namesOf(list)));
   std::set<TopicPartition> revoked;
   for (const auto& item : itemsOf(list)) revoked.insert({item.topic, item.partition});
   std::exception_ptr problem;
@@ -348,7 +352,7 @@ void ClassicMember::revoke(rd_kafka_topic_partition_list_t* list) {
         if (state.delivered < 0 && revoked.contains(at)) state.delivered = state.chosen;  // the next owner begins there
       }
       if (auto error = commitNow())
-        complain(fmt::format("group '{}': the last commit before a rebalance failed: {}", group_,
+        complain(fmt::format("group {}: the last commit before a rebalance failed: {}", quoteShort(group_),
                              describeError(error, nullptr)));
     } catch (...) {
       problem = std::current_exception();
@@ -379,7 +383,7 @@ void ClassicMember::revoke(rd_kafka_topic_partition_list_t* list) {
 void ClassicMember::refused(rd_kafka_error_t* error) {
   std::string text = describeError(rd_kafka_error_code(error), rd_kafka_error_string(error));
   rd_kafka_error_destroy(error);
-  fail(exitFailed, "group '{}': {}", group_, text);
+  fail(exitFailed, "group {}: {}", quoteShort(group_), text);
 }
 
 // --- commits, one at a time
@@ -412,8 +416,8 @@ void ClassicMember::collect(milliseconds atMost) {
       found->second.committed = item.offset;
   }
   if (lastError_ == RD_KAFKA_RESP_ERR_NO_ERROR) return;
-  std::string text = fmt::format("group '{}': a commit failed, the next one covers it: {}", group_,
-                                 describeError(lastError_, nullptr));
+  std::string text = fmt::format("group {}: a commit failed; the next commit will include its offsets: {}",
+                                 quoteShort(group_), describeError(lastError_, nullptr));
   isPassing(lastError_) ? tellDetail(text) : complain(text);
 }
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "base/escape.h"
 #include "cli/commands.h"
 #include "cli/flag_values.h"
 #include "cli/output.h"
@@ -19,20 +20,22 @@ void checkFlags(const Arguments& arguments) {
     if (arguments.has(flag) && !arguments.has("group")) fail(exitUsage, "--{} needs a group: -g GROUP", flag);
   }
   if (arguments.has("group") && arguments.has("partition"))
-    fail(exitUsage, "-p does not go with -g: the group gives each member its partitions");
+    fail(exitUsage, "-p cannot be combined with -g, because the group assigns the partitions");
   for (std::string_view flag : {"tail", "order", "per-partition"}) atMostOneOf(arguments, {"group", flag});
   for (std::string_view flag : {"exec", "commit"}) atMostOneOf(arguments, {flag, "no-commit"});
   atMostOneOf(arguments, {"exit", "follow"});
+  atMostOneOf(arguments, {"offset", "from-beginning"});  // the second is the default, with Kafka's meaning in a group
   atMostOneOf(arguments, {"isolation", "read-uncommitted"});
-  if (arguments.has("batch") && !arguments.has("exec")) fail(exitUsage, "--batch belongs to --exec");
-  if (arguments.text("group") == "") fail(exitUsage, "-g takes the name of a group");
+  if (arguments.has("batch") && !arguments.has("exec")) fail(exitUsage, "--batch needs --exec");
+  if (arguments.text("group") == "") fail(exitUsage, "-g needs a group id that is not empty");
 }
 
 OffsetRange rangeOf(const Arguments& arguments) {
   if (auto zone = arguments.text("tz")) {
     // The C library takes a zone that it does not know for UTC.
     if (*zone != "UTC" && !std::filesystem::is_regular_file("/usr/share/zoneinfo/" + *zone))
-      fail(exitUsage, "--tz takes a zone of /usr/share/zoneinfo, such as Europe/Paris, not '{}'", *zone);
+      fail(exitUsage, "--tz takes a time zone from /usr/share/zoneinfo, such as Europe/Paris, not {}",
+           quoteShort(*zone));
     ::setenv("TZ", zone->c_str(), 1);
   }
   auto range = parseOffsetRange(arguments.text("offset", ":"), wallClockMs(),
@@ -63,7 +66,7 @@ std::vector<int32_t> partitionsWanted(const Arguments& arguments) {
     for (const std::string& item : splitAt(list, ',')) {
       int64_t number = integerOf(item).value_or(-1);
       if (number < 0 || number > INT32_MAX)
-        fail(exitUsage, "-p takes partition numbers such as 0 or 0,3, not '{}'", list);
+        fail(exitUsage, "-p takes partition numbers such as 0 or 0,3, not {}", quoteShort(list));
       wanted.insert(static_cast<int32_t>(number));
     }
   }
@@ -75,14 +78,16 @@ bool usesLibrary(const Arguments& arguments, const Reading& reading) {
   const bool isClassic = choiceFlag(arguments, "protocol", {"classic", "consumer"}) == "classic";
   const bool needsBatches = reading.needsBatches() || arguments.has("control");
   if (arguments.has("group") && isClassic) {
-    if (needsBatches) fail(exitUsage, "in a group, --control and the fields of batches need --protocol consumer");
+    if (needsBatches) fail(exitUsage, "with -g, --control and batch fields such as %e need --protocol consumer");
     return true;
   }
   const bool isAskedFor =
-      !std::ranges::all_of(arguments.all("property"), isSecurityProperty) || (arguments.has("rack") && isClassic);
+      !std::ranges::all_of(arguments.all("property"), isThinClientProperty) || (arguments.has("rack") && isClassic);
   if (isClassic && !needsBatches && !arguments.has("tail") && arguments.text("order") != "time") return isAskedFor;
   if (isAskedFor && !arguments.has("quiet"))
-    complain("librdkafka cannot read in this way, so its properties and --rack are not used");
+    complain(
+        "--tail, --order time, --control, --protocol consumer and batch fields do not use librdkafka, so its "
+        "properties and --rack have no effect");
   return false;
 }
 
@@ -136,7 +141,8 @@ int runConsume(const Arguments& given) {
   Reading reading(arguments);
   const bool byLibrary = usesLibrary(arguments, reading);
   Subscription wanted{.range = rangeOf(arguments)};
-  if (wanted.range.to && arguments.has("follow")) fail(exitUsage, "--follow contradicts the end that --offset gives");
+  if (wanted.range.to && arguments.has("follow"))
+    fail(exitUsage, "--follow cannot be combined with an --offset range that has an end");
   if (choiceFlag(arguments, "isolation", {"committed", "uncommitted", "read_committed", "read_uncommitted"})
           .ends_with("uncommitted") ||
       arguments.has("read-uncommitted"))
@@ -154,92 +160,106 @@ Command consumeCommand() {
       .path = "consume",
       .summary = "Print the records of a topic, alone or as a member of a group",
       .details =
-          "Reads all partitions, or those of -p, from the start and follows; -e stops at the end as it is when the "
-          "command starts. Values go to "
-          "stdout, each with a newline behind it; on a terminal non-printing bytes are escaped. Records of open and "
-          "aborted transactions are not shown.\n\n"
-          "--offset FROM or FROM:TO, TO exclusive: start, end, N, -N (before the end), +N (behind the start), @TIME, "
-          "where TIME is epoch seconds or "
-          "milliseconds, a date, RFC 3339, or -1h, -30m: from then on.\n\n"
-          "A record is decoded (--decode), then has to pass all filters, then --uniq-keys and --sample; -n counts what "
-          "is left. When filters leave nothing the exit code is 3. In a group, what is left out is committed too.\n\n"
-          "With -g the members of the group share the partitions of the topics and begin where the group has stopped "
-          "(stored), which is the start when it has committed nothing. Committed, once a second and at the end, is "
-          "what "
-          "stdout has taken with all its bytes, also on a closed pipe, Ctrl-C and SIGTERM. A commit proves delivery to "
-          "the pipe only: not that its reader has done anything with it. Where that matters use --exec, or --no-commit "
-          "and mq group import.\n\n"
-          "--exec runs a shell command for each batch, with the values on stdin (framed as they would be on stdout) "
-          "and "
-          "MQ_TOPIC, MQ_PARTITION, MQ_OFFSET and MQ_KEY of the first record set; MQ_KEY is missing for a null key and "
-          "for one with a NUL byte or over 100 kB. A batch is of one partition and not waited for: it has what is "
-          "there. Exit code 0 "
-          "commits; 75 runs it again, after a while that grows; anything else stops uncommitted with exit code 1. A "
-          "record may be handed over again after a crash or a rebalance, so the command should be able to meet it "
-          "twice.",
-      .positionals = {{.name = "TOPIC", .help = "one or more", .required = false, .repeats = true}},
+          "Reads all partitions, or those given with -p, from the beginning and then waits for new records. -e stops "
+          "at the end offsets as they are when the command starts. Each value is written to stdout, followed by a "
+          "newline. On a terminal, control characters and invalid UTF-8 are escaped. Records of open and aborted "
+          "transactions are not shown.\n\n"
+          "--offset takes FROM or FROM:TO, where TO is exclusive. Each is earliest (or start), latest (or end), an "
+          "offset N, -N (before the end), +N (after the start) or @TIME. TIME is epoch seconds or milliseconds, a "
+          "date, RFC 3339, or a duration before now such as -1h or -30m.\n\n"
+          "Each record is decoded (--decode), then must pass all filters, then --uniq-keys and --sample. -n counts the "
+          "records that remain. If the filters match nothing, the exit code is 3. In a group, filtered records are "
+          "committed too.\n\n"
+          "With -g, the members of the group share the partitions. They start at the group's committed offsets "
+          "(stored), or at the beginning if there are none. Fully written records are committed every second and on "
+          "exit, also after a closed pipe, Ctrl-C or SIGTERM. A commit only shows that the record was written to "
+          "stdout, not that the next program processed it. If that matters, use --exec, or --no-commit and mq group "
+          "import.\n\n"
+          "--exec runs a shell command for each batch. The command gets the records on stdin, formatted as they would "
+          "be on stdout. MQ_TOPIC, MQ_PARTITION, MQ_OFFSET and MQ_KEY describe the first record; MQ_KEY is unset if "
+          "the key is null, contains a NUL byte or exceeds 100 kB. A batch holds the available records of one "
+          "partition and does not wait to fill up. Exit code 0 commits the batch. Exit code 75 retries it with a "
+          "growing delay. Any other code stops the consumer with exit code 1 and commits nothing. A record may be "
+          "delivered again after a crash or a rebalance, so the command should be idempotent.",
+      .positionals = {{.name = "TOPIC", .help = "one or more topics to read", .required = false, .repeats = true}},
       .flags = withKafkaFlags(withRecordStyleFlags(withFilterFlags({
-          {.name = "topic", .shortNames = "t", .value = "TOPIC", .help = "the same as the argument", .repeats = true},
+          {.name = "topic", .shortNames = "t", .value = "TOPIC", .help = "same as a TOPIC argument", .repeats = true},
           {.name = "regex",
            .shortNames = "r",
-           .help = "each TOPIC is an expression for whole names, matched at the start"},
-          {.name = "partition", .shortNames = "p", .value = "N,...", .help = "only these partitions", .repeats = true},
+           .help = "each TOPIC is a regular expression for whole names, matched once at startup"},
+          {.name = "partition",
+           .shortNames = "p",
+           .value = "N,...",
+           .help = "read only these partitions",
+           .repeats = true},
           {.name = "offset",
            .shortNames = "o",
            .value = "RANGE",
-           .help = "where to begin and stop (default start, with -g stored)"},
-          {.name = "exit", .shortNames = "e", .help = "stop at the end"},
+           .help = "where to start and stop (default earliest; with -g, stored)"},
+          {.name = "from-beginning",
+           .help = "start at the earliest offset; with -g, only where no offset is committed (the default)"},
+          {.name = "exit", .shortNames = "e", .help = "stop at the end of each partition"},
           {.name = "number", .shortNames = "nc", .value = "N", .help = "stop after N records"},
-          {.name = "per-partition", .value = "N", .help = "at most N records of each partition"},
-          {.name = "tail", .value = "N", .help = "the last N records that match, of all partitions together by time"},
-          {.name = "follow", .help = "wait for new records, also after --tail and with --count"},
-          {.name = "order", .value = "offset|time", .help = "time merges the partitions; each keeps its own order"},
-          {.name = "tz", .value = "ZONE", .help = "of the dates in --offset (default: local)"},
+          {.name = "per-partition", .value = "N", .help = "print at most N records of each partition"},
+          {.name = "tail",
+           .value = "N",
+           .help = "print the last N matching records of all partitions, merged by timestamp"},
+          {.name = "follow", .help = "keep waiting for new records, also with --tail or --count"},
+          {.name = "order",
+           .value = "offset|time",
+           .help = "time: merge the partitions by timestamp; each partition stays in offset order"},
+          {.name = "tz", .value = "ZONE", .help = "time zone of the dates in --offset (default: local)"},
           {.name = "timeout",
            .value = "TIME",
-           .help = "stop with exit code 3 when nothing was shown for so long: 500ms, 5s"},
-          {.name = "idle-timeout", .value = "TIME", .help = "stop, as at the end, when nothing arrived for so long"},
+           .help = "exit with code 3 if no record is printed for this long: 500ms, 5s (a bare number is ms)"},
+          {.name = "idle-timeout",
+           .value = "TIME",
+           .help = "stop normally if no record arrives for this long (a bare number is ms)"},
           {.name = "isolation",
            .value = "committed|uncommitted",
-           .help = "uncommitted: also open and aborted transactions"},
-          {.name = "read-uncommitted", .help = "--isolation uncommitted"},
-          {.name = "control", .help = "also the markers that end transactions; -J names them"},
-          {.name = "rack", .value = "RACK", .help = "read from a replica in this rack where the broker offers one"},
+           .help = "uncommitted also reads open and aborted transactions (default committed)"},
+          {.name = "read-uncommitted", .help = "same as --isolation uncommitted"},
+          {.name = "control", .help = "also print transaction markers; -J shows commit or abort"},
+          {.name = "rack", .value = "RACK", .help = "fetch from a replica in this rack if the broker offers one"},
           {.name = "count", .help = "read to the end and print only the number of records"},
-          {.name = "uniq-keys", .help = "only the first record of each key; the keys are kept in memory"},
-          {.name = "sample", .value = "1/N", .help = "only the first of every N records"},
+          {.name = "uniq-keys", .help = "print only the first record of each key; all keys are kept in memory"},
+          {.name = "sample", .value = "1/N", .help = "print only the first of every N records"},
           {.name = "decode",
            .value = "k=TYPE,v=TYPE",
-           .help = "string, hex, base64, json, int32be (uint16le, ...) or pack:LAYOUT",
+           .help = "decode keys or values as string, hex, base64, json, int32be (uint16le, ...) or pack:LAYOUT",
            .repeats = true},
           {.name = "dump",
            .value = "DIR",
-           .help = "a file TOPIC-PARTITION-OFFSET for each record; - is stdout with NUL bytes"},
-          {.name = "rate", .value = "N", .help = "at most so many records a second: 0.5, 20k"},
-          {.name = "unbuffered", .shortNames = "u", .help = "one write for each record"},
-          {.name = "quiet", .shortNames = "q", .help = "nothing on stderr but errors"},
+           .help = "write each record to DIR/TOPIC-PARTITION-OFFSET; - writes them to stdout, ended by NUL bytes"},
+          {.name = "rate", .value = "N", .help = "maximum records per second: 0.5, 20k"},
+          {.name = "unbuffered", .shortNames = "u", .help = "flush stdout after each record"},
+          {.name = "quiet", .shortNames = "q", .help = "print only errors on stderr"},
           kProgress,
-          {.name = "group", .shortNames = "g", .value = "GROUP", .help = "read as a member of this group"},
-          {.name = "protocol", .value = "classic|consumer", .help = "of the group (default classic)"},
+          {.name = "group", .shortNames = "g", .value = "GROUP", .help = "read as a member of this consumer group"},
+          {.name = "protocol",
+           .value = "classic|consumer",
+           .help = "the group protocol; consumer is KIP-848 (default classic)"},
           {.name = "instance",
            .value = "ID",
-           .help = "a static member: it keeps its partitions over a restart that is shorter than its session"},
-          {.name = "commit", .help = "commit what was delivered (the default, but for --count)"},
-          {.name = "no-commit", .help = "read from where the group is and leave it there"},
-          {.name = "exec", .value = "CMD", .help = "run this for each batch; its exit code decides the commit"},
-          {.name = "batch", .value = "N", .help = "records for one run of --exec, at most (default 1)"},
+           .help = "static member id: the member keeps its partitions if it restarts within the session timeout"},
+          {.name = "commit", .help = "commit the delivered records (the default, except with --count)"},
+          {.name = "no-commit", .help = "start at the group's offsets but do not commit"},
+          {.name = "exec",
+           .value = "CMD",
+           .help = "run this shell command for each batch; exit code 0 commits the batch"},
+          {.name = "batch", .value = "N", .help = "maximum records per run of --exec (default 1)"},
           {.name = "on-error",
            .value = "stop|skip",
-           .help = "when --exec or decoding fails: stop, or log the offsets and go on (default stop)"},
+           .help = "when --exec or decoding fails: stop, or log the offsets and continue (default stop)"},
       }))),
-      .examples = {{"mq consume orders -o -10 -e", "the last ten records of each partition"},
-                   {"mq consume orders -o @-10m:end -J | jq -r .value", "ten minutes, ends by itself"},
-                   {"mq consume orders --tail 5 -f '%p %o %k %v\\n'", "the newest five of the topic"},
-                   {"mq consume orders --grep '^test' --not --count", "how many values do not begin with test"},
-                   {"mq consume blobs -p 0 -e --raw | tar x", "what mq produce --chunk wrote"},
-                   {"mq consume -g billing orders --exec ./charge", "each order is committed when charge ends with 0"},
+      .examples = {{"mq consume orders -o -10 -e", "print the last ten records of each partition"},
+                   {"mq consume orders -o @-10m:end -J | jq -r .value", "print the last ten minutes and exit"},
+                   {"mq consume orders --tail 5 -f '%p %o %k %v\\n'", "print the five newest records of the topic"},
+                   {"mq consume orders --grep '^test' --not --count", "count the values that do not start with test"},
+                   {"mq consume blobs -p 0 -e --raw | tar x", "read back binary data that was written with --chunk"},
+                   {"mq consume -g billing orders --exec ./charge", "commit each order when ./charge exits with 0"},
                    {"mq consume -g billing orders -n 1000 --no-commit -J > batch.jsonl",
-                    "for a commit by hand, see mq group import"}},
+                    "read now and commit later; see mq group import"}},
       .run = runConsume};
 }
 

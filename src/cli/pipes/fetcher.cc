@@ -6,6 +6,7 @@
 
 #include "base/address.h"
 #include "cli/client/kafka_client.h"
+#include "cli/output.h"
 #include "record/records.h"
 #include "wire/fetch_request.h"
 #include "wire/fetch_response.h"
@@ -45,7 +46,7 @@ struct Fetcher::Cursor {
     return std::tie(a->record.timestamp, a->at) > std::tie(b->record.timestamp, b->at);
   }
   [[noreturn]] void damaged(std::string_view why) const {
-    fail(exitFailed, "{} on broker {}: the batch at offset {} cannot be read: {}; -o begins behind it", at.text(),
+    fail(exitFailed, "{} on broker {}: the batch at offset {} cannot be read: {}; use -o to start after it", at.text(),
          leader, position, why);
   }
 };
@@ -55,7 +56,8 @@ Spans spansOf(Client& client, const std::string& topic, const OffsetRange& range
   std::vector<int32_t> there = partitionsOf(client, topic);
   for (int32_t partition : partitions) {
     if (!std::ranges::binary_search(there, partition))
-      fail(exitNotFound, "topic '{}' has no partition {}; it has 0 to {}", topic, partition, std::ssize(there) - 1);
+      fail(exitNotFound, "topic '{}' has no partition {}; its partitions are 0 to {}", topic, partition,
+           std::ssize(there) - 1);
   }
   Spans spans;
   for (const auto& [partition, bounds] :
@@ -173,7 +175,7 @@ bool Fetcher::openBatch(Cursor& cursor) {
     if (next.kind != Kind::whole) break;
     cursor.unread = cursor.unread.subspan(next.sizeBytes);
     record::BatchView batch(next.batch);
-    if (!batch.crcOk()) cursor.damaged("its checksum is wrong");
+    if (!batch.crcOk()) cursor.damaged("its checksum does not match");
     cursor.openEnd = batch.nextOffset().value();
     for (; !cursor.aborted.empty() && cursor.aborted.back().first < cursor.openEnd; cursor.aborted.pop_back())
       cursor.aborting.insert(cursor.aborted.back().second);
@@ -308,13 +310,13 @@ void Fetcher::outOfRange(Cursor& cursor) {
         start = listOffsets(client, at.topic, {at.partition}, -2, Read::uncommitted)[at.partition];
       }))
     return;
-  std::string what =
-      cursor.position < start
-          ? fmt::format("the records from {} to {} are gone, deleted before they were read", cursor.position, start - 1)
-          : fmt::format("offset {} is past the end", cursor.position);
+  std::string what = cursor.position < start ? fmt::format("offsets {} to {} were deleted before they were read",
+                                                           cursor.position, start - 1)
+                                             : fmt::format("offset {} is past the end", cursor.position);
   if (!options_.restarts)
-    fail(exitFailed, "{}: {}; -o start reads what is there", at.text(), describeError(Error::offsetOutOfRange, what));
-  fmt::print(stderr, "mq: {}: {}: from {} on\n", at.text(), what, start);
+    fail(exitFailed, "{}: {}; use -o earliest to read the remaining records", at.text(),
+         describeError(Error::offsetOutOfRange, what));
+  complain(fmt::format("{}: {}; continuing from offset {}", at.text(), what, start));
   cursor.position = start;
 }
 
@@ -338,7 +340,7 @@ void Fetcher::findLeaders() {
       continue;
     }
     if (Uuid before = std::exchange(topicIds_[name], topic.topicId); !before.isZero() && before != topic.topicId)
-      fail(exitFailed, "topic '{}' was deleted and made again while it was read", name);
+      fail(exitFailed, "topic '{}' was deleted and recreated while it was being read", name);
     for (const auto& partition : topic.partitions) {
       auto found = cursors_.find({name, partition.partitionIndex});
       if (found == cursors_.end()) continue;
@@ -376,7 +378,7 @@ void Fetcher::bearTrouble(milliseconds wait) {
     else if (lasting >= 3 * options_.client.timeout)
       throw *trouble_;
   } else if (lasting >= kQuietTrouble && !std::exchange(isTroubleTold_, true)) {
-    fmt::print(stderr, "mq: still trying: {}\n", trouble_->message);
+    complain("still trying: " + trouble_->message);
   }
   if (!wasBusy_) std::this_thread::sleep_for(wait);
 }

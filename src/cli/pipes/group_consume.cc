@@ -10,6 +10,7 @@
 
 #include <kj/common.h>
 
+#include "base/escape.h"
 #include "cli/output.h"
 #include "cli/pipes/child.h"
 #include "cli/pipes/classic_member.h"
@@ -197,21 +198,22 @@ class Runner {
         break;
       }
       if (Interrupts::any()) {
-        fmt::print(stderr, "mq: {}: '{}' ended with {}; not committed\n", text(), command_, code);
+        complain(fmt::format("{}: {} exited with {}; the batch is not committed", text(), quoteShort(command_), code));
         break;
       }
       if (code == kAgain) {
-        fmt::print(stderr, "mq: {}: '{}' wants it again (exit {}), in {}\n", text(), command_, code,
-                   humanDuration(static_cast<uint64_t>(backOff.count())));
+        complain(fmt::format("{}: {} exited with {}; retrying in {}", text(), quoteShort(command_), code,
+                             humanDuration(static_cast<uint64_t>(backOff.count()))));
         rest(backOff);
         backOff = std::min(backOff * 2, kBackOffMax);
         continue;
       }
       if (!isSkipping_) {
-        fail(exitFailed, "{}: '{}' ended with {}; not committed, and so is all behind it. --on-error skip goes on",
-             text(), command_, code);
+        fail(exitFailed,
+             "{}: {} exited with {}; this batch and later records are not committed; pass --on-error skip to continue",
+             text(), quoteShort(command_), code);
       }
-      fmt::print(stderr, "mq: skipped {}: '{}' ended with {}\n", text(), command_, code);
+      complain(fmt::format("skipped {}: {} exited with {}", text(), quoteShort(command_), code));
       reading_.countSkipped(count_);
       member_.delivered(at_, next_);
       break;
@@ -220,7 +222,7 @@ class Runner {
     count_ = 0;
     input_.clear();
     if (auto problem = member_.commit())
-      fmt::print(stderr, "mq: {}: done, but not committed: {}\n", at_.text(), *problem);
+      complain(fmt::format("{}: the batch was processed, but the commit failed: {}", at_.text(), *problem));
   }
 
   static constexpr size_t kKeyBytesMax = 100'000;  // Linux refuses a variable of 128 KiB
@@ -281,7 +283,7 @@ void asMember(Member& member, Work work) {
     try {
       member.leave();
     } catch (const CommandError& second) {
-      fmt::print(stderr, "mq: {}\n", second.message);
+      complain(second.message);
     }
     throw;
   }

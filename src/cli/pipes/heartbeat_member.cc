@@ -3,7 +3,9 @@
 #include <thread>
 
 #include "base/address.h"
+#include "base/escape.h"
 #include "base/random.h"
+#include "cli/output.h"
 #include "cli/pipes/fetcher.h"
 #include "cli/pipes/member.h"
 #include "wire/consumer_group_heartbeat_request.h"
@@ -38,7 +40,8 @@ class HeartbeatMember final : public Member {
     std::random_device device;
     id_ = Prng(uint64_t{device()} << 32 | device()).uuid().toString();
     if (client_->versionOf(Heartbeat::kApiKey, Heartbeat::kVersionMin, Heartbeat::kVersionMax) < 0)
-      fail(exitFailed, "{} does not serve the consumer protocol; leave out --protocol", client_->where());
+      fail(exitFailed, "{} does not support the consumer group protocol (KIP-848); use --protocol classic",
+           client_->where());
     for (const std::string& topic : topics_)
       spans_.merge(spansOf(*client_, topic, subscription.range, arguments.has("exit"), subscription.read));
     if (subscription.range.from.kind != OffsetPoint::Kind::stored) {
@@ -95,7 +98,8 @@ class HeartbeatMember final : public Member {
     auto problem = commit();
     if (epoch_ != kJoining) send(heartbeatOf(arguments_.has("instance") ? kLeavingForAWhile : kLeaving));
     if (problem)
-      fail(exitFailed, "group '{}': the last records could not be committed and will come again: {}", group_, *problem);
+      fail(exitFailed, "group {}: the last records could not be committed and will be delivered again: {}",
+           quoteShort(group_), *problem);
   }
 
  private:
@@ -106,7 +110,7 @@ class HeartbeatMember final : public Member {
     int64_t committed = -1;
   };
 
-  void tell(const std::string& text) const { fmt::print(stderr, "mq: group '{}': {}\n", group_, text); }
+  void tell(const std::string& text) const { complain(fmt::format("group {}: {}", quoteShort(group_), text)); }
 
   // False: a broker has failed, and trouble_ says how.
   bool tryClient(const std::function<void(Client&)>& call) {
@@ -163,7 +167,7 @@ class HeartbeatMember final : public Member {
     target_.emplace();
     for (const auto& topic : response->assignment->topicPartitions) {
       if (!names_.contains(topic.topicId))
-        fail(exitFailed, "group '{}': a topic was deleted and made again while it was read", group_);
+        fail(exitFailed, "group {}: a topic was deleted and recreated while it was being read", quoteShort(group_));
       for (int32_t partition : topic.partitions) target_->insert({names_[topic.topicId], partition});
     }
     if (target_->size() == owned_.size() &&
@@ -174,7 +178,7 @@ class HeartbeatMember final : public Member {
   void refused(Error error) {
     if (error == Error::fencedMemberEpoch || error == Error::unknownMemberId ||
         (error == Error::groupIdNotFound && epoch_ != kJoining)) {
-      tell(trouble_ + "; joining again, and what is not committed will be read again");
+      tell(trouble_ + "; rejoining, and uncommitted records will be read again");
       isFenced_ = true;
       target_.emplace();
       return;
@@ -182,7 +186,7 @@ class HeartbeatMember final : public Member {
     if (!failingSince_) failingSince_ = Clock::now();
     if (isRetriable(error) && (!isBounded_ || Clock::now() - *failingSince_ < 3 * options_.timeout)) return;
     bool isTaken = error == Error::unreleasedInstanceId || error == Error::fencedInstanceId;
-    fail(isTaken ? exitConflict : exitCodeOf(error), "group '{}': {}", group_, trouble_);
+    fail(isTaken ? exitConflict : exitCodeOf(error), "group {}: {}", quoteShort(group_), trouble_);
   }
 
   void reconcile() {
@@ -209,7 +213,7 @@ class HeartbeatMember final : public Member {
     if (auto problem = isFenced_ ? std::nullopt : commit())
       tell("the last commit before a rebalance failed: " + *problem);
     for (const TopicPartition& at : revoked) {
-      if (arguments_.has("verbose")) tell("gives up " + at.text());
+      if (arguments_.has("verbose")) tell("revoked " + at.text());
       if (!isCommitting_ && owned_[at].delivered >= 0) beginnings_[at] = owned_[at].delivered;
       owned_.erase(at);
       fetcher_.drop(at);
@@ -239,7 +243,7 @@ class HeartbeatMember final : public Member {
       fetcher_.add(at, bounds);
     }
     if (!fresh.empty() && !arguments_.has("quiet"))
-      tell(fmt::format("no offset stored for {}: from the start", fmt::join(fresh, ", ")));
+      tell(fmt::format("no committed offset for {}; starting at the beginning", fmt::join(fresh, ", ")));
   }
 
   bool commitOnce() {

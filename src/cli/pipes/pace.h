@@ -22,7 +22,7 @@ class Pace {
 inline constexpr Flag kProgress = {
     .name = "progress",
     .value = "auto|never|json",
-    .help = "on stderr: a line on a terminal, nothing, or JSON lines; SIGUSR1 asks for one line"};
+    .help = "progress on stderr: on a terminal only (auto), never, or as JSON lines; SIGUSR1 prints it once"};
 
 class Progress {
  public:

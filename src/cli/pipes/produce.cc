@@ -4,10 +4,13 @@
 
 #include <algorithm>
 
+#include "base/escape.h"
+#include "base/units.h"
 #include "cli/client/admin.h"
 #include "cli/client/topic_layout.h"
 #include "cli/commands.h"
 #include "cli/flag_values.h"
+#include "cli/formats/input_warnings.h"
 #include "cli/output.h"
 #include "cli/pipes/pace.h"
 #include "cli/pipes/produce_options.h"
@@ -27,6 +30,7 @@ struct Target {
   int32_t partitions = INT32_MAX;
   size_t batchBytesMax = 1048588;
   bool changesTimes = false;
+  std::optional<int64_t> retentionMs;  // unknown: nullopt; records never expire: -1
 };
 
 // The topic is there, or made, or the command ends with the line that would make it.
@@ -45,7 +49,26 @@ Target findTarget(const Arguments& arguments, const std::string& topic) {
   if (layout->partitions > 0) target.partitions = layout->partitions;
   if (auto bytes = integerOf(layout->settings["max.message.bytes"]); bytes > 0) target.batchBytesMax = *bytes;
   target.changesTimes = layout->settings["message.timestamp.type"] == "LogAppendTime";
+  target.retentionMs =
+      layout->settings["cleanup.policy"] == "compact" ? -1 : integerOf(layout->settings["retention.ms"]);
   return target;
+}
+
+// For a timestamp that would be a plausible time if its unit were not milliseconds.
+std::optional<std::string> timestampUnitWarning(int64_t timestamp, const Target& target) {
+  constexpr int64_t kSecondsMin = 100'000'000, kSecondsEnd = 10'000'000'000;  // the years 1973 to 2286
+  const bool isSeconds = timestamp >= kSecondsMin && timestamp < kSecondsEnd;
+  if (!isSeconds && timestamp < kSecondsMin * 1'000'000) return std::nullopt;
+  std::string text = fmt::format("the timestamp {} looks like {}, but \"ts\" is in milliseconds; ", timestamp,
+                                 isSeconds ? "seconds" : "microseconds or nanoseconds");
+  if (!isSeconds)
+    return text + "the record is sent as given, dated far in the future, and retention will not expire it";
+  text += fmt::format("the record is written as given, dated {}", isoTime(timestamp).substr(0, 10));
+  if (!target.retentionMs) return text + ", and time-based retention may delete it at its next check";
+  if (*target.retentionMs < 0 || *target.retentionMs > wallClockMs() - timestamp)
+    return text + "; this topic's retention keeps it";
+  return text + fmt::format(", so retention (retention.ms is {}) may delete it at its next check",
+                            formatMilliseconds(*target.retentionMs));
 }
 
 class Production {
@@ -61,12 +84,12 @@ class Production {
       const Target& target = *named_;
       batchBytesMax_ = target.batchBytesMax;
       if (auto partition = arguments.number("partition", 0, INT32_MAX); partition >= target.partitions)
-        fail(exitNotFound, "topic '{}' has no partition {}; it has 0 to {}", *options_.topic, *partition,
+        fail(exitNotFound, "topic '{}' has no partition {}; its partitions are 0 to {}", *options_.topic, *partition,
              target.partitions - 1);
     }
     InputOptions& input = options_.input;
     if (size_t fits = batchBytesMax_ - std::min(batchBytesMax_, kAroundRecordBytes); input.chunkBytes > fits) {
-      fail(exitUsage, "--chunk: the topic takes {} bytes in a batch (max.message.bytes), so a chunk can have up to {}",
+      fail(exitUsage, "--chunk is too large: the topic's max.message.bytes is {}, so a chunk can have up to {} bytes",
            batchBytesMax_, fits);
     }
     const bool isEncoded = input.framing == Framing::json || !input.format.empty();
@@ -77,6 +100,7 @@ class Production {
     if (options_.rejectsPath)
       rejects_.emplace(*options_.rejectsPath, options_.files, options_.unit == "line" ? input.delimiter : "");
     producer_.emplace(options_.conf(arguments, batchBytesMax_, named_ ? named_->partitions : INT32_MAX),
+                      arguments.has("verbose") ? Producer::LibraryLog::shown : Producer::LibraryLog::hidden,
                       [this](const Delivery& delivery) { delivered(delivery); });
     if (options_.isTransactional) producer_->initTransactions(options_.timeout);
   }
@@ -88,10 +112,11 @@ class Production {
       out_.flush();
       if (!isStopped_ && !Interrupts::any()) commit();
     });
+    skipped_.reset();
     // What was read before something broke is still delivered, but for a transaction, which is not whole.
     if (producer_) {
       producer_->abort();
-      producer_->flush([&] { progress_.show(read_, done_, bytes_); });
+      producer_->flush([&] { showState(); });
     }
     guarded([&] { out_.flush(); });
     return report();
@@ -122,6 +147,7 @@ class Production {
     kj::AutoCloseFd descriptor = openInput(path);
     Input input(descriptor, path == "-" ? "stdin" : path, options_.input);
     for (InputRecord given; goesOn() && input.next(given);) {
+      inspect(given, file << kFileShift | given.number);
       if (options_.isTee) out_.write(given.raw);
       for (uint64_t i = 0; i < options_.repeats && goesOn(); ++i) {
         if (options_.isPaced && !pace_.wait(options_.input.whileIdle)) return;
@@ -132,18 +158,43 @@ class Production {
     }
   }
 
+  void inspect(const InputRecord& given, uint64_t tag) {
+    skipped_.reset();
+    if (given.oversize > 0) skipped_.emplace(tag, Clock::now());
+    if (auto warning = warnings_.check(given)) warn(tag, *warning);
+    if (options_.input.keyDelimiter && !given.key && given.oversize == 0 && keyless_++ == 0) firstKeyless_ = tag;
+  }
+
+  void warn(uint64_t tag, std::string_view text) {
+    progress_.clear();
+    complain(fmt::format("{}: {}", placeOf(tag), text));
+  }
+
+  static std::string tooLargeText(size_t limit) {
+    return fmt::format("the record is too large: the topic's max.message.bytes is {}", limit);
+  }
+
+  void checkTimestamp(int64_t timestamp, Target& target, uint64_t tag) {
+    if (std::exchange(target.changesTimes, false)) {
+      complain(
+          fmt::format("topic '{}' uses LogAppendTime, so the broker replaces the input's timestamps", record_.topic));
+      hasToldOfUnit_ = true;
+    }
+    if (timestamp == 0 && !std::exchange(hasToldOfZero_, true)) warn(tag, kTimeZeroWarning);
+    if (auto warning = hasToldOfUnit_ ? std::nullopt : timestampUnitWarning(timestamp, target)) {
+      hasToldOfUnit_ = true;
+      warn(tag, *warning);
+    }
+  }
+
   void send(const InputRecord& given, uint64_t tag) {
-    auto tooLarge = [&](size_t size, size_t limit) {
-      failed(tag, exitFailed,
-             fmt::format("{} bytes are more than the topic takes in a batch ({}, max.message.bytes)", size, limit));
-    };
     if (read_++ == committed_) txnBegan_ = Clock::now();
     if (rejects_) rejects_->hold(tag, given.raw);
-    if (given.oversize > 0) return tooLarge(given.oversize, batchBytesMax_);
+    if (given.oversize > 0) return failed(tag, exitFailed, tooLargeText(batchBytesMax_));
     if (!given.problem.empty()) return failed(tag, exitFailed, given.problem);
     if (auto done = editor_.make(given, read_, record_); !done) return failed(tag, exitFailed, done.failure().message);
     if (options_.topic) record_.topic = *options_.topic;
-    if (record_.topic.empty()) return failed(tag, exitFailed, "no \"topic\", and none on the command line");
+    if (record_.topic.empty()) return failed(tag, exitFailed, "\"topic\" is missing, and no TOPIC was given");
 
     Target* target = named_;
     try {
@@ -153,26 +204,39 @@ class Production {
       return failed(tag, error.exitCode, error.message);
     }
     const size_t size = record_.key.value_or(Bytes()).size() + record_.value.value_or(Bytes()).size();
-    if (size > target->batchBytesMax) return tooLarge(size, target->batchBytesMax);
+    if (size > target->batchBytesMax) return failed(tag, exitFailed, tooLargeText(target->batchBytesMax));
     if (record_.partition >= target->partitions)
       return failed(tag, exitNotFound, fmt::format("topic '{}' has no partition {}", record_.topic, record_.partition));
-    if (record_.timestamp && std::exchange(target->changesTimes, false))
-      complain(fmt::format("topic '{}' uses LogAppendTime: the timestamps of the input change", record_.topic));
-    if (record_.timestamp == 0 && !std::exchange(hasToldOfZero_, true))
-      complain(fmt::format("{}: {}", placeOf(tag), kTimeZeroWarning));
+    if (record_.timestamp) checkTimestamp(*record_.timestamp, *target, tag);
 
     bytes_ += size;
     if (options_.isPaced) pace_.spend(options_.pauseAfter(size, editor_.random()));
-    producer_ ? producer_->send(record_, tag, [this] { progress_.show(read_, done_, bytes_); }) : void(++done_);
+    producer_ ? producer_->send(record_, tag, [this] { showState(); }) : void(++done_);
   }
 
   // Between records and while none comes. False: reading is over.
   bool tend() {
     if (producer_) producer_->poll();
     out_.flush();
-    progress_.show(read_, done_, bytes_);
+    showState();
     if (options_.txnTime && Clock::now() - txnBegan_ >= *options_.txnTime) commit();
     return !isStopped_;
+  }
+
+  // Errors normally wait for the summary. These two can delay the summary for a long time, so they are shown at once.
+  void showState() {
+    if (skipped_ && Clock::now() - skipped_->second > std::chrono::seconds(1)) {
+      warn(skipped_->first, tooLargeText(batchBytesMax_) + "; skipping the rest of it");
+      skipped_.reset();
+    }
+    if (producer_ && !hasToldOfRetries_ && producer_->retryReasons().any()) {
+      if (auto reason = producer_->retryReasons().lasting(std::chrono::seconds(5))) {
+        hasToldOfRetries_ = true;
+        progress_.clear();
+        complain(*reason + "; retrying until --timeout");
+      }
+    }
+    progress_.show(read_, done_, bytes_);
   }
 
   void commit() {
@@ -220,8 +284,14 @@ class Production {
       line = fmt::format("read {}, committed {}, {} {}", read_, done_, producer_->isInDoubt() ? "in doubt" : "aborted",
                          read_ - done_);
     }
+    const bool tellsOfKeys = keyless_ > 0 && !arguments_.has("key");
+    if (tellsOfKeys) {
+      line += fmt::format("; {} without the key delimiter {} got a null key (first: {})",
+                          keyless_ == 1 ? "1 line" : fmt::format("{} lines", keyless_),
+                          quoteShort(*options_.input.keyDelimiter), oneLine(placeOf(firstKeyless_)));
+    }
     if (firstError_) line += "; first error: " + oneLine(firstError_->message);
-    const bool isSilent = ending_ ? ending_->exitCode == exitPipe : arguments_.has("quiet");
+    const bool isSilent = ending_ ? ending_->exitCode == exitPipe : arguments_.has("quiet") && !tellsOfKeys;
     // A stderr that takes nothing must not turn into a failure, after which a script would send everything again.
     if (done_ < read_ || !isSilent) std::fprintf(stderr, "%s\n", line.c_str());
     if (ending_ && !line.ends_with(ending_->message)) complain(ending_->message);
@@ -232,6 +302,7 @@ class Production {
   const Arguments& arguments_;
   ProduceOptions options_;
   RecordEditor editor_;
+  InputWarnings warnings_{options_.input};
   Progress progress_;
   Pace pace_;
   Output out_;
@@ -246,9 +317,11 @@ class Production {
 
   uint64_t read_ = 0, done_ = 0, committed_ = 0, bytes_ = 0;
   Clock::time_point txnBegan_;
-  std::optional<CommandError> firstError_;  // of a record
-  std::optional<CommandError> ending_;      // of the command
-  bool isStopped_ = false, hasToldOfZero_ = false;
+  std::optional<CommandError> firstError_;   // of a record
+  std::optional<CommandError> ending_;       // of the command
+  uint64_t keyless_ = 0, firstKeyless_ = 0;  // lines without the key delimiter: how many, and the first one's tag
+  std::optional<std::pair<uint64_t, Clock::time_point>> skipped_;  // the oversize record being skipped: tag, since when
+  bool isStopped_ = false, hasToldOfZero_ = false, hasToldOfUnit_ = false, hasToldOfRetries_ = false;
 };
 
 int runProduce(const Arguments& arguments) { return Production(arguments).run(); }
@@ -260,105 +333,126 @@ Command produceCommand() {
       .path = "produce",
       .summary = "Write records from stdin or files to a topic",
       .details =
-          "Each line is a record; the last one counts also without a newline, and an empty line is an empty record. "
-          "Records are "
-          "acknowledged by all in-sync replicas, in order and without duplicates, before the command ends; a summary "
-          "on stderr says how many "
-          "were read, acknowledged and failed. A key reaches the same partition as from Java's producer.\n\nThe first "
-          "Ctrl-C stops reading, delivers "
-          "what was read and ends with 130; a second one leaves at once.\n\nWith --txn all records become visible "
-          "together when the input has ended, or none: a record that fails, input that breaks and Ctrl-C abort. "
-          "Another run with the same id ends what the one before has left open. Only readers of committed records, "
-          "such as mq consume, see it so.\n\nA record that fails makes the exit code 1, and the others go on. Unless "
-          "--on-error says otherwise, reading stops after a time-out, and with --chunk after any failure; what is "
-          "already on its way still arrives. --on-error file=PATH appends the failed records as they stood in the "
-          "input, so that the same flags can send them again.\n\nThe timestamp 0 cannot be sent: such a record gets "
-          "the present time, with a warning.",
+          "Each line is one record. The last line needs no newline, and an empty line is an empty record. Before the "
+          "command exits, all in-sync replicas have acknowledged the records, in order and without duplicates. A "
+          "summary on stderr counts the records that were read, acknowledged and failed. A key goes to the same "
+          "partition as with the Java producer.\n\n"
+          "Plain lines are sent byte for byte; a byte order mark, CRLF line ends or UTF-16 only cause a warning. With "
+          "-K, -J or a format with several fields, the input is UTF-8 text: a byte order mark is dropped and UTF-16 is "
+          "refused. For CRLF line ends, pass -D '\\r\\n'. -J also reads the JSON output of kcat and rpk.\n\n"
+          "The first Ctrl-C stops reading, delivers the records that were read and exits with 130. A second Ctrl-C "
+          "exits at once.\n\n"
+          "With --txn, consumers with read_committed isolation, such as mq consume, see all records when the input "
+          "ends, or none. A failed record, malformed input or Ctrl-C aborts the transaction. A later run with the same "
+          "id aborts a transaction that an earlier run left open.\n\n"
+          "If a record fails, the other records are still sent and the exit code is 1. Unless --on-error is given, "
+          "reading stops after a timeout, and with --chunk after any failure; records that were already sent still "
+          "arrive. --on-error file=PATH appends the failed records to PATH as they were in the input, so that the same "
+          "flags can send them again.\n\n"
+          "Timestamps are in milliseconds since 1970. The timestamp 0 cannot be sent: such a record gets the current "
+          "time, with a warning.",
       .positionals =
           {{.name = "TOPIC",
-            .help = "where to; with -J or %t in the format it may be left out, and then the input says",
+            .help = "the topic to write to; optional with -J or with %t in the format, where the input names it",
             .required = false},
-           {.name = "FILE", .help = "read instead of stdin; - is stdin", .required = false, .repeats = true}},
+           {.name = "FILE", .help = "files to read instead of stdin; - is stdin", .required = false, .repeats = true}},
       .flags = withKafkaFlags({
-          {.name = "topic", .shortNames = "t", .value = "TOPIC", .help = "instead of the first argument"},
-          {.name = "file", .shortNames = "l", .value = "FILE", .help = "the same as a FILE argument", .repeats = true},
+          {.name = "topic", .shortNames = "t", .value = "TOPIC", .help = "same as the TOPIC argument"},
+          {.name = "file", .shortNames = "l", .value = "FILE", .help = "same as a FILE argument", .repeats = true},
           {.name = "format",
            .shortNames = "f",
            .value = "FORMAT",
-           .help = "read records such as '%k %v\\n'; see mq help format"},
+           .help = "parse records with a format such as '%k %v\\n'; see mq help format"},
           kDialect,
           {.name = "delimiter",
            .shortNames = "D",
            .value = "TEXT",
-           .help = "what ends a record, with \\n \\t \\0 \\xHH (default \\n)"},
+           .help = "the text that ends a record; may contain \\n \\r \\t \\0 \\xHH (default \\n)"},
           {.name = "null-delimiter", .shortNames = "0", .help = "records end with a NUL byte"},
-          {.name = "len", .help = "each record is 4 bytes of big-endian length and the value; FFFFFFFF is null"},
+          {.name = "len", .help = "each value is preceded by its length as 4 big-endian bytes; FFFFFFFF means null"},
           {.name = "chunk",
            .value = "SIZE",
-           .help = "cut the input into records of SIZE (64K, 512K), all to one partition"},
+           .help = "split the input into records of SIZE (64k, 1MB) and send all to one partition"},
           {.name = "json",
            .shortNames = "J",
-           .help = "JSON lines, as mq consume -J writes them: key, value, headers, time"},
-          {.name = "keep-partition", .help = "-J: to the partition that the line names"},
-          {.name = "key", .shortNames = "k", .value = "TEXT", .help = "key of every record that has none of its own"},
+           .help = "read JSON lines with key, value, headers and timestamp, as mq consume -J writes them"},
+          {.name = "keep-partition", .help = "with -J: send each record to the partition that its line names"},
+          {.name = "key", .shortNames = "k", .value = "TEXT", .help = "the key for records that have none"},
           {.name = "key-delimiter",
            .shortNames = "K",
            .value = "TEXT",
-           .help = "what stands before its first occurrence in a line is the key"},
+           .help = "the text before the first occurrence of this in a line is the key"},
           {.name = "header",
            .shortNames = "H",
            .value = "NAME=VALUE",
-           .help = "added to every record; also NAME:VALUE, or @FILE with a JSON object",
+           .help = "add a header to every record; also NAME:VALUE, or @FILE for a JSON object",
            .repeats = true},
-          {.name = "empty-is-null", .shortNames = "Z", .help = "an empty record is a null value (a tombstone)"},
-          {.name = "partition", .shortNames = "p", .value = "N", .help = "to this partition (default: by key)"},
+          {.name = "empty-is-null", .shortNames = "Z", .help = "send an empty value as null (a tombstone)"},
+          {.name = "partition",
+           .shortNames = "p",
+           .value = "N",
+           .help = "send to this partition (default: chosen by key)"},
           {.name = "compression",
            .shortNames = "z",
            .value = "CODEC[:LEVEL]",
-           .help = "none, gzip, snappy, lz4 or zstd (default none: the broker compresses)"},
-          {.name = "acks", .value = "N", .help = "0, 1 or all (default all)"},
-          {.name = "timeout", .value = "TIME", .help = "until an unacknowledged record has failed (default 30s)"},
-          {.name = "idempotent", .help = "retries make no duplicates (the default with --acks all)"},
-          {.name = "no-idempotent", .help = "for brokers that refuse it"},
-          {.name = "max-inflight", .value = "N", .help = "unanswered requests to one broker (default 5)"},
-          {.name = "linger", .value = "TIME", .help = "how long a batch waits for more records (default 25ms)"},
+           .help = "none, gzip, snappy, lz4 or zstd (default none, which leaves compression to the broker)"},
+          {.name = "acks", .value = "N", .help = "acknowledgements to wait for: 0, 1 or all (default all)"},
+          {.name = "timeout",
+           .value = "TIME",
+           .help = "a record fails if it is not acknowledged in this time (default 30s; a bare number is ms)"},
+          {.name = "idempotent", .help = "retries create no duplicates (the default with --acks all)"},
+          {.name = "no-idempotent", .help = "turn idempotence off, for brokers that do not allow it"},
+          {.name = "max-inflight",
+           .value = "N",
+           .help = "maximum number of unacknowledged requests per broker (default 5)"},
+          {.name = "linger",
+           .value = "TIME",
+           .help = "how long a batch waits for more records (default 25ms; a bare number is ms)"},
           {.name = "partitioner",
            .value = "murmur2|consistent|random|rr",
-           .help = "by key as Java (default) or as kcat, by chance, or in turn"},
+           .help = "hash the key as Java does (default) or as kcat does, choose at random, or go round-robin"},
           {.name = "timestamp",
            .value = "input|now|FIELD",
-           .help = "that of the input (default), the clock, or a field of the JSON value: .at"},
-          {.name = "schema-id", .value = "N", .help = "put a schema registry's five bytes in front of each value"},
+           .help = "use the input's timestamp (default), the current time, or a field of the JSON value such as .at"},
+          {.name = "schema-id",
+           .value = "N",
+           .help = "prefix each value with the 5-byte schema registry header for this id"},
           {.name = "template",
-           .help = "fill in {{count}} {{now}} {{uuid}} {{rand MIN MAX}} (so many letters) in keys, values and headers"},
+           .help =
+               "expand {{count}}, {{now}}, {{uuid}} and {{rand MIN MAX}} (random letters) in keys, values and headers"},
           {.name = "repeat", .value = "N", .help = "send each record N times"},
           {.name = "number", .shortNames = "cn", .value = "N", .help = "stop after N records"},
-          {.name = "rate", .value = "N", .help = "at most so many records a second: 0.5, 20k"},
-          {.name = "rate-bytes",
-           .value = "SIZE",
-           .help = "at most so many bytes of keys and values a second: 64K, 10M"},
-          {.name = "jitter", .value = "TIME", .help = "after each record a further pause of up to this, by chance"},
+          {.name = "rate", .value = "N", .help = "maximum records per second: 0.5, 20k"},
+          {.name = "rate-bytes", .value = "SIZE", .help = "maximum key and value bytes per second: 64k, 10MB"},
+          {.name = "jitter",
+           .value = "TIME",
+           .help = "add a random pause of up to TIME after each record (a bare number is ms)"},
           {.name = "tee", .shortNames = "T", .help = "copy the input to stdout as it is read"},
           {.name = "output",
            .shortNames = "o",
            .value = "FORMAT",
-           .help = "print this for each acknowledged record: '%p %o\\n'"},
-          {.name = "on-error", .value = "stop|skip|file=PATH", .help = "when a record fails"},
+           .help = "print each acknowledged record in this format: '%p %o\\n'"},
+          {.name = "on-error",
+           .value = "stop|skip|file=PATH",
+           .help = "when a record fails: stop reading, skip it, or append it to a file"},
           kDryRun,
           kProgress,
-          {.name = "txn", .value = "ID", .help = "in one transaction of this transactional id"},
+          {.name = "txn", .value = "ID", .help = "send all records in one transaction with this transactional id"},
           {.name = "txn-every",
            .value = "N|TIME",
-           .help = "--txn: in transactions of N records each, or of a time: 100ms, 5s"},
-          {.name = "create", .help = "create the topic if it is not there"},
-          {.name = "quiet", .shortNames = "q", .help = "no summary when all went well"},
+           .help = "with --txn: commit after every N records, or after a duration such as 100ms or 5s"},
+          {.name = "create",
+           .help =
+               "create the topic if it does not exist, with the broker's default partitions and replication factor"},
+          {.name = "quiet", .shortNames = "q", .help = "print no summary on success"},
       }),
-      .examples = {{"seq 1000 | mq produce numbers --create", "a record per line"},
+      .examples = {{"seq 1000 | mq produce numbers --create", "write one record per line"},
                    {"echo 'order {{count}}' | mq produce orders --template --repeat 5 -o '%p %o\\n'",
-                    "made-up records, and where each went"},
-                   {"tar c dir | mq produce blobs -p 0 --chunk 512K", "any bytes, in order, in one partition"},
-                   {"mq produce orders --txn nightly < batch.txt", "all of the file, or nothing of it"},
-                   {"mq consume orders -J -o :end | mq produce orders-copy -J", "a copy with keys, headers and times"}},
+                    "generate records and print the partition and offset of each"},
+                   {"tar c dir | mq produce blobs -p 0 --chunk 512K", "store binary data in order in one partition"},
+                   {"mq produce orders --create --txn nightly < batch.txt", "write the whole file or nothing"},
+                   {"mq consume orders -J -o :end | mq produce orders-copy -J",
+                    "copy a topic with keys, headers and timestamps"}},
       .run = runProduce};
 }
 

@@ -6,7 +6,8 @@
 #include <atomic>
 #include <cstring>
 
-#include "cli/client/offset_range.h"
+#include "base/escape.h"
+#include "base/units.h"
 #include "cli/flag_values.h"
 #include "cli/pipes/producer.h"
 
@@ -27,8 +28,8 @@ ProduceOptions::ProduceOptions(const Arguments& arguments)
       isTee(arguments.has("tee")),
       isTransactional(arguments.has("txn")),
       ackFormat(formatFlag(arguments, "output", FormatUse::print)),
-      recordRate_(rateFlag(arguments, "rate", 1000)),
-      byteRate_(rateFlag(arguments, "rate-bytes", 1024)),
+      recordRate_(rateFlag(arguments, "rate")),
+      byteRate_(byteRateFlag(arguments, "rate-bytes")),
       jitter_(timeFlag(arguments, "jitter")) {
   readInput(arguments);
   readDelivery(arguments);
@@ -37,7 +38,7 @@ ProduceOptions::ProduceOptions(const Arguments& arguments)
   if (ackFormat && ackFormat->empty()) ackFormat.reset();
   if (ackFormat) atMostOneOf(arguments, {"tee", "output"});
   if (ackFormat && needsBatches(*ackFormat))
-    fail(exitUsage, "--output: an acknowledgement does not tell the fields of batches and logs");
+    fail(exitUsage, "--output: batch and partition fields such as %e and %a are not available when producing");
 
   std::string onError = arguments.text("on-error", isTransactional || arguments.has("chunk") ? "stop" : "skip");
   if (onError.starts_with("file=") && onError != "file=")
@@ -45,13 +46,17 @@ ProduceOptions::ProduceOptions(const Arguments& arguments)
   else
     choiceFlag(arguments, "on-error", {"stop", "skip", "file=PATH"});
   stopsAtError = onError == "stop";
-  if (isTransactional && !stopsAtError) fail(exitUsage, "--txn is all or nothing: --on-error can only be stop");
+  if (isTransactional && !stopsAtError)
+    fail(exitUsage, "--txn needs --on-error stop, because a transaction is all or nothing");
   if (rejectsPath == "-" && (isTee || ackFormat))
-    fail(exitUsage, "--on-error file=- needs stdout for itself: leave out -T and -o");
+    fail(exitUsage, "--on-error file=- writes to stdout, so it cannot be combined with -T or -o");
   // A misspelt name is found before the files in front of it are sent. Opening it would disturb a FIFO.
   for (const std::string& path : files) {
     if (path != "-" && ::access(path.c_str(), R_OK) != 0) fail(exitFailed, "cannot read {}: {}", path, strerror(errno));
+    checkEncodingOfFile(path, input);
   }
+  // Otherwise input without any delimiter, such as /dev/zero, would be skipped for ever.
+  if (!arguments.has("on-error")) input.skipBytesMax = 256_MiB;
 }
 
 void ProduceOptions::readInput(const Arguments& arguments) {
@@ -64,6 +69,7 @@ void ProduceOptions::readInput(const Arguments& arguments) {
   input.keyDelimiter = delimiterFlag(arguments, "key-delimiter");
   input.chunkBytes = sizeFlag(arguments, "chunk").value_or(0);
   input.format = formatFlag(arguments, "format", FormatUse::scan).value_or(Format());
+  input.isText = input.keyDelimiter || scansText(input.format);
   unit = "line";
   if (arguments.has("json")) input.framing = Framing::json;
   if (arguments.has("len")) input.framing = Framing::lengthPrefixed, unit = "record";
@@ -76,7 +82,8 @@ void ProduceOptions::readInput(const Arguments& arguments) {
   if (files.empty()) files.push_back("-");
   if (!topic && !arguments.has("json") &&
       std::ranges::count(input.format, FormatPiece::Field::topic, &FormatPiece::field) == 0)
-    fail(exitUsage, "TOPIC is missing (only -J and %t bring their own); usage: mq produce TOPIC [FILE...]");
+    fail(exitUsage,
+         "TOPIC is missing (it is optional only with -J, or with %t in the format); usage: mq produce TOPIC [FILE...]");
 }
 
 void ProduceOptions::readDelivery(const Arguments& arguments) {
@@ -92,10 +99,13 @@ void ProduceOptions::readDelivery(const Arguments& arguments) {
   set("enable.idempotence", isIdempotent);
   set("message.timeout.ms", timeout.count());
   set("max.in.flight", arguments.number("max-inflight", 1, isIdempotent ? 5 : 1'000'000).value_or(5));
-  if (auto linger = timeFlag(arguments, "linger", 0))
+  if (auto linger = timeFlag(arguments, "linger", {.min = 0ms, .max = 15min})) {
+    if (*linger >= timeout)
+      fail(exitUsage, "--linger ({} ms) must be shorter than --timeout ({} ms)", linger->count(), timeout.count());
     set("linger.ms", linger->count());
-  else if (timeout < 100ms)
+  } else if (timeout < 100ms) {
     set("linger.ms", 0);  // it must be shorter than the time-out
+  }
 
   for (std::string_view flag : {"partition", "chunk"}) atMostOneOf(arguments, {flag, "partitioner"});
   std::string_view partitioner = choiceFlag(arguments, "partitioner", {"murmur2", "consistent", "random", "rr"});
@@ -110,7 +120,8 @@ void ProduceOptions::readDelivery(const Arguments& arguments) {
   auto parts = splitAt(compression, ':');
   int64_t level = parts.size() == 2 ? integerOf(parts[1]).value_or(-1) : -1;
   if (!levelsMax.contains(parts[0]) || (parts.size() > 1 && (level < 0 || level > levelsMax.at(parts[0]))))
-    fail(exitUsage, "--compression takes none, snappy, gzip[:0-9], lz4[:0-12] or zstd[:0-12], not '{}'", compression);
+    fail(exitUsage, "--compression takes none, snappy, gzip[:0-9], lz4[:0-12] or zstd[:0-12], not {}",
+         quoteShort(compression));
   set("compression.codec", parts[0]);
   set("compression.level", level);
 }
@@ -118,18 +129,19 @@ void ProduceOptions::readDelivery(const Arguments& arguments) {
 void ProduceOptions::readTransactions(const Arguments& arguments) {
   const auto transactionTimeout = std::max(timeout, 60'000ms);
   if (auto every = arguments.text("txn-every")) {
-    if (!isTransactional) fail(exitUsage, "--txn-every goes with --txn ID");
+    if (!isTransactional) fail(exitUsage, "--txn-every needs --txn ID");
     if (auto records = integerOf(*every); records > 0) txnRecords = *records;
-    if (auto ms = parseDurationMs(*every); ms > 0 && ms < transactionTimeout.count()) txnTime.emplace(*ms);
+    if (auto ms = parseMilliseconds(*every).value_or(0); !txnRecords && ms > 0 && ms < transactionTimeout.count())
+      txnTime.emplace(ms);
     if (!txnRecords && !txnTime)
       fail(exitUsage,
-           "--txn-every takes a number of records or a time such as 100ms or 5s, below the {} ms after which a "
-           "transaction times out, not '{}'",
-           transactionTimeout.count(), *every);
+           "--txn-every takes a number of records, or a duration such as 100ms or 5s that is shorter than the "
+           "transaction timeout of {} ms, not {}",
+           transactionTimeout.count(), quoteShort(*every));
   }
   if (!isTransactional) return;
   if (arguments.text("txn") == "")
-    fail(exitUsage, "--txn takes a transactional id, which stays the same from run to run");
+    fail(exitUsage, "--txn needs a transactional id; use the same id for every run of a job");
   properties_.emplace_back("transactional.id", *arguments.text("txn"));
   properties_.emplace_back("transaction.timeout.ms", std::to_string(transactionTimeout.count()));
 }
@@ -142,11 +154,11 @@ Conf ProduceOptions::conf(const Arguments& arguments, size_t batchBytesMax, int3
   Conf made = makeConf(arguments, all);
   // With these the summary would not be true.
   if (propertyOf(made.get(), "delivery.report.only.error") == "true")
-    fail(exitUsage, "-X delivery.report.only.error: acknowledgements are counted; leave it out");
+    fail(exitUsage, "delivery.report.only.error is not supported, because every acknowledgement is counted");
   if (!isTransactional && propertyOf(made.get(), "transactional.id"))
-    fail(exitUsage, "-X transactional.id: write --txn ID");
+    fail(exitUsage, "use --txn ID instead of the property transactional.id");
   if (propertyOf(made.get(), "request.required.acks") == "0" && arguments.text("acks") != "0")
-    fail(exitUsage, "-X acks=0: write --acks 0");
+    fail(exitUsage, "use --acks 0 instead of the property acks=0");
   if (arguments.text("partitioner") == "rr")
     rd_kafka_topic_conf_set_partitioner_cb(rd_kafka_conf_get_default_topic_conf(made.get()), inTurn);
   return made;

@@ -1,5 +1,7 @@
 #include "cli/pipes/producer.h"
 
+#include <syslog.h>
+
 #include <algorithm>
 #include <cstring>
 
@@ -41,17 +43,33 @@ Properties producerProperties(size_t batchBytesMax) {
   };
 }
 
-Producer::Producer(Conf conf, std::function<void(const Delivery&)> delivered)
+Producer::Producer(Conf conf, LibraryLog log, std::function<void(const Delivery&)> delivered)
     : delivered_(std::move(delivered)), gatheredBytes_(kGatheredMax * kSmallBytes) {
   rd_kafka_conf_set_opaque(conf.get(), this);
   rd_kafka_conf_set_dr_msg_cb(conf.get(), onDelivery);
   rd_kafka_conf_set_error_cb(conf.get(), onError);
+  timeoutMs_ = propertyOf(conf.get(), "message.timeout.ms").value_or("");
+  if (log != LibraryLog::asConfigured) {
+    const std::string contexts = propertyOf(conf.get(), "debug").value_or("");
+    if (log == LibraryLog::shown) shownLogLevel_ = contexts.empty() ? LOG_INFO : LOG_DEBUG;
+    setProperty(conf.get(), "debug", contexts.empty() ? "msg" : contexts + ",msg");
+    rd_kafka_conf_set_log_cb(conf.get(), onLog);
+  }
   handle_ = openHandle(RD_KAFKA_PRODUCER, std::move(conf));
+}
+
+void Producer::onLog(const rd_kafka_t* handle, int level, const char* facility, const char* text) {
+  auto* self = handle ? static_cast<Producer*>(rd_kafka_opaque(handle)) : nullptr;
+  if (!self) return;
+  self->retryReasons_.readLogLine(text);
+  if (level <= self->shownLogLevel_) printLibraryLog(handle, level, facility, text);
 }
 
 void Producer::onDelivery(rd_kafka_t*, const rd_kafka_message_t* message, void* opaque) {
   auto& self = *static_cast<Producer*>(opaque);
   if (!message->err) self.trouble_.clear();
+  if (!message->err && self.retryReasons_.any())
+    self.retryReasons_.delivered(rd_kafka_topic_name(message->rkt), message->partition);
   self.delivered_({reinterpret_cast<uintptr_t>(message->_private), message->err, message});
 }
 
@@ -71,14 +89,18 @@ void Producer::onError(rd_kafka_t* handle, int code, const char* reason, void* o
 
 CommandError Producer::explain(const Delivery& failed) const {
   if (fatal_) return *fatal_;
-  std::string text = describeError(failed.error, nullptr);
+  const bool isTimeout = failed.error == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT;
+  std::string text =
+      describeError(failed.error, isTimeout ? fmt::format("timed out after {} ms", timeoutMs_).c_str() : nullptr);
   if (const auto* message = failed.message) {
+    if (auto reason = retryReasons_.of(rd_kafka_topic_name(message->rkt), message->partition); reason && isTimeout)
+      text = *reason + "; " + text;
     if (message->partition >= 0)
       text = fmt::format("{}-{}: {}", rd_kafka_topic_name(message->rkt), message->partition, text);
     if (rd_kafka_message_status(message) != RD_KAFKA_MSG_STATUS_NOT_PERSISTED)
-      text += ", and may be written nevertheless";
+      text += "; the record may have been written anyway";
   }
-  if (failed.error == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT && !trouble_.empty()) text += "; " + trouble_;
+  if (isTimeout && !trouble_.empty()) text += "; " + trouble_;
   return {exitCodeOf(failed.error), text};
 }
 
@@ -204,7 +226,7 @@ void Producer::abort() {
   if (!std::exchange(isOpen_, false) || isInDoubt_) return;
   LibraryError error(rd_kafka_abort_transaction(handle_.get(), txnTimeoutMs_));
   if (error && !rd_kafka_error_is_fatal(error.get()))  // who fenced it has ended it
-    complain(errorOf(error, "be aborted, its time-out will do that").message);
+    complain(errorOf(error, "be aborted now (the coordinator aborts it when it times out)").message);
 }
 
 }  // namespace mq::cli

@@ -4,11 +4,12 @@
 #include <functional>
 
 #include "cli/client/kafka_client.h"
+#include "cli/pipes/retry_reasons.h"
 
 namespace mq::cli {
 
 inline constexpr std::string_view kTimeZeroWarning =
-    "the timestamp 0 cannot be sent (to librdkafka it means no time): it becomes now";
+    "the timestamp 0 cannot be sent, because librdkafka reads it as unset; the record gets the current time";
 
 struct Delivery {
   uint64_t tag;
@@ -21,7 +22,9 @@ Properties producerProperties(size_t batchBytesMax);
 
 class Producer {
  public:
-  Producer(Conf conf, std::function<void(const Delivery&)> delivered);  // `delivered` must not throw
+  // What becomes of librdkafka's log. Unless it is left as `conf` has it, it is read for the reasons of retries.
+  enum class LibraryLog { asConfigured, hidden, shown };
+  Producer(Conf conf, LibraryLog log, std::function<void(const Delivery&)> delivered);  // `delivered` must not throw
   Producer(Producer&&) = delete;
 
   // Copies the record, and waits while the queue is full. Partition -1: the partitioner chooses.
@@ -31,6 +34,7 @@ class Producer {
   // Until every record is answered, which message.timeout.ms bounds. `meanwhile` is called five times a second.
   void flush(const std::function<void()>& meanwhile);
   CommandError explain(const Delivery& failed) const;
+  const RetryReasons& retryReasons() const { return retryReasons_; }
   bool hasLostAllBrokers() const { return hasLostAllBrokers_; }  // at some time
   const std::string& trouble() const { return trouble_; }        // the last one with a connection
 
@@ -43,6 +47,7 @@ class Producer {
  private:
   static void onDelivery(rd_kafka_t*, const rd_kafka_message_t* message, void* opaque);
   static void onError(rd_kafka_t*, int code, const char* reason, void* opaque);
+  static void onLog(const rd_kafka_t* handle, int level, const char* facility, const char* text);
   void purgeIfDenied();
   void gather(const Record& record, uint64_t tag);
   void sendGathered();
@@ -55,6 +60,9 @@ class Producer {
   bool hasLostAllBrokers_ = false;
   int txnTimeoutMs_ = 0;  // 0: no transactions
   bool isOpen_ = false, isInDoubt_ = false;
+  std::string timeoutMs_;   // message.timeout.ms
+  int shownLogLevel_ = -1;  // lines up to this syslog level go to stderr
+  RetryReasons retryReasons_;
   Handle handle_;
   std::map<std::string, TopicHandle, std::less<>> topics_;
   decltype(topics_)::iterator topic_ = topics_.end();  // of the last record

@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "base/escape.h"
 #include "cli/client/kafka_client.h"
 #include "cli/flag_values.h"
 #include "cli/output.h"
@@ -23,7 +24,7 @@ Reading::Reading(const Arguments& arguments)
     : filter_(arguments),
       progress_(arguments, "shown", leavesTerminalAlone(arguments)),
       directory_(arguments.text("dump")),
-      rate_(rateFlag(arguments, "rate", 1000)),
+      rate_(rateFlag(arguments, "rate")),
       limit_(arguments.number("number", 1, INT64_MAX).value_or(INT64_MAX)),
       isCounting_(arguments.has("count")),
       isSkipping_(choiceFlag(arguments, "on-error", {"stop", "skip"}) == "skip"),
@@ -38,7 +39,7 @@ Reading::Reading(const Arguments& arguments)
   if (arguments.has("uniq-keys")) keysSeen_.emplace();
   if (auto sample = arguments.text("sample")) {
     auto number = sample->starts_with("1/") ? integerOf(sample->substr(2)) : std::nullopt;
-    if (number.value_or(0) < 1) fail(exitUsage, "--sample takes 1/N, such as 1/100, not '{}'", *sample);
+    if (number.value_or(0) < 1) fail(exitUsage, "--sample takes 1/N, such as 1/100, not {}", quoteShort(*sample));
     oneOf_ = *number;
   }
   for (const std::string& list : arguments.all("decode")) {
@@ -101,8 +102,9 @@ bool Reading::isFirstOfItsKey(const Record& record) {
 
 bool Reading::refuse(const Record& record, const Failure& why) {
   progress_.clear();
-  if (!isSkipping_) fail(exitFailed, "{} cannot be decoded: {}; --on-error skip goes on", whereIs(record), why.message);
-  fmt::print(stderr, "mq: skipped {}: {}\n", whereIs(record), why.message);
+  if (!isSkipping_)
+    fail(exitFailed, "{} cannot be decoded: {}; pass --on-error skip to continue", whereIs(record), why.message);
+  complain(fmt::format("skipped {}: {}", whereIs(record), why.message));
   ++skipped_;
   return false;
 }
@@ -163,11 +165,13 @@ int Reading::end() {
   progress_.clear();
   if (Interrupts::any()) return Interrupts::exitCode();
   if (isCounting_) fmt::print("{}\n", shown_);
-  if (skipped_ > 0) fail(exitFailed, "{} records were skipped", skipped_);
+  if (skipped_ > 0)
+    fail(exitFailed, "{} skipped", skipped_ == 1 ? "1 record was" : fmt::format("{} records were", skipped_));
   if (!timeout_.isOver && (shown_ > 0 || filter_.isEmpty())) return exitDone;
   if (isQuiet_) return exitNothing;
-  if (timeout_.isOver) fail(exitNothing, "no record within {} ms ({} before)", timeout_.time->count(), shown_);
-  fail(exitNothing, "none of {} records matched", read_);
+  if (timeout_.isOver)
+    fail(exitNothing, "no record within {} ms (--timeout); records shown so far: {}", timeout_.time->count(), shown_);
+  fail(exitNothing, "no record matched the filters; records read: {}", read_);
 }
 
 }  // namespace mq::cli

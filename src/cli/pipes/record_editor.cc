@@ -2,6 +2,7 @@
 
 #include <random>
 
+#include "base/escape.h"
 #include "cli/client/offset_range.h"
 #include "cli/flag_values.h"
 #include "cli/output.h"
@@ -37,12 +38,12 @@ Result<std::string> expandTemplate(std::string_view text, uint64_t count, Prng& 
     } else if (is("rand", 3)) {
       int64_t least = integerOf(words[1]).value_or(-1), most = integerOf(words[2]).value_or(-1);
       if (least < 0 || most < least || most > kExpandedBytesMax - std::ssize(made))
-        return Failure(Error::invalidRecord, "{{rand MIN MAX}} takes two lengths in order, up to 64 MiB");
+        return Failure(Error::invalidRecord, "{{rand MIN MAX}} needs two lengths with MIN <= MAX <= 64 MiB");
       for (uint64_t left = least + random.below(most - least + 1); left > 0; --left)
         made += static_cast<char>('a' + random.below(26));
     } else {
-      return failure(Error::invalidRecord, "{{{{{}}}}} is none of count, now, uuid, rand MIN MAX",
-                     inside.substr(0, 40));
+      return failure(Error::invalidRecord, "unknown placeholder {}; use count, now, uuid or rand MIN MAX",
+                     quoteShort(inside, 40));
     }
   }
   made += text;
@@ -68,13 +69,14 @@ RecordEditor::RecordEditor(const Arguments& arguments)
 
 void RecordEditor::addHeader(const std::string& text) {
   if (text.starts_with('@')) {
-    auto record = parseJsonRecord(R"({"value":null,"headers":)" + jsonPairs(readSmallFile(text.substr(1))) + "}");
+    auto record = parseJsonRecord(R"({"value":null,"headers":)" + jsonPairs(readTextFile(text.substr(1))) + "}");
     if (!record) fail(exitUsage, "-H {}: {}", text, record.failure().message);
     fixed_.headers.insert(fixed_.headers.end(), record->headers.begin(), record->headers.end());
     return;
   }
   size_t split = text.find_first_of("=:");
-  if (split == text.npos || split == 0) fail(exitUsage, "-H {}: it takes NAME=VALUE, NAME:VALUE or @FILE", text);
+  if (split == text.npos || split == 0)
+    fail(exitUsage, "-H takes NAME=VALUE, NAME:VALUE or @FILE, not {}", quoteShort(text));
   fixed_.headers.emplace_back(text.substr(0, split), Buffer(text.begin() + split + 1, text.end()));
 }
 
@@ -85,6 +87,12 @@ Result<void> RecordEditor::make(const InputRecord& given, uint64_t count, Record
   into.value = given.value;
   into.partition = *fixed_.partition;
   if (const JsonRecord* full = given.json) {
+    if (full->lacksValue && !isEmptyNull_)
+      return Failure(Error::invalidRecord,
+                     R"("value" is missing, as in a tombstone from rpk; pass -Z to send it as one)");
+    if (full->hasUnreadableTimestamp && keepsTime_)
+      return Failure(Error::invalidRecord,
+                     R"("timestamp" is not milliseconds since 1970 or RFC 3339; pass --timestamp now to ignore it)");
     into.topic = full->topic ? *full->topic : std::string_view();
     into.key = full->key;
     into.value = full->value;
@@ -102,7 +110,7 @@ Result<void> RecordEditor::make(const InputRecord& given, uint64_t count, Record
     into.timestamp = parseTimeMs(timePath_->in(asText(into.value.value_or(Bytes()))).value_or(""), wallClockMs());
     if (into.value && !into.timestamp)
       return Failure(Error::invalidRecord,
-                     "the field of --timestamp is missing, or neither RFC 3339 nor 10 or 13 digits");
+                     "the --timestamp field is missing, or is not RFC 3339, epoch seconds or epoch milliseconds");
   }
   if (into.value && !valuePrefix_.empty())
     into.value = asBytes(made_.emplace_back(valuePrefix_).append(asText(*into.value)));

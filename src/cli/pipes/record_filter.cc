@@ -90,14 +90,20 @@ bool RecordFilter::matches(const Record& record) const {
 std::vector<Flag> withFilterFlags(std::vector<Flag> own) {
   own.insert(own.end(),
              {
-                 {.name = "key", .value = "GLOB|re:RE", .help = "only records with such a key", .repeats = true},
-                 {.name = "header", .value = "NAME[=GLOB]", .help = "only records with such a header", .repeats = true},
-                 {.name = "grep", .value = "RE", .help = "only values in which this is found (RE2)", .repeats = true},
+                 {.name = "key", .value = "GLOB|re:RE", .help = "only records whose key matches", .repeats = true},
+                 {.name = "header",
+                  .value = "NAME[=GLOB]",
+                  .help = "only records with this header, optionally with a matching value",
+                  .repeats = true},
+                 {.name = "grep",
+                  .value = "RE",
+                  .help = "only records whose value contains a match of this RE2 expression",
+                  .repeats = true},
                  {.name = "jq-lite",
                   .value = "PATH=VALUE",
-                  .help = "only JSON values that have this: .items[0].id=7",
+                  .help = "only records whose JSON value has VALUE at PATH: .items[0].id=7",
                   .repeats = true},
-                 {.name = "not", .help = "only the records that the filters together leave out"},
+                 {.name = "not", .help = "invert the filters: only records that do not pass all of them"},
              });
   return own;
 }

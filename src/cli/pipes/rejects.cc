@@ -11,7 +11,7 @@ Rejects::Rejects(std::string path, const std::vector<std::string>& inputs, std::
     : path_(path == "-" ? "/dev/stdout" : std::move(path)), ending_(std::move(ending)) {
   for (std::error_code ignored; const std::string& input : inputs) {
     if (std::filesystem::equivalent(path_, input == "-" ? "/dev/stdin" : input, ignored))
-      fail(exitUsage, "--on-error: {} is also the input, which would never end; name another file", path_);
+      fail(exitUsage, "--on-error: {} is also an input file; choose another path", path_);
   }
   file_.open(path_, std::ios::app | std::ios::binary);
   check();
@@ -19,7 +19,7 @@ Rejects::Rejects(std::string path, const std::vector<std::string>& inputs, std::
 
 void Rejects::save(uint64_t tag, std::string_view place) {
   std::string raw = std::move(held_.extract(tag).mapped());
-  if (raw.empty()) fail(exitFailed, "{} is too large to be kept for {}", place, path_);
+  if (raw.empty()) fail(exitFailed, "{} is too large to be saved in {}", place, path_);
   file_ << raw << (raw.ends_with(ending_) ? "" : ending_) << std::flush;
   check();
 }

@@ -16,10 +16,11 @@
 namespace mq::cli {
 namespace {
 constexpr Flag kRange = {
-    .name = "offset", .shortNames = "o", .value = "RANGE", .help = "only this part (mq help offsets)"};
+    .name = "offset", .shortNames = "o", .value = "RANGE", .help = "read only this range (mq help offsets)"};
 constexpr Flag kPartitions = {
-    .name = "partition", .shortNames = "p", .value = "N,...", .help = "only these partitions", .repeats = true};
-constexpr Flag kNoRecords = {.name = "no-records", .help = "only partitions, replicas and settings"};
+    .name = "partition", .shortNames = "p", .value = "N,...", .help = "read only these partitions", .repeats = true};
+constexpr Flag kNoRecords = {.name = "no-records",
+                             .help = "skip the records; use only the partition count, replication factor and settings"};
 
 // `mq consume` with the flags that were given, and one more.
 int consumeWith(const Arguments& given, std::string_view flag, const std::string& value) {
@@ -27,7 +28,7 @@ int consumeWith(const Arguments& given, std::string_view flag, const std::string
   Arguments arguments(consume);
   for (const Flag& row : given.command().flags) arguments.set(row.name, given.all(row.name));
   auto properties = given.all("property");
-  std::erase_if(properties, std::not_fn(isSecurityProperty));  // those would choose librdkafka
+  std::erase_if(properties, std::not_fn(isThinClientProperty));  // those would choose librdkafka
   arguments.set("property", properties);
   arguments.set("topic", given.positionals());
   arguments.set(flag, {value});
@@ -47,7 +48,7 @@ TopicLayout layoutOf(Client& client, const std::string& topic) {
   auto layout = findLayout(client, topic);
   if (!layout) failUnknownTopic(client, topic);
   failOnError(fmt::format("the settings of topic '{}'", topic), layout->settingsError);
-  if (layout->settings.empty()) fail(exitFailed, "topic '{}': {} does not tell its settings", topic, client.where());
+  if (layout->settings.empty()) fail(exitFailed, "topic '{}': {} did not return its settings", topic, client.where());
   return *layout;
 }
 
@@ -74,7 +75,7 @@ int runKeys(const Arguments& arguments) {
   Table table({"KEY", "RECORDS", "BYTES", "PARTITION"}, {false, true, true, true});
   for (const auto& [key, use] : top)
     table.row({key, std::to_string(use.records), std::to_string(use.bytes), std::to_string(use.partition)});
-  if (keyless > 0) complain(fmt::format("{} records have no key", keyless));
+  if (keyless > 0) complain(fmt::format("records without a key: {}", keyless));
   return printTable(table, arguments);
 }
 
@@ -83,7 +84,7 @@ uint64_t copyRecords(const Arguments& arguments, const Spans& spans, const std::
   uint64_t copied = 0;
   std::optional<CommandError> problem;
   Properties properties = producerProperties(batchBytesMax);
-  Producer producer(makeConf(arguments, properties), [&](const Delivery& delivery) {
+  Producer producer(makeConf(arguments, properties), Producer::LibraryLog::hidden, [&](const Delivery& delivery) {
     copied += !delivery.error;
     if (delivery.error && !problem) problem = producer.explain(delivery);
   });
@@ -102,7 +103,7 @@ uint64_t copyRecords(const Arguments& arguments, const Spans& spans, const std::
   }
   producer.flush([] {});
   if (problem)
-    fail(problem->exitCode, "topic '{}' is incomplete, with {} records: {}", target, copied, problem->message);
+    fail(problem->exitCode, "topic '{}' is incomplete (records copied: {}): {}", target, copied, problem->message);
   return copied;
 }
 
@@ -113,14 +114,14 @@ int runClone(const Arguments& arguments) {
   Spans spans = spansWanted(client, arguments);
   TopicLayout layout = layoutOf(client, source);
   if (!createTopic(client, target, layout, arguments.has("dry-run")))
-    fail(exitConflict, "topic '{}': {}; a clone needs a new name", target,
+    fail(exitConflict, "topic '{}': {}; choose a new name for the clone", target,
          describeError(Error::topicAlreadyExists, std::nullopt));
   std::string what =
       fmt::format("{} to {} ({} partitions, {} settings", source, target, layout.partitions, layout.ownSettings.size());
   if (arguments.has("dry-run")) return printLine("would clone " + what + ")");
   if (arguments.has("no-records")) return printLine("cloned " + what + ")");
   if (layout.settings["message.timestamp.type"] == "LogAppendTime")
-    complain("the topics use LogAppendTime: the timestamps change");
+    complain("the topic uses LogAppendTime, so the copied records get new timestamps");
   uint64_t copied =
       copyRecords(arguments, spans, target, integerOf(layout.settings["max.message.bytes"]).value_or(1_MiB));
   return printLine(fmt::format("cloned {}, {} records)", what, copied));
@@ -179,52 +180,55 @@ int runDiff(const Arguments& arguments) {
 }  // namespace
 
 std::vector<Command> topicRecordCommands() {
-  const Positional topic = {.name = "TOPIC", .help = "the topic"};
+  const Positional topic = {.name = "TOPIC", .help = "the topic to read"};
   return {
       {.path = "topic tail",
        .summary = "Print the newest records of a topic",
-       .details = "Of all partitions together, merged by time: mq consume --tail.",
+       .details = "The records of all partitions are merged by timestamp. This is the same as mq consume --tail.",
        .positionals = {topic},
        .flags = withBrokerFlags(withRecordStyleFlags(withFilterFlags({
-           {.name = "tail", .shortNames = "n", .value = "N", .help = "how many (default 10)"},
-           {.name = "follow", .shortNames = "F", .help = "then wait for new ones"},
+           {.name = "tail", .shortNames = "n", .value = "N", .help = "number of records to print (default 10)"},
+           {.name = "follow", .shortNames = "F", .help = "then wait for new records"},
            kPartitions,
        }))),
-       .examples = {{"mq topic tail orders -n 3 -J", "the last three, with keys and times"}},
+       .examples = {{"mq topic tail orders -n 3 -J", "print the last three records with keys and timestamps"}},
        .run = runTail},
       {.path = "topic count",
        .summary = "Count the records of a topic",
-       .details = "It reads them, so the number is exact: what is compacted away or aborted and the markers of "
-                  "transactions do not count. mq topic offsets gives an upper bound at once.",
+       .details = "The command reads every record, so the count is exact. Records removed by compaction, aborted "
+                  "records and transaction markers are not counted. For a quick upper bound, use mq topic offsets.",
        .positionals = {topic},
        .flags = withBrokerFlags(withFilterFlags({kRange, kPartitions})),
-       .examples = {{"mq topic count orders -o @-1h", "those of the last hour"}},
+       .examples = {{"mq topic count orders -o @-1h", "count the records of the last hour"}},
        .run = runCount},
       {.path = "topic keys",
        .summary = "Show the keys that have the most records",
-       .details = "With the bytes of their values, and a partition that has them. The counts are exact, so every key "
-                  "is kept in memory; -o narrows a large topic.",
+       .details =
+           "For each key, shows the number of records, the total size of their values and one partition that holds the "
+           "key. The counts are exact, so all keys are kept in memory; use -o to limit the range on a large topic.",
        .positionals = {topic},
        .flags = withBrokerFlags(withTableFlags(
-           {{.name = "number", .shortNames = "n", .value = "N", .help = "how many (default 10)"}, kRange})),
-       .examples = {{"mq topic keys orders -o -10000", "what makes a partition hot"}},
+           {{.name = "number", .shortNames = "n", .value = "N", .help = "number of keys to show (default 10)"},
+            kRange})),
+       .examples = {{"mq topic keys orders -o -10000", "find the keys that make a partition hot"}},
        .run = runKeys},
       {.path = "topic clone",
-       .summary = "Make a new topic with the settings and records of another",
-       .details = "Committed records keep their partition, order, key, headers and time; their offsets begin at 0 and "
-                  "have no gaps. A clone that fails is left as far as it got.",
-       .positionals = {topic, {.name = "NAME", .help = "of the new one"}},
+       .summary = "Create a topic with the settings and records of another",
+       .details = "Committed records keep their partition, order, key, headers and timestamp. Their offsets start at 0 "
+                  "and have no gaps. If copying fails, the incomplete topic is not deleted.",
+       .positionals = {topic, {.name = "NAME", .help = "the name of the new topic"}},
        .flags = withBrokerFlags({kRange, kNoRecords, kDryRun}),
-       .examples = {{"mq topic clone orders orders-trial", "a copy to try something on"}},
+       .examples = {{"mq topic clone orders orders-trial", "make a copy for experiments"}},
        .run = runClone},
       {.path = "topic diff",
        .summary = "Compare the settings and records of two topics",
        .details =
-           "Lists each setting that differs, and for each partition the first record that does, and then ends with 6. "
-           "Equal topics print nothing. Committed records are compared in their order, whatever their offsets.",
-       .positionals = {topic, {.name = "TOPIC", .help = "the second one"}},
-       .flags = withBrokerFlags(withTableFlags({kNoRecords, {.name = "no-times", .help = "timestamps may differ"}})),
-       .examples = {{"mq topic clone orders orders-kept && mq topic diff orders orders-kept", "a copy, checked"}},
+           "Lists each setting that differs and the first differing record of each partition, and exits with 6. Prints "
+           "nothing if the topics are equal. Committed records are compared in order; their offsets may differ.",
+       .positionals = {topic, {.name = "TOPIC", .help = "the topic to compare it with"}},
+       .flags = withBrokerFlags(withTableFlags({kNoRecords, {.name = "no-times", .help = "ignore timestamps"}})),
+       .examples = {{"mq topic clone orders orders-kept && mq topic diff orders orders-kept",
+                     "copy a topic and verify the copy"}},
        .run = runDiff},
   };
 }

@@ -30,7 +30,7 @@ class Source {
   int fd_;
 };
 
-// Each record as text: "key|value", "(null)", "(oversize N)", "(problem)".
+// Each record as text: "key|value", "(null)", "(oversize)", "(problem)".
 std::vector<std::string> all(std::string_view content, InputOptions options) {
   if (options.recordBytesMax == 0) options.recordBytesMax = 1 << 20;
   Source source(content);
@@ -41,7 +41,8 @@ std::vector<std::string> all(std::string_view content, InputOptions options) {
     CHECK(record.number == found.size() + 1);
     std::string text;
     if (record.oversize > 0) {
-      text = fmt::format("(oversize {})", record.oversize);
+      CHECK(record.oversize > options.recordBytesMax);
+      text = "(oversize)";
     } else if (!record.problem.empty()) {
       text = "(problem)";
     } else if (record.json != nullptr) {
@@ -106,14 +107,39 @@ TEST_CASE("input: what stands before the key delimiter is the key") {
   CHECK(all("k=\n", {.keyDelimiter = "=", .emptyIsNull = true}) == Texts{"k|(null)"});
 }
 
-TEST_CASE("input: a record over the limit is named with its size, in bounded memory, and the next one is read") {
+TEST_CASE("input: a record over the limit is reported, in bounded memory, and the next one is read") {
   std::string huge(3'000'000, 'x');
-  CHECK(all("a\n" + huge + "\nb\n", {.recordBytesMax = 1000}) == Texts{"a", "(oversize 3000000)", "b"});
-  CHECK(all(huge, {.recordBytesMax = 1000}) == Texts{"(oversize 3000000)"});
+  CHECK(all("a\n" + huge + "\nb\n", {.recordBytesMax = 1000}) == Texts{"a", "(oversize)", "b"});
+  CHECK(all(huge, {.recordBytesMax = 1000}) == Texts{"(oversize)"});
   CHECK(all(std::string(1000, 'x') + "\nb", {.recordBytesMax = 1000})[0].size() == 1000);
-  CHECK(all(std::string(1001, 'x') + "\nb", {.recordBytesMax = 1000}) == Texts{"(oversize 1001)", "b"});
-  CHECK(all(std::string(5000, 'x') + "--b--", {.delimiter = "--", .recordBytesMax = 1000}) ==
-        Texts{"(oversize 5000)", "b"});
+  CHECK(all(std::string(1001, 'x') + "\nb", {.recordBytesMax = 1000}) == Texts{"(oversize)", "b"});
+  CHECK(all(std::string(5000, 'x') + "--b--", {.delimiter = "--", .recordBytesMax = 1000}) == Texts{"(oversize)", "b"});
+}
+
+TEST_CASE("input: an oversize record is reported before its end is read, and skipping it has a limit") {
+  for (Framing framing : {Framing::delimited, Framing::lengthPrefixed}) {
+    Source source(std::string(3'000'000, 'x'));
+    Input input(source.fd(), "stdin", {.framing = framing, .recordBytesMax = 1000});
+    InputRecord record;
+    CHECK(input.next(record));
+    CHECK(record.oversize > 1000);
+    CHECK(lseek(source.fd(), 0, SEEK_CUR) < 100'000);
+  }
+  CHECK(failureOf(std::string(3'000'000, 'x'), {.recordBytesMax = 1000, .skipBytesMax = 1 << 20})
+            .contains("line 1 has no delimiter within 1MiB"));
+}
+
+TEST_CASE("input: text loses its byte order marks and is refused as UTF-16; other input keeps every byte") {
+  const std::string bom(kUtf8Bom);
+  const InputOptions keyed{.keyDelimiter = "=", .isText = true};
+  CHECK(all(bom + "k=1\n" + bom + "k=2\n", keyed) == Texts{"k|1", "k|2"});
+  CHECK(all(bom, keyed) == Texts{});
+  CHECK(all(bom + "k=1\n", {}) == Texts{bom + "k=1"});
+  for (const std::string& wide : {"\xff\xfek\0=\0v\0"s, "\xfe\xff\0k\0=\0v"s, "k\0=\0v\0\n\0"s}) {
+    CHECK(failureOf(wide, keyed).contains("iconv -f UTF-16"));
+    CHECK(failureOf(wide, {}) == "none");
+  }
+  CHECK(all("k\0v\0"s, {.delimiter = "\0"s, .keyDelimiter = "=", .isText = true}) == Texts{"k", "v"});
 }
 
 TEST_CASE("input: length-prefixed records; FFFFFFFF is null; a cut one is named with its offset") {
@@ -128,7 +154,7 @@ TEST_CASE("input: length-prefixed records; FFFFFFFF is null; a cut one is named 
   // A length that nothing backs costs nothing, and what is over the limit is passed over.
   CHECK(failureOf(length(0x7FFFFFFF) + "abc", options) == "stdin ends in the middle of a record that begins at byte 0");
   options.recordBytesMax = 10;
-  CHECK(all(length(20) + std::string(20, 'x') + length(1) + "a", options) == Texts{"(oversize 20)", "a"});
+  CHECK(all(length(20) + std::string(20, 'x') + length(1) + "a", options) == Texts{"(oversize)", "a"});
 }
 
 TEST_CASE("input: chunks have the size asked for, the last one the rest") {

@@ -99,10 +99,10 @@ TEST_CASE("JSON record: fields that are not there, that are null, that are unkno
 }
 
 TEST_CASE("JSON record: what is wrong is named") {
-  CHECK(contains(refusal(R"({"key":"k"})"), "no \"value\""));
+  CHECK(contains(refusal(R"({"key":"k"})"), "\"value\" is missing"));
   CHECK(contains(refusal(R"({"value":{"a":1}})"), "nested JSON"));
   CHECK(contains(refusal(R"({"value":12})"), "must be a string"));
-  CHECK(contains(refusal(R"({"value":{"base64":"Zg="}})"), "base64 is damaged"));
+  CHECK(contains(refusal(R"({"value":{"base64":"Zg="}})"), "invalid base64"));
   CHECK(contains(refusal(R"({"value":{"base64":"Zg==","more":1}})"), "must be a string"));
   CHECK(contains(refusal(R"({"value":"v","partition":-1})"), "\"partition\""));
   CHECK(contains(refusal(R"({"value":"v","partition":2147483648})"), "\"partition\""));
@@ -110,7 +110,7 @@ TEST_CASE("JSON record: what is wrong is named") {
   CHECK(contains(refusal(R"({"value":"v","ts":18446744073709551615})"), "\"ts\""));
   CHECK(contains(refusal(R"({"value":"v","ts":"now"})"), "\"ts\""));
   CHECK(contains(refusal(R"({"value":"v","topic":1})"), "\"topic\""));
-  CHECK(contains(refusal(R"({"value":"v","headers":{"k":"v"}})"), "\"headers\""));
+  CHECK(contains(refusal(R"({"value":"v","headers":["k","v","odd"]})"), "\"headers\""));
   CHECK(contains(refusal(R"({"value":"v","headers":[["k"]]})"), "\"headers\""));
   CHECK(contains(refusal(R"({"value":"v","headers":[[null,"v"]]})"), "cannot be null"));
   CHECK(contains(refusal("[1]"), "not a JSON object"));
@@ -119,6 +119,29 @@ TEST_CASE("JSON record: what is wrong is named") {
   CHECK(contains(refusal("{\"value\":\"\xFF\"}"), "not valid JSON"));
   CHECK(contains(refusal("{\"value\":\"a\nb\"}"), "not valid JSON"));
   CHECK(contains(refusal(R"({"value":"v"} x)"), "not valid JSON"));
+}
+
+TEST_CASE("JSON record: the shapes of kcat and rpk give the same record") {
+  for (const char* line :
+       {R"({"ts":7,"headers":[["a","1"],["b",null]],"key":"k","value":"v"})",
+        R"({"ts":7,"broker":1,"headers":["a","1","b",null],"key":"k","payload":"v"})",
+        R"({"ts":7,"headers":[{"base64":"YQ=="},"1","b",null],"key":"k","payload":"v"})",
+        R"({"ts":7,"headers":{"a":"1","b":null},"key":"k","payload":"v"})",
+        R"({"key":"k","value":"v","headers":[{"key":"a","value":"1"},{"key":"b"}],"timestamp":7})",
+        R"({"timestamp":8,"payload":[],"ts":7,"headers":["a","1","b",null],"key":"k","value":"v"})"}) {
+    CAPTURE(line);
+    auto record = parseJsonRecord(line);
+    REQUIRE(record.has_value());
+    CHECK(textOf(record->key) + textOf(record->value) == "kv");
+    CHECK(record->timestamp == 7);
+    REQUIRE(record->headers.size() == 2);
+    CHECK(record->headers[0].first + textOf(record->headers[0].second) == "a1");
+    CHECK(record->headers[1].first + textOf(record->headers[1].second) == "b(null)");
+  }
+  CHECK(parseJsonRecord(R"({"value":"","timestamp":"1970-01-01T00:00:01Z"})")->timestamp == 1000);
+  CHECK(parseJsonRecord(R"({"value":"","timestamp":"noon"})")->hasUnreadableTimestamp);
+  CHECK(parseJsonRecord(R"({"key":"k","timestamp":7,"offset":0})")->lacksValue);
+  CHECK(contains(refusal(R"({"key":"k","value_size":3,"timestamp":7,"offset":0})"), "\"value\" is missing"));
 }
 
 TEST_CASE("JSON record: depth costs no stack") {

@@ -1,0 +1,278 @@
+#include "cli/client/client_properties.h"
+
+#include <re2/re2.h>
+#include <strings.h>
+
+#include <algorithm>
+#include <map>
+
+#include "base/escape.h"
+#include "cli/client/kafka_client.h"
+#include "cli/flag_values.h"
+#include "cli/output.h"
+#include "cli/small_files.h"
+
+namespace mq::cli {
+namespace {
+
+constexpr size_t kPropertyLineBytesMax = 1 << 20;  // room for a chain of PEM certificates
+
+bool equalsIgnoringCase(const std::string& a, const std::string& b) { return ::strcasecmp(a.c_str(), b.c_str()) == 0; }
+
+std::vector<JavaProperty> parseLibrdkafkaProperties(std::string_view text) {
+  std::vector<JavaProperty> entries;
+  for (size_t number = 0; const std::string& raw : splitAt(text, '\n')) {
+    ++number;
+    const std::string_view line = trimBlanks(raw);
+    if (line.empty() || line.starts_with('#') || line.starts_with('!')) continue;
+    const size_t equals = line.find('=');
+    entries.push_back({.key = std::string(trimBlanks(line.substr(0, equals))),
+                       .value = std::string(equals == line.npos ? "" : trimBlanks(line.substr(equals + 1))),
+                       .line = number,
+                       .hasSeparator = equals != line.npos});
+  }
+  return entries;
+}
+
+// Continued lines of a properties file lose their line breaks, which OpenSSL needs.
+std::string rewrappedPem(const std::string& text) {
+  static const RE2 block("-----BEGIN ([A-Z0-9 ]+)-----([^-]*)-----END [A-Z0-9 ]+-----");
+  constexpr size_t kPemLineBytes = 64;
+  std::string pem, label, body;
+  for (re2::StringPiece left(text); RE2::FindAndConsume(&left, block, &label, &body);) {
+    std::erase_if(body, [](unsigned char c) { return std::isspace(c); });
+    pem += fmt::format("-----BEGIN {}-----\n", label);
+    for (size_t at = 0; at < body.size(); at += kPemLineBytes) pem += body.substr(at, kPemLineBytes) + '\n';
+    pem += fmt::format("-----END {}-----\n", label);
+  }
+  return pem.empty() ? text : pem;
+}
+
+class JavaTranslation {
+ public:
+  JavaTranslation(const std::string& path, const std::vector<JavaProperty>& entries) : path_(path) {
+    for (const JavaProperty& entry : entries) last_[entry.key] = &entry;
+    for (const JavaProperty& entry : entries) {
+      if (!entry.hasSeparator) fail(exitUsage, "{}:{}: expected KEY=VALUE", path_, entry.line);
+      if (last_[entry.key] != &entry) continue;
+      entry_ = &entry;
+      if (!translateSecurity(entry.key, entry.value)) translate(entry.key, entry.value);
+    }
+  }
+  ClientProperties take() { return std::move(result_); }
+
+ private:
+  void add(std::string key, std::string value) {
+    result_.entries.push_back({.key = std::move(key), .value = std::move(value), .line = entry_->line});
+  }
+  [[noreturn]] void refuse(std::string_view why) const {
+    fail(exitUsage, "{}:{}: {}: {}", path_, entry_->line, entry_->key, why);
+  }
+  std::string valueOf(const std::string& key, const std::string& otherwise) const {
+    auto found = last_.find(key);
+    return found == last_.end() ? otherwise : found->second->value;
+  }
+
+  void translate(const std::string& key, const std::string& value) {
+    static const std::map<std::string, std::string> kRenamed = {{"max.request.size", "message.max.bytes"},
+                                                                {"fetch.max.wait.ms", "fetch.wait.max.ms"}};
+    static const RE2 javaOnly(
+        R"(max\.poll\.records|max\.block\.ms|default\.api\.timeout\.ms|retry\.backoff\.max\.ms|metrics?\..*|)"
+        R"(metadata\.(max\.idle\.ms|recovery\..*)|socket\.connection\.setup\.timeout\.max\.ms|enable\.metrics\.push|)"
+        R"(exclude\.internal\.topics|schema\.registry\..*|basic\.auth\..*)");
+    if (auto renamed = kRenamed.find(key); renamed != kRenamed.end()) {
+      add(renamed->second, value);
+    } else if (key == "bootstrap.servers") {
+      add(key, withoutSchemes(value));
+    } else if (key == "send.buffer.bytes" || key == "receive.buffer.bytes") {
+      add("socket." + key, value == "-1" ? "0" : value);  // both mean the system's default
+    } else if (key == "buffer.memory") {
+      const int64_t bytes = integerOf(value).value_or(0);
+      if (bytes < 1024) refuse("expected a number of bytes, at least 1024");
+      add("queue.buffering.max.kbytes", std::to_string(bytes / 1024));
+    } else if (key == "auto.offset.reset") {
+      add(key, value == "none" ? "error" : value);
+    } else if (key == "partition.assignment.strategy") {
+      add(key, assignorNames(value));
+    } else if (key == "client.dns.lookup") {
+      if (value != "use_all_dns_ips") refuse("only use_all_dns_ips is supported");
+    } else if (key.ends_with(".serializer") || key.ends_with(".deserializer")) {
+      if (!RE2::FullMatch(value, R"(.*\.(String|ByteArray|Bytes|ByteBuffer)(Des|S)erializer)"))
+        refuse("keys and values are passed as bytes, so only the String and ByteArray classes are supported");
+    } else if (key == "interceptor.classes" || key == "partitioner.class" || key == "config.providers") {
+      if (!value.empty()) refuse("Java classes cannot be loaded; remove the line");
+    } else if (RE2::FullMatch(key, javaOnly)) {
+      result_.unused.push_back(key);
+    } else {
+      add(key, value);
+    }
+  }
+
+  // Java ignores the scheme in SASL_SSL://host:9092. One that contradicts security.protocol is a mistake.
+  std::string withoutSchemes(const std::string& list) const {
+    std::vector<std::string> addresses;
+    for (const std::string& item : splitAt(list, ',')) {
+      std::string& address = addresses.emplace_back(trimBlanks(item));
+      const size_t end = address.find("://");
+      if (end == address.npos) continue;
+      if (equalsIgnoringCase(address.substr(0, end), valueOf("security.protocol", "PLAINTEXT")))
+        address.erase(0, end + 3);
+    }
+    return fmt::format("{}", fmt::join(addresses, ","));
+  }
+
+  static std::string assignorNames(std::string classes) {
+    for (auto [java, name] :
+         {std::pair{"Range", "range"}, {"RoundRobin", "roundrobin"}, {"CooperativeSticky", "cooperative-sticky"}})
+      RE2::GlobalReplace(&classes, fmt::format(R"(org\.apache\.kafka\.clients\.consumer\.{}Assignor)", java), name);
+    return classes;
+  }
+
+  // False: the key needs no translation as a security property.
+  bool translateSecurity(const std::string& key, const std::string& value) {
+    if (key == "sasl.jaas.config") {
+      addLogin(value);
+    } else if (key == "ssl.endpoint.identification.algorithm") {
+      add(key, value.empty() ? "none" : value);
+    } else if (key == "ssl.truststore.certificates") {
+      add("ssl.ca.pem", rewrappedPem(value));
+    } else if (key == "ssl.keystore.certificate.chain") {
+      add("ssl.certificate.pem", rewrappedPem(value));
+    } else if (key == "ssl.keystore.key") {
+      add("ssl.key.pem", rewrappedPem(value));
+    } else if (key == "ssl.truststore.location") {
+      if (!isPemStore("ssl.truststore"))
+        refuse(
+            "only PEM trust stores are supported; export the certificates with 'keytool -list -rfc' and set "
+            "ssl.truststore.type=PEM");
+      add("ssl.ca.location", value);
+    } else if (key == "ssl.keystore.location" && isPemStore("ssl.keystore")) {
+      add("ssl.key.location", value);
+      add("ssl.certificate.location", value);
+    } else if (key == "ssl.keystore.location") {
+      if (!equalsIgnoringCase(valueOf("ssl.keystore.type", value.ends_with(".jks") ? "JKS" : "PKCS12"), "PKCS12"))
+        refuse(
+            "only PEM and PKCS12 key stores are supported; convert it with 'keytool -importkeystore "
+            "-deststoretype PKCS12'");
+      add(key, value);
+    } else if (key == "ssl.truststore.password" && last_.contains("ssl.truststore.location")) {
+      result_.unused.push_back(key);  // a PEM file has no password, and other stores are refused
+    } else {
+      return key == "ssl.truststore.type" || key == "ssl.keystore.type";  // read with the location
+    }
+    return true;
+  }
+
+  bool isPemStore(const std::string& store) const {
+    const bool hasPemName = RE2::PartialMatch(valueOf(store + ".location", ""), R"(\.(pem|crt)$)");
+    return equalsIgnoringCase(valueOf(store + ".type", hasPemName ? "PEM" : ""), "PEM");
+  }
+
+  // org.apache.kafka.common.security.plain.PlainLoginModule required username="anna" password="secret";
+  void addLogin(const std::string& jaas) {
+    static const RE2 head(R"(\s*([\w.$]+)\s+\w+)", RE2::Latin1);
+    static const RE2 option(R"re(\s*([\w.]+)\s*=\s*(?:"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'|([^\s;"']+)))re",
+                            RE2::Latin1);
+    static const RE2 escape(R"(\\(.))", RE2::Latin1);
+    re2::StringPiece left(jaas);
+    std::string module, name, doubleQuoted, singleQuoted, bare;
+    if (!RE2::Consume(&left, head, &module) ||
+        !(module.ends_with("PlainLoginModule") || module.ends_with("ScramLoginModule")))
+      refuse("only PlainLoginModule and ScramLoginModule are supported");
+    bool hasUser = false;
+    while (RE2::Consume(&left, option, &name, &doubleQuoted, &singleQuoted, &bare)) {
+      if (name == "serviceName") continue;  // Kerberos alone reads it
+      if (name != "username" && name != "password") refuse("only the options username and password are supported");
+      std::string value = doubleQuoted + singleQuoted;
+      RE2::GlobalReplace(&value, escape, R"(\1)");
+      add("sasl." + name, value + bare);
+      hasUser |= name == "username";
+    }
+    if (!hasUser || !RE2::FullMatch(left, R"(\s*;?\s*)"))
+      refuse(R"(expected MODULE required username="NAME" password="SECRET"; end continued lines with a backslash)");
+  }
+
+  const std::string& path_;
+  std::map<std::string, const JavaProperty*> last_;  // as in Java, the last entry of a key wins
+  const JavaProperty* entry_ = nullptr;              // the one being translated
+  ClientProperties result_;
+};
+
+// Sets the flag that stands for the property. False: this command has no such flag.
+bool setsFlag(Arguments& arguments, const std::string& key, const std::string& value) {
+  const Command& command = arguments.command();
+  const bool produces = command.flag("acks") != nullptr, consumes = command.flag("rack") != nullptr;
+  // Any of the `rivals` on the command line overrides the file, as the flag itself does.
+  auto set = [&](std::string_view flag, bool isWanted = true, std::initializer_list<std::string_view> rivals = {}) {
+    if (!command.flag(flag)) return false;
+    auto isGiven = [&](std::string_view name) { return arguments.has(name); };
+    if (isWanted && !isGiven(flag) && std::ranges::none_of(rivals, isGiven)) arguments.set(flag, {value});
+    return true;
+  };
+  if (key == "request.timeout.ms") return set("request-timeout");
+  if (!command.flag("property")->isForLibrary) return false;
+  if (produces && key == "acks") return set("acks");
+  if (produces && key == "compression.type") return set("compression");
+  if (produces && key == "linger.ms") return set("linger");
+  if (produces && key == "delivery.timeout.ms") return set("timeout");
+  if (produces && key == "enable.idempotence")
+    return set("no-idempotent", equalsIgnoringCase(value, "false"), {"idempotent", "txn"});
+  if (consumes && key == "client.rack") return set("rack");
+  if (consumes && key == "isolation.level") return set("isolation", true, {"read-uncommitted"});
+  const bool isMember = command.flag("group") && arguments.has("group");
+  if (key == "group.protocol") return set("protocol", isMember);
+  if (key == "enable.auto.commit")
+    return set("no-commit", isMember && equalsIgnoringCase(value, "false"), {"commit", "exec"});
+  return key == "auto.offset.reset" && value == "earliest";  // the default of every command
+}
+
+}  // namespace
+
+ClientProperties readClientProperties(const std::string& path, PropertySyntax usual) {
+  const bool isUsuallyJava = usual == PropertySyntax::java;
+  const std::string text = readTextFile(path, kSmallFileBytesMax, kPropertyLineBytesMax,
+                                        isUsuallyJava ? InvalidUtf8::latin1 : InvalidUtf8::keep);
+  auto has = [&](const char* keys) {
+    return RE2::PartialMatch(text, RE2(fmt::format(R"((?m)^\s*({}))", keys), RE2::Latin1));
+  };
+  const bool isJava = has(R"(sasl\.jaas\.config|ssl\.truststore\.|ssl\.keystore\.type)") ||
+                      (isUsuallyJava && !has(R"(sasl\.password)"));
+  if (!isJava) return JavaTranslation(path, parseLibrdkafkaProperties(text)).take();
+  auto entries = parseJavaProperties(text);
+  if (!entries) fail(exitUsage, "{} {}", path, entries.failure().message);
+  return JavaTranslation(path, *entries).take();
+}
+
+Properties applyCommandConfig(Arguments& arguments) {
+  const auto path = arguments.text(kCommandConfig.name);
+  if (!path) return {};
+  auto [entries, unused] = readClientProperties(*path);
+  const bool usesLibrary = arguments.command().flag("property")->isForLibrary;
+  const Conf trial(rd_kafka_conf_new());
+  Properties used;
+  for (const JavaProperty& entry : entries) {
+    const std::string& key = entry.key;
+    if (setsFlag(arguments, key, entry.value)) continue;
+    char error[512];
+    const auto verdict = key == "group.protocol"  // newer than librdkafka 2.0
+                             ? RD_KAFKA_CONF_OK
+                             : rd_kafka_conf_set(trial.get(), key.c_str(), entry.value.c_str(), error, sizeof error);
+    if (verdict == RD_KAFKA_CONF_UNKNOWN)
+      fail(exitUsage, "{}:{}: the property {} is not supported; correct or remove the line", *path, entry.line,
+           quoteShort(key));
+    if (verdict != RD_KAFKA_CONF_OK) fail(exitUsage, "{}:{}: {}", *path, entry.line, error);
+    // The file is often that of a running application. Its ids would move that application's offsets or fence it, so
+    // they count only as flags. So does the starting offset.
+    const bool needsFlag = key == "group.id" || key == "group.instance.id" || key == "transactional.id" ||
+                           key == "group.protocol" || key == "auto.offset.reset";
+    const bool isAddress = key == "bootstrap.servers" || key == "metadata.broker.list";
+    if (isAddress || isThinClientProperty(key + "=") || (usesLibrary && !needsFlag))
+      used.emplace_back(key, entry.value);
+    else
+      unused.push_back(key);
+  }
+  if (!unused.empty()) complain(fmt::format("{}: not used by this command: {}", *path, fmt::join(unused, ", ")));
+  return used;
+}
+
+}  // namespace mq::cli
