@@ -176,7 +176,7 @@ def test_a_frozen_broker_and_a_stuck_reader_hold_nobody_for_ever():
                 node.process.send_signal(signal.SIGSTOP)
                 try:
                     said = reader.communicate(timeout=60)[1]
-                    assert reader.returncode == 1 and said.count("\n") == 1 and "no answer" in said, said
+                    assert reader.returncode == 1 and said.count("\n") == 1 and "no response" in said, said
                     said = writer.communicate(timeout=60)[1]
                     assert writer.returncode == 1 and "TIMED_OUT" in said, said
                 finally:

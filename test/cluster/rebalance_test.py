@@ -71,7 +71,7 @@ def test_a_batch_that_is_read_again_is_neither_counted_nor_filtered_as_seen():
         node.mq("produce", "u", "--create", "-k", "key", input="only\n")
         member = (node.address, "consume", "-g", "g", *PROTOCOLS["eager"])
         with running(*member, "u", "-v", "-n", "1", "--uniq-keys", "--exec", f"test -e {node.base}/go || exit 75; cat") as first:
-            assert any("wants it again" in line for line in first.stderr)
+            assert any("retrying in" in line for line in first.stderr)
             with running(*member, "t"):
                 assert any("gives up u-0" in line for line in first.stderr)
                 (node.base / "go").touch()

@@ -55,7 +55,7 @@ class Guarded(Session):
 
 @contextlib.contextmanager
 def guarded():
-    """The address of a cluster that wants a login."""
+    """The address of a cluster that requires a login."""
     with Node("--set", "group.initial.rebalance.delay.ms=0", start=False) as node, Proxy(node, Guarded) as proxy:
         node.start()
         yield proxy.address
@@ -71,7 +71,7 @@ def check_logins(sh, address):
     for words in [*WORKING, "topic list", "cluster health -e"]:
         sh(f"mq {words} --profile admin")
         assert "wrong" not in sh.refuses(f"mq {words} --profile admin -X sasl.password=wrong", 4, "SASL_AUTHENTICATION_FAILED 58")
-        sh.refuses(f"mq {words} -b {address}", 4, "wants a login (SASL PLAIN)")
+        sh.refuses(f"mq {words} -b {address}", 4, "requires a login (SASL PLAIN)")
     typed = f"-b {address} {PLAIN} -X sasl.username=admin"
     assert sh(f"MQ_PASSWORD={PASSWORD} mq topic count sealed {typed}") == "2\n"
     asked = Terminal(sh, f"seq 3 | mq produce sealed {typed}")
@@ -120,7 +120,7 @@ def test_credentials_are_never_ignored():
             for flags in (user, "-X ssl.key.password=p", "-X security.protocol=SSL", PLAIN, f"{PLAIN} -X sasl.username=u",
                           f"-X security.protocol=sasl_plaintext {user}", f"{PLAIN} {user} -X sasl.mechanisms=SCRAM-SHA-256"):
                 sh.refuses(f"mq {words} {flags}", 2, "nothing was sent")
-            sh.refuses(f"mq {words} {PLAIN} {user}", 4, "takes no logins")
+            sh.refuses(f"mq {words} {PLAIN} {user}", 4, "does not support SASL")
 
 
 if __name__ == "__main__":

@@ -32,7 +32,7 @@ std::string range(std::string_view given, OffsetsOf whose = OffsetsOf::log) {
   return text(parsed->from) + (parsed->to ? ":" + text(*parsed->to) : "");
 }
 
-bool refused(std::string_view given) { return range(given).find("is no offset") != std::string::npos; }
+bool refused(std::string_view given) { return range(given).find("invalid offset") != std::string::npos; }
 
 // Local times as in a zone of our choice.
 class Zone {
@@ -158,7 +158,7 @@ TEST_CASE("offset range: members of a group begin with what is stored, unless th
   CHECK(ofGroup("e@1234") == "stored:@1234");
   CHECK(ofGroup("start") == "start");
   CHECK(ofGroup("5:10") == "5:10");
-  CHECK(ofGroup("5:stored").find("not where it stops") != std::string::npos);
+  CHECK(ofGroup("5:stored").find("only be the start") != std::string::npos);
   CHECK(range("stored:5").find("consumer group") != std::string::npos);
-  CHECK(range("5:stored").find("not where it stops") != std::string::npos);
+  CHECK(range("5:stored").find("only be the start") != std::string::npos);
 }
