@@ -6,3 +6,4 @@ sim_world_dep = declare_dependency(link_with: sim_world_lib, dependencies: [runt
 test('sim world', executable('sim_world_test', 'world_test.cc', dependencies: [unit_dep, sim_world_dep]), suite: 'unit')
 subdir('cluster')
 subdir('raft')
+subdir('requests')
