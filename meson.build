@@ -73,4 +73,5 @@ subdir('etc')
 if get_option('tests')
   subdir('test')
   subdir('perf/micro')
+  subdir('perf/kafka/loadgen')
 endif

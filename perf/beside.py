@@ -1,11 +1,13 @@
-"""Brokers to measure beside each other: those of the side-by-side benchmark, whose targets/NAME.sh start and stop them."""
+"""Brokers to measure beside each other: one node of mq or Kafka, started by kafka/brokers.py."""
 import os
 import subprocess
-import tempfile
+import sys
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "kafka"))
+import brokers  # noqa: E402
 
 
 def add_options(parser, targets="mq,kafka"):
-    parser.add_argument("--bench", required=True, help="folder of the side-by-side benchmark")
     parser.add_argument("--targets", default=targets)
     parser.add_argument("--mq", default="build/mq")
     parser.add_argument("--dir", default=None, help="where the brokers keep their data")
@@ -25,19 +27,20 @@ class Target:
 
     def __init__(self, name, options, durability="page-cache"):
         self.name, self.options, self.durability = name, options, durability
-        self.script = os.path.join(options.bench, "targets", name + ".sh")
-        self.directory = tempfile.mkdtemp(prefix=f"beside-{name}-", dir=options.dir)
+        self.cluster = None
 
     def up(self):
-        environment = dict(os.environ, MQ_BIN=os.path.abspath(self.options.mq), DURABILITY=self.durability)
-        out = subprocess.run([self.script, "up", self.directory, "1"], check=True, capture_output=True, text=True, env=environment).stdout
-        self.address = out.split("bootstrap ")[1].split()[0]
-        self.port = int(self.address.rsplit(":", 1)[1])
-        self.pids = [int(line.split()[3]) for line in out.splitlines() if line.startswith("node ")]
+        if self.name == "mq":
+            settings = {"binary": os.path.abspath(self.options.mq), "durability": self.durability, "compression.type": "producer"}
+        else:
+            settings = {"log.flush.interval.messages": "1"} if self.durability == "fsync" else {}
+        self.cluster = brokers.KINDS[self.name](settings, 1, self.options.dir)
+        self.cluster.start()
+        self.address, self.port, self.pids = self.cluster.brokers, self.cluster.ports[1], self.cluster.pids
 
     def down(self):
-        subprocess.run([self.script, "down", self.directory], check=False, capture_output=True)
-        subprocess.run(["rm", "-rf", self.directory], check=False)
+        if self.cluster:
+            self.cluster.close()
 
     def mq(self, *arguments, **options):
         return subprocess.run([os.path.abspath(self.options.mq), *arguments, "-b", self.address], check=True, capture_output=True, text=True, **options)

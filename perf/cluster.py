@@ -3,9 +3,9 @@
 
     cluster.py failover     3,000 partitions: idle cost; kill -9 of a broker that leads 1,000; kill -9 of all
     cluster.py gaps         6 partitions: the longest wait for an acknowledgement in a rolling restart; loss of the controller
-    cluster.py catchup --loadgen FILE                  an empty replica is filled beside 1,000 records a second
-    cluster.py replay --loadgen FILE                   a consumer reads from the disk beside 1,000 records a second
-    cluster.py soak --loadgen FILE --power DIR         full load with disk stalls and pauses: is anybody fenced?
+    cluster.py catchup      an empty replica is filled beside 1,000 records a second
+    cluster.py replay       a consumer reads from the disk beside 1,000 records a second
+    cluster.py soak         full load with disk stalls and pauses: is anybody fenced?
 
 Times are of a client that asks again after 10 ms; a library adds its own back-off. Rounds are printed one by one.
 """
@@ -195,8 +195,8 @@ def soak(options):
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("what", choices=["failover", "gaps", "catchup", "replay", "soak"])
-    parser.add_argument("--loadgen", help="the load generator of the benchmark")
-    parser.add_argument("--power", help="a directory with powerloss.so and powerloss")
+    parser.add_argument("--loadgen", default="build/perf/kafka/loadgen/loadgen", help="built by ./dev bench tools")
+    parser.add_argument("--power", default=os.environ["MQ_POWERLOSS"], help="built by ./dev bench tools")
     parser.add_argument("--seconds", type=int, default=3600)
     parser.add_argument("--percent", nargs="+", default=[50] * 5, help="replica.catchup.disk.percent of each round")
     parser.add_argument("--throttle", default="off")

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """How many offset commits a second: groups that commit at the same time, each over a connection of its own.
 
-    perf/commits.py --bench BENCH [--targets mq,kafka] [--mq build/mq] [--seconds 3] [--rounds 3] [--in-flight 4]
+    perf/commits.py [--targets mq,kafka] [--mq build/mq] [--seconds 3] [--rounds 3] [--in-flight 4]
 
 Twice: with both brokers acknowledging out of the page cache, as Kafka does, and with both syncing each batch of offsets,
 as mq does (Kafka: log.flush.interval.messages=1). Each group has so many requests on the way; what is measured begins

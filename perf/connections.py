@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """What many connections cost: the same rate of small batches over few and over many connections, in turns.
 
-    perf/connections.py --bench BENCH --targets mq,kafka --mq build/mq [--many 1000] [--rate 2000] [--rounds 3]
+    perf/connections.py --targets mq,kafka --mq build/mq [--many 1000] [--rate 2000] [--rounds 3]
 
-BENCH is the folder of the side-by-side benchmark (its targets/NAME.sh start and stop a broker). Each connection produces
+Each connection produces
 one batch of 100 bytes, acks=all, to its topic (of 100, one partition each), at times fixed in advance; latency counts
 from the due time. What is measured begins when each connection has had one answer: accepting them is another matter. Prints per target and count of connections: p50 and p99 in us, server CPU us per request, and the
 ratios many/few, medians of the rounds.

@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
 """What transactions cost: the same records, plain and in a transaction every 100 ms, in turns, by one of two clients.
 
-    perf/transactions.py --bench BENCH [--targets mq,kafka] [--mq build/mq] [--megabytes 600] [--rounds 3]
-    perf/transactions.py --bench BENCH --jars DIR ...
+    perf/transactions.py [--targets mq,kafka] [--mq build/mq] [--megabytes 600] [--rounds 3]
+    perf/transactions.py --jars DIR ...
 
-BENCH is the folder of the side-by-side benchmark (its targets/NAME.sh start and stop a broker). Records of 1,000 bytes,
+Records of 1,000 bytes,
 acks=all, idempotent, six partitions; both brokers acknowledge out of the page cache, as Kafka does. Prints per target MB/s
 (records acknowledged, or their transactions committed), and the ratio: the median of those of a round.
 

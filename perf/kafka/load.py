@@ -1,0 +1,64 @@
+"""Runs loadgen, and measures what the brokers' processes use meanwhile."""
+import dataclasses
+import json
+import os
+import pathlib
+import subprocess
+import time
+
+from brokers import BenchError, Cluster
+from helpers import ROOT
+
+LOADGEN = ROOT / "build/perf/kafka/loadgen/loadgen"
+Figures = dict[str, float]
+
+
+@dataclasses.dataclass
+class Usage:
+    """Sums over the nodes of a cluster."""
+    time: float
+    cpu_seconds: float = 0
+    written_bytes: int = 0
+    rss_mb: float = 0
+    peak_rss_mb: float = 0
+
+
+def usage(cluster: Cluster) -> Usage:
+    total = Usage(time.monotonic())
+    for pid in cluster.pids:
+        process = pathlib.Path(f"/proc/{pid}")
+        times = (process / "stat").read_text().rpartition(")")[2].split()[11:13]
+        lines = ((process / "status").read_text() + (process / "io").read_text()).splitlines()
+        fields = {words[0]: words[1] for words in map(str.split, lines) if len(words) > 1}
+        if "VmRSS:" not in fields:
+            raise BenchError(f"the node with pid {pid} has ended")
+        total.cpu_seconds += sum(map(int, times)) / os.sysconf("SC_CLK_TCK")
+        total.written_bytes += int(fields["write_bytes:"])
+        total.rss_mb += int(fields["VmRSS:"]) / 1024
+        total.peak_rss_mb += int(fields["VmHWM:"]) / 1024
+    return total
+
+
+def run(cluster: Cluster, topic: str, arguments: str) -> Figures:
+    """loadgen's figures. Its log is kept as loadgen.log beside the nodes' logs."""
+    done = subprocess.run([LOADGEN, *arguments.split(), "--brokers", cluster.brokers, "--topic", topic], capture_output=True, text=True)
+    (cluster.directory / "loadgen.log").write_text(done.stderr)
+    if done.returncode != 0:
+        raise BenchError(f"loadgen {arguments} ended with {done.returncode}: {done.stderr.strip()[-400:]}")
+    return json.loads(done.stdout)
+
+
+def measure(cluster: Cluster, topic: str, arguments: str) -> Figures:
+    os.sync()  # write-back of an earlier run must not count against this one
+    for pid in cluster.pids:
+        pathlib.Path(f"/proc/{pid}/clear_refs").write_text("5")  # resets the peak memory
+    before = usage(cluster)
+    figures = run(cluster, topic, arguments)
+    after = usage(cluster)
+    if not figures["bytes"]:
+        raise BenchError(f"loadgen {arguments} moved no data")
+    cpu_seconds = after.cpu_seconds - before.cpu_seconds
+    return figures | {"server_cpu_s_per_gb": cpu_seconds / figures["bytes"] * 1e9,
+                      "server_cpu_cores": cpu_seconds / (after.time - before.time),
+                      "server_rss_peak_mb": after.peak_rss_mb,
+                      "server_write_per_byte": (after.written_bytes - before.written_bytes) / figures["bytes"]}

@@ -1,0 +1,45 @@
+// loadgen: load for any broker that speaks Kafka's protocol. It prints its figures as one line of JSON.
+#include <CLI/CLI.hpp>
+#include <cstdio>
+#include <nlohmann/json.hpp>
+
+#include "modes.h"
+
+int main(int argc, char** argv) {
+  namespace loadgen = mq::loadgen;
+  const std::map<std::string, loadgen::Figures (*)(const loadgen::Options&)> modes{
+      {"produce", loadgen::produce},   {"consume", loadgen::consume},       {"latency", loadgen::latency},
+      {"failover", loadgen::failover}, {"rawproduce", loadgen::rawProduce}, {"rawconsume", loadgen::rawConsume}};
+  std::string mode;
+  loadgen::Options options;
+  CLI::App app("Load for any broker that speaks Kafka's protocol. Prints its figures as one line of JSON.");
+  app.option_defaults()->always_capture_default();
+  app.add_option("mode", mode)->required()->check(CLI::IsMember(modes));
+  app.add_option("--brokers", options.brokers, "HOST:PORT,...")->required();
+  app.add_option("--topic", options.topic, "an existing topic")->required();
+  app.add_option("-X", options.properties, "a librdkafka property, as NAME=VALUE")->allow_extra_args(false);
+  app.add_option("--seconds", options.seconds, "the longest duration of the load")->check(CLI::PositiveNumber);
+  app.add_option("--max-mb", options.megabytesMax, "stop producing after this much")->check(CLI::Range(0, 1 << 30));
+  app.add_option("--size", options.recordBytes, "bytes per record")->check(CLI::Range(16, 900'000));
+  app.add_option("--batch-size", options.batchBytes, "rawproduce: bytes per batch")->check(CLI::Range(1, 1'000'000));
+  app.add_option("--acks", options.acks)->check(CLI::IsMember({"all", "1"}));
+  app.add_option("--compression", options.compression)->check(CLI::IsMember({"none", "gzip", "snappy", "lz4", "zstd"}));
+  app.add_option("--connections", options.connections, "rawproduce: connections per leader")
+      ->check(CLI::Range(1, 1000));
+  app.add_option("--consumers", options.consumers, "each reads the whole topic")->check(CLI::Range(1, 1000));
+  app.add_flag("--group", options.usesGroup, "consume: subscribe and commit, each consumer in its own group");
+  app.add_option("--rate", options.rate, "latency, failover: records per second")->check(CLI::Range(100, 10'000'000));
+  app.add_option("--linger-ms", options.lingerMs, "latency: the producer's linger.ms");
+  app.add_option("--warmup", options.warmupSeconds, "latency: seconds before measuring")->check(CLI::NonNegativeNumber);
+  app.add_option("--kill-after", options.killAfterSeconds, "failover: seconds until the kill");
+  app.add_option("--pids", options.pids, "failover: the pids of brokers 1, 2, ...")
+      ->delimiter(',')
+      ->check(CLI::PositiveNumber);
+  CLI11_PARSE(app, argc, argv);
+
+  loadgen::Figures figures = modes.at(mode)(options);
+  std::puts(nlohmann::json(figures).dump().c_str());
+  if (figures["errors"] == 0) return 0;
+  std::fprintf(stderr, "loadgen: %.0f records or requests failed or are missing\n", figures["errors"]);
+  return 1;
+}

@@ -1,0 +1,157 @@
+"""What the benchmark measures. The names start with n1/ (one node), n3/ (three nodes) or life/ (a new cluster each time)."""
+import dataclasses
+import time
+from collections.abc import Callable
+
+import load
+import topics
+from brokers import Cluster
+from load import Figures
+
+THROUGHPUT = ["mb_s", "server_cpu_s_per_gb", "client_cpu_s_per_gb", "server_rss_peak_mb", "server_write_per_byte"]
+LATENCY = ["ack_p50_us", "ack_p99_us", "ack_p999_us", "e2e_p50_us", "e2e_p99_us", "e2e_p999_us", "server_cpu_cores", "late_sends"]
+FAILOVER_FAULTS = ["failed", "unrecovered_partitions", "acked_lost", "duplicates"]
+FSYNC = {"flush.messages": "1"}  # both brokers then sync before they acknowledge
+
+
+@dataclasses.dataclass(frozen=True)
+class Sizes:
+    seconds: float
+    latency_seconds: float
+    max_mb: int
+    fill_mb: int
+
+
+@dataclasses.dataclass
+class Run:
+    cluster: Cluster
+    sizes: Sizes
+    filled_topic: str = ""  # what the consume scenarios read
+
+
+@dataclasses.dataclass(frozen=True)
+class Scenario:
+    name: str
+    shown: list[str]
+    measure: Callable[[Run], Figures]
+
+    @property
+    def nodes(self) -> int:
+        return 3 if self.name.startswith("n3/") or self.name.endswith("-rf3") else 1
+
+    @property
+    def starts_cluster(self) -> bool:
+        return self.name.startswith("life/")
+
+
+def warm_up(run: Run) -> None:
+    """Fills the topic for the consume scenarios, and gives a JVM some of each kind of work."""
+    run.filled_topic = topics.create(run.cluster)
+    time.sleep(1)
+    load.run(run.cluster, run.filled_topic, f"rawproduce --max-mb {run.sizes.fill_mb} --seconds 60")
+    with topics.temporary(run.cluster) as topic:
+        load.run(run.cluster, topic, f"produce --seconds 3 --max-mb {min(400, run.sizes.fill_mb)}")
+        load.run(run.cluster, topic, "consume --seconds 60")
+        load.run(run.cluster, topic, "latency --rate 2000 --seconds 3 --warmup 1")
+
+
+def produce(name: str, arguments: str, partitions: int = 6, settings: dict[str, str] | None = None) -> Scenario:
+    def measure(run: Run) -> Figures:
+        with topics.temporary(run.cluster, partitions, settings) as topic:
+            return load.measure(run.cluster, topic, f"{arguments} --seconds {run.sizes.seconds} --max-mb {run.sizes.max_mb}")
+
+    return Scenario(name, THROUGHPUT, measure)
+
+
+def consume(name: str, arguments: str) -> Scenario:
+    return Scenario(name, THROUGHPUT, lambda run: load.measure(run.cluster, run.filled_topic, f"{arguments} --seconds 60"))
+
+
+def latency(name: str, arguments: str, partitions: int = 6, settings: dict[str, str] | None = None) -> Scenario:
+    def measure(run: Run) -> Figures:
+        with topics.temporary(run.cluster, partitions, settings) as topic:
+            return load.measure(run.cluster, topic, f"latency {arguments} --seconds {run.sizes.latency_seconds}")
+
+    return Scenario(name, LATENCY, measure)
+
+
+def restart_seconds(cluster: Cluster, topic: str) -> float:
+    cluster.stop()
+    began = time.monotonic()
+    cluster.start()
+    topics.wait_for_leaders(cluster, topic)
+    topics.wait_for_first_ack(cluster, topic)
+    return time.monotonic() - began
+
+
+def start(run: Run) -> Figures:
+    began = time.monotonic()
+    run.cluster.start()
+    topic = topics.create(run.cluster, 1)
+    topics.wait_for_first_ack(run.cluster, topic)
+    figures = {"first_start_s": time.monotonic() - began, "restart_s": restart_seconds(run.cluster, topic)}
+    time.sleep(2)
+    before = load.usage(run.cluster)
+    time.sleep(4)
+    after = load.usage(run.cluster)
+    return figures | {"idle_rss_mb": after.rss_mb, "idle_cpu_cores": (after.cpu_seconds - before.cpu_seconds) / (after.time - before.time)}
+
+
+def many_partitions(count: int) -> Scenario:
+    def measure(run: Run) -> Figures:
+        run.cluster.start()
+        before = load.usage(run.cluster)
+        topic = topics.create(run.cluster, count)
+        created = time.monotonic()
+        time.sleep(1)
+        return {"all_leaders_s": created - before.time, "added_rss_mb": load.usage(run.cluster).rss_mb - before.rss_mb,
+                "restart_s": restart_seconds(run.cluster, topic)}
+
+    return Scenario(f"life/partitions-{count}", ["all_leaders_s", "added_rss_mb", "restart_s"], measure)
+
+
+def kill_leader(cluster: Cluster, arguments: str) -> Figures:
+    return load.run(cluster, topics.create(cluster), f"failover --rate 2000 --pids {','.join(map(str, cluster.pids))} {arguments}")
+
+
+def failover(run: Run) -> Figures:
+    run.cluster.start()
+    load.run(run.cluster, topics.create(run.cluster), "latency --rate 2000 --seconds 2 --warmup 1")
+    return kill_leader(run.cluster, "--seconds 20 --kill-after 4")
+
+
+WIDE = "rawproduce --batch-size 16384 --connections 8"
+SCENARIOS = [
+    produce("n1/rawproduce-1k", "rawproduce --connections 2"),
+    produce("n1/rawproduce-1k-16kbatch", "rawproduce --connections 2 --batch-size 16384"),
+    produce("n1/rawproduce-100b", "rawproduce --connections 2 --size 100 --batch-size 65536"),
+    produce("n1/rawproduce-1k-lz4", "rawproduce --connections 2 --compression lz4"),
+    produce("n1/rawproduce-1k-fsync", "rawproduce --connections 2", settings=FSYNC),
+    produce("n1/wide-100p", WIDE, partitions=100),
+    produce("n1/wide-1000p", WIDE, partitions=1000),
+    produce("n1/produce-1k-acks-all", "produce"),
+    produce("n1/produce-1k-acks-1", "produce --acks 1"),
+    produce("n1/produce-100b-acks-all", "produce --size 100"),
+    produce("n1/produce-1k-lz4", "produce --compression lz4"),
+    produce("n1/produce-1k-zstd", "produce --compression zstd"),
+    consume("n1/consume-1k-assign", "consume"),
+    consume("n1/consume-1k-group", "consume --group"),
+    consume("n1/consume-1k-3groups", "consume --group --consumers 3"),
+    consume("n1/rawconsume-1k", "rawconsume"),
+    consume("n1/rawconsume-1k-x3", "rawconsume --consumers 3"),
+    latency("n1/latency-1k-per-s", "--rate 1000"),
+    latency("n1/latency-10k-per-s", "--rate 10000 --linger-ms 1"),
+    latency("n1/latency-1k-per-s-fsync", "--rate 1000", settings=FSYNC),
+    latency("n1/wide-latency-100p", "--rate 5000 --linger-ms 1", partitions=100),
+    produce("n3/produce-1k-rf3", "produce"),
+    produce("n3/rawproduce-1k-rf3", "rawproduce"),
+    produce("n3/wide-100p-rf3", WIDE, partitions=100),
+    consume("n3/consume-1k-assign", "consume"),
+    consume("n3/rawconsume-1k", "rawconsume"),
+    latency("n3/latency-1k-per-s-rf3", "--rate 1000"),
+    latency("n3/latency-10k-per-s-rf3", "--rate 10000 --linger-ms 1"),
+    Scenario("life/start", ["first_start_s", "restart_s", "idle_rss_mb", "idle_cpu_cores"], start),
+    many_partitions(1000),
+    many_partitions(5000),
+    Scenario("life/failover-rf3", ["recovery_ms", "max_gap_ms", "max_gap_other_ms", *FAILOVER_FAULTS], failover),
+]
