@@ -2,29 +2,29 @@ mq-delivery(7)
 
 # NAME
 
-mq-delivery - what arrives at most once, at least once and exactly once, and what it takes
+mq-delivery - at-most-once, at-least-once and exactly-once delivery
 
 # DESCRIPTION
 
-A record passes three hands: a producer gives it to the log, the log keeps it, a consumer takes it and does something with it. Each of the three can lose it or double it, and the weakest decides. The log does neither: what it has acknowledged it keeps, in order, under offsets that never change. The rest is settings, listed here by what they give. Names are those of Kafka's clients, which all of this is true for; *mq produce* and *mq consume* have the strict ones as their defaults.
+A producer writes a record, the log stores it, and a consumer processes it. The log keeps acknowledged records in order, at offsets that never change. Whether a record can be lost or duplicated depends on the settings of the producer and the consumer. This page uses the setting names of Kafka's clients. *mq produce* and *mq consume* use the strict values by default.
 
-The commands below are run by the tests of every build, in this order, against an empty node. A comment *#=> TEXT* behind a command is what it prints.
+The example commands run in order against an empty node. A comment *#=> TEXT* shows what a command prints.
 
-# INTO THE LOG
+# PRODUCING
 
 *acks=0*
-	At most once. The producer does not wait and hears of no failure.
+	At most once. The producer does not wait for a response and does not learn of failures.
 
 *acks=1* or *all*, *enable.idempotence=false*
-	At least once. A request whose answer was lost is sent again, and its records are in the log twice. With several requests under way a retry can also change their order. acks=1 does not wait for the followers: what only a failed leader had is lost.
+	At least once. If a response is lost, the producer retries and the records are stored twice. With several requests in flight, a retry can also reorder records. With acks=1, records that only a failed leader had are lost.
 
-*acks=all*, *enable.idempotence=true* (default of Java's producer since 3.0 and of *mq produce*)
-	Exactly once and in order into each partition, for the life of one producer: the broker knows a batch by producer id and sequence, and answers a retry without writing it again. A new process is another producer: if it sends again what the one before was not sure of, that is a second record.
+*acks=all*, *enable.idempotence=true* (the default of *mq produce* and of the Java producer)
+	Exactly once and in order within each partition, for the lifetime of one producer. The broker recognizes a retry by producer id and sequence number. A restarted process is a new producer, so records that it sends again are duplicates.
 
-*transactional.id* and a transaction around the sends
-	All of the records become visible, in all partitions, or none; also over a restart of the process, because the next one with the same id ends what the one before has begun, and fences it. Seen by readers with *isolation.level=read_committed*; others see records of open and aborted transactions, too.
+*transactional.id*, with the sends inside a transaction
+	All records become visible in all partitions, or none does. After a restart, the producer with the same id ends the open transaction and fences the old producer. This holds for consumers with *isolation.level=read\_committed*; other consumers also see open and aborted transactions.
 
-What acknowledged means is up to the topic. *durability=fsync*, the default, answers when the data is on disk. With *durability=page-cache*, as Kafka does it, a power cut can take what was acknowledged with acks=1, and with acks=all if it hits all replicas at once. *min.insync.replicas* is how many of the replicas have to have it for acks=all.
+The topic's settings decide what an acknowledgement means. With *durability=fsync*, the default, the data is on disk. With *durability=page-cache*, a power loss can lose records that were acknowledged with acks=1, or with acks=all if it hits all replicas. *min.insync.replicas* is the number of replicas that acks=all needs.
 
 ```
 mq topic create orders -p 2
@@ -32,7 +32,7 @@ seq 300 | mq produce orders
 mq consume orders -e | sort -n | uniq | wc -l   #=> 300
 ```
 
-All or nothing, whatever happens to the command:
+A transaction writes all records or none, even if the command is killed:
 
 ```
 mq topic create payments -p 3
@@ -40,21 +40,21 @@ seq 100 | mq produce payments --txn nightly-import
 mq consume payments -e | wc -l   #=> 100
 ```
 
-A transaction that stays open holds up its readers. *mq txn list --state Ongoing* and *mq txn producers --open* show who does it; its time-out ends it.
+An open transaction blocks read\_committed consumers until it ends or times out. *mq txn list --state Ongoing* and *mq txn producers --open* show open transactions.
 
-# OUT OF THE LOG
+# CONSUMING
 
-A consumer reads again from where its group has committed. So the order of two steps decides: the effect, and the commit.
+After a restart, a consumer continues at its group's committed offset. So the order of processing and committing decides the guarantee.
 
-Commit first, then process
-	At most once. What is being processed when the process dies is never seen again.
+Commit, then process
+	At most once. Records that are being processed when the consumer dies are not read again.
 
-Process first, then commit
-	At least once. What was processed but not committed is processed again by whoever comes next.
+Process, then commit
+	At least once. The next consumer repeats the records that were processed but not committed.
 
-*enable.auto.commit=true* commits what earlier polls have returned. That is at least once as long as all of it is finished before the next poll, and at most once for what is handed to other threads or written behind.
+*enable.auto.commit=true* commits the records that earlier polls returned. That is at least once if the application finishes them before the next poll. It is at most once if it hands them to other threads or buffers their results.
 
-At least once, for each record a command that succeeds before the commit:
+*--exec* is at least once. It commits a record after the command has succeeded:
 
 ```
 mq consume orders -g billing -n 150 --exec 'cat >> charged.txt'
@@ -62,7 +62,7 @@ mq consume orders -g billing -e --exec 'cat >> charged.txt'
 sort -n charged.txt | uniq | wc -l   #=> 300
 ```
 
-A pipe is at most once for what stands behind it: committed is what the pipe has taken, whatever its reader does with it. Here seven of ten are gone:
+A pipe is at most once. mq commits a record once it is written to the pipe, whatever the reader does with it. Here, seven of ten records are dropped:
 
 ```
 mq consume orders -g sampled -n 10 | tail -n 3 | wc -l   #=> 3
@@ -71,16 +71,16 @@ mq consume orders -g sampled -e | wc -l   #=> 290
 
 # EXACTLY ONCE
 
-The commit and the effect have to become true together. There are three ways to that.
+The result of processing and the offset commit must take effect together. There are three ways to achieve that.
 
-The effect is in mq
-	A consumer that only reads, transforms and writes to topics puts its offsets into the transaction of its output: *sendOffsetsToTransaction* in Java, *send\_offsets\_to\_transaction* in librdkafka and its children. The offsets count when the output does. Its input is read with *isolation.level=read\_committed*, and with *enable.auto.commit=false*. Whoever reads the output has to set read\_committed, too.
+The result goes to mq
+	The application adds its offsets to the transaction that writes its output: *sendOffsetsToTransaction* in Java, *send\_offsets\_to\_transaction* in librdkafka. It reads with *isolation.level=read\_committed* and *enable.auto.commit=false*. Consumers of the output also need read\_committed.
 
-The effect is in a store with transactions of its own
-	The sink has to cooperate: it keeps the offset of each partition beside the data and writes both in one transaction of its own. At a start, and whenever a partition is given to it, the consumer asks the store and not the group where to go on. Committing to the group is then for the lag display only.
+The result goes to a transactional store
+	The application stores each partition's offset with the data, in one transaction of the store. When it is assigned a partition, it continues at the stored offset. Commits to the group then serve only to show the lag.
 
-The effect is the same when it happens twice
-	Upserts by key, files named by topic, partition and offset, requests that carry an idempotency key. At least once is enough then. No broker can do more for a mail that was sent, a pump that was started, or an HTTP request whose answer was lost.
+Processing is idempotent
+	Examples are upserts by key, files named by partition and offset, and requests with an idempotency key. At least once is then enough. No broker can make another external effect, such as sending a mail, happen exactly once.
 
 ```
 mkdir -p out
@@ -90,16 +90,19 @@ mq consume orders -g files -e --exec 'cat > out/$MQ_PARTITION-$MQ_OFFSET'
 ls out | wc -l   #=> 300
 ```
 
-# WHAT IS NOT PROMISED
+# LIMITS
 
-Offsets of a partition may have gaps, left by transaction markers and compaction. Order holds within a partition, not between partitions. A topic that is deleted and made anew is another one: what was committed for the old one does not count. Offsets of a group are forgotten *offsets.retention.minutes* after its last member has left.
+- Transaction markers and compaction leave gaps in the offsets.
+- Order holds within a partition, not between partitions.
+- A topic that is deleted and created again is a new topic. Offsets committed for the old one do not apply.
+- A group's offsets expire *offsets.retention.minutes* after its last member has left.
 
-# WHERE OTHERS HOOK IN
+# SCHEMA REGISTRIES AND MIRRORING
 
-A schema registry works between clients: serializers put the id of a schema in front of the value and look it up on the other side. The broker carries the bytes and does not look into them, so any registry that Kafka's serializers speak to will do.
+A schema registry is used by clients only. The broker does not interpret values, so any registry that works with Kafka's serializers works with mq.
 
-Replication to another place is a consumer here and a producer there, such as MirrorMaker 2. It reads with read\_committed, so that aborted records do not travel; offsets are others there, and it translates the groups' ones. Towards one target it can be exactly once, with the offsets kept in the target's own transaction; between two clusters there is no transaction.
+A mirror such as MirrorMaker 2 consumes from one cluster and produces to another. It should read with read\_committed, so that it does not copy aborted records. It can be exactly once if it stores its offsets in the target's transaction; no transaction spans two clusters. See *mq-kafka*(7).
 
 # SEE ALSO
 
-*mq-produce*(1), *mq-consume*(1), *mq-group*(1), *mq-txn*(1), *mq.toml*(5)
+*mq-produce*(1), *mq-consume*(1), *mq-group*(1), *mq-txn*(1), *mq.toml*(5), *mq-concepts*(7)

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""`./dev run`: a node with the main job shown on real data; with --nodes 3 a cluster, one of whose nodes is killed under load. Stays up on a
-terminal until Ctrl-C; with --once, or elsewhere, it stops."""
+"""`./dev run`: starts a node, and produces and consumes real data. With --nodes 3 it starts a cluster and kills one node under load.
+On a terminal the nodes run until Ctrl-C. With --once, or without a terminal, they stop after the demo."""
 import argparse
 import hashlib
 import os
@@ -39,7 +39,7 @@ def pick_port(wanted):
         if port > wanted + 200:
             sys.exit("dev: no free port near 9092")
     if port != wanted:
-        say(f"port {wanted} is taken; using {port}")
+        say(f"port {wanted} is in use; using port {port}")
     return port
 
 
@@ -85,9 +85,9 @@ class Nodes:
         for number, node in self.running.items():
             while is_free(self.ports[number - 1]):
                 if node.poll() is not None:
-                    sys.exit(f"dev: node {number} did not start (exit {node.returncode}); its reason is above, or in {self.data}/")
+                    sys.exit(f"dev: node {number} did not start (exit {node.returncode}); see the messages above or the logs in {self.data}/")
                 if time.monotonic() > deadline:
-                    sys.exit(f"dev: node {number} does not listen after 30 s")
+                    sys.exit(f"dev: node {number} is not listening after 30 s")
                 time.sleep(0.02)
 
     def wait(self):
@@ -104,9 +104,9 @@ class Nodes:
 
 
 def main():
-    parser = argparse.ArgumentParser(prog="./dev run", description="Starts a node, or a cluster, and shows the main job.")
-    parser.add_argument("--once", action="store_true", help="stop when it has been shown")
-    parser.add_argument("--nodes", type=int, default=1, choices=[1, 3, 5], help="how many (default 1)")
+    parser = argparse.ArgumentParser(prog="./dev run", description="Starts a node or a cluster, and produces and consumes some data.")
+    parser.add_argument("--once", action="store_true", help="stop the nodes after the demo")
+    parser.add_argument("--nodes", type=int, default=1, choices=[1, 3, 5], help="the number of nodes (default 1)")
     options = parser.parse_args()
     once = options.once or not sys.stdout.isatty()
     os.environ["PATH"] = f"{ROOT / 'build'}:{os.environ['PATH']}"
@@ -120,9 +120,9 @@ def main():
         if options.nodes > 1:
             show_failover(nodes)
         if once:
-            say(f"\nstopping (data stays in {place})")
+            say(f"\nStopping. The data stays in {place}.")
         else:
-            say(f"\nIt stays up at {nodes.brokers}. Ctrl-C stops it; data stays in {place}.")
+            say(f"\nmq is running at {nodes.brokers}. Ctrl-C stops it. The data stays in {place}.")
             try:
                 nodes.wait()
             except KeyboardInterrupt:
@@ -134,7 +134,7 @@ def main():
 
 def show_failover(nodes):
     topic = f"failover-{int(time.time())}"
-    say("\nthree replicas of a topic, a node killed while records come in, and all of them out again:")
+    say("\nProducing to a topic with three replicas while one node is killed:")
     run(f"mq topic create {topic} -p 6 -r 3", check=True)
     count = 3000
     say(f"$ mq produce {topic} -X acks=all        # {count} lines, 500 a second")
@@ -152,13 +152,13 @@ def show_failover(nodes):
         time.sleep(0.002)
     producer.stdin.close()
     if producer.wait(60) != 0:
-        sys.exit("dev: not everything was acknowledged")
+        sys.exit("dev: some records were not acknowledged")
     nodes.ready()
     back = subprocess.run([MQ, "consume", topic, "-e"], check=True, capture_output=True, text=True).stdout.split()
     lost, doubled = count - len(set(back)), len(back) - len(set(back))
-    say(f"$ mq consume {topic} -e | sort -n | uniq | wc -l      {len(set(back))} of {count}: {lost} lost, {doubled} doubled")
+    say(f"$ mq consume {topic} -e | sort -n | uniq | wc -l      {len(set(back))} of {count}: {lost} lost, {doubled} duplicated")
     if lost or doubled:
-        sys.exit("dev: what came out is not what went in")
+        sys.exit("dev: the consumed data differs from the produced data")
 
 
 def show(broker):
@@ -172,7 +172,7 @@ def show(broker):
     with tempfile.TemporaryDirectory() as directory:
         text = pathlib.Path(directory) / "lines.txt"
         text.write_bytes(lines)
-        say(f"\n{len(lines.splitlines())} lines of the sources in, and out again:")
+        say(f"\nProducing and consuming {len(lines.splitlines())} lines of source code:")
         run(f"mq produce {topic}-lines < {text}", check=True)
         back = subprocess.run([MQ, "consume", f"{topic}-lines", "-e"], check=True, capture_output=True).stdout
         back = b"".join(sorted(back.splitlines(keepends=True)))
@@ -183,12 +183,12 @@ def show(broker):
         with tarfile.open(archive, "w") as tar:
             tar.add(ROOT / "src", "src")
         data = archive.read_bytes()
-        say(f"\na tar of {len(data)} bytes in chunks, and out again:")
+        say(f"\nProducing and consuming a tar archive of {len(data)} bytes, in chunks:")
         run(f"mq produce {topic} -p 0 --chunk 512K < {archive}", check=True)
         raw = subprocess.run([MQ, "consume", topic, "-p", "0", "-e", "--raw"], check=True, capture_output=True).stdout
         say(f"$ mq consume {topic} -p 0 -e --raw | sha256sum      sent {digest(data)}, got {digest(raw)}")
         if lines != back or data != raw:
-            sys.exit("dev: what came out is not what went in")
+            sys.exit("dev: the consumed data differs from the produced data")
 
     say()
     run(f"mq topic describe {topic}-lines", check=True)

@@ -15,6 +15,8 @@ foreach file : cluster_files
     env: cluster_env, depends: cluster_depends, timeout: 600, is_parallel: name not in cluster_alone,
     priority: name in cluster_alone ? -2 : -1)
 endforeach
+test('released', python, args: files('run.py', '../released/released_test.py'), suite: ['cluster', 'quick'], env: cluster_env,
+  depends: mq, timeout: 600, priority: -1)
 
 # `./dev test long`
 foreach name, args : {

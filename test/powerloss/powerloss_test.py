@@ -64,6 +64,6 @@ def test_random_modes_keep_a_part_of_the_tail():
 
 
 def test_injected_failures():
-    assert after("fault('fail_write=28'); assert errno(lambda: write('old', 'x')) == 28; sync('old')") == {"old": "0123"}
+    assert after("sync('.'); fault('fail_write=28'); assert errno(lambda: write('old', 'x')) == 28; sync('old')") == {"old": "0123"}
     retried = "write('old', 'x', 4); fault('fail_sync=5'); assert errno(lambda: sync('old')) == 5; fault('fail_sync=0'); sync('old')"
     assert after(retried) == {"old": "0123"}

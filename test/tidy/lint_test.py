@@ -41,12 +41,12 @@ def project():
 def expect_found(name, clean, faulty, finding):
     with project() as tree:
         tree.write(name, clean)
-        assert not (problems := tree.problems()), problems
+        assert not tree.problems(), tree.problems()
         tree.write(name, faulty)
         for _ in range(2):  # a finding is never cached as clean
-            assert finding in (problems := tree.problems()), problems
+            assert finding in tree.problems()
         tree.write("test/tidy/old_files.txt", name + "\n")
-        assert not (problems := tree.problems()), problems
+        assert not tree.problems(), tree.problems()
 
 
 def test_clang_tidy_finds_a_use_after_move():
@@ -80,7 +80,7 @@ def test_a_changed_header_invalidates_the_cached_result():
         tree.write("test/tidy/old_files.txt", "src/part/old.h\n")
         tree.write("src/part/a.cc", '#include "part/old.h"\nint f(int n) { return n / divisor(); }\n')
         tree.write("src/part/old.h", "inline int divisor() { return 1; }\n")
-        assert not (problems := tree.problems()), problems
+        assert not tree.problems(), tree.problems()
         tree.write("src/part/old.h", "inline int divisor() { return 0; }\n")
         assert "DivideZero" in tree.problems()
 

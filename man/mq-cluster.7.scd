@@ -1,0 +1,91 @@
+mq-cluster(7)
+
+# NAME
+
+mq-cluster - start a cluster, and add, remove and replace its nodes
+
+# DESCRIPTION
+
+A cluster has one, three or five controllers. Three tolerate the failure of one, and five tolerate two. Each node needs its own id, its own data directory, an address for clients (*--listen*) and an address for the other nodes (*--peer-listen*). Neither address has authentication, so keep both in a network that you trust.
+
+The commands of this page form one session on one machine. On several machines, use their addresses, and put the settings into each node's _/etc/mq/mq.toml_.
+
+# STARTING A CLUSTER
+
+Give every node the same list of controllers, with their peer addresses. A new cluster forms once all listed controllers run.
+
+```
+C=1@127.0.0.1:9093,2@127.0.0.1:9193,3@127.0.0.1:9293
+mq serve --node-id 1 --data-dir n1 --listen 127.0.0.1:9092 --peer-listen 127.0.0.1:9093 --controllers $C &
+mq serve --node-id 2 --data-dir n2 --listen 127.0.0.1:9192 --peer-listen 127.0.0.1:9193 --controllers $C &
+mq serve --node-id 3 --data-dir n3 --listen 127.0.0.1:9292 --peer-listen 127.0.0.1:9293 --controllers $C & NODE3=$!
+until mq broker describe 1 && mq broker describe 2 && mq broker describe 3; do sleep 1; done
+mq topic create orders -p 6 -r 3
+seq 100 | mq produce orders
+```
+
+A topic that is created without *-r* gets *default.replication.factor* replicas if that is set. Otherwise it gets three, or one for each registered broker if there are fewer.
+
+With *broker.rack* set, the replicas of a partition are spread over the racks, and a consumer that sets client.rack reads from its own rack. If that replica fails, librdkafka 2.0 waits for it to return.
+
+# WATCHING IT
+
+```
+mq cluster health --wait 60
+mq cluster quorum
+mq cluster events
+```
+
+*mq cluster health* exits with 10 and prints the reasons if the cluster is unhealthy; *mq help health* explains each one. *mq doctor* also says what to do. With *--http-listen*, a node serves /metrics, /livez and /readyz. The status of /readyz is about that node alone.
+
+# ADDING A BROKER
+
+Start it with the broker role and the same list. It receives existing partitions only when you move them.
+
+```
+mq serve --node-id 4 --roles broker --data-dir n4 --listen 127.0.0.1:9392 --peer-listen 127.0.0.1:9393 --controllers $C &
+until mq broker describe 4; do sleep 1; done
+mq cluster balance --throttle 50M --wait 600 --yes
+```
+
+A broker that is not in the list of controllers may come back at another address.
+
+# RESTARTING A NODE
+
+On SIGTERM a node hands over its leaderships before it stops. Restart one node at a time, and wait for *mq cluster health* in between. For longer maintenance, drain the broker first and resume it afterwards:
+
+```
+mq broker drain 2
+mq broker resume 2
+```
+
+# REPLACING A CONTROLLER
+
+Start the new node with a new id. Its *--controllers* must list the existing controllers *and the new node itself*. Make it a voter once it appears in *mq cluster quorum*. Then remove the old voter.
+
+```
+mq serve --node-id 5 --roles controller --data-dir n5 --peer-listen 127.0.0.1:9493 --controllers $C,5@127.0.0.1:9493 &
+until mq cluster join 5; do sleep 1; done
+mq cluster leave 3 --yes
+```
+
+Update the lists of the other nodes at their next restart. A node finds the quorum as long as one controller of its list runs.
+
+# REMOVING A BROKER
+
+The first *decommission* moves the broker's replicas to the others. The second one, after the process has stopped, removes the broker from the cluster. If the node is a voter, run *mq cluster leave* first, as above.
+
+```
+mq broker decommission 3 --yes
+kill $NODE3; wait $NODE3
+mq broker decommission 3 --yes
+mq consume orders -e | wc -l   #=> 100
+```
+
+# REPLACING A DISK
+
+Start the node with its old id and an empty data directory. It copies its replicas from their leaders. If it was a voter, run *mq cluster join* _ID_ to give it its vote back. Partitions that had their only replica on that disk need a backup; see *mq-recovery*(7).
+
+# SEE ALSO
+
+*mq-cluster*(1), *mq-broker*(1), *mq-reassign*(1), *mq-concepts*(7), *mq-recovery*(7), *mq-service*(7), *mq-upgrading*(7)

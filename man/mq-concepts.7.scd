@@ -1,0 +1,107 @@
+mq-concepts(7)
+
+# NAME
+
+mq-concepts - how mq stores and replicates records, with a glossary
+
+# DESCRIPTION
+
+Producers append records to *topics*, and consumers read them. A topic has one or more *partitions*. A partition is an ordered log in which each record has a fixed *offset*. Reading does not remove a record; retention and compaction do.
+
+Each *mq serve* process is a *node*. A node is a *broker*, a *controller*, or both, which is the default. Brokers store partitions and serve clients. Controllers keep the cluster's metadata in a Raft log and decide which broker leads each partition. A single node is a complete cluster.
+
+# REPLICATION
+
+A partition has *replicas* on different brokers. One replica is the *leader* and takes the writes. The others are *followers* and copy the leader's log. The leader and the followers that keep up with it are the *in-sync replicas* (ISR).
+
+A record is *committed* once all in-sync replicas have it. Consumers see only committed records. With acks=all, the producer gets its acknowledgement at that point, and the write is refused while fewer than *min.insync.replicas* replicas are in sync.
+
+When a leader fails, the controller elects a replica that has all committed records. If there is none, the partition stays offline until one returns, unless *unclean.leader.election.enable* is set or an operator forces an election. Both can lose records.
+
+# DURABILITY
+
+*durability=fsync*
+	The default. A replica has a record only once it has synced it to disk. Acknowledged records survive a power loss of all nodes.
+
+*durability=page-cache*
+	As in Kafka, a replica has a record once it has written it to the page cache. This is faster. Acknowledged records survive a crash of the process, but not a power loss of all replicas.
+
+Set it for a topic or for the brokers. *mq config get -t* _TOPIC_ *durability* shows the value of a topic.
+
+The controller and all leaders enforce the same *durability*, *min.insync.replicas* and *unclean.leader.election.enable*. A topic's own setting wins. Where the nodes' files disagree, the safest value wins, and *mq doctor* names the nodes. An upgraded cluster needs one step for this; see *mq-upgrading*(7).
+
+# GUARANTEES
+
+- mq deletes data only for a committed reason, such as retention or a deleted topic. A tail that recovery truncates is kept beside the log. A partition directory that the metadata does not know is moved to _quarantine/_.
+- A batch that is known to be damaged is not served, and is repaired from another replica. The batches around it are still served.
+- Damage is found by a background scan, or when a consumer fetches the same batch repeatedly. Until then only the consumer's own checksum test detects it (librdkafka: check.crcs=true).
+- Memory, file descriptors and waiting times have limits that clients cannot exceed.
+
+# GLOSSARY
+
+batch
+	Records that are sent, compressed, checksummed and stored together.
+
+committed offset
+	The offset at which a consumer group continues to read a partition.
+
+compaction
+	The removal of records for whose key a newer record exists (cleanup.policy=compact).
+
+consumer group
+	Consumers that divide the partitions of their topics among them. A *rebalance* changes the division.
+
+coordinator
+	The broker that manages a given consumer group or transactional id.
+
+drained
+	A broker that an operator has told to give up leadership. It keeps its replicas. Kafka has no such state.
+
+eligible leader replica (ELR)
+	A replica that left the ISR but still has all committed records, so it may be elected.
+
+feature level
+	A cluster-wide number that turns on behavior that all nodes must support.
+
+fenced
+	A broker whose heartbeats have stopped, and which may not lead. Also a producer that a newer one with the same transactional id has replaced.
+
+high watermark
+	The offset after the last committed record.
+
+lag
+	How far a group's committed offset is behind the end of the partition.
+
+last stable offset
+	The start of the oldest open transaction, or else the high watermark. Consumers with isolation.level=read\_committed read up to it.
+
+leader epoch
+	A number that grows with each new leader of a partition. Replicas use it to find where their logs diverge.
+
+log start offset
+	The offset of the oldest record that can be read.
+
+preferred leader
+	The first replica in a partition's replica list. Leader balancing moves leadership back to it.
+
+quorum
+	The controllers that vote on the metadata log (*voters*). Metadata changes need a majority of them. Other nodes read that log as *observers*.
+
+reassignment
+	A move of a partition's replicas to other brokers.
+
+recovery point
+	The offset below which a log is known to be synced. After a crash, recovery checks the log from there.
+
+segment
+	One file of a partition's log. Retention deletes whole segments.
+
+shard
+	One thread of a node, with its own partitions and connections. Shards take the place of Kafka's network and I/O threads.
+
+tombstone
+	A record with a null value. In a compacted topic it deletes its key.
+
+# SEE ALSO
+
+*mq-cluster*(7), *mq-delivery*(7), *mq-kafka*(7), *mq-recovery*(7), *mq.toml*(5)

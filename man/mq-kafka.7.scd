@@ -1,0 +1,95 @@
+mq-kafka(7)
+
+# NAME
+
+mq-kafka - differences from Apache Kafka, and moving data between the two
+
+# DESCRIPTION
+
+Kafka's clients and tools work with mq unchanged. mq has idempotent producers, transactions, compaction, and consumer groups with the classic and the KIP-848 protocol. *mq cluster api-versions* lists the requests that it serves.
+
+mq nodes and Kafka brokers cannot be in one cluster, and mq does not start on a Kafka data directory. The segment files have the same format, so *mq log* reads Kafka's files and Kafka's DumpLogSegments reads mq's.
+
+# WHAT MQ LACKS
+
+- Share groups and streams groups. Kafka Streams works with group.protocol=classic.
+- TLS, SASL, ACLs, quotas and delegation tokens in the broker.
+- Several log directories on one node, and tiered storage.
+- Client metrics subscriptions (KIP-714) and JMX. Metrics are served at /metrics.
+
+# DIFFERENT DEFAULTS
+
+*durability*
+	mq syncs records to disk before it acknowledges them. *durability=page-cache* gives Kafka's behavior.
+
+*compression.type*
+	With *auto*, mq stores an uncompressed batch as lz4 if that makes it an eighth smaller. *producer* gives Kafka's behavior.
+
+*auto.create.topics.enable*
+	It is off.
+
+*default.replication.factor*
+	Unless it is set, a topic gets three replicas, or one for each registered broker if there are fewer.
+
+*min.insync.replicas*
+	Unless it is set, a partition with three replicas needs two in sync.
+
+*broker.session.timeout.ms*, *replica.lag.time.max.ms*
+	They are 5 and 10 seconds, so mq reacts sooner to a failed broker.
+
+A data directory needs no formatting step.
+
+# SETTINGS AND TOOLS
+
+Settings have Kafka's names. *mq serve --config* also reads a Kafka _server.properties_, and *mq config lint* checks one. mq lists the keys that have no effect. It refuses to start if the file asks for TLS, SASL, an authorizer or several log directories. Keys that the file does not set get mq's defaults, not Kafka's.
+
+Kafka's scripts correspond to these commands:
+
+- kafka-topics: *mq topic*
+- kafka-console-producer, kafka-console-consumer: *mq produce*, *mq consume*
+- kafka-consumer-groups: *mq group*
+- kafka-configs: *mq config*
+- kafka-reassign-partitions: *mq reassign*
+- kafka-leader-election: *mq leader*
+- kafka-metadata-quorum, kafka-features: *mq cluster*
+- kafka-transactions: *mq txn*
+- kafka-dump-log: *mq log*
+
+# FROM KAFKA TO MQ
+
+MirrorMaker 2 copies records, topic settings and group offsets. Save this as _mm2.properties_ and run Kafka's *connect-mirror-maker.sh mm2.properties*:
+
+```
+clusters = kafka, mq
+kafka.bootstrap.servers = kafka.example.org:9092
+mq.bootstrap.servers = mq.example.org:9092
+kafka->mq.enabled = true
+kafka->mq.topics = .*
+replication.policy.class = org.apache.kafka.connect.mirror.IdentityReplicationPolicy
+kafka.consumer.isolation.level = read_committed
+sync.group.offsets.enabled = true
+sync.topic.acls.enabled = false
+replication.factor = 3
+```
+
+The identity policy keeps the topic names; use it for one direction at a time. If a cluster has fewer than three brokers, lower *replication.factor* and the replication factors of MirrorMaker's own topics.
+
+To switch over:
+
+. Stop the producers, and wait until MirrorMaker has copied everything.
+. Stop the consumers, and wait until *mq group lag* shows their groups on mq.
+. Stop MirrorMaker. Start the consumers and the producers with mq's address.
+
+Offsets differ between the clusters. MirrorMaker translates them conservatively, so consumers may read some records again.
+
+# FROM MQ TO KAFKA
+
+Swap the two names in the lines with *->* and in the isolation level. Kafka refuses the setting *durability* and the value *compression.type=auto*, so exclude both. The list replaces MirrorMaker's default exclusions, so it also names the settings that should stay specific to each cluster:
+
+```
+config.properties.exclude = durability, compression.type, .*throttled.replicas, message.timestamp.difference.max.ms, message.timestamp.type, unclean.leader.election.enable, min.insync.replicas
+```
+
+# SEE ALSO
+
+*mq-concepts*(7), *mq-cluster*(7), *mq-delivery*(7), *mq.toml*(5)

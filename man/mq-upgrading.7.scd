@@ -1,0 +1,58 @@
+mq-upgrading(7)
+
+# NAME
+
+mq-upgrading - upgrade a cluster without downtime, and what stays compatible
+
+# COMPATIBILITY
+
+A new release keeps these promises to the earlier ones:
+
+- It opens their data directories, also after a crash, with all records, topic settings and committed offsets.
+- It works in one cluster with nodes of the previous release, so a cluster upgrades node by node.
+- It keeps their commands, flags, exit codes, JSON fields and their types, metric names, event ids, HTTP routes and protocol versions.
+- It accepts their settings.
+
+A release may add to all of these. The wording of help texts, messages and text tables may change, so scripts should use *-J* and exit codes.
+
+# ROLLING UPGRADE
+
+Partitions stay available if they have more in-sync replicas than *min.insync.replicas*, and the cluster has at least three controllers. A single node is unavailable while it restarts.
+
+. Check that *mq cluster health* exits with 0.
+. Install the new release on one node, and restart that node. The Debian package restarts the service itself.
+. Wait until its replicas are in sync again: *mq cluster health --wait 600*.
+. Repeat steps 2 and 3 for every other node, including those that are only controllers.
+. Raise the feature level, as described next.
+
+# FEATURE LEVELS
+
+Behavior that an older node would not understand stays off until you raise the feature *cluster.version*:
+
+```
+mq cluster features
+mq cluster finalize cluster.version=1
+```
+
+The command is refused until every node runs the new release and is reachable. A new cluster starts at the highest level.
+
+Level 1 turns on two protections:
+
+- A node that was restored from an older copy of its disk cannot make the others lose committed records.
+- All nodes enforce the same *min.insync.replicas*, *durability* and *unclean.leader.election.enable*.
+
+An upgraded cluster has neither until you raise the level.
+
+# GOING BACK
+
+If you have raised the level, lower it first, while all nodes still run the new release:
+
+```
+mq cluster finalize cluster.version=0 --downgrade --yes
+```
+
+Then install the old release node by node, as in the rolling upgrade.
+
+# SEE ALSO
+
+*mq-cluster-features*(1), *mq-cluster-finalize*(1), *mq-cluster*(7), *mq-recovery*(7)

@@ -1,0 +1,40 @@
+"""This build opens the data of every release and keeps its interface."""
+import contextlib
+import json
+import pathlib
+import shutil
+import tempfile
+
+import release
+
+RELEASES = sorted(path.parent for path in pathlib.Path(__file__).resolve().parent.glob("*/interface.txt"))
+assert RELEASES
+
+
+@contextlib.contextmanager
+def opened(folder, count):
+    """Node 1 on a copy of the release's data, after checking that all of it is there and that it takes writes."""
+    with tempfile.TemporaryDirectory() as name:
+        directory = pathlib.Path(name)
+        shutil.unpack_archive(folder / f"nodes-{count}.tar.xz", directory)
+        expected = json.loads((directory / "contents.json").read_text())
+        with release.running(directory, count) as node:
+            found = release.contents(node)
+            different = [part for part in expected if found[part] != expected[part]]
+            assert not different, f"{folder.name}: these differ: {different}"
+            node.mq("produce", "plain", input="new\n")
+            node.mq("produce", "txn", "--txn", "good", input="new\n")
+            yield node
+
+
+def test_one_node_opens_its_data_and_keeps_the_interface():
+    for folder in RELEASES:
+        with opened(folder, 1) as node:
+            missing = set((folder / "interface.txt").read_text().splitlines()) - release.interface(node)
+            assert not missing, f"{folder.name} had:\n" + "\n".join(sorted(missing))
+
+
+def test_three_nodes_open_their_data():
+    for folder in RELEASES:
+        with opened(folder, 3) as node:
+            node.mq("topic", "verify", "trimmed")
