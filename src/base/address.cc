@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/escape.h"
+
 namespace mq {
 namespace {
 
@@ -26,7 +28,8 @@ std::string Address::toString() const {
 
 Result<Address> Address::parse(std::string_view text) {
   auto bad = [&](std::string_view why) {
-    return failure(Error::invalidRequest, "\"{}\" is not an address: {}; expected HOST:PORT or [IPV6]:PORT", text, why);
+    return failure(Error::invalidRequest, "{} is not an address: {}; expected HOST:PORT or [IPV6]:PORT",
+                   quoteShort(text), why);
   };
   if (text.find("://") != std::string_view::npos) return bad("it is a URL");
   std::string_view host, port;
@@ -34,7 +37,7 @@ Result<Address> Address::parse(std::string_view text) {
     size_t close = text.find(']');
     if (close == std::string_view::npos) return bad("\"[\" without \"]\"");
     host = text.substr(1, close - 1);
-    if (!isIpv6(host)) return bad("only an IPv6 address stands in brackets");
+    if (!isIpv6(host)) return bad("only an IPv6 address may be in brackets");
     if (close + 1 >= text.size() || text[close + 1] != ':') return bad("the port is missing");
     port = text.substr(close + 2);
   } else {
@@ -44,8 +47,8 @@ Result<Address> Address::parse(std::string_view text) {
     if (host.find(':') != std::string_view::npos) return bad("an IPv6 address needs brackets");
     port = text.substr(colon + 1);
   }
-  if (host.empty()) return bad("the host is missing (0.0.0.0 is all addresses)");
-  if (!std::ranges::all_of(host, fitsHost)) return bad("its host has a character that no host has");
+  if (host.empty()) return bad("the host is missing (0.0.0.0 means all interfaces)");
+  if (!std::ranges::all_of(host, fitsHost)) return bad("the host contains an invalid character");
   uint16_t number = 0;
   auto [end, error] = std::from_chars(port.data(), port.data() + port.size(), number);
   if (port.empty() || error != std::errc() || end != port.data() + port.size()) {

@@ -1,17 +1,40 @@
 #include <algorithm>
 #include <set>
 
+#include "base/text_file.h"
 #include "config/names.h"
 
 namespace mq::config {
+namespace {
+
+constexpr size_t kListBytesMax = 32767;  // the longest string in Kafka's protocol
+
+std::vector<std::string> withoutRepeats(const std::vector<std::string>& items) {
+  std::set<std::string_view> seen;
+  std::vector<std::string> unique;
+  for (const std::string& item : items) {
+    if (seen.insert(item).second) unique.push_back(item);
+  }
+  return unique;
+}
+
+}  // namespace
 
 std::optional<std::string> normalised(const Setting& row, std::string_view value) {
-  if (row.field->type == Type::list) {
-    std::vector<std::string> items;
-    if (splitList(value, items)) return std::nullopt;
-    return joinList(items);
-  }
-  return row.field->normalise(row, value);
+  std::optional<std::string> printed = row.field->normalise(row, trimBlanks(value));
+  if (printed && row.field->type == Type::list) return joinList(withoutRepeats(listItems(value)));
+  return printed;
+}
+
+Result<void> refuseNewGzipLevelZero(const Overrides& before, const Overrides& after) {
+  const Setting& row = *find(topicTable(), "compression.gzip.level");
+  auto isZero = [&](const Overrides& overrides) {
+    auto held = overrides.find(row.name);
+    return held != overrides.end() && normalised(row, held->second) == "0";
+  };
+  if (!isZero(after) || isZero(before)) return {};
+  return failure(Error::invalidConfig,
+                 "Invalid value 0 for configuration {}: the value is out of range (allowed: 1 to 9, or -1)", row.name);
 }
 
 void canonicalize(Table table, Overrides& overrides) {
@@ -33,8 +56,8 @@ Result<Overrides> alter(const Overrides& now, std::span<const Alteration> altera
       return failure(Error::invalidRequest, "{} is altered twice in one request", quoted(alteration.name));
     }
     if (alteration.op == AlterOp::remove) {
-      // What an older or newer version left behind can always be removed.
-      if (altered.erase(alteration.name) == 0 && find(alteration.name) == nullptr) return unknown(alteration.name);
+      // As in Kafka, any name can be removed. MirrorMaker removes every setting that is a default at its source.
+      altered.erase(alteration.name);
       continue;
     }
     const Setting* row = find(alteration.name);
@@ -43,7 +66,8 @@ Result<Overrides> alter(const Overrides& now, std::span<const Alteration> altera
       return failure(Error::invalidRequest, "Null value not supported for configuration {}", row->name);
     }
     if (alteration.op == AlterOp::set) {
-      altered.insert_or_assign(alteration.name, *alteration.value);
+      // An invalid value stays as it is, and the caller's check reports it.
+      altered.insert_or_assign(alteration.name, normalised(*row, *alteration.value).value_or(*alteration.value));
       continue;
     }
     if (alteration.op != AlterOp::append && alteration.op != AlterOp::subtract) {
@@ -51,25 +75,24 @@ Result<Overrides> alter(const Overrides& now, std::span<const Alteration> altera
                      static_cast<int>(alteration.op), row->name);
     }
     if (row->field->type != Type::list) {
-      return failure(Error::invalidConfig, "Can't {} to configuration {}: it is not a list",
-                     alteration.op == AlterOp::append ? "append" : "subtract", row->name);
+      return failure(Error::invalidConfig, "Cannot {} configuration {}: it is not a list",
+                     alteration.op == AlterOp::append ? "append to" : "subtract from", row->name);
     }
-    std::vector<std::string> items, operands;
     auto held = altered.find(alteration.name);
-    if (splitList(held != altered.end() ? held->second : effective(*row), items)) items.clear();
-    if (Complaint wrong = splitList(*alteration.value, operands)) {
-      return failure(Error::invalidConfig, "Invalid value {} for configuration {}: {} (allowed: {})",
-                     quoted(*alteration.value), row->name, *wrong, row->field->allowed(*row));
+    std::vector<std::string> items = listItems(held != altered.end() ? held->second : effective(*row));
+    std::vector<std::string> operands = listItems(*alteration.value);
+    if (alteration.op == AlterOp::append) {
+      items.insert(items.end(), operands.begin(), operands.end());
+    } else {
+      std::set<std::string> unwanted(operands.begin(), operands.end());
+      std::erase_if(items, [&](const std::string& item) { return unwanted.contains(item); });
     }
-    for (const std::string& operand : operands) {
-      auto at = std::find(items.begin(), items.end(), operand);
-      if (alteration.op == AlterOp::append) {
-        if (at == items.end()) items.push_back(operand);
-      } else if (at != items.end()) {
-        items.erase(at);
-      }
+    std::string list = joinList(withoutRepeats(items));
+    if (list.size() > kListBytesMax) {
+      return failure(Error::invalidConfig, "Configuration {} would have {} bytes; the limit is {}", row->name,
+                     list.size(), kListBytesMax);
     }
-    altered.insert_or_assign(alteration.name, joinList(items));
+    altered.insert_or_assign(alteration.name, std::move(list));
   }
   return altered;
 }

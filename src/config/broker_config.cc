@@ -3,6 +3,7 @@
 #include <map>
 #include <tuple>
 
+#include "base/text_file.h"
 #include "config/broker_settings.h"
 #include "config/names.h"
 
@@ -48,8 +49,8 @@ std::vector<Given> readEnvironment(const std::vector<std::pair<std::string, std:
         if (rest.starts_with(other)) rest.remove_prefix(other.size());
       }
       if (auto meant = names.find(rest); meant != names.end()) {
-        problems.push_back(
-            {variable, fmt::format("not read by mq; write {}{} to set {}", kPrefix, rest, meant->second)});
+        problems.push_back({variable, fmt::format("mq does not read this variable; write {}{} to set {}", kPrefix, rest,
+                                                  meant->second)});
       }
       continue;
     }
@@ -62,8 +63,9 @@ std::vector<Given> readEnvironment(const std::vector<std::pair<std::string, std:
     std::vector<std::string_view> known;
     for (const auto& [name, setting] : names) known.push_back(name);
     std::string near = nearest(rest, known);
-    problems.push_back({variable, near.empty() ? "names no setting; `mq serve --print-config` names all"
-                                               : fmt::format("names no setting; did you mean {}{}?", kPrefix, near)});
+    problems.push_back({quoted(variable), near.empty()
+                                              ? "unknown setting; `mq serve --print-config` lists all settings"
+                                              : fmt::format("unknown setting; did you mean {}{}?", kPrefix, near)});
   }
   return given;
 }
@@ -78,10 +80,35 @@ Result<std::string> converted(const Meaning& meaning, const Given& given) {
   row.max = std::min<int64_t>(row.max / meaning.factor, std::numeric_limits<int32_t>::max());
   int64_t value = 0;
   if (Complaint wrong = parseWhole(row, given.value, row.min, row.max, value)) {
-    return failure(Error::invalidConfig, "Invalid value {} for configuration {}: {} (allowed: {})", quoted(given.value),
-                   given.name, *wrong, allowedWhole(row, row.min, row.max));
+    return failure(Error::invalidConfig, "Invalid value {} for configuration {}: the value {} (allowed: {})",
+                   quoted(given.value), given.name, *wrong, allowedWhole(row, row.min, row.max));
   }
   return fmt::format_int(value < 0 ? value : value * meaning.factor).str();
+}
+
+// A file that is valid as mq.toml is read as TOML, whatever its name.
+FileSettings readConfigFile(const std::string& path, std::string_view bytes) {
+  FileSettings file;
+  if (Result<std::string> text = decodeTextFile(bytes)) {
+    file.given = readToml(path, *text, file.problems);
+  } else {
+    file.problems.push_back({path, "the file " + text.failure().message});
+  }
+  if (file.problems.empty()) return file;
+  std::optional<FileSettings> properties = readServerProperties(path, bytes);
+  return properties ? std::move(*properties) : std::move(file);
+}
+
+std::string noEffectNotice(std::vector<std::string> keys) {
+  constexpr size_t kKeysShown = 200;
+  std::ranges::sort(keys);
+  keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
+  if (keys.size() > kKeysShown) {
+    size_t omitted = keys.size() - kKeysShown;
+    keys.resize(kKeysShown);
+    keys.push_back(fmt::format("and {} more", omitted));
+  }
+  return fmt::format("these settings have no effect in mq and are ignored: {}", fmt::join(keys, ", "));
 }
 
 }  // namespace
@@ -89,10 +116,13 @@ Result<std::string> converted(const Meaning& meaning, const Given& given) {
 std::string Problem::toString() const { return where.empty() ? text : fmt::format("{}: {}", where, text); }
 
 std::expected<BrokerConfig, std::vector<Problem>> BrokerConfig::load(const StartInput& input) {
-  std::vector<Problem> problems;
+  FileSettings file = readConfigFile(input.tomlPath, input.toml);
+  std::vector<Problem>& problems = file.problems;
   BrokerConfig config;
   auto take = [&](Layer layer, const std::vector<Given>& values) {
-    for (const Given& given : values) {
+    for (Given given : values) {
+      given.name = std::string(trimBlanks(given.name));
+      given.value = withoutUnit(given.name, trimBlanks(given.value));
       Meaning meaning = meaningOf(given.name);
       if (meaning.row == nullptr) {
         problems.push_back({given.where, unknownBrokerSetting(given.name).message, given.line});
@@ -107,10 +137,11 @@ std::expected<BrokerConfig, std::vector<Problem>> BrokerConfig::load(const Start
       }
       std::erase_if(config.fixed_,
                     [&](const Fixed& fixed) { return fixed.layer == layer && fixed.given.name == given.name; });
-      config.fixed_.push_back({given, layer});
+      if (meaning.row->unused) file.ignored.push_back(given.name);
+      config.fixed_.push_back({std::move(given), layer});
     }
   };
-  take(Layer::file, readToml(input.tomlPath, input.toml, problems));
+  take(Layer::file, file.given);
   // Tables come in order of their keys.
   std::sort(problems.begin(), problems.end(),
             [](const Problem& a, const Problem& b) { return std::tie(a.line, a.text) < std::tie(b.line, b.text); });
@@ -120,9 +151,11 @@ std::expected<BrokerConfig, std::vector<Problem>> BrokerConfig::load(const Start
     config.settings_ = config.resolve();
     for (std::string& text : contradictions(config.settings_)) problems.push_back({"", std::move(text)});
     if (config.settings_.drained)  // the controller reads what was set for the broker, and nothing of its start
-      problems.push_back({"", "broker.drained: can only be set while the cluster runs; see: mq help broker drain"});
+      problems.push_back({"", "broker.drained can only be set while the cluster runs; see: mq help broker drain"});
   }
   if (!problems.empty()) return std::unexpected(std::move(problems));
+  config.notices_ = std::move(file.notices);
+  if (!file.ignored.empty()) config.notices_.push_back(noEffectNotice(std::move(file.ignored)));
   return config;
 }
 

@@ -17,17 +17,16 @@ constexpr Setting kConsumer[] = {
      .field = &kField<&G::heartbeatMs>,
      .min = 1,
      .change = Change::live,
-     .doc = "How often members are told to send heartbeats. Between group.consumer.min.heartbeat.interval.ms and "
-            "group.consumer.max.heartbeat.interval.ms."},
+     .doc = "Heartbeat interval of the group's members. It must be between group.consumer.min.heartbeat.interval.ms "
+            "and group.consumer.max.heartbeat.interval.ms."},
     {.name = "consumer.session.timeout.ms",
      .broker = "group.consumer.session.timeout.ms",
      .field = &kField<&G::sessionMs>,
      .min = 1,
      .change = Change::live,
-     .doc = "How long a member may be silent before it is out. Between group.consumer.min.session.timeout.ms and "
-            "group.consumer.max.session.timeout.ms."},
+     .doc = "A member that sends no heartbeat for this long is removed. It must be between "
+            "group.consumer.min.session.timeout.ms and group.consumer.max.session.timeout.ms."},
 };
-constexpr Section kSections[] = {{"The consumer protocol", kConsumer}};
 
 const Setting* findGroupRow(std::string_view name) { return find(groupTable(), name); }
 
@@ -39,8 +38,8 @@ Failure unknownGroupSetting(std::string_view name) {
 
 Result<void> checkRange(std::string_view name, int32_t value, int32_t least, int32_t most) {
   if (value >= least && value <= most) return {};
-  return failure(Error::invalidConfig, "{}={} is out of what the broker allows: group.{} from {} to {}", name, value,
-                 name, least, most);
+  return failure(Error::invalidConfig, "{}={} is outside the range that the broker allows, {} to {}", name, value,
+                 least, most);
 }
 
 }  // namespace
@@ -51,7 +50,10 @@ GroupLimits GroupLimits::of(const BrokerSettings& broker) {
           .most = {broker.consumerSessionMaxMs, broker.consumerHeartbeatMaxMs}};
 }
 
-Table groupTable() { return kSections; }
+Table groupTable() {
+  static const Section sections[] = {{"The consumer protocol", kConsumer}, {"Without effect", unusedGroupRows()}};
+  return sections;
+}
 
 Result<void> checkGroup(const GroupLimits& limits, const Overrides& overrides) {
   ConsumerGroupSettings settings = limits.defaults;
@@ -94,6 +96,10 @@ std::vector<Entry> describeGroup(const BrokerConfig& broker, const Overrides& ov
   std::vector<Entry> entries;
   for (const Setting& row : kConsumer)
     entries.push_back(describeRow(row, &settings, overrides, Source::dynamicGroup, broker));
+  for (const Setting& row : unusedGroupRows()) {
+    if (overrides.contains(row.name))
+      entries.push_back(describeRow(row, &settings, overrides, Source::dynamicGroup, broker));
+  }
   return entries;
 }
 

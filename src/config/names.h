@@ -48,11 +48,35 @@ std::span<const std::string_view> topicNames();
 bool isTopicDefault(const Setting& row);
 void* ownerOf(const Setting& row, BrokerSettings& settings);
 
+std::span<const std::string_view> brokerNames();  // with aliases
+
+// Settings that Kafka lets an admin client change and that have no counterpart in mq.
+std::span<const Setting> unusedBrokerRows();
+std::span<const Setting> unusedGroupRows();
+
+size_t editDistance(std::string_view a, std::string_view b);
+bool isWildcard(const std::string& host);
+
+// Kafka refuses compression.gzip.level=0. Stored overrides may contain it, so only a change to 0 is refused.
+Result<void> refuseNewGzipLevelZero(const Overrides& before, const Overrides& after);
+
 // What is wrong between settings, each of them valid. In order; empty: nothing.
 std::vector<std::string> contradictions(const BrokerSettings& settings);
 
 // The settings of a TOML text. Values are text again, but of the type that their row wants.
 std::vector<Given> readToml(const std::string& path, const std::string& text, std::vector<Problem>& problems);
+
+// What a configuration file contains.
+struct FileSettings {
+  std::vector<Given> given;
+  std::vector<Problem> problems;
+  std::vector<std::string> ignored;  // keys without meaning in mq, ready to print
+  std::vector<std::string> notices;
+};
+// Kafka's server.properties, translated into mq's settings. Nullopt if the file is not meant to be one.
+std::optional<FileSettings> readServerProperties(const std::string& path, std::string_view bytes);
+// mq's name for a key of Kafka's that has another name here; otherwise empty.
+std::string_view equivalentOfKafkaKey(std::string_view key);
 
 // The row that a name or alias of the broker table means, and the factor of the alias; row null: unknown.
 struct Meaning {
@@ -63,8 +87,8 @@ struct Meaning {
 Meaning meaningOf(std::string_view name);
 Failure unknownBrokerSetting(std::string_view name);
 
-// A value as it is stored and shown: lists keep their order and lose their blanks, everything else is printed as it was
-// understood. Null: not a value of this row.
+// A value as it is stored and shown: lists keep their order and lose blanks and repeats, everything else is printed as
+// it was understood. Null: not a value of this row.
 std::optional<std::string> normalised(const Setting& row, std::string_view value);
 
 // A line of DescribeConfigs for a setting that a resource (topic, group) may override: `effective` is the resource's

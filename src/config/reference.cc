@@ -10,12 +10,54 @@ namespace mq::config {
 namespace {
 
 constexpr std::string_view kIntro =
-    "Configuration of mq serve. Everything is commented out and has its default.\n"
+    "Configuration of mq serve. Every setting is commented out and shows its default.\n"
     "\n"
-    "Names and units are Kafka's where Kafka has the option. A value here is replaced by the environment\n"
-    "(MQ_CFG_NUM_PARTITIONS=3), that by the command line (--set num.partitions=3), and that by what was set while the\n"
-    "broker ran, for those that allow it (live). `mq config explain` shows each value and where it comes from;\n"
-    "`mq serve --check-config` only checks.\n";
+    "Names are Kafka's where Kafka has the setting. Durations and sizes take units in quotes: \"7d\", \"512MiB\".\n"
+    "The environment (MQ_CFG_NUM_PARTITIONS=3) overrides this file, and the command line (--set num.partitions=3)\n"
+    "overrides both. Settings marked live can also be changed while the broker runs (mq config set).\n"
+    "`mq config explain KEY` shows a value and its source. `mq config lint FILE` checks a file.\n";
+
+constexpr std::string_view kManualHead = R"scd(mq.toml(5)
+
+# NAME
+
+mq.toml - configuration of mq serve
+
+# DESCRIPTION
+
+*mq serve --config FILE* reads settings from a TOML file or from Kafka's server.properties. The file may be UTF-8 or
+UTF-16, with any line endings. *mq config lint FILE* checks a file without starting a node.
+
+Names are Kafka's where Kafka has the setting. In TOML, write them as dotted keys (*log.retention.ms = 3600000*), as
+tables or in quotes. An unknown key or an invalid value stops the start.
+
+Each of these sources overrides the ones before it: the default, the file, the environment
+(*MQ\_CFG\_NUM\_PARTITIONS=3*), the command line (*--set num.partitions=3*), a live value for all brokers, and a live
+value for one broker. If one source gives a setting in two units, the finer unit wins. *mq config explain* shows each
+value and its source. Settings marked live can be changed while the broker runs.
+
+# UNITS
+
+A plain number has the unit in the setting's name. In files, in the environment and on the command line, a duration
+may have the unit ms, s, m, h, d or w, and a size the unit B, k, M, G or T. Units are read in any case, and k, kB and
+KiB all mean 1024 bytes. TOML needs quotes: *log.retention.ms = "7d"*. Values are stored and shown as plain numbers.
+Admin clients must send plain numbers, as they must with Kafka.
+
+# SERVER.PROPERTIES
+
+A file is read as Java properties if it is not a valid mq.toml and its name ends in .properties. A file with another
+name, except one that ends in .toml, is recognized by Kafka's keys. It may also contain any setting of this page.
+Settings that it does not contain get mq's defaults; for example, auto.create.topics.enable is false.
+
+- process.roles is roles, and broker.id is node.id.
+- log.dirs and log.dir are data.dir. mq uses one directory, and it does not read Kafka's data.
+- controller.quorum.voters is controllers. controller.quorum.bootstrap.servers is accepted if it lists only this node.
+- The first listener in controller.listener.names is peer.listen. A node without such a listener uses port 9093 of its
+  advertised host, unless peer.listen is set. The other listeners are for clients.
+- Keys that have no meaning in mq are ignored and listed once at the start.
+- mq has no TLS, SASL or authorization. A listener that is not PLAINTEXT, or a key that configures security or an
+  access policy, stops the start.
+)scd";
 
 // Words in lines that fit `width`.
 std::vector<std::string> wrap(std::string_view text, size_t width) {
@@ -72,7 +114,7 @@ std::string aliasesOf(const Setting& row) {
   std::string text;
   for (const Alias& alias : row.aliases) {
     if (alias.name.empty()) continue;
-    text += text.empty() ? "Also: " : ", ";
+    text += text.empty() ? "Other names: " : ", ";
     text += alias.name;
   }
   return text.empty() ? text : text + ". ";
@@ -118,19 +160,7 @@ std::string exampleToml() {
 }
 
 std::string manualScdoc() {
-  std::string page =
-      "mq.toml(5)\n\n# NAME\n\nmq.toml - configuration of mq serve\n\n# DESCRIPTION\n\n"
-      "*mq serve --config FILE* reads settings from a TOML file. Names and units are Kafka's where Kafka has the "
-      "option, written as "
-      "dotted keys (*log.retention.ms = 3600000*), as tables or in quotes. An unknown key or a value that is not "
-      "allowed "
-      "stops the start.\n\n"
-      "Later ones win: default, file, environment (*MQ\\_CFG\\_NUM\\_PARTITIONS=3*), command line (*--set "
-      "num.partitions=3*), "
-      "then what was set while the broker ran, for the whole cluster and for one broker. Of two spellings in one layer "
-      "the "
-      "finer unit wins. *mq config explain* shows each value and its source.\n\n"
-      "Settings marked live can be changed while the broker runs.\n";
+  std::string page(kManualHead);
   TopicSettings topic;
   BrokerSettings broker;
   auto printRow = [&](const Setting& row, const std::string& value, bool overrides) {
@@ -138,7 +168,7 @@ std::string manualScdoc() {
     for (const std::string& line : wrap(row.doc, 100)) page += "\t" + escaped(line) + "\n";
     std::string facts = fmt::format("{}Allowed: {}. Default: {}.", overrides ? "" : aliasesOf(row),
                                     row.field->allowed(row), value.empty() ? "empty" : value);
-    if (overrides && !row.broker.empty()) facts += fmt::format(" Default for all: {}.", row.broker);
+    if (overrides && !row.broker.empty()) facts += fmt::format(" Broker setting for the default: {}.", row.broker);
     if (!overrides && row.change == Change::live) facts += " Live.";
     page += "\n";
     for (const std::string& line : wrap(facts, 100)) page += "\t" + escaped(line) + "\n";
@@ -156,19 +186,22 @@ std::string manualScdoc() {
     }
   }
   page +=
-      "\n# TOPIC SETTINGS\n\nSet per topic (*mq topic create -c*, *mq topic alter -c*); they always take effect at "
-      "once.\n";
+      "\n# TOPIC SETTINGS\n\nSet these with *mq topic create -c* or *mq topic alter -c*. Changes take effect "
+      "immediately.\n";
   for (const Section& section : topicTable()) {
     for (const Setting& row : section.rows) {
       if (!row.hidden) print(row, true);
     }
   }
   page +=
-      "\n# GROUP SETTINGS\n\nSet per group in the consumer protocol (AlterConfigs of resource type GROUP); they always "
-      "take effect at once.\n";
+      "\n# GROUP SETTINGS\n\nSet these for a group in the consumer protocol with *kafka-configs --entity-type groups*. "
+      "Changes take effect immediately. Kafka's other group settings, such as those of share and streams groups, are "
+      "accepted and have no effect.\n";
   ConsumerGroupSettings group;
   for (const Section& section : groupTable()) {
-    for (const Setting& row : section.rows) printRow(row, row.field->print(&group), true);
+    for (const Setting& row : section.rows) {
+      if (!row.hidden) printRow(row, row.field->print(&group), true);
+    }
   }
   page += "\n# SEE ALSO\n\n*mq*(1)\n";
   return page;

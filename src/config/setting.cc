@@ -4,10 +4,12 @@
 #include <bit>
 #include <iterator>
 
+#include "base/escape.h"
 #include "base/random.h"
+#include "base/text_file.h"
+#include "config/names.h"
 
 namespace mq::config {
-namespace {
 
 size_t editDistance(std::string_view a, std::string_view b) {
   std::vector<size_t> row(b.size() + 1);
@@ -23,8 +25,6 @@ size_t editDistance(std::string_view a, std::string_view b) {
   }
   return row[b.size()];
 }
-
-}  // namespace
 
 std::string_view nameOf(Source source) {
   switch (source) {
@@ -63,23 +63,14 @@ std::string nearest(std::string_view misspelt, std::span<const std::string_view>
 
 std::string quoted(std::string_view value) {
   constexpr size_t kShown = 100;
-  std::string text;
-  for (char c : value.substr(0, kShown)) {
-    if (static_cast<unsigned char>(c) < ' ' || c == 0x7f) {
-      fmt::format_to(std::back_inserter(text), "\\x{:02x}", static_cast<unsigned char>(c));
-    } else {
-      text += c;
-    }
-  }
-  if (value.size() > kShown) text += "...";
-  // Blanks at an end would not be seen.
-  bool edge = !value.empty() && (value.front() == ' ' || value.back() == ' ');
-  return value.empty() || edge ? "'" + text + "'" : text;
+  // Without quotes, an empty value or blanks at an end would be invisible.
+  bool plain = !value.empty() && value.size() <= kShown && value.front() != ' ' && value.back() != ' ';
+  return plain ? escapeText(value) : quoteShort(value, kShown);
 }
 
 Result<void> assign(const Setting& row, std::string_view value, void* object) {
-  if (auto wrong = row.field->parse(row, value, object)) {
-    return failure(Error::invalidConfig, "Invalid value {} for configuration {}: {} (allowed: {})",
+  if (auto wrong = row.field->parse(row, trimBlanks(value), object)) {
+    return failure(Error::invalidConfig, "Invalid value {} for configuration {}: the value {} (allowed: {})",
                    row.secret ? "(hidden)" : quoted(value), row.name, *wrong, row.field->allowed(row));
   }
   return {};

@@ -4,46 +4,27 @@
 #include <charconv>
 #include <cmath>
 
+#include "base/escape.h"
+#include "base/text_file.h"
+#include "config/unit_values.h"
+
 namespace mq::config {
 namespace {
 
-bool isBlank(char c) { return c == ' ' || c == '\t' || c == '\r' || c == '\n'; }
 bool isDigit(char c) { return c >= '0' && c <= '9'; }
 
-Complaint complainOfBlanks(std::string_view text) {
-  if (text.empty()) return "is empty";
-  if (isBlank(text.front())) return "begins with a blank";
-  if (isBlank(text.back())) return "ends with a blank";
-  return {};
+// Java reads "+5" as 5.
+std::string_view withoutPlusSign(std::string_view text) {
+  return text.starts_with('+') && !text.starts_with("+-") ? text.substr(1) : text;
 }
 
-struct Suffix {
-  std::string_view text;
-  int64_t factor;
-};
-constexpr Suffix kTimes[] = {{"ms", 1},      {"s", 1000},     {"sec", 1000},     {"m", 60000},       {"min", 60000},
-                             {"h", 3600000}, {"d", 86400000}, {"day", 86400000}, {"days", 86400000}, {"w", 604800000}};
-constexpr Suffix kSizes[] = {{"b", 1},        {"k", 1 << 10},   {"kb", 1 << 10},        {"kib", 1 << 10},
-                             {"m", 1 << 20},  {"mb", 1 << 20},  {"mib", 1 << 20},       {"g", 1 << 30},
-                             {"gb", 1 << 30}, {"gib", 1 << 30}, {"t", int64_t{1} << 40}};
-
-// "7d" for retention.ms: the number that was meant, in words.
-std::string unitHint(const Setting& row, std::string_view text) {
-  bool time = row.name.ends_with(".ms");
-  bool size = row.name.find("bytes") != std::string_view::npos;
-  if (!time && !size) return {};
-  int64_t number = 0;
-  auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error != std::errc() || number < 0) return {};
-  std::string suffix;
-  for (const char* c = end; c != text.data() + text.size(); ++c) {
-    if (!isBlank(*c)) suffix += static_cast<char>(*c >= 'A' && *c <= 'Z' ? *c - 'A' + 'a' : *c);
-  }
-  for (const Suffix& known : time ? std::span<const Suffix>(kTimes) : std::span<const Suffix>(kSizes)) {
-    if (known.text != suffix || number > std::numeric_limits<int64_t>::max() / known.factor) continue;
-    return fmt::format("; {} is {} {}", text, number * known.factor, time ? "ms" : "bytes");
-  }
-  return {};
+// What is wrong with text that is not a plain number. Files and command lines have converted valid units by now, so a
+// valid unit here came through the protocol.
+std::string notPlainNumber(const Setting& row, std::string_view text, std::string_view expected) {
+  std::optional<Result<int64_t>> converted = parseWithUnit(row.name, text);
+  if (!converted) return fmt::format("is not {}", expected);
+  if (!converted->has_value()) return converted->failure().message;
+  return fmt::format("is not {}; {} is {} {}", expected, quoted(text), **converted, unitOfSetting(row.name));
 }
 
 template <class T>
@@ -53,7 +34,7 @@ std::string joinPrinted(const std::vector<T>& items) {
   return joinList(texts);
 }
 
-// The items of a list of words, each known and at most once.
+// The items of a list of words, each of them known.
 Complaint parseWords(std::string_view text, std::span<const std::string_view> known, std::vector<bool>& present) {
   std::vector<std::string> items;
   if (Complaint wrong = splitList(text, items)) return wrong;
@@ -61,7 +42,6 @@ Complaint parseWords(std::string_view text, std::span<const std::string_view> kn
   for (const std::string& item : items) {
     size_t index = 0;
     if (Complaint wrong = parseName(item, known, index)) return wrong;
-    if (present[index]) return fmt::format("names {} twice", item);
     present[index] = true;
   }
   return {};
@@ -73,33 +53,41 @@ constexpr std::string_view kRoles[] = {"broker", "controller"};
 }  // namespace
 
 Complaint parseWhole(const Setting& row, std::string_view text, int64_t min, int64_t max, int64_t& into) {
-  if (Complaint wrong = complainOfBlanks(text)) return wrong;
+  if (text.empty()) return "is empty";
+  std::string_view digits = withoutPlusSign(text);
   int64_t value = 0;
-  auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (end != text.data() + text.size() || error == std::errc::invalid_argument) {
-    return "is not a whole number" + unitHint(row, text);
+  auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), value);
+  if (end != digits.data() + digits.size() || error == std::errc::invalid_argument) {
+    return notPlainNumber(row, text, "a whole number");
   }
   if (error != std::errc() || value < min || value > max) return "is out of range";
-  into = value;
+  into = std::clamp(value, row.floor, row.ceiling);
   return {};
 }
 
 std::string allowedWhole(const Setting& row, int64_t min, int64_t max) {
-  // A bound that only the type sets is not worth a word.
-  bool least = row.min > std::numeric_limits<int64_t>::min();
-  bool most = row.max < std::numeric_limits<int64_t>::max();
-  if (least && most) return fmt::format("a whole number from {} to {}", min, max);
-  if (least) return fmt::format("a whole number, at least {}", min);
-  if (most) return fmt::format("a whole number, at most {}", max);
-  return max == std::numeric_limits<int32_t>::max() ? "a whole number of 32 bits" : "a whole number";
+  // Bounds that only the type sets are not mentioned.
+  bool least = std::max(row.min, row.floor) > std::numeric_limits<int64_t>::min();
+  bool most = std::min(row.max, row.ceiling) < std::numeric_limits<int64_t>::max();
+  min = std::max(min, row.floor);
+  max = std::min(max, row.ceiling);
+  std::string_view unit = unitOfSetting(row.name);
+  std::string what =
+      unit.empty() ? "a whole number" : fmt::format("a number of {}", unit == "ms" ? "milliseconds" : unit);
+  if (least && most) return fmt::format("{} from {} to {}", what, min, max);
+  if (least) return fmt::format("{}, at least {}", what, min);
+  if (most) return fmt::format("{}, at most {}", what, max);
+  return max == std::numeric_limits<int32_t>::max() ? what + " that fits into 32 bits" : what;
 }
 
 Complaint parseDouble(const Setting& row, std::string_view text, double& into) {
-  if (Complaint wrong = complainOfBlanks(text)) return wrong;
+  if (text.empty()) return "is empty";
+  std::string_view digits = withoutPlusSign(text);
+  if (!digits.empty() && std::string_view("dDfF").contains(digits.back())) digits.remove_suffix(1);  // Java's "0.5d"
   double value = 0;
-  auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (end != text.data() + text.size() || error == std::errc::invalid_argument || std::isnan(value)) {
-    return "is not a number";
+  auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), value);
+  if (end != digits.data() + digits.size() || error == std::errc::invalid_argument || std::isnan(value)) {
+    return notPlainNumber(row, text, "a number");
   }
   // The bounds of a row are whole; without any, every finite number goes.
   bool least = row.min > std::numeric_limits<int64_t>::min();
@@ -147,49 +135,48 @@ Complaint parseName(std::string_view text, std::span<const std::string_view> nam
     into = i;
     return {};
   }
-  if (Complaint wrong = complainOfBlanks(text)) return wrong;
+  if (text.empty()) return "is empty";
   std::string near = nearest(text, names);
-  return near.empty() ? "is not known" : fmt::format("is not known, did you mean {}?", near);
+  return near.empty() ? "is unknown" : fmt::format("is unknown; did you mean {}?", near);
+}
+
+std::string lowerCase(std::string_view text) {
+  std::string lower(text);
+  for (char& c : lower) c = static_cast<char>(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
+  return lower;
 }
 
 std::string oneOf(std::span<const std::string_view> names) {
   return fmt::format("one of {}", fmt::join(names.begin(), names.end(), ", "));
 }
 
-Complaint splitList(std::string_view text, std::vector<std::string>& into) {
-  into.clear();
-  if (std::all_of(text.begin(), text.end(), isBlank)) return {};
-  while (true) {
-    size_t comma = text.find(',');
-    std::string_view item = text.substr(0, comma);
-    while (!item.empty() && isBlank(item.front())) item.remove_prefix(1);
-    while (!item.empty() && isBlank(item.back())) item.remove_suffix(1);
-    if (item.empty()) return "has an empty item";
-    into.emplace_back(item);
-    if (comma == std::string_view::npos) return {};
-    text.remove_prefix(comma + 1);
+std::vector<std::string> listItems(std::string_view text) {
+  std::vector<std::string> items;
+  while (!text.empty()) {
+    size_t comma = std::min(text.find(','), text.size());
+    if (std::string_view item = trimBlanks(text.substr(0, comma)); !item.empty()) items.emplace_back(item);
+    text.remove_prefix(std::min(comma + 1, text.size()));
   }
+  return items;
+}
+
+Complaint splitList(std::string_view text, std::vector<std::string>& into) {
+  into = listItems(text);
+  bool complete = trimBlanks(text).empty() || std::ssize(into) == std::ranges::count(text, ',') + 1;
+  if (!complete) return "has an empty item";
+  return {};
 }
 
 std::string joinList(const std::vector<std::string>& items) {
   return fmt::format("{}", fmt::join(items.begin(), items.end(), ","));
 }
 
-bool isTrue(std::string_view text) { return text.starts_with('t') || text.starts_with('T'); }
+bool isTrue(std::string_view text) { return lowerCase(trimBlanks(text)) == "true"; }
 
 Complaint Codec<bool>::parse(const Setting&, std::string_view text, bool& into) {
-  if (text != "true" && text != "false") {
-    // Kafka takes any case.
-    std::string lower(text);
-    for (char& c : lower) c = static_cast<char>(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
-    if (lower != "true" && lower != "false") {
-      if (Complaint wrong = complainOfBlanks(text)) return wrong;
-      return "is neither true nor false";
-    }
-    into = lower == "true";
-    return {};
-  }
-  into = text == "true";
+  std::string lower = lowerCase(text);  // Kafka takes any case
+  if (lower != "true" && lower != "false") return "is neither true nor false";
+  into = lower == "true";
   return {};
 }
 
@@ -199,9 +186,6 @@ Complaint Codec<std::string>::parse(const Setting& row, std::string_view text, s
   if (static_cast<int64_t>(text.size()) > row.max) return fmt::format("is longer than {} bytes", row.max);
   for (char c : text) {
     if (static_cast<unsigned char>(c) < ' ' || c == 0x7f) return "has a control character";
-  }
-  if (!text.empty()) {
-    if (Complaint wrong = complainOfBlanks(text)) return wrong;
   }
   into = std::string(text);
   return {};
@@ -214,14 +198,13 @@ std::string Codec<std::string>::allowed(const Setting& row) {
 
 Complaint Codec<std::vector<std::string>>::parse(const Setting&, std::string_view text,
                                                  std::vector<std::string>& into) {
-  std::vector<std::string> items;
-  if (Complaint wrong = splitList(text, items)) return wrong;
+  std::vector<std::string> items = listItems(text);  // Kafka allows empty items in this list
   for (const std::string& item : items) {
     if (item == "*" && items.size() == 1) continue;
     size_t colon = item.find(':');
     auto digits = [](std::string_view part) { return !part.empty() && std::all_of(part.begin(), part.end(), isDigit); };
     if (colon == std::string::npos || !digits(item.substr(0, colon)) || !digits(item.substr(colon + 1))) {
-      return fmt::format("has an item '{}' that is not PARTITION:BROKER", item);
+      return fmt::format("has an item {} that is not PARTITION:BROKER", quoteShort(item));
     }
   }
   into = std::move(items);
@@ -259,18 +242,20 @@ Complaint Codec<std::vector<Endpoint>>::parse(const Setting&, std::string_view t
   for (const std::string& item : items) {
     Endpoint endpoint;
     size_t equals = item.find('=');
-    if (equals == 0) return fmt::format("has an item '{}' with an empty name", item);
+    if (equals == 0) return fmt::format("has an item {} with an empty name", quoteShort(item));
     std::string_view address = item;
     if (equals != std::string::npos) {
       endpoint.name = item.substr(0, equals);
       address.remove_prefix(equals + 1);
       for (char c : endpoint.name) {
         bool word = isDigit(c) || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' || c == '-' || c == '.';
-        if (!word) return fmt::format("has an item '{}' whose name has other than letters, digits and _ - .", item);
+        if (!word)
+          return fmt::format("has an item {} whose name contains characters other than letters, digits and _ - .",
+                             quoteShort(item));
       }
     }
     Result<Address> parsed = Address::parse(address);
-    if (!parsed) return "is wrong: " + parsed.failure().message;
+    if (!parsed) return "has an invalid item: " + parsed.failure().message;
     endpoint.address = std::move(*parsed);
     endpoints.push_back(std::move(endpoint));
   }
@@ -289,11 +274,11 @@ Complaint Codec<std::vector<Voter>>::parse(const Setting& row, std::string_view 
     int64_t id = 0;
     if (at == std::string::npos ||
         parseWhole(row, std::string_view(item).substr(0, at), 0, std::numeric_limits<int32_t>::max(), id)) {
-      return fmt::format("has an item '{}' that does not begin with ID@", item);
+      return fmt::format("has an item {} that does not begin with ID@", quoteShort(item));
     }
     voter.id = static_cast<int32_t>(id);
     Result<Address> parsed = Address::parse(std::string_view(item).substr(at + 1));
-    if (!parsed) return "is wrong: " + parsed.failure().message;
+    if (!parsed) return "has an invalid item: " + parsed.failure().message;
     voter.address = std::move(*parsed);
     voters.push_back(std::move(voter));
   }

@@ -25,9 +25,11 @@ std::string allowedWhole(const Setting& row, int64_t min, int64_t max);
 Complaint parseDouble(const Setting& row, std::string_view text, double& into);
 std::string printDouble(double value);  // as Java prints it: "0.5", "9.87654321E8"
 Complaint parseName(std::string_view text, std::span<const std::string_view> names, size_t& into);
+std::string lowerCase(std::string_view text);  // ASCII only
 std::string oneOf(std::span<const std::string_view> names);
 // "a, b" is {"a", "b"}; "" is {}. Complains about an empty item.
 Complaint splitList(std::string_view text, std::vector<std::string>& into);
+std::vector<std::string> listItems(std::string_view text);  // the same, but it skips empty items
 std::string joinList(const std::vector<std::string>& items);
 
 template <class T>
@@ -85,7 +87,9 @@ struct Codec<E> {
   static constexpr Type type = Type::string;
   static Complaint parse(const Setting&, std::string_view text, E& into) {
     size_t index = 0;
-    Complaint wrong = parseName(text, Names<E>::names, index);
+    // Kafka reads this one enum in any case, and the others exactly.
+    std::string word = std::is_same_v<E, MigrationPolicy> ? lowerCase(text) : std::string(text);
+    Complaint wrong = parseName(word, Names<E>::names, index);
     if (!wrong) into = static_cast<E>(index);
     return wrong;
   }
@@ -106,7 +110,7 @@ struct Codec<CleanupPolicy> {
   static constexpr Type type = Type::list;
   static Complaint parse(const Setting& row, std::string_view text, CleanupPolicy& into);
   static std::string print(const CleanupPolicy& value);
-  static std::string allowed(const Setting&) { return "a list of compact, delete; empty: nothing is ever removed"; }
+  static std::string allowed(const Setting&) { return "a list of compact, delete; empty: nothing is removed"; }
 };
 template <>
 struct Codec<Roles> {
@@ -155,6 +159,29 @@ inline constexpr Field kField = {
       Value value{};
       if (Codec<Value>::parse(row, text, value)) return std::nullopt;
       return Codec<Value>::print(value);
+    },
+};
+
+// For a setting without effect: its values are checked and described, but no member stores them.
+template <class T, int64_t Default = 0>
+inline constexpr Field kUnusedField = {
+    Codec<T>::type,
+    [](const Setting& row, std::string_view text, void*) {
+      T value{};
+      return Codec<T>::parse(row, text, value);
+    },
+    [](const void*) {
+      if constexpr (std::is_arithmetic_v<T>) {
+        return Codec<T>::print(static_cast<T>(Default));
+      } else {
+        return std::string();
+      }
+    },
+    [](const Setting& row) { return Codec<T>::allowed(row); },
+    [](const Setting& row, std::string_view text) -> std::optional<std::string> {
+      T value{};
+      if (Codec<T>::parse(row, text, value)) return std::nullopt;
+      return Codec<T>::print(value);
     },
 };
 

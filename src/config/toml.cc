@@ -2,11 +2,14 @@
 // log.retention.ms = 1 and "log.retention.ms" = 1 are the same. A name that another one continues (max.connections,
 // max.connections.per.ip) has to be quoted where both are given, because TOML takes one of them for a table.
 //
-// A value must have the type of its setting: a number in quotes or a word without is an error, not a guess.
+// A value must have the type of its setting: a number in quotes or a word without is an error, not a guess. Only
+// durations and sizes may be text, for their units: log.retention.ms = "7d".
 #include <toml++/toml.h>
 
+#include "base/escape.h"
 #include "config/names.h"
 #include "config/text.h"
+#include "config/unit_values.h"
 
 namespace mq::config {
 namespace {
@@ -31,7 +34,7 @@ std::string_view wants(Type type) {
     case Type::boolean: return "true or false, without quotes";
     case Type::int16:
     case Type::int32:
-    case Type::int64: return "a whole number, without quotes or unit";
+    case Type::int64: return "a whole number, without quotes";
     case Type::float64: return "a number, without quotes";
     case Type::list: return "text in quotes, or an array of them";
     case Type::string:
@@ -51,7 +54,7 @@ class Reader {
       Meaning meaning = meaningOf(name);
       if (const toml::table* inner = node.as_table()) {
         if (depth == kDepthMax) {
-          report(line, "tables are nested too deep");
+          report(line, "tables are nested too deeply");
         } else if (inner->empty()) {
           // [log] with nothing in it says nothing; but a setting is no table.
           if (meaning.row != nullptr) wrongType(line, name, meaning, node);
@@ -82,6 +85,7 @@ class Reader {
   }
 
   static std::optional<std::string> text(const Meaning& meaning, const toml::node& node) {
+    if (node.is_string() && !unitOfSetting(meaning.row->name).empty()) return node.as_string()->get();
     switch (meaning.row->field->type) {
       case Type::boolean:
         if (const auto* value = node.as_boolean()) return value->get() ? "true" : "false";
@@ -135,7 +139,9 @@ std::string lineOf(const std::string& text, size_t number) {
 std::vector<Given> readToml(const std::string& path, const std::string& text, std::vector<Problem>& problems) {
   constexpr ptrdiff_t kDotsMax = 10'000;  // toml++ recurses for each one in a key, until the stack ends
   if (std::ranges::count(text, '.') > kDotsMax) {
-    problems.push_back({path, fmt::format("more than {} dots: too much to read", kDotsMax)});
+    problems.push_back(
+        {path,
+         fmt::format("the file contains more than {} dots, which is too many for a TOML configuration", kDotsMax)});
     return {};
   }
   try {
@@ -149,9 +155,15 @@ std::vector<Given> readToml(const std::string& path, const std::string& text, st
     std::string hint;
     if (at.find("max.connections") != std::string::npos) {
       hint = "; where max.connections and max.connections.per.ip are both given, write \"max.connections\" in quotes";
+    } else if (std::ranges::any_of(std::array{"process.roles", "log.dirs", "broker.id", "PLAINTEXT://"},
+                                   [&](const char* key) { return text.contains(key); })) {
+      hint = "; if this is Kafka's server.properties, give it a name that ends in .properties";
+    } else if (at.contains('=') && !at.contains('"') && !at.contains('\'')) {
+      hint = "; in TOML, text and values with a unit need quotes, as in log.retention.ms = \"7d\"";
     }
-    problems.push_back({fmt::format("{}:{}", path, line), fmt::format("{} (column {}: {}){}", error.description(),
-                                                                      error.source().begin.column, quoted(at), hint)});
+    problems.push_back({fmt::format("{}:{}", path, line),
+                        fmt::format("{} (column {}: {}){}", escapeText(error.description().substr(0, 300)),
+                                    error.source().begin.column, quoted(at), hint)});
     return {};
   }
 }

@@ -18,26 +18,24 @@ constexpr Setting kDurability[] = {
      .broker = "durability",
      .field = &kField<&T::durability>,
      .change = kLive,
-     .doc = "When an append counts as done. With fsync, acks=1 is answered after the leader has synced the data to "
-            "disk and acks=all "
-            "when every in-sync replica has; appends that come together share one sync. With page-cache, as in Kafka, "
-            "it is "
-            "answered once the operating system has the data: a power cut or a crash of the machine can then lose "
-            "acknowledged records on that machine."},
+     .doc = "When a write is acknowledged. fsync: after the leader (acks=1) or every in-sync replica (acks=all) has "
+            "synced it to disk; concurrent writes share one sync. page-cache: as in Kafka, once the operating system "
+            "has the data, so a power loss or kernel crash can lose acknowledged records on that machine."},
     {.name = "flush.messages",
      .broker = "log.flush.interval.messages",
      .field = &kField<&T::flushMessages>,
      .min = 1,
      .change = kLive,
-     .doc = "A sync after at most so many records; 1 syncs each append before it is acknowledged. Can only strengthen "
-            "durability."},
+     .doc = "The log is synced after at most this many records. 1 syncs every write before it is acknowledged. It only "
+            "adds syncs and never weakens the durability setting."},
     {.name = "flush.ms",
      .broker = "log.flush.interval.ms",
      .aliases = {{{"log.flush.scheduler.interval.ms", 1}}},
      .field = &kField<&T::flushMs>,
      .min = 0,
      .change = kLive,
-     .doc = "A sync at most so long after an append. Can only strengthen durability."},
+     .doc = "The log is synced at most this long after a write. It only adds syncs and never weakens the durability "
+            "setting."},
 };
 
 constexpr Setting kBatches[] = {
@@ -45,57 +43,64 @@ constexpr Setting kBatches[] = {
      .broker = "compression.type",
      .field = &kField<&T::compression>,
      .change = kLive,
-     .doc = "How batches are stored. auto compresses with lz4 what arrives uncompressed, is big enough and gets "
-            "smaller by an "
-            "eighth, and leaves compressed batches as they are; clients that are not known to read lz4 get them "
-            "uncompressed. "
-            "producer stores what the producer sent. uncompressed, gzip, snappy, lz4 and zstd convert every batch."},
+     .doc = "How batches are stored. auto: an uncompressed batch is compressed with lz4 if it is large enough and "
+            "shrinks by an eighth; clients that are not known to read lz4 receive it uncompressed. producer: batches "
+            "are stored as sent. uncompressed, gzip, snappy, lz4, zstd: every batch is converted to that codec."},
     {.name = "compression.gzip.level",
      .broker = "compression.gzip.level",
      .field = &kField<&T::gzipLevel>,
      .min = -1,
      .max = 9,
      .change = kLive,
-     .doc = "Level for compression.type=gzip: 1 to 9, or -1 for zlib's default."},
+     .doc = "Compression level for compression.type=gzip: 1 to 9, or -1 for zlib's default. As in Kafka, a request "
+            "that sets 0 is refused."},
     {.name = "compression.lz4.level",
      .broker = "compression.lz4.level",
      .field = &kField<&T::lz4Level>,
      .min = 1,
      .max = 17,
      .change = kLive,
-     .doc = "Level for compression.type=lz4. auto always uses the fast one."},
+     .doc = "Compression level for compression.type=lz4. compression.type=auto always uses the fastest level."},
     {.name = "compression.zstd.level",
      .broker = "compression.zstd.level",
      .field = &kField<&T::zstdLevel>,
      .min = -131072,
      .max = 22,
      .change = kLive,
-     .doc = "Level for compression.type=zstd."},
+     .doc = "Compression level for compression.type=zstd."},
     {.name = "max.message.bytes",
      .broker = "message.max.bytes",
      .field = &kField<&T::maxMessageBytes>,
      .min = 0,
      .change = kLive,
      .sim = {4096, 1048588},
-     .doc = "The largest record batch that is accepted, as the producer sent it."},
+     .doc = "Maximum size of a record batch, as the producer sent it."},
+    {.name = "max.decompressed.message.bytes",
+     .broker = "max.decompressed.message.bytes",
+     .field = &kField<&T::maxDecompressedBytes>,
+     .min = 1,
+     .max = 2147483639,
+     .change = kLive,
+     .doc = "Maximum size of one record in a compressed batch after decompression. A batch with a larger record is "
+            "refused."},
     {.name = "message.timestamp.type",
      .broker = "log.message.timestamp.type",
      .field = &kField<&T::timestampType>,
      .change = kLive,
-     .doc = "Whether a record keeps the time its producer gave it (CreateTime) or gets the time of its append "
+     .doc = "Whether a record keeps the producer's timestamp (CreateTime) or gets the broker's time of the append "
             "(LogAppendTime)."},
     {.name = "message.timestamp.before.max.ms",
      .broker = "log.message.timestamp.before.max.ms",
      .field = &kField<&T::timestampBeforeMaxMs>,
      .min = 0,
      .change = kLive,
-     .doc = "With CreateTime: records older than the broker's clock by more are refused."},
+     .doc = "With CreateTime, the broker refuses a record whose timestamp is more than this before its own clock."},
     {.name = "message.timestamp.after.max.ms",
      .broker = "log.message.timestamp.after.max.ms",
      .field = &kField<&T::timestampAfterMaxMs>,
      .min = 0,
      .change = kLive,
-     .doc = "With CreateTime: records ahead of the broker's clock by more are refused."},
+     .doc = "With CreateTime, the broker refuses a record whose timestamp is more than this after its own clock."},
 };
 
 constexpr Setting kReplicas[] = {
@@ -104,14 +109,15 @@ constexpr Setting kReplicas[] = {
      .field = &kField<&T::minInSyncReplicas>,
      .min = 0,
      .change = kLive,
-     .doc = "With acks=all, an append is refused while fewer replicas than this are in sync; never more than the "
-            "partition has. 0: two of three or more replicas, else one."},
+     .doc = "A write with acks=all is refused while fewer replicas are in sync. The partition's number of replicas "
+            "caps the value. 0 selects 2 for a partition with three or more replicas and 1 otherwise; DescribeConfigs "
+            "shows the selected number."},
     {.name = "unclean.leader.election.enable",
      .broker = "unclean.leader.election.enable",
      .field = &kField<&T::uncleanLeaderElection>,
      .change = kLive,
-     .doc = "Whether a replica that may lack acknowledged records can become leader when no other is left. Loses "
-            "records."},
+     .doc = "Whether an out-of-sync replica may become leader when no other replica is available. Such an election can "
+            "lose acknowledged records."},
     {.name = "leader.replication.throttled.replicas",
      .field = &kField<&T::leaderThrottledReplicas>,
      .change = kLive,
@@ -128,7 +134,7 @@ constexpr Setting kSegments[] = {
      .field = &kField<&T::segmentBytes>,
      .min = 1048576,
      .change = kLive,
-     .doc = "The active segment is sealed and a new one started when it would grow past this many bytes."},
+     .doc = "The log rolls to a new segment when the active one would exceed this size."},
     // Behind segment.bytes in this table, so that it wins where both are given.
     {.name = "internal.segment.bytes",
      .field = &kField<&T::segmentBytes>,
@@ -144,39 +150,41 @@ constexpr Setting kSegments[] = {
      .min = 1,
      .change = kLive,
      .sim = {1000, 600000},
-     .doc = "The active segment is sealed when its first record is older than this, however small it is, so that "
-            "retention can remove it."},
+     .doc = "The log rolls to a new segment when the first record of the active one is older than this, so that "
+            "retention and compaction can process it."},
     {.name = "segment.jitter.ms",
      .broker = "log.roll.jitter.ms",
      .aliases = {{{"log.roll.jitter.hours", kHour}}},
      .field = &kField<&T::segmentJitterMs>,
      .min = 0,
      .change = kLive,
-     .doc = "segment.ms is shortened by a random time up to this, so that not all partitions roll at once."},
+     .doc =
+         "A random time up to this value is subtracted from segment.ms, so that partitions do not all roll at once."},
     {.name = "segment.index.bytes",
      .broker = "log.index.size.max.bytes",
      .field = &kField<&T::segmentIndexBytes>,
      .min = 4,
      .change = kLive,
-     .doc = "A segment is sealed when its offset or time index has this size."},
+     .doc = "The log rolls to a new segment when the offset index or time index reaches this size."},
     {.name = "index.interval.bytes",
      .broker = "log.index.interval.bytes",
      .field = &kField<&T::indexIntervalBytes>,
      .min = 0,
      .change = kLive,
      .sim = {64, 8192},
-     .doc = "An index entry about every so many bytes of log."},
+     .doc = "Approximate number of log bytes between two index entries."},
     {.name = "preallocate",
      .broker = "log.preallocate",
      .field = &kField<&T::preallocate>,
      .change = kLive,
-     .doc = "Whether space for a whole segment is reserved when it is started."},
+     .unused = true,
+     .doc = "No effect: mq reserves disk space by itself as a segment grows."},
     {.name = "file.delete.delay.ms",
      .broker = "log.segment.delete.delay.ms",
      .field = &kField<&T::fileDeleteDelayMs>,
      .min = 0,
      .change = kLive,
-     .doc = "How long the files of a deleted segment stay before they are removed."},
+     .doc = "Time that the files of a deleted segment stay on disk."},
 };
 
 constexpr Setting kCleanup[] = {
@@ -184,93 +192,113 @@ constexpr Setting kCleanup[] = {
      .broker = "log.cleanup.policy",
      .field = &kField<&T::cleanup>,
      .change = kLive,
-     .doc = "How old records go: delete removes whole segments by retention.ms and retention.bytes, compact keeps the "
-            "last record "
-            "of each key; both can be given. Empty: nothing is ever removed."},
+     .doc = "How old records are removed. delete removes whole segments according to retention.ms and retention.bytes. "
+            "compact keeps the latest record of each key. Both can be given. Empty: nothing is removed."},
     {.name = "retention.ms",
      .broker = "log.retention.ms",
      .aliases = {{{"log.retention.minutes", 60000}, {"log.retention.hours", kHour}}},
      .field = &kField<&T::retentionMs>,
      .min = -1,
      .change = kLive,
-     .doc = "A sealed segment is deleted when its newest record is older than this. -1: never."},
+     .doc = "A segment is deleted when its newest record is older than this. -1: no time limit."},
     {.name = "retention.bytes",
      .broker = "log.retention.bytes",
      .field = &kField<&T::retentionBytes>,
-     .min = -1,
+     .floor = -1,
      .change = kLive,
-     .doc = "The oldest sealed segments of a partition are deleted while it would still have this many bytes without "
-            "them. "
-            "Counts per partition. -1: no limit."},
+     .doc = "The oldest segment of a partition is deleted if the partition still has this size without it. The limit "
+            "applies to each partition. -1 or any other negative value: no size limit."},
     {.name = "min.cleanable.dirty.ratio",
      .broker = "log.cleaner.min.cleanable.ratio",
      .field = &kField<&T::minCleanableDirtyRatio>,
      .min = 0,
      .max = 1,
      .change = kLive,
-     .doc = "Compaction begins when this part of the log has not been compacted yet."},
+     .doc = "A partition is compacted when at least this fraction of its log is uncompacted."},
     {.name = "min.compaction.lag.ms",
      .broker = "log.cleaner.min.compaction.lag.ms",
      .field = &kField<&T::minCompactionLagMs>,
      .min = 0,
      .change = kLive,
-     .doc = "A record is not compacted away for at least this long."},
+     .doc = "Minimum age of a record before compaction may remove it."},
     {.name = "max.compaction.lag.ms",
      .broker = "log.cleaner.max.compaction.lag.ms",
      .field = &kField<&T::maxCompactionLagMs>,
      .min = 1,
      .change = kLive,
-     .doc = "A record becomes subject to compaction after at most this long."},
+     .doc = "Maximum time before a record becomes eligible for compaction."},
     {.name = "delete.retention.ms",
      .broker = "log.cleaner.delete.retention.ms",
      .field = &kField<&T::deleteRetentionMs>,
      .min = 0,
      .change = kLive,
-     .doc = "How long compaction keeps the tombstone of a deleted key, so that readers can see it."},
+     .doc = "Time that compaction keeps tombstones and transaction markers, so that consumers can read them. They are "
+            "also kept until every replica of the partition has compacted past them."},
 };
 
 constexpr Setting kRemote[] = {
     {.name = "remote.storage.enable",
      .field = &kField<&T::remoteStorage>,
      .change = kLive,
-     .doc = "Whether sealed segments are copied to the segment store. Refused while the broker has none."},
+     .doc = "Whether segments are copied to tiered storage. mq has no tiered storage and refuses true."},
     {.name = "local.retention.ms",
      .broker = "log.local.retention.ms",
      .field = &kField<&T::localRetentionMs>,
      .min = -2,
      .change = kLive,
-     .doc = "With remote storage: the local part of retention.ms. -2: all of it; -1: no limit."},
+     .unused = true,
+     .doc = "No effect without tiered storage. The local part of retention.ms. -2: all of it; -1: no limit."},
     {.name = "local.retention.bytes",
      .broker = "log.local.retention.bytes",
      .field = &kField<&T::localRetentionBytes>,
      .min = -2,
      .change = kLive,
-     .doc = "With remote storage: the local part of retention.bytes. -2: all of it; -1: no limit."},
+     .unused = true,
+     .doc = "No effect without tiered storage. The local part of retention.bytes. -2: all of it; -1: no limit."},
     {.name = "remote.log.copy.disable",
      .field = &kField<&T::remoteCopyDisabled>,
      .change = kLive,
-     .doc = "With remote storage: copies nothing more and only reads."},
+     .unused = true,
+     .doc = "No effect without tiered storage. Stops the copying of segments."},
     {.name = "remote.log.delete.on.disable",
      .field = &kField<&T::remoteDeleteOnDisable>,
      .change = kLive,
-     .doc = "Whether turning remote.storage.enable off deletes what was copied."},
+     .unused = true,
+     .doc = "No effect without tiered storage. Whether disabling tiered storage deletes the copied segments."},
     {.name = "remote.copy.lag.ms",
+     .broker = "log.remote.copy.lag.ms",
      .field = &kField<&T::remoteCopyLagMs>,
      .min = -1,
      .change = kLive,
+     .unused = true,
      .doc =
-         "With remote storage: a sealed segment is copied once it is this old. -1: at the end of its local retention."},
+         "No effect without tiered storage. Age at which a segment is copied. -1: at the end of its local retention."},
     {.name = "remote.copy.lag.bytes",
+     .broker = "log.remote.copy.lag.bytes",
      .field = &kField<&T::remoteCopyLagBytes>,
      .min = -1,
      .change = kLive,
-     .doc = "With remote storage: a sealed segment is copied once this many bytes follow it. -1: as many as are kept "
-            "locally."},
+     .unused = true,
+     .doc = "No effect without tiered storage. A segment is copied once this many bytes follow it. -1: the local "
+            "retention size."},
 };
 
-constexpr Section kSections[] = {
-    {"Durability", kDurability}, {"Batches", kBatches}, {"Replicas", kReplicas},
-    {"Segments", kSegments},     {"Cleanup", kCleanup}, {"Remote storage", kRemote},
+constexpr Setting kTopicShareGroups[] = {
+    {.name = "errors.deadletterqueue.group.enable",
+     .field = &kUnusedField<bool, false>,
+     .change = kLive,
+     .unused = true,
+     .doc = "No effect: mq has no share groups."},
+};
+
+constexpr Section kTopicSections[] = {
+    {"Durability", kDurability},
+    {"Batches", kBatches},
+    {"Replicas", kReplicas},
+    {"Segments", kSegments},
+    {"Cleanup", kCleanup},
+    {"Remote storage", kRemote},
+    {"Share groups", kTopicShareGroups},
 };
 
 const Setting* findTopicRow(std::string_view name) { return find(topicTable(), name); }
@@ -288,15 +316,24 @@ Result<void> checkRelations(const TopicSettings& settings) {
                    settings.minCompactionLagMs, settings.maxCompactionLagMs);
   }
   if (settings.remoteStorage) {
-    return failure(Error::invalidConfig,
-                   "Tiered storage is not available on this broker: remote.storage.enable cannot be true");
+    return failure(Error::invalidConfig, "remote.storage.enable cannot be true: mq has no tiered storage");
   }
   return {};
 }
 
+Result<void> checkTopicValues(const TopicSettings& defaults, const Overrides& overrides) {
+  TopicSettings settings = defaults;
+  for (const auto& [name, value] : overrides) {
+    const Setting* row = findTopicRow(name);
+    if (row == nullptr) return unknownTopicSetting(name);
+    if (Result<void> assigned = assign(*row, value, &settings); !assigned) return assigned;
+  }
+  return checkRelations(settings);
+}
+
 }  // namespace
 
-Table topicTable() { return kSections; }
+Table topicTable() { return kTopicSections; }
 
 std::span<const std::string_view> topicNames() {
   static const std::vector<std::string_view> names = [] {
@@ -313,13 +350,8 @@ std::span<const std::string_view> topicNames() {
 }
 
 Result<void> checkTopic(const TopicSettings& defaults, const Overrides& overrides) {
-  TopicSettings settings = defaults;
-  for (const auto& [name, value] : overrides) {
-    const Setting* row = findTopicRow(name);
-    if (row == nullptr) return unknownTopicSetting(name);
-    if (Result<void> assigned = assign(*row, value, &settings); !assigned) return assigned;
-  }
-  return checkRelations(settings);
+  if (Result<void> checked = checkTopicValues(defaults, overrides); !checked) return checked;
+  return refuseNewGzipLevelZero({}, overrides);
 }
 
 Result<Overrides> alterTopic(const TopicSettings& defaults, const Overrides& now,
@@ -327,7 +359,8 @@ Result<Overrides> alterTopic(const TopicSettings& defaults, const Overrides& now
   auto effective = [&](const Setting& row) { return row.field->print(&defaults); };
   Result<Overrides> altered = alter(now, alterations, findTopicRow, unknownTopicSetting, effective);
   if (!altered) return altered;
-  if (Result<void> checked = checkTopic(defaults, *altered); !checked) return checked.failure();
+  if (Result<void> checked = checkTopicValues(defaults, *altered); !checked) return checked.failure();
+  if (Result<void> checked = refuseNewGzipLevelZero(now, *altered); !checked) return checked.failure();
   return altered;
 }
 

@@ -1,0 +1,153 @@
+// Checks between broker settings that are each valid alone.
+#include <set>
+
+#include "config/broker_settings.h"
+#include "config/names.h"
+
+namespace mq::config {
+
+bool isWildcard(const std::string& host) {
+  // Every spelling of the unspecified address: 0.0.0.0, 0, ::, 0:0:0:0:0:0:0:0, ::0, ::ffff:0.0.0.0
+  std::string rest = host;
+  if (rest.starts_with("::ffff:")) rest = rest.substr(7);
+  return host == "*" || rest.find_first_not_of("0:.") == std::string::npos;
+}
+
+namespace {
+
+void checkQuorum(const BrokerSettings& s, std::vector<std::string>& found) {
+  std::set<int32_t> ids;
+  for (const Voter& voter : s.controllers) {
+    if (!ids.insert(voter.id).second) found.push_back(fmt::format("controllers: node {} is listed twice", voter.id));
+  }
+  if (s.controllers.empty() && !s.roles.controller) {
+    found.emplace_back("roles: a node without the controller role must know the controllers; set controllers");
+  } else if (s.controllers.empty() && !s.roles.broker) {
+    found.emplace_back(
+        "roles: a node without the broker role must be part of a cluster; set controllers and include this node");
+  } else if (!s.controllers.empty() && s.roles.controller && !ids.contains(s.nodeId)) {
+    found.push_back(fmt::format(
+        "controllers: this node ({}) is not listed but has the controller role; add it, or use --roles=broker",
+        s.nodeId));
+  } else if (ids.contains(s.nodeId) && !s.roles.controller) {
+    found.push_back(
+        fmt::format("controllers: this node ({}) is listed but does not have the controller role", s.nodeId));
+  }
+  if (!s.controllers.empty()) {
+    std::set<std::string> advertised;
+    for (const Endpoint& endpoint : s.advertised) advertised.insert(endpoint.listenerName());
+    for (const Endpoint& listener : s.listeners) {
+      if (s.roles.broker && isWildcard(listener.address.host) && !advertised.contains(listener.listenerName()))
+        found.push_back(fmt::format(
+            "listeners: {} is a wildcard address, which other brokers cannot give to clients; set advertised.listeners",
+            listener.toString()));
+    }
+    for (const Endpoint& endpoint : s.peerListen) {
+      if (isWildcard(endpoint.address.host) && !ids.contains(s.nodeId))
+        found.push_back(
+            fmt::format("peer.listen: {} is a wildcard address, which other nodes cannot connect to; use the name or "
+                        "address of this host",
+                        endpoint.toString()));
+    }
+  }
+  if (s.brokerHeartbeatMs * 2 > s.brokerSessionTimeoutMs) {
+    found.push_back(fmt::format("broker.heartbeat.interval.ms ({}) is more than half of broker.session.timeout.ms ({})",
+                                s.brokerHeartbeatMs, s.brokerSessionTimeoutMs));
+  }
+}
+
+// Sockets are bound at start and listen later, and the kernel lets two be bound to one address until then.
+void checkPorts(const BrokerSettings& s, std::vector<std::string>& found) {
+  std::vector<std::pair<std::string_view, Endpoint>> taken;
+  auto take = [&](std::string_view setting, const std::vector<Endpoint>& endpoints) {
+    auto hostOf = [](const auto& address) { return address.host == "localhost" ? "127.0.0.1" : address.host; };
+    auto covers = [](const std::string& a, const std::string& b) {
+      return a == b || (isWildcard(a) && (a != "0.0.0.0" || !b.contains(':')));
+    };
+    for (const Endpoint& endpoint : endpoints) {
+      for (const auto& [other, earlier] : taken) {
+        const auto &a = endpoint.address, &b = earlier.address;
+        if (other != setting && a.port != 0 && a.port == b.port &&
+            (covers(hostOf(a), hostOf(b)) || covers(hostOf(b), hostOf(a))))
+          found.push_back(fmt::format("{}: {} is already used by {} ({}); choose different ports", setting,
+                                      a.toString(), other, b.toString()));
+      }
+      taken.emplace_back(setting, endpoint);
+    }
+  };
+  if (s.roles.broker) take("listeners", s.listeners);
+  if (!s.controllers.empty()) take("peer.listen", s.peerListen);
+  take("http.listen", s.httpListen);
+}
+
+}  // namespace
+
+std::vector<std::string> contradictions(const BrokerSettings& s) {
+  std::vector<std::string> found;
+  std::set<std::string> names, addresses;
+  if (s.listeners.empty() && s.roles.broker) found.emplace_back("listeners: a broker needs at least one listener");
+  for (const Endpoint& listener : s.listeners) {
+    if (!names.insert(listener.listenerName()).second) {
+      found.push_back(listener.name.empty() ? "listeners: more than one listener has no name; write NAME=HOST:PORT"
+                                            : fmt::format("listeners: two listeners have the name {}", listener.name));
+    }
+    std::string address = listener.address.toString();
+    if (listener.address.port != 0 && !addresses.insert(address).second) {
+      found.push_back(fmt::format("listeners: {} is given twice", address));
+    }
+  }
+  std::set<std::string> advertised;
+  for (const Endpoint& endpoint : s.advertised) {
+    if (isWildcard(endpoint.address.host)) {
+      found.push_back(fmt::format(
+          "advertised.listeners: {} is a wildcard address, which clients cannot connect to; use the host name that "
+          "clients know, or omit the setting to advertise the address that each client connected to",
+          endpoint.toString()));
+    } else if (endpoint.address.port == 0) {
+      found.push_back(fmt::format("advertised.listeners: {} needs a port", endpoint.toString()));
+    }
+    if (!names.contains(endpoint.listenerName())) {
+      found.push_back(
+          endpoint.name.empty()
+              ? fmt::format("advertised.listeners: {} has no name, but every listener has one; write NAME={}",
+                            endpoint.toString(), endpoint.toString())
+              : fmt::format("advertised.listeners: there is no listener with the name {}", endpoint.name));
+    }
+    if (!advertised.insert(endpoint.listenerName()).second) {
+      found.push_back(fmt::format("advertised.listeners: two addresses are given for the listener {}",
+                                  endpoint.name.empty() ? "without a name" : endpoint.name));
+    }
+  }
+  if (s.peerListen.size() != 1) found.emplace_back("peer.listen: exactly one address is required");
+  if (s.httpListen.size() > 1) found.emplace_back("http.listen: only one address is allowed");
+  for (const auto* single : {&s.peerListen, &s.httpListen}) {
+    for (const Endpoint& endpoint : *single) {
+      if (!endpoint.name.empty())
+        found.push_back(
+            fmt::format("{}: peer.listen and http.listen take HOST:PORT without a name", endpoint.toString()));
+    }
+  }
+  checkQuorum(s, found);
+  checkPorts(s, found);
+  if (s.topicDefaults.minCompactionLagMs > s.topicDefaults.maxCompactionLagMs) {
+    found.push_back(
+        fmt::format("log.cleaner.min.compaction.lag.ms ({}) is above log.cleaner.max.compaction.lag.ms ({})",
+                    s.topicDefaults.minCompactionLagMs, s.topicDefaults.maxCompactionLagMs));
+  }
+  auto between = [&](std::string_view name, int32_t least, int32_t value, int32_t most) {
+    if (least <= value && value <= most) return;
+    found.push_back(
+        fmt::format("group.consumer.{} ({}) is not between group.consumer.min.{} ({}) and group.consumer.max.{} ({})",
+                    name, value, name, least, name, most));
+  };
+  between("session.timeout.ms", s.consumerSessionMinMs, s.consumerSessionMs, s.consumerSessionMaxMs);
+  between("heartbeat.interval.ms", s.consumerHeartbeatMinMs, s.consumerHeartbeatMs, s.consumerHeartbeatMaxMs);
+  if (s.consumerSessionMs <= s.consumerHeartbeatMs) {
+    found.push_back(
+        fmt::format("group.consumer.session.timeout.ms ({}) must be above group.consumer.heartbeat.interval.ms ({})",
+                    s.consumerSessionMs, s.consumerHeartbeatMs));
+  }
+  return found;
+}
+
+}  // namespace mq::config

@@ -1,0 +1,323 @@
+// Reads Kafka's server.properties and translates it into mq's settings. Most keys have the same name in both. This file
+// handles the rest: other names, listeners and the controller quorum, security keys, and keys without meaning in mq.
+#include <algorithm>
+#include <map>
+
+#include "base/java_properties.h"
+#include "base/text_file.h"
+#include "config/names.h"
+
+namespace mq::config {
+namespace {
+
+// Kafka's name, then mq's.
+constexpr std::pair<std::string_view, std::string_view> kKafkaEquivalents[] = {
+    {"process.roles", "roles"},
+    {"broker.id", "node.id"},
+    {"log.dir", "data.dir"},
+    {"log.dirs", "data.dir"},
+    {"controller.quorum.voters", "controllers"},
+};
+
+// Keys that configure encryption, authentication, authorization or an access policy.
+constexpr std::string_view kSecurityPrefixes[] = {"ssl.",
+                                                  "sasl.",
+                                                  "security.",
+                                                  "authorizer.",
+                                                  "super.users",
+                                                  "allow.everyone.if.no.acl.found",
+                                                  "principal.builder.",
+                                                  "delegation.token.",
+                                                  "create.topic.policy.",
+                                                  "alter.config.policy.",
+                                                  "connections.max.reauth.ms",
+                                                  "max.connections.per.ip.overrides",
+                                                  "config.providers"};
+// Values of such keys, in lower case, that ask for nothing.
+constexpr std::pair<std::string_view, std::string_view> kSecurityOff[] = {
+    {"security.inter.broker.protocol", "plaintext"}, {"security.protocol", "plaintext"}, {"ssl.client.auth", "none"},
+    {"allow.everyone.if.no.acl.found", "true"},      {"connections.max.reauth.ms", "0"},
+};
+
+bool asksForSecurity(std::string_view key, std::string_view value) {
+  constexpr std::string_view kPerListener = "listener.name.";
+  if (value.empty()) return false;
+  if (key.starts_with(kPerListener)) {  // listener.name.NAME.KEY, or listener.name.NAME.MECHANISM.sasl.KEY
+    if (key.contains(".sasl.")) return true;
+    key.remove_prefix(key.find('.', kPerListener.size()) + 1);
+  }
+  for (auto [name, off] : kSecurityOff) {
+    if (key == name && lowerCase(value) == off) return false;
+  }
+  return std::ranges::any_of(kSecurityPrefixes, [&](std::string_view prefix) { return key.starts_with(prefix); });
+}
+
+// An ignored key as the operator sees it. Kafka ignores misspelt keys too, but they deserve a hint.
+std::string ignoredKeyText(const std::string& key) {
+  const Setting* ofTopic = find(topicTable(), key);
+  std::string meant = ofTopic != nullptr ? std::string(ofTopic->broker) : nearest(key, brokerNames());
+  if (meant.empty() || (ofTopic == nullptr && editDistance(key, meant) > 2)) return quoted(key);
+  return fmt::format("{} (did you mean {}?)", quoted(key), meant);
+}
+
+// NAME://HOST:PORT. An item in mq's own syntax has no name here and is passed on whole.
+struct KafkaListener {
+  std::string name;  // in upper case, as Kafka compares it
+  std::string address;
+
+  std::string host() const { return address.substr(0, address.rfind(':')); }
+  std::string port() const { return address.substr(address.rfind(':') + 1); }
+  bool isWildcardHost() const { return host().empty() || host() == "[::]" || isWildcard(host()); }
+  std::string bindAddress() const { return address.starts_with(':') ? "0.0.0.0" + address : address; }
+  std::string endpoint() const {
+    return name.empty() || name == kDefaultListenerName ? bindAddress() : name + "=" + bindAddress();
+  }
+};
+
+std::string upperListenerName(std::string_view name) {
+  std::string upper(trimBlanks(name));
+  for (char& c : upper) c = static_cast<char>(c >= 'a' && c <= 'z' ? c - 'a' + 'A' : c);
+  return upper;
+}
+
+class ServerProperties {
+ public:
+  ServerProperties(std::string path, const std::vector<JavaProperty>& properties) : path_(std::move(path)) {
+    for (const JavaProperty& property : properties) left_.insert_or_assign(property.key, property);
+  }
+
+  FileSettings translate() && {
+    readNode();
+    readListeners();
+    readQuorum();
+    giveAddresses();
+    readOtherKeys();
+    return std::move(file_);
+  }
+
+ private:
+  // Removes a key from those that are left. An absent key has line 0 and an empty value.
+  JavaProperty take(const std::string& key) {
+    auto node = left_.extract(key);
+    return node.empty() ? JavaProperty{.key = key} : std::move(node.mapped());
+  }
+  std::string valueOf(const std::string& key) const {
+    auto found = left_.find(key);
+    return found == left_.end() ? "" : found->second.value;
+  }
+  std::string where(const JavaProperty& from) const { return fmt::format("{}:{}", path_, from.line); }
+  void give(std::string name, std::string value, const JavaProperty& from) {
+    file_.given.push_back({std::move(name), std::move(value), where(from), from.line});
+  }
+  void refuse(const JavaProperty& from, std::string text) {
+    file_.problems.push_back({where(from), std::move(text), from.line});
+  }
+
+  void readNode() {
+    if (JavaProperty roles = take("process.roles"); !roles.value.empty()) give("roles", roles.value, roles);
+
+    nodeId_ = valueOf("node.id");
+    if (JavaProperty id = take("broker.id"); id.line != 0 && id.value != "-1") {
+      if (!nodeId_.empty() && nodeId_ != id.value) {
+        refuse(id, fmt::format("broker.id ({}) differs from node.id ({}); remove one of them", quoted(id.value),
+                               quoted(nodeId_)));
+      }
+      nodeId_ = id.value;
+      give("node.id", id.value, id);
+    }
+    if (nodeId_.empty()) nodeId_ = std::to_string(BrokerSettings().nodeId);
+
+    JavaProperty directories = take("log.dirs");
+    if (JavaProperty fallback = take("log.dir"); directories.value.empty()) directories = std::move(fallback);
+    std::vector<std::string> paths = listItems(directories.value);
+    if (paths.size() == 1) give("data.dir", paths.front(), directories);
+    if (paths.size() > 1) {
+      refuse(directories, fmt::format("{} lists {} directories, but an mq node uses one; choose one, or combine the "
+                                      "disks into one file system",
+                                      directories.key, paths.size()));
+    }
+  }
+
+  static std::vector<KafkaListener> listenersOf(const JavaProperty& property) {
+    std::vector<KafkaListener> listeners;
+    for (const std::string& item : listItems(property.value)) {
+      size_t scheme = item.find("://");
+      if (scheme == std::string::npos) {
+        listeners.push_back({"", item});
+      } else {
+        listeners.push_back({upperListenerName(item.substr(0, scheme)), item.substr(scheme + 3)});
+      }
+    }
+    return listeners;
+  }
+
+  void readListeners() {
+    std::map<std::string, std::string> protocols;
+    for (const char* name : {"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"}) protocols[name] = name;
+    std::vector<std::string> controllerNames;
+    JavaProperty controllerNamesKey = take("controller.listener.names");
+    for (const std::string& name : listItems(controllerNamesKey.value)) {
+      controllerNames.push_back(upperListenerName(name));
+      protocols.emplace(controllerNames.back(), "PLAINTEXT");
+    }
+    for (const std::string& item : listItems(take("listener.security.protocol.map").value)) {
+      size_t colon = item.rfind(':');
+      protocols[upperListenerName(item.substr(0, colon))] = upperListenerName(item.substr(colon + 1));
+    }
+    std::map<std::string, const JavaProperty*> used;  // listener names, with a key that uses each
+    for (const std::string& name : controllerNames) used[name] = &controllerNamesKey;
+
+    advertisedKey_ = take("advertised.listeners");
+    listenersKey_ = take("listeners");
+    for (const JavaProperty* key : {&advertisedKey_, &listenersKey_}) {
+      bool isAdvertised = key == &advertisedKey_;
+      for (KafkaListener& listener : listenersOf(*key)) {
+        if (!listener.name.empty()) used[listener.name] = key;
+        if (isAdvertised && listener.host().empty()) continue;  // Kafka's way to say "this host"
+        if (std::ranges::find(controllerNames, listener.name) == controllerNames.end()) {
+          (isAdvertised ? advertised_ : listeners_).push_back(std::move(listener));
+        } else if (listener.name == controllerNames.front()) {
+          (isAdvertised ? advertisedController_ : controller_) = std::move(listener);
+        }
+      }
+    }
+    for (const auto& [name, key] : used) {
+      auto protocol = protocols.find(name);
+      if (protocol == protocols.end()) {
+        refuse(*key, fmt::format("listener {} has no security protocol; add {}:PLAINTEXT to "
+                                 "listener.security.protocol.map",
+                                 quoted(name), quoted(name)));
+      } else if (protocol->second != "PLAINTEXT") {
+        refuse(*key, fmt::format("listener {} uses {}, but mq supports only PLAINTEXT listeners and does not start "
+                                 "without the requested security",
+                                 quoted(name), quoted(protocol->second)));
+      }
+    }
+  }
+
+  // Whether HOST:PORT is this node's controller listener.
+  bool isOwnController(const KafkaListener& server) const {
+    if (advertisedController_ && advertisedController_->address == server.address) return true;
+    if (!controller_ || controller_->port() != server.port()) return false;
+    std::string host = server.host();
+    return host == controller_->host() || host == "localhost" || host == "127.0.0.1" || host == "[::1]";
+  }
+
+  void readQuorum() {
+    JavaProperty voters = take("controller.quorum.voters");
+    JavaProperty servers = take("controller.quorum.bootstrap.servers");
+    std::vector<std::string> addresses = listItems(servers.value);
+    bool hasOwnKey = !valueOf("controllers").empty();
+    if (voters.value.empty() && !hasOwnKey && !addresses.empty()) {
+      if (addresses.size() != 1 || !isOwnController({"", addresses.front()})) {
+        refuse(servers,
+               "controller.quorum.bootstrap.servers lists other nodes, and mq needs their node IDs; add "
+               "controller.quorum.voters=ID@HOST:PORT,... with all controllers");
+        return;
+      }
+      voters = servers;
+      voters.value = nodeId_ + "@" + addresses.front();
+    }
+    if (!voters.value.empty()) give("controllers", voters.value, voters);
+    for (const std::string& voter : listItems(hasOwnKey ? valueOf("controllers") : voters.value)) {
+      isClustered_ = true;
+      if (voter.starts_with(nodeId_ + "@")) voter_ = KafkaListener{"", voter.substr(nodeId_.size() + 1)};
+    }
+    if (!isClustered_ && !valueOf("zookeeper.connect").empty()) {
+      file_.notices.emplace_back(
+          "mq does not use ZooKeeper; to form a cluster, set controller.quorum.voters on every node");
+    }
+  }
+
+  void giveAddresses() {
+    // Kafka advertises the machine's host name for a wildcard listener. The voter's host is the name that this file
+    // has.
+    for (const KafkaListener& listener : listeners_) {
+      bool isAdvertised = std::ranges::find(advertised_, listener.name, &KafkaListener::name) != advertised_.end();
+      if (isAdvertised || listener.name.empty() || !voter_ || !listener.isWildcardHost()) continue;
+      advertised_.push_back({listener.name, voter_->host() + ":" + listener.port()});
+      if (advertisedKey_.line == 0) advertisedKey_ = listenersKey_;
+    }
+    auto endpoints = [](const std::vector<KafkaListener>& listeners) {
+      std::vector<std::string> texts(listeners.size());
+      std::ranges::transform(listeners, texts.begin(), &KafkaListener::endpoint);
+      return joinList(texts);
+    };
+    if (listenersKey_.line != 0) give("listeners", endpoints(listeners_), listenersKey_);
+    if (advertisedKey_.line != 0) give("advertised.listeners", endpoints(advertised_), advertisedKey_);
+
+    if (controller_) {
+      give("peer.listen", controller_->bindAddress(), listenersKey_);
+    } else if (isClustered_ && !left_.contains("peer.listen") && !(advertised_.empty() && listeners_.empty())) {
+      // Kafka's brokers replicate through a client listener, but every mq node has a port for its peers.
+      std::string interBroker = upperListenerName(valueOf("inter.broker.listener.name"));
+      const std::vector<KafkaListener>& known = advertised_.empty() ? listeners_ : advertised_;
+      auto found = std::ranges::find(known, interBroker, &KafkaListener::name);
+      const KafkaListener& listener = found == known.end() ? known.front() : *found;
+      if (listener.name.empty() && !voter_) return;
+      std::string address = voter_ ? voter_->address : KafkaListener{"", listener.host() + ":9093"}.bindAddress();
+      give("peer.listen", address, advertised_.empty() ? listenersKey_ : advertisedKey_);
+      file_.notices.push_back(
+          fmt::format("{} has no listener for other mq nodes, so peer.listen defaults to {}", path_, quoted(address)));
+    }
+  }
+
+  // These come last, so a setting under mq's own name overrides its translated equivalent.
+  void readOtherKeys() {
+    for (const auto& [key, property] : left_) {
+      bool isUnlimitedQueue = key == "queued.max.request.bytes" && (property.value == "-1" || property.value == "0");
+      if (!property.hasSeparator || key.empty()) {
+        refuse(property, "the line is not KEY=VALUE");  // not quoted: it may be the rest of a password
+      } else if (meaningOf(key).row != nullptr && !isUnlimitedQueue) {
+        give(key, property.value, property);
+      } else if (asksForSecurity(key, property.value)) {
+        refuse(property, fmt::format("{} is a security setting that mq cannot enforce; remove it to run without that "
+                                     "protection",
+                                     quoted(key)));
+      } else {
+        file_.ignored.push_back(isUnlimitedQueue ? key : ignoredKeyText(key));
+      }
+    }
+  }
+
+  std::string path_;
+  std::map<std::string, JavaProperty> left_;  // not translated yet; of a repeated key the last
+  FileSettings file_;
+  std::string nodeId_;
+  JavaProperty listenersKey_;
+  JavaProperty advertisedKey_;
+  std::vector<KafkaListener> listeners_;  // for clients
+  std::vector<KafkaListener> advertised_;
+  std::optional<KafkaListener> controller_;
+  std::optional<KafkaListener> advertisedController_;
+  std::optional<KafkaListener> voter_;  // this node among the controllers
+  bool isClustered_ = false;
+};
+
+bool isKafkaOnly(const JavaProperty& property) {
+  if (property.value.starts_with('"') || property.value.starts_with('\'') || property.value.starts_with('['))
+    return false;
+  return !equivalentOfKafkaKey(property.key).empty() || (property.key == "listeners" && property.value.contains("://"));
+}
+
+}  // namespace
+
+std::string_view equivalentOfKafkaKey(std::string_view key) {
+  for (auto [kafka, ours] : kKafkaEquivalents) {
+    if (key == kafka) return ours;
+  }
+  return {};
+}
+
+std::optional<FileSettings> readServerProperties(const std::string& path, std::string_view bytes) {
+  std::string name = lowerCase(path);
+  if (name.ends_with(".toml")) return std::nullopt;
+  bool isNamedSo = name.ends_with(".properties");
+  Result<std::string> text = decodeTextFile(bytes, InvalidUtf8::latin1);
+  Result<std::vector<JavaProperty>> properties = text ? parseJavaProperties(*text) : text.failure();
+  if (!isNamedSo && !(properties && std::ranges::any_of(*properties, isKafkaOnly))) return std::nullopt;
+  if (!properties) return FileSettings{.problems = {Problem{path, "the file " + properties.failure().message}}};
+  return ServerProperties(path, *properties).translate();
+}
+
+}  // namespace mq::config

@@ -1,0 +1,93 @@
+// Settings that Kafka 4.4 lets an admin client change and that have no counterpart in mq. Tools and scripts set them as
+// a matter of course, so mq checks, stores and describes them. Settings that restrict access are not here: accepting
+// one without enforcing it would be unsafe.
+#include "config/names.h"
+#include "config/text.h"
+
+namespace mq::config {
+namespace {
+
+constexpr int64_t kAnyValue = std::numeric_limits<int64_t>::min();
+
+template <class T, int64_t Default>
+constexpr Setting unusedRow(std::string_view name, int64_t min, std::string_view doc, bool hidden = false) {
+  return {.name = name,
+          .field = &kUnusedField<T, Default>,
+          .min = min,
+          .change = Change::live,
+          .unused = true,
+          .hidden = hidden,
+          .doc = doc};
+}
+
+constexpr std::string_view kNoThreadPools = "No effect: the setting shards determines the number of threads.";
+constexpr std::string_view kNoTiering = "No effect: mq has no tiered storage.";
+constexpr std::string_view kNoAssignmentDelay = "No effect: mq computes a new assignment as soon as the group changes.";
+constexpr std::string_view kNoSuchGroups = "No effect: mq has no share groups and no streams groups.";
+
+constexpr Setting kUnusedBrokerRows[] = {
+    unusedRow<int32_t, 8>("num.io.threads", 1, kNoThreadPools),
+    unusedRow<int32_t, 3>("num.network.threads", 1, kNoThreadPools),
+    unusedRow<int32_t, 1>("num.replica.fetchers", 1, kNoThreadPools),
+    unusedRow<int32_t, 10>("background.threads", 1, kNoThreadPools),
+    unusedRow<int32_t, INT32_MAX>("max.connection.creation.rate", 0,
+                                  "No effect: mq limits the number of connections, not the rate of new ones."),
+    unusedRow<int64_t, INT64_MAX>("replica.alter.log.dirs.io.max.bytes.per.second", 0,
+                                  "No effect: a node has one data directory."),
+    unusedRow<bool, 1>("transaction.partition.verification.enable", kAnyValue,
+                       "No effect: mq always verifies that a partition belongs to the producer's transaction."),
+    unusedRow<int32_t, 1000>("group.consumer.assignment.interval.ms", 0, kNoAssignmentDelay),
+    unusedRow<int32_t, 1048588>("group.coordinator.cached.buffer.max.bytes", 524288,
+                                "No effect: the group coordinator has no such buffer."),
+    unusedRow<bool, 0>("follower.fetch.last.tiered.offset.enable", kAnyValue, kNoTiering),
+    unusedRow<int32_t, 500>("remote.fetch.max.wait.ms", 1, kNoTiering),
+    unusedRow<int64_t, 30000>("remote.list.offsets.request.timeout.ms", 1, kNoTiering),
+    unusedRow<int64_t, 1073741824>("remote.log.index.file.cache.total.size.bytes", 1, kNoTiering),
+    unusedRow<int64_t, INT64_MAX>("remote.log.manager.copy.max.bytes.per.second", 1, kNoTiering),
+    unusedRow<int64_t, INT64_MAX>("remote.log.manager.fetch.max.bytes.per.second", 1, kNoTiering),
+    unusedRow<int32_t, 10>("remote.log.manager.copier.thread.pool.size", 1, kNoTiering),
+    unusedRow<int32_t, 10>("remote.log.manager.expiration.thread.pool.size", 1, kNoTiering),
+    unusedRow<int32_t, 2>("remote.log.manager.follower.thread.pool.size", 1, kNoTiering),
+    unusedRow<int32_t, 10>("remote.log.reader.threads", 1, kNoTiering),
+};
+
+// A group lists these only if they are set on it.
+template <class T, int64_t Default = 0>
+constexpr Setting unusedGroupRow(std::string_view name, int64_t min = kAnyValue, std::string_view doc = kNoSuchGroups) {
+  return unusedRow<T, Default>(name, min, doc, true);
+}
+
+constexpr Setting kUnusedGroupRows[] = {
+    unusedGroupRow<int32_t, 1000>("consumer.assignment.interval.ms", 0, kNoAssignmentDelay),
+    unusedGroupRow<bool, 1>("consumer.assignor.offload.enable", kAnyValue, kNoAssignmentDelay),
+    unusedGroupRow<bool>("errors.deadletterqueue.copy.record.enable"),
+    unusedGroupRow<std::string>("errors.deadletterqueue.topic.name"),
+    unusedGroupRow<int32_t, 1000>("share.assignment.interval.ms", 0),
+    unusedGroupRow<bool, 1>("share.assignor.offload.enable"),
+    unusedGroupRow<std::string>("share.auto.offset.reset"),
+    unusedGroupRow<int32_t, 5>("share.delivery.count.limit", 2),
+    unusedGroupRow<int32_t, 5000>("share.heartbeat.interval.ms", 1),
+    unusedGroupRow<std::string>("share.isolation.level"),
+    unusedGroupRow<int32_t, 2000>("share.partition.max.record.locks", 100),
+    unusedGroupRow<int32_t, 30000>("share.record.lock.duration.ms", 1000),
+    unusedGroupRow<bool, 1>("share.renew.acknowledge.enable"),
+    unusedGroupRow<int32_t, 45000>("share.session.timeout.ms", 1),
+    unusedGroupRow<int64_t, 10000>("streams.acceptable.recovery.lag", 0),
+    unusedGroupRow<int32_t, 1000>("streams.assignment.interval.ms", 0),
+    unusedGroupRow<std::string>("streams.assignor.name"),
+    unusedGroupRow<bool, 1>("streams.assignor.offload.enable"),
+    unusedGroupRow<int32_t, 5000>("streams.heartbeat.interval.ms", 1),
+    unusedGroupRow<int32_t, 3000>("streams.initial.rebalance.delay.ms", 0),
+    unusedGroupRow<int32_t>("streams.num.standby.replicas", 0),
+    unusedGroupRow<int32_t, 2>("streams.num.warmup.replicas", 0),
+    unusedGroupRow<std::string>("streams.rack.aware.assignment.tags"),
+    unusedGroupRow<int32_t, 45000>("streams.session.timeout.ms", 1),
+    unusedGroupRow<int32_t, 60000>("streams.task.offset.interval.ms", 1),
+};
+
+}  // namespace
+
+std::span<const Setting> unusedBrokerRows() { return kUnusedBrokerRows; }
+std::span<const Setting> unusedGroupRows() { return kUnusedGroupRows; }
+
+}  // namespace mq::config
