@@ -42,7 +42,7 @@ wire::ListConfigResourcesResponse listConfigResources(Request& request, wire::Li
       case ResourceType::clientMetrics:
       case ResourceType::group:
         for (const auto& [resource, configs] : image.allConfigs()) {
-          if (resource.type == type) add(type, resource.name);
+          if (resource.type == type && resource.name.size() <= kConfigTextBytesMax) add(type, resource.name);
         }
         break;
     }
