@@ -18,7 +18,7 @@ TEST_CASE("Address: what is no address is refused with the reason") {
     auto address = Address::parse(text);
     return address ? std::string("accepted") : address.failure().message;
   };
-  CHECK(why("localhost") == "\"localhost\" is not an address: the port is missing; expected HOST:PORT or [IPV6]:PORT");
+  CHECK(why("localhost") == "'localhost' is not an address: the port is missing; expected HOST:PORT or [IPV6]:PORT");
   CHECK(why("").find("port is missing") != std::string::npos);
   CHECK(why(":9092").find("host is missing") != std::string::npos);
   CHECK(why("::1:9092").find("needs brackets") != std::string::npos);
@@ -32,6 +32,6 @@ TEST_CASE("Address: what is no address is refused with the reason") {
   CHECK(why("h:12x").find("not a number") != std::string::npos);
   CHECK(why("PLAINTEXT://h:1").find("a URL") != std::string::npos);
   CHECK(why("[h:x]:1").find("only an IPv6") != std::string::npos);
-  CHECK(why("a b:1").find("no host has") != std::string::npos);
-  CHECK(why("a@b:1").find("no host has") != std::string::npos);
+  CHECK(why("a b:1").find("invalid character") != std::string::npos);
+  CHECK(why("a@b:1").find("invalid character") != std::string::npos);
 }

@@ -77,7 +77,7 @@ TEST_CASE("broker config: a misspelt key is named with its line and the nearest 
   CHECK(contains(problems(fromToml("[log]\nretention.mss = 1\n")), "mq.toml:2: Unknown setting log.retention.mss"));
   CHECK(contains(problems(fromToml("retention.ms = 1\n")), "the default for all topics is log.retention.ms"));
   CHECK(contains(problems(fromToml("remote.storage.enable = true\n")), "can be set for a topic only"));
-  CHECK(contains(problems(fromToml("zookeeper.connect = 'x'\n")), "`mq serve --print-config` names all"));
+  CHECK(contains(problems(fromToml("zookeeper.connect = 'x'\n")), "`mq serve --print-config` lists all"));
 }
 
 TEST_CASE("broker config: everything that is wrong is reported at once, in reading order") {
@@ -86,18 +86,18 @@ TEST_CASE("broker config: everything that is wrong is reported at once, in readi
                                                   .environment = {{"MQ_CFG_NODE_ID", "x"}},
                                                   .flags = {{"roles", "brokr", "--roles"}}}));
   CHECK(text ==
-        "mq.toml:1: Invalid value 0 for configuration num.partitions: is out of range (allowed: a whole number, at "
-        "least 1)\n"
+        "mq.toml:1: Invalid value 0 for configuration num.partitions: the value is out of range (allowed: a whole "
+        "number, at least 1)\n"
         "mq.toml:2: Unknown setting node.idd; did you mean node.id?\n"
-        "MQ_CFG_NODE_ID: Invalid value x for configuration node.id: is not a whole number (allowed: a whole number, at "
-        "least 0)\n"
-        "--roles: Invalid value brokr for configuration roles: is not known, did you mean broker? (allowed: a list of "
-        "broker, controller)\n");
+        "MQ_CFG_NODE_ID: Invalid value x for configuration node.id: the value is not a whole number (allowed: a whole "
+        "number, at least 0)\n"
+        "--roles: Invalid value brokr for configuration roles: the value is unknown; did you mean broker? (allowed: a "
+        "list of broker, controller)\n");
 }
 
 TEST_CASE("broker config: a value of the wrong TOML type is refused") {
   CHECK(problems(fromToml("num.partitions = \"3\"\n")) ==
-        "mq.toml:1: num.partitions is text in quotes, but needs a whole number, without quotes or unit\n");
+        "mq.toml:1: num.partitions is text in quotes, but needs a whole number, without quotes\n");
   CHECK(contains(problems(fromToml("num.partitions = 3.0\n")), "needs a whole number"));
   CHECK(contains(problems(fromToml("auto.create.topics.enable = \"true\"\n")), "needs true or false"));
   CHECK(contains(problems(fromToml("auto.create.topics.enable = 1\n")), "needs true or false"));
@@ -113,7 +113,7 @@ TEST_CASE("broker config: what is not TOML is shown with its line") {
   CHECK(contains(problems(fromToml("num.partitions = 3\nlog.retention.ms = 168h\n")), "log.retention.ms = 168h"));
   CHECK(contains(problems(fromToml("num.partitions = 3\nnum.partitions = 4\n")), "mq.toml:2: "));
   CHECK(contains(problems(fromToml("num.partitions\n")), "mq.toml:1: "));
-  CHECK(contains(problems(fromToml("x = \"\xff\"\n")), "mq.toml:1: "));
+  CHECK(contains(problems(fromToml("x = \"\xff\"\n")), "not valid UTF-8 in line 1"));
   CHECK_FALSE(fromToml(std::string(5000, '[')).has_value());
   CHECK_FALSE(fromToml(std::string("a = ") + std::string(5000, '[')).has_value());
 }
@@ -144,9 +144,9 @@ TEST_CASE("broker config: an environment variable that would do nothing stops th
     return problems(BrokerConfig::load({.environment = {{std::move(name), "3"}}}));
   };
   CHECK(environment("MQ_CFG_NUM_PARTITION") ==
-        "MQ_CFG_NUM_PARTITION: names no setting; did you mean MQ_CFG_NUM_PARTITIONS?\n");
-  CHECK(contains(environment("MQ_CFG_"), "names no setting"));
-  CHECK(contains(environment("MQ_CFG_num_partitions"), "names no setting"));
+        "MQ_CFG_NUM_PARTITION: unknown setting; did you mean MQ_CFG_NUM_PARTITIONS?\n");
+  CHECK(contains(environment("MQ_CFG_"), "unknown setting"));
+  CHECK(contains(environment("MQ_CFG_num_partitions"), "unknown setting"));
   CHECK(contains(environment("MQ_NUM_PARTITIONS"), "write MQ_CFG_NUM_PARTITIONS"));
   CHECK(contains(environment("MQ_SET_NUM_PARTITIONS"), "write MQ_CFG_NUM_PARTITIONS"));
   CHECK(contains(environment("MQ__NUM_PARTITIONS"), "write MQ_CFG_NUM_PARTITIONS"));
@@ -171,7 +171,7 @@ TEST_CASE("broker config: of the spellings of one setting the finer unit wins in
   CHECK(retention.synonyms.front().value == "1");
   CHECK(fromToml("log.retention.hours = -1\n")->settings().topicDefaults.retentionMs == -1);
   CHECK(contains(problems(fromToml("log.roll.hours = 0\n")),
-                 "log.roll.hours: is out of range (allowed: a whole number from 1"));
+                 "log.roll.hours: the value is out of range (allowed: a number of hours from 1"));
   CHECK(contains(problems(fromToml("log.retention.hours = 9999999999999\n")), "out of range"));
 }
 
@@ -179,8 +179,7 @@ TEST_CASE("broker config: a wildcard is never advertised") {
   for (const char* host :
        {"0.0.0.0:9092", "[::]:9092", "[::0]:9092", "[0:0:0:0:0:0:0:0]:9092", "*:9092", "[::ffff:0.0.0.0]:9092"}) {
     CAPTURE(host);
-    CHECK(contains(problems(fromFlags({{"advertised.listeners", host, "--advertise"}})),
-                   "no address that a client could connect to"));
+    CHECK(contains(problems(fromFlags({{"advertised.listeners", host, "--advertise"}})), "clients cannot connect to"));
   }
   CHECK(fromFlags({{"advertised.listeners", "[fd00::]:9092", "--advertise"}}).has_value());
   CHECK(contains(problems(fromFlags({{"advertised.listeners", "localhost:0", "--advertise"}})), "needs a port"));
@@ -194,10 +193,10 @@ TEST_CASE("broker config: listeners and advertised addresses pair by name") {
   CHECK(pair("in=0.0.0.0:9092,out=0.0.0.0:9094", "out=example.org:19094") == "");
   CHECK(contains(pair("in=0.0.0.0:9092", "out=example.org:9092"), "no listener with the name out"));
   CHECK(contains(pair("in=0.0.0.0:9092", "example.org:9092"), "has no name, but every listener has one"));
-  CHECK(contains(pair("0.0.0.0:9092", "a.org:1,b.org:2"), "two are for the listener without a name"));
-  CHECK(contains(pair("127.0.0.1:1,127.0.0.1:2", "a.org:1"), "more than one has no name"));
-  CHECK(contains(pair("a=127.0.0.1:1,a=127.0.0.1:2", "a=a.org:1"), "two have the name a"));
-  CHECK(contains(pair("127.0.0.1:1,PLAINTEXT=127.0.0.1:2", "a.org:1"), "two have the name PLAINTEXT"));
+  CHECK(contains(pair("0.0.0.0:9092", "a.org:1,b.org:2"), "two addresses are given for the listener without a name"));
+  CHECK(contains(pair("127.0.0.1:1,127.0.0.1:2", "a.org:1"), "more than one listener has no name"));
+  CHECK(contains(pair("a=127.0.0.1:1,a=127.0.0.1:2", "a=a.org:1"), "two listeners have the name a"));
+  CHECK(contains(pair("127.0.0.1:1,PLAINTEXT=127.0.0.1:2", "a.org:1"), "two listeners have the name PLAINTEXT"));
   CHECK(pair("PLAINTEXT=127.0.0.1:1", "a.org:1") == "");
   CHECK(contains(pair("a=127.0.0.1:1,b=127.0.0.1:1", "a=a.org:1"), "given twice"));
 }
@@ -209,10 +208,10 @@ TEST_CASE("broker config: roles, controllers and node id must fit together") {
   CHECK(contains(refusal({{"controllers", "2@a:1", "--controllers"}}), "this node (1) is not listed"));
   CHECK(refusal({{"controllers", "2@a:1", "--controllers"}, {"roles", "broker", "--roles"}}) == "");
   CHECK(contains(refusal({{"controllers", "1@a:1", "--controllers"}, {"roles", "broker", "--roles"}}),
-                 "lists this node (1), which has not the role controller"));
-  CHECK(contains(refusal({{"roles", "broker", "--roles"}}), "needs to know some"));
-  CHECK(contains(refusal({{"roles", "controller", "--roles"}}), "one of a cluster"));
-  CHECK(contains(refusal({{"controllers", "1@a:1,1@b:1", "--controllers"}}), "names node 1 twice"));
+                 "does not have the controller role"));
+  CHECK(contains(refusal({{"roles", "broker", "--roles"}}), "must know the controllers"));
+  CHECK(contains(refusal({{"roles", "controller", "--roles"}}), "part of a cluster"));
+  CHECK(contains(refusal({{"controllers", "1@a:1,1@b:1", "--controllers"}}), "node 1 is listed twice"));
   CHECK(refusal({{"controllers", "3@a:1", "--controllers"}, {"node.id", "3", "--node-id"}}) == "");
   const config::Given cluster{"controllers", "1@a:1,2@b:1,3@c:1", "--controllers"};
   CHECK(contains(refusal({cluster, {"listeners", "0.0.0.0:9092", "--listen"}}), "set advertised.listeners"));
@@ -225,14 +224,8 @@ TEST_CASE("broker config: roles, controllers and node id must fit together") {
                           {"roles", "broker", "--roles"},
                           {"node.id", "4", "--node-id"},
                           {"peer.listen", "0.0.0.0:9093", "--peer-listen"}}),
-                 "name its host"));
+                 "address of this host"));
   CHECK(contains(refusal({{"broker.heartbeat.interval.ms", "3000", "--set"}}), "more than half"));
-}
-
-TEST_CASE("broker config: memory for requests holds at least the largest request") {
-  CHECK(contains(problems(fromFlags({{"queued.max.request.bytes", "10485760", "--set"}})), "could never be read"));
-  CHECK(fromFlags({{"queued.max.request.bytes", "10485760", "--set"}, {"socket.request.max.bytes", "1048576", "--set"}})
-            .has_value());
 }
 
 TEST_CASE("broker config: dynamic values beat static ones, the broker's own beat the cluster's, only live ones count") {

@@ -49,6 +49,7 @@ TEST_CASE("topic settings: the defaults are Kafka's, but for durability and comp
       {"compression.zstd.level", "3", 3, "compression.zstd.level"},
       {"delete.retention.ms", "86400000", 5, "log.cleaner.delete.retention.ms"},
       {"durability", "fsync", 2, "durability"},
+      {"errors.deadletterqueue.group.enable", "false", 1, ""},
       {"file.delete.delay.ms", "60000", 5, "log.segment.delete.delay.ms"},
       {"flush.messages", "9223372036854775807", 5, "log.flush.interval.messages"},
       {"flush.ms", "9223372036854775807", 5, "log.flush.interval.ms"},
@@ -58,6 +59,7 @@ TEST_CASE("topic settings: the defaults are Kafka's, but for durability and comp
       {"local.retention.bytes", "-2", 5, "log.local.retention.bytes"},
       {"local.retention.ms", "-2", 5, "log.local.retention.ms"},
       {"max.compaction.lag.ms", "9223372036854775807", 5, "log.cleaner.max.compaction.lag.ms"},
+      {"max.decompressed.message.bytes", "2147483639", 3, "max.decompressed.message.bytes"},
       {"max.message.bytes", "1048588", 3, "message.max.bytes"},
       {"message.timestamp.after.max.ms", "3600000", 5, "log.message.timestamp.after.max.ms"},
       {"message.timestamp.before.max.ms", "9223372036854775807", 5, "log.message.timestamp.before.max.ms"},
@@ -66,8 +68,8 @@ TEST_CASE("topic settings: the defaults are Kafka's, but for durability and comp
       {"min.compaction.lag.ms", "0", 5, "log.cleaner.min.compaction.lag.ms"},
       {"min.insync.replicas", "0", 3, "min.insync.replicas"},
       {"preallocate", "false", 1, "log.preallocate"},
-      {"remote.copy.lag.bytes", "0", 5, ""},
-      {"remote.copy.lag.ms", "0", 5, ""},
+      {"remote.copy.lag.bytes", "-1", 5, "log.remote.copy.lag.bytes"},
+      {"remote.copy.lag.ms", "0", 5, "log.remote.copy.lag.ms"},
       {"remote.log.copy.disable", "false", 1, ""},
       {"remote.log.delete.on.disable", "false", 1, ""},
       {"remote.storage.enable", "false", 1, ""},
@@ -156,8 +158,7 @@ TEST_CASE("topic settings: set and remove change overrides; what is refused chan
         Error::invalidRequest);
   CHECK(alterTopic({}, now, std::vector{Alteration{"retention.ms", static_cast<AlterOp>(9), "1"}}).errorCode() ==
         Error::invalidRequest);
-  CHECK(alterTopic({}, now, std::vector{Alteration{"no.such", AlterOp::remove, std::nullopt}}).errorCode() ==
-        Error::invalidConfig);
+  CHECK(alterTopic({}, now, std::vector{Alteration{"no.such", AlterOp::remove, std::nullopt}}).has_value());
   CHECK(alterTopic({}, {{"from.a.newer.version", "1"}},
                    std::vector{Alteration{"from.a.newer.version", AlterOp::remove, std::nullopt}})
             .has_value());
@@ -177,7 +178,7 @@ TEST_CASE("topic settings: lists can be appended to and subtracted from, startin
   CHECK(alter(both, AlterOp::append, "bogus").errorCode() == Error::invalidConfig);
   Result<Overrides> number = alterTopic({}, {}, std::vector{Alteration{"retention.ms", AlterOp::append, "1"}});
   CHECK(number.errorCode() == Error::invalidConfig);
-  CHECK(number.failure().message == "Can't append to configuration retention.ms: it is not a list");
+  CHECK(number.failure().message == "Cannot append to configuration retention.ms: it is not a list");
 }
 
 TEST_CASE("topic settings: what this version does not understand leaves the default, and is named") {
@@ -210,6 +211,7 @@ TEST_CASE("topic settings: every row reads what it prints") {
         void* again = ofTopic   ? static_cast<void*>(&topicAgain)
                       : ofGroup ? static_cast<void*>(&groupAgain)
                                 : &brokerAgain;
+        CHECK(row.unused == row.doc.starts_with("No effect"));
         std::string printed = row.field->print(object);
         CHECK_FALSE(row.field->parse(row, printed, again).has_value());
         CHECK(row.field->print(again) == printed);
@@ -233,4 +235,41 @@ TEST_CASE("topic settings: what the simulation draws is allowed, differs by seed
   }
   std::sort(drawn.begin(), drawn.end());
   CHECK(std::unique(drawn.begin(), drawn.end()) - drawn.begin() > 40);
+}
+
+TEST_CASE("topic settings: Kafka's spellings are stored in the form that every version reads") {
+  Overrides given = {{"retention.ms", " +5\n"},
+                     {"retention.bytes", "-2"},
+                     {"compression.type", "lz4 "},
+                     {"cleanup.policy", "delete, delete"},
+                     {"min.cleanable.dirty.ratio", ".25d"},
+                     {"preallocate", "TRUE "},
+                     {"leader.replication.throttled.replicas", "0:1,,1:2,"}};
+  const Overrides stored = {{"retention.ms", "5"},
+                            {"retention.bytes", "-1"},
+                            {"compression.type", "lz4"},
+                            {"cleanup.policy", "delete"},
+                            {"min.cleanable.dirty.ratio", "0.25"},
+                            {"preallocate", "true"},
+                            {"leader.replication.throttled.replicas", "0:1,1:2"}};
+  std::vector<Alteration> changes;
+  for (const auto& [name, value] : given) changes.push_back(set(name, value));
+  CHECK(alterTopic({}, {}, changes).value() == stored);
+  CHECK(checkTopic({}, given).has_value());
+  canonicalize(topicTable(), given);
+  CHECK(given == stored);
+}
+
+TEST_CASE("topic settings: gzip level 0 is refused, but a topic that has it can still be altered") {
+  const Overrides zero = {{"compression.gzip.level", "0"}};
+  CHECK(checkTopic({}, zero).errorCode() == Error::invalidConfig);
+  CHECK(alterTopic({}, {}, std::vector{set("compression.gzip.level", " 00")}).errorCode() == Error::invalidConfig);
+  CHECK(alterTopic({}, zero, std::vector{set("retention.ms", "1")}).has_value());
+}
+
+TEST_CASE("topic settings: appending cannot grow a list beyond the longest string of the protocol") {
+  std::string name = "leader.replication.throttled.replicas";
+  std::vector<Alteration> append = {{name, AlterOp::append, "1:" + std::string(20000, '1')}};
+  CHECK(alterTopic({}, {}, append).has_value());
+  CHECK(alterTopic({}, {{name, "0:" + std::string(20000, '1')}}, append).errorCode() == Error::invalidConfig);
 }
