@@ -4,6 +4,7 @@
 
 namespace mq::cli {
 
+Command clusterHealthCommand();
 Command completionCommand();
 Command consumeCommand();
 Command doctorCommand();

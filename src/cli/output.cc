@@ -81,19 +81,36 @@ void Output::flush() {
 
 int printLine(std::string_view text) {
   Output out;
-  out.write(fmt::format("{}\n", text));
+  out.line("{}", text);
   out.flush();
   return exitDone;
 }
 
-void complain(std::string_view message) { std::fputs(fmt::format("mq: {}\n", oneLine(message)).c_str(), stderr); }
-
-std::string oneLine(std::string_view text) {
-  std::string escaped, line;
-  appendEscaped(escaped, asBytes(text));
-  for (char c : escaped) line += c == '\n' ? "\\n" : c == '\t' ? "\\t" : std::string_view(&c, 1);
-  return line;
+void complain(std::string_view message) {
+  constexpr size_t kBytesMax = 4000, kKeptBytes = 400;
+  std::string line = message.size() <= kBytesMax
+                         ? std::string(message)
+                         : fmt::format("{}... ({} bytes left out) ...{}", message.substr(0, kKeptBytes),
+                                       message.size() - 2 * kKeptBytes, message.substr(message.size() - kKeptBytes));
+  std::fputs(fmt::format("mq: {}\n", oneLine(line)).c_str(), stderr);
 }
+
+std::string shortList(const std::vector<std::string>& items, size_t indent) {
+  constexpr size_t kItemsMax = 10;
+  const std::string lead(indent, ' ');
+  std::string text;
+  for (size_t i = 0; i < std::min(items.size(), kItemsMax); ++i) text += lead + oneLine(items[i]) + '\n';
+  if (items.size() > kItemsMax)
+    text += fmt::format("{}... and {} more (-J lists all)\n", lead, items.size() - kItemsMax);
+  return text;
+}
+
+std::string counted(uint64_t count, std::string_view singular, std::string_view plural) {
+  if (count != 1 && plural.empty()) return fmt::format("{} {}s", count, singular);
+  return fmt::format("{} {}", count, count == 1 ? singular : plural);
+}
+
+std::string oneLine(std::string_view text) { return escapeText(text); }
 
 std::string shellWord(std::string_view text) {
   auto isPlain = [](unsigned char c) { return std::isalnum(c) || std::string_view("._-/:,@+").contains(c); };
@@ -109,19 +126,16 @@ std::string jsonText(std::string_view text) {
   return json;
 }
 
-void appendEscaped(std::string& into, Bytes bytes) {
-  bool text = isUtf8(bytes);
-  for (size_t i = 0; i < bytes.size(); ++i) {
-    const uint8_t byte = bytes[i];
-    if (text && byte == 0xC2 && bytes[i + 1] < 0xA0) {  // U+0080 to U+009F: terminals obey these too
-      into += fmt::format("\\xc2\\x{:02x}", bytes[++i]);
-    } else if (byte == '\t' || byte == '\n' || (byte >= 0x20 && byte < 0x7F) || (byte >= 0x80 && text)) {
-      into += static_cast<char>(byte);
-    } else {
-      into += fmt::format("\\x{:02x}", byte);
-    }
+std::string jsonTextList(const std::vector<std::string>& texts) {
+  std::string json = "[";
+  for (const std::string& text : texts) {
+    if (json.size() > 1) json += ',';
+    appendJsonBytes(json, asBytes(text));
   }
+  return json + ']';
 }
+
+void appendEscaped(std::string& into, Bytes bytes) { into += escapeText(asText(bytes), LineBreaks::keep); }
 
 int64_t wallClockMs() {
   return std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch())

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/escape.h"
 #include "cli/command.h"
 
 namespace mq::cli {
@@ -24,6 +25,11 @@ class Output {
   ~Output();
   void write(std::string_view text);
   void write(Bytes bytes) { write(asText(bytes)); }
+  // One line of text for people. Control characters in it, which come from ids and names, are escaped.
+  template <class... Args>
+  void line(fmt::format_string<Args...> format, Args&&... args) {
+    write(escapeText(fmt::format(format, std::forward<Args>(args)...)) + '\n');
+  }
   void flush();  // all bytes handed to the system, or throws
   size_t buffered() const { return buffer_.size(); }
   // Bytes handed to the system so far, also when a flush ended with an exception.
@@ -54,17 +60,31 @@ class Table {
 std::vector<Flag> withTableFlags(std::vector<Flag> own);  // --format, -J, --no-headers
 void settleTableFlags(Arguments& arguments);              // checks them, and makes -J and --format json the same
 bool isForPeople(const Arguments& arguments);             // whether other lines may stand around the table
+// The value of a flag that limits the rows. Without the flag only the text format is limited, to `textDefault`.
+size_t rowLimit(const Arguments& arguments, std::string_view flag, size_t textDefault);
 
 // To stdout, at once. They return exitDone, for commands that end with them.
 int printTable(const Table& table, const Arguments& arguments);
-int printLine(std::string_view text);
-void complain(std::string_view message);  // "mq: message" as one line on stderr; never throws
+int printLine(std::string_view text);  // escaped as by Output::line()
+
+// "mq: message" as one escaped line on stderr. The middle of an overlong message is left out. Never throws.
+void complain(std::string_view message);
+template <class... Args>
+void printNote(fmt::format_string<Args...> format, Args&&... args) {
+  complain(fmt::format(format, std::forward<Args>(args)...));
+}
+
+// The first ten items as escaped, indented lines, and how many more there are. For commands whose -J lists all.
+std::string shortList(const std::vector<std::string>& items, size_t indent);
+// "1 topic", "2 topics"; with both forms: "1 topic has", "2 topics have".
+std::string counted(uint64_t count, std::string_view singular, std::string_view plural = "");
 
 std::string oneLine(std::string_view text);    // as appendEscaped(), newlines and tabs too
 std::string shellWord(std::string_view text);  // quoted if a shell would make something else of it
 std::string jsonText(std::string_view text);   // a JSON string, or {"base64":"..."} when it is no UTF-8
+std::string jsonTextList(const std::vector<std::string>& texts);
 
-// For a terminal: bytes that do not print as \xHH. Text that is no UTF-8 is escaped byte by byte.
+// For a terminal: escapeText(), but newlines and tabs are kept.
 void appendEscaped(std::string& into, Bytes bytes);
 
 int64_t wallClockMs();                              // since 1970

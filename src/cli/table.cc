@@ -34,8 +34,19 @@ void printText(Output& out, std::vector<Row> rows, const std::vector<bool>& nume
   }
 }
 
-std::string csvCell(const std::string& cell) {
-  if (cell.find_first_of(",\"\r\n") == std::string::npos) return cell;
+// Spreadsheets evaluate a cell that starts with one of = + - @. Numbers and the placeholder "-" are harmless.
+bool looksLikeFormula(std::string_view cell) {
+  const size_t first = cell.find_first_not_of(' ');
+  if (first == cell.npos || !std::string_view("=+-@").contains(cell[first])) return false;
+  const bool isNumber = (cell[0] == '+' || cell[0] == '-') && cell.find_first_not_of("0123456789.", 1) == cell.npos;
+  return !isNumber;
+}
+
+std::string csvCell(const std::string& raw) {
+  std::string cell = oneLine(raw);
+  if (looksLikeFormula(cell)) cell.insert(0, "'");
+  // In many locales a spreadsheet splits at semicolons, which would start a new cell.
+  if (cell.find_first_of(",;\"") == std::string::npos) return cell;
   std::string text = "\"";
   for (char c : cell) text.append(c == '"' ? 2 : 1, c);
   return text + '"';
@@ -88,11 +99,11 @@ void Table::print(Output& out, const Arguments& arguments) const {
       row[i] = isCsv ? csvCell(row[i]) : (isJson ? jsonText(key) + ":" : key + ": ") + valueOf(row[i], numeric_[i]);
     }
     if (isCsv)
-      out.write(fmt::format("{}\n", fmt::join(row, ",")));
+      out.line("{}", fmt::join(row, ","));
     else if (isJson)
       out.write(fmt::format("{{{}}}\n", fmt::join(row, ",")));
     else
-      out.write(fmt::format("- {}\n", fmt::join(row, "\n  ")));
+      out.line("- {}", fmt::join(row, "\n  "));
   }
 }
 
@@ -104,23 +115,28 @@ int printTable(const Table& table, const Arguments& arguments) {
 }
 
 std::vector<Flag> withTableFlags(std::vector<Flag> own) {
-  own.push_back({.name = "format", .value = "text|json|yaml|csv", .help = "the form of the table (default text)"});
+  own.push_back({.name = "format", .value = "text|json|yaml|csv", .help = "output format (default text)"});
   own.push_back(kJson);
-  own.push_back({.name = "no-headers", .help = "leave out the names of the columns"});
+  own.push_back({.name = "no-headers", .help = "omit the column headers"});
   return own;
 }
 
 void settleTableFlags(Arguments& arguments) {
   const std::string format = arguments.text("format", arguments.has("json") ? "json" : "text");
   if (format != "text" && format != "json" && format != "yaml" && format != "csv")
-    fail(exitUsage, "--format takes text, json, yaml or csv, not '{}'", format);
-  if (arguments.has("json") && format != "json") fail(exitUsage, "-J and --format {} exclude each other", format);
+    fail(exitUsage, "--format takes text, json, yaml or csv, not {}", quoteShort(format));
+  if (arguments.has("json") && format != "json") fail(exitUsage, "-J cannot be combined with --format {}", format);
   arguments.set("format", {format});
   if (format == "json") arguments.set("json", {""});
 }
 
 bool isForPeople(const Arguments& arguments) {
   return arguments.text("format") == "text" && !arguments.has("no-headers");
+}
+
+size_t rowLimit(const Arguments& arguments, std::string_view flag, size_t textDefault) {
+  if (auto given = arguments.number(flag, 1, INT32_MAX)) return static_cast<size_t>(*given);
+  return arguments.text("format") == "text" ? textDefault : SIZE_MAX;
 }
 
 }  // namespace mq::cli

@@ -28,7 +28,7 @@ def test_trim_and_empty_delete_what_was_agreed_on_every_leader():
         sh.refuses("mq topic empty t", 2, "--yes")
         sh.refuses("mq topic trim t --before 11 --yes", 5, "ends at 10")
         sh.refuses("mq topic trim t:7 --before 1 --yes", 5, "partition 7")
-        sh.refuses("mq topic trim t --before 1:2 --yes", 2, "one point")
+        sh.refuses("mq topic trim t --before 1:2 --yes", 2, "one offset")
         for keys, code in ("n\n", 1), ("\x03", -signal.SIGINT):
             asked = Terminal(sh, "mq topic empty t")
             assert asked.shows("y/N")
@@ -229,7 +229,7 @@ def test_brokers_that_are_away_silent_or_something_else():
                 waiting.process.send_signal(number)
                 assert (waiting.end(), waiting.text) == (-number, "")
         for words in ASKING:
-            sh.refuses(f"mq {words} --request-timeout 50", 1, "no answer within 50 ms")
+            sh.refuses(f"mq {words} --request-timeout 50", 1, "no response within 50 ms")
             sh.refuses(f"mq {words} -b 127.0.0.1:1", 1, "127.0.0.1:1")
 
 

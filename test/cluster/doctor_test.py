@@ -29,10 +29,10 @@ def test_a_healthy_cluster_has_nothing_wrong():
         cluster.create("t", partitions=3)
         cluster.mq("produce", "t", input="x\n")
         result = cluster.mq("doctor")
-        assert "nothing is wrong" in result.stdout and result.stdout.count(": answers") == 3, result.stdout
+        assert "no problems found" in result.stdout and result.stdout.count(": responds") == 3, result.stdout
     with Node() as node:  # nor has one that is alone
         node.mq("topic", "create", "t")
-        assert "nothing is wrong" in node.mq("doctor").stdout
+        assert "no problems found" in node.mq("doctor").stdout
 
 
 def test_a_dead_node_is_named_with_all_that_it_took_along():

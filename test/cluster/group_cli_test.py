@@ -71,7 +71,7 @@ def test_a_group_goes_on_where_it_stopped():
             node.mq("produce", "t", "-p", str(partition), input=lines(partition * 300, partition * 300 + 300))
         node.mq("produce", "u", input=lines(900, 1100))
         first = node.mq("consume", "-g", "g", "t", "u", "-n", "1000")
-        assert "no offset stored" in first.stderr and "from the start" in first.stderr, first.stderr
+        assert "no committed offset" in first.stderr and "starting at the beginning" in first.stderr, first.stderr
         assert len(first.stdout.split()) == 1000 and committed(node, "g") == 1000
         # Left, not only gone: the next one need not wait for a session to end.
         assert described(node, "g")["state"] == "Empty"
@@ -91,7 +91,7 @@ def test_a_group_goes_on_where_it_stopped():
         done = "".join(json.dumps({"topic": r["topic"], "partition": r["partition"], "offset": r["offset"] + 1}) + "\n" for r in map(json.loads, batch.splitlines()))
         node.mq("group", "import", "-g", "manual", input=done)
         assert committed(node, "manual") == 10
-        for wrong, why in ((("-g", "g", "t", "-p", "0"), "-p does not go with -g"), (("t", "--exec", "true"), "needs a group"),
+        for wrong, why in ((("-g", "g", "t", "-p", "0"), "-p cannot be combined with -g"), (("t", "--exec", "true"), "needs a group"),
                            (("t", "--no-commit"), "needs a group"), (("-g", "g", "t", "--protocol", "share"), "classic"),
                            (("-g", "g", "t", "--batch", "5"), "--exec"), (("-g", "g", "t", "-o", "5:stored"), "stored"),
                            (("t", "-o", "stored"), "group"), (("-g", "g", "t", "--exec", "x", "--no-commit"), "contradicts")):
@@ -260,12 +260,12 @@ def test_exec_decides_what_is_committed():
         # 75: the same again, until it is taken.
         (here / "out").unlink()
         err = run("again", "t", 'if [ $MQ_OFFSET = 7 ] && ! [ -e ready ]; then [ -e once ] && touch ready; touch once; exit 75; fi; cat >> out')
-        assert (here / "out").read_text() == lines(0, 20) and err.count("wants it again") == 2, err
+        assert (here / "out").read_text() == lines(0, 20) and err.count("retrying in") == 2, err
 
         # Anything else: stops, and that record is the first of the next run.
         (here / "out").unlink()
         err = run("stop", "t", "[ $MQ_OFFSET = 5 ] && exit 3; cat >> out", code=1)
-        assert "t-0 offset 5" in err and "ended with 3" in err, err
+        assert "t-0 offset 5" in err and "exited with 3" in err, err
         assert (here / "out").read_text() == lines(0, 5) and committed(node, "stop") == 5
         run("stop", "t", "cat >> out")
         assert (here / "out").read_text() == lines(0, 20)
@@ -358,7 +358,7 @@ def test_retention_that_is_faster_than_the_group_is_told():
         assert eventually(lambda: node.mq("topic", "offsets", "t").stdout.splitlines()[1].split()[1] != "0", within=20)
         assert lags(node, "g")[("t", 0)]["lag"] < 8  # what is gone is nothing to catch up with
         result = node.mq("consume", "-g", "g", "t", "-e")
-        assert "t-0: the records from 5 to" in result.stderr and "are gone, deleted before group 'g' had read them" in result.stderr, result.stderr
+        assert "t-0: offsets 5 to" in result.stderr and "were deleted before group 'g' read them" in result.stderr, result.stderr
         # A topic of the same name is another topic.
         node.mq("topic", "delete", "t", "--yes")
         node.mq("topic", "create", "t")
@@ -408,7 +408,7 @@ def test_groups_are_shown_moved_saved_and_deleted():
         node.mq("group", "reset", "g", "--to", f"@{now - 3_600_000 + 8 * 60_000}", "-t", "t", "--execute")
         assert lags(node, "g")[("t", 0)]["committed"] == 8 and lags(node, "g")[("t", 1)]["committed"] == 8
         beyond = node.mq("group", "seek", "g", "t:0=1000")
-        assert "1000 is not there, the nearest is 10" in beyond.stderr and lags(node, "g")[("t", 0)]["committed"] == 10
+        assert "offset 1000 is out of range; using 10" in beyond.stderr and lags(node, "g")[("t", 0)]["committed"] == 10
         assert node.mq("group", "seek", "g", "t:0=0", "--dry-run").returncode == 0 and lags(node, "g")[("t", 0)]["committed"] == 10
         for wrong, code in ((("seek", "g", "t"), 2), (("seek", "g", "t:x=0"), 2), (("seek", "g", "t=middle"), 2), (("seek", "g", "t:7=0"), 5),
                             (("seek", "g", "nowhere=0"), 5), (("reset", "g"), 2), (("reset", "none", "--to", "start"), 5), (("describe", "none"), 5),

@@ -90,6 +90,11 @@ def test_what_is_not_there():
                 sh.paste(sh.refuses(f"mq {line} {at}", code))
 
 
+def test_a_file_that_is_not_a_plan():
+    with Reader() as sh:
+        sh.follow("""echo '{"topics":[]}' | mq reassign apply""", 2)
+
+
 def test_transactions_and_files():
     with Node(*QUICK) as node, Reader() as sh:
         def begin():
@@ -116,6 +121,8 @@ def test_a_disk_that_fills():
         disk = f"/proc/{node.start().process.pid}/root{node.data}"
         sh(f"fallocate -l {shutil.disk_usage(disk).free - (5 << 20)} {disk}/filling")
         sh.paste(advice(node, "disk-full"))
+        sh(f"fallocate -l {shutil.disk_usage(disk).free - (1 << 20)} {disk}/more")
+        sh.paste(advice(node, "writes-refused"))
 
 
 def test_a_login_goes_along_and_its_password_does_not():
@@ -206,6 +213,25 @@ def test_nodes_that_differ():
         cluster.start()
         for check in "versions-mixed", "voter-behind":
             sh.paste(advice(cluster[1], check, "-b", proxy.address))
+
+
+class NotFinalized(Session):
+    """ApiVersions without the finalized level of cluster.version, as after an upgrade."""
+
+    def answer(self, api, version, request):
+        answer = super().answer(api, version, request)
+        return b"cluster.ignored".join(answer.rsplit(b"cluster.version", 1)) if api == 18 else answer
+
+
+def test_an_upgrade_that_is_not_finalized():
+    with Node(start=False) as node, Proxy(node, NotFinalized), Reader() as sh:
+        sh.paste(advice(node.start(), "upgrade-not-finalized"))
+
+
+def test_a_quorum_that_is_lost():
+    with Quorum(2) as cluster, Reader() as sh:
+        cluster[2].kill()
+        sh.paste(advice(cluster[1], "quorum-lost"))
 
 
 def test_every_command_that_the_sources_name_exists_with_its_flags():

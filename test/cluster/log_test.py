@@ -31,7 +31,7 @@ def test_dump_and_verify_of_a_running_and_a_stopped_node():
         def looks_whole():
             verified = mq_log("verify", node.data)
             assert (verified.returncode, verified.stdout) == (0, ""), verified
-            assert "3 partitions" in verified.stderr and "all whole" in verified.stderr, verified.stderr
+            assert "3 partitions" in verified.stderr and "no problems" in verified.stderr, verified.stderr
             dumped = mq_log("dump", node.data)
             assert dumped.returncode == 0 and dumped.stderr == "", dumped.stderr
             assert "other-0/00000000000000000000.log" in dumped.stdout and "t-1/00000000000000000000.log" in dumped.stdout

@@ -39,15 +39,15 @@ def test_a_new_broker_gets_its_share_by_a_plan_and_gives_it_back_when_it_goes():
         assert counts(replicas(cluster, "t")) == {1: 4, 2: 8, 3: 8, 4: 4}
         for row in replicas(cluster, "t"):
             assert {RACKS[node] for node in row} == {"a", "b", "c"}, row
-        assert "8 partitions are as planned" in cluster.mq("reassign", "apply", input=json.dumps(
+        assert "8 partitions are already assigned as planned" in cluster.mq("reassign", "apply", input=json.dumps(
             {"version": 1, "partitions": [{"topic": "t", "partition": n, "replicas": row} for n, row in enumerate(replicas(cluster, "t"))]})).stderr
-        assert "nothing has to move" in cluster.mq("reassign", "plan").stderr
+        assert "no replicas need to move" in cluster.mq("reassign", "plan").stderr
 
         # What cannot be is refused before anything begins.
         def refused(code, text, *arguments, **options):
             result = cluster.mq(*arguments, check=False, **options)
             assert (result.returncode, text in result.stderr) == (code, True), (result.returncode, result.stderr)
-        refused(2, "this is no plan", "reassign", "apply", input="{}")
+        refused(2, "not a reassignment plan", "reassign", "apply", input="{}")
         for row, text in (({"topic": "u", "partition": 0, "replicas": [1]}, "no partition u-0"), ({"topic": "t", "partition": 0, "replicas": [9]}, "broker 9")):
             refused(5, text, "reassign", "apply", input=json.dumps({"version": 1, "partitions": [row]}))
         refused(5, "no broker 9", "broker", "describe", "9")
@@ -55,7 +55,7 @@ def test_a_new_broker_gets_its_share_by_a_plan_and_gives_it_back_when_it_goes():
         refused(2, "--yes", "broker", "decommission", "4")
 
         assert "rack        a" in cluster.mq("broker", "describe", "4").stdout
-        assert "would move away" in cluster.mq("broker", "decommission", "4", "--dry-run").stderr
+        assert "would move all replicas off" in cluster.mq("broker", "decommission", "4", "--dry-run").stderr
         assert counts(replicas(cluster, "t"))[4] == 4
         # It may end at any time; run again it goes on.
         first = cluster.mq("broker", "decommission", "4", "--yes", "--wait", "0", check=False)
@@ -68,9 +68,9 @@ def test_a_new_broker_gets_its_share_by_a_plan_and_gives_it_back_when_it_goes():
         assert 4 not in counts(replicas(cluster, "u"))
         assert cluster[4].stop() == 0
         assert eventually(lambda: "broker 4" in cluster.events("fenced"))  # the controller notices a moment later
-        assert "of the cluster no more" in cluster.mq("broker", "decommission", "4", "--yes").stderr
+        assert "was removed from the cluster" in cluster.mq("broker", "decommission", "4", "--yes").stderr
         refused(5, "no broker 4", "broker", "describe", "4")
-        refused(6, "only 2 broker(s) may hold one", "broker", "decommission", "3", "--yes")
+        refused(6, "available brokers is 2", "broker", "decommission", "3", "--yes")
         assert len(cluster.mq("consume", "t", "-e").stdout.split()) == 500
         # The number may be used again, and is not drained then.
         cluster[4].start()
@@ -89,7 +89,7 @@ def test_a_move_that_cannot_end_is_shown_replaced_and_cancelled():
             return {line.split()[0] for line in cluster.mq("reassign", "status").stdout.splitlines()[1:]}
         try:
             late = cluster.mq("reassign", "move", "t", "--to", "1,2,4", "--wait", "1", check=False)
-            assert late.returncode == 3 and "waits for the new replicas on 4" in late.stderr, late.stderr
+            assert late.returncode == 3 and "is waiting for its new replicas on 4" in late.stderr, late.stderr
             assert moving() == {"t-0", "t-1"}
             # Also after the active controller has died.
             quorum = cluster.mq("cluster", "quorum").stdout

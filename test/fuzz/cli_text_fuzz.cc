@@ -85,7 +85,7 @@ void profiles(std::string_view text) {
 void settingLines(std::string_view text) {
   const auto taken = orNothing([&] { return parseSettingLines(text, "fuzz"); });
   std::string again;
-  for (const auto& [key, value] : taken) again += key + "=" + value.value() + "\n";
+  for (const auto& [key, value] : taken) again += settingLine(key, value.value());
   MQ_CHECK(parseSettingLines(again, "again") == taken, text);
 }
 

@@ -9,6 +9,7 @@
 #include "cli/client/cluster_admin.h"
 #include "cli/client/config_admin.h"
 #include "cli/client/partition_admin.h"
+#include "cli/client/topic_order.h"
 #include "cli/commands.h"
 #include "cli/output.h"
 #include "wire/unregister_broker_request.h"
@@ -19,7 +20,6 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 constexpr std::chrono::milliseconds kPause{200};
-constexpr int64_t kWaitSeconds = 86400;
 
 struct Load {
   int64_t leaders = 0, replicas = 0;
@@ -66,7 +66,7 @@ std::optional<wire::DescribeClusterResponse::DescribeClusterBroker> findBroker(C
 }
 
 [[noreturn]] void noSuchBroker(const Client& client, int32_t id) {
-  fail(exitNotFound, "there is no broker {}; see: {}", id, client.suggest("broker list"));
+  fail(exitNotFound, "broker {} does not exist; see: {}", id, client.suggest("broker list"));
 }
 
 bool isVoter(Client& client, int32_t id) {
@@ -123,7 +123,7 @@ std::string diskText(Client& client, int32_t id) {
     bytes += static_cast<uint64_t>(heldIn(directory).bytes);
   }
   std::string text = humanBytes(bytes);
-  if (offline > 0) text += fmt::format(", {} directories are offline", offline);
+  if (offline > 0) text += fmt::format(", {} offline", counted(offline, "log directory is", "log directories are"));
   return text;
 }
 
@@ -134,6 +134,7 @@ int runDescribe(const Arguments& arguments) {
   auto broker = findBroker(client, id);
   int64_t leads = 0, preferred = 0, holds = 0, coming = 0, going = 0;
   std::vector<std::string> behind;
+  moveInternalLast(view.metadata.topics, [](const auto& topic) { return topic.isInternal; });
   for (const auto& topic : view.metadata.topics) {
     for (const auto& partition : topic.partitions) {
       if (std::ranges::find(partition.replicaNodes, id) == partition.replicaNodes.end()) continue;
@@ -151,30 +152,31 @@ int runDescribe(const Arguments& arguments) {
   }
   if (!broker && holds == 0) noSuchBroker(client, id);
   const bool isAlive = view.alive.contains(id);
-  std::string state = isAlive ? "alive" : broker ? "not alive" : "not registered";
+  std::string state = isAlive ? "online" : broker ? "down" : "not registered";
   if (isAlive && brokerSetting(client, id, kDrained) == "true") state += ", drained";
   constexpr size_t kShown = 10;
   std::string lacks;
   for (size_t i = 0; i < std::min(behind.size(), kShown); ++i) lacks += (i == 0 ? ": " : ", ") + behind[i];
   if (behind.size() > kShown) lacks += ", ...";
   Output out;
-  out.write(fmt::format("broker      {}\nstate       {}\n", id, state));
-  if (broker)
-    out.write(fmt::format("address     {}\nrack        {}\n",
-                          Address{broker->host, static_cast<uint16_t>(broker->port)}.toString(),
-                          broker->rack.value_or("-")));
-  out.write(fmt::format("metadata    {}\n", isVoter(client, id) ? "votes" : "does not vote"));
-  out.write(fmt::format("leads       {} partitions, preferred leader of {}\n", leads, preferred));
-  out.write(fmt::format("replicas    {}, {} not in sync{}\n", holds, behind.size(), lacks));
-  if (coming + going > 0) out.write(fmt::format("moving      {} come, {} go\n", coming, going));
-  if (isAlive) out.write(fmt::format("disk        {}\n", diskText(client, id)));
+  out.line("broker      {}", id);
+  out.line("state       {}", state);
+  if (broker) {
+    out.line("address     {}", Address{broker->host, static_cast<uint16_t>(broker->port)}.toString());
+    out.line("rack        {}", broker->rack.value_or("-"));
+  }
+  out.line("metadata    {}", isVoter(client, id) ? "voter" : "not a voter");
+  out.line("leads       {}, preferred leader of {}", counted(leads, "partition"), preferred);
+  out.line("replicas    {}, {} not in sync{}", holds, behind.size(), lacks);
+  if (coming + going > 0) out.line("moving      {} being added, {} being removed", coming, going);
+  if (isAlive) out.line("disk        {}", diskText(client, id));
   out.flush();
   return exitDone;
 }
 
 int runDrain(const Arguments& arguments) {
   const int32_t id = nodeIdOf(arguments);
-  const std::chrono::seconds wait(arguments.number("wait", 0, 86400).value_or(10));
+  const auto wait = secondsFlag(arguments, "wait").value_or(std::chrono::seconds(10));
   Client client(clientOptions(arguments));
   if (!findBroker(client, id)) noSuchBroker(client, id);
   setDrained(client, id, true, arguments.has("dry-run"));
@@ -186,11 +188,11 @@ int runDrain(const Arguments& arguments) {
     leads = loadsOf(client.metadata(nullptr))[id].leaders;
   }
   if (leads == 0) {
-    fmt::print(stderr, "mq: broker {} leads nothing any more\n", id);
+    printNote("broker {} is drained: it leads no partitions", id);
     return exitDone;
   }
-  fmt::print(stderr, "mq: broker {} still leads {} partitions that no other in-sync replica can lead; see: {}\n", id,
-             leads, client.suggest("cluster health"));
+  printNote("broker {} still leads {} for which no other in-sync replica can take over; see: {}", id,
+            counted(leads, "partition"), client.suggest("cluster health"));
   return exitNothing;
 }
 
@@ -210,7 +212,7 @@ int unregister(Client& client, int32_t id) {
   auto answer = client.call(request);
   Outcome outcome;
   outcome.add(fmt::format("broker {}", id), answer.errorCode, answer.errorMessage);
-  if (outcome.exitCode() == exitDone) fmt::print(stderr, "mq: broker {} is of the cluster no more\n", id);
+  if (outcome.exitCode() == exitDone) printNote("broker {} was removed from the cluster", id);
   return outcome.exitCode();
 }
 
@@ -225,7 +227,7 @@ std::set<TopicPartition> heldBy(const ClusterView& view, int32_t id) {
 
 Assignment planAway(const ClusterView& view, int32_t id) {
   auto plan = planReassignment(view.alive, view.assigned, {.away = {id}});
-  if (!plan) fail(exitConflict, "broker {} cannot go: {}; add a broker first", id, plan.failure().message);
+  if (!plan) fail(exitConflict, "cannot decommission broker {}: {}; add a broker first", id, plan.failure().message);
   return std::move(*plan);
 }
 
@@ -233,33 +235,33 @@ int runDecommission(const Arguments& arguments) {
   const int32_t id = nodeIdOf(arguments);
   Client client(clientOptions(arguments));
   ClusterView view = viewCluster(client);
+  const auto wait = secondsFlag(arguments, "wait").value_or(std::chrono::hours(24));
   std::set<TopicPartition> held = heldBy(view, id);
   const bool isRegistered = findBroker(client, id).has_value();
   if (!isRegistered && held.empty()) noSuchBroker(client, id);
   if (view.alive.contains(id) && view.alive.size() == 1)
-    fail(exitConflict, "broker {} cannot go: it is the only one that is alive", id);
+    fail(exitConflict, "cannot decommission broker {}: it is the only broker online", id);
   Assignment plan = planAway(view, id);
   if (arguments.has("dry-run")) {
     printLoads(view, plan);
-    fmt::print(stderr, "mq: would move away what broker {} holds: {}\n", id, costText(view.assigned, plan));
+    printNote("would move all replicas off broker {}; {}", id, costText(view.assigned, plan));
     return exitDone;
   }
   confirm(arguments,
-          fmt::format("move all {} replicas away from broker {} and take it out of the cluster?", held.size(), id));
-  const auto deadline =
-      Clock::now() + std::chrono::seconds(arguments.number("wait", 0, 30 * 86400).value_or(kWaitSeconds));
+          fmt::format("move {} off broker {} and remove it from the cluster?", counted(held.size(), "replica"), id));
+  const auto deadline = Clock::now() + wait;
   // First, so that it gets no new topics, and clients turn to other leaders before its replicas go.
   if (isRegistered) setDrained(client, id, true);
   // More than once, when topics were made meanwhile that found no other place.
   while (!held.empty()) {
     if (!plan.empty()) {
-      fmt::print(stderr, "mq: {}\n", costText(view.assigned, plan));
+      printNote("{}", costText(view.assigned, plan));
       std::vector<Move> moves;
       for (const auto& [partition, replicas] : plan) moves.push_back({partition, replicas});
       if (int code = startMoves(client, moves); code != exitDone) return code;
     }
     if (!waitForMoves(client, held, deadline)) {
-      fmt::print(stderr, "mq: broker {} still holds replicas; run this again to go on\n", id);
+      printNote("broker {} still holds replicas; run this command again to continue", id);
       return exitNothing;
     }
     view = viewCluster(client);
@@ -267,11 +269,11 @@ int runDecommission(const Arguments& arguments) {
     plan = planAway(view, id);
   }
   if (!view.alive.contains(id)) return isRegistered ? unregister(client, id) : int{exitDone};
-  fmt::print(stderr, "mq: broker {} holds and leads nothing any more. What is left to do:\n", id);
+  printNote("broker {} no longer holds any replicas. Remaining steps:", id);
   if (isVoter(client, id))
-    fmt::print(stderr, "mq:   take its vote: {}\n", client.suggest(fmt::format("cluster leave {} --yes", id)));
-  fmt::print(stderr, "mq:   stop its process\nmq:   take it off the list: {}\n",
-             client.suggest(fmt::format("broker decommission {} --yes", id)));
+    printNote("  remove it from the voters: {}", client.suggest(fmt::format("cluster leave {} --yes", id)));
+  printNote("  stop its process");
+  printNote("  unregister it: {}", client.suggest(fmt::format("broker decommission {} --yes", id)));
   return exitDone;
 }
 
@@ -280,52 +282,59 @@ int runDecommission(const Arguments& arguments) {
 std::vector<Command> brokerCommands() {
   const std::vector<Positional> broker = {{.name = "ID", .help = "a node id"}};
   return {
-      {.path = "broker", .summary = "Show brokers, take their leaderships, let them go"},
+      {.path = "broker", .summary = "List, drain and decommission brokers"},
       {.path = "broker list",
-       .summary = "List the brokers and what they hold",
+       .summary = "List brokers with their leader and replica counts",
        .flags = withBrokerFlags(withTableFlags({})),
-       .examples = {{"mq broker list", "all that are alive, and those that should be"}},
-       .run = runBrokers},
+       .examples = {{"mq broker list", "includes brokers that hold replicas but are down"}},
+       .run = runBrokers,
+       .aliases = "ls"},
       {.path = "broker describe",
-       .summary = "Show what a broker is and what it carries",
+       .summary = "Show the state, replicas and disk usage of a broker",
        .positionals = broker,
        .flags = withBrokerFlags({}),
-       .examples = {{"mq broker describe 2", "its state, its replicas, its disk"}},
+       .examples = {{"mq broker describe 2", "show broker 2"}},
        .run = runDescribe},
       {.path = "broker disks",
-       .summary = "Show what the data directories hold and how much room is left",
-       .positionals = {{.name = "ID", .help = "a node id (default: all that are alive)", .required = false}},
+       .summary = "Show the size and free space of each log directory",
+       .positionals = {{.name = "ID", .help = "a node id (default: all online brokers)", .required = false}},
        .flags = withBrokerFlags(withTableFlags({})),
-       .examples = {{"mq broker disks", "which is full first"}},
+       .examples = {{"mq broker disks", "compare the free space of all brokers"}},
        .run = runDisks},
       {.path = "broker drain",
-       .summary = "Let others lead what a broker leads",
-       .details = "For as long as it is drained it leads nothing that another in-sync replica can lead, and keeps its "
-                  "replicas. Exits with 3 when some of it nobody else can lead.",
+       .summary = "Move partition leadership off a broker",
+       .details = "A drained broker keeps its replicas, but leads a partition only if no other in-sync replica can. It "
+                  "stays drained until 'mq broker resume'. Exits with 3 if it still leads partitions when --wait ends.",
        .positionals = broker,
        .flags =
-           withBrokerFlags({{.name = "wait", .value = "SECONDS", .help = "for that to be so (default 10)"}, kDryRun}),
-       .examples = {{"mq broker drain 2", "before its machine is taken away"}},
+           withBrokerFlags({{.name = "wait",
+                             .value = "TIME",
+                             .help = "how long to wait for leadership to move; a bare number is seconds (default 10)"},
+                            kDryRun}),
+       .examples = {{"mq broker drain 2", "prepare broker 2 for maintenance"}},
        .run = runDrain},
       {.path = "broker resume",
-       .summary = "Let a drained broker lead again",
-       .details = "Its partitions come back when leadership is balanced (leader.imbalance.check.interval.seconds, or "
-                  "mq leader balance).",
+       .summary = "Let a drained broker lead partitions again",
+       .details = "Leadership returns to the broker at the next preferred leader election. The controller runs one "
+                  "every leader.imbalance.check.interval.seconds; 'mq leader balance' runs one now.",
        .positionals = broker,
        .flags = withBrokerFlags({kDryRun}),
        .run = runResume},
       {.path = "broker decommission",
-       .summary = "Move everything away from a broker, so that it can go for good",
-       .details = "Drains it (mq broker drain), moves its replicas to the others, rack by rack and where least is "
-                  "held, waits until all are in sync there, and says what to do next: stop the process, then run the "
-                  "command again, which takes the broker off the list. A broker that is dead already is treated alike. "
-                  "It refuses when fewer brokers than a partition has replicas would be left.\n\n"
-                  "Whenever it ends before, running it again goes on. To keep the broker after all: mq reassign cancel "
-                  "--all, mq broker resume ID.",
+       .summary = "Move all replicas off a broker and remove it from the cluster",
+       .details = "Drains the broker, reassigns its replicas to the least loaded brokers across racks, and waits until "
+                  "the new replicas are in sync. Then stop the broker and run the command again to unregister it. The "
+                  "command also works for a broker that is already down. It refuses to run if fewer brokers would "
+                  "remain than a partition has replicas.\n\nIf the command is interrupted or times out, run it again "
+                  "to continue. To keep the broker instead, run 'mq reassign cancel --all' and 'mq broker resume ID'.",
        .positionals = broker,
        .flags = withBrokerFlags(
-           {{.name = "wait", .value = "SECONDS", .help = "for its replicas to move (default a day)"}, kYes, kDryRun}),
-       .examples = {{"mq broker decommission 4 --yes", "twice: before and after its process is stopped"}},
+           {{.name = "wait",
+             .value = "TIME",
+             .help = "how long to wait for the replicas to move; a bare number is seconds (default 1d)"},
+            kYes,
+            kDryRun}),
+       .examples = {{"mq broker decommission 4 --yes", "run it once before and once after stopping broker 4"}},
        .run = runDecommission},
   };
 }

@@ -19,12 +19,12 @@ Entries seenBy(Client& client, int32_t broker) try {
   for (Event& event : answer.events) entries[event.offset].push_back(std::move(event));
   return entries;
 } catch (const CommandError& error) {
-  complain(fmt::format("without what broker {} has seen: {}", broker, error.message));
+  complain(fmt::format("the events of broker {} are missing: {}", broker, error.message));
   return {};
 }
 
 int runEvents(const Arguments& arguments) {
-  const int64_t last = arguments.number("last", 1, INT32_MAX).value_or(100);
+  const size_t last = rowLimit(arguments, "last", 100);
   const std::string kind = arguments.text("kind", "");
   Client client(clientOptions(arguments));
   Entries all;
@@ -40,8 +40,8 @@ int runEvents(const Arguments& arguments) {
   for (const auto& [offset, ofEntry] : all)
     for (const Event& event : ofEntry)
       if (event.kind.contains(kind)) events.push_back(event);
-  if (events.empty()) fail(exitNothing, "no broker has seen such an event since its start");
-  if (std::ssize(events) > last) events.erase(events.begin(), events.end() - last);
+  if (events.empty()) fail(exitNothing, "no matching event since the brokers started");
+  if (events.size() > last) events.erase(events.begin(), events.end() - static_cast<ptrdiff_t>(last));
   Table table({"TIME", "ENTRY", "EVENT", "WHAT"}, {false, true, false, false});
   for (const Event& event : events)
     table.row({isoTime(event.timeMs), std::to_string(event.offset), event.kind, event.text});
@@ -52,16 +52,19 @@ int runEvents(const Arguments& arguments) {
 
 Command eventsCommand() {
   return {.path = "cluster events",
-          .summary = "Show what has happened to brokers, leaders, replicas and topics, and why",
+          .summary = "Show recent changes to brokers, leaders, replicas and topics",
           .details =
-              "Events with the same ENTRY were one decision of the controller, and the first of them is its cause. "
-              "Each broker remembers the last 2,000 since its start; all brokers are asked.",
+              "Events with the same ENTRY belong to one controller decision, and the first of them is the cause. Each "
+              "broker keeps its last 2,000 events in memory. The command merges the events of all brokers.",
           .flags = withBrokerFlags(withTableFlags(
-              {{.name = "last", .shortNames = "n", .value = "N", .help = "so many of the newest (default 100)"},
+              {{.name = "last",
+                .shortNames = "n",
+                .value = "N",
+                .help = "show the newest N events (default: 100 as text, all in other formats)"},
                {.name = "kind",
                 .value = "WORD",
-                .help = "only events with this in their name: broker, leader, isr, unclean, ..."}})),
-          .examples = {{"mq cluster events -n 20", "the last twenty"}},
+                .help = "show only events whose name contains WORD: broker, leader, isr, unclean, ..."}})),
+          .examples = {{"mq cluster events -n 20", "show the last twenty events"}},
           .run = runEvents};
 }
 

@@ -24,21 +24,22 @@ config::Source ownSourceOf(const Resource& resource) {
 }
 
 std::vector<Flag> withResourceFlags(std::vector<Flag> own) {
-  own.push_back({.name = "topic", .shortNames = "t", .value = "TOPIC", .help = "of this topic"});
-  own.push_back({.name = "broker", .value = "ID", .help = "of this broker"});
-  own.push_back({.name = "all-brokers", .help = "the cluster-wide default of all brokers"});
+  own.push_back({.name = "topic", .shortNames = "t", .value = "TOPIC", .help = "use the settings of this topic"});
+  own.push_back({.name = "broker", .value = "ID", .help = "use the settings of this broker"});
+  own.push_back({.name = "all-brokers", .help = "use the cluster-wide defaults for all brokers"});
   return withBrokerFlags(std::move(own));
 }
 
 Resource resourceOf(const Arguments& arguments, Client& client) {
   int given = arguments.has("topic") + arguments.has("broker") + arguments.has("all-brokers");
-  if (given > 1) fail(exitUsage, "only one of --topic, --broker and --all-brokers makes sense at a time");
-  if (auto topic = arguments.text("topic")) return {kTopicResource, *topic};
+  if (given > 1) fail(exitUsage, "pass only one of --topic, --broker and --all-brokers");
+  if (auto topic = arguments.text("topic")) return {kTopicResource, checkedTopicName(*topic)};
   if (auto broker = arguments.number("broker", 0, INT32_MAX)) return {kBrokerResource, std::to_string(*broker)};
   if (arguments.has("all-brokers")) return {kBrokerResource, ""};
   // Nothing said: the broker we talk to, if there is only one.
   auto metadata = client.brokers();
-  if (metadata.brokers.size() != 1) fail(exitUsage, "which one? --topic TOPIC, --broker ID or --all-brokers");
+  if (metadata.brokers.size() != 1)
+    fail(exitUsage, "the cluster has several brokers; pass --topic TOPIC, --broker ID or --all-brokers");
   return {kBrokerResource, std::to_string(metadata.brokers[0].nodeId)};
 }
 
@@ -56,11 +57,11 @@ int runGet(const Arguments& arguments) {
   for (const std::string& key : arguments.positionals()) {
     auto found = std::find_if(result.configs.begin(), result.configs.end(), [&](auto& c) { return c.name == key; });
     if (found == result.configs.end()) {
-      complain(fmt::format("{} has no setting '{}'; see: {}", resource.describe(), key,
+      complain(fmt::format("{} has no setting {}; see: {}", resource.describe(), quoteShort(key),
                            client.suggest("config list " + flagsOf(resource))));
       exitCode = exitNotFound;
     } else {
-      out.write(found->value.value_or("") + "\n");
+      out.line("{}", found->value.value_or(""));
     }
   }
   out.flush();
@@ -81,7 +82,7 @@ int runList(const Arguments& arguments) {
 }
 
 int change(const Arguments& arguments, const SettingChanges& changes) {
-  if (changes.empty()) fail(exitUsage, "nothing to set: give KEY=VALUE or -d KEY");
+  if (changes.empty()) fail(exitUsage, "nothing to set; pass KEY=VALUE or -d KEY");
   Client client(clientOptions(arguments));
   const Resource resource = resourceOf(arguments, client);
   changeSettings(client, resource, changes, arguments.has("dry-run"));
@@ -101,14 +102,16 @@ int runExport(const Arguments& arguments) {
   Output out;
   for (const auto& config : result.configs) {
     if (!arguments.has("all") && config.configSource != static_cast<int8_t>(ownSourceOf(resource))) continue;
-    out.write(config.isSensitive || !config.value ? fmt::format("# {} is not told\n", config.name)
-                                                  : fmt::format("{}={}\n", config.name, *config.value));
+    out.write(config.isSensitive || !config.value ? fmt::format("# {} is secret or unset\n", config.name)
+                                                  : settingLine(config.name, *config.value));
   }
   out.flush();
   return exitDone;
 }
 
-SettingChanges readAssignments(const std::string& path) { return parseSettingLines(readSmallFile(path), path); }
+SettingChanges readAssignments(const std::string& path) {
+  return parseSettingLines(readTextFile(path, kSmallFileBytesMax, SIZE_MAX, InvalidUtf8::latin1), path);
+}
 
 int runImport(const Arguments& arguments) {
   auto assignments = readAssignments(*arguments.positional(0));
@@ -153,17 +156,17 @@ int runExplain(const Arguments& arguments) {
       }
     }
     std::string near = config::nearest(key, names);
-    if (near.empty()) fail(exitNotFound, "there is no setting '{}'", key);
-    fail(exitNotFound, "there is no setting '{}'; did you mean '{}'?", key, near);
+    if (near.empty()) fail(exitNotFound, "unknown setting {}", quoteShort(key));
+    fail(exitNotFound, "unknown setting {}; did you mean {}?", quoteShort(key), quoteShort(near));
   }
   Output out;
-  out.write(fmt::format("{}\n  {}\n", row->name, row->doc));
-  if (row->field) out.write(fmt::format("  allowed: {}\n", row->field->allowed(*row)));
-  out.write(fmt::format("  {}\n", topic ? "a setting of topics; the broker's default is what topics without it get"
-                                  : row->change == config::Change::live
-                                      ? "a setting of brokers; can be changed while they run"
-                                      : "a setting of brokers; fixed at start"));
-  if (topic && !row->broker.empty()) out.write(fmt::format("  the broker's default: {}\n", row->broker));
+  out.line("{}", row->name);
+  out.line("  {}", row->doc);
+  if (row->field) out.line("  allowed: {}", row->field->allowed(*row));
+  out.line("  {}", topic ? "topic setting; a topic that does not set it uses the broker's default"
+                   : row->change == config::Change::live ? "broker setting; can be changed while the broker runs"
+                                                         : "broker setting; a change needs a restart");
+  if (topic && !row->broker.empty()) out.line("  the broker's default: {}", row->broker);
   out.flush();
   if (topic && !arguments.has("topic")) return exitDone;
   Client client(clientOptions(arguments));
@@ -171,16 +174,15 @@ int runExplain(const Arguments& arguments) {
   auto result = describeSettings(client, resource, std::vector<std::string>{std::string(row->name)});
   for (const auto& config : result.configs) {
     if (config.name != row->name) continue;
-    out.write(fmt::format("  in force for {}: {} ({})\n", resource.describe(),
-                          config.isSensitive ? "(secret)" : config.value.value_or(""),
-                          sourceName(config.configSource)));
+    out.line("  current value for {}: {} ({})", resource.describe(),
+             config.isSensitive ? "(secret)" : config.value.value_or(""), sourceName(config.configSource));
     for (const auto& synonym : config.synonyms)
-      out.write(fmt::format("    {}={} ({})\n", synonym.name, synonym.value.value_or(""), sourceName(synonym.source)));
+      out.line("    {}={} ({})", synonym.name, synonym.value.value_or(""), sourceName(synonym.source));
     // Behind our text the broker says which file, variable or flag; another broker may have other texts.
     std::string_view said = config.documentation ? std::string_view(*config.documentation) : std::string_view();
     for (size_t at = said.find('\n'); at < said.size();) {
       size_t end = std::min(said.find('\n', at + 1), said.size());
-      out.write(fmt::format("    {}\n", said.substr(at + 1, end - at - 1)));
+      out.line("    {}", said.substr(at + 1, end - at - 1));
       at = end;
     }
   }
@@ -191,57 +193,66 @@ int runExplain(const Arguments& arguments) {
 }  // namespace
 
 std::vector<Command> configCommands() {
-  const Positional lines = {.name = "FILE", .help = "KEY=VALUE lines and # comments; - is stdin"};
+  const Positional lines = {.name = "FILE", .help = "a Java properties file (KEY=VALUE lines, # comments); - is stdin"};
   return {
-      {.path = "config", .summary = "Show, explain and change settings of topics and brokers"},
+      {.path = "config", .summary = "Show, explain and change topic and broker settings"},
       {.path = "config get",
-       .summary = "Print the values of settings, one a line",
-       .positionals = {{.name = "KEY", .help = "such as retention.ms", .repeats = true}},
+       .summary = "Print the values of settings, one per line",
+       .positionals = {{.name = "KEY", .help = "a setting, such as retention.ms", .repeats = true}},
        .flags = withResourceFlags({}),
-       .examples = {{"mq config get -t orders retention.ms", "one value"}},
+       .examples = {{"mq config get -t orders retention.ms", "print the retention time of a topic"}},
        .run = runGet},
       {.path = "config list",
-       .summary = "List settings with their values and where these come from",
-       .flags =
-           withResourceFlags(withTableFlags({{.name = "changed", .help = "only those that are not at their default"}})),
-       .run = runList},
+       .summary = "List settings with their values and sources",
+       .flags = withResourceFlags(
+           withTableFlags({{.name = "changed", .help = "list only settings that differ from their default"}})),
+       .run = runList,
+       .aliases = "ls"},
       {.path = "config set",
        .summary = "Change settings",
-       .positionals = {{.name = "KEY=VALUE", .help = "what to set", .required = false, .repeats = true}},
-       .flags = withResourceFlags(
-           {{.name = "delete", .shortNames = "d", .value = "KEY", .help = "back to the default", .repeats = true},
-            kDryRun}),
-       .examples = {{"mq config set -t orders retention.ms=86400000", "keep a day"}},
+       .positionals = {{.name = "KEY=VALUE",
+                        .help = "a setting and its value; times and sizes may have a unit (7d, 1GiB)",
+                        .required = false,
+                        .repeats = true}},
+       .flags = withResourceFlags({{.name = "delete",
+                                    .shortNames = "d",
+                                    .value = "KEY",
+                                    .help = "reset this setting to its default",
+                                    .repeats = true},
+                                   kDryRun}),
+       .examples = {{"mq config set -t orders retention.ms=86400000", "keep records for one day"}},
        .run = runSet},
       {.path = "config unset",
-       .summary = "Put settings back to their defaults",
-       .positionals = {{.name = "KEY", .help = "such as retention.ms", .repeats = true}},
+       .summary = "Reset settings to their defaults",
+       .positionals = {{.name = "KEY", .help = "a setting, such as retention.ms", .repeats = true}},
        .flags = withResourceFlags({kDryRun}),
        .run = runUnset},
       {.path = "config export",
-       .summary = "Print what was set as KEY=VALUE lines",
-       .flags = withResourceFlags({{.name = "all", .help = "also defaults and what a broker was started with"}}),
+       .summary = "Print the overridden settings as a properties file",
+       .flags = withResourceFlags(
+           {{.name = "all", .help = "include defaults and the settings that a broker was started with"}}),
        .examples = {{"mq config export -t orders | mq config import -t payments -",
-                     "the same settings for another topic"}},
+                     "copy the settings of one topic to another"}},
        .run = runExport},
       {.path = "config import",
-       .summary = "Set all that a file names, or nothing",
+       .summary = "Apply all settings of a properties file, or none if one is invalid",
        .positionals = {lines},
        .flags = withResourceFlags({kDryRun}),
        .run = runImport},
       {.path = "config diff",
-       .summary = "Show which values of a file are not in force",
-       .details = "Values are compared as text, secrets not at all. Exit code 6: some differ.",
+       .summary = "Compare a properties file with the current settings",
+       .details = "Values are compared as text, after units are converted. Secrets are not compared. Exits with 6 if "
+                  "any value differs.",
        .positionals = {lines},
        .flags = withResourceFlags(withTableFlags({})),
        .run = runDiff},
       {.path = "config lint",
-       .summary = "Check a node's configuration file as a start would",
-       .positionals = {{.name = "FILE", .help = "settings in TOML; - is stdin"}},
+       .summary = "Validate a node's configuration file without starting the node",
+       .positionals = {{.name = "FILE", .help = "mq.toml or Kafka's server.properties; - is stdin"}},
        .run = runLint},
       {.path = "config explain",
-       .summary = "Say what a setting does, what it may be, and what is in force and why",
-       .positionals = {{.name = "KEY", .help = "such as retention.ms"}},
+       .summary = "Describe a setting, its allowed values, and its current value and source",
+       .positionals = {{.name = "KEY", .help = "a setting, such as retention.ms"}},
        .flags = withResourceFlags({}),
        .run = runExplain},
   };

@@ -2,6 +2,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstring>
 #include <filesystem>
 
@@ -12,6 +13,7 @@
 #include "cli/client/admin.h"
 #include "cli/client/config_admin.h"
 #include "cli/client/group_admin.h"
+#include "cli/client/topic_order.h"
 #include "cli/commands.h"
 #include "cli/output.h"
 #include "cli/secrets.h"
@@ -28,7 +30,7 @@ Address httpAddressOf(Client& client, int32_t broker) {
   // Its own host may be 0.0.0.0; we know one that leads there.
   if (auto listening = Address::parse(brokerSetting(client, broker, "http.listen").value_or("")))
     return {Address::parse(client.where())->host, listening->port};
-  fail(exitNotFound, "broker {} serves no metrics: start it with --http-listen HOST:PORT", broker);
+  fail(exitNotFound, "broker {} does not serve metrics; start it with --http-listen HOST:PORT", broker);
 }
 
 int runMetrics(const Arguments& arguments) {
@@ -36,7 +38,8 @@ int runMetrics(const Arguments& arguments) {
   Client client(clientOptions(arguments));
   if (!broker) {
     const auto brokers = client.brokers().brokers;
-    if (brokers.size() != 1) fail(exitUsage, "which one? --broker ID; see: {}", client.suggest("broker list"));
+    if (brokers.size() != 1)
+      fail(exitUsage, "the cluster has several brokers; pass --broker ID; see: {}", client.suggest("broker list"));
     broker = brokers[0].nodeId;
   }
   const std::string url =
@@ -50,10 +53,11 @@ int runMetrics(const Arguments& arguments) {
     kj::HttpHeaderTable names;
     auto http = kj::newHttpClient(timer, names, io.provider->getNetwork(), nullptr);
     auto response = inTime(http->request(kj::HttpMethod::GET, url.c_str(), kj::HttpHeaders(names)).response);
-    if (response.statusCode != 200) fail(exitFailed, "{} answered with status {}", url, response.statusCode);
+    if (response.statusCode != 200) fail(exitFailed, "{} responded with HTTP status {}", url, response.statusCode);
     std::fputs(inTime(response.body->readAllText(kPartBytesMax)).cStr(), stdout);
   } catch (const kj::Exception& error) {
-    fail(exitFailed, "{}: {}; can its http.listen be reached from here?", url, error.getDescription().cStr());
+    fail(exitFailed, "{}: {}; check that the broker's http.listen is reachable from this machine", url,
+         error.getDescription().cStr());
   }
   return exitDone;
 }
@@ -93,7 +97,7 @@ class Bundle {
     fs::create_directory(top);
     for (const auto& [name, text] : files_) replacePrivateFile(top / name, text);
     Captured tar = capture(fmt::format("tar -czf - -C {} mq-bundle", shellWord(scratch.path())));
-    if (tar.exitCode != 0) fail(exitFailed, "tar ended with {}; no bundle was written", tar.exitCode);
+    if (tar.exitCode != 0) fail(exitFailed, "tar exited with {}; no bundle was written", tar.exitCode);
     return std::move(tar.text);
   }
 
@@ -105,7 +109,8 @@ std::string self() { return shellWord(fs::read_symlink("/proc/self/exe").string(
 
 void addMachine(Bundle& bundle, const Arguments& arguments) {
   const std::string config = arguments.text("config", "/etc/mq/mq.toml");
-  if (arguments.has("config") || ::access(config.c_str(), R_OK) == 0) bundle.add("mq.toml", readSmallFile(config));
+  if (arguments.has("config") || ::access(config.c_str(), R_OK) == 0)
+    bundle.add("mq.toml", readTextFile(config, kSmallFileBytesMax, SIZE_MAX, InvalidUtf8::keep));
   if (auto log = arguments.text("log")) {
     if (::access(log->c_str(), R_OK) != 0) fail(exitUsage, "cannot read {}: {}", *log, strerror(errno));
     bundle.run("log.txt", "tail -n 10000 -- " + shellWord(*log));
@@ -122,7 +127,8 @@ void addMachine(Bundle& bundle, const Arguments& arguments) {
 
 void addCluster(Bundle& bundle, const ClientOptions& options) {
   Client client(options);
-  const auto metadata = client.metadata(nullptr);
+  auto metadata = client.metadata(nullptr);
+  moveInternalLast(metadata.topics, [](const auto& topic) { return topic.isInternal; });
   const std::string where = fmt::format("-b {}{} --request-timeout {}", shellWord(client.where()), options.loginFlags,
                                         options.timeout.count());
   // Not in their arguments, which every user can read.
@@ -154,8 +160,8 @@ void addCluster(Bundle& bundle, const ClientOptions& options) {
 int runBundle(const Arguments& arguments) {
   const ClientOptions options = clientOptions(arguments);
   const std::string path = arguments.text("output", fmt::format("mq-bundle-{}.tar.gz", wallClockMs() / 1000));
-  if (path == "-" && stdoutIsTerminal()) fail(exitUsage, "an archive is not for a terminal; -o FILE writes a file");
-  if (path != "-" && fs::exists(path)) fail(exitConflict, "{} exists; -o FILE names another", path);
+  if (path == "-" && stdoutIsTerminal()) fail(exitUsage, "refusing to write an archive to a terminal; pass -o FILE");
+  if (path != "-" && fs::exists(path)) fail(exitConflict, "{} already exists; pass another name with -o FILE", path);
   Bundle bundle;
   addMachine(bundle, arguments);
   std::optional<CommandError> missing;
@@ -170,12 +176,12 @@ int runBundle(const Arguments& arguments) {
     out.write(bundle.archive());
   } else {
     replacePrivateFile(path, bundle.archive());
-    out.write(path + "\n");
+    out.line("{}", path);
   }
   out.flush();
   if (missing)
-    fail(missing->exitCode == exitDenied ? exitDenied : exitUnhealthy, "the bundle is written, but incomplete: {}",
-         missing->message);
+    fail(missing->exitCode == exitDenied ? exitDenied : exitUnhealthy,
+         "the bundle was written, but it is incomplete: {}", missing->message);
   return exitDone;
 }
 
@@ -183,27 +189,32 @@ int runBundle(const Arguments& arguments) {
 
 std::vector<Command> debugCommands() {
   return {
-      {.path = "debug", .summary = "Collect what helps to find a fault"},
+      {.path = "debug", .summary = "Collect diagnostic information"},
       {.path = "debug bundle",
-       .summary = "Pack the state of the cluster and this machine into one archive",
+       .summary = "Save the state of the cluster and of this machine in an archive",
        .details =
-           "Health, quorum, settings and metrics of each broker, transactions, topics and groups (200 of each in "
-           "detail); of this machine the configuration, 10,000 lines of log, memory and disks. index.txt has each "
-           "command and its exit code. Exit code 10: it is written, but brokers could not be asked.\n\n"
-           "It holds no records. Values under names such as password, secret or token, passwords in URLs and private "
-           "keys are taken out. Names of hosts, topics and groups stay: look into it before you send it.",
+           "The archive contains the cluster's health, quorum, transactions, topics and groups, and the settings and "
+           "metrics of each broker. Up to 200 topics and 200 groups are described in detail. From this machine it "
+           "contains the configuration file, the last 10,000 log lines, and memory and disk usage. index.txt lists "
+           "each command and its exit code. Exits with 10 if the archive was written but the brokers could not be "
+           "reached.\n\nThe archive contains no records. Passwords, secrets, tokens and private keys are removed. "
+           "Host, topic and group names remain, so review the archive before you share it.",
        .flags = withBrokerFlags(
            {{.name = "output",
              .shortNames = "o",
              .value = "FILE",
-             .help = "or - for stdout (default mq-bundle-TIME.tar.gz)"},
-            {.name = "config", .value = "FILE", .help = "the node's settings (default /etc/mq/mq.toml)"},
-            {.name = "log", .value = "FILE", .help = "the node's log (default: the journal of the service)"}}),
-       .examples = {{"mq debug bundle -o report.tar.gz && tar tf report.tar.gz", "for a bug report"}},
+             .help = "the archive to write; - is stdout (default mq-bundle-TIME.tar.gz)"},
+            {.name = "config", .value = "FILE", .help = "the node's configuration file (default /etc/mq/mq.toml)"},
+            {.name = "log",
+             .value = "FILE",
+             .help = "the node's log file (default: the systemd journal of the service)"}}),
+       .examples = {{"mq debug bundle -o report.tar.gz && tar tf report.tar.gz",
+                     "create an archive for a bug report and list its files"}},
        .run = runBundle},
       {.path = "debug metrics",
-       .summary = "Print the metrics of a broker that has http.listen",
-       .flags = withBrokerFlags({{.name = "broker", .value = "ID", .help = "which, where there are several"}}),
+       .summary = "Print the metrics of a broker that has http.listen set",
+       .flags = withBrokerFlags(
+           {{.name = "broker", .value = "ID", .help = "the broker to ask; required if there are several"}}),
        .run = runMetrics},
   };
 }

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "cli/client/topic_order.h"
 #include "cli/output.h"
 
 namespace mq::cli {
@@ -20,6 +21,22 @@ constexpr size_t kInternalReplicas = 3;
 bool has(const std::vector<int32_t>& nodes, int32_t node) { return std::ranges::find(nodes, node) != nodes.end(); }
 std::string list(const std::vector<int32_t>& nodes) { return fmt::format("{}", fmt::join(nodes, ",")); }
 
+std::string_view adviceFor(std::string_view condition) {
+  constexpr std::pair<std::string_view, std::string_view> kAdvice[] = {
+      {kNoQuorumCondition, "check the network between these nodes and the controllers"},
+      {"writes-refused", "free or add disk space, lower the retention, or delete topics"},
+      {"log-directory-failed", "check the disk, then restart the broker"},
+      {"coordinator-not-loaded", "check that these partitions have enough replicas in sync, and read the broker's log"},
+      {"high-watermark-stalled", "check the followers of these partitions and the disks of their brokers"},
+      {"committed-records-set-aside",
+       "inspect the kept files, produce the records again if needed, then remove the files"},
+      {"settings-disagree", "set the same value in the configuration of every node and restart the changed nodes"},
+  };
+  for (const auto& [name, advice] : kAdvice)
+    if (name == condition) return advice;
+  return "read the log of the named broker";
+}
+
 class Doctor {
  public:
   explicit Doctor(const Facts& facts) : facts_(facts) {
@@ -29,8 +46,10 @@ class Doctor {
 
   std::vector<Finding> examine() {
     quorum();
+    conditions();
     nodes();
     versions();
+    clusterVersion();
     directories();
     partitions();
     topics();
@@ -50,58 +69,77 @@ class Doctor {
   // --- the quorum
 
   void quorum() {
-    if (!facts_.quorum) {
-      return problem("quorum-lost", fmt::format("no controller answers: {}", facts_.noQuorum), {},
-                     "nothing can be created, moved or elected until most of the nodes with the role controller run: "
-                     "start them");
-    }
+    if (facts_.noQuorum)
+      problem(
+          "quorum-lost", fmt::format("the cluster has no controller quorum: {}", *facts_.noQuorum), {},
+          "start a majority of the controllers; until then no topic can be created and no leader elected. If a "
+          "majority is lost for good, run mq cluster recover offline on a surviving controller; see: mq help recovery");
+    if (!facts_.quorum) return;
     const QuorumFacts& quorum = *facts_.quorum;
     std::vector<std::string> away;
     std::string leave;
     for (const QuorumFacts::Voter& voter : quorum.voters) {
       if (voter.id == quorum.leader) continue;
       if (voter.heardAt < 0 || quorum.leaderNow - voter.heardAt > kSilentMs) {
-        leave = fmt::format("start them; if node {} is gone for good: {}", voter.id,
+        leave = fmt::format("start them; if node {} is permanently lost, remove it from the voters: {}", voter.id,
                             suggest(fmt::format("cluster leave {}", voter.id)));
-        away.push_back(voter.heardAt < 0
-                           ? fmt::format("node {}: never heard of by node {}, which leads", voter.id, quorum.leader)
-                           : fmt::format("node {}: silent for {}", voter.id,
-                                         humanDuration(static_cast<uint64_t>(quorum.leaderNow - voter.heardAt))));
+        away.push_back(
+            voter.heardAt < 0
+                ? fmt::format("node {}: has never contacted the active controller, node {}", voter.id, quorum.leader)
+                : fmt::format("node {}: no contact for {}", voter.id,
+                              humanDuration(static_cast<uint64_t>(quorum.leaderNow - voter.heardAt))));
       } else if (quorum.highWatermark - voter.logEnd > kLagEntries) {
         warning("voter-behind",
-                fmt::format("voter {} lacks {} entries of the metadata", voter.id, quorum.highWatermark - voter.logEnd),
-                {}, "it is catching up, or its disk is slow: " + suggest("cluster quorum"));
+                fmt::format("voter {} is {} entries behind in the metadata log", voter.id,
+                            quorum.highWatermark - voter.logEnd),
+                {}, "the voter is catching up or its disk is slow; check its lag: " + suggest("cluster quorum"));
       }
     }
     const size_t voters = quorum.voters.size(), needed = voters / 2 + 1, present = voters - away.size();
     if (!away.empty()) {
-      std::string what = fmt::format("{} of {} voters of the quorum are away", away.size(), voters);
+      std::string what =
+          fmt::format("{} of {} voters {} unreachable", away.size(), voters, away.size() == 1 ? "is" : "are");
       if (present <= needed) {
-        problem("voters-away", what + "; if one more goes, nothing can be created, moved or elected", std::move(away),
-                leave);
+        problem("voters-away", what + "; with one more failure the quorum is lost", std::move(away), leave);
       } else {
         warning("voters-away", what, std::move(away), leave);
       }
     }
     if (voters == 1 && facts_.nodes.size() > 1) {
       warning("voter-alone",
-              fmt::format("node {} is the only voter: when it stops, nothing can be created, moved or elected",
+              fmt::format("node {} is the only voter: while it is down, no topic can be created and no leader elected",
                           quorum.leader),
-              {}, "let two more vote; see: mq help cluster join");
+              {}, "add two more voters; see: mq help cluster join");
     } else if (voters > 1 && voters % 2 == 0) {
-      warning("voters-even", fmt::format("{} voters survive the loss of no more nodes than {} do", voters, voters - 1),
-              {}, "let one more join, or one leave; see: mq help cluster");
+      warning("voters-even",
+              voters == 2 ? "two voters cannot tolerate a failure"
+                          : fmt::format("{} voters tolerate no more failures than {}", voters, voters - 1),
+              {}, "add or remove a voter to get an odd number; see: mq help cluster");
     }
     if (quorum.leaderNow >= 0) {
       int64_t apart = quorum.leaderNow < quorum.asked      ? quorum.asked - quorum.leaderNow
                       : quorum.leaderNow > quorum.answered ? quorum.leaderNow - quorum.answered
                                                            : 0;
       if (apart > kClockApartMs)
-        warning("clocks-apart",
-                fmt::format("the clock of node {} is {} {} that of this machine", quorum.leader,
-                            humanDuration(static_cast<uint64_t>(apart)),
-                            quorum.leaderNow < quorum.asked ? "behind" : "ahead of"),
-                {}, "look-ups by time and the times of records are off by as much: synchronise both (timedatectl)");
+        warning(
+            "clocks-apart",
+            fmt::format("the clock of node {} is {} {} the clock of this machine", quorum.leader,
+                        humanDuration(static_cast<uint64_t>(apart)),
+                        quorum.leaderNow < quorum.asked ? "behind" : "ahead of"),
+            {},
+            "record timestamps and lookups by time are off by the same amount; synchronize both clocks (timedatectl)");
+    }
+  }
+
+  // --- what the brokers report
+
+  void conditions() {
+    for (metrics::Condition& condition : mergedConditions(facts_)) {
+      if (condition.name == kNoQuorumCondition && facts_.noQuorum) continue;  // reported as quorum-lost
+      std::string todo = fmt::format("{}; see: mq help health", adviceFor(condition.name));
+      (condition.isProblem ? problems_ : warnings_)
+          .push_back({condition.isProblem, std::move(condition.name), std::move(condition.summary),
+                      std::move(condition.items), std::move(todo)});
     }
   }
 
@@ -112,23 +150,24 @@ class Doctor {
       if (node.isFenced) {
         problem("broker-fenced",
                 fmt::format("broker {} ({}) is fenced: {}", node.id, node.address,
-                            node.unreachable
-                                ? fmt::format("it is registered and does not run, or not there ({})", *node.unreachable)
-                                : "it answers from here, but has no session with the controller: it is starting, or "
-                                  "cannot reach it"),
+                            node.unreachable ? fmt::format("it is down or unreachable ({})", *node.unreachable)
+                                             : "it responds to this machine but has no session with the controller; it "
+                                               "is starting or cannot reach the controller"),
                 {},
-                node.unreachable ? "start it, or look at its log"
-                                 : "look at its log for peer-unreachable and not-registered-yet");
+                node.unreachable ? "start the broker, or check its log"
+                                 : "check its log for the events peer-unreachable and not-registered-yet");
       } else if (node.unreachable) {
         problem("broker-unreachable",
-                fmt::format("clients are told {} for broker {}, which cannot be reached from here: {}", node.address,
+                fmt::format("the advertised address {} of broker {} cannot be reached from here: {}", node.address,
                             node.id, *node.unreachable),
                 {},
-                "if that is not where clients find it, set its advertised.listeners; else look for a firewall between");
+                "check that the broker is running, that its advertised.listeners is correct, and that no firewall "
+                "blocks the address");
       }
       if (node.isDrained)
-        warning("broker-drained", fmt::format("broker {} is drained: it leads nothing that another can lead", node.id),
-                {}, "when its work is done: " + suggest(fmt::format("broker resume {}", node.id)));
+        warning("broker-drained",
+                fmt::format("broker {} is drained: it leads a partition only if no other replica can", node.id), {},
+                "when its maintenance is finished, resume it: " + suggest(fmt::format("broker resume {}", node.id)));
     }
   }
 
@@ -139,28 +178,46 @@ class Doctor {
       if (node.apis.empty()) continue;
       if (first == nullptr) first = &node;
       if (node.apis != first->apis || node.features != first->features)
-        items.push_back(fmt::format("broker {} serves other versions of requests, or other features, than broker {}",
-                                    node.id, first->id));
+        items.push_back(
+            fmt::format("broker {} supports different API versions or features than broker {}", node.id, first->id));
     }
     if (!items.empty())
       warning("versions-mixed", "brokers run different versions of mq", std::move(items),
-              "finish the upgrade; what each supports: " + suggest("cluster features"));
+              "finish the upgrade; compare the supported levels: " + suggest("cluster features"));
+  }
+
+  void clusterVersion() {
+    const std::string feature = "cluster.version";
+    int16_t supported = INT16_MAX, finalized = 0;
+    for (const NodeFacts& node : facts_.nodes) {
+      auto range = node.features.find(feature);
+      if (range == node.features.end()) return;  // not upgraded yet, unreachable, or not mq
+      supported = std::min(supported, range->second.high);
+      if (auto level = node.finalized.find(feature); level != node.finalized.end())
+        finalized = std::max(finalized, level->second);
+    }
+    if (facts_.nodes.empty() || finalized >= supported) return;
+    warning("upgrade-not-finalized",
+            fmt::format("every broker supports cluster.version {}, but level {} is finalized", supported, finalized),
+            {},
+            "protection against restored disks and cluster-wide safety settings need the new level; once the dedicated "
+            "controllers are upgraded too, and you will not roll back, finalize it: " +
+                suggest(fmt::format("cluster finalize cluster.version={}", supported)));
   }
 
   void directories() {
     for (const NodeFacts& node : facts_.nodes) {
       for (const NodeFacts::Directory& directory : node.directories) {
         if (directory.error != Error::none) {
-          problem("directory-offline",
-                  fmt::format("broker {}: its log directory {} is offline", node.id, directory.path), {},
-                  "look at its log and its disk, then restart it");
+          problem("directory-offline", fmt::format("broker {}: log directory {} is offline", node.id, directory.path),
+                  {}, "check the broker's log and its disk, then restart it");
         } else if (directory.totalBytes > 0 && directory.usableBytes >= 0 &&
                    directory.usableBytes < directory.totalBytes / 100 * kNearFullPercent) {
           bool isFull = directory.usableBytes < directory.totalBytes / 100 * kFullPercent;
-          std::string what = fmt::format("broker {}: {} has {} of {} left", node.id, directory.path,
+          std::string what = fmt::format("broker {}: {} has only {} of {} free", node.id, directory.path,
                                          humanBytes(static_cast<uint64_t>(directory.usableBytes)),
                                          humanBytes(static_cast<uint64_t>(directory.totalBytes)));
-          std::string todo = "add space, move partitions, or keep less (retention.ms); see: mq help topic alter";
+          std::string todo = "add disk space, reassign partitions, or lower retention.ms; see: mq help topic alter";
           isFull ? problem("disk-full", std::move(what), {}, std::move(todo))
                  : warning("disk-full", std::move(what), {}, std::move(todo));
         }
@@ -185,6 +242,7 @@ class Doctor {
     std::vector<std::string> offline, refusing, lacking, away;
     std::set<int32_t> wanted;  // brokers that offline partitions wait for
     std::string anyOffline;
+    const auto reasons = leaderlessReasons(facts_);
     for (const TopicFacts& topic : facts_.topics) {
       for (const PartitionFacts& partition : topic.partitions) {
         std::string name = fmt::format("{}-{}", topic.name, partition.index);
@@ -195,11 +253,12 @@ class Doctor {
             if (!has(able, node)) able.push_back(node);
           for (int32_t node : deadOf(able)) wanted.insert(node);
           if (anyOffline.empty()) anyOffline = fmt::format("{}:{}", topic.name, partition.index);
-          offline.push_back(able.empty()
-                                ? fmt::format("{}: no replica is known to hold all acknowledged records; replicas {}",
-                                              name, list(partition.replicas))
-                                : fmt::format("{}: all acknowledged records are at broker {} only, which {} not alive",
-                                              name, list(able), able.size() == 1 ? "is" : "are"));
+          std::string why = able.empty()
+                                ? fmt::format("no replica is known to hold all acknowledged records; replicas {}",
+                                              list(partition.replicas))
+                                : fmt::format("all acknowledged records are on broker {} only", list(able));
+          if (auto reason = reasons.find(name); reason != reasons.end()) why = reason->second;
+          offline.push_back(fmt::format("{}: {}", name, why));
           continue;
         }
         if (inSync < needed(topic, replicas)) {
@@ -210,10 +269,10 @@ class Doctor {
           for (int32_t node : partition.replicas)
             if (!has(partition.inSync, node)) out.push_back(node);
           std::vector<int32_t> dead = deadOf(out);
-          lacking.push_back(fmt::format("{}: {} is not in sync, {}", name, list(out),
-                                        dead == out    ? "not alive"
-                                        : dead.empty() ? "alive and behind"
-                                                       : fmt::format("{} not alive", list(dead))));
+          lacking.push_back(fmt::format("{}: out of sync: {} ({})", name, list(out),
+                                        dead == out    ? "down"
+                                        : dead.empty() ? "online but lagging"
+                                                       : fmt::format("{} down", list(dead))));
         }
         if (partition.leader != partition.replicas.front())
           away.push_back(
@@ -222,24 +281,32 @@ class Doctor {
     }
     if (!offline.empty())
       problem(
-          "partitions-offline", fmt::format("{} partitions have no leader: they take and give nothing", offline.size()),
+          "partitions-offline",
+          fmt::format("{} no leader and cannot be read or written",
+                      counted(offline.size(), "partition has", "partitions have")),
           std::move(offline),
-          (wanted.empty() ? "" : fmt::format("start broker {}; if it is gone for good, ", fmt::join(wanted, " or "))) +
-              "only with the loss of what the elected one lacks: " +
+          (wanted.empty() ? ""
+                          : fmt::format("start broker {}; if it is permanently lost, ", fmt::join(wanted, " or "))) +
+              "run an unclean election, which loses the records that the new leader lacks: " +
               suggest(fmt::format("leader elect {} --unclean", anyOffline)));
     if (!refusing.empty())
       problem("partitions-under-min-isr",
-              fmt::format("{} partitions refuse acks=all: fewer replicas than min.insync.replicas are in sync",
-                          refusing.size()),
-              std::move(refusing), "start the brokers that are away: " + suggest("cluster health --wait 60"));
+              fmt::format("{} acks=all because fewer than min.insync.replicas replicas are in sync",
+                          counted(refusing.size(), "partition rejects", "partitions reject")),
+              std::move(refusing),
+              "start the brokers that are down, then wait for the replicas: " + suggest("cluster health --wait 60"));
     if (!lacking.empty())
-      warning(
-          "partitions-under-replicated", fmt::format("{} partitions lack replicas", lacking.size()), std::move(lacking),
-          "start the brokers that are away; those that are behind catch up: " + suggest("cluster health --wait 60"));
+      warning("partitions-under-replicated",
+              fmt::format("{} under-replicated", counted(lacking.size(), "partition is", "partitions are")),
+              std::move(lacking),
+              "start the brokers that are down; lagging replicas catch up by themselves: " +
+                  suggest("cluster health --wait 60"));
     if (!away.empty())
-      warning("leaders-not-preferred",
-              fmt::format("{} partitions are led by another broker than they should be", away.size()), std::move(away),
-              "it is put right every few minutes, or now: " + suggest("leader balance"));
+      warning(
+          "leaders-not-preferred",
+          fmt::format("{} not led by the preferred replica", counted(away.size(), "partition is", "partitions are")),
+          std::move(away),
+          "the controller rebalances leaders every few minutes; to do it now: " + suggest("leader balance"));
   }
 
   // --- topics
@@ -253,7 +320,8 @@ class Doctor {
       const size_t replicas = topic.partitions.front().replicas.size();
       if (topic.isInternal) {
         if (replicas < std::min(brokers, kInternalReplicas)) {
-          internal.push_back(fmt::format("{}: {} replicas of {} brokers", topic.name, replicas, brokers));
+          internal.push_back(
+              fmt::format("{}: {} in a cluster of {} brokers", topic.name, counted(replicas, "replica"), brokers));
           internalNames += " " + topic.name;
         }
         continue;
@@ -263,7 +331,7 @@ class Doctor {
       } else if (replicas > 1 && needed(topic, replicas) == replicas) {
         if (strict.empty()) loosen = fmt::format("topic alter {} -c min.insync.replicas={}", topic.name, replicas - 1);
         strict.push_back(
-            fmt::format("{}: min.insync.replicas {}, and {} replicas", topic.name, topic.minInSync, replicas));
+            fmt::format("{}: min.insync.replicas is {} with {} replicas", topic.name, topic.minInSync, replicas));
       }
     }
     auto widen = [&](const std::string& names) {
@@ -271,16 +339,20 @@ class Doctor {
              " | " + suggest("reassign apply");
     };
     if (!internal.empty())
-      warning("internal-replicas", "groups or transactions would be lost, or stand still, with a broker",
-              std::move(internal), "give them more: " + widen(internalNames));
+      warning("internal-replicas",
+              "internal topics have too few replicas: losing a broker can block or lose groups and transactions",
+              std::move(internal), "raise their replication factor: " + widen(internalNames));
     if (!single.empty())
-      warning(
-          "single-replica",
-          fmt::format("{} topics have one replica: what a broker holds of them is gone with its disk", single.size()),
-          single, "give them more; the first: " + widen(" " + single.front()));
+      warning("single-replica",
+              fmt::format("{} only one replica, so a failed disk loses data",
+                          counted(single.size(), "topic has", "topics have")),
+              single, "raise their replication factor, starting with the first: " + widen(" " + single.front()));
     if (!strict.empty())
-      warning("min-isr-is-all", fmt::format("{} topics refuse acks=all as soon as one broker is away", strict.size()),
-              std::move(strict), "ask for less than there are; the first: " + suggest(loosen));
+      warning("min-isr-is-all",
+              fmt::format("{} acks=all as soon as one broker is down",
+                          counted(strict.size(), "topic rejects", "topics reject")),
+              std::move(strict),
+              "set min.insync.replicas below the replication factor, starting with the first: " + suggest(loosen));
   }
 
   const Facts& facts_;
@@ -289,6 +361,39 @@ class Doctor {
 };
 
 }  // namespace
+
+std::vector<metrics::Condition> mergedConditions(const Facts& facts) {
+  std::vector<metrics::Condition> merged;
+  std::set<std::pair<std::string_view, std::string_view>> seen;  // every broker repeats the cluster-wide items
+  for (const NodeFacts& node : facts.nodes) {
+    for (const metrics::Condition& condition : node.conditions) {
+      const std::string& name = condition.name;
+      if (name == "partitions-offline" || name == "partitions-under-min-isr" || name == "broker-fenced") continue;
+      auto into = std::ranges::find(merged, name, &metrics::Condition::name);
+      if (into == merged.end()) into = merged.insert(into, {name, condition.isProblem, condition.summary});
+      for (const std::string& item : condition.items)
+        if (seen.emplace(name, item).second) into->items.push_back(item);
+    }
+  }
+  if (facts.noQuorum && std::ranges::count(merged, kNoQuorumCondition, &metrics::Condition::name) == 0)
+    merged.insert(merged.begin(),
+                  {std::string(kNoQuorumCondition), true, "no controller quorum is available", {*facts.noQuorum}});
+  for (metrics::Condition& condition : merged)
+    moveInternalLast(condition.items, [](const std::string& item) { return item.starts_with("__"); });
+  return merged;
+}
+
+std::map<std::string, std::string> leaderlessReasons(const Facts& facts) {
+  std::map<std::string, std::string> reasons;
+  for (const NodeFacts& node : facts.nodes) {
+    auto offline = std::ranges::find(node.conditions, "partitions-offline", &metrics::Condition::name);
+    if (offline == node.conditions.end()) continue;
+    for (const std::string& item : offline->items)
+      if (size_t colon = item.find(": "); colon != item.npos)
+        reasons.emplace(item.substr(0, colon), item.substr(colon + 2));
+  }
+  return reasons;
+}
 
 std::vector<Finding> findingsOf(const Facts& facts) { return Doctor(facts).examine(); }
 

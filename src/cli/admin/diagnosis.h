@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/error.h"
+#include "metrics/condition.h"
 
 namespace mq::cli {
 
@@ -28,11 +29,13 @@ struct NodeFacts {
   int32_t id = -1;
   std::string address;  // as clients are told
   bool isFenced = false;
-  std::optional<std::string> unreachable;  // why it does not answer from here
-  std::map<int16_t, LevelRange> apis;      // versions of each request; none: not asked
-  std::map<std::string, LevelRange> features;
+  std::optional<std::string> unreachable;      // why it does not answer from here
+  std::map<int16_t, LevelRange> apis;          // versions of each request; none: not asked
+  std::map<std::string, LevelRange> features;  // supported
+  std::map<std::string, int16_t> finalized;
   std::vector<Directory> directories;
   bool isDrained = false;
+  std::vector<metrics::Condition> conditions;  // as the broker reports them; other kinds of brokers report none
 };
 
 struct PartitionFacts {
@@ -66,7 +69,7 @@ struct Facts {
   std::string flags;  // that bring a command here again: "-b HOST:PORT"
   std::vector<NodeFacts> nodes;
   std::optional<QuorumFacts> quorum;
-  std::string noQuorum;  // why there is none
+  std::optional<std::string> noQuorum;  // why there is none; neither is set if the brokers do not describe their quorum
   std::vector<TopicFacts> topics;
 };
 
@@ -77,6 +80,13 @@ struct Finding {
   std::vector<std::string> items;  // of it
   std::string todo;                // what to do; with a command that works when pasted
 };
+
+inline constexpr std::string_view kNoQuorumCondition = "no-quorum";
+
+// The brokers' conditions, each once with the items of all brokers. Leaves out those that repeat what Metadata shows.
+std::vector<metrics::Condition> mergedConditions(const Facts& facts);
+// By partition ("orders-3"): why it has no leader, where a broker says so.
+std::map<std::string, std::string> leaderlessReasons(const Facts& facts);
 
 // Problems first.
 std::vector<Finding> findingsOf(const Facts& facts);

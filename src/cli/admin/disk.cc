@@ -12,6 +12,7 @@
 #include <kj/io.h>
 
 #include "cli/commands.h"
+#include "cli/flag_values.h"
 #include "cli/output.h"
 
 namespace mq::cli {
@@ -55,12 +56,13 @@ std::vector<double> appendUntil(const std::string& directory, std::string_view b
 
 int runProbe(const Arguments& arguments) {
   const std::string directory = arguments.positional(0).value_or(".");
-  const std::chrono::milliseconds each(arguments.number("round-ms", 1, 60'000).value_or(500));
+  const auto each =
+      timeFlag(arguments, "round-ms", {.max = std::chrono::minutes(1)}).value_or(std::chrono::milliseconds(500));
   struct statfs system{};
   if (::statfs(directory.c_str(), &system) != 0)
     fail(errno == EACCES ? exitDenied : exitNotFound, "{}: {}", directory, strerror(errno));
   if (const uint64_t free = system.f_bavail * system.f_bsize; free < 2 * kRoomBytes)
-    fail(exitFailed, "{} has {} free; the probe wants {} so as not to fill it", directory, humanBytes(free),
+    fail(exitFailed, "{} has only {} free; the probe needs {}", directory, humanBytes(free),
          humanBytes(2 * kRoomBytes));
   std::string noise(kLargeBytes, 0);  // zeros would flatter a file system that compresses
   std::ranges::generate(noise, std::minstd_rand());
@@ -89,9 +91,9 @@ int runProbe(const Arguments& arguments) {
   }
   printTable(table, arguments);
   if (system.f_type == TMPFS_MAGIC || system.f_type == RAMFS_MAGIC)
-    complain(directory + " is in memory: nothing there survives a power cut");
+    complain(directory + " is an in-memory file system: its data does not survive a reboot");
   else
-    complain(fmt::format("for this disk: log.sync.threads = {}", bestFiles));
+    complain(fmt::format("suggested for this disk: log.sync.threads = {}", bestFiles));
   return exitDone;
 }
 
@@ -99,17 +101,20 @@ int runProbe(const Arguments& arguments) {
 
 std::vector<Command> diskCommands() {
   return {
-      {.path = "disk", .summary = "Measure a disk"},
+      {.path = "disk", .summary = "Measure disk performance"},
       {.path = "disk probe",
-       .summary = "Measure synced appends in a directory",
-       .details = "The first row is the least that a durable acknowledgement takes, the last the bandwidth of one "
-                  "partition. Those between sync several files at once; the last number of files that gains a fifth is "
-                  "suggested for log.sync.threads.\n\nIt holds at most 64 MiB and leaves nothing behind. A broker on "
-                  "the same disk is slower meanwhile.",
-       .positionals = {{.name = "DIR", .help = "where the data is to lie (default: here)", .required = false}},
-       .flags = withTableFlags(
-           {{.name = "round-ms", .value = "MS", .help = "the longest that a row is measured (default 500)"}}),
-       .examples = {{"mq disk probe . --round-ms 100", "a quick look"}},
+       .summary = "Measure the latency and throughput of appends with fsync",
+       .details = "The first row is the lowest latency of a durable acknowledgement. The last row is the throughput of "
+                  "one partition. The rows between sync several files in parallel. The command suggests for "
+                  "log.sync.threads the largest number of files that still gained 20%.\n\nThe probe uses at most 64 "
+                  "MiB and leaves no files behind. It slows down a broker on the same disk while it runs.",
+       .positionals = {{.name = "DIR",
+                        .help = "a directory on the disk to measure (default: the current directory)",
+                        .required = false}},
+       .flags = withTableFlags({{.name = "round-ms",
+                                 .value = "TIME",
+                                 .help = "how long to measure each row; a bare number is milliseconds (default 500)"}}),
+       .examples = {{"mq disk probe . --round-ms 100", "measure the current directory's disk quickly"}},
        .run = runProbe},
   };
 }

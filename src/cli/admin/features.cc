@@ -46,7 +46,7 @@ int runFeatures(const Arguments& arguments) {
       for (const auto& feature : answer.supportedFeatures)
         rows[feature.name].supported[broker.nodeId] = {feature.minVersion, feature.maxVersion};
     } catch (const CommandError& error) {
-      fmt::print(stderr, "mq: broker {}: {}\n", broker.nodeId, error.message);
+      printNote("broker {}: {}", broker.nodeId, error.message);
       silent.push_back(broker.nodeId);
     }
   }
@@ -72,7 +72,7 @@ int runFeatures(const Arguments& arguments) {
 
 int runFinalize(const Arguments& arguments) {
   const bool isUnsafe = arguments.has("unsafe");
-  if (isUnsafe && !arguments.has("downgrade")) fail(exitUsage, "--unsafe is for --downgrade");
+  if (isUnsafe && !arguments.has("downgrade")) fail(exitUsage, "--unsafe requires --downgrade");
   wire::UpdateFeaturesRequest request;
   std::string wishes;
   for (const std::string& word : arguments.positionals()) {
@@ -80,7 +80,7 @@ int runFinalize(const Arguments& arguments) {
     int16_t level = -1;
     auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), level);
     if (error != std::errc() || end != text.data() + text.size() || level < 0)
-      fail(exitUsage, "{}: '{}' is no level; see: {}", name, text,
+      fail(exitUsage, "{}: invalid feature level {}; see: {}", name, quoteShort(text),
            Client(clientOptions(arguments)).suggest("cluster features"));
     auto& update = request.featureUpdates.emplace_back();
     update.feature = name;
@@ -90,7 +90,7 @@ int runFinalize(const Arguments& arguments) {
   }
   request.validateOnly = arguments.has("dry-run");
   if (isUnsafe && !request.validateOnly)
-    confirm(arguments, fmt::format("go back to {}, and lose what only the later level can express?", wishes));
+    confirm(arguments, fmt::format("downgrade to {}? Metadata that needs the higher level will be lost.", wishes));
   Client client(clientOptions(arguments));
   request.timeoutMs = client.brokerTimeoutMs();
   auto answer = client.call(request, Client::kController);
@@ -100,7 +100,7 @@ int runFinalize(const Arguments& arguments) {
   if (answer.errorCode == Error::none)
     for (const auto& result : answer.results) outcome.add(result.feature, result.errorCode, result.errorMessage);
   if (outcome.exitCode() == exitDone)
-    fmt::print(stderr, "mq: {} {}\n", wishes, request.validateOnly ? "would be in force" : "is in force");
+    printNote("{} {}", wishes, request.validateOnly ? "would be finalized" : "is finalized");
   return outcome.exitCode();
 }
 
@@ -109,20 +109,23 @@ int runFinalize(const Arguments& arguments) {
 std::vector<Command> featureCommands() {
   return {
       {.path = "cluster features",
-       .summary = "Show what the cluster may be told to do otherwise, and what its brokers support",
-       .details = "LEVEL is what is in force (0: off), SUPPORTED what the brokers know; where they differ, each with "
-                  "its brokers.",
+       .summary = "List feature levels",
+       .details = "LEVEL is the finalized level; 0 means that the feature is off. SUPPORTED is the range of levels "
+                  "that the brokers support. If brokers differ, each range is followed by its broker ids.",
        .flags = withBrokerFlags(withTableFlags({})),
        .run = runFeatures},
       {.path = "cluster finalize",
-       .summary = "Put a level of a feature into force",
-       .details = "All of a request are put into force, or none.",
-       .positionals = {{.name = "FEATURE=LEVEL", .help = "a feature of mq cluster features", .repeats = true}},
-       .flags = withBrokerFlags({{.name = "downgrade", .help = "the level is lower than the one in force"},
-                                 {.name = "unsafe", .help = "with --downgrade: also when that loses something"},
+       .summary = "Upgrade or downgrade feature levels",
+       .details = "The change is atomic: either all given levels are finalized, or none.",
+       .positionals = {{.name = "FEATURE=LEVEL",
+                        .help = "a feature name from 'mq cluster features', and its new level",
+                        .repeats = true}},
+       .flags = withBrokerFlags({{.name = "downgrade", .help = "allow a level below the finalized one"},
+                                 {.name = "unsafe", .help = "with --downgrade: allow it even if metadata is lost"},
                                  kYes,
                                  kDryRun}),
-       .examples = {{"mq cluster finalize transaction.version=2", "when every broker has been upgraded"}},
+       .examples = {{"mq cluster finalize transaction.version=2",
+                     "raise a level after every broker has been upgraded"}},
        .run = runFinalize},
   };
 }

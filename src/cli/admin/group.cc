@@ -8,6 +8,7 @@
 #include "cli/client/group_lag.h"
 #include "cli/client/kafka_client.h"
 #include "cli/commands.h"
+#include "cli/flag_values.h"
 #include "cli/output.h"
 
 namespace mq::cli {
@@ -94,7 +95,7 @@ std::string ownerOf(const Moment& moment, const TopicPartition& at) {
 
 void tellProblems(const Moment& moment) {
   for (const auto& [at, lag] : moment.lags) {
-    if (!lag.problem.empty()) fmt::print(stderr, "mq: {}: {}\n", at.text(), lag.problem);
+    if (!lag.problem.empty()) printNote("{}: {}", at.text(), lag.problem);
   }
 }
 
@@ -119,7 +120,7 @@ std::string lagJson(const Moment& moment, const TopicPartition& at, const Partit
 
 std::string totalText(const TotalLag& total) {
   std::string text = fmt::format("{} records, {} s", total.records, secondsText(total.ms));
-  if (total.unknown > 0) text += fmt::format(" ({} partitions not known)", total.unknown);
+  if (total.unknown > 0) text += fmt::format(" (unknown for {} partitions)", total.unknown);
   return text;
 }
 
@@ -162,11 +163,14 @@ int runDescribe(const Arguments& arguments) {
       out.write(line + "]}\n");
     } else {
       if (!first) out.write("\n");
-      out.write(
-          fmt::format("group        {}\nstate        {}\ntype         {}\nprotocol     {}\ncoordinator  {}\n"
-                      "members      {}\nlag          {}\n\n",
-                      oneLine(name), view.state, view.type, view.protocol.empty() ? "-" : oneLine(view.protocol),
-                      view.coordinator, view.members.size(), totalText(total)));
+      out.line("group        {}", name);
+      out.line("state        {}", view.state);
+      out.line("type         {}", view.type);
+      out.line("protocol     {}", view.protocol.empty() ? "-" : view.protocol);
+      out.line("coordinator  {}", view.coordinator);
+      out.line("members      {}", view.members.size());
+      out.line("lag          {}", totalText(total));
+      out.write("\n");
       printLags(out, arguments, moment);
     }
     first = false;
@@ -210,7 +214,7 @@ int runLag(const Arguments& arguments) {
   out.flush();
   tellProblems(moment);
   if (moment.lags.empty() && words.size() > 1)
-    fail(exitNothing, "group '{}' has neither offsets nor members for {}", words[0],
+    fail(exitNothing, "group {} has no offsets and no members for {}", quoteShort(words[0]),
          fmt::join(words.begin() + 1, words.end(), ", "));
   return exitDone;
 }
@@ -219,8 +223,8 @@ int runHistory(const Arguments& arguments) {
   Client client(clientOptions(arguments));
   GroupView view = describeGroup(client, *arguments.positional(0), true);
   if (view.historySinceMs < 0) {
-    fail(exitFailed, "{} does not tell why group '{}' was rebalanced: only brokers that are mq remember it",
-         client.where(), view.name);
+    fail(exitFailed, "{} has no rebalance history for group {}; only mq brokers keep one", client.where(),
+         quoteShort(view.name));
   }
   Output out;
   Table table({"BEGAN", "TOOK", "GENERATION", "MEMBERS", "REASON"}, {false, true, true, true, false});
@@ -234,13 +238,14 @@ int runHistory(const Arguments& arguments) {
       continue;
     }
     uint64_t took = static_cast<uint64_t>(std::max<int64_t>(0, rebalance.endedMs - rebalance.beganMs));
-    table.row({isoTime(rebalance.beganMs), isOver ? humanDuration(took) : "not over",
+    table.row({isoTime(rebalance.beganMs), isOver ? humanDuration(took) : "running",
                std::to_string(rebalance.generation), isOver ? std::to_string(rebalance.members) : "-",
                rebalance.reason});
   }
   if (!arguments.has("json")) table.print(out, arguments);
   out.flush();
-  fmt::print(stderr, "mq: {} remembers group '{}' since {}\n", client.where(), view.name, isoTime(view.historySinceMs));
+  printNote("{} has the history of group {} since {}", client.where(), quoteShort(view.name),
+            isoTime(view.historySinceMs));
   return exitDone;
 }
 
@@ -256,8 +261,8 @@ void pause(Clock::time_point until) {
 int runWatch(const Arguments& arguments) {
   const auto& words = arguments.positionals();
   std::vector<std::string> topics(words.begin() + 1, words.end());
-  auto every = std::chrono::milliseconds(arguments.number("every", 100, 86'400'000).value_or(1000));
-  auto seconds = arguments.number("seconds", 0, 86'400 * 365);
+  auto every = timeFlag(arguments, "every", {.min = std::chrono::milliseconds(100)}).value_or(std::chrono::seconds(1));
+  auto seconds = secondsFlag(arguments, "seconds");
   bool json = arguments.has("json"), redraw = stdoutIsTerminal() && !json;
   ClientOptions options = clientOptions(arguments);
   auto client = std::make_unique<Client>(options);
@@ -277,8 +282,9 @@ int runWatch(const Arguments& arguments) {
             secondsJson(total.ms), total.unknown);
       } else if (redraw) {
         out.write("\x1b[H\x1b[2J");
-        out.write(fmt::format("{}  {}  {}, {} members, {}\n\n", now, words[0], moment.view.state,
-                              moment.view.members.size(), totalText(total)));
+        out.line("{}  {}  {}, {} members, {}", now, words[0], moment.view.state, moment.view.members.size(),
+                 totalText(total));
+        out.write("\n");
         printLags(out, arguments, moment);
       } else {
         line =
@@ -287,77 +293,80 @@ int runWatch(const Arguments& arguments) {
     } catch (const CommandError& error) {
       // What was there once may come back: a broker that restarts, a coordinator that moves.
       if (next == begin || error.exitCode == exitPipe || error.exitCode == exitDenied) throw;
-      fmt::print(stderr, "mq: {}\n", error.message);
+      printNote("{}", error.message);
       client = std::make_unique<Client>(options);
     }
     out.write(line);
     out.flush();
     next = std::max(next + every, Clock::now());
-    if (seconds && next > begin + std::chrono::seconds(*seconds)) return exitDone;
+    if (seconds && next > begin + *seconds) return exitDone;
     pause(next);
   }
   return Interrupts::exitCode();
 }
 
-const Positional kGroup = {.name = "GROUP", .help = "the group"};
-const Positional kGroups = {.name = "GROUP", .help = "one or more groups", .repeats = true};
-const Positional kTopics = {
-    .name = "TOPIC", .help = "only these topics (default: all of the group)", .required = false, .repeats = true};
+const Positional kGroup = {.name = "GROUP", .help = "the group id"};
+const Positional kGroups = {.name = "GROUP", .help = "one or more group ids", .repeats = true};
+const Positional kTopics = {.name = "TOPIC",
+                            .help = "show only these topics (default: all topics of the group)",
+                            .required = false,
+                            .repeats = true};
 
 constexpr std::string_view kLagDetails =
-    "Lag is counted in records and in seconds. Records: the end of the partition minus the committed offset; records "
-    "of "
-    "open and aborted transactions and transaction markers have offsets too and count. Seconds: now minus the time at "
-    "which the broker appended the first record that is not committed; 0 when there is none, - when it is not known. "
-    "With message.timestamp.type=LogAppendTime that is the broker's time; otherwise it is the largest timestamp of the "
-    "batch with that record, which its producer gave.";
+    "LAG is the end offset minus the committed offset. It includes transaction markers and the records of open and "
+    "aborted transactions.\n\nSECONDS is the age of the first record that the group has not committed: 0 if there is "
+    "none, and - if it is unknown. With message.timestamp.type=LogAppendTime the age comes from the broker's clock. "
+    "Otherwise it comes from the largest producer timestamp in that record's batch.";
 
 }  // namespace
 
 std::vector<Command> groupCommands() {
   return {
-      {.path = "group", .summary = "Show, move, save and delete consumer groups"},
+      {.path = "group", .summary = "Inspect consumer groups and change their offsets"},
       {.path = "group list",
-       .summary = "List groups",
+       .summary = "List consumer groups",
        .flags = withBrokerFlags(withTableFlags(
-           {{.name = "state", .value = "STATE", .help = "only those in this state: Stable, Empty, ..."}})),
-       .run = runList},
+           {{.name = "state", .value = "STATE", .help = "list only groups in this state: Stable, Empty, ..."}})),
+       .run = runList,
+       .aliases = "ls"},
       {.path = "group describe",
-       .summary = "Show state, members, offsets and lag",
+       .summary = "Show the state, members, offsets and lag of groups",
        .details = kLagDetails,
        .positionals = {kGroups},
        .flags = withBrokerFlags({kJson}),
        .run = runDescribe},
       {.path = "group members",
-       .summary = "Show the members of a group and what each reads",
+       .summary = "Show the members of a group and their assigned partitions",
        .positionals = {kGroup},
        .flags = withBrokerFlags(withTableFlags({})),
        .run = runMembers},
       {.path = "group lag",
-       .summary = "Show how far a group is behind, in records and in seconds",
+       .summary = "Show the lag of a group in records and in seconds",
        .details = kLagDetails,
        .positionals = {kGroup, kTopics},
        .flags = withBrokerFlags(withTableFlags({})),
-       .examples = {{"mq group lag billing -J | jq 'select(.lagSeconds > 60)'", "partitions a minute behind"}},
+       .examples = {{"mq group lag billing -J | jq 'select(.lagSeconds > 60)'",
+                     "list the partitions that lag by more than a minute"}},
        .run = runLag},
       {.path = "group history",
-       .summary = "Show every rebalance of a group and its reason",
-       .details =
-           "The broker that coordinates the group remembers its last 32 rebalances, in memory: since when is told on "
-           "stderr. What began while another rebalance was going on is part of that one's reason. Other brokers than "
-           "mq do not tell.",
+       .summary = "Show the recent rebalances of a group and their reasons",
+       .details = "The group coordinator keeps the last 32 rebalances in memory. A note on stderr says when that "
+                  "history starts. A cause that arises during a rebalance is added to that rebalance's reason. Only mq "
+                  "brokers keep this history.",
        .positionals = {kGroup},
        .flags = withBrokerFlags(withTableFlags({})),
        .run = runHistory},
       {.path = "group watch",
-       .summary = "Show a group's lag again and again",
-       .details =
-           "On a terminal the screen is drawn anew each time; elsewhere, and with -J, each time is one line with "
-           "the totals. Ends with Ctrl-C, or after --seconds.",
+       .summary = "Monitor the lag of a group",
+       .details = "On a terminal the table is redrawn at each update. In a pipe, and with -J, each update is one line "
+                  "with the totals. Runs until Ctrl-C or until --seconds has passed.",
        .positionals = {kGroup, kTopics},
-       .flags = withBrokerFlags({{.name = "every", .value = "MS", .help = "between two looks (default 1000)"},
-                                 {.name = "seconds", .value = "N", .help = "end after so long"},
-                                 kJson}),
+       .flags = withBrokerFlags(
+           {{.name = "every",
+             .value = "TIME",
+             .help = "interval between updates; a bare number is milliseconds (default 1000)"},
+            {.name = "seconds", .value = "TIME", .help = "stop after this long; a bare number is seconds"},
+            kJson}),
        .run = runWatch},
   };
 }

@@ -1,20 +1,13 @@
 // `mq group seek|reset|delete|delete-offsets|export|import|clone|kick`: changing groups, and saving their offsets.
-#include <fcntl.h>
-#include <unistd.h>
-
 #include <algorithm>
-#include <cerrno>
-#include <cstdio>
-#include <cstring>
 
-#include <kj/io.h>
-
+#include "cli/admin/offsets_file.h"
 #include "cli/client/group_admin.h"
 #include "cli/client/offset_range.h"
 #include "cli/commands.h"
-#include "cli/formats/input.h"
 #include "cli/formats/json_record.h"
 #include "cli/output.h"
+#include "cli/small_files.h"
 #include "wire/delete_groups_request.h"
 #include "wire/delete_groups_response.h"
 #include "wire/leave_group_request.h"
@@ -31,7 +24,8 @@ void resolve(Client& client, const TopicSelection& selection, const OffsetPoint&
   std::vector<int32_t> wanted = selection.partitions.empty() ? there : selection.partitions;
   for (int32_t partition : wanted) {
     if (std::find(there.begin(), there.end(), partition) == there.end())
-      fail(exitNotFound, "topic '{}' has no partition {}; it has 0 to {}", selection.topic, partition, there.back());
+      fail(exitNotFound, "topic {} has no partition {}; it has 0 to {}", quoteShort(selection.topic), partition,
+           there.back());
   }
   auto ends = listOffsets(client, selection.topic, wanted, -1, Read::uncommitted);
   for (const auto& [partition, bound] :
@@ -41,8 +35,8 @@ void resolve(Client& client, const TopicSelection& selection, const OffsetPoint&
     using Kind = OffsetPoint::Kind;
     if ((point.kind == Kind::absolute || point.kind == Kind::fromStart) && point.value != stored.offset &&
         (point.kind == Kind::absolute || bound.from > ends[partition])) {
-      fmt::print(stderr, "mq: {}-{}: {}{} is not there, the nearest is {}\n", selection.topic, partition,
-                 point.kind == Kind::fromStart ? "+" : "", point.value, stored.offset);
+      printNote("{}-{}: offset {}{} is out of range; using {}", selection.topic, partition,
+                point.kind == Kind::fromStart ? "+" : "", point.value, stored.offset);
     }
   }
 }
@@ -85,14 +79,14 @@ int runSeek(const Arguments& arguments) {
   Outcome outcome;
   StoredOffsets done = arguments.has("dry-run") ? wanted : storeOffsets(client, words[0], wanted, outcome);
   printMoves(arguments, words[0], before, done);
-  if (arguments.has("dry-run")) fmt::print(stderr, "mq: nothing was changed (--dry-run)\n");
+  if (arguments.has("dry-run")) printNote("nothing was changed (--dry-run)");
   return outcome.exitCode();
 }
 
 int runReset(const Arguments& arguments) {
   std::string name = *arguments.positional(0);
   auto to = arguments.text("to");
-  if (!to) fail(exitUsage, "where to? --to start, --to end, --to @-1h, ...");
+  if (!to) fail(exitUsage, "--to is required, for example --to start, --to end or --to @-1h");
   OffsetPoint point = pointOf(*to, "--to");
   std::vector<TopicSelection> selections;
   for (const std::string& text : arguments.all("topic")) selections.push_back(parseSelection(text, "--topic"));
@@ -107,11 +101,12 @@ int runReset(const Arguments& arguments) {
       selections.back().partitions.push_back(at.partition);
     }
   }
-  if (selections.empty()) fail(exitNothing, "group '{}' has committed nothing; --topic TOPIC says what to set", name);
+  if (selections.empty())
+    fail(exitNothing, "group {} has no committed offsets; name the topics with --topic TOPIC", quoteShort(name));
   for (const TopicSelection& selection : selections) resolve(client, selection, point, wanted);
   printMoves(arguments, name, before, wanted);
   if (arguments.has("dry-run")) return exitDone;
-  confirm(arguments, fmt::format("set these {} offsets of group '{}'?", wanted.size(), name));
+  confirm(arguments, fmt::format("reset {} of group {} as shown?", counted(wanted.size(), "offset"), quoteShort(name)));
   Outcome outcome;
   storeOffsets(client, name, wanted, outcome);
   return outcome.exitCode();
@@ -126,24 +121,24 @@ int runDelete(const Arguments& arguments) {
     StoredOffsets stored = storedOffsets(client, name);
     if (!group && stored.empty()) noSuchGroup(client, name);
     if (group) refuseMembers(*group, "delete");
-    list += fmt::format("{}'{}'", list.empty() ? "" : ", ", name);
+    list += fmt::format("{}{}", list.empty() ? "" : ", ", quoteShort(name));
     offsets += stored.size();
   }
   Output out;
   if (arguments.has("dry-run")) {
-    out.write(fmt::format("would delete {} with {} offsets\n", list, offsets));
+    out.line("would delete {} with {}", list, counted(offsets, "offset"));
     out.flush();
     return exitDone;
   }
-  confirm(arguments, fmt::format("delete {} with {} offsets?", list, offsets));
+  confirm(arguments, fmt::format("delete {} with {}?", list, counted(offsets, "offset")));
   Outcome outcome;
   for (const std::string& name : arguments.positionals()) {
     auto response = client.callCoordinator(name, wire::DeleteGroupsRequest{.groupsNames = {name}}, [](auto& answer) {
       return answer.results.empty() ? Error::none : answer.results[0].errorCode;
     });
     for (const auto& result : response.results) {
-      outcome.add(fmt::format("group '{}'", name), result.errorCode, result.errorMessage);
-      if (result.errorCode == Error::none) out.write(fmt::format("deleted {}\n", name));
+      outcome.add(fmt::format("group {}", quoteShort(name)), result.errorCode, result.errorMessage);
+      if (result.errorCode == Error::none) out.line("deleted {}", name);
     }
   }
   out.flush();
@@ -156,7 +151,7 @@ int runDeleteOffsets(const Arguments& arguments) {
   StoredOffsets stored = storedOffsets(client, words[0]), wanted;
   if (stored.empty() && !findGroup(client, words[0])) noSuchGroup(client, words[0]);
   for (size_t i = 1; i < words.size(); ++i) {
-    TopicSelection selection = parseSelection(words[i], "what to delete");
+    TopicSelection selection = parseSelection(words[i], "delete-offsets");
     bool any = false;
     for (const auto& [at, offset] : stored) {
       bool isChosen = selection.partitions.empty() ||
@@ -166,18 +161,18 @@ int runDeleteOffsets(const Arguments& arguments) {
       wanted[at] = offset;
       any = true;
     }
-    if (!any) fail(exitNothing, "group '{}' has committed nothing for {}", words[0], words[i]);
+    if (!any) fail(exitNothing, "group {} has no committed offsets for {}", quoteShort(words[0]), words[i]);
   }
   Output out;
   auto print = [&](std::string_view verb, const TopicPartition& at, const StoredOffset& offset) {
-    out.write(fmt::format("{} {} {} {}\n", verb, at.topic, at.partition, offset.offset));
+    out.line("{} {} {} {}", verb, at.topic, at.partition, offset.offset);
   };
   if (arguments.has("dry-run")) {
     for (const auto& [at, offset] : wanted) print("would delete", at, offset);
     out.flush();
     return exitDone;
   }
-  confirm(arguments, fmt::format("delete {} offsets of group '{}'?", wanted.size(), words[0]));
+  confirm(arguments, fmt::format("delete {} of group {}?", counted(wanted.size(), "offset"), quoteShort(words[0])));
   wire::OffsetDeleteRequest request;
   request.groupId = words[0];
   for (const auto& [at, offset] : wanted) {
@@ -186,11 +181,11 @@ int runDeleteOffsets(const Arguments& arguments) {
   }
   auto response = client.callCoordinator(words[0], request, [](const auto& answer) { return answer.errorCode; });
   Outcome outcome;
-  outcome.add(fmt::format("group '{}'", words[0]), response.errorCode, std::nullopt);
+  outcome.add(fmt::format("group {}", quoteShort(words[0])), response.errorCode, std::nullopt);
   for (const auto& topic : response.topics) {
     for (const auto& partition : topic.partitions) {
       TopicPartition at{topic.name, partition.partitionIndex};
-      outcome.add(fmt::format("group '{}', {}", words[0], at.text()), partition.errorCode, std::nullopt);
+      outcome.add(fmt::format("group {}, {}", quoteShort(words[0]), at.text()), partition.errorCode, std::nullopt);
       if (partition.errorCode == Error::none) print("deleted", at, wanted[at]);
     }
   }
@@ -202,10 +197,10 @@ int runExport(const Arguments& arguments) {
   Client client(clientOptions(arguments));
   std::vector<std::string> names = arguments.positionals();
   if (arguments.has("all")) {
-    if (!names.empty()) fail(exitUsage, "--all, or the groups by name");
+    if (!names.empty()) fail(exitUsage, "pass either group ids or --all, not both");
     for (ListedGroup& group : listGroups(client)) names.push_back(std::move(group.name));
   } else if (names.empty()) {
-    fail(exitUsage, "which groups? Their names, or --all");
+    fail(exitUsage, "pass one or more group ids, or --all");
   }
   Output out;
   std::string line;
@@ -222,28 +217,18 @@ int runExport(const Arguments& arguments) {
   return exitDone;
 }
 
+OffsetsByGroup readOffsetsFile(const std::string& path, const std::optional<std::string>& group) try {
+  constexpr size_t kFileBytesMax = 1 << 30, kLineBytesMax = 1 << 20;
+  auto groups = parseOffsetsFile(readTextFile(path, kFileBytesMax, kLineBytesMax), group);
+  if (!groups) fail(exitFailed, "{}: {}", path == "-" ? "stdin" : path, groups.failure().message);
+  return std::move(*groups);
+} catch (const CommandError& error) {
+  fail(exitFailed, "{}; nothing was changed", error.message);
+}
+
 int runImport(const Arguments& arguments) {
-  auto name = arguments.text("group");
-  std::map<std::string, StoredOffsets> groups;
-  constexpr size_t kLineBytesMax = 1 << 20;
-  const bool isFile = arguments.positional(0).value_or("-") != "-";
-  std::string from = isFile ? *arguments.positional(0) : "stdin";
-  kj::AutoCloseFd file;
-  if (isFile) {
-    file = kj::AutoCloseFd(::open(from.c_str(), O_RDONLY | O_CLOEXEC));
-    if (file.get() < 0) fail(exitFailed, "cannot read {}: {}", from, strerror(errno));
-  }
-  Input input(isFile ? file.get() : STDIN_FILENO, from, {.recordBytesMax = kLineBytesMax});
-  for (InputRecord record; input.next(record);) {
-    if (record.oversize == 0 && (!record.value || record.value->empty())) continue;
-    auto line = record.oversize > 0
-                    ? Result<OffsetLine>(failure(Error::invalidRequest, "{} bytes are no such line", record.oversize))
-                    : parseOffsetLine(asText(*record.value));
-    if (!line) fail(exitFailed, "{}: line {}: {}; nothing was changed", from, record.number, line.failure().message);
-    if (!name && !line->group)
-      fail(exitFailed, "{}: line {}: no \"group\", and no --group; nothing was changed", from, record.number);
-    groups[name ? *name : *line->group][line->at] = std::move(line->stored);
-  }
+  const OffsetsByGroup groups = readOffsetsFile(arguments.positional(0).value_or("-"), arguments.text("group"));
+  if (groups.empty()) complain("the input contains no offsets");
   Client client(clientOptions(arguments));
   for (const auto& [group, offsets] : groups) {
     if (auto view = findGroup(client, group)) refuseMembers(*view, "import into");
@@ -253,7 +238,7 @@ int runImport(const Arguments& arguments) {
   bool dry = arguments.has("dry-run");
   for (const auto& [group, offsets] : groups) {
     size_t done = dry ? offsets.size() : storeOffsets(client, group, offsets, outcome).size();
-    out.write(fmt::format("{} {} {} offsets\n", dry ? "would import" : "imported", group, done));
+    out.line("{} {} {} offsets", dry ? "would import" : "imported", group, done);
   }
   out.flush();
   return outcome.exitCode();
@@ -263,9 +248,11 @@ int runClone(const Arguments& arguments) {
   const std::string from = *arguments.positional(0), to = *arguments.positional(1);
   Client client(clientOptions(arguments));
   StoredOffsets offsets = storedOffsets(client, from);
-  if (offsets.empty()) fail(exitNothing, "group '{}' has committed nothing", describeGroup(client, from).name);
+  if (offsets.empty())
+    fail(exitNothing, "group {} has no committed offsets", quoteShort(describeGroup(client, from).name));
   if (findGroup(client, to))
-    fail(exitConflict, "group '{}' exists; see: {}", to, client.suggest("group describe " + shellWord(to)));
+    fail(exitConflict, "group {} already exists; see: {}", quoteShort(to),
+         client.suggest("group describe " + shellWord(to)));
   Outcome outcome;
   printMoves(arguments, to, {}, arguments.has("dry-run") ? offsets : storeOffsets(client, to, offsets, outcome));
   if (arguments.has("dry-run")) complain("nothing was changed (--dry-run)");
@@ -279,9 +266,9 @@ int runKick(const Arguments& arguments) {
   auto member =
       std::ranges::find_if(group.members, [&](const GroupMember& one) { return one.id == id || one.instance == id; });
   if (member == group.members.end())
-    fail(exitNotFound, "group '{}' has no member '{}'; see: {}", name, id,
+    fail(exitNotFound, "group {} has no member {}; see: {}", quoteShort(name), quoteShort(id),
          client.suggest("group members " + shellWord(name)));
-  const std::string what = oneLine(fmt::format("{} from group '{}'", nameOf(*member), name));
+  const std::string what = fmt::format("{} from group {}", nameOf(*member), quoteShort(name));
   if (arguments.has("dry-run")) return printLine("would remove " + what);
   confirm(arguments, fmt::format("remove {}?", what));
   wire::LeaveGroupRequest request{
@@ -293,88 +280,99 @@ int runKick(const Arguments& arguments) {
   return outcome.exitCode() == exitDone ? printLine("removed " + what) : outcome.exitCode();
 }
 
-const Positional kGroup = {.name = "GROUP", .help = "the group"};
-const Positional kGroups = {.name = "GROUP", .help = "one or more groups", .repeats = true};
-const Flag kReallyDo = {.name = "yes", .shortNames = "y", .help = "do not ask", .aliases = "execute"};
+const Positional kGroup = {.name = "GROUP", .help = "the group id"};
+const Positional kGroups = {.name = "GROUP", .help = "one or more group ids", .repeats = true};
+const Flag kReallyDo = {
+    .name = "yes", .shortNames = "y", .help = "apply the change without asking for confirmation", .aliases = "execute"};
 constexpr std::string_view kPoints =
-    "POINT: start, end, N, -N (before the end), +N (behind the start), @TIME, where TIME is epoch seconds or "
-    "milliseconds, a date, RFC 3339, or -1h, -30m: from then on.\n\nA group with members is left alone: they would not "
-    "notice, and commit over it.";
+    "POINT is start (earliest), end (latest), an offset N, -N (N before the end), +N (N after the start), or @TIME "
+    "(the first record at or after TIME). TIME is Unix time in seconds or milliseconds, a date, an RFC 3339 timestamp, "
+    "or a relative time such as -1h.\n\nThe group must have no active members, because they would overwrite the new "
+    "offsets.";
 
 }  // namespace
 
 std::vector<Command> groupChangeCommands() {
   static const std::string seekDetails =
-      fmt::format("Commits an offset for each partition of TOPIC, or for those that are named. {}", kPoints);
+      fmt::format("Commits an offset for each partition of TOPIC, or for the listed partitions.\n\n{}", kPoints);
   static const std::string resetDetails = fmt::format(
-      "Prints where each partition is and where it goes, then asks; where nobody can be asked it takes --execute. {}",
+      "Prints the current and the new offset of each partition, then asks for confirmation. In a script, pass "
+      "--execute.\n\n{}",
       kPoints);
   return {
       {.path = "group seek",
-       .summary = "Set the offsets of a group, one target a topic",
+       .summary = "Set the offsets of a group per topic or partition",
        .details = seekDetails,
        .positionals = {kGroup,
                        {.name = "TARGET", .help = "TOPIC=POINT or TOPIC:0,3=POINT; one or more", .repeats = true}},
        .flags = withBrokerFlags(withTableFlags({kDryRun})),
-       .examples = {{"mq group seek billing orders=@-1h payments:3=1042", "an hour back, and to one offset"}},
+       .examples = {{"mq group seek billing orders=@-1h payments:3=1042",
+                     "rewind orders by an hour, and set partition 3 of payments to offset 1042"}},
        .run = runSeek},
       {.path = "group reset",
-       .summary = "Move a whole group to one point",
+       .summary = "Reset all offsets of a group to one position",
        .details = resetDetails,
        .positionals = {kGroup},
        .flags = withBrokerFlags(
-           withTableFlags({{.name = "to", .value = "POINT", .help = "where to"},
+           withTableFlags({{.name = "to", .value = "POINT", .help = "the new position"},
                            {.name = "topic",
                             .shortNames = "t",
                             .value = "TOPIC[:N,...]",
-                            .help = "only this topic or these partitions (default: all the group has committed)",
+                            .help = "reset only this topic or these partitions (default: all with a committed offset)",
                             .repeats = true},
                            kReallyDo,
                            kDryRun})),
-       .examples = {{"mq group reset billing --to @2026-11-28T00:00Z", "prints the plan and asks"},
-                    {"mq group reset billing -t orders --to start --execute", "in a script"}},
+       .examples = {{"mq group reset billing --to @2026-11-28T00:00Z", "show the new offsets and ask for confirmation"},
+                    {"mq group reset billing -t orders --to start --execute", "rewind one topic without asking"}},
        .run = runReset},
       {.path = "group delete",
-       .summary = "Delete groups and what they have committed",
+       .summary = "Delete groups and their committed offsets",
        .positionals = {kGroups},
        .flags = withBrokerFlags({kYes, kDryRun}),
        .run = runDelete},
       {.path = "group delete-offsets",
-       .summary = "Delete what a group has committed for topics",
-       .details = "A topic that members of the group read keeps its offsets.",
+       .summary = "Delete the committed offsets of a group for some topics",
+       .details = "Offsets cannot be deleted for a topic that an active member subscribes to.",
        .positionals = {kGroup, {.name = "TOPIC", .help = "TOPIC or TOPIC:0,3; one or more", .repeats = true}},
        .flags = withBrokerFlags({kYes, kDryRun}),
        .run = runDeleteOffsets},
       {.path = "group export",
-       .summary = "Print what groups have committed as JSON lines",
-       .details = "One line an offset, with everything it has: group, topic, partition, offset, leaderEpoch, metadata. "
-                  "mq group import reads them.",
-       .positionals = {{.name = "GROUP", .help = "which groups", .required = false, .repeats = true}},
-       .flags = withBrokerFlags({{.name = "all", .help = "all groups"}}),
-       .examples = {{"mq group export billing | mq group import --group billing-copy", "a copy"}},
+       .summary = "Print committed offsets as JSON lines",
+       .details = "Prints one line per partition with the fields group, topic, partition, offset, leaderEpoch and "
+                  "metadata. 'mq group import' reads this format.",
+       .positionals = {{.name = "GROUP", .help = "one or more group ids", .required = false, .repeats = true}},
+       .flags = withBrokerFlags({{.name = "all", .help = "export all groups"}}),
+       .examples = {{"mq group export billing | mq group import --group billing-copy",
+                     "copy the offsets to another group"}},
        .run = runExport},
       {.path = "group import",
-       .summary = "Commit offsets from JSON lines",
-       .details = "Reads all lines before anything is changed. Of several lines for one partition the last one counts. "
-                  "A group with members is left alone, and then all are.",
-       .positionals = {{.name = "FILE", .help = "instead of stdin", .required = false}},
-       .flags = withBrokerFlags(
-           {{.name = "group", .shortNames = "g", .value = "GROUP", .help = "into this group, whatever the lines say"},
-            kDryRun}),
-       .examples = {{"mq group import < offsets.jsonl", "what mq group export printed"},
+       .summary = "Commit offsets from a JSON lines or CSV file",
+       .details =
+           "Reads the output of 'mq group export', or the CSV of kafka-consumer-groups --reset-offsets --export. The "
+           "CSV columns are GROUP,TOPIC,PARTITION,OFFSET; without the GROUP column, pass --group. A header line may "
+           "name the columns in another order.\n\nThe whole input is validated before any offset is committed. If "
+           "several lines name one partition, the last one wins. If any group is active, nothing is imported.",
+       .positionals = {{.name = "FILE", .help = "the file to read (default: stdin)", .required = false}},
+       .flags = withBrokerFlags({{.name = "group",
+                                  .shortNames = "g",
+                                  .value = "GROUP",
+                                  .help = "import all lines into this group, ignoring the group in the file"},
+                                 kDryRun}),
+       .examples = {{"mq group import < offsets.jsonl", "restore offsets that were saved with 'mq group export'"},
                     {"jq -c '{topic,partition,offset:(.offset+1)}' batch.jsonl | mq group import -g billing",
-                     "commit by hand what mq consume -J --no-commit has printed"}},
+                     "commit the records that 'mq consume -J --no-commit' printed"}},
        .run = runImport},
       {.path = "group clone",
-       .summary = "Make a new group with the offsets of another",
-       .positionals = {kGroup, {.name = "NAME", .help = "of the new group"}},
+       .summary = "Create a group with the offsets of another group",
+       .positionals = {kGroup, {.name = "NAME", .help = "the id of the new group"}},
        .flags = withBrokerFlags(withTableFlags({kDryRun})),
-       .examples = {{"mq group clone billing billing-trial", "try a new consumer from the same place"}},
+       .examples = {{"mq group clone billing billing-trial", "test a new consumer from the same position"}},
        .run = runClone},
       {.path = "group kick",
-       .summary = "Remove a member without waiting for its session to end",
-       .details = "Its partitions go to the others. A member that still runs joins again.",
-       .positionals = {kGroup, {.name = "MEMBER", .help = "its member id or instance id"}},
+       .summary = "Remove a member from a group without waiting for its session timeout",
+       .details =
+           "The member's partitions are assigned to the other members. A member that is still running will rejoin.",
+       .positionals = {kGroup, {.name = "MEMBER", .help = "a member id or a group instance id"}},
        .flags = withBrokerFlags({kYes, kDryRun}),
        .run = runKick},
   };

@@ -22,7 +22,7 @@ int foretell(Client& client, const Arguments& arguments, Election type) {
       ++count;
     }
   }
-  complain(fmt::format("would ask for another leader of {} partitions", count));
+  complain(fmt::format("would request a leader election for {}", counted(count, "partition")));
   return exitDone;
 }
 
@@ -35,9 +35,9 @@ int elect(const Arguments& arguments, Election type) {
 int runElect(const Arguments& arguments) {
   const bool unclean = arguments.has("unclean");
   if (arguments.positionals().empty() != arguments.has("all"))
-    fail(exitUsage, "which? Partitions as TOPIC[:N,...], or --all");
+    fail(exitUsage, "pass either partitions as TOPIC[:N,...] or --all");
   if (unclean && !arguments.has("dry-run"))
-    confirm(arguments, "elect leaders that may lack acknowledged records, which are lost then?");
+    confirm(arguments, "run an unclean election? Acknowledged records that the new leaders lack will be lost.");
   return elect(arguments, unclean ? Election::unclean : Election::preferred);
 }
 
@@ -52,7 +52,7 @@ Replicas ledBy(const ClusterView& view, const TopicPartition& partition, int32_t
     for (const auto& row : topic.partitions) {
       if (row.partitionIndex != partition.partition) continue;
       if (!std::ranges::count(row.isrNodes, broker))
-        fail(exitConflict, "{} is in sync on {}, not on broker {}; nothing was changed", partition.text(),
+        fail(exitConflict, "{} is in sync on brokers {}, but not on broker {}; nothing was changed", partition.text(),
              fmt::join(row.isrNodes, ","), broker);
       Replicas replicas = row.replicaNodes;
       std::erase(replicas, broker);
@@ -60,12 +60,12 @@ Replicas ledBy(const ClusterView& view, const TopicPartition& partition, int32_t
       return replicas;
     }
   }
-  fail(exitNotFound, "there is no partition {}; nothing was changed", partition.text());
+  fail(exitNotFound, "partition {} does not exist; nothing was changed", partition.text());
 }
 
 int runTransfer(const Arguments& arguments) {
   const auto to = arguments.number("to", 0, INT32_MAX);
-  if (!to) fail(exitUsage, "to which broker? --to ID");
+  if (!to) fail(exitUsage, "--to ID is required: the broker that should become the leader");
   Client client(clientOptions(arguments));
   const auto partitions = partitionsOf(client, arguments.positionals());
   const ClusterView view = viewCluster(client);
@@ -73,7 +73,7 @@ int runTransfer(const Arguments& arguments) {
   for (const TopicPartition& partition : partitions)
     moves.push_back({partition, ledBy(view, partition, static_cast<int32_t>(*to))});
   if (arguments.has("dry-run"))
-    return printLine(fmt::format("broker {} would lead these {} partitions", *to, moves.size()));
+    return printLine(fmt::format("broker {} would become the leader of {}", *to, counted(moves.size(), "partition")));
   if (int code = startMoves(client, moves); code != exitDone) return code;
   return electLeaders(client, Election::preferred, partitions);
 }
@@ -88,7 +88,8 @@ void addTraffic(Client& client, int32_t broker, std::vector<Traffic>& all) {
   const auto directories = logDirectories(client, broker, {.topics = std::nullopt, .includeRates = true});
   for (const auto& topic : directories.at(0).topics) {
     for (const auto& row : topic.partitions) {
-      if (row.bytesInPerSecond < 0) fail(exitFailed, "broker {} tells no rates: it is no mq, or an older one", broker);
+      if (row.bytesInPerSecond < 0)
+        fail(exitFailed, "broker {} does not report traffic rates; it is not mq, or an older version", broker);
       if (row.bytesInPerSecond + row.bytesOutPerSecond > 0)
         all.push_back({{topic.name, row.partitionIndex}, broker, row.bytesInPerSecond, row.bytesOutPerSecond});
     }
@@ -96,7 +97,7 @@ void addTraffic(Client& client, int32_t broker, std::vector<Traffic>& all) {
 }
 
 int runHot(const Arguments& arguments) {
-  const auto top = static_cast<size_t>(arguments.number("top", 1, INT32_MAX).value_or(20));
+  const size_t top = rowLimit(arguments, "top", 20);
   Client client(clientOptions(arguments));
   std::vector<Traffic> all;
   for (const auto brokers = client.brokers().brokers; const auto& broker : brokers)
@@ -121,40 +122,46 @@ std::vector<Command> leaderCommands() {
   const std::vector<Positional> partitions = {
       {.name = "TOPIC[:N,...]", .help = "a topic, or some of its partitions", .required = false, .repeats = true}};
   return {
-      {.path = "leader", .summary = "Change which replica leads"},
+      {.path = "leader", .summary = "Elect and move partition leaders"},
       {.path = "leader elect",
-       .summary = "Elect leaders: the preferred replica, or with --unclean any that lives",
-       .details = "The preferred replica is the first of a partition's list; it is elected when it is in sync. "
-                  "--unclean is for partitions that have no leader because every replica that holds all acknowledged "
-                  "records is gone: what the elected one lacks is lost.",
+       .summary = "Run a preferred or unclean leader election",
+       .details =
+           "The preferred replica is the first in a partition's replica list. It is elected if it is in "
+           "sync.\n\n--unclean is for partitions that have no leader because every replica with all acknowledged "
+           "records is lost. It elects another online replica. Records that this replica lacks are lost.",
        .positionals = partitions,
-       .flags = withBrokerFlags({{.name = "all", .help = "every partition that needs it"},
-                                 {.name = "unclean", .help = "accept the loss of acknowledged records"},
-                                 kYes,
-                                 kDryRun}),
-       .examples = {{"mq leader elect orders:3", "one partition"}},
+       .flags = withBrokerFlags(
+           {{.name = "all", .help = "all partitions that need an election"},
+            {.name = "unclean", .help = "elect an out-of-sync replica and accept the loss of acknowledged records"},
+            kYes,
+            kDryRun}),
+       .examples = {{"mq leader elect orders:3", "elect the preferred leader of partition 3"}},
        .run = runElect},
       {.path = "leader transfer",
-       .summary = "Let a chosen replica lead",
-       .details = "The broker must be in sync. It becomes the preferred replica, so that balancing does not undo it; "
-                  "nothing is copied.",
+       .summary = "Move the leadership of partitions to a given broker",
+       .details = "The broker must hold an in-sync replica. It becomes the preferred replica, so leader balancing does "
+                  "not undo the change. No data is copied.",
        .positionals = {{.name = partitions[0].name, .help = partitions[0].help, .repeats = true}},
-       .flags = withBrokerFlags({{.name = "to", .value = "ID", .help = "the broker that leads then"}, kDryRun}),
+       .flags = withBrokerFlags({{.name = "to", .value = "ID", .help = "the new leader"}, kDryRun}),
        .examples = {{"mq reassign move orders:0 --to 1,2,3 --wait 60 && mq leader transfer orders:0 --to 2",
-                     "on three brokers, led by the second"}},
+                     "place partition 0 on three brokers and make broker 2 its leader"}},
        .run = runTransfer},
       {.path = "leader balance",
-       .summary = "Lead every partition from its preferred replica, where that is in sync",
+       .summary = "Run a preferred leader election for all partitions",
        .flags = withBrokerFlags({kDryRun}),
        .run = runBalance},
       {.path = "leader hot",
-       .summary = "Show the busiest partitions with their rates",
-       .details = "Bytes per second from producers and to consumers over about the last ten seconds, and each one's "
-                  "share of the whole cluster's. The controller moves leaders away from a hot broker by itself "
-                  "(leader.hot.bytes.per.second); one partition that is too much for any broker needs other keys.",
-       .flags = withBrokerFlags(
-           withTableFlags({{.name = "top", .shortNames = "n", .value = "N", .help = "so many (default 20)"}})),
-       .examples = {{"mq leader hot -n 5", "the five busiest"}},
+       .summary = "Show the partitions with the most traffic",
+       .details = "IN and OUT are the bytes per second produced and consumed over about the last ten seconds. PERCENT "
+                  "is the partition's share of the cluster's traffic.\n\nThe controller moves leaders off a busy "
+                  "broker automatically (leader.hot.bytes.per.second). If a single partition is too busy for any "
+                  "broker, spread its records over more keys.",
+       .flags =
+           withBrokerFlags(withTableFlags({{.name = "top",
+                                            .shortNames = "n",
+                                            .value = "N",
+                                            .help = "show N partitions (default: 20 as text, all in other formats)"}})),
+       .examples = {{"mq leader hot -n 5", "show the five busiest partitions"}},
        .run = runHot},
   };
 }

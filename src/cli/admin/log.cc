@@ -44,7 +44,7 @@ bool holdsLog(FileSystem& files, const std::string& directory) {
 // Every partition that the argument means.
 std::vector<Place> placesOf(FileSystem& files, std::string path) {
   while (path.size() > 1 && path.ends_with('/')) path.pop_back();
-  if (!files.exists(path)) fail(exitNotFound, "{}: there is nothing of that name", path);
+  if (!files.exists(path)) fail(exitNotFound, "{}: no such file or directory", path);
   std::vector<DirectoryEntry> entries;
   bool isDirectory = true;
   try {
@@ -62,7 +62,7 @@ std::vector<Place> placesOf(FileSystem& files, std::string path) {
     std::string name = lastPart(path);
     LogFileKind kind = storage::kindOf(name);
     if (kind == LogFileKind::other || kind == LogFileKind::deleted)
-      fail(exitUsage, "{}: its name is none of a log's files (such as 00000000000000000000.log)", path);
+      fail(exitUsage, "{}: not a log file; expected a name such as 00000000000000000000.log", path);
     std::string directory =
         name.size() == path.size() ? "." : path.substr(0, std::max<size_t>(path.size() - name.size() - 1, 1));
     return {{directory, lastPart(absolutePath(directory)), name}};
@@ -79,7 +79,7 @@ std::vector<Place> allPlaces(FileSystem& files, std::span<const std::string> pat
   std::vector<Place> all;
   for (const std::string& path : paths) {
     std::vector<Place> places = placesOf(files, path);
-    if (places.empty()) fail(exitNothing, "{}: no partition lies there (directories such as hello-0)", path);
+    if (places.empty()) fail(exitNothing, "{}: contains no partition directories (such as orders-0)", path);
     all.insert(all.end(), places.begin(), places.end());
   }
   return all;
@@ -119,7 +119,7 @@ int runDump(const Arguments& arguments) {
 
 int runGrep(const Arguments& arguments) {
   const RE2 pattern(*arguments.positional(0), RE2::Quiet);
-  if (!pattern.ok()) fail(exitUsage, "REGEX: {}", pattern.error());
+  if (!pattern.ok()) fail(exitUsage, "invalid REGEX: {}", pattern.error());
   bool any = false;
   auto matches = [&](Bytes value) {
     const bool found = RE2::PartialMatch(asText(value), pattern);
@@ -246,62 +246,63 @@ int runVerify(const Arguments& arguments) {
         appendJsonBytes(line, asBytes(remedy));
         out.write(line + "}\n");
       } else {
-        out.write(fmt::format("{} at byte {}: {}{}{}\n", pathOf(place, problem), problem.position, problem.what,
-                              remedy.empty() ? "" : "; ", remedy));
+        out.line("{} at byte {}: {}{}{}", pathOf(place, problem), problem.position, problem.what,
+                 remedy.empty() ? "" : "; ", remedy);
       }
     }
     out.flush();
   }
-  fmt::print(stderr, "{} partitions, {} segments, {}: {}\n", partitions, segments, humanBytes(bytes),
-             problems == 0 ? "all whole" : fmt::format("{} problems", problems));
+  fmt::print(stderr, "{}, {}, {}: {}\n", counted(partitions, "partition"), counted(segments, "segment"),
+             humanBytes(bytes), problems == 0 ? "no problems" : counted(problems, "problem"));
   return problems == 0 ? exitDone : exitUnhealthy;
 }
 
 constexpr Positional kPath = {
-    .name = "PATH", .help = "a data directory, a partition's directory, or one file of it", .repeats = true};
+    .name = "PATH", .help = "a data directory, a partition directory, or one file of a partition", .repeats = true};
 
 }  // namespace
 
 std::vector<Command> logCommands() {
   return {
-      {.path = "log", .summary = "Look into the files of a data directory"},
+      {.path = "log", .summary = "Inspect the log files in a data directory"},
       {.path = "log dump",
        .summary = "Print the batches, indexes and other files of a log",
        .details =
-           "Reads only, from a running broker too, and from data directories of Apache Kafka. A damaged batch is "
-           "printed and marked, and the walk goes on behind it. Exit code 10: something was damaged.\n\n"
-           "--records prints the records alone; with -J in the form of mq consume -J, which mq produce -J reads.",
+           "The command only reads. It works while the broker runs, and on data directories of Apache Kafka. A corrupt "
+           "batch is marked, and the dump continues after it. Exits with 10 if anything is corrupt.\n\n--records "
+           "prints only the records. With -J they have the format of 'mq consume -J', which 'mq produce -J' reads.",
        .positionals = {kPath},
-       .flags = {{.name = "json", .shortNames = "J", .help = "one JSON object a line"},
-                 {.name = "records", .shortNames = "r", .help = "the records of the segments, nothing else"}},
-       .examples = {{"mq log dump mq-data/hello-0", "every batch and index entry of a partition"},
+       .flags = {{.name = "json", .shortNames = "J", .help = "print one JSON object per line"},
+                 {.name = "records", .shortNames = "r", .help = "print only the records"}},
+       .examples = {{"mq log dump mq-data/hello-0", "print every batch and index entry of a partition"},
                     {"mq log dump -r -J mq-data/hello-0 | mq produce -J rescued --create",
-                     "bring whole records into a new topic"}},
+                     "copy the intact records into a new topic"}},
        .run = runDump},
       {.path = "log grep",
-       .summary = "Print the records on disk whose value matches",
-       .details = "Needs no broker. Looks into compressed batches, and also finds what was aborted or trimmed but "
-                  "still lies there. Exit code 3: nothing matched, 10: something was damaged.",
-       .positionals = {{.name = "REGEX", .help = "in the syntax of RE2"}, kPath},
-       .flags = {{.name = "json", .shortNames = "J", .help = "as mq consume -J"}},
-       .examples = {{"mq log grep 'id.:42' mq-data/orders-*", "where a value is stored"}},
+       .summary = "Search the record values in log files",
+       .details =
+           "The command needs no running broker. It searches compressed batches too, and finds aborted or deleted "
+           "records that are still on disk. Exits with 3 if nothing matches, and with 10 if anything is corrupt.",
+       .positionals = {{.name = "REGEX", .help = "a regular expression in RE2 syntax"}, kPath},
+       .flags = {{.name = "json", .shortNames = "J", .help = "print records as JSON lines, like 'mq consume -J'"}},
+       .examples = {{"mq log grep 'id.:42' mq-data/orders-*", "find the partition and offset of a value"}},
        .run = runGrep},
       {.path = "log stat",
        .summary = "Count the segments, batches and records of each partition",
-       .details = "Needs no broker, and reads every segment whole. What was aborted or trimmed counts while it lies "
-                  "there; damaged batches do not, and make the exit code 10.",
+       .details =
+           "The command needs no running broker. It reads every segment completely. Aborted and deleted records count "
+           "as long as they are on disk. Corrupt batches are not counted and make the command exit with 10.",
        .positionals = {kPath},
        .flags = withTableFlags({}),
-       .examples = {{"mq log stat mq-data", "what takes the room, and how well producers batch"}},
+       .examples = {{"mq log stat mq-data", "see which partitions use the space and how well producers batch"}},
        .run = runStat},
       {.path = "log verify",
        .summary = "Check every checksum, offset and index of a log",
-       .details =
-           "Reads only, from a running broker too, and from data directories of Apache Kafka. Prints what is wrong, "
-           "where, and what to do about it. Exit code 0: all whole, 10: something is damaged, 1: it could not be "
-           "read.",
+       .details = "The command only reads. It works while the broker runs, and on data directories of Apache Kafka. It "
+                  "prints each problem with its position and a remedy. Exits with 0 if all is intact, with 10 if "
+                  "anything is corrupt, and with 1 if the files cannot be read.",
        .positionals = {kPath},
-       .flags = {{.name = "json", .shortNames = "J", .help = "one JSON object a problem"}},
+       .flags = {{.name = "json", .shortNames = "J", .help = "print one JSON object per problem"}},
        .examples = {{"mq log verify mq-data", "check all partitions"}},
        .run = runVerify},
   };

@@ -15,11 +15,7 @@ using storage::LogFileName;
 constexpr size_t kFlushBytes = 64 << 10;
 
 std::string text(const auto& value) { return fmt::format("{}", value); }
-std::string quotedText(std::string_view value) {
-  std::string out;
-  appendJsonString(out, value);
-  return out;
-}
+
 const char* word(bool value) { return value ? "true" : "false"; }
 
 }  // namespace
@@ -37,18 +33,18 @@ std::optional<DirectoryName> partitionOf(std::string_view directory) {
 std::string_view remedyFor(LogFileKind kind) {
   switch (kind) {
     case LogFileKind::log:
-      return "at the end of what a killed broker wrote, its next start cuts it off and keeps it as .cut; elsewhere the "
-             "records around it can be read: bring the file back from a replica or a backup, or save what is whole; "
-             "see: mq help log dump";
-    case LogFileKind::metadataSnapshot: return "bring the file back from another controller or a backup";
+      return "if this is the end of the log after a crash, the next start truncates it and keeps a .cut file; "
+             "otherwise restore the file from a replica or a backup, or copy out the intact records; see: mq help log "
+             "dump";
+    case LogFileKind::metadataSnapshot: return "restore the file from another controller or a backup";
     case LogFileKind::offsetIndex:
     case LogFileKind::timeIndex:
-    case LogFileKind::transactionIndex: return "nothing is lost: a broker rebuilds it from the log";
+    case LogFileKind::transactionIndex: return "no data is lost: the broker rebuilds this index from the log";
     case LogFileKind::snapshot:
-      return "nothing is lost: remove it while the broker is stopped, the next start rebuilds it";
-    case LogFileKind::leaderEpochs: return "nothing is lost: the next start rebuilds it from the log";
+      return "no data is lost: remove the file while the broker is stopped, and the next start rebuilds it";
+    case LogFileKind::leaderEpochs: return "no data is lost: the next start rebuilds this file from the log";
     case LogFileKind::partitionMetadata:
-      return "bring it back from a backup: without it the directory belongs to no topic";
+      return "restore the file from a backup: without it the directory belongs to no topic";
     default: return "";
   }
 }
@@ -65,13 +61,14 @@ LogPrinter::LogPrinter(storage::LogReader& reader, std::string directory, LogSty
 }
 
 void LogPrinter::head(const LogFileName& file, std::string_view what) {
-  if (!style_.json) out_ += fmt::format("{}/{}  {}  {}\n", directory_, file.name, what, humanBytes(file.size));
+  if (!style_.json)
+    out_ += oneLine(fmt::format("{}/{}  {}  {}", directory_, file.name, what, humanBytes(file.size))) + '\n';
 }
 
 void LogPrinter::line(const LogFileName& file, std::string_view type,
                       std::initializer_list<std::pair<std::string_view, std::string>> fields) {
   if (style_.json) {
-    out_ += fmt::format("{{\"type\":\"{}\",\"file\":{}", type, quotedText(directory_ + "/" + file.name));
+    out_ += fmt::format("{{\"type\":\"{}\",\"file\":{}", type, jsonText(directory_ + "/" + file.name));
     for (const auto& [name, value] : fields) out_ += fmt::format(",\"{}\":{}", name, value);
     out_ += "}\n";
   } else {
@@ -136,14 +133,14 @@ void LogPrinter::print(const LogFileName& file) {
       if (auto id = reader_.readPartitionMetadata(file))
         line(file, "topicId", {{"topicId", style_.json ? fmt::format("\"{}\"", *id) : text(*id)}});
       break;
-    case LogFileKind::deleted: head(file, "deleted, about to be removed"); break;
-    case LogFileKind::other: head(file, "no file of a log"); break;
+    case LogFileKind::deleted: head(file, "deleted, waiting to be removed"); break;
+    case LogFileKind::other: head(file, "not a log file"); break;
   }
   flush_(out_);
 }
 
 void LogPrinter::printLog(const LogFileName& file) {
-  if (!style_.records) head(file, file.kind == LogFileKind::cut ? "a damaged tail that recovery set aside" : "segment");
+  if (!style_.records) head(file, file.kind == LogFileKind::cut ? "corrupt tail that recovery truncated" : "segment");
   reader_.readLog(file, [&](const storage::LogReader::DumpedBatch& batch) {
     if (!style_.records) {
       printBatch(file, batch);
@@ -163,7 +160,7 @@ void LogPrinter::printBatch(const LogFileName& file, const storage::LogReader::D
           {"baseOffset", text(batch.baseOffset())},
           {"lastOffset", text(batch.lastOffset())},
           {"count", text(batch.recordCount())},
-          {"codec", quotedText(nameOf(batch.codec()))},
+          {"codec", jsonText(nameOf(batch.codec()))},
           {"leaderEpoch", text(batch.leaderEpoch())},
           {"producerId", text(batch.producerId())},
           {"producerEpoch", text(batch.producerEpoch())},
@@ -175,7 +172,7 @@ void LogPrinter::printBatch(const LogFileName& file, const storage::LogReader::D
           {"maxTimestamp", text(batch.maxTimestamp())},
           {"crc", text(batch.crc())},
           {"valid", word(dumped.good)},
-          {"problem", dumped.good ? "null" : quotedText(dumped.problem)}});
+          {"problem", dumped.good ? "null" : jsonText(dumped.problem)}});
     return;
   }
   out_ += fmt::format("  @{:<10} offsets {}..{}  {} records  {} bytes  {}  epoch {}  {}", dumped.position,
@@ -222,13 +219,13 @@ void LogPrinter::printRecords(const storage::LogReader::DumpedBatch& dumped) {
     if (style_.json) {
       appendJsonRecord(out_, printed);
     } else {
-      if (style_.matches) out_ += directory_ + " ";
+      if (style_.matches) out_ += oneLine(directory_) + " ";
       out_ += fmt::format("{} {}  ", printed.offset, isoTime(*printed.timestamp));
       if (record.key) {
-        appendEscaped(out_, *record.key);
+        out_ += oneLine(asText(*record.key));
         out_ += " = ";
       }
-      record.value ? appendEscaped(out_, *record.value) : void(out_ += "(null)");
+      out_ += record.value ? oneLine(asText(*record.value)) : "(null)";
       out_ += '\n';
     }
     if (out_.size() >= kFlushBytes) flush_(out_);

@@ -1,10 +1,6 @@
 // `mq reassign plan|apply|move|status|cancel`, `mq cluster balance`: which brokers hold the replicas of partitions.
-#include <fcntl.h>
-#include <unistd.h>
-
 #include <algorithm>
-#include <cerrno>
-#include <cstring>
+#include <filesystem>
 
 #include "cli/client/admin.h"
 #include "cli/client/config_admin.h"
@@ -12,6 +8,7 @@
 #include "cli/commands.h"
 #include "cli/flag_values.h"
 #include "cli/output.h"
+#include "cli/small_files.h"
 
 namespace mq::cli {
 namespace {
@@ -19,12 +16,14 @@ namespace {
 using Clock = std::chrono::steady_clock;
 constexpr size_t kPlanBytesMax = 256 << 20;  // millions of partitions
 
-constexpr Flag kWait = {.name = "wait", .value = "SECONDS", .help = "until all have moved, at most so long"};
+constexpr Flag kWait = {.name = "wait",
+                        .value = "TIME",
+                        .help = "wait up to this long for the reassignment to finish; a bare number is seconds"};
 
 constexpr Flag kThrottle = {
     .name = "throttle",
     .value = "BYTES|off",
-    .help = "per second, to and from each broker, such as 50M; holds for all moves until it is changed"};
+    .help = "limit replication to this many bytes per second and broker, such as 50M; stays in effect until changed"};
 
 // --- plan
 
@@ -48,7 +47,7 @@ int runPlan(const Arguments& arguments) {
   if (wish.to)
     for (int32_t id : *wish.to)
       if (!view.alive.contains(id))
-        fail(exitNotFound, "broker {} is not alive; see: {}", id, client.suggest("broker list"));
+        fail(exitNotFound, "broker {} is not online; see: {}", id, client.suggest("broker list"));
   auto plan = planReassignment(view.alive, view.assigned, wish);
   if (!plan) fail(exitConflict, "{}", plan.failure().message);
   Output out;
@@ -57,30 +56,18 @@ int runPlan(const Arguments& arguments) {
   out.write(text);
   out.flush();
   printLoads(view, *plan);
-  fmt::print(stderr, "mq: {}\n", plan->empty() ? "nothing has to move" : costText(view.assigned, *plan));
+  printNote("{}", plan->empty() ? "no replicas need to move" : costText(view.assigned, *plan));
   return exitDone;
 }
 
 // --- apply
 
-std::string readPlan(const std::string& path) {
-  const bool isStdin = path == "-";
-  int file = isStdin ? STDIN_FILENO : ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (file < 0) fail(errno == ENOENT ? exitNotFound : exitFailed, "{}: {}", path, std::strerror(errno));
-  std::string text;
-  char piece[65536];
-  for (;;) {
-    ssize_t got = ::read(file, piece, sizeof piece);
-    if (got < 0 && errno == EINTR) continue;
-    const int error = errno;
-    if (got <= 0) {
-      if (!isStdin) ::close(file);
-      if (got < 0) fail(exitFailed, "{}: {}", path, std::strerror(error));
-      return text;
-    }
-    text.append(piece, static_cast<size_t>(got));
-    if (text.size() > kPlanBytesMax) fail(exitUsage, "{} has more than {}", path, humanBytes(kPlanBytesMax));
-  }
+std::string readPlan(const std::string& path) try {
+  return readTextFile(path, kPlanBytesMax);
+} catch (const CommandError& error) {
+  std::error_code unknown;
+  const bool isMissing = path != "-" && !std::filesystem::exists(path, unknown) && !unknown;
+  throw CommandError{isMissing ? exitNotFound : error.exitCode, error.message};
 }
 
 // Ends the command unless every partition is there and every broker that gets a replica is alive: all or nothing, as
@@ -89,12 +76,12 @@ void check(const Client& client, const ClusterView& view, const Assignment& plan
   for (const auto& [partition, replicas] : plan) {
     auto now = view.assigned.find(partition);
     if (now == view.assigned.end())
-      fail(exitNotFound, "there is no partition {}; nothing was moved; see: {}", partition.text(),
+      fail(exitNotFound, "partition {} does not exist; nothing was moved; see: {}", partition.text(),
            client.suggest("topic list"));
     for (int32_t node : replicas) {
       bool hasIt = std::ranges::find(now->second, node) != now->second.end();
       if (!hasIt && !view.alive.contains(node))
-        fail(exitNotFound, "{}: broker {} is not alive; nothing was moved; see: {}", partition.text(), node,
+        fail(exitNotFound, "{}: broker {} is not online; nothing was moved; see: {}", partition.text(), node,
              client.suggest("broker list"));
     }
   }
@@ -112,7 +99,7 @@ void setThrottle(Client& client, const Arguments& arguments) {
 int apply(Client& client, const Assignment& plan, const Arguments& arguments) {
   ClusterView view = viewCluster(client);
   check(client, view, plan);
-  const auto wait = arguments.number("wait", 0, 30 * 86400);
+  const auto wait = secondsFlag(arguments, "wait");
   setThrottle(client, arguments);
   Assignment changed;
   std::vector<Move> moves;
@@ -127,21 +114,21 @@ int apply(Client& client, const Assignment& plan, const Arguments& arguments) {
     waited.insert(partition);
   }
   if (size_t there = plan.size() - waited.size(); there > 0)
-    fmt::print(stderr, "mq: {} partitions are as planned already\n", there);
+    printNote("{} already assigned as planned", counted(there, "partition is", "partitions are"));
   if (size_t moving = waited.size() - moves.size(); moving > 0)
-    fmt::print(stderr, "mq: {} partitions move there already\n", moving);
+    printNote("{} already being reassigned as planned", counted(moving, "partition is", "partitions are"));
   if (arguments.has("dry-run")) {
-    fmt::print(stderr, "mq: would begin: {}\n", costText(view.assigned, changed));
+    printNote("would start the reassignment; {}", costText(view.assigned, changed));
     return exitDone;
   }
-  const auto deadline = Clock::now() + std::chrono::seconds(wait.value_or(0));
+  const auto deadline = Clock::now() + wait.value_or(std::chrono::milliseconds(0));
   if (!moves.empty()) {
-    fmt::print(stderr, "mq: {}\n", costText(view.assigned, changed));
+    printNote("{}", costText(view.assigned, changed));
     if (int code = startMoves(client, moves); code != exitDone) return code;
   }
   if (waited.empty()) return exitDone;
   if (!wait) {
-    fmt::print(stderr, "mq: under way; see: {}\n", client.suggest("reassign status"));
+    printNote("the reassignment has started; see: {}", client.suggest("reassign status"));
     return exitDone;
   }
   if (!waitForMoves(client, waited, deadline)) return exitNothing;
@@ -152,7 +139,7 @@ int apply(Client& client, const Assignment& plan, const Arguments& arguments) {
     auto now = after.assigned.find(partition);
     if (now == after.assigned.end() || now->second == plan.at(partition)) continue;
     outcome.add(partition.text(), Error::reassignmentInProgress,
-                fmt::format("it is on {} now: another reassignment or a cancellation came between",
+                fmt::format("its replicas are now {}, because the reassignment was canceled or replaced",
                             fmt::join(now->second, ",")));
   }
   return outcome.exitCode() == exitDone ? exitDone : exitConflict;
@@ -175,7 +162,7 @@ int runBalance(const Arguments& arguments) {
   if (!plan) fail(exitConflict, "{}", plan.failure().message);
   printLoads(view, *plan);
   const bool isDryRun = arguments.has("dry-run");
-  if (!plan->empty() && !isDryRun) confirm(arguments, costText(view.assigned, *plan) + "; begin?");
+  if (!plan->empty() && !isDryRun) confirm(arguments, costText(view.assigned, *plan) + "; start the reassignment?");
   for (const TopicPartition& partition : view.moving) plan->emplace(partition, view.assigned.at(partition));
   if (int code = apply(client, *plan, arguments); code != exitDone || isDryRun) return code;
   return arguments.has("wait") || plan->empty() ? electLeaders(client, Election::preferred, {}) : exitDone;
@@ -185,11 +172,11 @@ int runBalance(const Arguments& arguments) {
 
 int runMove(const Arguments& arguments) {
   auto to = arguments.text("to");
-  if (arguments.positionals().empty()) fail(exitUsage, "which? Partitions as TOPIC[:N,...]");
-  if (!to) fail(exitUsage, "where to? --to 1,2,3");
+  if (arguments.positionals().empty()) fail(exitUsage, "pass the partitions to move as TOPIC[:N,...]");
+  if (!to) fail(exitUsage, "--to is required, for example --to 1,2,3");
   const std::vector<int32_t> ids = brokerIds(*to, "--to");
   if (std::set<int32_t>(ids.begin(), ids.end()).size() != ids.size())
-    fail(exitUsage, "--to {}: a broker is named twice", *to);
+    fail(exitUsage, "--to {}: a broker is listed twice", *to);
   Client client(clientOptions(arguments));
   Assignment plan;
   for (const TopicPartition& partition : partitionsOf(client, arguments.positionals())) {
@@ -219,7 +206,7 @@ int runStatus(const Arguments& arguments) {
   if (count > 0)
     table.print(out, arguments);
   else
-    fmt::print(stderr, "mq: nothing is under way\n");
+    printNote("no reassignment is in progress");
   out.flush();
   return exitDone;
 }
@@ -228,7 +215,7 @@ int runCancel(const Arguments& arguments) {
   Client client(clientOptions(arguments));
   std::vector<Move> moves;
   if (arguments.has("all") == !arguments.positionals().empty())
-    fail(exitUsage, "which? Partitions as TOPIC[:N,...], or --all");
+    fail(exitUsage, "pass either partitions as TOPIC[:N,...] or --all");
   if (arguments.has("all")) {
     for (const auto& topic : movesUnderWay(client))
       for (const auto& partition : topic.partitions)
@@ -237,11 +224,11 @@ int runCancel(const Arguments& arguments) {
     for (TopicPartition& partition : partitionsOf(client, arguments.positionals()))
       moves.push_back({std::move(partition), std::nullopt});
   }
-  if (moves.empty()) fail(exitNothing, "nothing is under way");
+  if (moves.empty()) fail(exitNothing, "no reassignment is in progress");
   if (arguments.has("dry-run")) {
     std::string names;
     for (const Move& move : moves) names += (names.empty() ? "" : ", ") + move.partition.text();
-    fmt::print(stderr, "mq: would cancel the reassignment of {}\n", names);
+    printNote("would cancel the reassignment of {}", names);
     return exitDone;
   }
   return startMoves(client, moves);
@@ -254,63 +241,68 @@ std::vector<Command> reassignCommands() {
       {.name = "TOPIC[:N,...]", .help = "a topic, or some of its partitions", .required = false, .repeats = true}};
   return {
       {.path = "cluster balance",
-       .summary = "Even out replicas and leaders over the brokers",
-       .details = "Shows what each broker holds before and after, asks, and moves as little as it can; it counts "
-                  "replicas, not bytes. Drained brokers get none. With --wait the preferred leaders are elected at the "
-                  "end. For a plan to look at and edit there is mq reassign plan.",
+       .summary = "Spread replicas and leaders evenly over the brokers",
+       .details = "Shows each broker's replica and leader counts before and after, asks for confirmation, and moves as "
+                  "few replicas as possible. It balances the number of replicas, not their size. Drained brokers get "
+                  "no new replicas. With --wait, a preferred leader election follows. To review or edit the plan "
+                  "first, use 'mq reassign plan'.",
        .flags = withBrokerFlags({kThrottle, kWait, kYes, kDryRun}),
-       .examples = {{"mq cluster balance --throttle 50M --wait 3600", "after a broker was added"}},
+       .examples = {{"mq cluster balance --throttle 50M --wait 3600", "spread the load after adding a broker"}},
        .run = runBalance},
-      {.path = "reassign", .summary = "Change which brokers hold replicas"},
+      {.path = "reassign", .summary = "Move partition replicas between brokers"},
       {.path = "reassign plan",
-       .summary = "Say which replicas should move where, as JSON for mq reassign apply",
+       .summary = "Print a reassignment plan as JSON",
        .details =
-           "Without a flag the replicas and leaders of all topics are evened out over the brokers that are alive. The "
-           "replicas of a partition go to as many racks as there are. As little as possible moves: what may stay "
-           "stays. A replica on a broker that is not alive stays, too, unless --away or --to says otherwise.\n\n"
-           "The plan is the JSON of kafka-reassign-partitions and can be edited; what each broker holds before and "
-           "after goes to stderr. Nothing is changed.",
+           "Without options, the plan spreads the replicas and leaders of all topics evenly over the online brokers. "
+           "It places the replicas of a partition in as many racks as possible, and moves as few replicas as possible. "
+           "A replica on a broker that is down stays there, unless --away or --to excludes that broker.\n\nThe plan "
+           "has the JSON format of kafka-reassign-partitions. You can edit it before you pass it to 'mq reassign "
+           "apply'. Each broker's counts before and after go to stderr. The command changes nothing.",
        .positionals = partitions,
        .flags = withBrokerFlags(
-           {{.name = "away", .value = "ID,...", .help = "brokers that hold nothing of it then"},
-            {.name = "to", .value = "ID,...", .help = "the only brokers that hold any of it then, evenly"},
-            {.name = "replicas", .value = "N", .help = "so many replicas of each partition"},
-            {.name = "balance", .help = "even out the others, too, with --away and --replicas"}}),
-       .examples = {{"mq reassign plan --away 3 > plan.json", "before broker 3 goes for good"},
-                    {"mq reassign plan | mq reassign apply --wait 3600", "after a broker was added"},
-                    {"mq reassign plan orders --replicas 3 | mq reassign apply", "more copies of one topic"}},
+           {{.name = "away", .value = "ID,...", .help = "move all replicas off these brokers"},
+            {.name = "to", .value = "ID,...", .help = "spread the replicas evenly over these brokers only"},
+            {.name = "replicas",
+             .value = "N",
+             .help = "change the replication factor to N",
+             .aliases = "replication-factor"},
+            {.name = "balance", .help = "with --away or --replicas: also balance the other replicas"}}),
+       .examples = {{"mq reassign plan --away 3 > plan.json", "plan to empty broker 3"},
+                    {"mq reassign plan | mq reassign apply --wait 3600", "spread the load after adding a broker"},
+                    {"mq reassign plan orders --replicas 3 | mq reassign apply",
+                     "raise the replication factor of one topic"}},
        .run = runPlan},
       {.path = "reassign apply",
-       .summary = "Move replicas as a plan says",
-       .details =
-           "The plan comes from mq reassign plan, from kafka-reassign-partitions, or is written by hand. New replicas "
-           "are filled first; when all of a partition are in sync the old ones go. A partition that moves already "
-           "moves to the new place instead. Run again it goes on with what is not there yet.\n\nWith --wait it exits "
-           "with 3 when the time is over (the moves go on), and with 6 when another reassignment came between.",
-       .positionals = {{.name = "FILE", .help = "the plan; - or nothing: stdin", .required = false}},
+       .summary = "Start the reassignments of a plan",
+       .details = "The plan is JSON from 'mq reassign plan' or kafka-reassign-partitions, or written by hand. New "
+                  "replicas are added first. The old ones are removed once the new ones are in sync. A reassignment "
+                  "that is already in progress for a partition is replaced. Applying a plan again skips the partitions "
+                  "that are done.\n\nWith --wait, the command exits with 3 if the time runs out; the reassignment "
+                  "continues. It exits with 6 if the reassignment was canceled or replaced meanwhile.",
+       .positionals = {{.name = "FILE", .help = "the plan (default: stdin)", .required = false}},
        .flags = withBrokerFlags({kThrottle, kWait, kDryRun}),
-       .examples = {{"mq reassign apply plan.json --wait 3600", "and see it through"}},
+       .examples = {{"mq reassign apply plan.json --wait 3600", "apply a plan and wait up to an hour for it"}},
        .run = runApply},
       {.path = "reassign move",
-       .summary = "Move partitions to other brokers, or change their number of replicas",
-       .details = "The new replicas are filled first; when all of them are in sync the old ones go. Leaders are spread "
-                  "over the named brokers.",
+       .summary = "Move partitions to given brokers, or change their replication factor",
+       .details = "New replicas are added first. The old ones are removed once the new ones are in sync. The preferred "
+                  "leaders are spread over the given brokers.",
        .positionals = partitions,
-       .flags = withBrokerFlags({{.name = "to", .value = "ID,...", .help = "the brokers that hold each of them then"},
+       .flags = withBrokerFlags({{.name = "to", .value = "ID,...", .help = "the new replicas of each partition"},
                                  kThrottle,
                                  kWait,
                                  kDryRun}),
-       .examples = {{"mq reassign move orders --to 1,2,4", "three replicas, on these brokers"}},
+       .examples = {{"mq reassign move orders --to 1,2,4", "place three replicas on brokers 1, 2 and 4"}},
        .run = runMove},
       {.path = "reassign status",
-       .summary = "Show the reassignments under way",
+       .summary = "Show the reassignments in progress",
        .flags = withBrokerFlags(withTableFlags({})),
        .run = runStatus},
       {.path = "reassign cancel",
-       .summary = "Go back to the replicas before a reassignment",
+       .summary = "Cancel reassignments and restore the previous replicas",
        .positionals = partitions,
-       .flags = withBrokerFlags({{.name = "all", .help = "all that are under way"}, kDryRun}),
-       .examples = {{"mq reassign cancel --all", "every one"}},
+       .flags = withBrokerFlags({{.name = "all", .help = "cancel all reassignments in progress"}, kDryRun}),
+       .examples = {{"mq reassign cancel --all", "cancel every reassignment"}},
        .run = runCancel},
   };
 }

@@ -9,6 +9,7 @@
 #include "cli/flag_values.h"
 #include "cli/formats/json_record.h"
 #include "cli/output.h"
+#include "config/setting.h"
 #include "wire/create_partitions_request.h"
 #include "wire/create_partitions_response.h"
 #include "wire/create_topics_request.h"
@@ -28,14 +29,14 @@ int runCreate(const Arguments& arguments) {
   request.validateOnly = arguments.has("dry-run");
   for (const std::string& name : arguments.positionals()) {
     auto& topic = request.topics.emplace_back();
-    topic.name = name;
+    topic.name = checkedTopicName(name);
     topic.numPartitions = static_cast<int32_t>(partitions);
     topic.replicationFactor = static_cast<int16_t>(replicas);
     for (const std::string& text : arguments.all("config")) {
       auto [key, value] = keyValue(text, "-c");
       auto& config = topic.configs.emplace_back();
       config.name = key;
-      config.value = value;
+      config.value = config::withoutUnit(key, value);
     }
   }
   Client client(clientOptions(arguments));
@@ -45,10 +46,10 @@ int runCreate(const Arguments& arguments) {
   Output out;
   for (const auto& topic : response.topics) {
     if (topic.errorCode == Error::topicAlreadyExists && arguments.has("if-not-exists")) continue;
-    outcome.add(fmt::format("topic '{}'", topic.name), topic.errorCode, topic.errorMessage);
+    outcome.add(fmt::format("topic {}", quoteShort(topic.name)), topic.errorCode, topic.errorMessage);
     if (topic.errorCode != Error::none) continue;
-    out.write(fmt::format("{} {} ({} partitions, {} replicas)\n", request.validateOnly ? "would create" : "created",
-                          topic.name, topic.numPartitions, topic.replicationFactor));
+    out.line("{} {} ({} partitions, {} replicas)", request.validateOnly ? "would create" : "created", topic.name,
+             topic.numPartitions, topic.replicationFactor);
   }
   out.flush();
   return outcome.exitCode();
@@ -80,14 +81,15 @@ int runList(const Arguments& arguments) {
 
 // Whether the topic can be used; if not, that is told.
 bool isUsable(const Client& client, const wire::MetadataResponse::MetadataResponseTopic& topic, Outcome& outcome) {
-  outcome.add(fmt::format("topic '{}' on {}", topic.name.value_or(""), client.where()), topic.errorCode, std::nullopt,
-              client.suggest("topic list"));
+  outcome.add(fmt::format("topic {} on {}", quoteShort(topic.name.value_or("")), client.where()), topic.errorCode,
+              std::nullopt, client.suggest("topic list"));
   return topic.errorCode == Error::none;
 }
 
 int runDescribe(const Arguments& arguments) {
   if (!isForPeople(arguments) && arguments.positionals().size() > 1)
-    fail(exitUsage, "the bare table is of one topic at a time");
+    fail(exitUsage, "-J, --format and --no-headers take one topic at a time");
+  std::ranges::for_each(arguments.positionals(), checkedTopicName);
   Client client(clientOptions(arguments));
   Output out;
   auto metadata = client.metadata(&arguments.positionals());
@@ -107,12 +109,12 @@ int runDescribe(const Arguments& arguments) {
     if (!first) out.write("\n");
     first = false;
     if (isForPeople(arguments)) {
-      out.write(fmt::format("topic       {}\nid          {}\npartitions  {}\n", name, topic.topicId,
-                            topic.partitions.size()));
+      out.line("topic       {}", name);
+      out.line("id          {}", topic.topicId);
+      out.line("partitions  {}", topic.partitions.size());
       const TopicLayout layout = findLayout(client, name).value_or(TopicLayout());
-      if (layout.settings.empty()) out.write("config      (not told)\n");
-      for (const std::string& key : layout.ownSettings)
-        out.write(fmt::format("config      {}={}\n", key, layout.settings.at(key)));
+      if (layout.settings.empty()) out.write("config      (not available)\n");
+      for (const std::string& key : layout.ownSettings) out.line("config      {}={}", key, layout.settings.at(key));
       out.write("\n");
     }
     Table table({"PARTITION", "LEADER", "EPOCH", "REPLICAS", "IN SYNC", "START", "END", "RECORDS"},
@@ -136,16 +138,16 @@ void growTo(Client& client, const std::string& topic, int64_t count, bool isDryR
   wire::CreatePartitionsRequest request{.timeoutMs = client.brokerTimeoutMs(), .validateOnly = isDryRun};
   request.topics.push_back({.name = topic, .count = static_cast<int32_t>(count), .assignments = std::nullopt});
   const auto result = client.call(request, Client::kController).results.at(0);
-  failOnError(fmt::format("topic '{}'", topic), result.errorCode, result.errorMessage);
+  failOnError(fmt::format("topic {}", quoteShort(topic)), result.errorCode, result.errorMessage);
   printChanges(topic, {{"partitions", std::to_string(count)}}, isDryRun);
 }
 
 int runAlter(const Arguments& arguments) {
-  const Resource topic{kTopicResource, *arguments.positional(0)};
+  const Resource topic{kTopicResource, checkedTopicName(arguments.positionals()[0])};
   const auto count = arguments.number("partitions", 1, INT32_MAX);
   const SettingChanges changes = settingChanges(arguments.all("config"), arguments.all("delete"));
   const bool isDryRun = arguments.has("dry-run");
-  if (!count && changes.empty()) fail(exitUsage, "nothing to alter: give --partitions N, -c key=value or -d key");
+  if (!count && changes.empty()) fail(exitUsage, "nothing to alter; pass --partitions N, -c KEY=VALUE or -d KEY");
   Client client(clientOptions(arguments));
   // Partitions cannot be taken back, so a wrong setting must be known before.
   if (count && !changes.empty()) changeSettings(client, topic, changes, /*isDryRun=*/true);
@@ -156,9 +158,9 @@ int runAlter(const Arguments& arguments) {
 }
 
 int runAddPartitions(const Arguments& arguments) {
-  const std::string topic = *arguments.positional(0), word = *arguments.positional(1);
+  const std::string topic = checkedTopicName(arguments.positionals()[0]), word = *arguments.positional(1);
   const int64_t more = integerOf(word).value_or(0);
-  if (more < 1 || more > INT32_MAX / 2) fail(exitUsage, "'{}' is no number of partitions to add", word);
+  if (more < 1 || more > INT32_MAX / 2) fail(exitUsage, "invalid number of partitions to add: {}", quoteShort(word));
   Client client(clientOptions(arguments));
   growTo(client, topic, std::ssize(partitionsOf(client, topic)) + more, arguments.has("dry-run"));
   return exitDone;
@@ -167,6 +169,7 @@ int runAddPartitions(const Arguments& arguments) {
 int runDelete(const Arguments& arguments) {
   Client client(clientOptions(arguments));
   const auto& names = arguments.positionals();
+  std::ranges::for_each(names, checkedTopicName);
   Outcome outcome;
   Output out;
   auto metadata = client.metadata(&names);
@@ -179,7 +182,7 @@ int runDelete(const Arguments& arguments) {
   for (const auto& topic : metadata.topics) {
     std::string name = topic.name.value_or("");
     if (!isUsable(client, topic, outcome)) continue;
-    list += fmt::format("{}{} ({} partitions)", list.empty() ? "" : ", ", name, topic.partitions.size());
+    list += fmt::format("{}{} ({})", list.empty() ? "" : ", ", name, counted(topic.partitions.size(), "partition"));
     if (version >= 6)
       request.topics.emplace_back().name = name;
     else
@@ -187,15 +190,15 @@ int runDelete(const Arguments& arguments) {
   }
   if (list.empty()) return outcome.exitCode();
   if (arguments.has("dry-run")) {
-    out.write(fmt::format("would delete {}\n", list));
+    out.line("would delete {}", list);
     out.flush();
     return outcome.exitCode();
   }
-  confirm(arguments, fmt::format("delete {} with all records?", list));
+  confirm(arguments, fmt::format("delete {} and all records?", list));
   auto response = client.call(request, Client::kController, version);
   for (const auto& result : response.responses) {
-    outcome.add(fmt::format("topic '{}'", result.name.value_or("")), result.errorCode, result.errorMessage);
-    if (result.errorCode == Error::none) out.write(fmt::format("deleted {}\n", result.name.value_or("")));
+    outcome.add(fmt::format("topic {}", quoteShort(result.name.value_or(""))), result.errorCode, result.errorMessage);
+    if (result.errorCode == Error::none) out.line("deleted {}", result.name.value_or(""));
   }
   out.flush();
   return outcome.exitCode();
@@ -203,7 +206,7 @@ int runDelete(const Arguments& arguments) {
 
 int runOffsets(const Arguments& arguments) {
   Client client(clientOptions(arguments));
-  std::string topic = *arguments.positional(0);
+  const std::string& topic = checkedTopicName(arguments.positionals()[0]);
   auto partitions = partitionsOf(client, topic);
   Read read = arguments.has("read-uncommitted") ? Read::uncommitted : Read::committed;
   auto start = listOffsets(client, topic, partitions, -2, Read::uncommitted);
@@ -227,7 +230,7 @@ int runOffsets(const Arguments& arguments) {
   return exitDone;
 }
 
-const Positional kTopic = {.name = "TOPIC", .help = "the topic"};
+const Positional kTopic = {.name = "TOPIC", .help = "the topic name"};
 const Positional kTopics = {.name = "TOPIC", .help = "one or more topics", .repeats = true};
 
 }  // namespace
@@ -241,25 +244,28 @@ std::vector<Command> topicCommands() {
        .flags = withBrokerFlags({{.name = "partitions",
                                   .shortNames = "p",
                                   .value = "N",
-                                  .help = "how many (default: the broker's num.partitions)"},
+                                  .help = "number of partitions (default: the broker's num.partitions)"},
                                  {.name = "replication-factor",
                                   .shortNames = "r",
                                   .value = "N",
-                                  .help = "replicas of each partition (default: the broker's)"},
+                                  .help = "number of replicas per partition (default: chosen by the broker)",
+                                  .aliases = "replicas"},
                                  {.name = "config",
                                   .shortNames = "c",
                                   .value = "KEY=VALUE",
-                                  .help = "a setting of the topic",
+                                  .help = "a topic setting; times and sizes may have a unit (7d, 1GiB)",
                                   .repeats = true},
-                                 {.name = "if-not-exists", .help = "a topic that is there already is no error"},
+                                 {.name = "if-not-exists", .help = "succeed if the topic already exists"},
                                  kDryRun}),
-       .examples = {{"mq topic create invoices -p 12 -c retention.ms=86400000", "twelve partitions, kept for a day"}},
+       .examples = {{"mq topic create invoices -p 12 -c retention.ms=86400000",
+                     "create a topic with twelve partitions that keeps records for a day"}},
        .run = runCreate},
       {.path = "topic list",
        .summary = "List topics",
-       .flags =
-           withBrokerFlags(withTableFlags({{.name = "internal", .shortNames = "i", .help = "also internal topics"}})),
-       .run = runList},
+       .flags = withBrokerFlags(
+           withTableFlags({{.name = "internal", .shortNames = "i", .help = "include internal topics"}})),
+       .run = runList,
+       .aliases = "ls"},
       {.path = "topic describe",
        .summary = "Show partitions, leaders, offsets and settings",
        .positionals = {kTopics},
@@ -268,23 +274,32 @@ std::vector<Command> topicCommands() {
       {.path = "topic alter",
        .summary = "Change settings or add partitions",
        .positionals = {kTopic},
-       .flags = withBrokerFlags(
-           {{.name = "partitions",
-             .shortNames = "p",
-             .value = "N",
-             .help = "the new total; partitions cannot be taken away"},
-            {.name = "config", .shortNames = "c", .value = "KEY=VALUE", .help = "set it", .repeats = true},
-            {.name = "delete", .shortNames = "d", .value = "KEY", .help = "back to the default", .repeats = true},
-            kDryRun}),
+       .flags = withBrokerFlags({{.name = "partitions",
+                                  .shortNames = "p",
+                                  .value = "N",
+                                  .help = "the new number of partitions; it can only grow"},
+                                 {.name = "config",
+                                  .shortNames = "c",
+                                  .value = "KEY=VALUE",
+                                  .help = "change a topic setting; times and sizes may have a unit (7d, 1GiB)",
+                                  .repeats = true},
+                                 {.name = "delete",
+                                  .shortNames = "d",
+                                  .value = "KEY",
+                                  .help = "reset this setting to its default",
+                                  .repeats = true},
+                                 kDryRun}),
        .run = runAlter},
-      {.path = "topic partitions", .summary = "Give a topic more partitions"},
+      {.path = "topic partitions", .summary = "Change the number of partitions of a topic"},
       {.path = "topic partitions add",
-       .summary = "Add so many partitions",
-       .details = "Records stay where they are, and most keys go to another partition from then on. It cannot be "
-                  "undone. A script that may run twice names the total: mq topic alter --partitions.",
-       .positionals = {kTopic, {.name = "N", .help = "how many more"}},
+       .summary = "Add partitions to a topic",
+       .details = "Existing records stay in their partitions, but most keys map to a different partition afterwards. "
+                  "The change cannot be undone. In a script that may run twice, set the total with 'mq topic alter "
+                  "--partitions' instead.",
+       .positionals = {kTopic, {.name = "N", .help = "the number of partitions to add"}},
        .flags = withBrokerFlags({kDryRun}),
-       .examples = {{"mq topic partitions add orders 2", "room for two more consumers"}},
+       .examples = {{"mq topic partitions add orders 2",
+                     "add two partitions, so that two more consumers can share the topic"}},
        .run = runAddPartitions},
       {.path = "topic delete",
        .summary = "Delete topics and their records",
@@ -292,11 +307,11 @@ std::vector<Command> topicCommands() {
        .flags = withBrokerFlags({kYes, kDryRun}),
        .run = runDelete},
       {.path = "topic offsets",
-       .summary = "Show the first and the next offset of each partition",
+       .summary = "Show the start and end offset of each partition",
        .positionals = {kTopic},
-       .flags = withBrokerFlags(
-           withTableFlags({{.name = "at", .value = "POINT", .help = "also where this is: @TIME, -N, +N"},
-                           {.name = "read-uncommitted", .help = "the end includes open transactions"}})),
+       .flags = withBrokerFlags(withTableFlags(
+           {{.name = "at", .value = "POINT", .help = "also show the offset of this position: @TIME, -N or +N"},
+            {.name = "read-uncommitted", .help = "include open transactions in the end offset"}})),
        .run = runOffsets},
   };
 }

@@ -52,8 +52,8 @@ int trim(const Arguments& arguments, const OffsetPoint& point) {
   for (const auto& [partition, kept] :
        resolveBounds(client, topic, partitions, {.from = point}, true, Read::uncommitted)) {
     if (kept.from > *kept.to)
-      fail(exitNotFound, "{}-{} ends at {}, before {}; nothing was deleted; see: {}", topic, partition, *kept.to,
-           kept.from, client.suggest("topic offsets " + topic));
+      fail(exitNotFound, "{}-{} ends at offset {}, which is before {}; nothing was deleted; see: {}", topic, partition,
+           *kept.to, kept.from, client.suggest("topic offsets " + topic));
     wanted[partition] = kept.from;
     count += kept.from - starts[partition];
   }
@@ -61,7 +61,7 @@ int trim(const Arguments& arguments, const OffsetPoint& point) {
   if (arguments.has("dry-run")) {
     complain("nothing was changed (--dry-run)");
   } else if (count > 0) {
-    confirm(arguments, fmt::format("delete the records at {} offsets of topic '{}' for good?", count, topic));
+    confirm(arguments, fmt::format("permanently delete up to {} records of topic {}?", count, quoteShort(topic)));
     wanted = deleteRecords(client, topic, wanted, outcome);
   }
   Table table({"PARTITION", "OLD START", "NEW START"}, {true, true, true});
@@ -72,7 +72,8 @@ int trim(const Arguments& arguments, const OffsetPoint& point) {
 }
 
 int runTrim(const Arguments& arguments) {
-  if (!arguments.has("before")) fail(exitUsage, "up to where? --before N, --before @-7d, ...; see: mq help offsets");
+  if (!arguments.has("before"))
+    fail(exitUsage, "--before is required, for example --before 1000 or --before @-7d; see: mq help offsets");
   return trim(arguments, pointOf(*arguments.text("before"), "--before"));
 }
 
@@ -84,24 +85,24 @@ std::vector<Command> trimCommands() {
   const Positional topic = {.name = "TOPIC", .help = "TOPIC, or TOPIC:0,3 for some of its partitions"};
   return {
       {.path = "topic trim",
-       .summary = "Delete the oldest records",
-       .details =
-           "The others keep their offsets. It cannot be undone. Brokers refuse it for a topic that is only compacted.",
+       .summary = "Delete the oldest records of a topic",
+       .details = "The remaining records keep their offsets. The deletion cannot be undone. Brokers reject it for a "
+                  "topic whose cleanup.policy is only compact.",
        .positionals = {topic},
        .flags = withBrokerFlags(
            withTableFlags({{.name = "before", .value = "POINT", .help = "the first record to keep (mq help offsets)"},
                            kYes,
                            kDryRun})),
-       .examples = {{"mq topic trim orders --before @-7d --dry-run", "what keeping a week would delete"},
-                    {"mq topic trim orders:0 --before -3 --yes", "keep the last three of one partition"}},
+       .examples = {{"mq topic trim orders --before @-7d --dry-run", "show what would be deleted to keep one week"},
+                    {"mq topic trim orders:0 --before -3 --yes", "keep the last three records of partition 0"}},
        .run = runTrim},
       {.path = "topic empty",
        .summary = "Delete all records and keep the topic",
-       .details =
-           "Settings and the offsets of groups stay, and new records count on from the old end. It cannot be undone.",
+       .details = "The topic's settings and the committed offsets of groups are kept. New records continue at the old "
+                  "end offset. The deletion cannot be undone.",
        .positionals = {topic},
        .flags = withBrokerFlags(withTableFlags({kYes, kDryRun})),
-       .examples = {{"mq topic empty orders --yes", "between two runs of a test"}},
+       .examples = {{"mq topic empty orders --yes", "empty a topic between two test runs"}},
        .run = runEmpty},
   };
 }

@@ -49,7 +49,7 @@ class Replica {
           record::BatchView(next.batch).nextOffset() > range_.first)
         front_ = next.batch;
       else if (tries == kTries)
-        problem = fmt::format("broker {} has a damaged batch at offset {}", broker, range_.first);
+        problem = fmt::format("broker {} has a corrupt batch at offset {}", broker, range_.first);
       else
         fetch();
     }
@@ -80,7 +80,7 @@ class Replica {
     }
     failOnError(source_.partition.text(), found.errorCode);
     if (!left_.empty()) return;
-    if (Offset(found.highWatermark) < range_.end) fail(exitFailed, "it is behind");
+    if (Offset(found.highWatermark) < range_.end) fail(exitFailed, "the replica is lagging");
     range_.first = range_.end;  // compacted away
   } catch (const CommandError& error) {
     if (error.exitCode == exitDenied) throw;
@@ -106,7 +106,7 @@ bool agree(Bytes a, Bytes b, bool isCompacted) {
 }
 
 Verdict verify(const Source& source, const std::vector<int32_t>& brokers, bool isCompacted) try {
-  if (source.leader < 0) fail(exitFailed, "it has no leader");
+  if (source.leader < 0) fail(exitFailed, "the partition has no leader");
   const OffsetRange range{source.offsetAt(kEarliest), source.offsetAt(kLatest)};
   std::list<Replica> replicas;
   for (int32_t broker : brokers)
@@ -170,19 +170,18 @@ int runVerify(const Arguments& arguments) {
 }  // namespace
 
 Command verifyCommand() {
-  return {
-      .path = "topic verify",
-      .summary = "Read every replica, check its checksums and compare it with the others",
-      .details =
-          "All that was committed when a partition's turn comes is compared byte by byte; of a compacted topic, which "
-          "each replica cleans in its own time, checksums and leader epochs. Exits with 10 when a replica is damaged, "
-          "differs, is behind or cannot be read.\n\n"
-          "A broker at which a damaged batch is found mends it from another replica within seconds: run the command "
-          "again. A replica that differs is copied anew when its directory is removed while its broker is stopped.",
-      .positionals = {{.name = "TOPIC[:N,...]", .help = "a topic, or some of its partitions", .repeats = true}},
-      .flags = withBrokerFlags(withTableFlags({})),
-      .examples = {{"mq topic verify orders", "all its partitions"}},
-      .run = runVerify};
+  return {.path = "topic verify",
+          .summary = "Verify the checksums of all replicas and compare the replicas",
+          .details =
+              "Reads the committed records of each replica from its broker and compares them byte by byte. Replicas of "
+              "a compacted topic are compacted independently, so only their checksums and leader epochs are checked. "
+              "Exits with 10 if a replica is corrupt, differs, lags or cannot be read.\n\nA broker repairs a corrupt "
+              "batch from another replica within seconds, so run the command again. To rebuild a replica that differs, "
+              "stop its broker, remove the partition's directory and start the broker.",
+          .positionals = {{.name = "TOPIC[:N,...]", .help = "a topic, or some of its partitions", .repeats = true}},
+          .flags = withBrokerFlags(withTableFlags({})),
+          .examples = {{"mq topic verify orders", "verify all partitions of a topic"}},
+          .run = runVerify};
 }
 
 }  // namespace mq::cli

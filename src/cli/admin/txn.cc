@@ -26,7 +26,7 @@ std::vector<TopicSelection> selectionsOf(const Arguments& arguments) {
 int runList(const Arguments& arguments) {
   wire::ListTransactionsRequest filter;
   filter.stateFilters = arguments.all("state");
-  if (auto age = arguments.number("older-than", 0, INT64_MAX / 1000)) filter.durationFilter = *age * 1000;
+  if (auto age = secondsFlag(arguments, "older-than")) filter.durationFilter = age->count();
   filter.transactionalIdPattern = arguments.text("pattern");
   Client client(clientOptions(arguments));
   Output out;
@@ -65,14 +65,16 @@ int runDescribe(const Arguments& arguments) {
                       orNull(view->startedMs), view->coordinator, partitions));
       continue;
     }
-    out.write(fmt::format("id:          {}\nstate:       {}\nproducer:    {} epoch {}\ncoordinator: {}\n", id,
-                          view->state, view->producerId, view->epoch, view->coordinator));
+    out.line("id:          {}", id);
+    out.line("state:       {}", view->state);
+    out.line("producer:    {} epoch {}", view->producerId, view->epoch);
+    out.line("coordinator: {}", view->coordinator);
     const bool isOpen = view->state == "Ongoing" && view->startedMs >= 0;
-    out.write(fmt::format("open:        {} (time-out {})\n", isOpen ? ageText(view->startedMs, wallClockMs()) : "no",
-                          humanDuration(static_cast<uint64_t>(std::max(view->timeoutMs, 0)))));
+    out.line("open:        {} (timeout {})", isOpen ? ageText(view->startedMs, wallClockMs()) : "no",
+             humanDuration(static_cast<uint64_t>(std::max(view->timeoutMs, 0))));
     std::string partitions;
     for (const TopicPartition& at : view->partitions) partitions += (partitions.empty() ? "" : " ") + at.text();
-    out.write(fmt::format("partitions:  {}\n", partitions.empty() ? "none" : partitions));
+    out.line("partitions:  {}", partitions.empty() ? "none" : partitions);
   }
   out.flush();
   return exitDone;
@@ -109,7 +111,8 @@ int runProducers(const Arguments& arguments) {
 int runHanging(const Arguments& arguments) {
   Client client(clientOptions(arguments));
   Outcome outcome;
-  const int64_t olderThan = arguments.number("older-than", 0, INT64_MAX / 1000).value_or(kHangingAfterSeconds) * 1000;
+  const int64_t olderThan =
+      secondsFlag(arguments, "older-than").value_or(std::chrono::seconds(kHangingAfterSeconds)).count();
   auto hanging = findHanging(client, selectionsOf(arguments), olderThan, outcome);
   Output out;
   Table table({"TOPIC", "PARTITION", "PRODUCER", "EPOCH", "LAST", "OPEN FROM", "ID"},
@@ -130,18 +133,18 @@ int runHanging(const Arguments& arguments) {
   }
   if (!arguments.has("json") && !hanging.empty()) table.print(out, arguments);
   out.flush();
-  if (hanging.empty() && outcome.exitCode() == exitDone) fmt::print(stderr, "mq: nothing hangs\n");
+  if (hanging.empty() && outcome.exitCode() == exitDone) printNote("no hanging transactions found");
   if (!hanging.empty()) {
     const auto& [at, leader, state] = hanging.front().producer;
-    fmt::print(stderr, "mq: end one with: {}\n",
-               client.suggest(fmt::format("txn abort --producer {} {}:{}", state.producerId, at.topic, at.partition)));
+    printNote("to abort the first one: {}",
+              client.suggest(fmt::format("txn abort --producer {} {}:{}", state.producerId, at.topic, at.partition)));
   }
   return outcome.exitCode() != exitDone ? outcome.exitCode() : hanging.empty() ? exitDone : exitUnhealthy;
 }
 
 const Positional kIds = {.name = "ID", .help = "one or more transactional ids", .repeats = true};
 const Positional kSelections = {.name = "TOPIC[:N,...]",
-                                .help = "only these topics or partitions (default: all)",
+                                .help = "show only these topics or partitions (default: all)",
                                 .required = false,
                                 .repeats = true};
 
@@ -149,41 +152,50 @@ const Positional kSelections = {.name = "TOPIC[:N,...]",
 
 std::vector<Command> txnCommands() {
   return {
-      {.path = "txn", .summary = "Show and end transactions"},
+      {.path = "txn", .summary = "Inspect and abort transactions"},
       {.path = "txn list",
-       .summary = "List transactional ids and how far the transaction of each is",
-       .flags = withBrokerFlags(
-           withTableFlags({{.name = "state",
-                            .value = "STATE",
-                            .help = "only in this state: Ongoing, CompleteCommit, ...",
-                            .repeats = true},
-                           {.name = "older-than", .value = "SECONDS", .help = "only those that began longer ago"},
-                           {.name = "pattern", .value = "REGEX", .help = "only ids that it matches as a whole"}})),
-       .examples = {{"mq txn list --state Ongoing --older-than 60", "what has been open for more than a minute"}},
-       .run = runList},
+       .summary = "List transactional ids and their states",
+       .flags =
+           withBrokerFlags(withTableFlags({{.name = "state",
+                                            .value = "STATE",
+                                            .help = "list only ids in this state: Ongoing, CompleteCommit, ...",
+                                            .repeats = true},
+                                           {.name = "older-than",
+                                            .value = "TIME",
+                                            .help = "list only transactions older than this; a bare number is seconds"},
+                                           {.name = "pattern",
+                                            .value = "REGEX",
+                                            .help = "list only ids that match this regular expression completely"}})),
+       .examples = {{"mq txn list --state Ongoing --older-than 60",
+                     "list transactions that have been open for more than a minute"}},
+       .run = runList,
+       .aliases = "ls"},
       {.path = "txn describe",
-       .summary = "Show a transactional id: its producer, its open transaction and the partitions of it",
+       .summary = "Show the producer, state and partitions of a transactional id",
        .positionals = {kIds},
        .flags = withBrokerFlags({kJson}),
        .run = runDescribe},
       {.path = "txn producers",
-       .summary = "Show the producers that partitions know, and which of them have a transaction open there",
+       .summary = "Show the active producers of partitions and their open transactions",
        .details =
-           "OPEN FROM is the first offset of the open transaction: readers of committed records wait in front of "
-           "the lowest of a partition. LAST is how long ago the producer wrote.",
+           "OPEN FROM is the first offset of the producer's open transaction. Consumers with read_committed cannot "
+           "read past the lowest such offset of a partition. LAST is the time since the producer's last write.",
        .positionals = {kSelections},
-       .flags = withBrokerFlags(withTableFlags({{.name = "open", .help = "only those with an open transaction"}})),
-       .examples = {{"mq txn producers --open orders", "who holds up the readers of orders"}},
+       .flags =
+           withBrokerFlags(withTableFlags({{.name = "open", .help = "show only producers with an open transaction"}})),
+       .examples = {{"mq txn producers --open orders",
+                     "find the producers that block read_committed consumers of orders"}},
        .run = runProducers},
       {.path = "txn hanging",
-       .summary = "Find transactions that are open on a partition and that no coordinator will end",
-       .details = "Readers of committed records wait for them for ever. Looked at are those whose producer has written "
-                  "nothing for --older-than seconds. Ends with 10 if there are any.",
+       .summary = "Find hanging transactions",
+       .details = "A hanging transaction is open on a partition but unknown to its coordinator, so it never times out. "
+                  "It blocks read_committed consumers until it is aborted. The command checks producers that have not "
+                  "written for --older-than. Exits with 10 if it finds any.",
        .positionals = {kSelections},
-       .flags = withBrokerFlags(
-           withTableFlags({{.name = "older-than",
-                            .value = "SECONDS",
-                            .help = "silent for so long (default 900, the longest that a transaction may be open)"}})),
+       .flags = withBrokerFlags(withTableFlags({{.name = "older-than",
+                                                 .value = "TIME",
+                                                 .help = "minimum time since the last write; a bare number is seconds "
+                                                         "(default 900, the longest transaction timeout)"}})),
        .run = runHanging},
   };
 }

@@ -28,7 +28,7 @@ void fence(Client& client, const TransactionView& view, std::chrono::millisecond
         view.id, request, [](const auto& response) { return response.errorCode; }, 5, Client::Kind::transaction);
     // Its markers are being written.
     if (answer.errorCode != Error::concurrentTransactions || Clock::now() >= deadline)
-      return outcome.add(fmt::format("transactional id '{}'", view.id), answer.errorCode, std::nullopt);
+      return outcome.add(fmt::format("transactional id {}", quoteShort(view.id)), answer.errorCode, std::nullopt);
     std::this_thread::sleep_for(kPause);
   }
 }
@@ -42,12 +42,13 @@ int abortIds(const Arguments& arguments) {
     auto view = findTransaction(client, id);
     if (!view) noSuchTransaction(client, id);
     if (view->state != "Ongoing")
-      fail(exitConflict, "transactional id '{}' has no open transaction: it is in {}", id, view->state);
-    text += fmt::format("{}'{}' ({} partitions)", text.empty() ? "" : ", ", id, view->partitions.size());
+      fail(exitConflict, "transactional id {} has no open transaction; its state is {}", quoteShort(id), view->state);
+    text += fmt::format("{}{} ({})", text.empty() ? "" : ", ", quoteShort(id),
+                        counted(view->partitions.size(), "partition"));
     views.push_back(std::move(*view));
   }
   if (arguments.has("dry-run")) {
-    fmt::print(stderr, "mq: would abort {} and fence the producers\n", text);
+    printNote("would abort the transactions of {} and fence their producers", text);
     return exitDone;
   }
   confirm(arguments, fmt::format("abort the transactions of {} and fence their producers?", text));
@@ -63,14 +64,14 @@ int abortOnPartitions(const Arguments& arguments, int64_t producerId) {
   std::vector<TopicSelection> selections;
   for (const std::string& word : arguments.positionals()) selections.push_back(parseSelection(word, "TOPIC:N"));
   if (selections.empty())
-    fail(exitUsage, "--producer takes the partitions, too, as TOPIC:N; see: {}",
+    fail(exitUsage, "--producer also needs the partitions, as TOPIC:N; see: {}",
          client.suggest("txn producers --open"));
   auto producers = listProducers(client, selections, outcome);
   std::erase_if(producers, [&](const ProducerView& producer) {
     return producer.state.producerId != producerId || !producer.isOpen();
   });
   if (outcome.exitCode() != exitDone) return outcome.exitCode();
-  if (producers.empty()) fail(exitNothing, "producer {} has no open transaction there", producerId);
+  if (producers.empty()) fail(exitNothing, "producer {} has no open transaction on these partitions", producerId);
   // What a coordinator still knows is its to end: a marker from elsewhere could tear the transaction.
   if (!arguments.has("force")) {
     wire::ListTransactionsRequest filter;
@@ -81,8 +82,9 @@ int abortOnPartitions(const Arguments& arguments, int64_t producerId) {
       for (const ProducerView& producer : producers) {
         if (std::binary_search(view->partitions.begin(), view->partitions.end(), producer.at))
           fail(exitConflict,
-               "the coordinator has {} in the transaction of '{}' (--force goes past it); end it with: {}",
-               producer.at.text(), view->id, client.suggest("txn abort " + shellWord(view->id)));
+               "{} is part of a transaction of {} that the coordinator still tracks (--force overrides this check); "
+               "abort it with: {}",
+               producer.at.text(), quoteShort(view->id), client.suggest("txn abort " + shellWord(view->id)));
       }
     }
   }
@@ -91,10 +93,10 @@ int abortOnPartitions(const Arguments& arguments, int64_t producerId) {
     text += fmt::format("{}{} from offset {}", text.empty() ? "" : ", ", producer.at.text(),
                         producer.state.currentTxnStartOffset);
   if (arguments.has("dry-run")) {
-    fmt::print(stderr, "mq: would write abort markers of producer {} to {}\n", producerId, text);
+    printNote("would write abort markers for producer {} to {}", producerId, text);
     return exitDone;
   }
-  confirm(arguments, fmt::format("write abort markers of producer {} to {}?", producerId, text));
+  confirm(arguments, fmt::format("write abort markers for producer {} to {}?", producerId, text));
   for (const ProducerView& producer : producers) {
     wire::WriteTxnMarkersRequest request;
     auto& marker = request.markers.emplace_back();
@@ -113,7 +115,8 @@ int abortOnPartitions(const Arguments& arguments, int64_t producerId) {
 
 int runAbort(const Arguments& arguments) {
   if (auto producer = arguments.number("producer", 0, INT64_MAX)) return abortOnPartitions(arguments, *producer);
-  if (arguments.positionals().empty()) fail(exitUsage, "which? Transactional ids, or --producer N TOPIC:N");
+  if (arguments.positionals().empty())
+    fail(exitUsage, "pass transactional ids, or --producer N and partitions as TOPIC:N");
   return abortIds(arguments);
 }
 
@@ -123,19 +126,20 @@ std::vector<Command> txnChangeCommands() {
   return {
       {.path = "txn abort",
        .summary = "Abort an open transaction",
-       .details =
-           "By transactional id: the coordinator aborts it on all its partitions, and the producer is fenced. With "
-           "--producer, on the named partitions only, past the coordinator: for what mq txn hanging finds.",
+       .details = "With a transactional id, the coordinator aborts the transaction on all its partitions and fences "
+                  "the producer.\n\nWith --producer, the command bypasses the coordinator and writes abort markers to "
+                  "the given partitions only. Use this for the transactions that 'mq txn hanging' finds.",
        .positionals = {{.name = "ID|TOPIC:N",
-                        .help = "transactional ids; with --producer partitions",
+                        .help = "transactional ids; with --producer, partitions",
                         .required = false,
                         .repeats = true}},
-       .flags = withBrokerFlags({{.name = "producer", .value = "N", .help = "the producer id whose transaction hangs"},
-                                 {.name = "force", .help = "--producer: also if a coordinator knows the transaction"},
-                                 kYes,
-                                 kDryRun}),
-       .examples = {{"mq txn abort billing-1", "asks, then aborts and fences"},
-                    {"mq txn abort --producer 1042 orders:3 --yes", "what hangs on one partition"}},
+       .flags = withBrokerFlags(
+           {{.name = "producer", .value = "N", .help = "the producer id of a hanging transaction"},
+            {.name = "force", .help = "with --producer: abort even if a coordinator tracks the transaction"},
+            kYes,
+            kDryRun}),
+       .examples = {{"mq txn abort billing-1", "abort the open transaction of billing-1 and fence its producer"},
+                    {"mq txn abort --producer 1042 orders:3 --yes", "abort a hanging transaction on one partition"}},
        .run = runAbort}};
 }
 

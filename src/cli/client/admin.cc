@@ -4,20 +4,39 @@
 
 #include <cstdio>
 
+#include "base/saturating.h"
+#include "base/text_file.h"
+#include "cli/flag_values.h"
 #include "cli/output.h"
 
 namespace mq::cli {
 
 std::pair<std::string, std::string> keyValue(const std::string& text, std::string_view flag) {
   size_t equals = text.find('=');
-  if (equals == std::string::npos || equals == 0) fail(exitUsage, "{} takes key=value, not '{}'", flag, text);
-  return {text.substr(0, equals), text.substr(equals + 1)};
+  const std::string_view key = trimBlanks(std::string_view(text).substr(0, equals));
+  if (equals == std::string::npos || key.empty()) fail(exitUsage, "{} takes key=value, not {}", flag, quoteShort(text));
+  return {std::string(key), text.substr(equals + 1)};
+}
+
+const std::string& checkedTopicName(const std::string& name) {
+  // The exit code is that of a broker's INVALID_TOPIC_EXCEPTION.
+  if (name.size() > kTopicNameBytesMax)
+    fail(exitFailed, "topic name {} is too long; the limit is {} characters", quoteShort(name), kTopicNameBytesMax);
+  return name;
+}
+
+std::optional<std::chrono::milliseconds> secondsFlag(const Arguments& arguments, std::string_view flag) {
+  using std::chrono::milliseconds;
+  auto given = timeFlag(arguments, flag,
+                        {.bareUnit = std::chrono::seconds(1), .min = milliseconds(0), .max = milliseconds::max()});
+  if (!given) return std::nullopt;
+  return std::min(*given, std::chrono::duration_cast<milliseconds>(kForever));
 }
 
 void confirm(const Arguments& arguments, const std::string& question) {
   if (arguments.has("yes")) return;
   if (!isatty(STDIN_FILENO) || !stderrIsTerminal())
-    fail(exitUsage, "{} --yes says so where nobody can be asked", question);
+    fail(exitUsage, "{} (not a terminal; pass --yes to confirm)", question);
   fmt::print(stderr, "{} [y/N] ", oneLine(question));
   std::fflush(stderr);
   char answer[16] = {};

@@ -13,11 +13,19 @@ namespace mq::cli {
 // "key=value"; ends the command with a usage error that names the flag otherwise.
 std::pair<std::string, std::string> keyValue(const std::string& text, std::string_view flag);
 
+inline constexpr size_t kTopicNameBytesMax = 249;
+inline constexpr size_t kStringBytesMax = INT16_MAX;  // of any string in a request
+// Returns the name, or ends the command if it is longer than any broker accepts.
+const std::string& checkedTopicName(const std::string& name);
+
+// A duration flag, such as --wait, whose bare number counts in seconds.
+std::optional<std::chrono::milliseconds> secondsFlag(const Arguments& arguments, std::string_view flag);
+
 // Asks on a terminal; elsewhere it takes --yes. Ends the command when the answer is no.
 void confirm(const Arguments& arguments, const std::string& question);
-inline constexpr Flag kYes = {.name = "yes", .shortNames = "y", .help = "do not ask"};
-inline constexpr Flag kDryRun = {.name = "dry-run", .help = "check and say what would happen, change nothing"};
-inline constexpr Flag kJson = {.name = "json", .shortNames = "J", .help = "JSON lines"};
+inline constexpr Flag kYes = {.name = "yes", .shortNames = "y", .help = "do not ask for confirmation"};
+inline constexpr Flag kDryRun = {.name = "dry-run", .help = "show what would happen without changing anything"};
+inline constexpr Flag kJson = {.name = "json", .shortNames = "J", .help = "print JSON lines"};
 
 // One line to stderr for each item that failed; the exit code is that of the first.
 class Outcome {

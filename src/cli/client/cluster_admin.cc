@@ -17,7 +17,7 @@ Quorum describeQuorum(Client& client) {
   auto answer = client.call(request);
   failOnError(client.where(), answer.errorCode, answer.errorMessage);
   if (answer.topics.empty() || answer.topics[0].partitions.empty())
-    fail(exitFailed, "{} tells nothing of its quorum", client.where());
+    fail(exitFailed, "{} returned no quorum information", client.where());
   const Quorum& quorum = answer.topics[0].partitions[0];
   failOnError(client.where(), quorum.errorCode, quorum.errorMessage);
   return quorum;
@@ -25,7 +25,7 @@ Quorum describeQuorum(Client& client) {
 
 std::vector<LogDirectory> logDirectories(Client& client, int32_t broker, const wire::DescribeLogDirsRequest& request) {
   auto answer = client.call(request, broker);
-  failOnError("the disks of " + client.where(), answer.errorCode);
+  failOnError("cannot describe the log directories of " + client.where(), answer.errorCode);
   return std::move(answer.results);
 }
 

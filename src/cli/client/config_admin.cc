@@ -2,9 +2,10 @@
 
 #include <algorithm>
 
-#include "cli/flag_values.h"
+#include "base/java_properties.h"
 #include "cli/output.h"
 #include "cli/secrets.h"
+#include "config/setting.h"
 #include "wire/describe_configs_request.h"
 #include "wire/incremental_alter_configs_request.h"
 #include "wire/incremental_alter_configs_response.h"
@@ -12,7 +13,7 @@
 namespace mq::cli {
 
 std::string Resource::describe() const {
-  if (type == kTopicResource) return fmt::format("topic '{}'", name);
+  if (type == kTopicResource) return fmt::format("topic {}", quoteShort(name));
   return name.empty() ? "all brokers" : "broker " + name;
 }
 
@@ -30,7 +31,7 @@ wire::DescribeConfigsResponse::DescribeConfigsResult describeSettings(Client& cl
                        ? static_cast<int32_t>(std::stol(resource.name))
                        : Client::kAnyBroker;
   auto response = client.call(request, broker);
-  if (response.results.empty()) fail(exitFailed, "{} gave no answer for {}", client.where(), resource.describe());
+  if (response.results.empty()) fail(exitFailed, "{} returned no result for {}", client.where(), resource.describe());
   auto& result = response.results[0];
   failOnError(resource.describe(), result.errorCode, result.errorMessage);
   std::sort(result.configs.begin(), result.configs.end(), [](auto& a, auto& b) { return a.name < b.name; });
@@ -47,22 +48,45 @@ SettingChanges settingChanges(const std::vector<std::string>& assignments, const
   SettingChanges changes;
   for (const std::string& text : assignments) {
     auto [key, value] = keyValue(text, "a setting");
-    changes.push_back({key, value});
+    changes.push_back({key, config::withoutUnit(key, value)});
   }
   for (const std::string& key : unset) changes.push_back({key, std::nullopt});
   return changes;
 }
 
 SettingChanges parseSettingLines(std::string_view text, std::string_view path) {
+  const auto properties = parseJavaProperties(text);
+  if (!properties) fail(exitUsage, "{} {}", path, properties.failure().message);
   SettingChanges changes;
-  for (size_t number = 0; std::string & line : splitAt(text, '\n')) {
-    ++number;
-    while (line.ends_with('\r')) line.pop_back();
-    if (line.empty() || line.starts_with('#')) continue;
-    auto [key, value] = keyValue(line, fmt::format("{}:{}: a line", path, number));
-    changes.push_back({key, value});
+  std::map<std::string_view, size_t> indexes;  // in changes: as in Java, the last value of a key wins
+  for (const JavaProperty& property : *properties) {
+    if (!property.hasSeparator || property.key.empty())
+      fail(exitUsage, "{}:{}: expected KEY=VALUE, found {}", path, property.line,
+           quoteShort(property.key.empty() ? "=" + property.value : property.key));
+    if (std::max(property.key.size(), property.value.size()) > kStringBytesMax)
+      fail(exitUsage, "{}:{}: the key or value of {} is longer than {} bytes", path, property.line,
+           quoteShort(property.key), kStringBytesMax);
+    const auto [at, isNew] = indexes.emplace(property.key, changes.size());
+    if (isNew) changes.push_back({property.key, std::nullopt});
+    changes[at->second].value = config::withoutUnit(property.key, property.value);
   }
   return changes;
+}
+
+std::string settingLine(std::string_view key, std::string_view value) {
+  auto escaped = [](std::string_view text, std::string_view special) {
+    std::string result;
+    for (size_t i = 0; i < text.size(); ++i) {
+      const auto byte = static_cast<unsigned char>(text[i]);
+      const bool isOuterBlank = byte == ' ' && (i == 0 || i + 1 == text.size());
+      if (byte < ' ' || byte == 0x7f || isOuterBlank || special.contains(text[i]))
+        result += fmt::format("\\u{:04x}", byte);
+      else
+        result.append(byte == '\\' ? 2 : 1, text[i]);
+    }
+    return result;
+  };
+  return fmt::format("{}={}\n", escaped(key, " =:#!"), escaped(value, ""));
 }
 
 void changeSettings(Client& client, const Resource& resource, const SettingChanges& changes, bool isDryRun) {

@@ -26,9 +26,11 @@ struct SettingChange {
 };
 using SettingChanges = std::vector<SettingChange>;
 
-// Of KEY=VALUE words and bare keys, or of KEY=VALUE lines and # comments. Anything else is a usage error.
+// From KEY=VALUE words and bare keys, or from the decoded text of a Java properties file. Anything else is a usage
+// error.
 SettingChanges settingChanges(const std::vector<std::string>& assignments, const std::vector<std::string>& unset);
 SettingChanges parseSettingLines(std::string_view text, std::string_view path);
+std::string settingLine(std::string_view key, std::string_view value);  // parseSettingLines() reads it back
 
 void changeSettings(Client& client, const Resource& resource, const SettingChanges& changes, bool isDryRun);  // or none
 void printChanges(std::string_view subject, const SettingChanges& changes, bool isDryRun);  // without secrets

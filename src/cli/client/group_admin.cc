@@ -5,6 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "base/escape.h"
 #include "cli/formats/base64.h"
 #include "cli/formats/json_record.h"
 #include "wire/consumer_group_describe_request.h"
@@ -62,7 +63,8 @@ std::optional<GroupView> findConsumerGroup(Client& client, const std::string& na
   const auto& told = response.groups[0];
   if (told.errorCode == Error::groupIdNotFound) return std::nullopt;
   if (told.errorCode != Error::none)
-    fail(exitCodeOf(told.errorCode), "group '{}': {}", name, describeError(told.errorCode, told.errorMessage));
+    fail(exitCodeOf(told.errorCode), "group {}: {}", quoteShort(name),
+         describeError(told.errorCode, told.errorMessage));
   GroupView view{.name = name, .state = told.groupState, .type = "consumer", .protocol = told.assignorName};
   view.coordinator = coordinator;
   view.historySinceMs = told.historySinceMs;
@@ -99,7 +101,7 @@ std::vector<ListedGroup> listGroups(Client& client) {
     // Each lists those that it coordinates.
     auto response = client.call(wire::ListGroupsRequest{}, broker.nodeId);
     if (response.errorCode != Error::none) {
-      fail(exitCodeOf(response.errorCode), "{} does not list its groups: {}", client.where(),
+      fail(exitCodeOf(response.errorCode), "cannot list the groups of {}: {}", client.where(),
            describeError(response.errorCode, std::nullopt));
     }
     for (auto& group : response.groups) {
@@ -130,7 +132,8 @@ std::optional<GroupView> findGroup(Client& client, const std::string& name, bool
     view = findConsumerGroup(client, name, withHistory);
     if (!view) return std::nullopt;
   } else if (told.errorCode != Error::none) {
-    fail(exitCodeOf(told.errorCode), "group '{}': {}", name, describeError(told.errorCode, told.errorMessage));
+    fail(exitCodeOf(told.errorCode), "group {}: {}", quoteShort(name),
+         describeError(told.errorCode, told.errorMessage));
   } else {
     view = classicView(name, std::move(told));
     view->coordinator = client.coordinatorOf(name);
@@ -146,8 +149,9 @@ GroupView describeGroup(Client& client, const std::string& name, bool withHistor
 }
 
 void noSuchGroup(const Client& client, const std::string& name) {
-  fail(exitNotFound, "group '{}' does not exist on {} ({} {}); those that do: {}", name, client.where(),
-       kafkaName(Error::groupIdNotFound), static_cast<int>(Error::groupIdNotFound), client.suggest("group list"));
+  fail(exitNotFound, "group {} does not exist on {} ({} {}); list the groups with: {}", quoteShort(name),
+       client.where(), kafkaName(Error::groupIdNotFound), static_cast<int>(Error::groupIdNotFound),
+       client.suggest("group list"));
 }
 
 StoredOffsets storedOffsets(Client& client, const std::string& group) {
@@ -171,13 +175,14 @@ StoredOffsets storedOffsets(Client& client, const std::string& group) {
   StoredOffsets stored;
   if (error == Error::groupIdNotFound) return stored;
   if (error != Error::none)
-    fail(exitCodeOf(error), "the offsets of group '{}': {}", group, describeError(error, std::nullopt));
+    fail(exitCodeOf(error), "cannot fetch the offsets of group {}: {}", quoteShort(group),
+         describeError(error, std::nullopt));
   auto take = [&](const auto& topics) {
     for (const auto& topic : topics) {
       for (const auto& partition : topic.partitions) {
         TopicPartition at{topic.name, partition.partitionIndex};
         if (partition.errorCode != Error::none) {
-          fail(exitCodeOf(partition.errorCode), "group '{}', {}: {}", group, at.text(),
+          fail(exitCodeOf(partition.errorCode), "group {}, {}: {}", quoteShort(group), at.text(),
                describeError(partition.errorCode, std::nullopt));
         }
         if (partition.committedOffset < 0) continue;
@@ -216,7 +221,7 @@ StoredOffsets storeOffsets(Client& client, const std::string& group, const Store
     for (const auto& topic : response.topics) {
       for (const auto& partition : topic.partitions) {
         TopicPartition where{topic.name, partition.partitionIndex};
-        outcome.add(fmt::format("group '{}', {}", group, where.text()), partition.errorCode, std::nullopt);
+        outcome.add(fmt::format("group {}, {}", quoteShort(group), where.text()), partition.errorCode, std::nullopt);
         auto asked = offsets.find(where);
         if (partition.errorCode == Error::none && asked != offsets.end()) done.insert(*asked);
       }
@@ -235,16 +240,16 @@ void refuseMembers(const GroupView& group, std::string_view doing) {
   std::string names;
   for (size_t i = 0; i < group.members.size() && i < kNamed; ++i) names += (i ? ", " : "") + nameOf(group.members[i]);
   if (group.members.size() > kNamed) names += fmt::format(" and {} more", group.members.size() - kNamed);
-  fail(exitConflict, "cannot {} group '{}' while it has members ({} {}): {}; stop them first", doing, group.name,
-       kafkaName(Error::nonEmptyGroup), static_cast<int>(Error::nonEmptyGroup), names);
+  fail(exitConflict, "cannot {} group {} while it has members ({} {}): {}; stop them first", doing,
+       quoteShort(group.name), kafkaName(Error::nonEmptyGroup), static_cast<int>(Error::nonEmptyGroup), names);
 }
 
 TopicSelection parseSelection(std::string_view text, std::string_view where) {
   TopicSelection selection;
   size_t colon = text.find(':');
   selection.topic = std::string(text.substr(0, colon));
-  auto refuse = [&] { fail(exitUsage, "{} takes TOPIC or TOPIC:0,3, not '{}'", where, text); };
-  if (selection.topic.empty()) refuse();
+  auto refuse = [&] { fail(exitUsage, "{} takes TOPIC or TOPIC:0,3, not {}", where, quoteShort(text)); };
+  if (checkedTopicName(selection.topic).empty()) refuse();
   if (colon == std::string_view::npos) return selection;
   for (std::string_view rest = text.substr(colon + 1);;) {
     size_t comma = std::min(rest.find(','), rest.size());
@@ -260,8 +265,8 @@ TopicSelection parseSelection(std::string_view text, std::string_view where) {
 std::pair<TopicSelection, std::string> parseTarget(std::string_view text) {
   size_t equals = text.find('=');
   if (equals == std::string_view::npos || equals + 1 == text.size())
-    fail(exitUsage, "where to? TOPIC=POINT or TOPIC:0,3=POINT, not '{}'", text);
-  return {parseSelection(text.substr(0, equals), "what stands in front of '='"), std::string(text.substr(equals + 1))};
+    fail(exitUsage, "invalid target {}; expected TOPIC=POINT or TOPIC:0,3=POINT", quoteShort(text));
+  return {parseSelection(text.substr(0, equals), "the part before '='"), std::string(text.substr(equals + 1))};
 }
 
 void appendOffsetLine(std::string& into, std::string_view group, const TopicPartition& at, const StoredOffset& stored) {
@@ -293,7 +298,7 @@ Result<OffsetLine> parseOffsetLine(std::string_view text) {
       if (decoded)
         *into = std::string(asText(*decoded));
       else
-        wrong = fmt::format("\"{}\": its base64 is damaged", field);
+        wrong = fmt::format("\"{}\" is not valid base64", field);
     } else {
       wrong = fmt::format("\"{}\" must be a string", field);
     }
@@ -301,7 +306,7 @@ Result<OffsetLine> parseOffsetLine(std::string_view text) {
   auto number = [&](const char* field, int64_t low, int64_t high, bool required, int64_t otherwise) {
     auto at = json.find(field);
     if (at == json.end() || at->is_null()) {
-      if (required) wrong = fmt::format("no \"{}\"", field);
+      if (required) wrong = fmt::format("\"{}\" is missing", field);
       return otherwise;
     }
     bool isWhole = at->is_number_integer() && !(at->is_number_unsigned() && at->get<uint64_t>() > INT64_MAX);
@@ -313,7 +318,7 @@ Result<OffsetLine> parseOffsetLine(std::string_view text) {
   std::optional<std::string> topic;
   bytes("group", &line.group);
   bytes("topic", &topic);
-  if (wrong.empty() && (!topic || topic->empty())) wrong = "no \"topic\"";
+  if (wrong.empty() && (!topic || topic->empty())) wrong = "\"topic\" is missing";
   line.at.topic = topic.value_or("");
   line.at.partition = static_cast<int32_t>(number("partition", 0, INT32_MAX, true, 0));
   line.stored.offset = number("offset", 0, INT64_MAX, true, 0);

@@ -145,8 +145,9 @@ Lags lagsOf(Client& client, const StoredOffsets& stored, const std::set<TopicPar
       PartitionLag& lag = lags[at];
       if (!lag.end || !lag.committed) continue;
       if (*lag.committed > *lag.end) {
-        lag.problem =
-            fmt::format("{} is committed, past the end {}: was the topic made anew?", *lag.committed, *lag.end);
+        lag.problem = fmt::format(
+            "committed offset {} is beyond the end offset {}; the topic may have been deleted and created again",
+            *lag.committed, *lag.end);
         continue;
       }
       int64_t from = std::max(*lag.committed, starts.contains(at) ? starts[at] : 0);

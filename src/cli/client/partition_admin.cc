@@ -4,6 +4,7 @@
 #include <charconv>
 #include <thread>
 
+#include "cli/client/topic_order.h"
 #include "cli/output.h"
 #include "wire/alter_partition_reassignments_request.h"
 #include "wire/alter_partition_reassignments_response.h"
@@ -36,20 +37,20 @@ std::map<int32_t, Load> loadsOf(const Assignment& assignment) {
 void explain(const Client& client, const ClusterView& view, const Moves& moves,
              const std::set<TopicPartition>& partitions) {
   size_t shown = 0;
-  for (const auto& topic : moves) {
+  Moves usersFirst = moves;
+  moveInternalLast(usersFirst, [](const auto& topic) { return topic.name.starts_with("__"); });
+  for (const auto& topic : usersFirst) {
     for (const auto& partition : topic.partitions) {
       TopicPartition name{topic.name, partition.partitionIndex};
       if (!partitions.contains(name) || shown++ >= kShown) continue;
       std::vector<int32_t> away;
       for (int32_t node : partition.addingReplicas)
         if (!view.alive.contains(node)) away.push_back(node);
-      fmt::print(stderr, "mq: {} waits for the new replicas on {}{}\n", name.text(),
-                 fmt::join(partition.addingReplicas, ","),
-                 away.empty() ? "" : fmt::format("; not alive: {}", fmt::join(away, ",")));
+      printNote("{} is waiting for its new replicas on {}{}", name.text(), fmt::join(partition.addingReplicas, ","),
+                away.empty() ? "" : fmt::format("; down: {}", fmt::join(away, ",")));
     }
   }
-  if (shown > kShown)
-    fmt::print(stderr, "mq: ... and {} more; see: {}\n", shown - kShown, client.suggest("reassign status"));
+  if (shown > kShown) printNote("... and {} more; see: {}", shown - kShown, client.suggest("reassign status"));
 }
 
 }  // namespace
@@ -61,8 +62,8 @@ std::vector<TopicPartition> partitionsOf(Client& client, const std::vector<std::
     std::vector<std::string> names = {selection.topic};
     auto metadata = client.metadata(&names);
     if (metadata.topics.empty() || metadata.topics[0].errorCode == Error::unknownTopicOrPartition)
-      fail(exitNotFound, "there is no topic '{}'; see: {}", selection.topic, client.suggest("topic list"));
-    failOnError(fmt::format("topic '{}'", selection.topic), metadata.topics[0].errorCode);
+      fail(exitNotFound, "topic {} does not exist; see: {}", quoteShort(selection.topic), client.suggest("topic list"));
+    failOnError(fmt::format("topic {}", quoteShort(selection.topic)), metadata.topics[0].errorCode);
     if (selection.partitions.empty())
       for (const auto& partition : metadata.topics[0].partitions)
         selection.partitions.push_back(partition.partitionIndex);
@@ -77,7 +78,8 @@ int32_t nodeIdOf(const Arguments& arguments) {
   const std::string& word = arguments.positionals().at(0);
   int32_t id = -1;
   auto [end, error] = std::from_chars(word.data(), word.data() + word.size(), id);
-  if (error != std::errc() || end != word.data() + word.size() || id < 0) fail(exitUsage, "'{}' is no node id", word);
+  if (error != std::errc() || end != word.data() + word.size() || id < 0)
+    fail(exitUsage, "invalid node id {}", quoteShort(word));
   return id;
 }
 
@@ -88,7 +90,7 @@ std::vector<int32_t> brokerIds(const std::string& text, std::string_view flag) {
     int32_t id = -1;
     auto [stop, error] = std::from_chars(text.data() + at, text.data() + end, id);
     if (error != std::errc() || stop != text.data() + end || id < 0)
-      fail(exitUsage, "{} {}: it takes broker ids, as 1,2,3", flag, text);
+      fail(exitUsage, "{} takes broker ids such as 1,2,3, not {}", flag, quoteShort(text));
     ids.push_back(id);
     at = end + 1;
   }
@@ -203,17 +205,16 @@ int electLeaders(Client& client, Election type, const std::vector<TopicPartition
       outcome.add(fmt::format("{}-{}", topic.topic, result.partitionId), result.errorCode, result.errorMessage);
     }
   }
-  fmt::print(stderr, "mq: {} elected, {} had the right leader\n", elected, needless);
+  printNote("{} elected, {} needed no election", elected, needless);
   return outcome.exitCode();
 }
 
 std::string costText(const Assignment& present, const Assignment& plan) {
   PlanCost cost = costOf(present, plan);
-  auto counted = [](size_t count, std::string_view what) {
-    return fmt::format("{} {}{}", count, what, count == 1 ? "" : "s");
-  };
-  return fmt::format("{} change: {} to copy, {} to remove, {} in another order only", counted(plan.size(), "partition"),
-                     counted(cost.copied, "replica"), counted(cost.removed, "replica"), cost.reordered);
+
+  return fmt::format("{}: {} to copy, {} to remove, {} only reordered",
+                     counted(plan.size(), "partition changes", "partitions change"), counted(cost.copied, "replica"),
+                     counted(cost.removed, "replica"), cost.reordered);
 }
 
 void printLoads(const ClusterView& view, const Assignment& plan) {
@@ -226,11 +227,11 @@ void printLoads(const ClusterView& view, const Assignment& plan) {
     for (const auto& [id, load] : *loads) ids.insert(id);
   for (int32_t id : ids) {
     auto rack = view.alive.find(id);
-    fmt::print(stderr, "mq: broker {}{}: {} replicas -> {}, {} leaders -> {}\n", id,
-               rack == view.alive.end() ? " (not alive)"
-               : rack->second           ? " in " + *rack->second
-                                        : "",
-               before[id].holds, after[id].holds, before[id].leads, after[id].leads);
+    printNote("broker {}{}: {} replicas -> {}, {} leaders -> {}", id,
+              rack == view.alive.end() ? " (down)"
+              : rack->second           ? " in " + *rack->second
+                                       : "",
+              before[id].holds, after[id].holds, before[id].leads, after[id].leads);
   }
 }
 

@@ -50,7 +50,7 @@ enum class Election : int8_t { preferred = 0, unclean = 1 };  // ElectLeaders' n
 // No partitions: all that need it. Says on stderr how it went; the exit code.
 int electLeaders(Client& client, Election type, const std::vector<TopicPartition>& partitions);
 
-// "5 partitions change: 8 replicas to copy, 2 replicas to remove, 1 in another order only".
+// "5 partitions change: 8 replicas to copy, 2 replicas to remove, 1 only reordered".
 std::string costText(const Assignment& present, const Assignment& plan);
 // A table for people, on stderr: what each broker holds and leads now and then.
 void printLoads(const ClusterView& view, const Assignment& plan);

@@ -6,6 +6,8 @@
 #include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
+#include "base/escape.h"
+#include "base/text_file.h"
 #include "cli/formats/json_record.h"
 
 namespace mq::cli {
@@ -112,7 +114,7 @@ class Planning {
       auto added = best(partition, replicas);
       if (!added)
         return failure(Error::invalidReplicationFactor,
-                       "{} is to have {} replicas, and only {} broker(s) may hold one: {}", partition.text(), wanted,
+                       "{} needs {} replicas, but the number of available brokers is {} ({})", partition.text(), wanted,
                        mayHold(present).size(), fmt::join(mayHold(present), ", "));
       replicas.push_back(*added);
     }
@@ -225,7 +227,7 @@ class Planning {
   std::map<std::pair<std::string, int32_t>, int64_t> ofTopic_;
 };
 
-Failure noPlan(std::string_view what) { return failure(Error::invalidRequest, "this is no plan: {}", what); }
+Failure noPlan(std::string_view what) { return failure(Error::invalidRequest, "not a reassignment plan: {}", what); }
 
 // A number in [0, INT32_MAX].
 std::optional<int32_t> number(const Json& json) {
@@ -241,7 +243,7 @@ Result<Replicas> replicasOf(const Json& row, const std::string& name) {
   for (const Json& item : *list) {
     auto node = number(item);
     if (!node) return noPlan(fmt::format("{}: \"replicas\" must be a list of broker ids", name));
-    if (has(replicas, *node)) return noPlan(fmt::format("{}: broker {} is named twice", name, *node));
+    if (has(replicas, *node)) return noPlan(fmt::format("{}: broker {} is listed twice", name, *node));
     replicas.push_back(*node);
   }
   // Kafka's tool writes one directory for each replica; ours are one per broker.
@@ -286,16 +288,36 @@ void appendPlan(std::string& into, const Assignment& plan) {
 }
 
 Result<Assignment> parsePlan(std::string_view text) {
-  Json json = Json::parse(text, nullptr, /*allow_exceptions=*/false);
-  if (json.is_discarded()) return noPlan("not valid JSON");
+  if (text.contains("Proposed partition reassignment"))
+    return noPlan(
+        "this is the whole output of kafka-reassign-partitions --generate, which contains the current and the proposed "
+        "assignment; pass a file with only the JSON line after \"Proposed partition reassignment configuration\"");
+  if (text.contains("Current partition replica assignment"))
+    return noPlan(
+        "this is the output of kafka-reassign-partitions with the assignment to roll back to; pass a file with only "
+        "its JSON line");
+  if (trimBlanks(text).empty()) return noPlan("the input is empty");
+  Json json;
+  try {
+    json = Json::parse(text);
+  } catch (const Json::parse_error& error) {
+    return noPlan(
+        fmt::format("line {} is not valid JSON", 1 + std::ranges::count(text.substr(0, error.byte - 1), '\n')));
+  } catch (const Json::out_of_range&) {
+    return noPlan("a number is out of range");
+  }
   if (!json.is_object()) return noPlan("not a JSON object");
+  if (json.contains("topics") && !json.contains("partitions"))
+    return noPlan(
+        "this is a --topics-to-move-json-file of kafka-reassign-partitions, which lists topics but no replicas; pass "
+        "the topic names to mq reassign plan and apply its output; see: mq help reassign plan");
   auto version = json.find("version");
   if (version == json.end() || *version != 1) return noPlan("\"version\" must be 1");
   auto rows = json.find("partitions");
   if (rows == json.end() || !rows->is_array()) return noPlan("\"partitions\" must be a list");
   Assignment plan;
   for (const Json& row : *rows) {
-    const std::string place = fmt::format("partition {} of the list", plan.size() + 1);
+    const std::string place = fmt::format("entry {} of \"partitions\"", plan.size() + 1);
     if (!row.is_object()) return noPlan(place + " must be an object");
     auto topic = row.find("topic");
     auto index = row.find("partition");
@@ -303,9 +325,11 @@ Result<Assignment> parsePlan(std::string_view text) {
     auto partition = index == row.end() ? std::nullopt : number(*index);
     if (!partition) return noPlan(place + ": \"partition\" must be a partition number");
     TopicPartition name{topic->get<std::string>(), *partition};
+    if (name.topic.size() > kTopicNameBytesMax)
+      return noPlan(fmt::format("{}: topic name {} is too long", place, quoteShort(name.topic)));
     auto replicas = replicasOf(row, name.text());
     if (!replicas) return replicas.failure();
-    if (!plan.emplace(name, std::move(*replicas)).second) return noPlan(name.text() + " is named twice");
+    if (!plan.emplace(name, std::move(*replicas)).second) return noPlan(name.text() + " is listed twice");
   }
   return plan;
 }

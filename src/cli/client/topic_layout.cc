@@ -14,7 +14,7 @@ std::optional<TopicLayout> findLayout(Client& client, const std::string& topic) 
   auto found = client.metadata(&names).topics;
   if (found.empty() || found[0].errorCode == Error::unknownTopicOrPartition) return std::nullopt;
   if (Error error = found[0].errorCode; error != Error::none && !isRetriable(error))
-    fail(exitCodeOf(error), "topic '{}': {}", topic, describeError(error, std::nullopt));
+    fail(exitCodeOf(error), "topic {}: {}", quoteShort(topic), describeError(error, std::nullopt));
   TopicLayout layout;
   if (const auto& partitions = found[0].partitions; !partitions.empty()) {
     layout.partitions = static_cast<int32_t>(partitions.size());
@@ -43,17 +43,17 @@ bool createTopic(Client& client, const std::string& topic, const TopicLayout& la
   for (const std::string& name : layout.ownSettings)
     request.topics[0].configs.push_back({.name = name, .value = layout.settings.at(name)});
   auto answers = client.call(request, Client::kController).topics;
-  if (answers.empty()) fail(exitFailed, "topic '{}': {} gave no answer", topic, client.where());
+  if (answers.empty()) fail(exitFailed, "topic {}: {} returned no result", quoteShort(topic), client.where());
   const Error error = answers[0].errorCode;
   if (error != Error::none && error != Error::topicAlreadyExists)
-    fail(exitCodeOf(error), "topic '{}' could not be created: {}", topic,
+    fail(exitCodeOf(error), "topic {} could not be created: {}", quoteShort(topic),
          describeError(error, answers[0].errorMessage));
   return error == Error::none;
 }
 
 void failUnknownTopic(const Client& client, const std::string& topic) {
   constexpr Error error = Error::unknownTopicOrPartition;
-  fail(exitNotFound, "topic '{}' does not exist on {} ({} {}); create it with: {}", topic, client.where(),
+  fail(exitNotFound, "topic {} does not exist on {} ({} {}); create it with: {}", quoteShort(topic), client.where(),
        kafkaName(error), static_cast<int>(error), client.suggest("topic create " + shellWord(topic)));
 }
 

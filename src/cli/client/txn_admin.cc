@@ -24,7 +24,7 @@ std::vector<ListedTransaction> listTransactions(Client& client, const wire::List
   std::vector<ListedTransaction> listed;
   for (const auto& broker : client.brokers().brokers) {
     int16_t version = client.versionOf(Request::kApiKey, Request::kVersionMin, Request::kVersionMax, broker.nodeId);
-    if (version < 0) fail(exitFailed, "broker {} does not tell about transactions", broker.nodeId);
+    if (version < 0) fail(exitFailed, "broker {} does not support ListTransactions", broker.nodeId);
     if ((filter.durationFilter >= 0 && version < kDurationFrom) ||
         (filter.transactionalIdPattern && version < kPatternFrom))
       fail(exitFailed, "broker {} is too old to filter by age or pattern", broker.nodeId);
@@ -35,14 +35,14 @@ std::vector<ListedTransaction> listTransactions(Client& client, const wire::List
       answer = client.call(filter, broker.nodeId);
     }
     if (answer.errorCode != Error::none) {
-      fail(exitCodeOf(answer.errorCode), "broker {} does not list its transactions: {}", broker.nodeId,
+      fail(exitCodeOf(answer.errorCode), "cannot list the transactions of broker {}: {}", broker.nodeId,
            describeError(answer.errorCode, std::nullopt));
     }
     if (!answer.unknownStateFilters.empty())
       fail(exitUsage,
-           "there is no state '{}'; there are Empty, Ongoing, PrepareCommit, PrepareAbort, CompleteCommit, "
-           "CompleteAbort, Dead",
-           answer.unknownStateFilters.front());
+           "unknown state {}; the states are Empty, Ongoing, PrepareCommit, PrepareAbort, CompleteCommit, "
+           "CompleteAbort and Dead",
+           quoteShort(answer.unknownStateFilters.front()));
     for (const auto& row : answer.transactionStates)
       listed.push_back({row.transactionalId, row.transactionState, row.producerId, broker.nodeId});
   }
@@ -61,7 +61,8 @@ std::optional<TransactionView> findTransaction(Client& client, const std::string
   const auto& told = response.transactionStates[0];
   if (told.errorCode == Error::transactionalIdNotFound) return std::nullopt;
   if (told.errorCode != Error::none)
-    fail(exitCodeOf(told.errorCode), "transactional id '{}': {}", id, describeError(told.errorCode, std::nullopt));
+    fail(exitCodeOf(told.errorCode), "transactional id {}: {}", quoteShort(id),
+         describeError(told.errorCode, std::nullopt));
   TransactionView view{.id = id,
                        .state = told.transactionState,
                        .producerId = told.producerId,
@@ -76,7 +77,7 @@ std::optional<TransactionView> findTransaction(Client& client, const std::string
 }
 
 void noSuchTransaction(const Client& client, const std::string& id) {
-  fail(exitNotFound, "there is no transactional id '{}'; see: {}", id, client.suggest("txn list"));
+  fail(exitNotFound, "transactional id {} does not exist; see: {}", quoteShort(id), client.suggest("txn list"));
 }
 
 std::vector<ProducerView> listProducers(Client& client, const std::vector<TopicSelection>& selections,
@@ -88,7 +89,7 @@ std::vector<ProducerView> listProducers(Client& client, const std::vector<TopicS
   for (const auto& topic : metadata.topics) {
     const std::string name = topic.name.value_or("");
     if (topic.errorCode != Error::none) {
-      outcome.add(fmt::format("topic '{}'", name), topic.errorCode, std::nullopt);
+      outcome.add(fmt::format("topic {}", quoteShort(name)), topic.errorCode, std::nullopt);
       continue;
     }
     std::set<int32_t> wanted;
@@ -106,7 +107,8 @@ std::vector<ProducerView> listProducers(Client& client, const std::vector<TopicS
       topics.back().partitionIndexes.push_back(partition.partitionIndex);
     }
     if (!wanted.empty())
-      fail(exitNotFound, "topic '{}' has no partition {}; it has {}", name, *wanted.begin(), topic.partitions.size());
+      fail(exitNotFound, "topic {} has no partition {}; its partition count is {}", quoteShort(name), *wanted.begin(),
+           topic.partitions.size());
   }
   std::vector<ProducerView> producers;
   for (const auto& [leader, request] : asked) {

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <csignal>
+#include <cstdio>
 #include <ranges>
 
 #include <kj/common.h>
@@ -98,6 +99,8 @@ class Completer {
       offerCommands(fmt::format("{}", fmt::join(positionals_, " ")));
       for (const Command& topic : helpTopics())
         if (positionals_.empty()) offer(topic.path, topic.summary);
+      for (const Guide& guide : guides())
+        if (positionals_.empty() && !findCommand(guide.name)) offer(guide.name, guide.summary);
     } else if (const auto& all = command_->positionals; !all.empty()) {
       if (positionals_.size() < all.size())
         name = all[positionals_.size()].name;
@@ -204,26 +207,29 @@ int runCompletion(const Arguments& arguments) {
   const auto& words = arguments.positionals();
   if (words[0] == "words" && words.size() > 1) return Completer(std::span(words).subspan(1)).print();
   for (auto [shell, script] : {std::pair{"bash", kBash}, {"zsh", kZsh}, {"fish", kFish}})
-    if (words.size() == 1 && words[0] == shell) return printLine(script);
-  fail(exitUsage, "there are completions for bash, zsh and fish, not for '{}'", fmt::join(words, " "));
+    if (words.size() == 1 && words[0] == shell)
+      return std::puts(std::string(script).c_str()) < 0 ? exitFailed : exitDone;
+  fail(exitUsage, "unsupported shell '{}'; use bash, zsh or fish", fmt::join(words, " "));
 }
 
 }  // namespace
 
 Command completionCommand() {
-  return {
-      .path = "completion",
-      .summary = "Print the completion script for a shell",
-      .details =
-          "Completes commands, options, settings and profiles, and the topics and groups of the cluster that the line "
-          "names, if it answers within 150 ms. The packages install all three scripts.\n\n"
-          "The scripts call this command with 'words' for SHELL. It then prints what the last WORD may become, or ends "
-          "with 3 where that is a file.",
-      .positionals = {{.name = "SHELL", .help = "bash, zsh or fish"},
-                      {.name = "WORD", .help = "the line so far, for the scripts", .required = false, .repeats = true}},
-      .examples = {{"source <(mq completion bash)", "in ~/.bashrc; the same with zsh in ~/.zshrc"},
-                   {"mq completion fish > mq.fish", "for ~/.config/fish/completions"}},
-      .run = runCompletion};
+  return {.path = "completion",
+          .summary = "Print the completion script for a shell",
+          .details =
+              "The script completes commands, options, settings and profiles. It also completes topics and groups if "
+              "the cluster responds within 150 ms. The packages install the scripts for all three shells.\n\nThe "
+              "scripts call this command with 'words' as SHELL. It then prints the completions of the last WORD, or "
+              "exits with 3 if that word is a file name.",
+          .positionals = {{.name = "SHELL", .help = "bash, zsh or fish"},
+                          {.name = "WORD",
+                           .help = "the command line so far; used by the scripts",
+                           .required = false,
+                           .repeats = true}},
+          .examples = {{"source <(mq completion bash)", "put this in ~/.bashrc; for zsh, use zsh and ~/.zshrc"},
+                       {"mq completion fish > mq.fish", "write a script for ~/.config/fish/completions"}},
+          .run = runCompletion};
 }
 
 }  // namespace mq::cli

@@ -18,15 +18,20 @@ int runHelp(const Arguments& arguments) {
   }
   const Command* command = findCommand(path);
   const Command* topic = findHelpTopic(path);
-  if (!command && !topic) {
+  const Guide* guide = findGuide(path);
+  if (!command && !topic && !guide) {
     std::vector<std::string_view> names;
     for (const auto* rows : {&allCommands(), &helpTopics()})
       for (const Command& row : *rows) names.push_back(row.path);
+    for (const Guide& other : guides()) names.push_back(other.name);
     if (std::string_view near = nearest(path, names); !near.empty())
-      fail(exitUsage, "there is no help on '{}'; did you mean 'mq help {}'?", path, near);
-    fail(exitUsage, "there is no help on '{}'; 'mq help' lists what there is", path);
+      fail(exitUsage, "no help for {}; did you mean 'mq help {}'?", quoteShort(path), near);
+    fail(exitUsage, "no help for {}; 'mq help' lists the commands and topics", quoteShort(path));
   }
-  std::fputs((command ? helpText(*command, terminalWidth()) : topicText(*topic, terminalWidth())).c_str(), stdout);
+  // A name such as "cluster" is both a group of commands and a guide.
+  std::string text = command ? helpText(*command, terminalWidth()) : topic ? topicText(*topic, terminalWidth()) : "";
+  if (guide) text += (text.empty() ? "" : "\n") + guideText(*guide, terminalWidth());
+  std::fputs(text.c_str(), stdout);
   return exitDone;
 }
 
@@ -39,9 +44,11 @@ int runVersion(const Arguments&) {
 
 Command helpCommand() {
   return {.path = "help",
-          .summary = "Explain a command, or what commands have in common",
-          .positionals =
-              {{.name = "NAME", .help = "such as 'topic create' or 'offsets'", .required = false, .repeats = true}},
+          .summary = "Show help for a command or a topic",
+          .positionals = {{.name = "NAME",
+                           .help = "a command such as 'topic create', or a topic such as 'offsets'",
+                           .required = false,
+                           .repeats = true}},
           .run = runHelp};
 }
 

@@ -58,13 +58,23 @@ class Page {
     }
   }
 
+  void block(const TextBlock& block) {
+    const std::string lead = std::string(block.indent, ' ') + block.bullet;
+    if (block.text.empty())
+      text_ += '\n';
+    else if (block.isLiteral)
+      text_ += lead + block.text + '\n';
+    else
+      wrap(lead, block.text, lead.size());
+  }
+
  private:
   // Breaks at blanks. The first line begins with `lead`, the others with `indent` blanks.
   void wrap(std::string lead, std::string_view text, size_t indent) {
     for (auto part : std::views::split(text, '\n')) {
       std::string_view rest(part.begin(), part.end());
       do {
-        size_t room = width_ - lead.size();
+        size_t room = width_ - std::min(lead.size(), width_ - 1);
         size_t end = rest.size() <= room ? rest.size() : rest.rfind(' ', room);
         if (end == std::string_view::npos) end = std::min(rest.find(' '), rest.size());
         text_ += fmt::format("{}{}\n", lead, rest.substr(0, end));
@@ -111,7 +121,7 @@ std::string shortHelpText(const Command& command, int width) {
   page.head(command);
   if (!names.empty()) page.paragraph("options:" + names, 2);
   page.examples(command, 2);
-  page.paragraph(fmt::format("'mq {} --help' explains it all.", command.path));
+  page.paragraph(fmt::format("'mq {} --help' shows the full help.", command.path));
   return page.text();
 }
 
@@ -122,8 +132,9 @@ std::string overviewText(int width) {
   page.commands("", 14);
   page.examples(*findHelpTopic("intro"), 2);
   std::string topics;
+  for (const Guide& guide : guides()) topics += fmt::format(", {}", guide.name);
   for (const Command& topic : helpTopics()) topics += fmt::format(", {}", topic.path);
-  page.paragraph(fmt::format("'mq help NAME' explains a command, or one of: {}.", topics.substr(2)));
+  page.paragraph(fmt::format("'mq help NAME' explains a command or one of these topics: {}.", topics.substr(2)));
   return page.text();
 }
 
@@ -134,6 +145,12 @@ std::string topicText(const Command& topic, int width) {
   if (!topic.positionals.empty()) page.paragraph("terms:");
   for (const Positional& term : topic.positionals) page.term(term.name, term.help, 22);
   page.examples(topic);
+  return page.text();
+}
+
+std::string guideText(const Guide& guide, int width) {
+  Page page(width);
+  for (const TextBlock& block : parseScdoc(guide.source)) page.block(block);
   return page.text();
 }
 

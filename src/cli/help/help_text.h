@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "cli/command.h"
+#include "cli/help/guides.h"
 
 namespace mq::cli {
 
@@ -18,5 +19,6 @@ std::string overviewText(int width);
 const std::vector<Command>& helpTopics();
 const Command* findHelpTopic(std::string_view name);  // null: there is none
 std::string topicText(const Command& topic, int width);
+std::string guideText(const Guide& guide, int width);
 
 }  // namespace mq::cli

@@ -9,121 +9,179 @@ namespace mq::cli {
 const std::vector<Command>& helpTopics() {
   static const std::vector<Command> topics = {
       {.path = "intro",
-       .summary = "The first records",
-       .details = "Commands talk to the broker at localhost:9092 unless told otherwise. The Debian package runs one "
-                  "there as the service mq; without it, 'mq serve' starts one.",
-       .examples = {{"echo hello | mq produce greetings --create", "write a record into a new topic"},
-                    {"mq consume greetings -e", "read the topic to its end"},
-                    {"mq topic describe greetings", "see its partitions and offsets"}}},
+       .summary = "Produce and consume your first records",
+       .details =
+           "Commands connect to localhost:9092 by default; -b HOST:PORT selects another broker. The Debian package "
+           "runs a broker on localhost:9092 as a systemd service. Without the package, start one with 'mq serve'.",
+       .examples = {{"echo hello | mq produce greetings --create", "create a topic and write one record"},
+                    {"mq consume greetings -e", "read all its records, then exit"},
+                    {"mq topic describe greetings", "show its partitions and offsets"}}},
       {.path = "offsets",
-       .summary = "Points and ranges in a partition",
-       .details = "A range is a point, or FROM:TO where either may be missing. TO is exclusive and fixed when the "
-                  "command starts; without it a reader follows new records. Each partition is counted by itself.",
-       .positionals = {{"start, beginning", "the oldest record that is kept"},
-                       {"end", "behind the newest record"},
-                       {"stored", "what the group has committed"},
-                       {"N", "this offset"},
-                       {"-N, +N", "so many before the end, or after the start"},
+       .summary = "Positions and ranges in a partition",
+       .details =
+           "Options such as -o, --to and --before take a position (POINT) in one of the forms below. Each partition "
+           "resolves it separately.\n\nA range is one position, or FROM:TO where either side may be omitted. TO is "
+           "exclusive and is resolved when the command starts. Without TO, a consumer keeps waiting for new records.",
+       .positionals = {{"start, beginning, earliest", "the oldest retained record"},
+                       {"end, latest", "the offset after the newest record"},
+                       {"stored", "the group's committed offset"},
+                       {"N", "offset N"},
+                       {"-N, +N", "N offsets before the end, or after the start"},
                        {"@TIME",
-                        "the first record at or after it: seconds (10 digits) or milliseconds (13) since 1970, RFC "
-                        "3339, a date (local without a zone), or a distance from now such as -1h30m"},
-                       {"s@MS, e@MS", "from, or up to, milliseconds since 1970"}},
-       .examples = {{"mq consume orders -o 2:5", "offsets 2, 3 and 4 of each partition"},
-                    {"mq topic offsets orders --at @-1h", "where the last hour begins"}}},
+                        "the first record at or after TIME. TIME is Unix time in seconds (10 digits) or milliseconds "
+                        "(13 digits), an RFC 3339 timestamp, a date (local time unless it has a zone), or a time "
+                        "relative to now such as -1h30m"},
+                       {"s@MS, e@MS", "start at, or end before, this Unix time in milliseconds"}},
+       .examples = {{"mq consume orders -o 2:5", "read offsets 2, 3 and 4 of each partition"},
+                    {"mq topic offsets orders --at @-1h", "show the first offset of the last hour"}}},
       {.path = "format",
        .summary = "Format strings of mq consume and mq produce",
        .details = kFormatHelp,
-       .examples = {{"mq consume orders -e -f '%d{strftime[%F %T]} %k{hex} %v\\n'", "time, key in hex, value"},
-                    {"echo 'k1 hello' | mq produce orders -f '%k %v\\n'", "a key and a value from each line"}}},
+       .examples = {{"mq consume orders -e -f '%d{strftime[%F %T]} %k{hex} %v\\n'",
+                     "print the time, the key in hex, and the value"},
+                    {"echo 'k1 hello' | mq produce orders -f '%k %v\\n'", "read a key and a value from each line"}}},
       {.path = "json",
        .summary = "Records as JSON lines",
-       .details =
-           "With -J a record is one JSON object on one line, and nothing of it is lost in either direction. Bytes are "
-           "a string, null, or {\"base64\":\"...\"} when they are not UTF-8. Unknown fields of the input are ignored.",
-       .positionals = {{"topic", "on input, used when the command names none"},
+       .details = "With -J, each record is one JSON object on one line. The format is lossless in both directions. "
+                  "Bytes are written as a string, as null, or as {\"base64\":\"...\"} if they are not valid "
+                  "UTF-8.\n\nInput may also be the JSON of kcat -J (payload, flat headers) or of rpk (timestamp, "
+                  "header objects). Unknown input fields are ignored.",
+       .positionals = {{"topic", "on input, used if the command line names no topic"},
                        {"partition", "on input, used only with --keep-partition"},
                        {"offset, leaderEpoch", "output only"},
-                       {"ts, tstype", "milliseconds since 1970, and whether the producer or the broker set them"},
+                       {"ts, tstype",
+                        "the timestamp in Unix milliseconds, and whether the producer or the broker set it"},
                        {"headers", "a list of [name, bytes] pairs, in order"},
                        {"key", "bytes"},
-                       {"value", "bytes; required on input, where null makes a tombstone"}},
-       .examples = {{"echo '{\"key\":\"k\",\"value\":null}' | mq produce orders -J", "a tombstone"}}},
+                       {"value", "bytes; required on input, where null writes a tombstone"}},
+       .examples = {{"echo '{\"key\":\"k\",\"value\":null}' | mq produce orders -J",
+                     "write a tombstone for the key k"}}},
       {.path = "tables",
-       .summary = "The forms of --format",
-       .details = "Data goes to stdout and everything else to stderr. Columns are never cut or left out.",
-       .positionals = {{"text", "aligned columns; control characters are escaped"},
-                       {"json", "one object a line, as with -J; some commands add fields that have no column"},
-                       {"yaml", "a list with one mapping a row"},
-                       {"csv", "quoted as in RFC 4180"}},
-       .examples = {{"mq topic list --format csv --no-headers | cut -d, -f1", "the names alone"}}},
+       .summary = "Output formats of --format",
+       .details = "Data goes to stdout, and messages go to stderr. Columns are never truncated or omitted. Control "
+                  "characters in ids and names are escaped in every format.",
+       .positionals =
+           {{"text", "aligned columns"},
+            {"json", "one object per line, the same as -J; some commands add fields that have no column"},
+            {"yaml", "a list with one mapping per row"},
+            {"csv",
+             "quoted as in RFC 4180. Text that starts with =, +, - or @ gets a leading apostrophe, so that a "
+             "spreadsheet does not run it as a formula. Numbers are unchanged. Use json for exact values"}},
+       .examples = {{"mq topic list --format csv --no-headers | cut -d, -f1", "print only the topic names"}}},
       {.path = "profiles",
-       .summary = "How a command finds its cluster",
-       .details =
-           "A profile is a table in ~/.config/mq/profiles.toml with brokers = \"HOST:PORT,...\" and, optionally, a "
-           "table named properties with what -X takes. The first of the following that is there decides. Only "
-           "--profile is ever combined with other brokers, so a password does not reach a cluster by accident.",
-       .positionals =
-           {{"-b, --profile", "on the command line"},
-            {"MQ_BROKERS", "in the environment"},
-            {"MQ_PROFILE", "in the environment"},
-            {".mq.toml",
-             "in this directory or one above, up to the one with .git; owned by you or root. It holds either profile = "
-             "\"NAME\" or brokers = \"HOST:PORT,...\", and no properties, because some of them run programs"},
-            {"mq profile use", "the profile chosen last"},
-            {"localhost:9092", "when nothing is said"}},
-       .examples = {{"mq topic list -X dump", "where this command would go, and why"}}},
+       .summary = "How a command chooses its cluster",
+       .details = "A profile is a TOML table in ~/.config/mq/profiles.toml. It has brokers = \"HOST:PORT,...\" and may "
+                  "have a subtable named properties with the keys that -X takes.\n\nThe first source below that is set "
+                  "chooses the cluster. A profile's properties are sent to other brokers only if you pass both "
+                  "--profile and -b, so a password cannot reach the wrong cluster by accident.\n\n--command-config "
+                  "FILE reads Java or librdkafka client properties. Its bootstrap.servers counts as -b. -X overrides "
+                  "the file, and the file overrides the profile.",
+       .positionals = {{"-b, --profile", "on the command line"},
+                       {"MQ_BROKERS", "environment variable"},
+                       {"MQ_PROFILE", "environment variable"},
+                       {".mq.toml",
+                        "a file in the current directory or a parent, up to the one that contains .git. It must be "
+                        "owned by you or root. It sets either profile = \"NAME\" or brokers = \"HOST:PORT,...\". It "
+                        "cannot set properties, because some properties run programs"},
+                       {"mq profile use", "the default profile"},
+                       {"localhost:9092", "if none of the above is set"}},
+       .examples = {{"mq topic list -X dump", "show which cluster a command would use, and why"}}},
       {.path = "security",
-       .summary = "Logging in to a cluster",
-       .details = "mq's own brokers take no logins yet; this is for others of Kafka's protocol. Give the properties "
-                  "with -X or in a profile. A refused login and a missing right end a command with 4.\n\n"
-                  "Every command speaks SASL/PLAIN without TLS, which shows the password to the network. TLS and other "
-                  "mechanisms are librdkafka's, and so only for mq kcat and for mq produce without --create. What "
-                  "cannot use them, or would leave a property of them unused, ends with 2 and sends nothing.",
-       .positionals =
-           {{"security.protocol", "sasl_plaintext"},
-            {"sasl.mechanism", "PLAIN"},
-            {"sasl.username", "who you are"},
-            {"sasl.password",
-             "best left out, as others can see a command line: then MQ_PASSWORD has it, or the terminal is asked"}},
+       .summary = "Authenticating to a cluster",
+       .details = "mq's own brokers do not support authentication or TLS. These properties are for connecting to other "
+                  "Kafka clusters. Set them with -X, with --command-config FILE, or in a profile. A failed login or a "
+                  "missing permission makes a command exit with 4.\n\nEvery command supports SASL/PLAIN without TLS, "
+                  "which sends the password unencrypted. TLS and the other SASL mechanisms work only in 'mq kcat' and "
+                  "in 'mq produce' without --create, because those use librdkafka. A command that cannot honor a "
+                  "security property exits with 2 before it sends anything.\n\n--command-config understands "
+                  "sasl.jaas.config for PLAIN and SCRAM, and PEM and PKCS12 key stores. JKS stores are not supported.",
+       .positionals = {{"security.protocol", "sasl_plaintext"},
+                       {"sasl.mechanism", "PLAIN"},
+                       {"sasl.username", "the user name"},
+                       {"sasl.password",
+                        "avoid it on the command line, which other users can see. Without it, the command reads "
+                        "MQ_PASSWORD or prompts on the terminal"}},
        .examples = {{"mq profile add work -b kafka.example.org -X security.protocol=sasl_plaintext -X "
                      "sasl.mechanism=PLAIN -X sasl.username=anna",
-                     "--profile work then asks for the password"}}},
+                     "commands with --profile work then prompt for the password"}}},
       {.path = "service",
-       .summary = "A node under systemd",
-       .details = "The Debian package runs mq serve as the service and the user mq. The service is ready when clients "
-                  "are served, and is started again when it fails or one of its loops stands still for a minute. "
-                  "Removing the package keeps data and settings; purging deletes them.\n\n"
-                  "After meson install or unpacking the tarball into /usr/local: copy share/mq/mq.toml to /etc/mq, run "
-                  "systemd-sysusers, and enable the service.",
+       .summary = "Running a node under systemd",
+       .details = "The Debian package runs 'mq serve' as a systemd service. The service and its user are both named "
+                  "mq. The service reports ready once it accepts clients. systemd restarts it if it fails or if one of "
+                  "its event loops hangs for a minute. Removing the package keeps the data and the configuration; "
+                  "purging it deletes both.\n\nAfter meson install, or after unpacking the tarball into /usr/local: "
+                  "copy share/mq/mq.toml to /etc/mq, run systemd-sysusers, and enable the service.",
        .positionals = {{"/etc/mq/mq.toml",
-                        "its settings, kept by upgrades; mq config lint checks them, a restart applies them"},
+                        "the configuration, which upgrades keep. Validate it with 'mq config lint', and restart the "
+                        "service to apply it"},
                        {"/var/lib/mq",
-                        "its data, and the only place where it may write; another data.dir needs ReadWritePaths= "
-                        "(systemctl edit mq)"},
+                        "the data directory, and the only writable path. For another data.dir, add ReadWritePaths= "
+                        "with systemctl edit"},
                        {"journalctl -u mq",
-                        "its log; -p warning or MQ_EVENT=recovery narrow it. With logging.format = \"json\" it is JSON "
-                        "lines. There is no file to rotate"}}},
+                        "the log. Filter it with -p warning or MQ_EVENT=recovery. With logging.format = \"json\" it "
+                        "consists of JSON lines. There is no log file to rotate"}}},
+      {.path = "health",
+       .summary = "The conditions that make a cluster unhealthy",
+       .details =
+           "Each node keeps a list of its current conditions. 'mq cluster health' and 'mq doctor' collect the lists of "
+           "all brokers. A node with http.listen also shows its list in /readyz?verbose and counts it in the metrics "
+           "mq_health_problems and mq_health_warnings. The HTTP status of /readyz depends only on the node itself, so "
+           "a cluster-wide problem does not take every broker out of a load balancer.\n\nThe commands cannot ask a "
+           "dedicated controller, because it has no Kafka listener; scrape its metrics instead. With Apache Kafka, the "
+           "commands check only the quorum, the brokers and the partitions.",
+       .positionals = {{"no-quorum",
+                        "no controller has the support of a majority of the voters. Topics cannot be changed and no "
+                        "leader can be elected. Start the controllers that are down. If a majority is permanently "
+                        "lost, follow 'mq help recovery'"},
+                       {"writes-refused",
+                        "a node rejects writes because its disk is full or nearly full. Free or add space, lower the "
+                        "retention, or delete topics. Writes resume automatically"},
+                       {"log-directory-failed",
+                        "a write or fsync failed, and the node no longer uses the directory. Check the disk, then "
+                        "restart the node"},
+                       {"replicas-offline",
+                        "replicas are corrupt or could not be opened. The broker's log has the reason"},
+                       {"coordinator-not-loaded",
+                        "a partition of __consumer_offsets or __transaction_state failed to load, or its load has made "
+                        "no progress for 10 seconds. Its groups or transactional ids are unavailable"},
+                       {"high-watermark-stalled",
+                        "producers are waiting, but the partition's high watermark has not advanced for 5 seconds. A "
+                        "follower or a disk is stuck"},
+                       {"committed-records-set-aside",
+                        "a replica had to truncate records that were already committed, for example after an unclean "
+                        "election. It kept them in the named files. Read them with 'mq log dump', and produce them "
+                        "again if you need them. The condition ends when you remove the files"},
+                       {"shard-unresponsive", "an event loop of the node did not report its state within 3 seconds"},
+                       {"partitions-offline",
+                        "partitions have no leader. Each entry says what the controller is waiting for"},
+                       {"partitions-under-min-isr",
+                        "partitions reject acks=all because fewer than min.insync.replicas replicas are in sync"},
+                       {"broker-fenced", "a registered broker has no session with the controller"},
+                       {"settings-disagree",
+                        "a warning: nodes are configured with different values of min.insync.replicas, durability or "
+                        "unclean.leader.election.enable. The cluster enforces the safest value"}},
+       .examples = {{"mq cluster health -J | jq .conditions", "list the current conditions"}}},
       {.path = "exit-codes",
-       .summary = "What a script can branch on",
-       .positionals = {{"0", "done"},
-                       {"1", "failed: at least one record was not delivered, or the work could not be done"},
-                       {"2", "the command line is wrong"},
-                       {"3", "a filter matched nothing, or a time limit passed"},
-                       {"4", "denied"},
+       .summary = "Exit codes of all commands",
+       .positionals = {{"0", "success"},
+                       {"1", "failure: a record was not delivered, or the operation could not be completed"},
+                       {"2", "invalid command line"},
+                       {"3", "nothing matched, or a time limit expired"},
+                       {"4", "authentication failed or permission denied"},
                        {"5", "not found"},
-                       {"6", "exists already, conflicts, or differs"},
-                       {"10", "unhealthy: something is damaged or missing"},
-                       {"130, 143", "ended by SIGINT, by SIGTERM"},
-                       {"141", "the reader of the output went away; nothing is said"}}},
+                       {"6", "already exists, conflicts, or differs"},
+                       {"10", "unhealthy: something is corrupt, missing or unavailable"},
+                       {"130, 143", "interrupted by SIGINT or SIGTERM"},
+                       {"141", "stdout was closed by its reader; no message is printed"}}},
       {.path = "environment",
-       .summary = "Variables that commands read",
-       .positionals = {{"MQ_BROKERS", "HOST:PORT,... to ask first"},
+       .summary = "Environment variables",
+       .positionals = {{"MQ_BROKERS", "the bootstrap brokers, as HOST:PORT,..."},
                        {"MQ_PROFILE", "the profile to use"},
-                       {"MQ_PASSWORD", "for a login that has no sasl.password"},
-                       {"XDG_CONFIG_HOME", "holds mq/profiles.toml (default ~/.config)"},
-                       {"VISUAL, EDITOR", "the editor of mq profile edit"},
-                       {"NO_COLOR", "no colours"},
-                       {"MQ_CFG_NAME", "a setting of mq serve: MQ_CFG_NUM_PARTITIONS=3"}}},
+                       {"MQ_PASSWORD", "the SASL password, if sasl.password is not set"},
+                       {"XDG_CONFIG_HOME", "the directory that contains mq/profiles.toml (default ~/.config)"},
+                       {"VISUAL, EDITOR", "the editor for 'mq profile edit'"},
+                       {"NO_COLOR", "turns off colored output"},
+                       {"MQ_CFG_NAME", "a setting for 'mq serve', such as MQ_CFG_NUM_PARTITIONS=3"}}},
   };
   return topics;
 }

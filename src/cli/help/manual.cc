@@ -106,11 +106,13 @@ std::string overview() {
       "mq(1)\n\n# NAME\n\nmq - a distributed log that speaks Kafka's protocol\n\n# SYNOPSIS\n\n*mq* _COMMAND_ "
       "\\[options] \\[arguments]\n\n# COMMANDS\n\n";
   page += listed("");
+  page += "# GUIDES\n\n";
+  for (const Guide& guide : guides()) page += entry({.path = guide.name, .summary = guide.summary}, 7);
   page += "# TOPICS\n\n";
   for (const Command& topic : helpTopics()) page += entry(topic, 7);
   page += "# EXIT CODES\n" + terms(*findHelpTopic("exit-codes"));
   page += "\n# ENVIRONMENT\n" + terms(*findHelpTopic("environment"));
-  page += "\n# SEE ALSO\n\n*mq.toml*(5), *mq-delivery*(7)\n";
+  page += "\n# SEE ALSO\n\n*mq.toml*(5)\n";
   return page;
 }
 

@@ -39,6 +39,13 @@ Co<wire::DescribeClusterResponse> describeCluster(Request& request, wire::Descri
       response.events.push_back(
           {.offset = event.offset, .timeMs = event.time.value(), .kind = event.kind, .text = event.text});
   }
+  if (asked.includeConditions && server.options().conditions) {
+    for (metrics::Condition& condition : co_await server.options().conditions(server.shard()))
+      response.conditions.push_back({.name = std::move(condition.name),
+                                     .isProblem = condition.isProblem,
+                                     .summary = std::move(condition.summary),
+                                     .items = std::move(condition.items)});
+  }
   co_return response;
 }
 

@@ -106,7 +106,7 @@ TEST_CASE("command line: help goes to stdout with 0 where it was asked for, else
 TEST_CASE("command line: what stands behind -- is an argument; the help of one command does not run it") {
   Outcome outcome = runMq({"log", "dump", "--", "--json"});
   CHECK(outcome.exitCode == exitNotFound);
-  CHECK(contains(outcome.err, "--json: there is nothing of that name"));
+  CHECK(contains(outcome.err, "--json: no such file or directory"));
 }
 
 TEST_CASE("command rows: each can be explained, is in its group, and has no name twice") {

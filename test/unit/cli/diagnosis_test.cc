@@ -70,7 +70,7 @@ TEST_CASE("diagnosis: a dead broker and what it takes with it") {
   facts.topics[1].partitions[0] = {.leader = 1, .replicas = {3, 1, 2}, .inSync = {1, 2}};
   CHECK(checks(facts) ==
         Names{"!voters-away", "!broker-fenced", "partitions-under-replicated", "leaders-not-preferred"});
-  CHECK(has(findingsOf(facts)[2].items[0], "t-0: 3 is not in sync, not alive"));
+  CHECK(has(findingsOf(facts)[2].items[0], "t-0: out of sync: 3 (down)"));
   CHECK(has(findingsOf(facts)[3].todo, "mq leader balance -b 127.0.0.1:9091"));
 
   facts.topics[0].minInSync = 3;
@@ -83,7 +83,7 @@ TEST_CASE("diagnosis: of five voters one may be away, two are a problem") {
   for (int32_t id : {4, 5}) facts.quorum->voters.push_back({id, 100, 49'900});
   facts.quorum->voters[4].heardAt = -1;
   CHECK(checks(facts) == Names{"voters-away"});
-  CHECK(has(only(facts).items[0], "node 5: never heard of"));
+  CHECK(has(only(facts).items[0], "node 5: has never contacted"));
   facts.quorum->voters[3].heardAt = 1;
   CHECK(checks(facts) == Names{"!voters-away"});
 }
@@ -122,7 +122,7 @@ TEST_CASE("diagnosis: where offline partitions have their records") {
   facts.topics[0].partitions[0] = {.leader = -1, .replicas = {1, 2, 3}, .inSync = {3}};
   Finding found = findingsOf(facts)[1];
   CHECK(found.check == "partitions-offline");
-  CHECK(has(found.items[0], "t-0: all acknowledged records are at broker 3 only"));
+  CHECK(has(found.items[0], "t-0: all acknowledged records are on broker 3 only"));
   CHECK(has(found.todo, "start broker 3;"));
   CHECK(has(found.todo, "mq leader elect t:0 --unclean -b 127.0.0.1:9091"));
   facts.topics[0].partitions[0].inSync = {};

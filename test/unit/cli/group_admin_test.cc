@@ -71,16 +71,16 @@ TEST_CASE("offsets as JSON lines: what is none is refused and says why") {
   };
   CHECK(why("") == "not valid JSON");
   CHECK(why("[]") == "not a JSON object");
-  CHECK(why(R"({"partition":0,"offset":5})") == "no \"topic\"");
-  CHECK(why(R"({"topic":"","partition":0,"offset":5})") == "no \"topic\"");
-  CHECK(why(R"({"topic":"t","offset":5})") == "no \"partition\"");
-  CHECK(why(R"({"topic":"t","partition":0})") == "no \"offset\"");
+  CHECK(why(R"({"partition":0,"offset":5})") == "\"topic\" is missing");
+  CHECK(why(R"({"topic":"","partition":0,"offset":5})") == "\"topic\" is missing");
+  CHECK(why(R"({"topic":"t","offset":5})") == "\"partition\" is missing");
+  CHECK(why(R"({"topic":"t","partition":0})") == "\"offset\" is missing");
   CHECK(why(R"({"topic":7,"partition":0,"offset":5})") == "\"topic\" must be a string");
   CHECK(why(R"({"topic":"t","partition":2147483648,"offset":5})").starts_with("\"partition\" must be"));
   CHECK(why(R"({"topic":"t","partition":0,"offset":-1})").starts_with("\"offset\" must be"));
   CHECK(why(R"({"topic":"t","partition":0,"offset":1.5})").starts_with("\"offset\" must be"));
   CHECK(why(R"({"topic":"t","partition":0,"offset":18446744073709551615})").starts_with("\"offset\" must be"));
-  CHECK(why(R"({"topic":"t","partition":0,"offset":5,"metadata":{"base64":"?"}})").find("damaged") !=
+  CHECK(why(R"({"topic":"t","partition":0,"offset":5,"metadata":{"base64":"?"}})").find("not valid base64") !=
         std::string::npos);
 }
 

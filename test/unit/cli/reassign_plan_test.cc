@@ -52,7 +52,7 @@ TEST_CASE("Reassignment plan: away from a broker only what it holds moves, to wh
   CHECK(planned(plain({1, 2, 3, 4}), present, {.away = {5}}) == "");
   CHECK(planned(plain({1, 2, 3, 4}), present, {.away = {3}, .chosen = {{{"t", 1}}}}) == "t-1: 2,4,1");
   CHECK(planned(plain({1, 2, 3}), present, {.away = {3}}) ==
-        "t-0 is to have 3 replicas, and only 2 broker(s) may hold one: 1, 2");
+        "t-0 needs 3 replicas, but the number of available brokers is 2 (1, 2)");
 }
 
 TEST_CASE("Reassignment plan: what a dead broker holds stays, unless it must go; it gets nothing") {
@@ -60,7 +60,7 @@ TEST_CASE("Reassignment plan: what a dead broker holds stays, unless it must go;
   CHECK(planned(plain({1, 2, 4}), present, {}) == "");
   CHECK(planned(plain({1, 2, 4}), present, {.away = {3}}) == "t-1: 2,4 | t-2: 4,1");
   CHECK(planned(plain({1, 2}), present, {.replicas = 3}) ==
-        "t-0 is to have 3 replicas, and only 2 broker(s) may hold one: 1, 2");
+        "t-0 needs 3 replicas, but the number of available brokers is 2 (1, 2)");
 }
 
 TEST_CASE("Reassignment plan: a new broker gets its share, and nothing else moves") {
@@ -189,26 +189,27 @@ TEST_CASE("Reassignment plan: what is no plan is refused with its place") {
     auto parsed = parsePlan(text);
     return parsed ? "taken" : parsed.failure().message;
   };
-  CHECK(refused("") == "this is no plan: not valid JSON");
-  CHECK(refused("[]") == "this is no plan: not a JSON object");
-  CHECK(refused(R"({"partitions":[]})") == "this is no plan: \"version\" must be 1");
-  CHECK(refused(R"({"version":2,"partitions":[]})") == "this is no plan: \"version\" must be 1");
-  CHECK(refused(R"({"version":1,"partitions":{}})") == "this is no plan: \"partitions\" must be a list");
+  CHECK(refused("") == "not a reassignment plan: the input is empty");
+  CHECK(refused("[]") == "not a reassignment plan: not a JSON object");
+  CHECK(refused(R"({"partitions":[]})") == "not a reassignment plan: \"version\" must be 1");
+  CHECK(refused(R"({"version":2,"partitions":[]})") == "not a reassignment plan: \"version\" must be 1");
+  CHECK(refused(R"({"version":1,"partitions":{}})") == "not a reassignment plan: \"partitions\" must be a list");
   auto row = [&](std::string_view text) { return refused(fmt::format(R"({{"version":1,"partitions":[{}]}})", text)); };
-  CHECK(row("1") == "this is no plan: partition 1 of the list must be an object");
+  CHECK(row("1") == "not a reassignment plan: entry 1 of \"partitions\" must be an object");
   CHECK(row(R"({"partition":0,"replicas":[1]})") ==
-        "this is no plan: partition 1 of the list: \"topic\" must be a string");
+        "not a reassignment plan: entry 1 of \"partitions\": \"topic\" must be a string");
   for (std::string_view number : {"-1", "2147483648", "0.5", "\"0\"", "null"})
     CHECK(row(fmt::format(R"({{"topic":"t","partition":{},"replicas":[1]}})", number)) ==
-          "this is no plan: partition 1 of the list: \"partition\" must be a partition number");
+          "not a reassignment plan: entry 1 of \"partitions\": \"partition\" must be a partition number");
   for (std::string_view list : {"[]", "1", "[\"1\"]", "[-1]", "[4294967296]", "null"})
     CHECK(row(fmt::format(R"({{"topic":"t","partition":0,"replicas":{}}})", list)) ==
-          "this is no plan: t-0: \"replicas\" must be a list of broker ids");
-  CHECK(row(R"({"topic":"t","partition":0,"replicas":[1,2,1]})") == "this is no plan: t-0: broker 1 is named twice");
+          "not a reassignment plan: t-0: \"replicas\" must be a list of broker ids");
+  CHECK(row(R"({"topic":"t","partition":0,"replicas":[1,2,1]})") ==
+        "not a reassignment plan: t-0: broker 1 is listed twice");
   CHECK(row(R"({"topic":"t","partition":0,"replicas":[1],"log_dirs":["/a"]})") ==
-        "this is no plan: t-0: \"log_dirs\" can only be \"any\"");
+        "not a reassignment plan: t-0: \"log_dirs\" can only be \"any\"");
   std::string one = R"({"topic":"t","partition":0,"replicas":[1]})";
-  CHECK(row(one + "," + one) == "this is no plan: t-0 is named twice");
+  CHECK(row(one + "," + one) == "not a reassignment plan: t-0 is listed twice");
 }
 
 }  // namespace mq::cli

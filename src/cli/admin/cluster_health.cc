@@ -1,0 +1,181 @@
+// `mq cluster health`: one verdict for scripts, from the metadata, the quorum and the conditions of each broker.
+#include <algorithm>
+#include <chrono>
+#include <set>
+#include <thread>
+
+#include "base/address.h"
+#include "cli/admin/survey.h"
+#include "cli/client/admin.h"
+#include "cli/commands.h"
+#include "cli/flag_values.h"
+#include "cli/output.h"
+
+namespace mq::cli {
+namespace {
+
+constexpr std::chrono::milliseconds kHealthPollInterval{200};
+
+struct UnhealthyPartition {
+  std::string name, detail;
+};
+
+struct ClusterHealth {
+  std::string unreachable;  // why no broker could be asked
+  std::vector<UnhealthyPartition> offline, underReplicated;
+  std::set<int32_t> brokersDown;  // that hold replicas
+  std::vector<metrics::Condition> conditions;
+
+  bool isHealthy() const {
+    return unreachable.empty() && offline.empty() && underReplicated.empty() && brokersDown.empty() &&
+           std::ranges::none_of(conditions, &metrics::Condition::isProblem);
+  }
+};
+
+void addPartitionHealth(const Facts& facts, ClusterHealth& health) {
+  std::set<int32_t> online;
+  for (const NodeFacts& node : facts.nodes) online.insert(node.id);
+  const auto reasons = leaderlessReasons(facts);
+  for (const TopicFacts& topic : facts.topics) {
+    for (const PartitionFacts& partition : topic.partitions) {
+      for (int32_t node : partition.replicas)
+        if (!online.contains(node)) health.brokersDown.insert(node);
+      if (partition.leader >= 0 && partition.inSync.size() >= partition.replicas.size()) continue;
+      UnhealthyPartition row{
+          fmt::format("{}-{}", topic.name, partition.index),
+          fmt::format("replicas {}, in sync {}", fmt::join(partition.replicas, ","),
+                      partition.inSync.empty() ? "none" : fmt::to_string(fmt::join(partition.inSync, ",")))};
+      if (auto reason = reasons.find(row.name); reason != reasons.end()) row.detail += "; " + reason->second;
+      (partition.leader < 0 ? health.offline : health.underReplicated).push_back(std::move(row));
+    }
+  }
+}
+
+ClusterHealth checkClusterHealth(const ClientOptions& options) {
+  // A new client each time: the broker of the previous check may be the one that is down.
+  Client client(options);
+  const auto metadata = client.metadata(nullptr);
+  Facts facts{.topics = topicFactsOf(metadata)};
+  for (const auto& broker : metadata.brokers) {
+    // The only broker is asked where it was reached: inside a container its advertised address may not work.
+    const Address advertised{broker.host, static_cast<uint16_t>(broker.port)};
+    facts.nodes.push_back(
+        {.id = broker.nodeId, .address = metadata.brokers.size() == 1 ? client.where() : advertised.toString()});
+  }
+  surveyBrokers(options, SurveyDepth::conditions, facts);
+  try {
+    surveyQuorum(options, facts);
+  } catch (const CommandError& error) {
+    if (error.exitCode != exitDenied) throw;  // this user may not describe the quorum; the rest is still checked
+  }
+
+  ClusterHealth health{.conditions = mergedConditions(facts)};
+  metrics::Condition silent{.name = "broker-unreachable", .summary = "brokers cannot be reached from this machine"};
+  for (const NodeFacts& node : facts.nodes)
+    if (node.unreachable)
+      silent.items.push_back(fmt::format("broker {} at {}: {}", node.id, node.address, *node.unreachable));
+  if (!silent.items.empty()) health.conditions.push_back(std::move(silent));
+  addPartitionHealth(facts, health);
+  return health;
+}
+
+std::string healthJson(const ClusterHealth& health) {
+  std::string line = fmt::format(R"({{"healthy":{},"reachable":{})", health.isHealthy(), health.unreachable.empty());
+  if (!health.unreachable.empty()) return line + "}\n";
+  auto names = [](const std::vector<UnhealthyPartition>& partitions) {
+    std::vector<std::string> list(partitions.size());
+    std::ranges::transform(partitions, list.begin(), &UnhealthyPartition::name);
+    return jsonTextList(list);
+  };
+  std::vector<std::string> conditions;
+  conditions.reserve(health.conditions.size());
+  for (const metrics::Condition& condition : health.conditions)
+    conditions.push_back(fmt::format(R"({{"name":{},"level":"{}","summary":{},"items":{}}})", jsonText(condition.name),
+                                     condition.isProblem ? "problem" : "warning", jsonText(condition.summary),
+                                     jsonTextList(condition.items)));
+  line += fmt::format(R"(,"brokersAway":[{}],"offline":{},"lacking":{})", fmt::join(health.brokersDown, ","),
+                      health.offline.size(), health.underReplicated.size());
+  line += fmt::format(R"(,"offlinePartitions":{},"underReplicatedPartitions":{},"conditions":[{}])",
+                      names(health.offline), names(health.underReplicated), fmt::join(conditions, ","));
+  return line + "}\n";
+}
+
+std::string healthText(const ClusterHealth& health) {
+  if (!health.unreachable.empty()) return oneLine(health.unreachable) + "\n";
+  std::string text;
+  if (health.isHealthy()) text = "healthy: every partition has a leader and all replicas are in sync\n";
+  for (const metrics::Condition& condition : health.conditions) {
+    text +=
+        oneLine(fmt::format("{}{} ({})", condition.isProblem ? "" : "warning: ", condition.summary, condition.name));
+    text += "\n" + shortList(condition.items, 2);
+  }
+  if (!health.brokersDown.empty())
+    text += fmt::format("brokers that are down: {}\n", fmt::join(health.brokersDown, ", "));
+  auto list = [&](std::string_view state, const std::vector<UnhealthyPartition>& partitions) {
+    if (partitions.empty()) return;
+    std::vector<std::string> lines;
+    lines.reserve(partitions.size());
+    for (const auto& [name, detail] : partitions) lines.push_back(fmt::format("{}: {}", name, detail));
+    text +=
+        fmt::format("{} {}\n{}", counted(lines.size(), "partition is", "partitions are"), state, shortList(lines, 2));
+  };
+  list("offline", health.offline);
+  list("under-replicated", health.underReplicated);
+  return text;
+}
+
+int runClusterHealth(const Arguments& arguments) {
+  using Clock = std::chrono::steady_clock;
+  ClientOptions options = clientOptions(arguments);
+  std::optional<std::chrono::milliseconds> limit = timeFlag(arguments, "timeout");
+  if (auto wait = secondsFlag(arguments, "wait")) limit = wait;
+  const bool watches = arguments.has("watch"), endsWhenHealthy = !watches || arguments.has("exit-when-healthy");
+  if (!limit && arguments.has("exit-when-healthy")) limit = std::chrono::minutes(5);
+  const bool waits = watches || limit;
+  const Clock::time_point deadline = limit ? Clock::now() + *limit : Clock::time_point::max();
+  if (limit) options.timeout = std::min(options.timeout, *limit + std::chrono::seconds(1));
+  Output out;
+  for (std::string shown;; std::this_thread::sleep_for(kHealthPollInterval)) {
+    ClusterHealth health;
+    try {
+      health = checkClusterHealth(options);
+    } catch (const CommandError& error) {
+      if (!waits || error.exitCode != exitFailed) throw;  // waiting does not fix a wrong password
+      health.unreachable = error.message;
+    }
+    const bool ends = !waits || (health.isHealthy() && endsWhenHealthy) || Clock::now() >= deadline;
+    const std::string text = arguments.has("json") ? healthJson(health) : healthText(health);
+    if ((ends || watches) && text != shown) {
+      shown = text;
+      out.write(text);
+      out.flush();
+    }
+    if (ends) return health.isHealthy() ? exitDone : exitUnhealthy;
+  }
+}
+
+}  // namespace
+
+Command clusterHealthCommand() {
+  return {
+      .path = "cluster health",
+      .summary = "Check the quorum, the brokers and every partition",
+      .details =
+          "The cluster is healthy if the controller quorum works, every broker responds and reports no problem, and "
+          "every partition has a leader and all replicas in sync. Otherwise the command lists what is wrong and exits "
+          "with 10. 'mq help health' explains each condition.\n\n"
+          "With --wait or --watch, a cluster that does not respond counts as unhealthy. Text output shows ten entries "
+          "of each list; -J prints all of them.",
+      .flags = withBrokerFlags(
+          {{.name = "wait", .value = "TIME", .help = "wait up to this long for a healthy cluster: 60 (seconds), 5m"},
+           {.name = "timeout", .value = "TIME", .help = "like --wait, but a bare number is milliseconds"},
+           {.name = "exit-when-healthy",
+            .shortNames = "e",
+            .help = "wait until the cluster is healthy (default limit: five minutes)"},
+           {.name = "watch", .shortNames = "w", .help = "keep checking and print each change"},
+           kJson}),
+      .examples = {{"mq cluster health --wait 60", "wait up to a minute after a restart"}},
+      .run = runClusterHealth};
+}
+
+}  // namespace mq::cli

@@ -1,0 +1,207 @@
+#include "cli/admin/survey.h"
+
+#include <algorithm>
+#include <chrono>
+#include <future>
+
+#include "cli/client/cluster_admin.h"
+#include "cli/client/config_admin.h"
+#include "cli/client/topic_order.h"
+#include "cli/flag_values.h"
+#include "cli/output.h"
+#include "wire/api_versions_request.h"
+#include "wire/api_versions_response.h"
+#include "wire/describe_cluster_request.h"
+#include "wire/describe_configs_request.h"
+#include "wire/describe_quorum_request.h"
+#include "wire/describe_topic_partitions_request.h"
+#include "wire/describe_topic_partitions_response.h"
+
+namespace mq::cli {
+namespace {
+
+// Longer than a broker waits for its own shards, and than a controller election takes.
+constexpr std::chrono::milliseconds kSurveyTimeout{5000};
+constexpr size_t kTopicsPerRequest = 500;
+
+ClientOptions withSurveyTimeout(ClientOptions options) {
+  options.timeout = std::min(options.timeout, kSurveyTimeout);
+  return options;
+}
+
+// The message that `request` fails with, if it does.
+template <class Fn>
+std::optional<std::string> errorMessageOf(Fn request) {
+  try {
+    request();
+  } catch (const CommandError& error) {
+    return error.message;
+  }
+  return std::nullopt;
+}
+
+template <class Request>
+bool isServedBy(Client& client) {
+  return client.versionOf(Request::kApiKey, Request::kVersionMin, Request::kVersionMax) >= 0;
+}
+
+// Kafka and older mq brokers ignore the tagged field and report none.
+std::vector<metrics::Condition> requestConditions(Client& client) {
+  std::vector<metrics::Condition> conditions;
+  if (!isServedBy<wire::DescribeClusterRequest>(client)) return conditions;
+  auto response = client.call(wire::DescribeClusterRequest{.includeConditions = true});
+  conditions.reserve(response.conditions.size());
+  for (auto& told : response.conditions)
+    conditions.push_back({std::move(told.name), told.isProblem, std::move(told.summary), std::move(told.items)});
+  return conditions;
+}
+
+void requestVersions(Client& client, NodeFacts& node) {
+  wire::ApiVersionsRequest request;
+  request.clientSoftwareName = "mq";
+  request.clientSoftwareVersion = "doctor";
+  auto response = client.call(request);
+  for (const auto& api : response.apiKeys) node.apis[api.apiKey] = {api.minVersion, api.maxVersion};
+  for (const auto& feature : response.supportedFeatures)
+    node.features[feature.name] = {feature.minVersion, feature.maxVersion};
+  for (const auto& feature : response.finalizedFeatures) node.finalized[feature.name] = feature.maxVersionLevel;
+}
+
+void surveyBroker(NodeFacts& node, ClientOptions options, SurveyDepth depth) {
+  options.brokers = {node.address};
+  Client client(std::move(options));
+  node.unreachable = errorMessageOf([&] {
+    node.conditions = requestConditions(client);
+    if (depth == SurveyDepth::everything) requestVersions(client, node);
+  });
+  if (node.unreachable) {
+    // Keeps the reason alone: the report adds the address and its own advice.
+    std::string& why = *node.unreachable;
+    why.erase(std::min(why.find("; "), why.size()));
+    if (size_t at = why.find(node.address + ": "); at != why.npos) why.erase(0, at + node.address.size() + 2);
+    return;
+  }
+  if (depth != SurveyDepth::everything) return;
+  // These may be denied, or not be served by another kind of broker.
+  std::ignore = errorMessageOf([&] {
+    wire::DescribeLogDirsRequest request;
+    request.topics.emplace();  // no topics: only the directories
+    for (const auto& row : client.call(request).results)
+      node.directories.push_back({row.logDir, row.errorCode, row.totalBytes, row.usableBytes});
+  });
+  std::ignore = errorMessageOf([&] { node.isDrained = brokerSetting(client, node.id, kDrained) == "true"; });
+}
+
+// Set if every reachable broker knows that it has no quorum. DescribeQuorum would only time out then.
+std::optional<std::string> reportedQuorumLoss(const Facts& facts) {
+  std::optional<std::string> reason;
+  for (const NodeFacts& node : facts.nodes) {
+    if (node.unreachable) continue;
+    auto lost = std::ranges::find(node.conditions, kNoQuorumCondition, &metrics::Condition::name);
+    if (lost == node.conditions.end() || lost->items.empty()) return std::nullopt;
+    if (!reason) reason = lost->items.front();
+  }
+  return reason;
+}
+
+void requestMinInSync(Client& client, std::span<TopicFacts> topics) {
+  wire::DescribeConfigsRequest request;
+  for (const TopicFacts& topic : topics) {
+    auto& row = request.resources.emplace_back();
+    row.resourceType = kTopicResource;
+    row.resourceName = topic.name;
+    row.configurationKeys = std::vector<std::string>{"min.insync.replicas"};
+  }
+  for (const auto& result : client.call(request).results) {
+    auto topic = std::ranges::find(topics, result.resourceName, &TopicFacts::name);
+    for (const auto& config : result.configs)
+      if (topic != topics.end() && config.name == "min.insync.replicas" && config.value)
+        topic->minInSync = static_cast<int32_t>(integerOf(*config.value).value_or(0));
+  }
+}
+
+void requestEligible(Client& client, TopicFacts& topic) {
+  wire::DescribeTopicPartitionsRequest request;
+  request.topics.push_back({.name = topic.name});
+  request.responsePartitionLimit = 2000;
+  request.cursor.reset();
+  for (int32_t from = 0;;) {
+    const auto response = client.call(request);
+    for (const auto& described : response.topics) {
+      for (const auto& partition : described.partitions) {
+        auto into = std::ranges::find(topic.partitions, partition.partitionIndex, &PartitionFacts::index);
+        if (into != topic.partitions.end() && partition.eligibleLeaderReplicas)
+          into->eligible = *partition.eligibleLeaderReplicas;
+      }
+    }
+    if (!response.nextCursor || response.nextCursor->partitionIndex <= from) return;
+    from = response.nextCursor->partitionIndex;
+    request.cursor.emplace();
+    request.cursor->topicName = topic.name;
+    request.cursor->partitionIndex = from;
+  }
+}
+
+}  // namespace
+
+void surveyBrokers(const ClientOptions& options, SurveyDepth depth, Facts& facts) {
+  const ClientOptions limited = withSurveyTimeout(options);
+  std::vector<std::future<void>> running;
+  running.reserve(facts.nodes.size());
+  for (NodeFacts& node : facts.nodes)
+    running.push_back(std::async(std::launch::async, surveyBroker, std::ref(node), limited, depth));
+  for (auto& one : running) one.get();
+}
+
+void surveyQuorum(const ClientOptions& options, Facts& facts) try {
+  facts.noQuorum = reportedQuorumLoss(facts);
+  if (facts.noQuorum) return;
+  // The active controller responds only after a majority has confirmed it, so this notices a loss that no broker knows
+  // of yet. The client is its own, since the response may come late or never.
+  Client client(withSurveyTimeout(options));
+  if (!isServedBy<wire::DescribeQuorumRequest>(client)) return;
+  QuorumFacts quorum{.asked = wallClockMs()};
+  const Quorum state = describeQuorum(client);
+  quorum.answered = wallClockMs();
+  quorum.leader = state.leaderId;
+  quorum.highWatermark = state.highWatermark;
+  for (const auto& voter : state.currentVoters) {
+    quorum.voters.push_back({voter.replicaId, voter.logEndOffset, voter.lastFetchTimestamp});
+    if (voter.replicaId == state.leaderId) quorum.leaderNow = voter.lastFetchTimestamp;
+  }
+  facts.quorum = std::move(quorum);
+} catch (const CommandError& error) {
+  if (error.exitCode == exitDenied) throw;
+  facts.noQuorum = error.message;
+}
+
+std::vector<TopicFacts> topicFactsOf(const wire::MetadataResponse& metadata) {
+  std::vector<TopicFacts> topics;
+  for (const auto& topic : metadata.topics) {
+    TopicFacts& into = topics.emplace_back();
+    into.name = topic.name.value_or("");
+    into.isInternal = topic.isInternal;
+    for (const auto& partition : topic.partitions)
+      into.partitions.push_back({.index = partition.partitionIndex,
+                                 .leader = partition.leaderId,
+                                 .replicas = partition.replicaNodes,
+                                 .inSync = partition.isrNodes});
+  }
+  moveInternalLast(topics, [](const TopicFacts& topic) { return topic.isInternal; });
+  return topics;
+}
+
+void surveyTopicDetails(Client& client, Facts& facts) {
+  for (std::span<TopicFacts> left(facts.topics); !left.empty();) {
+    const size_t count = std::min(left.size(), kTopicsPerRequest);
+    requestMinInSync(client, left.first(count));
+    left = left.subspan(count);
+  }
+  for (TopicFacts& topic : facts.topics) {
+    const bool isOffline = std::ranges::any_of(topic.partitions, [](const auto& one) { return one.leader < 0; });
+    // After one failure the other topics would fail or time out as well.
+    if (isOffline && errorMessageOf([&] { requestEligible(client, topic); })) return;
+  }
+}
+
+}  // namespace mq::cli
