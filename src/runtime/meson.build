@@ -4,7 +4,7 @@ runtime_lib = static_library('runtime', files('coro.cc', 'file.cc', 'shard.cc', 
 runtime_dep = declare_dependency(link_with: runtime_lib, dependencies: [base_dep, metrics_dep, kj_dep])
 
 runtime_uv_lib = static_library('runtime_uv',
-  custom_target(kwargs: joined, input: files('uv/event_port.cc', 'uv/file_system.cc', 'uv/log.cc', 'uv/network.cc', 'uv/node.cc', 'uv/pool.cc', 'uv/process.cc', 'uv/stream.cc',
+  custom_target(kwargs: joined, input: files('uv/event_port.cc', 'uv/file_system.cc', 'uv/limits.cc', 'uv/log.cc', 'uv/network.cc', 'uv/node.cc', 'uv/pool.cc', 'uv/process.cc', 'uv/stream.cc',
         'uv/systemd.cc', 'uv/uv_shard.cc')),
-  include_directories: src_inc, dependencies: [runtime_dep, uv_dep, spdlog_dep, systemd_dep, thread_dep])
+  include_directories: src_inc, dependencies: [runtime_dep, uv_dep, spdlog_dep, json_dep, systemd_dep, thread_dep])
 runtime_uv_dep = declare_dependency(link_with: runtime_uv_lib, dependencies: [runtime_dep, thread_dep])

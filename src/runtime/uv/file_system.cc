@@ -156,7 +156,7 @@ class RealFile final : public File {
 
   uint64_t size() const override {
     struct stat status;
-    if (::fstat(descriptor_.get(), &status) != 0) throw ioError("look at", path_, errno);
+    if (::fstat(descriptor_.get(), &status) != 0) throw ioError("stat", path_, errno);
     return static_cast<uint64_t>(status.st_size);
   }
 
@@ -254,7 +254,7 @@ class RealFileSystem final : public FileSystem {
   DiskSpace space(const std::string& path) override {
     struct statvfs status;
     while (::statvfs(path.c_str(), &status) != 0) {
-      if (errno != EINTR) throw ioError("ask for the space of", path, errno);
+      if (errno != EINTR) throw ioError("read the free space of", path, errno);
     }
     return {.total = static_cast<uint64_t>(status.f_blocks) * status.f_frsize,
             .available = static_cast<uint64_t>(status.f_bavail) * status.f_frsize};

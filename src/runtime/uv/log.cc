@@ -9,6 +9,9 @@
 #include <chrono>
 #include <mutex>
 
+#include <nlohmann/json.hpp>
+
+#include "base/escape.h"
 #include "runtime/uv/systemd.h"
 
 namespace mq {
@@ -60,15 +63,16 @@ class StderrLogger final : public Logger {
  private:
   void reportLeftOut(int64_t second) {
     while (auto leftOut = limit_.overdue(second)) {
-      print(LogLevel::warning, leftOut->event, fmt::format("left out {} lines of this event", leftOut->lines));
+      print(LogLevel::warning, leftOut->event,
+            fmt::format("the rate limit suppressed {} lines of this event", leftOut->lines));
     }
   }
   void print(LogLevel level, std::string_view event, std::string_view text) {
-    if (journal_ && systemd::writeJournal(level, event, text)) return;
+    if (journal_ && systemd::writeJournal(level, event, escapeText(text))) return;
     if (json_) {
       out_->log(spdlogLevel(level), "\"event\":{},\"text\":{}", jsonString(event), jsonString(text));
     } else {
-      out_->log(spdlogLevel(level), "{}: {}", event, text);
+      out_->log(spdlogLevel(level), "{}: {}", event, escapeText(text));
     }
   }
 
@@ -122,46 +126,9 @@ std::optional<RateLimit::LeftOut> RateLimit::overdue(int64_t second) {
 }
 
 std::string jsonString(std::string_view text) {
-  std::string out = "\"";
-  // Length of the whole UTF-8 character at `at`, 0 if there is none.
-  auto character = [&](size_t at) -> size_t {
-    auto byte = [&](size_t i) { return at + i < text.size() ? static_cast<uint8_t>(text[at + i]) : 0u; };
-    uint32_t first = byte(0);
-    size_t length = first < 0x80                    ? 1
-                    : first >= 0xC2 && first < 0xE0 ? 2
-                    : first >= 0xE0 && first < 0xF0 ? 3
-                    : first >= 0xF0 && first < 0xF5 ? 4
-                                                    : 0;
-    for (size_t i = 1; i < length; ++i) {
-      if ((byte(i) & 0xC0) != 0x80) return 0;
-    }
-    if (first == 0xE0 && byte(1) < 0xA0) return 0;   // overlong
-    if (first == 0xED && byte(1) >= 0xA0) return 0;  // surrogate
-    if (first == 0xF0 && byte(1) < 0x90) return 0;   // overlong
-    if (first == 0xF4 && byte(1) >= 0x90) return 0;  // over U+10FFFF
-    return length;
-  };
-  for (size_t at = 0; at < text.size();) {
-    size_t length = character(at);
-    auto c = static_cast<uint8_t>(text[at]);
-    if (length == 0) {
-      out += "\\ufffd";
-      length = 1;
-    } else if (c == '"' || c == '\\') {
-      out += '\\';
-      out += static_cast<char>(c);
-    } else if (c == '\n') {
-      out += "\\n";
-    } else if (c == '\t') {
-      out += "\\t";
-    } else if (c < 0x20 || c == 0x7F) {
-      out += fmt::format("\\u{:04x}", c);
-    } else {
-      out += text.substr(at, length);
-    }
-    at += length;
-  }
-  return out += '"';
+  // JSON lets DEL and C1 controls through, and people read this log on terminals too.
+  const bool escapesNonAscii = escapeText(text, LineBreaks::keep) != text;
+  return nlohmann::json(text).dump(-1, ' ', escapesNonAscii, nlohmann::json::error_handler_t::replace);
 }
 
 }  // namespace mq

@@ -1,6 +1,7 @@
 // The real Logger: stderr, through spdlog. Text with colours on a terminal, one JSON object a line otherwise:
 //   {"time":"2026-11-30T04:31:00.123+00:00","level":"info","event":"listening","text":"127.0.0.1:9092"}
 // Where stderr is the journal and no style is forced, entries with fields instead (systemd.h).
+// Text is escaped here, so a client's id cannot forge a line or act on a terminal. Callers need not escape.
 // At most ten lines a second per event; a line says how many were left out, once a line can be printed again.
 #pragma once
 #include <map>

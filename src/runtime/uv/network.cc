@@ -20,6 +20,8 @@ namespace {
 
 constexpr int kBacklog = 4096;
 constexpr Duration kPauseWithoutDescriptors = 50ms;
+constexpr Duration kPauseAfterAcceptError = 10ms;
+constexpr Duration kFreshNameWithin = 200ms;  // then the last result is used
 
 struct Resolved {
   sockaddr_storage storage{};
@@ -28,7 +30,8 @@ struct Resolved {
 };
 
 // Addresses in the order in which to try them, never none. Blocks unless the host is numeric.
-std::vector<Resolved> resolve(const Address& address, int flags) {
+// If it throws, *isNameGone says whether the name server said that there is no such name.
+std::vector<Resolved> resolve(const Address& address, int flags, bool* isNameGone = nullptr) {
   addrinfo hints{};
   hints.ai_family = AF_UNSPEC;
   hints.ai_socktype = SOCK_STREAM;
@@ -36,6 +39,7 @@ std::vector<Resolved> resolve(const Address& address, int flags) {
   addrinfo* list = nullptr;
   int failed = ::getaddrinfo(address.host.c_str(), fmt::format("{}", address.port).c_str(), &hints, &list);
   if (failed != 0) {
+    if (isNameGone != nullptr) *isNameGone = failed == EAI_NONAME;
     const char* reason = failed == EAI_SYSTEM ? strerror(errno) : ::gai_strerror(failed);
     throw kj::Exception(kj::Exception::Type::DISCONNECTED, __FILE__, __LINE__,
                         kj::str("cannot resolve ", address.host.c_str(), ": ", reason));
@@ -55,31 +59,18 @@ bool isNumeric(const std::string& host) {
   return ::inet_pton(AF_INET, host.c_str(), &unused) == 1 || host.find(':') != std::string::npos;
 }
 
-struct Lookup {
-  std::vector<Resolved> found;
-  std::optional<kj::Exception> failure;
-};
-
-Co<std::vector<Resolved>> resolveOffLoop(UvShard& shard, Address address) {
-  if (isNumeric(address.host)) co_return resolve(address, AI_NUMERICHOST);
-  auto lookup = std::make_shared<Lookup>();
-  auto pair = kj::newPromiseAndFulfiller<void>();
-  shard.resolve(
-      [lookup, address] {
-        try {
-          lookup->found = resolve(address, AI_ADDRCONFIG);
-        } catch (...) {
-          lookup->failure.emplace(caughtException());
-        }
-      },
-      [fulfiller = kj::mv(pair.fulfiller)]() mutable { fulfiller->fulfill(); });
-  co_await pair.promise;
-  if (lookup->failure) kj::throwFatalException(kj::mv(*lookup->failure));
-  co_return std::move(lookup->found);
+Address addressWithScope(const Resolved& resolved) {
+  Address address = numericAddress(resolved.get());
+  char host[NI_MAXHOST];  // keeps the interface of a link-local IPv6 address
+  if (::getnameinfo(resolved.get(), resolved.length, host, sizeof host, nullptr, 0, NI_NUMERICHOST) == 0)
+    address.host = host;
+  return address;
 }
 
 Co<kj::Own<Stream>> connectTo(UvShard& shard, Address address) {
-  std::vector<Resolved> candidates = co_await resolveOffLoop(shard, address);
+  const std::vector<Address> found = co_await shard.network().lookUp(address);
+  std::vector<Resolved> candidates;
+  for (const Address& numeric : found) candidates.push_back(resolve(numeric, AI_NUMERICHOST).front());
   int failed = EHOSTUNREACH;
   for (auto& candidate : candidates) {
     int fd = ::socket(candidate.get()->sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
@@ -102,6 +93,50 @@ Co<kj::Own<Stream>> connectTo(UvShard& shard, Address address) {
 }  // namespace
 
 kj::Promise<kj::Own<Stream>> UvNetwork::connect(const Address& address) { return connectTo(shard_, address); }
+
+kj::Promise<std::vector<Address>> UvNetwork::lookUp(const Address& address) {
+  if (isNumeric(address.host)) return std::vector<Address>{address};
+  if (shard_.index() == 0) return lookUpHere(address);
+  return shard_.call(0, [address](Shard& first) { return first.network().lookUp(address); });
+}
+
+Co<std::vector<Address>> UvNetwork::lookUpHere(Address address) {
+  Name& name = names_[address.toString()];
+  auto done = kj::newPromiseAndFulfiller<void>();
+  name.waiters.push_back(kj::mv(done.fulfiller));
+  if (!name.isLookingUp) startLookUp(address, name);
+  if (!name.addresses.empty()) done.promise = done.promise.exclusiveJoin(shard_.after(kFreshNameWithin));
+  co_await done.promise;
+  if (name.addresses.empty()) kj::throwFatalException(kj::cp(*name.failure));
+  co_return std::vector<Address>(name.addresses);
+}
+
+void UvNetwork::startLookUp(const Address& address, Name& name) {
+  struct Outcome {
+    std::vector<Address> addresses;
+    std::optional<kj::Exception> failure;
+    bool isNameGone = false;
+  };
+  auto outcome = std::make_shared<Outcome>();
+  name.isLookingUp = true;
+  shard_.resolve(
+      [outcome, address] {
+        try {
+          for (const Resolved& one : resolve(address, AI_ADDRCONFIG, &outcome->isNameGone))
+            outcome->addresses.push_back(addressWithScope(one));
+        } catch (...) {
+          outcome->failure.emplace(caughtException());
+        }
+      },
+      [outcome, &name] {
+        name.isLookingUp = false;
+        if (!outcome->failure || outcome->isNameGone) name.addresses = std::move(outcome->addresses);
+        if (outcome->failure) name.failure.emplace(kj::mv(*outcome->failure));
+        for (auto& waiter : std::exchange(name.waiters, {})) waiter->fulfill();
+      });
+}
+
+bool UvNetwork::isReserved(int descriptor, Port port) const { return shard_.node().isReserved(descriptor, port); }
 
 kj::Own<Stream> UvNetwork::adopt(int descriptor) {
   auto stream = kj::heap<UvStream>(shard_.port(), descriptor);
@@ -194,8 +229,10 @@ Co<int> UvListener::acceptNext() {
       case EAGAIN: co_await kj::newAdaptedPromise<void, Waiter>(*this); break;
       case EMFILE:
       case ENFILE:
-        shard_.log().warning("out_of_descriptors", "no descriptor left for a connection to {}: closing it",
-                             local_.toString());
+        shard_.log().warning(
+            "out_of_descriptors",
+            "a connection to {} was closed because no file descriptor is left; raise the hard limit of open files",
+            local_.toString());
         turnOneAway();
         co_await shard_.after(kPauseWithoutDescriptors);
         break;
@@ -204,9 +241,11 @@ Co<int> UvListener::acceptNext() {
       case EBADF:
       case EINVAL:
       case ENOTSOCK:
-      case EOPNOTSUPP:
       case EFAULT: throw socketError("accept on", local_.toString(), errno);
-      default: break;  // the connection failed before we took it: on to the next
+      case EINTR:
+      case ECONNABORTED: break;
+      // accept(2) passes on a new connection's network error, EOPNOTSUPP included. The pause is for one that repeats.
+      default: co_await shard_.after(kPauseAfterAcceptError); break;
     }
   }
 }

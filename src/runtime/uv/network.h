@@ -1,7 +1,13 @@
 // UvNetwork, UvListener: TCP over IPv4 and IPv6. Names are looked up on a thread of their own pool, since a resolver
 // may take many seconds; only listen() blocks for one, at the start of a process.
+//
+// Shard 0 looks names up for all shards, each name once at a time, and remembers the result. If the name server is slow
+// or down, callers get the last result while the look-up goes on.
 #pragma once
+#include <map>
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "runtime/coro.h"
 #include "runtime/socket.h"
@@ -19,9 +25,21 @@ class UvNetwork final : public Network {
   kj::Own<Listener> reserve(const Address& address) override;
   kj::Promise<kj::Own<Stream>> connect(const Address& address) override;
   kj::Own<Stream> adopt(int descriptor) override;
+  kj::Promise<std::vector<Address>> lookUp(const Address& address) override;
+  bool isReserved(int descriptor, Port port) const override;
 
  private:
+  struct Name {
+    std::vector<Address> addresses;        // of the last look-up that succeeded
+    std::optional<kj::Exception> failure;  // of the last look-up
+    bool isLookingUp = false;
+    std::vector<kj::Own<kj::PromiseFulfiller<void>>> waiters;
+  };
+  Co<std::vector<Address>> lookUpHere(Address address);
+  void startLookUp(const Address& address, Name& name);
+
   UvShard& shard_;
+  std::map<std::string, Name> names_;  // by host and port; on shard 0 only
 };
 
 class UvListener final : public Listener {

@@ -3,12 +3,15 @@
 #include <pthread.h>
 #include <sys/random.h>
 
+#include <algorithm>
 #include <csignal>
 #include <optional>
 #include <thread>
 
 #include "base/check.h"
+#include "runtime/process.h"
 #include "runtime/uv/file_system.h"
+#include "runtime/uv/limits.h"
 #include "runtime/uv/uv_shard.h"
 
 namespace mq {
@@ -19,10 +22,8 @@ namespace {
 // An event takes about 0.1 us and a look 1 us.
 constexpr kj::uint kEventsBetweenPolls = 256;
 
-uint32_t processors() {
-  uint32_t count = std::thread::hardware_concurrency();
-  return count == 0 ? 1 : count;
-}
+constexpr uint32_t kResolverThreads = 16;  // names are looked up side by side; a thread starts when it is needed
+constexpr uint64_t kHttpDescriptors = 8;   // so that probes are answered while Kafka clients are refused
 
 uint64_t entropy() {
   uint64_t seed = 0;
@@ -31,22 +32,24 @@ uint64_t entropy() {
   return seed;
 }
 
-// Waits for either signal; the handlers are installed only while a promise waits.
+// Waits for a signal that stops the node; the handlers are installed only while a promise waits.
 class SignalWaiter {
  public:
   SignalWaiter(kj::PromiseFulfiller<int>& fulfiller, EventPort& port) : fulfiller_(fulfiller), port_(port) {
-    for (size_t i = 0; i < 2; ++i) {
-      handles_[i] = new uv_signal_t;
-      uv_signal_init(port.loop(), handles_[i]);
-      handles_[i]->data = this;
+    for (int wanted : {SIGINT, SIGTERM, SIGHUP}) {
+      struct sigaction present{};
+      if (wanted == SIGHUP && ::sigaction(SIGHUP, nullptr, &present) == 0 && present.sa_handler == SIG_IGN) continue;
+      uv_signal_t* added = handles_.emplace_back(new uv_signal_t);
+      uv_signal_init(port.loop(), added);
+      added->data = this;
       uv_signal_start(
-          handles_[i],
+          added,
           [](uv_signal_t* handle, int number) {
             auto& self = *static_cast<SignalWaiter*>(handle->data);
             self.port_.noteWork();
             self.fulfiller_.fulfill(kj::mv(number));
           },
-          i == 0 ? SIGINT : SIGTERM);
+          wanted);
     }
   }
   ~SignalWaiter() {
@@ -56,7 +59,7 @@ class SignalWaiter {
  private:
   kj::PromiseFulfiller<int>& fulfiller_;
   EventPort& port_;
-  uv_signal_t* handles_[2];
+  std::vector<uv_signal_t*> handles_;
 };
 
 }  // namespace
@@ -69,13 +72,26 @@ UvNode::UvNode(UvNodeOptions options, Logger& log) : options_(options), log_(log
   };
   pool(Pool::sync, "mq-sync", options.syncThreads);
   pool(Pool::read, "mq-read", options.readThreads);
-  pool(Pool::compute, "mq-compute", options.computeThreads == 0 ? processors() : options.computeThreads);
+  pool(Pool::compute, "mq-compute", options.computeThreads == 0 ? usableProcessors() : options.computeThreads);
   pool(Pool::background, "mq-background", options.backgroundThreads);
-  resolver_ = std::make_unique<WorkerPool>("mq-resolve", 2);
+  resolver_ = std::make_unique<WorkerPool>("mq-resolve", kResolverThreads);
 
   Prng seeds(options.seed == 0 ? entropy() : options.seed);
-  uint32_t count = options.shards == 0 ? processors() : options.shards;
+  uint32_t count = options.shards == 0 ? usableProcessors() : options.shards;
   for (uint32_t i = 0; i < count; ++i) shards_.push_back(std::make_unique<UvShard>(*this, i, seeds.next()));
+  descriptorsAtStart_ = processUsage().openDescriptors;
+}
+
+// The system hands out the lowest free number. If connections keep only numbers below a ceiling, those above it are
+// always left for files, and nothing has to be counted.
+bool UvNode::isReserved(int descriptor, Port port) const {
+  if (options_.storageDescriptors == 0 && options_.peerDescriptors == 0) return false;
+  const uint64_t limit = descriptorLimit();
+  const uint64_t quarter = (limit - std::min(limit, descriptorsAtStart_)) / 4;
+  uint64_t reserved = std::min(options_.storageDescriptors, 2 * quarter);
+  if (port != Port::peer) reserved += std::min(options_.peerDescriptors, quarter);
+  if (port == Port::kafka) reserved += std::min(kHttpDescriptors, quarter / 4);
+  return static_cast<uint64_t>(descriptor) >= limit - reserved;
 }
 
 UvNode::~UvNode() = default;

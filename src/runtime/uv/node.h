@@ -27,12 +27,15 @@ class UvShard;
 class WorkerPool;
 
 struct UvNodeOptions {
-  uint32_t shards = 0;       // 0: one per processor
+  uint32_t shards = 0;       // 0: one per usable processor (limits.h)
   uint32_t syncThreads = 8;  // bounds; a thread starts when it is first needed
   uint32_t readThreads = 4;
-  uint32_t computeThreads = 0;  // 0: one per processor
+  uint32_t computeThreads = 0;  // 0: one per usable processor (limits.h)
   uint32_t backgroundThreads = 2;
   uint64_t seed = 0;  // of Shard::random(); 0: the system's entropy
+  // Descriptors that accepted connections leave free, as far as the limit allows (Network::isReserved).
+  uint64_t storageDescriptors = 0;
+  uint64_t peerDescriptors = 0;
 };
 
 class UvNode {
@@ -45,18 +48,21 @@ class UvNode {
   UvNode& operator=(const UvNode&) = delete;
 
   void run(Body body);  // once
-  // The number of the next SIGINT or SIGTERM. Without such a promise waiting, they do what the system does by default.
-  // Shard 0, while run() runs.
+  // The number of the next SIGINT, SIGTERM or SIGHUP (unless that is ignored, as under nohup). Without such a promise
+  // waiting, they do what the system does by default. Shard 0, while run() runs.
   kj::Promise<int> signal();
   uint32_t shards() const { return static_cast<uint32_t>(shards_.size()); }
 
  private:
   friend class UvShard;
+  friend class UvNetwork;
+  bool isReserved(int descriptor, Port port) const;
   void serve(uint32_t index);
   void arrive(uint32_t index);  // this shard has stopped; returns when it is its turn to be destroyed
   void leave(uint32_t index);
 
   UvNodeOptions options_;
+  uint64_t descriptorsAtStart_ = 0;
   Logger& log_;
   std::unique_ptr<FileSystem> files_;
   std::unique_ptr<WorkerPool> pools_[4];  // by Pool

@@ -33,6 +33,13 @@ Address addressOf(int fd, int (*ask)(int, sockaddr*, socklen_t*)) {
   return numericAddress(address);
 }
 
+// As sendfile(), through a buffer. What the socket does not take is read again next time.
+ssize_t sendByCopy(int socket, int file, off_t offset, size_t count) {
+  char buffer[64 << 10];
+  const ssize_t got = ::pread(file, buffer, std::min(count, sizeof buffer), offset);
+  return got <= 0 ? got : ::send(socket, buffer, static_cast<size_t>(got), MSG_NOSIGNAL);
+}
+
 }  // namespace
 
 kj::Exception socketError(const char* operation, const std::string& address, int errorNumber) {
@@ -239,8 +246,11 @@ int UvStream::sendRange(FileRange& range) {
   uint64_t sent = 0;
   while (range.left > 0 && sent < kTurnBytesMax) {
     auto offset = static_cast<off_t>(range.offset);
-    ssize_t wrote = ::sendfile(fd_, range.descriptor, &offset, std::min<uint64_t>(range.left, kTurnBytesMax));
+    const size_t count = std::min<uint64_t>(range.left, kTurnBytesMax);
+    ssize_t wrote = range.isCopied ? sendByCopy(fd_, range.descriptor, offset, count)
+                                   : ::sendfile(fd_, range.descriptor, &offset, count);
     if (wrote < 0) {
+      if ((errno == EINVAL || errno == ENOSYS || errno == EOPNOTSUPP) && !std::exchange(range.isCopied, true)) continue;
       if (errno == EINTR) continue;
       return errno == EAGAIN ? 0 : errno;
     }
@@ -325,11 +335,20 @@ kj::Promise<void> UvStream::whenWriteDisconnected() {
   return whenDisconnected_->addBranch();
 }
 
+kj::Promise<void> UvStream::whenPeerClosed() {
+  if (eof_ || sawHangUp_) return kj::READY_NOW;
+  auto pair = kj::newPromiseAndFulfiller<void>();
+  peerClosed_ = kj::mv(pair.fulfiller);
+  updateMask();
+  return kj::mv(pair.promise);
+}
+
 // --- waiting
 
 void UvStream::updateMask() {
   int want = (reading_ != nullptr ? UV_READABLE : mask_ & UV_READABLE) | (writing_ != nullptr ? UV_WRITABLE : 0);
   if (disconnected_.get() != nullptr) want |= sawHangUp_ ? UV_PRIORITIZED : UV_DISCONNECT;
+  if (peerClosed_.get() != nullptr) want |= UV_DISCONNECT;
   setMask(want);
 }
 
@@ -353,6 +372,10 @@ void UvStream::onEvent(int status, int events) {
   }
   if ((events & (UV_DISCONNECT | UV_PRIORITIZED)) != 0) {
     sawHangUp_ = true;
+    if (peerClosed_.get() != nullptr) {
+      peerClosed_->fulfill();
+      peerClosed_ = nullptr;
+    }
     pollfd look{.fd = fd_, .events = 0, .revents = 0};
     bool gone = ::poll(&look, 1, 0) > 0 && (look.revents & (POLLHUP | POLLERR)) != 0;
     if (gone && disconnected_.get() != nullptr) {

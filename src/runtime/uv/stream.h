@@ -49,6 +49,7 @@ class UvStream final : public Stream {
   kj::Maybe<int> getFd() const override { return fd_; }
 
   size_t readNow(MutableBytes into, bool* open) override;
+  kj::Promise<void> whenPeerClosed() override;
   const Address& peer() const override;
   const Address& local() const override;
   void cork(bool on) override;
@@ -64,6 +65,7 @@ class UvStream final : public Stream {
     int descriptor;
     uint64_t offset;
     uint64_t left;
+    bool isCopied = false;  // its file system does not support sendfile
   };
   struct Connecting {
     bool done = false;
@@ -92,6 +94,7 @@ class UvStream final : public Stream {
   bool sawHangUp_ = false;
   ReadWaiter* reading_ = nullptr;
   WriteWaiter* writing_ = nullptr;
+  kj::Own<kj::PromiseFulfiller<void>> peerClosed_;
   kj::Own<kj::PromiseFulfiller<void>> disconnected_;
   std::optional<kj::ForkedPromise<void>> whenDisconnected_;
   mutable std::optional<Address> peer_, local_;  // asked for when first needed

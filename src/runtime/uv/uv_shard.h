@@ -37,6 +37,7 @@ class UvShard final : public Shard, private WorkerPool::Home, private EventPort:
   void atEnd(Task task) override { atEnd_.push_back(std::move(task)); }
   const TurnStats& turns() const override { return port_.turns(); }
 
+  UvNode& node() { return node_; }
   EventPort& port() { return port_; }
   kj::EventLoop& loop() { return loop_; }
   void resolve(Task job, Task done);  // as offload(), for look-ups of names

@@ -60,8 +60,7 @@ TEST_CASE("stderrLogger: lines of JSON when it is no terminal, with all that wou
   REQUIRE(lines.size() == 2);
   CHECK(lines[0].starts_with("{\"time\":\"20"));
   CHECK(lines[0].ends_with("\"level\":\"info\",\"event\":\"listening\",\"text\":\"on [::1]:9092\"}"));
-  CHECK(lines[1].ends_with(R"("event":"odd","text":"a\"b\\c\nd\u0001 \ufffd )"
-                           "\xc3\xa9\"}"));
+  CHECK(lines[1].ends_with(R"("event":"odd","text":"a\"b\\c\nd\u0001 \ufffd \u00e9"})"));
 }
 
 TEST_CASE("stderrLogger: text for people on request") {
