@@ -1,12 +1,16 @@
 #include "http/server.h"
 
-#include <iterator>
+#include <algorithm>
+#include <cctype>
+#include <cstdlib>
+#include <optional>
 #include <string_view>
 #include <utility>
 
 #include <fmt/format.h>
 #include <kj/compat/http.h>
 #include <strings.h>
+#include <nlohmann/json.hpp>
 
 #include "metrics/openmetrics.h"
 #include "runtime/tasks.h"
@@ -14,30 +18,45 @@
 namespace mq::http {
 namespace {
 
-std::string jsonText(std::string_view text) {
-  std::string out = "\"";
-  for (char c : text) {
-    if (c == '"' || c == '\\') {
-      out += '\\';
-      out += c;
-    } else if (static_cast<unsigned char>(c) < ' ') {
-      fmt::format_to(std::back_inserter(out), "\\u{:04x}", static_cast<unsigned>(c));
-    } else {
-      out += c;
+std::string readinessJson(const std::vector<Check>& checks, bool ready,
+                          const std::optional<std::vector<metrics::Condition>>& conditions) {
+  using Json = nlohmann::ordered_json;
+  Json page = {{"ready", ready}, {"checks", Json::array()}};
+  for (const Check& check : checks) {
+    Json row = {{"name", check.name}, {"ready", check.ready}};
+    if (!check.ready) row["reason"] = check.reason;
+    page["checks"].push_back(std::move(row));
+  }
+  if (conditions) {
+    page["conditions"] = Json::array();
+    for (const metrics::Condition& condition : *conditions) {
+      Json row = {{"name", condition.name},
+                  {"level", condition.isProblem ? "problem" : "warning"},
+                  {"summary", condition.summary}};
+      row["items"] = condition.items;
+      page["conditions"].push_back(std::move(row));
     }
   }
-  return out + '"';
+  return page.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
 }
 
-std::string readinessJson(const std::vector<Check>& checks, bool ready) {
-  std::string out = fmt::format("{{\"ready\":{},\"checks\":[", ready);
-  for (const Check& check : checks) {
-    if (&check != &checks.front()) out += ',';
-    fmt::format_to(std::back_inserter(out), "{{\"name\":{},\"ready\":{}", jsonText(check.name), check.ready);
-    if (!check.ready) fmt::format_to(std::back_inserter(out), ",\"reason\":{}", jsonText(check.reason));
-    out += '}';
+// The weight (q) that an Accept header in lower case gives a media type by name; -1 if it does not name it.
+double acceptWeight(std::string_view accept, std::string_view type) {
+  double weight = -1;
+  for (size_t at = accept.find(type); at != std::string_view::npos; at = accept.find(type, at + 1)) {
+    const std::string range(accept.substr(at, accept.find(',', at) - at));
+    const size_t q = range.find("q=");
+    weight = std::max(weight, q == std::string::npos ? 1.0 : std::strtod(range.c_str() + q + 2, nullptr));
   }
-  return out + "]}\n";
+  return weight;
+}
+
+// OpenMetrics, unless the scraper prefers plain text to it.
+metrics::TextFormat formatFor(std::string accept) {
+  for (char& c : accept) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  const double plain = std::max(acceptWeight(accept, "text/plain"), acceptWeight(accept, "text/*"));
+  const bool isPlain = plain > 0 && plain > acceptWeight(accept, "application/openmetrics-text");
+  return isPlain ? metrics::TextFormat::prometheus : metrics::TextFormat::openMetrics;
 }
 
 // Path and parameters of "/path?a&b=c". Nothing here needs percent decoding.
@@ -82,6 +101,7 @@ class Server::Impl {
         tasks_(shard.log(), "http") {
     kj::HttpHeaderTable::Builder builder;
     allow_ = builder.add("Allow");
+    accept_ = builder.add("Accept");
     headers_ = builder.build();
     tasks_.add(acceptAll());
   }
@@ -107,7 +127,9 @@ class Server::Impl {
         leaving = leaving || strcasecmp(connection->cStr(), "close") == 0;
       }
       if (leaving) drained_ = server_.drain();
-      return owner_.answer(method, std::string(url.cStr(), url.size()), response);
+      std::string accept;
+      KJ_IF_MAYBE (accepted, headers.get(owner_.accept_)) accept = accepted->cStr();
+      return owner_.answer(method, std::string(url.cStr(), url.size()), formatFor(std::move(accept)), response);
     }
 
     kj::Promise<void> handleClientProtocolError(kj::HttpHeaders::ProtocolError error, Response& response) override {
@@ -116,10 +138,11 @@ class Server::Impl {
     }
     kj::Promise<void> handleApplicationError(kj::Exception exception, kj::Maybe<Response&> response) override {
       if (exception.getType() != kj::Exception::Type::DISCONNECTED) {
-        owner_.shard_.log().warning("http-failed", "a request failed: {}", describe(exception));
+        owner_.shard_.log().warning("http-failed", "an HTTP request failed: {}", describe(exception));
       }
       KJ_IF_MAYBE (unanswered, response) {
-        return owner_.send(*unanswered, {500, "Internal Server Error", kPlain, "failed; the log says why\n"});
+        return owner_.send(*unanswered,
+                           {500, "Internal Server Error", kPlain, "the request failed; see the node's log\n"});
       }
       return kj::READY_NOW;
     }
@@ -141,10 +164,13 @@ class Server::Impl {
 
   Co<void> acceptAll() {
     while (true) {
-      kj::Own<Stream> stream = co_await listener_->accept();
-      if (open_ >= options_.connectionsMax) {
-        shard_.log().warning("http-connections", "closed a connection of {}: {} are open", stream->peer().toString(),
-                             open_);
+      const int descriptor = co_await listener_->acceptDescriptor();
+      kj::Own<Stream> stream = shard_.network().adopt(descriptor);
+      const bool isReserved = shard_.network().isReserved(descriptor, Port::http);
+      if (isReserved || open_ >= options_.connectionsMax) {
+        shard_.log().warning("http-connections", "refused an HTTP connection from {}: {}", stream->peer().toString(),
+                             isReserved ? "the remaining file descriptors are reserved for logs and peers"
+                                        : fmt::format("{} are open, which is the limit", open_));
         continue;
       }
       tasks_.add(serve(kj::mv(stream)));
@@ -160,50 +186,55 @@ class Server::Impl {
       co_await shard_.within(options_.connectionTimeout, connection.run(kj::mv(stream)));
     } catch (const kj::Exception& exception) {
       // A peer that left, sent noise or fell asleep is its own trouble.
-      shard_.log().debug("http-closed", "connection of {}: {}", peer, describe(exception));
+      shard_.log().debug("http-closed", "connection from {}: {}", peer, describe(exception));
     }
   }
 
-  Co<void> answer(kj::HttpMethod method, std::string url, kj::HttpService::Response& response) {
+  Co<void> answer(kj::HttpMethod method, std::string url, metrics::TextFormat format,
+                  kj::HttpService::Response& response) {
     Target target(url);
     bool known = target.path == "/livez" || target.path == "/readyz" || target.path == "/metrics";
     Answer answer;
     if (!known) {
-      answer = {404, "Not Found", kPlain, "nothing here; try /livez, /readyz?verbose, /metrics\n"};
+      answer = {404, "Not Found", kPlain, "not found; try /livez, /readyz?verbose, /metrics\n"};
     } else if (method != kj::HttpMethod::GET && method != kj::HttpMethod::HEAD) {
-      answer = {405, "Method Not Allowed", kPlain, "only GET and HEAD\n"};
+      answer = {405, "Method Not Allowed", kPlain, "only GET and HEAD are allowed\n"};
     } else if (target.path == "/livez") {
       answer.body = "ok\n";
     } else if (target.path == "/readyz") {
-      answer = readiness(target);
+      answer = co_await readiness(target);
     } else {
-      answer = co_await metricsPage(target);
+      answer = co_await metricsPage(target, format);
     }
     co_await send(response, std::move(answer));
   }
 
-  Answer readiness(const Target& target) {
+  Co<Answer> readiness(Target target) {
     bool verbose = false;
     for (std::string_view parameter : target.parameters) {
       if (parameter == "verbose" || parameter == "verbose=1" || parameter == "verbose=true") verbose = true;
     }
+    std::optional<std::vector<metrics::Condition>> conditions;
+    if (verbose && providers_.conditions) conditions = co_await providers_.conditions();
     std::vector<Check> checks = providers_.readiness();
     bool ready = true;
     for (const Check& check : checks) ready = ready && check.ready;
     Answer answer;
     if (!ready) answer.status = 503, answer.reason = "Service Unavailable";
     answer.type = verbose ? kJson : kPlain;
-    answer.body = verbose ? readinessJson(checks, ready) : ready ? "ready\n" : "not ready; ?verbose says why\n";
-    return answer;
+    answer.body = verbose ? readinessJson(checks, ready, conditions)
+                  : ready ? "ready\n"
+                          : "not ready; ?verbose says why\n";
+    co_return answer;
   }
 
-  Co<Answer> metricsPage(Target target) {
+  Co<Answer> metricsPage(Target target, metrics::TextFormat format) {
     metrics::Detail detail = metrics::Detail::topic;
     for (std::string_view parameter : target.parameters) {
       if (parameter == "detail=partition") {
         detail = metrics::Detail::partition;
       } else if (parameter.starts_with("detail=") && parameter != "detail=topic") {
-        co_return Answer{400, "Bad Request", kPlain, "detail is topic or partition\n"};
+        co_return Answer{400, "Bad Request", kPlain, "detail must be topic or partition\n"};
       }
     }
     metrics::Snapshot all;
@@ -220,9 +251,9 @@ class Server::Impl {
         cursor = reached;
       }
     }
-    metrics::TextOptions options{.seriesMax = options_.seriesMax, .version = options_.version};
+    metrics::TextOptions options{.seriesMax = options_.seriesMax, .version = options_.version, .format = format};
     Answer answer;
-    answer.type = metrics::kOpenMetricsType;
+    answer.type = format == metrics::TextFormat::openMetrics ? metrics::kOpenMetricsType : metrics::kPrometheusType;
     answer.body = co_await shard_.run(Pool::compute, [all = std::move(all), options = std::move(options)] {
       return metrics::openMetricsText(all, options);
     });
@@ -242,7 +273,7 @@ class Server::Impl {
   Providers providers_;
   kj::Own<Listener> listener_;
   kj::Own<kj::HttpHeaderTable> headers_;
-  kj::HttpHeaderId allow_;
+  kj::HttpHeaderId allow_, accept_;
   size_t open_ = 0;
   Tasks tasks_;
 };

@@ -2,7 +2,7 @@
 //
 //   /livez             200 as long as the loop turns
 //   /readyz            200, or 503 while something is not ready; ?verbose: JSON with the reasons
-//   /metrics           OpenMetrics; ?detail=partition: one series per partition
+//   /metrics           OpenMetrics, or Prometheus's text format by Accept; ?detail=partition: one series per partition
 //
 // GET and HEAD only, no authentication, nothing that changes anything. Lives on one shard and is bounded there: in
 // connections, in the size and time of a request's head (KJ reads at most some 64 KiB of it), and in the time of a

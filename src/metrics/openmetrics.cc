@@ -5,26 +5,10 @@
 
 #include <fmt/format.h>
 
+#include "base/escape.h"
+
 namespace mq::metrics {
 namespace {
-
-// Length of the well-formed UTF-8 sequence at the start of text; 0 if there is none.
-size_t utf8Length(std::string_view text) {
-  auto byte = [&](size_t i) { return static_cast<uint8_t>(text[i]); };
-  uint8_t first = byte(0);
-  if (first < 0x80) return 1;
-  size_t length = first >= 0xF0 ? 4 : first >= 0xE0 ? 3 : 2;
-  if (first < 0xC2 || first > 0xF4 || text.size() < length) return 0;
-  for (size_t i = 1; i < length; ++i) {
-    if ((byte(i) & 0xC0) != 0x80) return 0;
-  }
-  // Overlong forms, surrogates, beyond U+10FFFF.
-  if ((first == 0xE0 && byte(1) < 0xA0) || (first == 0xED && byte(1) > 0x9F) || (first == 0xF0 && byte(1) < 0x90) ||
-      (first == 0xF4 && byte(1) > 0x8F)) {
-    return 0;
-  }
-  return length;
-}
 
 // Exact: nanoseconds as seconds, without trailing zeros.
 std::string seconds(uint64_t nanoseconds) {
@@ -43,9 +27,11 @@ std::string labelText(std::string_view name, const Labels& labels) {
 
 class Printer {
  public:
-  explicit Printer(const TextOptions& options) : left_(options.seriesMax) {
+  explicit Printer(const TextOptions& options)
+      : isOpenMetrics_(options.format == TextFormat::openMetrics), left_(options.seriesMax) {
     if (options.version.empty()) return;
-    header({"mq_build", "", "What runs here."}, "info");
+    header({isOpenMetrics_ ? "mq_build" : "mq_build_info", "", "The version of mq."},
+           isOpenMetrics_ ? "info" : "gauge");
     fmt::format_to(out(), "mq_build_info{{version=\"{}\"}} 1\n", escapeLabel(options.version));
   }
 
@@ -70,9 +56,9 @@ class Printer {
   }
 
   std::string finish() {
-    header({"mq_metrics_dropped_series", "", "Labelled sets left out of this page because of metrics.series.max."},
+    header({"mq_metrics_dropped_series", "", "Label sets omitted from this page because of metrics.series.max."},
            "gauge");
-    fmt::format_to(out(), "mq_metrics_dropped_series {}\n# EOF\n", dropped_);
+    fmt::format_to(out(), "mq_metrics_dropped_series {}\n{}", dropped_, isOpenMetrics_ ? "# EOF\n" : "");
     return std::move(text_);
   }
 
@@ -80,9 +66,10 @@ class Printer {
   std::back_insert_iterator<std::string> out() { return std::back_inserter(text_); }
 
   void header(const Family& family, std::string_view type) {
-    fmt::format_to(out(), "# TYPE {} {}\n", family.name, type);
-    if (!family.unit.empty()) fmt::format_to(out(), "# UNIT {} {}\n", family.name, family.unit);
-    fmt::format_to(out(), "# HELP {} {}\n", family.name, family.help);
+    const std::string_view suffix = !isOpenMetrics_ && type == "counter" ? "_total" : "";
+    fmt::format_to(out(), "# TYPE {}{} {}\n", family.name, suffix, type);
+    if (isOpenMetrics_ && !family.unit.empty()) fmt::format_to(out(), "# UNIT {} {}\n", family.name, family.unit);
+    fmt::format_to(out(), "# HELP {}{} {}\n", family.name, suffix, family.help);
   }
 
   void number(const Family& family, std::string_view suffix, const std::string& labels, std::string_view value) {
@@ -114,6 +101,7 @@ class Printer {
     number(family, "_sum", labels, seconds(histogram.sum()));
   }
 
+  bool isOpenMetrics_;
   std::string text_;
   size_t left_;
   size_t dropped_ = 0;
@@ -125,7 +113,7 @@ std::string escapeLabel(std::string_view value) {
   std::string text;
   text.reserve(value.size());
   while (!value.empty()) {
-    size_t length = utf8Length(value);
+    size_t length = utf8CharacterLength(value);
     if (length == 0) {
       text += "\uFFFD";
       value.remove_prefix(1);

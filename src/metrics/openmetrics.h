@@ -11,9 +11,16 @@ namespace mq::metrics {
 
 inline constexpr std::string_view kOpenMetricsType = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 
+inline constexpr std::string_view kPrometheusType = "text/plain; version=0.0.4; charset=utf-8";
+
+// Both have the same samples. Prometheus's older text format has no # UNIT, no # EOF and no type info, and the family
+// of a counter is named with its _total.
+enum class TextFormat : uint8_t { openMetrics, prometheus };
+
 struct TextOptions {
   size_t seriesMax = 50000;  // labelled sets beyond it are left out, counted in mq_metrics_dropped_series
   std::string version;       // label of mq_build_info; empty: no such family
+  TextFormat format = TextFormat::openMetrics;
 };
 
 std::string openMetricsText(const Snapshot& snapshot, const TextOptions& options);
