@@ -10,6 +10,8 @@
 namespace mq::peer {
 namespace {
 
+constexpr size_t kReadStepBytes = 256 << 10;
+
 // `pieces`: the table of a message's segments, and these.
 bool isReceipt(kj::ArrayPtr<const kj::ArrayPtr<const kj::byte>> pieces) {
   if (pieces.size() != 2) return false;
@@ -38,6 +40,7 @@ kj::Promise<size_t> BufferedStream::tryRead(void* buffer, size_t minBytes, size_
 
 // With nothing in in_.
 kj::Promise<size_t> BufferedStream::fill(kj::byte* into, size_t minBytes, size_t maxBytes) {
+  if (minBytes > kReadStepBytes) return readInSteps(into, minBytes, maxBytes);
   if (minBytes >= in_.size() / 2) return stream_->tryRead(into, minBytes, maxBytes);
   return stream_->tryRead(in_.data(), minBytes, in_.size()).then([this, into, maxBytes](size_t count) {
     inBegin_ = std::min(count, maxBytes);
@@ -45,6 +48,18 @@ kj::Promise<size_t> BufferedStream::fill(kj::byte* into, size_t minBytes, size_t
     if (inBegin_ > 0) std::memcpy(into, in_.data(), inBegin_);
     return inBegin_;
   });
+}
+
+Co<size_t> BufferedStream::readInSteps(kj::byte* into, size_t minBytes, size_t maxBytes) {
+  size_t total = 0;
+  while (total < minBytes) {
+    const size_t step = std::min(minBytes - total, kReadStepBytes);
+    const size_t count = co_await stream_->tryRead(into + total, step, maxBytes - total);
+    total += count;
+    largeBytesRead_ += count;
+    if (count < step) break;  // the end of the stream
+  }
+  co_return total;
 }
 
 kj::Promise<void> BufferedStream::write(const void* buffer, size_t size) {

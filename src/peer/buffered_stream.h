@@ -31,6 +31,9 @@ class BufferedStream final : public kj::AsyncIoStream {
   // From now on each write is one RPC message. `timer` outlives this.
   void holdReceipts(kj::Timer& timer) { timer_ = &timer; }
 
+  // Grows while a large message arrives. A caller that waits for it, or behind it, takes that as a sign of life.
+  uint64_t largeBytesRead() const { return largeBytesRead_; }
+
   kj::Promise<size_t> tryRead(void* buffer, size_t minBytes, size_t maxBytes) override;
   kj::Promise<void> write(const void* buffer, size_t size) override;
   kj::Promise<void> write(kj::ArrayPtr<const kj::ArrayPtr<const kj::byte>> pieces) override;
@@ -46,6 +49,7 @@ class BufferedStream final : public kj::AsyncIoStream {
 
  private:
   kj::Promise<size_t> fill(kj::byte* into, size_t minBytes, size_t maxBytes);
+  Co<size_t> readInSteps(kj::byte* into, size_t minBytes, size_t maxBytes);
   kj::Promise<void> sent();  // until nothing waits
   void hold();
   void sendSoon();
@@ -55,6 +59,7 @@ class BufferedStream final : public kj::AsyncIoStream {
   FileParts* files_;
   Buffer in_;
   size_t inBegin_ = 0, inEnd_ = 0;  // of in_: read, and not given out yet
+  uint64_t largeBytesRead_ = 0;
   Buffer waiting_, sending_;
   bool isSending_ = false;
   bool isShut_ = false;

@@ -19,6 +19,7 @@ class Connection {
 
   capnp::Capability::Client interface();  // of the answering side
   void holdReceipts(kj::Timer& timer) { stream_.holdReceipts(timer); }
+  uint64_t largeBytesRead() const { return stream_.largeBytesRead(); }
   kj::Promise<void> onEnd() { return network_.onDisconnect(); }
 
  private:

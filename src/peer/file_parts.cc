@@ -25,7 +25,7 @@ Co<void> FileParts::write(kj::ArrayPtr<const Piece> pieces) {
   for (size_t i = 0; i < pieces.size(); ++i) {
     if (pieces[i].begin() != zeros) continue;
     KJ_REQUIRE(!parts_.empty() && pieces[i].size() - parts_.front().length < kWordBytes,
-               "asked again before the answer was read");
+               "the follower sent a fetch before it had read the previous response");
     const Part part = std::move(parts_.front());
     parts_.pop_front();
     if (i > sent) co_await stream_.write(pieces.slice(sent, i));

@@ -21,7 +21,7 @@ constexpr int32_t kShardsMax = 4096;  // of one node
 kj::ArrayPtr<const kj::byte> bytesOf(const Uuid& id) { return kj::arrayPtr(id.bytes.data(), id.bytes.size()); }
 
 Uuid uuidOf(capnp::Data::Reader data, const char* what) {
-  KJ_REQUIRE(data.size() == 16, "a greeting whose id has not 16 bytes", what, data.size());
+  KJ_REQUIRE(data.size() == 16, "an id in the handshake is not 16 bytes long", what, data.size());
   Uuid id;
   std::memcpy(id.bytes.data(), data.begin(), 16);
   return id;
@@ -52,8 +52,8 @@ void write(schema::Hello::Builder into, const Greeting& greeting) {
 }
 
 Greeting read(schema::Hello::Reader hello) {
-  KJ_REQUIRE(hello.getProtocol() == kProtocol, "the peer speaks another protocol between nodes", hello.getProtocol(),
-             kProtocol);
+  KJ_REQUIRE(hello.getProtocol() == kProtocol, "the peer uses an unsupported version of the peer protocol",
+             hello.getProtocol(), kProtocol);
   Greeting greeting;
   Identity& identity = greeting.identity;
   if (hello.getCluster().size() > 0) identity.cluster = uuidOf(hello.getCluster(), "cluster");
@@ -63,11 +63,11 @@ Greeting read(schema::Hello::Reader hello) {
   identity.version = textOf(hello.getVersion());
   if (hello.getAddress().size() > 0) {
     auto address = Address::parse(textOf(hello.getAddress()));
-    KJ_REQUIRE(address.has_value(), "a greeting whose address is none", address.failure().message.c_str());
+    KJ_REQUIRE(address.has_value(), "the handshake has an invalid address", address.failure().message.c_str());
     identity.address = std::move(*address);
   }
   greeting.wanted = NodeId(hello.getWanted());
-  KJ_REQUIRE(hello.getChannel() <= static_cast<uint8_t>(Channel::inquiry), "a channel that is not known",
+  KJ_REQUIRE(hello.getChannel() <= static_cast<uint8_t>(Channel::inquiry), "the handshake names an unknown channel",
              hello.getChannel());
   greeting.channel = static_cast<Channel>(hello.getChannel());
   greeting.shard = hello.getShard();
@@ -75,7 +75,7 @@ Greeting read(schema::Hello::Reader hello) {
   greeting.shards = std::max(hello.getShards(), 1u);
   KJ_REQUIRE(greeting.shard >= kNoShard && greeting.shard < kShardsMax && greeting.callerShard >= 0 &&
                  greeting.callerShard < kShardsMax && greeting.shards <= kShardsMax,
-             "a shard that is none", greeting.shard, greeting.callerShard, greeting.shards);
+             "the handshake has an invalid shard number", greeting.shard, greeting.callerShard, greeting.shards);
   return greeting;
 }
 
@@ -97,7 +97,7 @@ Co<Greeting> greet(kj::AsyncIoStream& stream, Greeting greeting) {
       throw kj::Exception(kj::Exception::Type::FAILED, __FILE__, __LINE__,
                           kj::str("refused: ", textOf(welcome.getRefused()).c_str()));
   }
-  KJ_FAIL_REQUIRE("an answer to the greeting that is not known");
+  KJ_FAIL_REQUIRE("the response to the handshake is of an unknown type");
 }
 
 Co<Greeting> hear(kj::AsyncIoStream& stream) {

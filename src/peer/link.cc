@@ -8,7 +8,7 @@
 #include "peer/connection.h"
 #include "peer/controller_messages.h"
 #include "peer/coordinator_messages.h"
-#include "peer/handshake.h"
+#include "peer/dial.h"
 #include "peer/peer.capnp.h"
 #include "peer/raft_messages.h"
 #include "peer/replication_messages.h"
@@ -95,7 +95,7 @@ class Link::Impl {
           bytes = message.totalSize().wordCount * sizeof(capnp::word);
         }) != nullptr ||
         bytes > options_.messageBytesMax - kEnvelopeBytes) {
-      co_return failure(Error::invalidRequest, "the request is larger than the {} bytes of a message between nodes",
+      co_return failure(Error::invalidRequest, "the request exceeds the limit of {} bytes for a message between nodes",
                         options_.messageBytesMax);
     }
     std::optional<kj::Exception> failed;
@@ -106,7 +106,7 @@ class Link::Impl {
       failed.emplace(caughtException());
     }
     if (failed->getType() == kj::Exception::Type::UNIMPLEMENTED)
-      co_return failure(Error::notController, "{} does not know such requests", there);
+      co_return failure(Error::notController, "{} does not support this request", there);
     co_return failure(Error::requestTimedOut, "{} has not answered: {}", there, describe(*failed));
   }
 
@@ -171,7 +171,7 @@ class Link::Impl {
     co_return failure(lost, "{} has not answered: {}", there, describe(*failed));
   }
 
-  std::string whyAway() const { return problem_.empty() ? name() + " is not reached yet" : problem_; }
+  std::string whyAway() const { return problem_.empty() ? name() + " is not connected yet" : problem_; }
   std::string name() const {
     std::string node = target_.node == kNoNode ? "the node" : fmt::format("node {}", target_.node);
     return fmt::format("{} at {}", node, target_.address.toString());
@@ -183,7 +183,7 @@ class Link::Impl {
       Instant begin = shard_.now();
       std::string problem;
       try {
-        co_await shard_.within(options_.connectTimeout, connect());
+        co_await connect();
         co_await up_->connection.onEnd().exclusiveJoin(watch());
         problem = "closed the connection";
       } catch (...) {
@@ -206,18 +206,20 @@ class Link::Impl {
 
   Co<void> connect() {
     isTurnedAway_ = false;
-    kj::Own<Stream> stream =
-        co_await shard_.network().connect(target_.address).catch_([this](kj::Exception&& reason) -> kj::Own<Stream> {
-          isTurnedAway_ = mq::isRefused(reason);
-          kj::throwFatalException(kj::mv(reason));
-        });
-    Greeting hello{.identity = self_, .wanted = target_.node, .channel = target_.channel, .shards = shard_.count()};
-    Identity reached = (co_await greet(*stream, std::move(hello))).identity;
-    if (auto wrong = mismatch(self_, target_.node, reached)) KJ_FAIL_REQUIRE(wrong->c_str());
-    up_ = std::make_unique<Up>(shard_, kj::mv(stream), options_.messageBytesMax);
+    Dial request{.address = target_.address,
+                 .hello = {.wanted = target_.node, .channel = target_.channel, .shards = shard_.count()},
+                 .preferred = reachedAt_,
+                 .limit = options_.connectTimeout};
+    kj::Promise<Dialed> dialing = dial(shard_, self_, std::move(request));
+    Dialed dialed = co_await dialing.catch_([this](kj::Exception&& reason) -> Dialed {
+      isTurnedAway_ = mq::isRefused(reason);
+      kj::throwFatalException(kj::mv(reason));
+    });
+    reachedAt_ = std::move(dialed.address);
+    up_ = std::make_unique<Up>(shard_, kj::mv(dialed.stream), options_.messageBytesMax);
     ++figures_.connected;
     problem_.clear();
-    reached_ = std::move(reached);
+    reached_ = std::move(dialed.welcome.identity);
     wasReached_ = true;
     isRefused_ = false;
     if (isTold()) shard_.log().info("peer-connected", "{}, mq {}", name(), reached_->version);
@@ -228,6 +230,7 @@ class Link::Impl {
   Co<void> watch() {
     *heard_ = shard_.now();
     bool isAnswered = true;
+    uint64_t largeBytes = 0;
     kj::Promise<void> ping = nullptr;
     while (true) {
       if (std::exchange(isAnswered, false)) {
@@ -241,6 +244,8 @@ class Link::Impl {
                    .eagerlyEvaluate(nullptr);
       }
       co_await shard_.after(options_.pingInterval);
+      const uint64_t before = std::exchange(largeBytes, up_->connection.largeBytesRead());
+      if (largeBytes != before) *heard_ = shard_.now();
       Duration silence = shard_.now() - *heard_;
       if (silence > options_.pingTimeout) throw disconnected(fmt::format("no answer for {} ms", silence / 1ms));
     }
@@ -262,6 +267,7 @@ class Link::Impl {
   LinkOptions options_;
   std::unique_ptr<Up> up_;
   std::optional<Identity> reached_;
+  Address reachedAt_;
   std::string problem_;
   Figures figures_;
   size_t posted_ = 0;          // bytes, not answered

@@ -15,6 +15,7 @@
 #include "controller/requests.h"
 #include "coordinator/remote.h"
 #include "peer/identity.h"
+#include "peer/server_options.h"
 #include "raft/messages.h"
 #include "replica/replication.h"
 #include "runtime/shard.h"
@@ -22,14 +23,14 @@
 namespace mq::peer {
 
 struct LinkOptions {
-  Duration connectTimeout = 3s;  // for connecting and greeting
+  Duration connectTimeout = 3s;  // for connecting and greeting, of each address
   Duration pingInterval = 1s;
   Duration pingTimeout = 3s;  // without an answer for so long, the other side counts as gone
   Duration retryMin = 50ms;   // between two attempts: doubles from the one to the other
   Duration retryMax = 2s;
-  Duration refusedRetryMax = 200ms;  // where the host is there and nobody listens: a process is about to start
-  size_t messageBytesMax = 24_MiB;   // of what is asked, and of what the other side answers
-  size_t postedBytesMax = 32_MiB;    // posted and not answered yet
+  Duration refusedRetryMax = 200ms;           // where the host is there and nobody listens: a process is about to start
+  size_t messageBytesMax = kMessageBytesMax;  // of what is asked, and of what the other side answers
+  size_t postedBytesMax = 32_MiB;             // posted and not answered yet
 };
 
 class Link {

@@ -8,7 +8,7 @@
 
 #include "base/check.h"
 #include "peer/connection.h"
-#include "peer/handshake.h"
+#include "peer/dial.h"
 #include "peer/replication_messages.h"
 #include "runtime/tasks.h"
 
@@ -31,7 +31,7 @@ class ReplicationLinks::Session final : public replica::LeaderSession {
  public:
   Session(Shard& shard, kj::Own<Stream> stream, const ReplicationOptions& options, std::string name)
       : state_(std::make_shared<State>(shard, kj::mv(stream), options, std::move(name))) {}
-  ~Session() override { state_->end("it was given up"); }
+  ~Session() override { state_->end("the follower closed it"); }
   KJ_DISALLOW_COPY(Session);
 
   kj::Promise<replica::FollowResponse> follow(replica::FollowRequest request) override {
@@ -81,7 +81,8 @@ class ReplicationLinks::Session final : public replica::LeaderSession {
     Co<void> ping() {
       while (true) {
         co_await shard.after(options.pingInterval);
-        co_await up->leader.pingRequest().send().ignoreResult();
+        // Not awaited: its answer may wait behind a large batch, and the leader must go on hearing from us.
+        tasks.add(up->leader.pingRequest().send().ignoreResult());
       }
     }
 
@@ -115,6 +116,15 @@ class ReplicationLinks::Session final : public replica::LeaderSession {
     Tasks tasks;  // last: uses what is above
   };
 
+  // Resolves after `limit`, or later as long as a large answer is arriving.
+  static Co<void> whenLate(std::shared_ptr<State> state, Duration limit) {
+    while (state->up) {
+      const uint64_t before = state->up->connection.largeBytesRead();
+      co_await state->shard.after(std::exchange(limit, state->options.answerTimeout));
+      if (state->up && state->up->connection.largeBytesRead() == before) break;
+    }
+  }
+
   static Co<replica::FollowResponse> follow(std::shared_ptr<State> state, replica::FollowRequest request) {
     if (!state->up) throw disconnected(state->name + ": the session has ended, " + state->why);
     MQ_CHECK(!state->isFollowing);
@@ -128,9 +138,11 @@ class ReplicationLinks::Session final : public replica::LeaderSession {
     request.atMost = std::min(request.atMost, kFollowMax);
     auto call = state->up->leader.followRequest(sizeFor(request.places.size() + request.dropped.size()));
     write(call.initRequest(), request);
-    kj::Promise<capnp::Response<schema::Replication::FollowResults>> sent = call.send();
-    auto answer = std::make_shared<capnp::Response<schema::Replication::FollowResults>>(
-        co_await state->shard.within(request.atMost + state->options.answerTimeout, kj::mv(sent)));
+    using Answer = capnp::Response<schema::Replication::FollowResults>;
+    kj::Promise<Answer> sent = call.send();
+    kj::Promise<void> late = whenLate(state, request.atMost + state->options.answerTimeout);
+    sent = sent.exclusiveJoin(late.then([]() -> kj::Promise<Answer> { return deadlinePassed(); }));
+    auto answer = std::make_shared<Answer>(co_await sent);
     replica::FollowResponse response{.partitions = read(answer->getResponse()), .buffer = answer};
     isDone = true;
     co_return response;
@@ -158,34 +170,34 @@ kj::Promise<kj::Own<replica::LeaderSession>> ReplicationLinks::open(NodeId node,
 
 Co<ReplicationLinks::Opened> ReplicationLinks::connect(NodeId node, int32_t shard) {
   auto address = peers_.find(node);
-  if (address == peers_.end()) throw disconnected(fmt::format("node {} has no address that is known here", node));
-  Opened opened{.stream = co_await shard_.network().connect(address->second)};
-  Greeting hello{.identity = self_,
-                 .wanted = node,
-                 .channel = Channel::replication,
-                 .shard = shard,
-                 .callerShard = static_cast<int32_t>(shard_.index()),
-                 .shards = shard_.count()};
-  Greeting welcome = co_await greet(*opened.stream, std::move(hello));
-  if (auto wrong = mismatch(self_, node, welcome.identity)) KJ_FAIL_REQUIRE(wrong->c_str());
-  opened.shards = welcome.shards;
-  co_return kj::mv(opened);
+  if (address == peers_.end()) throw disconnected(fmt::format("the address of node {} is not known", node));
+  Dial request{.address = address->second,
+               .hello = {.wanted = node,
+                         .channel = Channel::replication,
+                         .shard = shard,
+                         .callerShard = static_cast<int32_t>(shard_.index()),
+                         .shards = shard_.count()},
+               .preferred = reachedAt_[node],
+               .limit = options_.openTimeout};
+  Dialed dialed = co_await dial(shard_, self_, std::move(request));
+  reachedAt_[node] = std::move(dialed.address);
+  co_return Opened{kj::mv(dialed.stream), dialed.welcome.shards};
 }
 
 Co<uint32_t> ReplicationLinks::askShards(NodeId node) {
-  Opened opened = co_await shard_.within(options_.openTimeout, kj::Promise<Opened>(connect(node, kNoShard)));
+  Opened opened = co_await connect(node, kNoShard);
   shards_[node] = opened.shards;
   co_return opened.shards;
 }
 
 Co<kj::Own<replica::LeaderSession>> ReplicationLinks::openSession(NodeId node, uint32_t shard) {
-  Opened opened =
-      co_await shard_.within(options_.openTimeout, kj::Promise<Opened>(connect(node, static_cast<int32_t>(shard))));
+  Opened opened = co_await connect(node, static_cast<int32_t>(shard));
   auto known = shards_.find(node);
   bool isNews = known != shards_.end() && known->second != opened.shards;
   shards_[node] = opened.shards;
   if (isNews || shard >= opened.shards)
-    throw disconnected(fmt::format("node {} has {} shards now: shard {} is another one", node, opened.shards, shard));
+    throw disconnected(fmt::format("node {} now has {} shards, so the partitions of its shard {} have moved", node,
+                                   opened.shards, shard));
   kj::Own<replica::LeaderSession> session =
       kj::heap<Session>(shard_, kj::mv(opened.stream), options_, fmt::format("node {}", node));
   co_return kj::mv(session);

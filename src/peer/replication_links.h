@@ -6,16 +6,17 @@
 #include <map>
 
 #include "peer/identity.h"
+#include "peer/server_options.h"
 #include "replica/replication.h"
 #include "runtime/shard.h"
 
 namespace mq::peer {
 
 struct ReplicationOptions {
-  Duration openTimeout = 3s;         // for connecting and greeting
-  Duration answerTimeout = 10s;      // beyond what a follow() was to wait: then its leader counts as gone
-  Duration pingInterval = 5s;        // shorter than the other side's patience with who says nothing
-  size_t messageBytesMax = 160_MiB;  // of an answer: bytesMax of a request, and one batch of the largest size
+  Duration openTimeout = 3s;     // for connecting and greeting, of each address
+  Duration answerTimeout = 10s;  // beyond what a follow() was to wait: then, unless bytes arrive, its leader is gone
+  Duration pingInterval = 5s;    // shorter than the other side's patience with who says nothing
+  size_t messageBytesMax = kMessageBytesMax;
 };
 
 class ReplicationLinks final : public replica::LeaderSessions {
@@ -47,7 +48,8 @@ class ReplicationLinks final : public replica::LeaderSessions {
   Identity self_;
   ReplicationOptions options_;
   std::map<NodeId, Address> peers_;
-  std::map<NodeId, uint32_t> shards_;  // of those that told
+  std::map<NodeId, Address> reachedAt_;  // the address that worked last
+  std::map<NodeId, uint32_t> shards_;    // of those that told
 };
 
 }  // namespace mq::peer

@@ -37,7 +37,7 @@ class Conversation {
   kj::Promise<void> follow(FollowContext context) {
     heard_ = shard_.now();
     replica::FollowRequest request = read(context.getParams().getRequest());
-    KJ_REQUIRE(!isFollowing_, "a second request while one waits");
+    KJ_REQUIRE(!isFollowing_, "the follower sent a second fetch before the first was answered");
     context.releaseParams();
     isFollowing_ = true;
     auto answered = kj::newPromiseAndFulfiller<void>();
@@ -89,8 +89,8 @@ class Conversation {
   bool fill(MutableBytes into, const replica::Followed& slice) {
     try {
       if (slice.file->read(slice.position, into) == into.size()) return true;
-      shard_.log().warning("replication-read-failed", "{}: {} bytes at {} are not there", slice.file->path(),
-                           slice.length, slice.position);
+      shard_.log().warning("replication-read-failed", "{}: the file ends before the {} bytes at position {}",
+                           slice.file->path(), slice.length, slice.position);
     } catch (...) {
       shard_.log().error("replication-read-failed", "{}", describe(caughtException()));
     }
@@ -224,7 +224,7 @@ class ReplicationServer::Impl {
       if (shard_.now() >= end) break;
       co_await shard_.after(end - shard_.now());
     }
-    shard_.log().warning("peer-silent", "node {} at {} has said nothing for {} s", node, session.address,
+    shard_.log().warning("peer-silent", "node {} at {} has sent nothing for {} s", node, session.address,
                          options_.idleTimeout / 1s);
   }
 

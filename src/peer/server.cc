@@ -53,7 +53,7 @@ class ServicesOf final : public schema::Services::Server {
     if (!handlers_.raft) return Server::raft(context);
     raft::Message message = read(context.getParams().getMessage());
     KJ_REQUIRE(message.from.id == caller_.node && message.from.directory == caller_.directory,
-               "a message of somebody else", message.from.id.value(), caller_.node.value());
+               "the message names another node as its sender", message.from.id.value(), caller_.node.value());
     handlers_.raft(std::move(message));
     return kj::READY_NOW;
   }
@@ -70,7 +70,7 @@ class ServicesOf final : public schema::Services::Server {
     if (!handlers_.join || !handlers_.status) return Server::join(context);
     controller::JoinRequest request = read(context.getParams().getRequest());
     KJ_REQUIRE(request.replica.id == caller_.node && request.replica.directory == caller_.directory,
-               "a request to let somebody else join", request.replica.id.value(), caller_.node.value());
+               "the join request names another node", request.replica.id.value(), caller_.node.value());
     handlers_.join(std::move(request));
     write(context.initResults().initStatus(), handlers_.status());
     return kj::READY_NOW;
@@ -89,7 +89,7 @@ class ServicesOf final : public schema::Services::Server {
     KJ_IF_MAYBE (why, unreadable)
       return refuse(failure(Error::invalidRequest, "the controller cannot read the request: {}", describe(*why)));
     if (auto name = nameOf(*request); name && *name != caller_.node)
-      return refuse(failure(Error::invalidRequest, "node {} asks in the name of node {}", caller_.node, *name));
+      return refuse(failure(Error::invalidRequest, "node {} sent a request on behalf of node {}", caller_.node, *name));
     auto answer = kj::newPromiseAndFulfiller<Result<controller::Answered>>();
     tasks_.add(settle(handlers_.ask(caller_.node, std::move(*request)), kj::mv(answer.fulfiller)));
     return answer.promise.then([context](Result<controller::Answered>&& result) mutable {
@@ -198,7 +198,16 @@ class Server::Impl {
 
   Co<void> accept() {
     while (true) {
-      kj::Own<Stream> stream = co_await listener_->accept();
+      const int descriptor = co_await listener_->acceptDescriptor();
+      kj::Own<Stream> stream = shard_.network().adopt(descriptor);
+      if (shard_.network().isReserved(descriptor, Port::peer)) {
+        ++figures_.refused;
+        shard_.log().warning(
+            "peer-refused",
+            "{}: the remaining file descriptors are reserved for logs; raise the hard limit of open files",
+            stream->peer().toString());
+        continue;
+      }
       if (connections_ >= options_.connectionsMax) {
         ++figures_.refused;
         shard_.log().warning("peer-refused", "{}: {} connections are open, which is the limit",
@@ -225,14 +234,14 @@ class Server::Impl {
     }
     if (!heard) {
       ++figures_.broken;
-      shard_.log().warning("peer-no-greeting", "{} is not a node of mq, or not a whole one: {}", address, problem);
+      shard_.log().warning("peer-no-greeting", "{} did not send a valid mq handshake: {}", address, problem);
       co_return;
     }
     auto refusal = refusalOf(self_, *heard);
     if (!refusal) refusal = collision(heard->identity, stream->peer().host);
     bool isReplication = heard->channel == Channel::replication;
     if (!refusal && isReplication && heard->shard != kNoShard && handlers_.replication.empty())
-      refusal = fmt::format("node {} has no records to replicate", self_.node);
+      refusal = fmt::format("node {} is not a broker and does not serve replication", self_.node);
     if (refusal) {
       ++figures_.refused;
       tell(address, *refusal);
@@ -275,7 +284,7 @@ class Server::Impl {
       if (shard_.now() >= end) break;
       co_await shard_.after(end - shard_.now());
     }
-    shard_.log().warning("peer-silent", "node {} at {} has said nothing for {} s", session.greeting.identity.node,
+    shard_.log().warning("peer-silent", "node {} at {} has sent nothing for {} s", session.greeting.identity.node,
                          session.from.toString(), options_.idleTimeout / 1s);
   }
 
@@ -295,7 +304,7 @@ class Server::Impl {
       if (first.incarnation != caller.incarnation && isElsewhere && shard_.now() - session.heard < kAliveFor) {
         return fmt::format(
             "node id {} is in use by the node at {}, with the same directory {}: a copy of a node's data must "
-            "not run beside it",
+            "not run at the same time as the original",
             caller.node, session.from.toString(), caller.directory);
       }
     }
