@@ -1,9 +1,10 @@
-// `mq serve`: a node, until a signal. The first SIGTERM or SIGINT stops it cleanly within shutdown.timeout.ms, a second
-// one at once.
+// `mq serve`: a node, until a signal. The first SIGTERM, SIGINT or SIGHUP stops it cleanly within shutdown.timeout.ms.
+// A SIGTERM or SIGINT after that stops it at once.
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <chrono>
 #include <climits>
@@ -12,6 +13,8 @@
 #include <cstring>
 #include <filesystem>
 
+#include "base/escape.h"
+#include "base/saturating.h"
 #include "broker/node.h"
 #include "cli/commands.h"
 #include "cli/formats/json_record.h"
@@ -20,6 +23,7 @@
 #include "config/broker_settings.h"
 #include "runtime/process.h"
 #include "runtime/tasks.h"
+#include "runtime/uv/limits.h"
 #include "runtime/uv/log.h"
 #include "runtime/uv/node.h"
 #include "runtime/uv/systemd.h"
@@ -45,7 +49,74 @@ constexpr FlagSetting kFlagSettings[] = {
     {"controllers", "controllers"},
 };
 
-config::BrokerConfig loadConfig(const Arguments& arguments, const std::string& temporary) {
+config::BrokerConfig loadOrComplain(const config::StartInput& input) {
+  auto loaded = config::BrokerConfig::load(input);
+  if (!loaded) {
+    for (const config::Problem& problem : loaded.error()) complain(problem.toString());
+    throw CommandError{exitUsage, ""};
+  }
+  return std::move(*loaded);
+}
+
+// Budgets that are too large for the limits of this process, lowered. A memory budget that the operator has set stays.
+std::vector<config::Given> budgetsWithinLimits(const config::BrokerConfig& config) {
+  constexpr uint64_t kMemoryBudgetMin = 1_MiB, kOpenFilesMin = 16;  // the lowest values of these settings
+  const config::BrokerSettings& settings = config.settings();
+  const std::vector<config::Entry> entries = config.describe();
+  const uint64_t memory = usableMemory();
+  std::vector<config::Given> lowered;
+  auto lowerDefault = [&](const std::string& name, int64_t value, uint64_t share) {
+    share = std::max(share, kMemoryBudgetMin);
+    const bool isSet = std::ranges::any_of(
+        entries, [&](const config::Entry& entry) { return entry.name == name && !entry.where.empty(); });
+    if (!isSet && share < static_cast<uint64_t>(value))
+      lowered.push_back({name, std::to_string(share), "the memory limit"});
+  };
+  lowerDefault("queued.max.request.bytes", settings.requestMemoryBytes, memory / 4);
+  lowerDefault("log.cleaner.dedupe.buffer.size", settings.cleanerDedupeBytes, memory / 8);
+  const uint64_t files = std::max(descriptorLimit() / 4, kOpenFilesMin);
+  if (files < static_cast<uint64_t>(settings.openFilesMax))
+    lowered.push_back({"log.open.files.max", std::to_string(files), "the limit of open files"});
+  return lowered;
+}
+
+UvNodeOptions nodeOptionsFor(const config::BrokerSettings& settings) {
+  constexpr uint64_t kShardsMax = 256, kMemoryPerShard = 64_MiB, kDescriptorsPerShard = 64;  // for shards=0
+  constexpr uint64_t kLoopDescriptors = 5, kOtherDescriptors = 16, kOpenFilesPerShard = 16, kBriefFilesMax = 256;
+  const uint64_t descriptors = descriptorLimit();
+  auto shards = static_cast<uint64_t>(settings.shards);
+  if (shards == 0) {
+    shards =
+        std::min<uint64_t>({usableProcessors(), usableMemory() / kMemoryPerShard, descriptors / kDescriptorsPerShard});
+    shards = std::clamp<uint64_t>(shards, 1, kShardsMax);
+  }
+  if (const uint64_t needed = shards * kLoopDescriptors + kOtherDescriptors; needed > descriptors) {
+    fail(exitFailed,
+         "shards={} needs at least {} file descriptors, but the hard limit is {}; raise it (ulimit -Hn, LimitNOFILE) "
+         "or lower shards",
+         shards, needed, descriptors);
+  }
+  UvNodeOptions options;
+  options.shards = static_cast<uint32_t>(shards);
+  options.backgroundThreads = static_cast<uint32_t>(settings.recoveryThreads);
+  options.syncThreads = static_cast<uint32_t>(std::max<int64_t>(int64_t{settings.syncThreads} * 2, 2));
+  // The cache of open segments, and files that are open briefly: indexes, snapshots, directories.
+  options.storageDescriptors = std::max(static_cast<uint64_t>(settings.openFilesMax), shards * kOpenFilesPerShard) +
+                               std::min(descriptors / 8, kBriefFilesMax);
+  options.peerDescriptors = settings.controllers.empty() ? 0 : descriptors / 4;
+  return options;
+}
+
+// systemd kills a service that is neither ready nor asks for more time, and waiting for a quorum has no time limit.
+Co<void> extendStartTimeout(Shard& shard) {
+  for (Duration pause = 1s;; pause = 10s) {
+    co_await shard.after(pause);
+    systemd::notify("EXTEND_TIMEOUT_USEC=90000000");
+  }
+}
+
+config::BrokerConfig loadConfig(const Arguments& arguments, const std::string& temporary,
+                                std::vector<config::Given>& lowered) {
   config::StartInput input;
   if (auto path = arguments.text("config")) {
     input.tomlPath = *path;
@@ -70,15 +141,14 @@ config::BrokerConfig loadConfig(const Arguments& arguments, const std::string& t
   }
   for (const std::string& set : arguments.all("set")) {
     size_t equals = set.find('=');
-    if (equals == std::string::npos) fail(exitUsage, "--set {}: it takes KEY=VALUE", set);
+    if (equals == std::string::npos) fail(exitUsage, "--set {}: expected KEY=VALUE", quoteShort(set));
     input.flags.push_back({set.substr(0, equals), set.substr(equals + 1), "--set"});
   }
-  auto loaded = config::BrokerConfig::load(input);
-  if (!loaded) {
-    for (const config::Problem& problem : loaded.error()) complain(problem.toString());
-    throw CommandError{exitUsage, ""};
-  }
-  return std::move(*loaded);
+  config::BrokerConfig loaded = loadOrComplain(input);
+  lowered = budgetsWithinLimits(loaded);
+  if (lowered.empty()) return loaded;
+  input.flags.insert(input.flags.end(), lowered.begin(), lowered.end());
+  return loadOrComplain(input);
 }
 
 LogLevel levelOf(config::LogDetail detail) {
@@ -150,7 +220,7 @@ class Announcement {
         serving.newDirectory ? "new" : fmt::format("{} topics, {}", serving.topics, humanBytes(serving.bytes));
     out += fmt::format("data       {} ({}{}{})\n", directory_, state,
                        serving.wasClean || serving.newDirectory ? "" : ", recovered",
-                       isThrownAway_ ? "; --dev: thrown away at the end" : "");
+                       isThrownAway_ ? "; --dev: deleted on exit" : "");
     std::string http = serving.http.empty() ? "" : fmt::format("; http://{}/metrics", serving.http);
     if (!isBroker) {
       out += fmt::format("listening  {} for the other nodes{}\nready in {} ms\n", serving.peers, http, milliseconds);
@@ -158,10 +228,10 @@ class Announcement {
     }
     out += fmt::format("listening  {}; clients are sent to {}{}\n", joined(serving.listening), advertisedText(serving),
                        http);
-    out += durability() == "fsync" ? "durability fsync: acknowledged means synced to the disk\n"
-                                   : "durability page-cache: acknowledged records can be lost with the power\n";
+    out += durability() == "fsync" ? "durability fsync: acknowledged records are synced to disk\n"
+                                   : "durability page-cache: acknowledged records can be lost in a power failure\n";
     if (serving.offlinePartitions > 0)
-      out += fmt::format("OFFLINE    {} partitions; the log above says why\n", serving.offlinePartitions);
+      out += fmt::format("OFFLINE    {} partitions; see the log above\n", serving.offlinePartitions);
     out += fmt::format("try        seq 10 | mq produce hello --create -b {}\n", connectTo(serving));
     out += fmt::format("ready in {} ms\n", milliseconds);
     return out;
@@ -206,7 +276,12 @@ int runServe(const Arguments& arguments) {
   std::optional<TemporaryDirectory> temporary;
   if (arguments.has("dev") && !arguments.has("check-config") && !arguments.has("print-config"))
     temporary.emplace("mq-dev");
-  config::BrokerConfig loaded = loadConfig(arguments, temporary ? temporary->path() : ".");
+  raiseDescriptorLimit();
+  std::vector<config::Given> lowered;
+  config::BrokerConfig loaded = loadConfig(arguments, temporary ? temporary->path() : ".", lowered);
+  if (arguments.has("print-config") || arguments.has("check-config")) {
+    for (const std::string& notice : loaded.notices()) complain(notice);
+  }
   const config::BrokerSettings& settings = loaded.settings();
   if (arguments.has("print-config")) {
     Table table({"KEY", "VALUE", "FROM"});
@@ -221,6 +296,9 @@ int runServe(const Arguments& arguments) {
   std::string directory = absolutePath(settings.dataDir);
   bool isThrownAway = temporary && directory == temporary->path();  // --dev with a --data-dir keeps that one
   auto log = stderrLogger(levelOf(settings.logDetail), styleOf(settings.logFormat));
+  for (const std::string& notice : loaded.notices()) log->warning("config-notice", "{}", notice);
+  for (const config::Given& given : lowered)
+    log->info("budget-lowered", "{} is lowered to {} because of {}", given.name, given.value, given.where);
   std::vector<std::string> open;
   for (const auto* listeners : {&settings.listeners, &settings.httpListen}) {
     for (const config::Endpoint& listener : *listeners) {
@@ -231,16 +309,14 @@ int runServe(const Arguments& arguments) {
   if (!open.empty())
     log->warning("open-listener", "{}: reachable from other machines, without authentication", joined(open));
 
-  UvNodeOptions options;
-  options.shards = static_cast<uint32_t>(settings.shards);
-  options.backgroundThreads = static_cast<uint32_t>(settings.recoveryThreads);
-  options.syncThreads = static_cast<uint32_t>(std::max(settings.syncThreads * 2, 2));
   int exitCode = exitDone;
-  UvNode world(options, *log);
+  UvNode world(nodeOptionsFor(settings), *log);
   world.run([&](Shard& first) -> Co<void> {
     std::string stopped;  // why it ends, when it is not a signal
     broker::Node node(first, {loaded, directory, MQ_VERSION, processUsage});
     first.spawn(systemd::feedWatchdog(first));
+    systemd::notify(settings.controllers.empty() ? "STATUS=starting" : "STATUS=waiting for a quorum of controllers");
+    kj::Promise<void> extending = extendStartTimeout(first).eagerlyEvaluate(nullptr);
     auto started = node.start([&](broker::RecoveryProgress progress) {
       log->info("recovery", "{} of {} partitions recovered", progress.opened, progress.total);
       systemd::notify(fmt::format("STATUS={} of {} partitions recovered\nEXTEND_TIMEOUT_USEC=90000000", progress.opened,
@@ -251,6 +327,7 @@ int runServe(const Arguments& arguments) {
     int signal = 0;
     auto serve = started.then([&](broker::Serving&& serving) {
       ready = true;
+      extending = nullptr;
       auto took = std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::steady_clock::now() - begin);
       Announcement(settings, directory, isThrownAway).print(serving, took.count());
       systemd::notify("READY=1\nSTATUS=serving on " +
@@ -263,6 +340,8 @@ int runServe(const Arguments& arguments) {
     } catch (...) {
       failure.emplace(caughtException());
     }
+    extending = nullptr;
+    std::signal(SIGHUP, SIG_IGN);  // a terminal that closes may send it twice
     systemd::notify("STOPPING=1\nSTATUS=flushing and closing");
     // From here a second signal ends it at once, whatever the loop does. Not by the system's default, which is to
     // ignore it when we are process 1 of a container.
@@ -273,14 +352,17 @@ int runServe(const Arguments& arguments) {
       log->error("node-failed", "{}", stopped);
       exitCode = exitFailed;
     } else if (ready) {
-      log->info("stopping", "{}: answering, flushing, closing", signal == SIGINT ? "SIGINT" : "SIGTERM");
+      log->info("stopping", "received {}: answering pending requests, then flushing and closing the logs",
+                signal == SIGINT   ? "SIGINT"
+                : signal == SIGHUP ? "SIGHUP"
+                                   : "SIGTERM");
     }
     try {
       const bool clean = co_await node.stop();
       if (clean && exitCode == exitDone) log->info("stopped", "clean");
-      if (!clean) log->warning("stopped", "not clean: the next start recovers");
+      if (!clean) log->warning("stopped", "not clean: the next start runs recovery");
     } catch (const kj::Exception& exception) {
-      log->error("stop-failed", "not everything could be flushed and sealed ({}); the next start recovers",
+      log->error("stop-failed", "some logs could not be flushed and closed ({}); the next start runs recovery",
                  mq::describe(exception));
       exitCode = exitFailed;
     }
@@ -292,43 +374,52 @@ int runServe(const Arguments& arguments) {
 }  // namespace
 
 Command serveCommand() {
-  return {
-      .path = "serve",
-      .summary = "Run a node",
-      .details =
-          "Without options a single durable node: 127.0.0.1:9092, data in ./mq-data, every acknowledged record synced "
-          "to the disk. "
-          "Settings come from --config, then the environment (MQ_CFG_NUM_PARTITIONS=3), then flags; etc/mq.toml "
-          "documents them all.\n\n"
-          "SIGTERM or Ctrl-C answers what is pending, flushes and stops; a second one stops at once.",
-      .flags =
-          {{.name = "config", .value = "FILE", .help = "settings in TOML"},
-           {.name = "set", .value = "KEY=VALUE", .help = "any setting by name; wins over the file", .repeats = true},
-           {.name = "roles",
-            .value = "ROLES",
-            .help = "broker, controller (default both); a controller alone serves no clients"},
-           {.name = "node-id", .value = "N", .help = "number of this node in its cluster (default 1)"},
-           {.name = "data-dir", .value = "DIR", .help = "where everything lies (default ./mq-data)"},
-           {.name = "listen",
-            .value = "[NAME=]HOST:PORT",
-            .help = "for clients (default 127.0.0.1:9092)",
-            .repeats = true},
-           {.name = "advertise",
-            .value = "[NAME=]HOST:PORT",
-            .help = "what clients are told to connect to (default: what they connected to)",
-            .repeats = true},
-           {.name = "peer-listen", .value = "HOST:PORT", .help = "for other nodes (default 127.0.0.1:9093)"},
-           {.name = "http-listen", .value = "HOST:PORT", .help = "liveness, readiness, metrics (default off)"},
-           {.name = "controllers",
-            .value = "ID@HOST:PORT,...",
-            .help = "the controllers of the cluster (default this node)"},
-           {.name = "check-config", .help = "check the settings and stop"},
-           {.name = "print-config", .help = "print each setting and where it comes from, and stop"},
-           {.name = "dev", .help = "a temporary directory, topics made on first use; data is thrown away at the end"}},
-      .examples = {{"mq serve", "a durable node on 127.0.0.1:9092"},
-                   {"mq serve --dev --listen 127.0.0.1:19092", "a playground"},
-                   {"mq serve --listen 0.0.0.0:9092 --advertise broker.example.org:9092", "reachable from elsewhere"}},
-      .run = runServe};
+  return {.path = "serve",
+          .summary = "Run a node",
+          .details =
+              "Without options, runs a single node on 127.0.0.1:9092 with its data in ./mq-data. "
+              "Every acknowledged record is synced to disk. "
+              "Settings are read from --config, then the environment (MQ_CFG_NUM_PARTITIONS=3), then flags; the last "
+              "one wins. "
+              "etc/mq.toml documents all settings.\n\n"
+              "On SIGTERM, SIGHUP or Ctrl-C the node answers pending requests, flushes its logs and stops. "
+              "A second SIGTERM or Ctrl-C stops it immediately.",
+          .flags = {{.name = "config", .value = "FILE", .help = "settings in TOML, or Kafka's server.properties"},
+                    {.name = "set",
+                     .value = "KEY=VALUE",
+                     .help = "set any setting by name; overrides the file",
+                     .repeats = true},
+                    {.name = "roles",
+                     .value = "ROLES",
+                     .help = "broker, controller (default both); a controller-only node serves no clients"},
+                    {.name = "node-id", .value = "N", .help = "id of this node in its cluster (default 1)"},
+                    {.name = "data-dir", .value = "DIR", .help = "directory for logs and metadata (default ./mq-data)"},
+                    {.name = "listen",
+                     .value = "[NAME=]HOST:PORT",
+                     .help = "address to listen on for clients (default 127.0.0.1:9092)",
+                     .repeats = true},
+                    {.name = "advertise",
+                     .value = "[NAME=]HOST:PORT",
+                     .help = "address that clients are told to use (default: the one they connected to)",
+                     .repeats = true},
+                    {.name = "peer-listen",
+                     .value = "HOST:PORT",
+                     .help = "address to listen on for other nodes (default 127.0.0.1:9093)"},
+                    {.name = "http-listen",
+                     .value = "HOST:PORT",
+                     .help = "address for liveness, readiness and metrics (default off)"},
+                    {.name = "controllers",
+                     .value = "ID@HOST:PORT,...",
+                     .help = "the controllers of the cluster (default this node)"},
+                    {.name = "check-config", .help = "validate the settings and exit"},
+                    {.name = "print-config", .help = "print each setting with its source and exit"},
+                    {.name = "dev",
+                     .help = "use a temporary directory that is deleted on exit, and create topics on first use"}},
+          .examples = {{"mq serve", "a durable node on 127.0.0.1:9092"},
+                       {"mq serve --dev --listen 127.0.0.1:19092", "a temporary node for experiments"},
+                       {"mq serve --listen 0.0.0.0:9092 --advertise broker.example.org:9092",
+                        "a node that other machines can reach"}},
+          .run = runServe};
 }
 
 }  // namespace mq::cli
