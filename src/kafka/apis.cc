@@ -265,7 +265,7 @@ Response respondAs(const Request& request, const wire::Message& descriptor, cons
   if (descriptor.flexible.contains(version) && request.api.key != wire::kApiVersionsKey) writer.unsignedVarint(0);
   auto done = wire::encodeFrom(descriptor, message, version, response.bytes, &response.splices);
   if (!done) {
-    return Response::close(fmt::format("asked for an answer that {} version {} cannot carry: {}", request.api.name,
+    return Response::close(fmt::format("asked for a response that {} version {} cannot encode: {}", request.api.name,
                                        version, done.failure().message));
   }
   size_t size = response.bytes.size() - 4;

@@ -5,6 +5,8 @@
 #include <kj/debug.h>
 
 #include "base/check.h"
+#include "base/escape.h"
+#include "base/saturating.h"
 #include "kafka/server.h"
 #include "wire/produce_request.h"
 
@@ -15,10 +17,11 @@ namespace {
 constexpr size_t kTurnBytesMax = 1 << 20;      // read from one client before others get a look
 constexpr size_t kGatherBytesMax = 256 << 10;  // written at a time
 constexpr size_t kGatherAnswersMax = 64;
-constexpr size_t kUnansweredMax = 8;               // requests other than Produce, of which Kafka serves one at a time
 constexpr size_t kUnsentBytesMax = 256 << 10;      // of encoded answers; with more the client is not served further
 constexpr size_t kCopiedSliceBytesMax = 16 << 10;  // less is cheaper to read and write with the head than to sendfile
 constexpr uint64_t kSlowestBytesPerSecond = 64 << 10;  // a frame may take longer than its time-out at this pace
+// While other clients wait for the memory that a response holds, its client has this long, plus a second per MiB.
+constexpr Duration kReadUnderPressureWithin = 5s;
 
 // The answer with its slices read into it.
 Buffer withSlicesRead(const Response& response) {
@@ -75,9 +78,9 @@ bool Connection::Pending::isProduce() const { return request.api.key == wire::Pr
 std::string Connection::describePeer() const {
   std::string text = session_.peer.toString();
   if (!session_.softwareName.empty())
-    text += fmt::format(" ({} {})", session_.softwareName, session_.softwareVersion);
+    text += fmt::format(" ({} {})", session_.softwareName.substr(0, 100), session_.softwareVersion.substr(0, 100));
   else if (!session_.clientId.empty())
-    text += fmt::format(" (client id \"{}\")", session_.clientId);
+    text += fmt::format(" (client id {})", quoteShort(session_.clientId));
   return text;
 }
 
@@ -93,9 +96,15 @@ kj::Promise<void> Connection::run() {
   });
 }
 
-void Connection::leave() {
-  session_.isLeaving = true;
+void Connection::endLongPolls() {
+  if (std::exchange(session_.isLeaving, true)) return;
+  lastActive_ = server_.shard().now();
   leave_->fulfill();
+}
+
+void Connection::leave() {
+  isStopping_ = true;
+  endLongPolls();
   if (pending_.empty() && !writingSince_) abort_->fulfill();
 }
 
@@ -106,14 +115,19 @@ void Connection::abort(std::string reason) {
 
 Connection::Overdue Connection::overdue(Instant now) const {
   const auto& settings = server_.settings();
+  const Duration readWithin = durationOfMs(settings.requestReadTimeoutMs);
   if (frameSince_) {
-    auto limit = std::chrono::milliseconds(settings.requestReadTimeoutMs) +
-                 std::chrono::seconds(reader_.partialBytes() / kSlowestBytesPerSecond);
+    auto limit = readWithin + std::chrono::seconds(reader_.partialBytes() / kSlowestBytesPerSecond);
     if (now - *frameSince_ > limit) return Overdue::stalled;
   }
-  auto idle = std::chrono::milliseconds(settings.connectionsIdleMaxMs);
-  if (writingSince_ && now - *writingSince_ > idle) return Overdue::notReading;
-  if (pending_.empty() && now - lastActive_ > idle) return Overdue::idle;
+  const Duration idle = durationOfMsOrForever(settings.connectionsIdleMaxMs);
+  if (writingSince_) {
+    const bool blocksOthers = unsentBytes_ >= kCopiedSliceBytesMax && server_.pool().isBlockedByCounted();
+    const Duration limit = kReadUnderPressureWithin + std::chrono::seconds(unsentBytes_ >> 20);
+    if (now - *writingSince_ > (blocksOthers ? std::min(idle, limit) : idle)) return Overdue::notReading;
+  }
+  if (session_.isLeaving && unanswered_ > 0 && now - lastActive_ > readWithin) return Overdue::abandoned;
+  if (pending_.empty() && !isWaitingForMemory_ && now - lastActive_ > idle) return Overdue::idle;
   return Overdue::no;
 }
 
@@ -124,21 +138,19 @@ void Connection::reject(const std::string& mistake) {
 
 Co<void> Connection::receive() {
   size_t readThisTurn = 0;
+  bool isAdmitted = false;  // the next frame may start as soon as it is whole
   for (;;) {
+    if (auto key = isAdmitted ? std::nullopt : reader_.nextKey()) {
+      while (!mayStart(*key)) co_await whenMayStart(*key);
+      isAdmitted = true;
+    }
     Frame frame;
     auto next = reader_.next(&frame);
     if (next == FrameReader::Next::frame) {
       frameSince_.reset();
-      if (session_.isLeaving) break;
+      isAdmitted = false;
+      if (isStopping_) break;
       if (!start(std::move(frame))) co_return;
-      // What a Produce answers is small, and appends of one turn share a write. Of all else the answer is made, counted
-      // and on its way, if it can be had at once, before the next request is looked at.
-      if (!pending_.back()->isProduce()) co_await kj::evalLast([] {});
-      while (isBehind()) {
-        auto paf = kj::newPromiseAndFulfiller<void>();
-        wakeReceive_ = kj::mv(paf.fulfiller);
-        co_await kj::mv(paf.promise);
-      }
       continue;
     }
     if (next == FrameReader::Next::mistake) {
@@ -151,7 +163,10 @@ Co<void> Connection::receive() {
     if (space.empty()) {
       frameSince_.reset();
       server_.metrics().requestMemoryPauses.add();
+      isWaitingForMemory_ = true;
       co_await reader_.room();
+      isWaitingForMemory_ = false;
+      lastActive_ = server_.shard().now();
       continue;
     }
     bool open = true;
@@ -176,8 +191,9 @@ Co<void> Connection::receive() {
     reader_.received(count);
   }
   // The peer sends no more. What it asked before is answered.
-  session_.isLeaving = true;
-  leave_->fulfill();
+  frameSince_.reset();
+  reader_.discard();
+  endLongPolls();
   if (!pending_.empty() || writingSince_) {
     auto paf = kj::newPromiseAndFulfiller<void>();
     wakeEmpty_ = kj::mv(paf.fulfiller);
@@ -185,14 +201,25 @@ Co<void> Connection::receive() {
   }
 }
 
-// Whether the client has to take answers before it is served further.
-bool Connection::isBehind() const {
-  return pending_.size() >= kInFlightMax || unanswered_ >= kUnansweredMax || unsentBytes_ >= kUnsentBytesMax ||
-         (unsentBytes_ > 0 && server_.pool().spent());
+bool Connection::mayStart(int16_t key) const {
+  const bool isBehind = pending_.size() >= kInFlightMax || unsentBytes_ >= kUnsentBytesMax ||
+                        (unsentBytes_ > 0 && server_.pool().spent());
+  return !isBehind && (unanswered_ == 0 || (isProducing_ && key == wire::ProduceRequest::kApiKey));
+}
+
+kj::Promise<void> Connection::whenMayStart(int16_t key) {
+  frameSince_.reset();
+  if (!watchingPeer_) {
+    watchingPeer_.emplace(stream_->whenPeerClosed().then([this] { endLongPolls(); }).eagerlyEvaluate(nullptr));
+  }
+  auto paf = kj::newPromiseAndFulfiller<void>();
+  wakeReceive_ = kj::mv(paf.fulfiller);
+  waitingKey_ = key;
+  return kj::mv(paf.promise);
 }
 
 void Connection::wakeReceiveIfDue() {
-  if (!wakeReceive_ || isBehind()) return;
+  if (!wakeReceive_ || !mayStart(waitingKey_)) return;
   wakeReceive_->fulfill();
   wakeReceive_ = nullptr;
 }
@@ -215,7 +242,7 @@ bool Connection::start(Frame frame) {
       }
     }
     if (!reader.ok()) {
-      reject(fmt::format("sent a {} version {} with a broken header", api->name, version));
+      reject(fmt::format("sent a {} version {} with a malformed header", api->name, version));
       return false;
     }
     if (session_.clientId != clientId) session_.clientId = clientId;
@@ -229,7 +256,8 @@ bool Connection::start(Frame frame) {
                                                        .body = reader,
                                                        .received = server_.shard().now()}));
   Pending& pending = *pending_.back();
-  if (!pending.isProduce()) ++unanswered_;
+  ++unanswered_;
+  isProducing_ = pending.isProduce();
   pending.work = api->serve(pending.request)
                      .then([this, &pending](Response&& response) { finished(pending, std::move(response)); })
                      .eagerlyEvaluate([this](kj::Exception&& e) { abort_->reject(kj::mv(e)); });
@@ -240,9 +268,10 @@ bool Connection::start(Frame frame) {
 void Connection::finished(Pending& pending, Response&& response) {
   pending.response = std::move(response);
   pending.done = true;
+  pending.request.frame = {};
   pending.count(pending.response.bytes.capacity());
   unsentBytes_ += pending.response.bytes.size();
-  if (!pending.isProduce()) --unanswered_;
+  --unanswered_;
   wakeReceiveIfDue();
   if (pending_.front().get() == &pending && wakeTransmit_) {
     wakeTransmit_->fulfill();
@@ -255,7 +284,7 @@ Co<void> Connection::transmit() {
   for (;;) {
     if (pending_.empty() || !pending_.front()->done) {
       if (pending_.empty() && wakeEmpty_) wakeEmpty_->fulfill();
-      if (pending_.empty() && session_.isLeaving) abort_->fulfill();
+      if (pending_.empty() && isStopping_) abort_->fulfill();
       auto paf = kj::newPromiseAndFulfiller<void>();
       wakeTransmit_ = kj::mv(paf.fulfiller);
       co_await kj::mv(paf.promise);

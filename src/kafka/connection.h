@@ -1,8 +1,12 @@
 // Connection: one client, from accept to close.
 //
-//   receive    socket -> FrameReader -> request, started at once, in the order of arrival
-//   pending    requests being served, oldest first; many at a time
+//   receive    socket -> FrameReader -> request, in the order of arrival
+//   pending    requests being served or waiting to be sent, oldest first
 //   transmit   answers, in the order of the requests: what is ready in one turn goes out in one write
+//
+// Requests take effect in order: a request starts when all earlier ones have their responses. Only a Produce may start
+// beside other Produce requests, because appends keep their order anyway. A request gets its memory when it may start,
+// so one that waits for its turn holds none that others need.
 //
 // What a client can make us hold is bounded: frames by the shard's BufferPool, requests by kInFlightMax, answers that
 // it does not take by 256 KiB or, once the BufferPool is spent, by any at all; then the socket is not read. Half a
@@ -39,7 +43,7 @@ class Connection {
   // Ends it now.
   void abort(std::string reason);
 
-  enum class Overdue : uint8_t { no, stalled, notReading, idle };
+  enum class Overdue : uint8_t { no, stalled, notReading, abandoned, idle };
   Overdue overdue(Instant now) const;
   const Session& session() const { return session_; }
 
@@ -61,8 +65,10 @@ class Connection {
   // False: the connection must end.
   bool start(Frame frame);
   void finished(Pending& pending, Response&& response);
-  bool isBehind() const;
+  bool mayStart(int16_t key) const;
+  kj::Promise<void> whenMayStart(int16_t key);
   void wakeReceiveIfDue();
+  void endLongPolls();
   void reject(const std::string& mistake);
   Co<void> send(std::vector<std::unique_ptr<Pending>>& answers);
   Co<void> sendWithSlices(Response& response);
@@ -76,17 +82,22 @@ class Connection {
 
   kj::Own<kj::PromiseFulfiller<void>> abort_;
   kj::Promise<void> aborted_;
-  kj::Own<kj::PromiseFulfiller<void>> wakeReceive_;   // waits for a free place in pending_
+  kj::Own<kj::PromiseFulfiller<void>> wakeReceive_;   // waits until a request with waitingKey_ may start
   kj::Own<kj::PromiseFulfiller<void>> wakeTransmit_;  // waits for the oldest answer
   kj::Own<kj::PromiseFulfiller<void>> wakeEmpty_;     // waits for the last answer
 
+  int16_t waitingKey_ = 0;
+  bool isStopping_ = false;          // leave() was called
+  bool isWaitingForMemory_ = false;  // the client is not idle meanwhile
   Instant lastActive_;
   std::optional<Instant> frameSince_;    // half a frame is here, and the peer owes the rest since then
   std::optional<Instant> writingSince_;  // the peer owes us room in its window since then
 
-  std::deque<std::unique_ptr<Pending>> pending_;  // in the order of arrival; answers leave at the front
-  size_t unanswered_ = 0;                         // of them, without those of Produce
-  size_t unsentBytes_ = 0;                        // encoded, and not yet taken by the socket
+  std::deque<std::unique_ptr<Pending>> pending_;   // in the order of arrival; answers leave at the front
+  size_t unanswered_ = 0;                          // of them, without a response yet
+  bool isProducing_ = false;                       // the unanswered ones are Produce requests
+  size_t unsentBytes_ = 0;                         // encoded, and not yet taken by the socket
+  std::optional<kj::Promise<void>> watchingPeer_;  // notices a close while the socket is not read
   kj::Promise<void> transmitting_ = nullptr;
 };
 

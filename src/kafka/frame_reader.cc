@@ -22,7 +22,7 @@ std::string_view foreignProtocol(const uint8_t* bytes) {
   std::string_view start(reinterpret_cast<const char*>(bytes), 4);
   if (std::ranges::find(kHttp, start) != std::end(kHttp)) return "an HTTP request";
   if (bytes[0] == 0x16 && bytes[1] == 0x03 && bytes[2] <= 0x04)
-    return "a TLS handshake, but this listener speaks plain text";
+    return "a TLS handshake, but this listener is plaintext";
   if (start == "SSH-") return "an SSH greeting";
   return {};
 }
@@ -37,25 +37,46 @@ size_t FrameReader::wanted() const {
   return std::min(total_, backed);
 }
 
-Claim FrameReader::claim() {
-  bool produce = end_ - begin_ >= 6 && loadBigEndian<int16_t>(base() + begin_ + kLengthBytes) == kProduceKey;
-  return produce || total_ > kSharedBytes ? Claim::data : Claim::small;
+std::optional<int16_t> FrameReader::nextKey() {
+  if (end_ - begin_ < kLengthBytes + sizeof(int16_t)) return std::nullopt;
+  return loadBigEndian<int16_t>(base() + begin_ + kLengthBytes);
 }
 
-bool FrameReader::moveTo(size_t bytes) {
-  BufferRef larger = pool_.take(bytes, claim());
-  if (!larger) {
-    roomBytes_ = bytes;
+Claim FrameReader::claim() { return nextKey() == kProduceKey || total_ > kSharedBytes ? Claim::data : Claim::small; }
+
+bool FrameReader::grow() {
+  if (const size_t bytes = wanted(); bytes != total_) {
+    if (BufferRef ahead = pool_.takeReadAhead(bytes)) {
+      moveTo(std::move(ahead), false);
+      return true;
+    }
+  }
+  BufferRef whole = pool_.take(total_, claim());
+  if (!whole) {
+    roomBytes_ = total_;
     return false;
   }
+  moveTo(std::move(whole), true);
+  return true;
+}
+
+void FrameReader::moveTo(BufferRef larger, bool isForFrame) {
   std::memcpy(larger.data(), base() + begin_, end_ - begin_);
   end_ -= begin_;
   begin_ = 0;
   buffer_ = std::move(larger);
-  return true;
+  isForFrame_ = isForFrame;
 }
 
-kj::Promise<void> FrameReader::room() { return pool_.room(roomBytes_, claim()); }
+kj::Promise<void> FrameReader::room() {
+  return pool_.acquire(roomBytes_, claim()).then([this](BufferRef&& buffer) {
+    if (end_ - begin_ < total_) {
+      moveTo(std::move(buffer), true);
+    } else {
+      granted_ = std::move(buffer);
+    }
+  });
+}
 
 MutableBytes FrameReader::space() {
   if (begin_ == end_) {
@@ -74,7 +95,9 @@ MutableBytes FrameReader::space() {
       begin_ = 0;
     }
   } else if (begin_ + total_ > capacity()) {
-    if (!buffer_ && total_ <= small_.size()) {
+    // A client that has sent only a head gets no buffer, unless it has delivered a frame of that size before.
+    const bool isOnlyClaimed = total_ > provenBytes_ && end_ - begin_ < small_.size();
+    if (!buffer_ && (total_ <= small_.size() || isOnlyClaimed)) {
       std::memmove(small_.data(), small_.data() + begin_, end_ - begin_);
       end_ -= begin_;
       begin_ = 0;
@@ -82,12 +105,12 @@ MutableBytes FrameReader::space() {
       std::memmove(base(), base() + begin_, end_ - begin_);
       end_ -= begin_;
       begin_ = 0;
-    } else if ((end_ == capacity() || !buffer_ || begin_ > 0) && !moveTo(wanted())) {
+    } else if ((end_ == capacity() || !buffer_ || begin_ > 0) && !grow()) {
       return {};
     }
   }
   size_t limit = capacity();
-  if (total_ > kOwnBufferFrom) limit = std::min(limit, begin_ + total_);
+  if (isForFrame_ || total_ > kOwnBufferFrom) limit = std::min(limit, begin_ + total_);
   MQ_CHECK(end_ < limit, end_, limit);
   return {base() + end_, limit - end_};
 }
@@ -106,7 +129,9 @@ bool FrameReader::checkHead() {
     }
     if (length < static_cast<int32_t>(kHeadBytes - kLengthBytes) ||
         static_cast<size_t>(length) > limits_.frameBytesMax) {
-      return fail(fmt::format("sent a request of {} bytes; they have 8 to {}", length, limits_.frameBytesMax));
+      return fail(
+          fmt::format("sent a request of {} bytes; the size must be between 8 and {} (socket.request.max.bytes)",
+                      length, limits_.frameBytesMax));
     }
     total_ = kLengthBytes + static_cast<size_t>(length);
   }
@@ -117,14 +142,14 @@ bool FrameReader::checkHead() {
   if (limits_.served != nullptr && key != kApiVersionsKey && !limits_.served(key, version)) {
     mistakenKey_ = key;
     mistakenVersion_ = version;
-    return fail(fmt::format("sent a request with API key {} version {}, which is not served", key, version));
+    return fail(fmt::format("sent a request with API key {} version {}, which mq does not support", key, version));
   }
   headChecked_ = true;
   return true;
 }
 
 bool FrameReader::copyOut(size_t bytes, Frame* frame) {
-  frame->buffer = pool_.take(bytes, claim());
+  frame->buffer = granted_ ? std::move(granted_) : pool_.take(bytes, claim());
   if (!frame->buffer) {
     roomBytes_ = bytes;
     return false;
@@ -141,13 +166,14 @@ FrameReader::Next FrameReader::next(Frame* frame) {
   if (!headChecked_ || end_ - begin_ < total_) return Next::more;
 
   size_t bytes = total_ - kLengthBytes;
-  if (!buffer_ || bytes <= kCopiedOutBytes) {
+  if (!buffer_ || (!isForFrame_ && bytes <= kCopiedOutBytes)) {
     if (!copyOut(bytes, frame)) return Next::wait;
   } else {
     frame->buffer = buffer_;
     frame->bytes = {base() + begin_ + kLengthBytes, bytes};
   }
   begin_ += total_;
+  isForFrame_ = false;
   provenBytes_ = std::max(provenBytes_, total_);
   total_ = 0;
   headChecked_ = false;

@@ -5,12 +5,15 @@
 //
 // Memory follows the bytes, never the length a peer claims:
 //   - an idle connection owns kSmallBytes; frames that fit in there are copied out into memory of their own size;
-//   - a larger frame moves into a pooled buffer of 64 KiB, or of the size of the largest frame that this connection has
-//     already delivered, and beyond that the buffer doubles each time the peer has filled it;
+//   - a larger frame moves into a read-ahead buffer of 64 KiB, or of the size of the largest frame that this connection
+//     has already delivered, and beyond that the buffer doubles each time the peer has filled it;
+//   - when the next buffer would hold the whole frame, or no read-ahead memory is left, the frame takes its full size
+//     from the main account. Only this step can wait, and the frame needs no memory after it;
 //   - a large frame is read to its end and no further, so that it owns its buffer and its batches are never copied.
 // A frame that can be nothing of ours (length, key or version) is a mistake at its first eight bytes.
 #pragma once
 #include <array>
+#include <optional>
 #include <string>
 
 #include "kafka/buffer_pool.h"
@@ -38,6 +41,9 @@ class FrameReader {
   void received(size_t count);
   kj::Promise<void> room();
 
+  // The API key of the next frame, as soon as its first six bytes are here. It is not checked yet.
+  std::optional<int16_t> nextKey();
+
   enum class Next : uint8_t { frame, more, wait, mistake };
   // frame: *frame is the next whole frame.  more: bytes are missing.  wait: the pool is spent, wait for room().
   // mistake: this is no Kafka client (any more), see mistake(); the connection must close.
@@ -46,6 +52,12 @@ class FrameReader {
   // The header of the frame at fault, for the log; -1 where it was not even a header.
   int16_t mistakenKey() const { return mistakenKey_; }
   int16_t mistakenVersion() const { return mistakenVersion_; }
+
+  // Frees the bytes that are not taken out yet. For the end of the connection: nothing is read afterwards.
+  void discard() {
+    buffer_.reset();
+    begin_ = end_ = 0;
+  }
 
   bool partial() const { return end_ > begin_; }  // a frame has begun and is not whole
   size_t partialBytes() const { return end_ - begin_; }
@@ -62,7 +74,8 @@ class FrameReader {
   bool checkHead();  // false: mistake
   size_t wanted() const;
   Claim claim();
-  bool moveTo(size_t bytes);
+  bool grow();  // false: wait for room()
+  void moveTo(BufferRef larger, bool isForFrame);
   bool copyOut(size_t bytes, Frame* frame);
   bool fail(std::string what) {
     mistake_ = std::move(what);
@@ -72,8 +85,10 @@ class FrameReader {
   BufferPool& pool_;
   Limits limits_;
   std::array<uint8_t, kSmallBytes> small_;
-  BufferRef buffer_;  // null: the bytes are in small_
-  size_t begin_ = 0;  // unparsed bytes [begin_, end_) of base()
+  BufferRef buffer_;         // null: the bytes are in small_
+  bool isForFrame_ = false;  // buffer_ was taken for the frame at begin_ alone; else it is read-ahead memory
+  BufferRef granted_;        // what room() got for copyOut()
+  size_t begin_ = 0;         // unparsed bytes [begin_, end_) of base()
   size_t end_ = 0;
   size_t total_ = 0;  // of the frame at begin_, with its length; 0: not known
   bool headChecked_ = false;

@@ -1,20 +1,22 @@
 #include "kafka/listener.h"
 
+#include <algorithm>
+
 namespace mq::kafka {
 
 class Acceptor::Ticket {
  public:
-  Ticket(Shard& here, Acceptor& acceptor) : here_(here), acceptor_(acceptor) {}
+  Ticket(Shard& here, Acceptor& acceptor, std::string host)
+      : here_(here), acceptor_(acceptor), host_(std::move(host)) {}
   ~Ticket() {
-    here_.post(acceptor_.shard_.index(), [&acceptor = acceptor_, host = std::move(host)] { acceptor.release(host); });
+    here_.post(acceptor_.shard_.index(), [&acceptor = acceptor_, host = std::move(host_)] { acceptor.release(host); });
   }
   KJ_DISALLOW_COPY(Ticket);
-
-  std::string host;  // set: counted for this address too
 
  private:
   Shard& here_;
   Acceptor& acceptor_;
+  std::string host_;
 };
 
 std::vector<kj::Own<Listener>> reserveListeners(Shard& shard, std::vector<ListenerOptions>& listeners) {
@@ -26,13 +28,27 @@ std::vector<kj::Own<Listener>> reserveListeners(Shard& shard, std::vector<Listen
   return sockets;
 }
 
-Acceptor::Acceptor(Shard& shard, Options options, std::vector<kj::Own<Listener>> sockets,
-                   const std::vector<ListenerOptions>& listeners, std::vector<Server*> servers)
-    : shard_(shard), options_(options), servers_(std::move(servers)), tasks_(shard.log(), "accept-failed") {
+Acceptor::Acceptor(Shard& shard, std::vector<kj::Own<Listener>> sockets, const std::vector<ListenerOptions>& listeners,
+                   std::vector<Server*> servers)
+    : shard_(shard),
+      servers_(std::move(servers)),
+      largeRequests_(
+          static_cast<size_t>(std::max<int64_t>(settings().requestBytesMax, settings().requestMemoryBytes / 2))),
+      tasks_(shard.log(), "accept-failed") {
   for (size_t i = 0; i < listeners.size(); ++i) bound_.push_back({kj::mv(sockets[i]), &listeners[i]});
 }
 
 void Acceptor::start() {
+  for (Server* server : servers_) {
+    auto connectBudget = [server, &budget = largeRequests_] {
+      server->pool().borrowWith([server, &budget](size_t bytes) { return budget.borrow(server->shard(), bytes); });
+    };
+    if (server == servers_[shard_.index()]) {
+      connectBudget();
+    } else {
+      shard_.post(server->shard().index(), connectBudget);  // arrives before the shard's first connection
+    }
+  }
   for (Bound& bound : bound_) tasks_.add(accept(*bound.listener, *bound.options));
 }
 
@@ -45,24 +61,44 @@ Co<void> Acceptor::accept(Listener& listener, const ListenerOptions& options) {
   for (;;) handOver(co_await listener.acceptDescriptor(), options);
 }
 
-void Acceptor::handOver(int descriptor, const ListenerOptions& options) {
-  uint32_t target = nextShard_;
-  nextShard_ = (nextShard_ + 1) % static_cast<uint32_t>(servers_.size());
-  if (count_ >= options_.connectionsMax) {
-    servers_[shard_.index()]->metrics().connectionsRefused.add();
-    kj::runCatchingExceptions([&] {
-      auto refused = shard_.network().adopt(descriptor);
-      shard_.log().warning("connection-refused", "{}: {} connections are open, as many as max.connections allows",
-                           refused->peer().toString(), count_);
-    });
-    return;
+std::optional<std::string> Acceptor::refusal(int descriptor, const std::string& host) const {
+  if (count_ >= static_cast<size_t>(settings().connectionsMax))
+    return fmt::format("{} connections are open, which is the limit of max.connections", count_);
+  auto found = perAddress_.find(host);
+  const size_t fromHost = found == perAddress_.end() ? 0 : found->second;
+  if (fromHost >= static_cast<size_t>(settings().connectionsPerAddressMax))
+    return fmt::format("{} connections from this address are open, which is the limit of max.connections.per.ip",
+                       fromHost);
+  if (shard_.network().isReserved(descriptor, Port::kafka)) {
+    return fmt::format(
+        "{} connections are open, and the remaining file descriptors are reserved for logs and peers; raise the hard "
+        "limit of open files (ulimit -Hn, LimitNOFILE)",
+        count_);
   }
+  return std::nullopt;
+}
+
+void Acceptor::handOver(int descriptor, const ListenerOptions& options) {
+  std::string host;
+  auto failed = kj::runCatchingExceptions([&] {
+    kj::Own<Stream> stream = shard_.network().adopt(descriptor);
+    host = plainHost(stream->peer().host);
+    if (auto why = refusal(descriptor, host)) {
+      servers_[shard_.index()]->metrics().connectionsRefused.add();
+      shard_.log().warning("connection-refused", "{}: {}", stream->peer().toString(), *why);
+      descriptor = -1;
+    } else {
+      descriptor = stream->release();
+    }
+  });
+  KJ_IF_MAYBE (e, failed) return shard_.log().debug("connection-failed", "on accept: {}", describe(*e));
+  if (descriptor < 0) return;
   ++count_;
-  Server& server = *servers_[target];
-  auto adopt = [this, &server, &options, descriptor] {
-    // A client that is gone already has no address any more. The ticket counts it down all the same.
-    auto failed = kj::runCatchingExceptions([&] { greet(server, descriptor, options); });
-    KJ_IF_MAYBE (e, failed) server.shard().log().debug("connection-failed", "on accept: {}", describe(*e));
+  ++perAddress_[host];
+  const uint32_t target = nextShard_;
+  nextShard_ = (nextShard_ + 1) % static_cast<uint32_t>(servers_.size());
+  auto adopt = [this, &server = *servers_[target], &options, descriptor, host] {
+    greet(server, descriptor, options, host);
   };
   if (target == shard_.index()) {
     adopt();
@@ -71,41 +107,16 @@ void Acceptor::handOver(int descriptor, const ListenerOptions& options) {
   }
 }
 
-void Acceptor::greet(Server& server, int descriptor, const ListenerOptions& options) {
+void Acceptor::greet(Server& server, int descriptor, const ListenerOptions& options, const std::string& host) {
   Shard& here = server.shard();
-  auto ticket = kj::heap<Ticket>(here, *this);
-  auto stream = here.network().adopt(descriptor);
-  if (options_.connectionsPerAddressMax == SIZE_MAX) {
-    server.serve(kj::mv(stream), options, kj::mv(ticket));
-    return;
-  }
-  std::string host = plainHost(stream->peer().host);
-  server.tasks().add(here.call(shard_.index(), [this, host] { return admit(host); })
-                         .then([this, &server, &options, host, ticket = kj::mv(ticket),
-                                stream = kj::mv(stream)](bool admitted) mutable {
-                           if (admitted) {
-                             ticket->host = host;
-                             server.serve(kj::mv(stream), options, kj::mv(ticket));
-                             return;
-                           }
-                           server.metrics().connectionsRefused.add();
-                           server.shard().log().warning(
-                               "connection-refused",
-                               "{}: {} connections from there are open, as many as max.connections.per.ip allows",
-                               stream->peer().toString(), options_.connectionsPerAddressMax);
-                         }));
-}
-
-bool Acceptor::admit(const std::string& host) {
-  size_t& count = perAddress_[host];
-  if (count >= options_.connectionsPerAddressMax) return false;
-  ++count;
-  return true;
+  auto ticket = kj::heap<Ticket>(here, *this, host);
+  auto failed =
+      kj::runCatchingExceptions([&] { server.serve(here.network().adopt(descriptor), options, kj::mv(ticket)); });
+  KJ_IF_MAYBE (e, failed) here.log().debug("connection-failed", "on accept: {}", describe(*e));
 }
 
 void Acceptor::release(const std::string& host) {
   --count_;
-  if (host.empty()) return;
   auto found = perAddress_.find(host);
   if (--found->second == 0) perAddress_.erase(found);
 }

@@ -1,13 +1,16 @@
 // Acceptor: the listening sockets, on shard 0. Spreads new connections over the shards in turn; refuses those over the
 // limits, politely (closed at once, one rate-limited line, a metric) and without touching the ones that are there.
+// The limits are max.connections and max.connections.per.ip as they are at that moment, and the reserved descriptors.
 //
 //   accept on shard 0 -> count -> adopt on shard n -> Server::serve -> (ends) -> count down on shard 0
 #pragma once
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "kafka/large_request_budget.h"
 #include "kafka/server.h"
 #include "runtime/socket.h"
 #include "runtime/tasks.h"
@@ -20,15 +23,10 @@ std::vector<kj::Own<Listener>> reserveListeners(Shard& shard, std::vector<Listen
 
 class Acceptor {
  public:
-  struct Options {
-    size_t connectionsMax = SIZE_MAX;  // of the node
-    size_t connectionsPerAddressMax = SIZE_MAX;
-  };
-
   // `sockets` are those of reserveListeners(). Nobody is served before start(). `listeners` outlive the acceptor and
   // the servers' connections.
-  Acceptor(Shard& shard, Options options, std::vector<kj::Own<Listener>> sockets,
-           const std::vector<ListenerOptions>& listeners, std::vector<Server*> servers);
+  Acceptor(Shard& shard, std::vector<kj::Own<Listener>> sockets, const std::vector<ListenerOptions>& listeners,
+           std::vector<Server*> servers);
   KJ_DISALLOW_COPY(Acceptor);
 
   void start();
@@ -42,20 +40,21 @@ class Acceptor {
   class Ticket;
   Co<void> accept(Listener& listener, const ListenerOptions& options);
   void handOver(int descriptor, const ListenerOptions& options);
-  void greet(Server& server, int descriptor, const ListenerOptions& options);  // on the server's shard
-  bool admit(const std::string& host);
+  void greet(Server& server, int descriptor, const ListenerOptions& options, const std::string& host);  // on its shard
+  const config::BrokerSettings& settings() const { return servers_[shard_.index()]->settings(); }
+  std::optional<std::string> refusal(int descriptor, const std::string& host) const;
   void release(const std::string& host);
 
   Shard& shard_;
-  Options options_;
   std::vector<Server*> servers_;
+  LargeRequestBudget largeRequests_;
   struct Bound {
     kj::Own<Listener> listener;
     const ListenerOptions* options;
   };
   std::vector<Bound> bound_;
   size_t count_ = 0;
-  std::map<std::string, size_t> perAddress_;  // kept only when there is a limit
+  std::map<std::string, size_t> perAddress_;  // always kept, since a limit may be set later
   uint32_t nextShard_ = 0;
   Tasks tasks_;
 };

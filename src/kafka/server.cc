@@ -4,6 +4,7 @@
 #include <set>
 
 #include "base/check.h"
+#include "base/saturating.h"
 #include "controller/dynamic_config.h"
 #include "coordinator/group_coordinator.h"
 #include "coordinator/transaction_coordinator.h"
@@ -15,12 +16,18 @@ namespace {
 constexpr Duration kSweepEvery = 1s;
 constexpr Duration kOpenedWithin = 1s;
 constexpr Duration kDrainAtMost = 2s;
-constexpr size_t kReserveShare = 8;  // of the request memory, for small requests
+constexpr size_t kShardMemoryMin = 256 << 10;  // below this a shard could not hold a few ordinary requests
+
+size_t requestMemoryOfShard(const config::BrokerSettings& settings, uint32_t shards) {
+  return std::max(static_cast<size_t>(settings.requestMemoryBytes) / shards, kShardMemoryMin);
+}
 
 BufferPool::Options poolOptions(const config::BrokerSettings& settings, uint32_t shards) {
-  auto bytes = static_cast<size_t>(settings.requestMemoryBytes) / shards;
-  return {
-      .bytesMax = bytes, .reserveBytes = bytes / kReserveShare, .idleBytesMax = std::min<size_t>(bytes / 4, 16 << 20)};
+  const size_t bytes = requestMemoryOfShard(settings, shards);
+  return {.bytesMax = bytes - bytes / 4,
+          .reserveBytes = bytes / 8,
+          .readAheadBytesMax = bytes / 4,
+          .idleBytesMax = std::min<size_t>(bytes / 4, 16 << 20)};
 }
 
 }  // namespace
@@ -44,7 +51,7 @@ Server::Server(Shard& shard, ServerOptions options, controller::MetadataFeed& fe
   for (const Api& api : apis()) {
     apiRegistrations_.push_back(metrics.add(apiMetrics_[indexOf(api)], {.value = std::string(api.name)}));
   }
-  metrics_.requestMemoryLimit.set(static_cast<int64_t>(poolOptions(settings(), shard.count()).bytesMax));
+  metrics_.requestMemoryLimit.set(static_cast<int64_t>(requestMemoryOfShard(settings(), shard.count())));
   subscription_ = feed_.subscribe(
       [this](const metadata::ImageRef& image, const metadata::Delta& delta) { imageChanged(image, delta); });
   tasks_.add(sweep());
@@ -98,11 +105,12 @@ kj::Promise<void> Server::drain() {
   auto paf = kj::newPromiseAndFulfiller<void>();
   drained_ = kj::mv(paf.fulfiller);
   // Logs are still to be flushed and sealed: a client that does not take its answers must not use up the time for that.
-  Duration atMost = std::min<Duration>(kDrainAtMost, std::chrono::milliseconds(settings().shutdownTimeoutMs) / 2);
+  Duration atMost = std::min<Duration>(kDrainAtMost, durationOfMs(settings().shutdownTimeoutMs) / 2);
   tasks_.add(shard_.after(atMost).then([this] {
     std::vector<Connection*> left;
     for (const auto& [id, connection] : connections_) left.push_back(connection);
-    for (Connection* connection : left) connection->abort("it does not take its answers, and the broker is stopping");
+    for (Connection* connection : left)
+      connection->abort("the broker is stopping, and the client has not read its responses");
   }));
   return kj::mv(paf.promise);
 }
@@ -117,11 +125,14 @@ Co<void> Server::sweep() {
         case Connection::Overdue::no: break;
         case Connection::Overdue::stalled:
           metrics_.connectionsStalled.add();
-          connection->abort("the rest of a request did not arrive in time");
+          connection->abort("the rest of a request did not arrive within request.read.timeout.ms");
           break;
         case Connection::Overdue::notReading:
           metrics_.connectionsStalled.add();
-          connection->abort("it does not read its answers");
+          connection->abort("the client does not read its responses");
+          break;
+        case Connection::Overdue::abandoned:
+          connection->abort("the client closed the connection while its request was still waiting");
           break;
         case Connection::Overdue::idle:
           metrics_.connectionsIdleClosed.add();

@@ -15,7 +15,7 @@ Co<wire::CreatePartitionsResponse> createPartitions(Request& request, wire::Crea
       auto& into = response.results.emplace_back();
       into.errorCode = Error::invalidRequest;
       into.errorMessage = fmt::format(
-          "{} cannot get more partitions: which of them keeps a group or a transaction follows from their number",
+          "{} cannot get more partitions: groups and transactions are mapped to its partitions by their count",
           topic.name);
       into.name = std::move(topic.name);
       continue;

@@ -37,7 +37,7 @@ Co<wire::DeleteTopicsResponse> deleteTopics(Request& request, wire::DeleteTopics
       response.responses.push_back({.name = topic.name,
                                     .topicId = topic.topicId,
                                     .errorCode = Error::invalidRequest,
-                                    .errorMessage = "a topic is named either by name or by id, not by both"});
+                                    .errorMessage = "give either the name or the id of a topic, not both"});
       continue;
     }
     wish.topics.push_back({.name = topic.name.value_or(""), .id = topic.topicId});

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <tuple>
 
 #include "base/check.h"
 #include "kafka/handlers/handlers.h"
@@ -120,6 +121,7 @@ void cut(Plan& plan) {
     if (item.found.length > left && !first) {
       item.found.length = 0;
       item.found.file.reset();
+      item.found.hasMore = true;
       continue;
     }
     first = false;
@@ -258,6 +260,17 @@ uint64_t bytesFound(const Plan& plan) {
   return bytes;
 }
 
+// What counts against min_bytes, as in Kafka: what each partition has to read, up to its own limit. That is more than
+// was found when the next batch does not fit, or lies in the next segment.
+uint64_t bytesAvailable(const Plan& plan) {
+  uint64_t bytes = 0;
+  for (const Item& item : plan.items) {
+    const auto limit = static_cast<uint64_t>(std::max(item.asked().bytesMax, 0));
+    bytes += std::max<uint64_t>(item.found.length, item.found.hasMore ? limit : 0);
+  }
+  return bytes;
+}
+
 std::vector<storage::ColdRange> takeCold(Plan& plan) {
   std::vector<storage::ColdRange> ranges;
   for (Item& item : plan.items)
@@ -360,13 +373,21 @@ void resolve(Server& server, Plan& plan) {
   }
 }
 
+// Only the broker's lz4 frames, and those of a few Python clients, state their content size (record/compression.cc).
+bool isCompressedByBroker(const record::BatchView& batch) {
+  constexpr size_t kFrameFlagsAt = 4;
+  constexpr uint8_t kHasContentSize = 0x08;
+  return batch.records().size() > kFrameFlagsAt && (batch.records()[kFrameFlagsAt] & kHasContentSize) != 0;
+}
+
 // The first batches of a file's range uncompressed, until they come to bytesMax: a small range can hold batches that
 // grow a thousandfold. What cannot be decompressed is left as it is: the client will say so.
 struct PlainRange {
   Buffer bytes;
   size_t changed = 0;
 };
-PlainRange decompressed(const FileRef& file, uint64_t position, uint32_t length, uint64_t bytesMax) {
+PlainRange decompressed(const FileRef& file, uint64_t position, uint32_t length, uint64_t bytesMax,
+                        bool keepsProducerCodec) {
   Buffer stored(length);
   stored.resize(file->read(position, stored));
   PlainRange plain;
@@ -377,13 +398,14 @@ PlainRange decompressed(const FileRef& file, uint64_t position, uint32_t length,
     if (next.kind != record::NextBatch::Kind::whole) break;
     rest = rest.subspan(next.sizeBytes);
     record::BatchView batch(next.batch);
+    const bool isWanted = batch.codec() == record::Codec::lz4 && (!keepsProducerCodec || isCompressedByBroker(batch));
     // A damaged one stays as it is: a new checksum would vouch for it.
-    if (batch.codec() == record::Codec::lz4 && batch.crcOk() && record::decompressed(batch, workspace, plain.bytes)) {
+    if (isWanted && batch.crcOk() && record::decompressed(batch, workspace, plain.bytes)) {
       ++plain.changed;
     } else {
       plain.bytes.insert(plain.bytes.end(), next.batch.begin(), next.batch.end());
     }
-  } while (plain.bytes.size() < bytesMax);
+  } while (plain.changed == 0 || plain.bytes.size() < bytesMax);
   return plain;
 }
 
@@ -398,7 +420,10 @@ Co<void> adapt(Request& request, Plan& plan) {
   Server& server = request.server;
   bool plainOnly = !request.session.decodesLz4();
   if (!plainOnly && plan.version >= kZstdFrom) co_return;
-  uint64_t left = plan.bytesMax;  // of decompressed bytes; passed by one batch at most
+  // Of decompressed bytes, which the response holds in memory. Passed by one batch at most, so the first one is always
+  // sent.
+  const uint64_t memoryMax = std::max<uint64_t>(server.pool().options().bytesMax / 2, 1_MiB);
+  uint64_t left = std::clamp<uint64_t>(plan.bytesMax, 1, memoryMax);
   for (Item& item : plan.items) {
     if (item.found.error != Error::none || item.id.topic.isZero()) continue;
     if (item.found.length == 0) continue;
@@ -411,16 +436,17 @@ Co<void> adapt(Request& request, Plan& plan) {
       item.found = {.error = Error::unsupportedCompressionType};
       continue;
     }
-    if (!mayLz4 || compression != config::CompressionType::autoLz4) continue;
+    // Under any other value the log may still hold batches from a time when it was auto.
+    if (!mayLz4 || compression == config::CompressionType::lz4) continue;
+    const bool keepsProducerCodec = compression == config::CompressionType::producer;
     if (left == 0) {  // the client will ask again
       item.found.length = 0;
       item.found.file.reset();
       continue;
     }
     auto bytesMax = std::min<uint64_t>(left, static_cast<uint64_t>(std::max(item.asked().bytesMax, 0)));
-    auto work = [file = item.found.file, position = item.found.position, length = item.found.length, bytesMax] {
-      return decompressed(file, position, length, bytesMax);
-    };
+    auto work = [file = item.found.file, position = item.found.position, length = item.found.length, bytesMax,
+                 keepsProducerCodec] { return decompressed(file, position, length, bytesMax, keepsProducerCodec); };
     PlainRange plain =
         item.found.length > kDecompressHereMax ? co_await server.shard().run(Pool::compute, std::move(work)) : work();
     if (plain.changed == 0 && plain.bytes.size() == item.found.length) continue;
@@ -547,9 +573,13 @@ Result<void> plan(Request& request, const wire::FetchRequest& asked, Plan& plan)
     plan.session->isolation = plan.isolation;
     return {};
   }
+  // As in Kafka, a partition that is named twice is served once: at its first position, with its last values.
+  std::map<std::tuple<TopicId, int32_t, std::string_view>, size_t> positions;
   for (const auto& topic : asked.topics) {
     for (const auto& partition : topic.partitions) {
-      plan.items.push_back({.wish = wishOf(topic.topic, topic.topicId, partition)});
+      auto [at, isNew] = positions.try_emplace({topic.topicId, partition.partition, topic.topic}, plan.items.size());
+      if (isNew) plan.items.emplace_back();
+      plan.items[at->second].wish = wishOf(topic.topic, topic.topicId, partition);
     }
   }
   return {};
@@ -565,7 +595,7 @@ Co<Response> serveFetch(Request& request, Plan plan, Duration wait) {
       resolve(server, plan);
       co_await lookEverywhere(server, plan);
     }
-    uint64_t bytes = bytesFound(plan);
+    const uint64_t bytes = bytesFound(plan) == 0 ? 0 : bytesAvailable(plan);
     // Whatever max_wait says: it is about records that do not exist yet. Where there is enough without them, the next
     // request finds them.
     if (auto cold = takeCold(plan); !cold.empty()) {
@@ -574,9 +604,9 @@ Co<Response> serveFetch(Request& request, Plan plan, Duration wait) {
                                 .exclusiveJoin(server.shard().after(kLoadWithin).then([&] { return isLate = true; }));
       if (isLate) {
         server.metrics().fetchStalled.add();
-        server.shard().log().warning("read-stalled",
-                                     "the disk has not answered a read for {} s: a fetch goes without those records",
-                                     kLoadWithin / 1s);
+        server.shard().log().warning(
+            "read-stalled", "a disk read has taken more than {} s; the fetch is answered without those records",
+            kLoadWithin / 1s);
         break;
       }
       plan.loads += isLoaded ? 1 : storage::kLoadsMax;
@@ -607,6 +637,7 @@ kj::Promise<Response> fetch(Request& request, wire::FetchRequest asked) {
             .bytesMin = std::min(static_cast<uint64_t>(std::max(asked.minBytes, 0)), static_cast<uint64_t>(bytesMax)),
             .bytesMax = static_cast<uint64_t>(bytesMax)};
   if (auto planned = plan(request, asked, todo); !planned) return refuse(request, planned.failure().error);
+  request.frame = {};  // the plan has copies, and a long poll must not hold the frame
   return serveFetch(request, std::move(todo), std::chrono::milliseconds(std::max(asked.maxWaitMs, 0)));
 }
 

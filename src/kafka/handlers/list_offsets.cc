@@ -1,5 +1,5 @@
 // ListOffsets: an offset by time, or by one of the special positions, each of which came with a version.
-#include <set>
+#include <map>
 
 #include "kafka/handlers/handlers.h"
 #include "kafka/handlers/lookup.h"
@@ -11,6 +11,7 @@ namespace mq::kafka {
 namespace {
 
 constexpr int16_t kLeaderEpochFrom = 4;
+constexpr int16_t kOffsetNotAvailableFrom = 5;  // KIP-207: earlier clients know LEADER_NOT_AVAILABLE only
 
 using Part = wire::ListOffsetsResponse::ListOffsetsPartitionResponse;
 
@@ -37,6 +38,8 @@ Co<void> look(Server& server, int16_t version, TopicIdPartition id, int64_t time
       });
   if (!found) {
     into.errorCode = found.failure().error;
+    if (into.errorCode == Error::offsetNotAvailable && version < kOffsetNotAvailableFrom)
+      into.errorCode = Error::leaderNotAvailable;
     co_return;
   }
   into.offset = found->offset.value();
@@ -53,18 +56,24 @@ Co<wire::ListOffsetsResponse> listOffsets(Request& request, wire::ListOffsetsReq
   wire::ListOffsetsResponse response;
   response.topics.resize(asked.topics.size());
   std::vector<kj::Promise<void>> lookups;
-  std::set<std::pair<std::string_view, int32_t>> seen;
+  // As in Kafka, a partition that is named more than once gets one response, INVALID_REQUEST.
+  std::map<std::pair<std::string_view, int32_t>, int> mentions;
+  for (const auto& topic : asked.topics) {
+    for (const auto& part : topic.partitions) ++mentions[{topic.name, part.partitionIndex}];
+  }
   for (size_t t = 0; t < asked.topics.size(); ++t) {
     const auto& topic = asked.topics[t];
     auto known = server.image().topic(topic.name);
     response.topics[t].name = topic.name;
-    response.topics[t].partitions.resize(topic.partitions.size());
+    response.topics[t].partitions.reserve(topic.partitions.size());  // the look-ups keep references
     for (size_t p = 0; p < topic.partitions.size(); ++p) {
       const auto& part = topic.partitions[p];
-      Part& into = response.topics[t].partitions[p];
+      const int count = std::exchange(mentions[{topic.name, part.partitionIndex}], 0);
+      if (count == 0) continue;
+      Part& into = response.topics[t].partitions.emplace_back();
       into.partitionIndex = part.partitionIndex;
       auto located = locate(known.get(), part.partitionIndex, Error::unknownTopicOrPartition);
-      if (!isolationValid || !seen.emplace(topic.name, part.partitionIndex).second) {
+      if (!isolationValid || count > 1) {
         into.errorCode = Error::invalidRequest;
       } else if (request.version < servedFrom(part.timestamp)) {
         into.errorCode = Error::unsupportedVersion;
@@ -77,6 +86,7 @@ Co<wire::ListOffsetsResponse> listOffsets(Request& request, wire::ListOffsetsReq
     }
   }
   for (auto& lookup : lookups) co_await kj::mv(lookup);
+  std::erase_if(response.topics, [](const auto& topic) { return topic.partitions.empty(); });
   co_return response;
 }
 

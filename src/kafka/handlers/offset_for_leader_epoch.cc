@@ -21,6 +21,7 @@ Co<void> look(Server& server, TopicIdPartition id, LeaderEpoch epoch, LeaderEpoc
     into.errorCode = end.failure().error;
     co_return;
   }
+  if (epoch == kNoLeaderEpoch) *end = {};  // Kafka answers -1 and -1
   into.leaderEpoch = end->epoch.value();
   into.endOffset = end->end.value();
 }

@@ -1,12 +1,14 @@
 // Produce: each partition's batch is handed to its owner at once, in the order of the request, before the next request
-// is parsed; the answer waits for all of them, or with acks=all for the request's time-out.
+// is parsed; the answer waits for all of them. The request's time-out bounds only the wait for followers.
 //
 // A batch of a transaction goes through the shard's TransactionGate, which asks the transaction's coordinator first.
 //
 // The batch is not copied: it goes to disk from the frame it came in. So the frame lives on in Appends until every
-// append has ended, also when the client is gone or its time-out has answered.
+// batch is written, also when the client is gone, and no longer: a partition that waits for its followers holds no
+// memory.
 #include <algorithm>
 
+#include "base/saturating.h"
 #include "coordinator/transaction_gate.h"
 #include "kafka/handlers/handlers.h"
 #include "kafka/handlers/lookup.h"
@@ -24,9 +26,12 @@ constexpr int16_t kCurrentLeaderFrom = 10;
 constexpr int16_t kAbortableFrom = 11;
 constexpr int16_t kAddsToTransactionFrom = 12;                 // KIP-890
 constexpr std::string_view kAdministrator = "__admin_client";  // as in Kafka: who repairs coordinator state by hand
+// Beyond the request's time-out, for the leader's own write and the transaction coordinator's answer.
+constexpr Duration kOwnWriteWithin = 10s;
 
 struct Outcome {
   BatchesInFlight::Ticket ticket;
+  bool needsFrame = false;
   std::optional<Result<replica::Produced>> result;
   std::vector<record::RecordError> recordErrors;  // the owner's until there is a result
 };
@@ -36,9 +41,14 @@ struct Appends : kj::Refcounted {
   Frame frame;
   std::vector<Outcome> outcomes;
   size_t outstanding = 0;
+  size_t unwritten = 0;
   kj::Own<kj::PromiseFulfiller<void>> settled;
 
+  void written(size_t place) {
+    if (std::exchange(outcomes[place].needsFrame, false) && --unwritten == 0) frame = {};
+  }
   void settle(size_t place, Result<replica::Produced>&& result) {
+    written(place);
     outcomes[place].result = std::move(result);
     if (--outstanding == 0 && settled) settled->fulfill();
   }
@@ -46,18 +56,18 @@ struct Appends : kj::Refcounted {
 
 kj::Promise<Result<replica::Produced>> append(replica::Partitions& partitions, const TopicIdPartition& id,
                                               MutableBytes batch, replica::Acks acks, replica::AppendOptions options) {
-  if (replica::Partition* partition = partitions.find(id)) return partition->append(batch, acks, options);
+  if (replica::Partition* partition = partitions.find(id)) return partition->append(batch, acks, std::move(options));
   return Result<replica::Produced>(partitions.whyMissing(id));
 }
 
 // What can be told from the header alone; none: hand it on.
 Failure refusal(Bytes batch, int16_t version) {
-  if (batch.empty()) return {Error::invalidRecord, "the request carries no records for the partition"};
+  if (batch.empty()) return {Error::invalidRecord, "the request has no records for the partition"};
   if (batch.size() < record::Layout::kHeaderBytes) return Error::none;  // the log says what is wrong
   record::BatchView view(batch);
   if (view.magic() != record::kMagic) return Error::none;
   if (version < kZstdFrom && view.codec() == record::Codec::zstd) {
-    return {Error::unsupportedCompressionType, "zstd needs Produce version 7"};
+    return {Error::unsupportedCompressionType, "zstd requires Produce version 7 or later"};
   }
   return Error::none;
 }
@@ -74,37 +84,44 @@ bool isTransactional(Bytes batch) {
          record::BatchView(batch).isTransactional() && record::BatchView(batch).hasProducerId();
 }
 
-kj::Promise<Result<replica::Produced>> appendInTransaction(Server& server, const Transactional& transaction,
-                                                           const TopicIdPartition& id, const std::string& topic,
-                                                           MutableBytes batch, replica::Acks acks,
-                                                           replica::AppendOptions options) {
-  record::BatchView view(batch);
-  coordinator::TransactionGate::Asked asked{.id = id,
-                                            .topic = topic,
-                                            .transactionalId = transaction.id,
-                                            .producer = {view.producerId(), view.producerEpoch()},
-                                            .adds = transaction.adds,
-                                            .knowsAbortable = transaction.knowsAbortable};
-  uint32_t owner = server.shardOf(id);
-  coordinator::TransactionGate& gate = server.gateOf(owner);
-  if (owner == server.shard().index()) return gate.append(std::move(asked), batch, acks, options);
-  return server.shard().call(owner, [&gate, asked = std::move(asked), batch, acks, options]() mutable {
-    return gate.append(std::move(asked), batch, acks, options);
-  });
-}
-
 void start(Request& request, kj::Own<Appends>& appends, size_t place, const TopicIdPartition& id,
-           const std::string& topic, MutableBytes batch, replica::Acks acks, const Transactional& transaction) {
+           const std::string& topic, MutableBytes batch, replica::Acks acks, Duration timeout,
+           const Transactional& transaction) {
   Server& server = request.server;
   ++appends->outstanding;
+  ++appends->unwritten;
   Outcome& outcome = appends->outcomes[place];
-  const replica::AppendOptions options{.recordErrors = &outcome.recordErrors,
-                                       .hasPredecessor = outcome.ticket.hasPredecessor};
-  auto promise = isTransactional(batch)
-                     ? appendInTransaction(server, transaction, id, topic, batch, acks, options)
-                     : atOwner(server, id, [id, batch, acks, options](replica::Partitions& partitions) {
-                         return append(partitions, id, batch, acks, options);
-                       });
+  outcome.needsFrame = true;
+  replica::AppendOptions options{.recordErrors = &outcome.recordErrors,
+                                 .hasPredecessor = outcome.ticket.hasPredecessor};
+  options.timeout = timeout;
+  options.startsAtSequenceZero = transaction.adds;
+  std::optional<coordinator::TransactionGate::Asked> inTransaction;
+  if (isTransactional(batch)) {
+    const record::BatchView view(batch);
+    inTransaction = coordinator::TransactionGate::Asked{.id = id,
+                                                        .topic = topic,
+                                                        .transactionalId = transaction.id,
+                                                        .producer = {view.producerId(), view.producerEpoch()},
+                                                        .adds = transaction.adds,
+                                                        .knowsAbortable = transaction.knowsAbortable};
+  }
+  const bool mayWaitForFollowers = acks == replica::Acks::all && server.image().partition(id)->replicas.size() > 1;
+  const uint32_t home = server.shard().index(), owner = server.shardOf(id);
+  auto onOwner = [&partitions = server.partitionsOf(owner), &gate = server.gateOf(owner), state = appends.get(), id,
+                  batch, acks, place, home, mayWaitForFollowers, options = std::move(options),
+                  inTransaction = std::move(inTransaction)](Shard& there) mutable {
+    if (mayWaitForFollowers) {
+      // This post arrives before the result, and Appends lives until the result has arrived.
+      options.onWritten = [&there, state, place, home] {
+        if (there.index() == home) return state->written(place);
+        there.post(home, [state, place] { state->written(place); });
+      };
+    }
+    if (inTransaction) return gate.append(std::move(*inTransaction), batch, acks, std::move(options));
+    return append(partitions, id, batch, acks, std::move(options));
+  };
+  auto promise = owner == home ? onOwner(server.shard()) : server.shard().call(owner, std::move(onOwner));
   auto held = kj::addRef(*appends);
   Appends& state = *held;
   server.tasks().add(
@@ -124,11 +141,12 @@ Failure refusedTransaction(const wire::ProduceRequest& asked) {
       Bytes batch = part.records ? part.records->view() : Bytes();
       if (!isTransactional(batch)) continue;
       if (!asked.transactionalId)
-        return {Error::transactionalIdAuthorizationFailed, "a batch of a transaction, but no transactional id"};
+        return {Error::transactionalIdAuthorizationFailed,
+                "the request has a transactional batch but no transactional id"};
       record::BatchView view(batch);
       coordinator::ProducerEpoch producer{view.producerId(), view.producerEpoch()};
       if (one && *one != producer)
-        return {Error::invalidProducerIdMapping, "transactional batches of more than one producer"};
+        return {Error::invalidProducerIdMapping, "the request has transactional batches of more than one producer"};
       one = producer;
     }
   }
@@ -173,16 +191,14 @@ Response answer(Request& request, int16_t acks, wire::ProduceResponse& response)
   if (first != Error::none) request.server.metrics(request.api).errors.add();
   if (acks != 0) return respond(request, response);
   if (first == Error::none) return {};
-  return Response::close(
-      fmt::format("sent a Produce with acks=0 that failed with {}, which only a close can tell it", first));
+  return Response::close(fmt::format("sent a Produce with acks=0 that failed with {}", first));
 }
 
 Co<Response> whenSettled(Request& request, kj::Promise<void> settled, kj::Own<Appends> appends,
-                         std::vector<TopicIdPartition> ids, int16_t acks, int32_t timeoutMs,
+                         std::vector<TopicIdPartition> ids, int16_t acks, Duration timeout,
                          wire::ProduceResponse response) {
   if (acks == -1) {
-    auto limit = std::chrono::milliseconds(std::max(timeoutMs, 0));
-    co_await settled.exclusiveJoin(request.server.shard().after(limit));
+    co_await settled.exclusiveJoin(request.server.shard().after(timeout + kOwnWriteWithin));
   } else {
     co_await settled;
   }
@@ -195,7 +211,8 @@ Co<Response> whenSettled(Request& request, kj::Promise<void> settled, kj::Own<Ap
       } else if (outcome.result) {
         fill(request, ids[place], partition, outcome);
       } else {
-        fill(partition, {Error::requestTimedOut, "written, but not acknowledged within the request's time-out"});
+        fill(partition, {Error::requestTimedOut,
+                         "the batch was not acknowledged within the request's timeout; it may still be committed"});
       }
       ++place;
     }
@@ -214,7 +231,10 @@ kj::Promise<Response> produce(Request& request, wire::ProduceRequest asked) {
   size_t count = 0;
   for (const auto& topic : asked.topicData) count += topic.partitionData.size();
   auto appends = kj::refcounted<Appends>();
-  appends->frame = request.frame;
+  const MutableBytes frame = request.frame.bytes;
+  const Duration timeout = durationOfMs(asked.timeoutMs);
+  appends->frame = std::move(request.frame);
+  appends->unwritten = 1;  // this function reads the frame too
   appends->outcomes.resize(count);
   std::vector<TopicIdPartition> ids(count);
 
@@ -253,7 +273,7 @@ kj::Promise<Response> produce(Request& request, wire::ProduceRequest asked) {
         continue;
       }
       if (known && isInternal(known->name) && request.session.clientId != kAdministrator) {
-        fill(into, {Error::invalidTopicException, "the records of this topic are the coordinators' own"});
+        fill(into, {Error::invalidTopicException, "clients cannot produce to an internal topic"});
         continue;
       }
       if (auto refused = refusal(view, request.version); refused.error != Error::none) {
@@ -262,16 +282,17 @@ kj::Promise<Response> produce(Request& request, wire::ProduceRequest asked) {
       }
       ids[place] = found.id;
       // The view lies in our own frame, which nobody else reads.
-      MutableBytes batch =
-          request.frame.bytes.subspan(static_cast<size_t>(view.data() - request.frame.bytes.data()), view.size());
-      start(request, appends, place, found.id, known->name, batch, static_cast<replica::Acks>(asked.acks), transaction);
+      MutableBytes batch = frame.subspan(static_cast<size_t>(view.data() - frame.data()), view.size());
+      start(request, appends, place, found.id, known->name, batch, static_cast<replica::Acks>(asked.acks), timeout,
+            transaction);
     }
   }
+  if (--appends->unwritten == 0) appends->frame = {};
   if (appends->outstanding == 0) return answer(request, asked.acks, response);
 
   auto paf = kj::newPromiseAndFulfiller<void>();
   appends->settled = kj::mv(paf.fulfiller);
-  return whenSettled(request, kj::mv(paf.promise), kj::mv(appends), std::move(ids), asked.acks, asked.timeoutMs,
+  return whenSettled(request, kj::mv(paf.promise), kj::mv(appends), std::move(ids), asked.acks, timeout,
                      std::move(response));
 }
 

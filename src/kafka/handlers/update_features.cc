@@ -25,7 +25,7 @@ Co<wire::UpdateFeaturesResponse> updateFeatures(Request& request, wire::UpdateFe
     if (update.feature == kMetadataVersion) {
       if (update.maxVersionLevel == kMetadataLevel) continue;
       fail(failure(Error::invalidUpdateVersion,
-                   "Invalid update version {} for feature {}: the controller supports version {} alone.",
+                   "Invalid update version {} for feature {}: the controller supports only version {}.",
                    update.maxVersionLevel, update.feature, kMetadataLevel));
       break;
     }
