@@ -392,10 +392,7 @@ class Node::Impl {
         return parts.server.get();
       }));
     }
-    kafka::Acceptor::Options options;
-    options.connectionsMax = static_cast<size_t>(settings_.connectionsMax);
-    options.connectionsPerAddressMax = static_cast<size_t>(settings_.connectionsPerAddressMax);
-    acceptor_ = std::make_unique<kafka::Acceptor>(first_, options, std::exchange(sockets_, {}), listeners_, servers_);
+    acceptor_ = std::make_unique<kafka::Acceptor>(first_, std::exchange(sockets_, {}), listeners_, servers_);
   }
 
   Shard& first_;
