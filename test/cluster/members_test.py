@@ -94,7 +94,7 @@ def test_a_copy_of_a_node_does_not_disturb_it_and_an_old_one_does_not_replace_it
         fenced = cluster.events("fenced")
         with Node(*original.arguments, directory=copy, start=False) as twin:
             twin.spawn()
-            assert eventually(lambda: "must not run beside it" in twin.log(), 20), twin.log()
+            assert eventually(lambda: "must not run at the same time" in twin.log(), 20), twin.log()
             time.sleep(1)
             assert twin.running() and cluster.events("fenced") == fenced, cluster.logs()
             original.stop()

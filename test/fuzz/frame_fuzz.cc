@@ -42,7 +42,8 @@ void fuzzOne(Bytes input) {
   std::vector<Bytes> expected = framesOf(stream);
 
   BufferPool pool({.bytesMax = scarce ? size_t{200'000} : size_t{64} << 20,
-                   .reserveBytes = scarce ? size_t{80'000} : size_t{1} << 20});
+                   .reserveBytes = scarce ? size_t{80'000} : size_t{1} << 20,
+                   .readAheadBytesMax = scarce ? size_t{70'000} : size_t{16} << 20});
   size_t received = 0;
   {
     std::vector<Frame> held;
@@ -69,8 +70,8 @@ void fuzzOne(Bytes input) {
         space = reader.space();
       }
       if (space.empty()) {
-        MQ_CHECK(!held.empty() || pool.used() > 0);
-        if (held.empty()) break;  // half a frame that is larger than the budget
+        MQ_CHECK(scarce || !held.empty());
+        if (held.empty()) break;  // a frame that has to borrow from the node
         held.clear();
         continue;
       }

@@ -105,7 +105,9 @@ TEST_CASE("ListOffsets: special positions came with versions, and what has none 
   wire::ListOffsetsRequest twice{.replicaId = -1};
   twice.topics = {
       {.name = topic, .partitions = {{.partitionIndex = 0, .timestamp = -1}, {.partitionIndex = 0, .timestamp = -1}}}};
-  CHECK(client.call(twice, 11).topics.at(0).partitions.at(1).errorCode == Error::invalidRequest);
+  auto once = client.call(twice, 11).topics.at(0).partitions;
+  REQUIRE(once.size() == 1);
+  CHECK(once[0].errorCode == Error::invalidRequest);
 }
 
 TEST_CASE("OffsetForLeaderEpoch: ends of epochs, and errors for those that cannot be") {

@@ -12,23 +12,42 @@ struct Loop {
 };
 
 TEST_CASE("BufferPool: data stops at the reserve, small requests at the limit") {
-  BufferPool pool({.bytesMax = 200'000, .reserveBytes = 100'000, .idleBytesMax = 0});
-  BufferRef data = pool.take(60'000, Claim::data);
-  REQUIRE(data);
-  CHECK(data.capacity() >= 60'000);
-  CHECK_FALSE(pool.take(60'000, Claim::data));
-  BufferRef small = pool.take(60'000, Claim::small);
+  BufferPool pool({.bytesMax = 10'000, .reserveBytes = 4'000, .idleBytesMax = 0});
+  BufferRef first = pool.take(3'000, Claim::data), second = pool.take(3'000, Claim::data);
+  REQUIRE((first && second));
+  CHECK_FALSE(pool.take(1, Claim::data));
+  BufferRef small = pool.take(3'000, Claim::small);
   CHECK(small);
-  CHECK_FALSE(pool.take(70'000, Claim::small));
+  CHECK_FALSE(pool.take(1'001, Claim::small));
 }
 
-TEST_CASE("BufferPool: a frame that is larger than the budget gets through alone") {
+TEST_CASE("BufferPool: a frame that is too large for the shard borrows, and repays with its last reference") {
+  Loop loop;
+  size_t lent = 0;
+  struct Loan {
+    explicit Loan(size_t& total) : lent(total) {}
+    ~Loan() { lent = 0; }
+    size_t& lent;
+  };
   BufferPool pool({.bytesMax = 100'000, .reserveBytes = 50'000});
-  {
-    CHECK(pool.take(1 << 20, Claim::data));
-  }
-  BufferRef other = pool.take(100, Claim::small);
+  pool.borrowWith([&](size_t bytes) -> kj::Promise<kj::Own<void>> {
+    lent = bytes;
+    return kj::Own<void>(kj::heap<Loan>(lent));
+  });
   CHECK_FALSE(pool.take(1 << 20, Claim::data));
+  BufferRef large = pool.acquire(1 << 20, Claim::data).wait(loop.scope);
+  CHECK(lent == 1 << 20);
+  CHECK(pool.take(20'000, Claim::data));
+  large.reset();
+  CHECK(lent == 0);
+}
+
+TEST_CASE("BufferPool: read-ahead memory has its own limit and keeps no frame waiting") {
+  BufferPool pool({.bytesMax = 10'000, .reserveBytes = 4'000, .readAheadBytesMax = 100'000});
+  BufferRef ahead = pool.takeReadAhead(64 << 10);
+  REQUIRE(ahead);
+  CHECK_FALSE(pool.takeReadAhead(64 << 10));
+  CHECK(pool.take(3'000, Claim::small));
 }
 
 TEST_CASE("BufferPool: the last reference gives the memory back, and it is used again") {
@@ -64,44 +83,42 @@ TEST_CASE("BufferPool: what nobody used between two trims goes back to the syste
   CHECK(pool.idle() == 0);
 }
 
-TEST_CASE("BufferPool: who waits for room is woken in order, small ones past blocked data") {
+TEST_CASE("BufferPool: data frames get memory in order, and small ones pass them") {
   Loop loop;
-  BufferPool pool({.bytesMax = 300'000, .reserveBytes = 100'000, .idleBytesMax = 0});
-  BufferRef held = pool.take(190'000, Claim::data);
-  BufferRef more = pool.take(20'000, Claim::small);
-  auto large = pool.room(150'000, Claim::data);
-  auto second = pool.room(1'000, Claim::data);
-  auto small = pool.room(1'000, Claim::small);
-  CHECK(pool.waiting() == 3);
-  more.reset();
-  CHECK(small.poll(loop.scope));
+  BufferPool pool({.bytesMax = 10'000, .reserveBytes = 4'000});
+  BufferRef held = pool.take(3'000, Claim::data), more = pool.take(1'000, Claim::data);
+  auto large = pool.acquire(3'000, Claim::data);
+  CHECK_FALSE(pool.take(100, Claim::data));  // or a stream of small Produce requests would starve the large one
+  auto second = pool.acquire(100, Claim::data);
+  CHECK(pool.take(100, Claim::small));
   CHECK_FALSE(large.poll(loop.scope));
-  CHECK_FALSE(second.poll(loop.scope));  // or a stream of small Produce requests would starve the large one
+  CHECK_FALSE(second.poll(loop.scope));
   held.reset();
   CHECK(large.poll(loop.scope));
   CHECK(second.poll(loop.scope));
   CHECK(pool.waiting() == 0);
 }
 
-TEST_CASE("BufferPool: a wake-up that got lost with its connection is made up for by trim") {
+TEST_CASE("BufferPool: memory that was granted to a connection that has ended goes to the next one") {
   Loop loop;
-  BufferPool pool({.bytesMax = 200'000, .reserveBytes = 0, .idleBytesMax = 0});
-  BufferRef held = pool.take(190'000, Claim::data);
-  kj::Maybe<kj::Promise<void>> first = pool.room(150'000, Claim::data);
-  auto second = pool.room(150'000, Claim::data);
+  BufferPool pool({.bytesMax = 10'000, .reserveBytes = 4'000});
+  BufferRef held = pool.take(3'000, Claim::data), more = pool.take(3'000, Claim::data);
+  kj::Maybe<kj::Promise<BufferRef>> first = pool.acquire(3'000, Claim::data);
+  auto second = pool.acquire(3'000, Claim::data);
   held.reset();
-  first = nullptr;  // woken, but gone
   CHECK_FALSE(second.poll(loop.scope));
-  pool.trim();
+  first = nullptr;
   CHECK(second.poll(loop.scope));
 }
 
-TEST_CASE("BufferPool: counted memory is never refused, and holds back what comes after it") {
-  BufferPool pool({.bytesMax = 100'000, .reserveBytes = 10'000});
+TEST_CASE("BufferPool: one large unsent response blocks no request, many do") {
+  BufferPool pool({.bytesMax = 80'000, .reserveBytes = 10'000});
   pool.count(500'000);
+  CHECK(pool.take(10, Claim::small));
+  for (int i = 0; i < 7; ++i) pool.count(500'000);
   CHECK(pool.spent());
   CHECK_FALSE(pool.take(10, Claim::small));
-  pool.uncount(500'000);
+  for (int i = 0; i < 8; ++i) pool.uncount(500'000);
   CHECK(pool.take(10, Claim::small));
 }
 

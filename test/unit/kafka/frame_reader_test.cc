@@ -97,7 +97,7 @@ TEST_CASE("FrameReader: a length without a body costs no memory") {
   REQUIRE(feed.push(head));
   CHECK(reader.partial());
   (void)reader.space();
-  CHECK(pool.used() <= (64 << 10) + 4096);
+  CHECK(pool.used() == 0);
 
   Buffer some(60'000, 0);
   REQUIRE(feed.push(some));
@@ -190,8 +190,8 @@ TEST_CASE("FrameReader: an API or version that is not served is a mistake before
 }
 
 TEST_CASE("FrameReader: data waits when the pool is spent, heartbeats do not") {
-  BufferPool pool({.bytesMax = 400'000, .reserveBytes = 100'000, .idleBytesMax = 0});
-  BufferRef spent = pool.take(190'000, Claim::data);
+  BufferPool pool({.bytesMax = 300'000, .reserveBytes = 100'000, .readAheadBytesMax = 0, .idleBytesMax = 0});
+  BufferRef spent = pool.take(100'000, Claim::data), more = pool.take(100'000, Claim::data);
   FrameReader producer(pool, {}), other(pool, {});
   Feed data(producer), small(other);
   CHECK_FALSE(data.push(frame(kProduce, 50'000)));
@@ -205,8 +205,8 @@ TEST_CASE("FrameReader: data waits when the pool is spent, heartbeats do not") {
 TEST_CASE("FrameReader: what waited for memory goes on where it was") {
   kj::EventLoop loop;
   kj::WaitScope scope(loop);
-  BufferPool pool({.bytesMax = 300'000, .reserveBytes = 100'000, .idleBytesMax = 0});
-  BufferRef spent = pool.take(190'000, Claim::data);
+  BufferPool pool({.bytesMax = 300'000, .reserveBytes = 100'000, .readAheadBytesMax = 0, .idleBytesMax = 0});
+  BufferRef spent = pool.take(100'000, Claim::data), more = pool.take(100'000, Claim::data);
   FrameReader reader(pool, {});
   Buffer sent = frame(kProduce, 50'000, 9);
   MutableBytes space = reader.space();
@@ -220,6 +220,7 @@ TEST_CASE("FrameReader: what waited for memory goes on where it was") {
   CHECK_FALSE(room.poll(scope));
   spent.reset();
   REQUIRE(room.poll(scope));
+  room.wait(scope);
   Feed feed(reader);
   REQUIRE(feed.push(Bytes(sent).subspan(FrameReader::kSmallBytes)));
   REQUIRE(feed.frames.size() == 1);

@@ -165,7 +165,7 @@ TEST_CASE("CreatePartitions: groups keep their partition of __consumer_offsets")
   auto grown = client.call(wire::CreatePartitionsRequest{.topics = {{.name = "__consumer_offsets", .count = 6}}}, 3);
   REQUIRE(grown.results.size() == 1);
   CHECK(grown.results[0].errorCode == Error::invalidRequest);
-  CHECK(grown.results[0].errorMessage.value_or("").find("follows from their number") != std::string::npos);
+  CHECK(grown.results[0].errorMessage.value_or("").find("by their count") != std::string::npos);
 }
 
 TEST_CASE("JoinGroup: members on other connections and shards come together") {

@@ -26,10 +26,10 @@ std::string why(const Identity& self, const Identity& caller, int32_t wanted = -
 TEST_CASE("identity: who is refused, and the reason that a person reads") {
   CHECK(why(node(1), node(2)) == "");
   CHECK(why(node(1), node(2), 1) == "");
-  CHECK(why(node(1), node(2), 3) == "this is node 1, not node 3: look at controllers and peer.listen");
-  CHECK(why(node(1), node(2, id(9))).starts_with("node 1 here is of cluster "));
+  CHECK(why(node(1), node(2), 3) == "this is node 1, not node 3: check the settings controllers and peer.listen");
+  CHECK(why(node(1), node(2, id(9))).starts_with("node 1 belongs to cluster "));
   CHECK(why(node(1), node(-1)) == "node id -1 is not one");
-  CHECK(why(node(1), node(1)) == "node 1 calls itself");
+  CHECK(why(node(1), node(1)) == "node 1 connected to itself");
   Identity twin = node(1);
   twin.incarnation = id(7);
   CHECK(why(node(1), twin).starts_with("node id 1 is taken by the node that was called"));
@@ -44,6 +44,6 @@ TEST_CASE("identity: a node that is of no cluster yet talks to everybody") {
 TEST_CASE("identity: whom the caller does not stay with") {
   CHECK_FALSE(mismatch(node(1), NodeId(2), node(2)));
   CHECK_FALSE(mismatch(node(1), kNoNode, node(5)));
-  CHECK(mismatch(node(1), NodeId(2), node(3)).value().starts_with("node 3 is there, not node 2"));
-  CHECK(mismatch(node(1), NodeId(2), node(2, id(9))).value().find("is of cluster") != std::string::npos);
+  CHECK(mismatch(node(1), NodeId(2), node(3)).value().starts_with("the address belongs to node 3, not node 2"));
+  CHECK(mismatch(node(1), NodeId(2), node(2, id(9))).value().find("belongs to cluster") != std::string::npos);
 }

@@ -130,9 +130,9 @@ TEST_CASE("Link: who is refused hears why, and tries on") {
     std::string problem;
   };
   const Case cases[] = {
-      {[](Site& site) { site.calling.cluster = Uuid::fromHalves(2, 2); }, NodeId(1), "is of cluster"},
+      {[](Site& site) { site.calling.cluster = Uuid::fromHalves(2, 2); }, NodeId(1), "belongs to cluster"},
       {[](Site& site) { site.calling.node = NodeId(1); }, NodeId(1), "node id 1 is taken by the node that was called"},
-      {[](Site& site) { site.calling = site.answering; }, NodeId(1), "node 1 calls itself"},
+      {[](Site& site) { site.calling = site.answering; }, NodeId(1), "node 1 connected to itself"},
       {[](Site&) {}, NodeId(7), "this is node 1, not node 7"},
   };
   for (const Case& one : cases) {

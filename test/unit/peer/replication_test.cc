@@ -400,9 +400,9 @@ TEST_CASE("Replication: strangers, another cluster, a second node of the same id
     };
     Identity foreign = identityOf(2);
     foreign.cluster = Uuid::fromHalves(5, 5);
-    CHECK((co_await problemOf(linksOf(foreign)->open(NodeId(1), 0).ignoreResult())).find("is of cluster") !=
+    CHECK((co_await problemOf(linksOf(foreign)->open(NodeId(1), 0).ignoreResult())).find("belongs to cluster") !=
           std::string::npos);
-    CHECK((co_await problemOf(linksOf(foreign)->shardsOf(NodeId(1)).ignoreResult())).find("is of cluster") !=
+    CHECK((co_await problemOf(linksOf(foreign)->shardsOf(NodeId(1)).ignoreResult())).find("belongs to cluster") !=
           std::string::npos);
     auto lost = linksOf(identityOf(2));
     lost->setPeers({{NodeId(7), addressOf(1)}});
