@@ -83,7 +83,7 @@ BufferRef BufferPool::take(size_t bytes, Claim claim) {
 kj::Promise<BufferRef> BufferPool::acquire(size_t bytes, Claim claim) {
   if (bytes > frameBytesMax()) {
     MQ_CHECK(borrow_ != nullptr);
-    return borrow_(bytes).then([this, bytes](kj::Own<void>&& loan) {
+    return borrow_(bytes).then([this, bytes](kj::Own<MemoryLoan>&& loan) {
       PooledBuffer* buffer = allocate(bytes, Account::borrowed);
       buffer->loan = kj::mv(loan);
       return BufferRef(buffer);

@@ -30,6 +30,12 @@ enum class Claim : uint8_t {
 
 class BufferPool;
 
+// Memory that is borrowed from the node until this is destroyed.
+class MemoryLoan {
+ public:
+  virtual ~MemoryLoan() = default;
+};
+
 namespace detail {
 enum class Account : uint8_t { data, small, readAhead, borrowed };
 
@@ -38,7 +44,7 @@ struct PooledBuffer {
   uint32_t references;
   uint32_t capacity;
   Account account;
-  kj::Own<void> loan;  // Account::borrowed: destroying it repays the node's budget
+  kj::Own<MemoryLoan> loan;  // Account::borrowed: destroying it repays the node's budget
   uint8_t* data() { return reinterpret_cast<uint8_t*>(this + 1); }
 };
 }  // namespace detail
@@ -78,7 +84,7 @@ class BufferPool {
   };
   static constexpr size_t kSlack = 4096;  // a buffer holds a power of two of records, and the request around them
   // Resolves with a loan of that many bytes, which lasts until it is destroyed.
-  using Borrow = std::function<kj::Promise<kj::Own<void>>(size_t bytes)>;
+  using Borrow = std::function<kj::Promise<kj::Own<MemoryLoan>>(size_t bytes)>;
 
   explicit BufferPool(const Options& options) : options_(options) {}
   ~BufferPool();

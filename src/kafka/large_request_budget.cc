@@ -2,10 +2,10 @@
 
 namespace mq::kafka {
 
-class LargeRequestBudget::Loan {
+class LargeRequestBudget::Loan final : public MemoryLoan {
  public:
   Loan(Shard& here, LargeRequestBudget& budget, size_t bytes) : here_(here), budget_(budget), bytes_(bytes) {}
-  ~Loan() {
+  ~Loan() override {
     here_.post(0, [&budget = budget_, bytes = bytes_] {
       budget.lent_ -= bytes;
       budget.serveWaiters();
@@ -19,12 +19,12 @@ class LargeRequestBudget::Loan {
   size_t bytes_;
 };
 
-kj::Promise<kj::Own<void>> LargeRequestBudget::borrow(Shard& here, size_t bytes) {
+kj::Promise<kj::Own<MemoryLoan>> LargeRequestBudget::borrow(Shard& here, size_t bytes) {
   // A call to shard 0 cannot be cancelled. The shard owns it, so a loan that the caller no longer wants is repaid.
-  auto paf = kj::newPromiseAndFulfiller<kj::Own<void>>();
+  auto paf = kj::newPromiseAndFulfiller<kj::Own<MemoryLoan>>();
   here.spawn(here.call(0, [this, bytes] { return take(bytes); })
                  .then([this, &here, bytes, caller = kj::mv(paf.fulfiller)]() mutable {
-                   kj::Own<void> loan = kj::heap<Loan>(here, *this, bytes);
+                   kj::Own<MemoryLoan> loan = kj::heap<Loan>(here, *this, bytes);
                    caller->fulfill(kj::mv(loan));
                  }));
   return kj::mv(paf.promise);

@@ -6,6 +6,7 @@
 #pragma once
 #include <deque>
 
+#include "kafka/buffer_pool.h"
 #include "runtime/shard.h"
 
 namespace mq::kafka {
@@ -17,7 +18,7 @@ class LargeRequestBudget {
 
   // Resolves with a loan, to be destroyed on `here`. A loan above the budget is granted when no other is open.
   // The promise may be dropped at any time.
-  kj::Promise<kj::Own<void>> borrow(Shard& here, size_t bytes);
+  kj::Promise<kj::Own<MemoryLoan>> borrow(Shard& here, size_t bytes);
 
  private:
   class Loan;

@@ -84,7 +84,7 @@ def test_metrics_come_in_the_format_that_the_scraper_prefers():
 
 
 def test_sighup_stops_cleanly_and_a_client_id_cannot_forge_a_log_line():
-    with Node("--set", "log.format=text", start=False) as node:
+    with Node("--set", "logging.format=text", start=False) as node:
         node.prefix = ["env", "--default-signal=HUP"]
         node.spawn()
         assert eventually(lambda: "ready in" in node.log(), 30), node.log()

@@ -94,7 +94,7 @@ void start(Request& request, kj::Own<Appends>& appends, size_t place, const Topi
   outcome.needsFrame = true;
   replica::AppendOptions options{.recordErrors = &outcome.recordErrors,
                                  .hasPredecessor = outcome.ticket.hasPredecessor};
-  options.timeout = timeout;
+  if (server.image().partition(id)->isr.size() > 1) options.timeout = timeout;  // else only our own write is awaited
   options.startsAtSequenceZero = transaction.adds;
   std::optional<coordinator::TransactionGate::Asked> inTransaction;
   if (isTransactional(batch)) {

@@ -24,15 +24,15 @@ TEST_CASE("BufferPool: data stops at the reserve, small requests at the limit") 
 TEST_CASE("BufferPool: a frame that is too large for the shard borrows, and repays with its last reference") {
   Loop loop;
   size_t lent = 0;
-  struct Loan {
+  struct Loan final : MemoryLoan {
     explicit Loan(size_t& total) : lent(total) {}
-    ~Loan() { lent = 0; }
+    ~Loan() override { lent = 0; }
     size_t& lent;
   };
   BufferPool pool({.bytesMax = 100'000, .reserveBytes = 50'000});
-  pool.borrowWith([&](size_t bytes) -> kj::Promise<kj::Own<void>> {
+  pool.borrowWith([&](size_t bytes) -> kj::Promise<kj::Own<MemoryLoan>> {
     lent = bytes;
-    return kj::Own<void>(kj::heap<Loan>(lent));
+    return kj::Own<MemoryLoan>(kj::heap<Loan>(lent));
   });
   CHECK_FALSE(pool.take(1 << 20, Claim::data));
   BufferRef large = pool.acquire(1 << 20, Claim::data).wait(loop.scope);
