@@ -4,14 +4,28 @@
 
 #include <cerrno>
 #include <cstring>
+#include <string_view>
+
+#include "runtime/shortage.h"
 
 namespace mq {
+namespace {
+// A kj::Exception carries only a type and a text, so the text marks a shortage.
+constexpr char kShortageNote[] = " (a shortage of resources, not a disk failure)";
+}  // namespace
 
 kj::Exception ioError(const char* operation, const std::string& path, int errorNumber) {
   bool noSpace = errorNumber == ENOSPC || errorNumber == EDQUOT;
-  auto type = noSpace ? kj::Exception::Type::OVERLOADED : kj::Exception::Type::FAILED;
-  return kj::Exception(type, __FILE__, __LINE__,
-                       kj::str("cannot ", operation, " ", path.c_str(), ": ", strerror(errorNumber)));
+  const bool opens = std::string_view(operation) == "open" || std::string_view(operation) == "list";
+  const bool shortage = errorNumber == EMFILE || errorNumber == ENFILE || (opens && errorNumber == ENOMEM);
+  auto type = noSpace || shortage ? kj::Exception::Type::OVERLOADED : kj::Exception::Type::FAILED;
+  return kj::Exception(
+      type, __FILE__, __LINE__,
+      kj::str("cannot ", operation, " ", path.c_str(), ": ", strerror(errorNumber), shortage ? kShortageNote : ""));
+}
+
+bool isShortage(const kj::Exception& exception) {
+  return isNoSpace(exception) && exception.getDescription().endsWith(kShortageNote);
 }
 
 bool isNoSpace(const kj::Exception& exception) { return exception.getType() == kj::Exception::Type::OVERLOADED; }
