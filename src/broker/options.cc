@@ -25,6 +25,7 @@ storage::Tuning storageTuning(const config::BrokerSettings& settings, uint32_t s
   tuning.cleanMapBytes = static_cast<uint64_t>(settings.cleanerDedupeBytes) / share;
   tuning.cleanLoadFactor = settings.cleanerLoadFactor;
   tuning.cleanIoBytes = static_cast<size_t>(settings.cleanerIoBytes) / share / 2;
+  tuning.producerExpiration = durationOfMs(settings.producerIdExpirationMs);
   return tuning;
 }
 
@@ -38,7 +39,6 @@ storage::Options storageOptions(const config::BrokerSettings& settings, const st
   options.markInterval = durationOfMs(settings.durableMarkMs);
   options.syncParallel = static_cast<uint32_t>(settings.syncThreads);
   options.retentionInterval = durationOfMs(settings.retentionCheckMs);
-  options.producerExpiration = durationOfMs(settings.producerIdExpirationMs);
   options.producerCheckInterval = durationOfMs(settings.producerIdExpirationCheckMs);
   options.openFilesMax = std::max(static_cast<uint32_t>(settings.openFilesMax) / shards, kOpenFilesMin);
   return options;

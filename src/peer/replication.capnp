@@ -21,6 +21,7 @@ struct Place {
   lastEpoch @5 :Int32;
   durable @6 :Int64;
   logStart @7 :Int64;
+  compacted @8 :Int64;  # 0 from an older node
 }
 
 struct Dropped {
@@ -43,6 +44,7 @@ struct DurableReport {
   leaderEpoch @3 :Int32;
   durable @4 :Int64;
   logStart @5 :Int64;
+  compacted @6 :Int64;
 }
 
 struct Followed {
@@ -56,6 +58,7 @@ struct Followed {
   divergingEpoch @7 :Int32;
   divergingEnd @8 :Int64;
   bytes @9 :Data;
+  compactedEverywhere @10 :Int64;  # 0 from an older node
 }
 
 struct FollowResponse {

@@ -48,6 +48,7 @@ void write(schema::FollowRequest::Builder into, const replica::FollowRequest& re
     places[i].setLastEpoch(place.lastEpoch.value());
     places[i].setDurable(place.durable.value());
     places[i].setLogStart(place.logStart.value());
+    places[i].setCompacted(place.compacted.value());
   }
   auto dropped = into.initDropped(checkedSize(request.dropped));
   for (unsigned i = 0; i < dropped.size(); ++i) writeId(dropped[i], request.dropped[i]);
@@ -64,7 +65,8 @@ replica::FollowRequest read(schema::FollowRequest::Reader request) {
                              .from = offsetAtLeast(0, place.getFrom()),
                              .lastEpoch = epochOf(place.getLastEpoch()),
                              .durable = offsetAtLeast(0, place.getDurable()),
-                             .logStart = offsetAtLeast(0, place.getLogStart())});
+                             .logStart = offsetAtLeast(0, place.getLogStart()),
+                             .compacted = offsetAtLeast(0, place.getCompacted())});
   }
   result.dropped.reserve(checkedSize(request.getDropped()));
   for (auto dropped : request.getDropped()) result.dropped.push_back(readId(dropped));
@@ -79,6 +81,7 @@ void write(schema::Followed::Builder into, const replica::Followed& followed) {
   into.setLeaderEpoch(followed.leaderEpoch.value());
   into.setHighWatermark(followed.highWatermark.value());
   into.setLogStart(followed.logStart.value());
+  into.setCompactedEverywhere(followed.compactedEverywhere.value());
   into.setDivergingEpoch(followed.diverging.epoch.value());
   into.setDivergingEnd(followed.diverging.end.value());
 }
@@ -95,6 +98,7 @@ std::vector<replica::Followed> read(schema::FollowResponse::Reader response) {
     followed.leaderEpoch = epochOf(from.getLeaderEpoch());
     followed.highWatermark = offsetAtLeast(-1, from.getHighWatermark());
     followed.logStart = offsetAtLeast(-1, from.getLogStart());
+    followed.compactedEverywhere = offsetAtLeast(0, from.getCompactedEverywhere());
     followed.diverging = {epochOf(from.getDivergingEpoch()), offsetAtLeast(-1, from.getDivergingEnd())};
     // Const is only the reader's view of the memory: a message that was received lies in an array of its own.
     followed.bytes = {const_cast<uint8_t*>(bytes.begin()), bytes.size()};
@@ -108,6 +112,7 @@ void write(capnp::List<schema::DurableReport>::Builder into, const std::vector<r
     into[i].setLeaderEpoch(reports[i].leaderEpoch.value());
     into[i].setDurable(reports[i].durable.value());
     into[i].setLogStart(reports[i].logStart.value());
+    into[i].setCompacted(reports[i].compacted.value());
   }
 }
 
@@ -118,7 +123,8 @@ std::vector<replica::DurableReport> read(capnp::List<schema::DurableReport>::Rea
     result.push_back({.id = readId(report),
                       .leaderEpoch = epochOf(report.getLeaderEpoch()),
                       .durable = offsetAtLeast(-1, report.getDurable()),
-                      .logStart = offsetAtLeast(0, report.getLogStart())});
+                      .logStart = offsetAtLeast(0, report.getLogStart()),
+                      .compacted = offsetAtLeast(0, report.getCompacted())});
   }
   return result;
 }

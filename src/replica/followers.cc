@@ -113,6 +113,15 @@ Offset Followers::durableEnd(Offset own) const {
   return least;
 }
 
+void Followers::setCompacted(NodeId node, Offset end) {
+  if (auto found = others_.find(node); found != others_.end()) found->second.compacted = end;
+}
+
+Offset Followers::compactedEnd(Offset own) const {
+  for (const auto& [node, other] : others_) own = std::min(own, other.compacted);
+  return own;
+}
+
 bool Followers::beginAt(Offset start) const {
   bool all = true;
   forThoseThatCount([&](const Other& other) { all = all && other.start >= start; });

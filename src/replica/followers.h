@@ -43,6 +43,7 @@ class Followers {
   // What followers say; `position` has been validated. False: not heard, since it is no replica or the session is old.
   bool placed(const FollowerId& who, Offset position, OffsetRange durable, Instant now);
   bool reported(const FollowerId& who, OffsetRange durable, Instant now);
+  void setCompacted(NodeId node, Offset end);     // after placed() or reported() has accepted the sender
   void gone(const FollowerId& who, Instant now);  // its session has ended
   void grown(Offset end, Instant now);            // the log has
 
@@ -54,6 +55,8 @@ class Followers {
   bool isAlone() const { return others_.empty(); }
   // The least durable end over all that count, `own` being ours; -1 while one of them has not been heard of.
   Offset durableEnd(Offset own) const;
+  // The lowest compacted offset over all replicas, in sync or not. A replica that has not reported counts as 0.
+  Offset compactedEnd(Offset own) const;
   // Whether all of them would begin there, or later, if they led.
   bool beginAt(Offset start) const;
 
@@ -101,6 +104,7 @@ class Followers {
     Offset position{-1};
     Offset durable{-1};
     Offset start{-1};
+    Offset compacted{0};
     Instant caughtUp;  // the last moment of which it holds all that was here then
     // Of this moment it will, once it is durable up to here.
     Offset nextEnd{0};

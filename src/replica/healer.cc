@@ -121,7 +121,10 @@ Co<void> Healer::withdraw(controller::WithdrawReplicasRequest request) {
 void Healer::withdrawn(Case& ailing, const Result<void>& outcome) {
   Partition& partition = *ailing.partition;
   if (!ailing.needsRefill) {
-    if (outcome) shard_.log().warning("replica-withdrawn", "{}: no space here, the others go on", partition.name());
+    if (outcome)
+      shard_.log().warning("replica-withdrawn",
+                           "{}: the disk is full, so this replica left the ISR. The other replicas continue",
+                           partition.name());
   } else if (!outcome) {
     ailing.needsRefill = false;
     partition.holdBack(false);

@@ -11,6 +11,7 @@
 namespace mq::replica {
 namespace {
 constexpr int64_t kNoCheck = -1;
+constexpr Duration kWaitRemembered = 5s;  // a producer whose request timed out sends it again
 
 Failure storageFailure(std::string reason) { return Failure(Error::kafkaStorageError, std::move(reason)); }
 }  // namespace
@@ -18,8 +19,10 @@ Failure storageFailure(std::string reason) { return Failure(Error::kafkaStorageE
 Partition::Partition(Shard& shard, TopicIdPartition id, TopicPartition name, NodeId self, storage::Log& log,
                      Watcher& watcher)
     : id_(id), name_(std::move(name)), shard_(shard), self_(self), log_(&log), watcher_(watcher), followers_(self) {
-  // What the others hold is not known. If nobody else counts, setAssignment() takes all that is durable here.
-  highWatermark_ = durableStart_ = log.start();
+  // If no other replica counts, setAssignment() raises it to all that is durable here.
+  durableStart_ = log.start();
+  highWatermark_ = std::max(log.start(), log.highWatermark());
+  log.setCompactedEverywhere(log.compactedEverywhere());  // from now on the other replicas limit what expires
   readableBytes_ = log.sizeBytes();
   log.setHighWatermark(highWatermark_);
   log.observe(this);
@@ -61,6 +64,7 @@ void Partition::setAssignment(const metadata::Partition& assignment) {
     const Instant now = shard_.now();
     if (isNews) {
       epochStart_ = log_->end();
+      log_->setCompactedEverywhere(std::min(log_->compactedEverywhere(), epochStart_));
       followers_.begin(assignment.replicas, assignment.isr, assignment.partitionEpoch, epochStart_, now);
       proposeAfter_ = now;
     } else {
@@ -70,6 +74,9 @@ void Partition::setAssignment(const metadata::Partition& assignment) {
     releaseDeletions();
     advanceHighWatermark();
     lookAtFollowers(true);
+    advanceCompacted();
+    // The high watermark stands still now, so the stored one decides what is readable after a crash.
+    if (followers_.inSync().size() < inSyncNeeded()) log_->storeOffsetsSoon();
   } else {
     if (wasLeader) {
       ++reign_;
@@ -105,6 +112,7 @@ void Partition::stop(const Failure& why) {
 }
 
 void Partition::endWaits() {
+  waitingSince_.reset();
   for (auto* waits : {&waiting_, &deletions_}) {
     for (Waiting& waiting : *waits) waiting.passed->fulfill();
     waits->clear();
@@ -130,7 +138,7 @@ Error Partition::unserved(LeaderEpoch currentLeaderEpoch) const {
 // Why something that was begun in that reign will not come to its end.
 std::optional<Failure> Partition::lost(uint64_t reign) const {
   if (stopped_) return stopped_;
-  if (reign != reign_) return failure(Error::notLeaderOrFollower, "{} has got another leader", name_);
+  if (reign != reign_) return failure(Error::notLeaderOrFollower, "{} has a new leader", name_);
   if (offlineReason()) return storageFailure(*offlineReason());
   return std::nullopt;
 }
@@ -157,12 +165,14 @@ kj::Promise<Result<Produced>> Partition::append(MutableBytes batch, Acks acks, A
                                      .recordErrors = options.recordErrors,
                                      .guard = options.guard,
                                      .hasPredecessor = options.hasPredecessor,
-                                     .hadOtherLeader = self->leaderEpoch_ > LeaderEpoch(0)});
+                                     .hadOtherLeader = self->leaderEpoch_ > LeaderEpoch(0),
+                                     .startsAtSequenceZero = options.startsAtSequenceZero});
     if (!appended) {
       self->appendFailed(appended.failure());
       co_return appended.failure();
     }
     self->bytesIn_.add(batch.size(), self->shard_.now());
+    self->noteActive();
     if (options.onWritten) options.onWritten();
     Produced produced{appended->offsets.first, appended->logAppendTime, self->logStart()};
     if (acks == Acks::none) co_return produced;
@@ -171,7 +181,13 @@ kj::Promise<Result<Produced>> Partition::append(MutableBytes batch, Acks acks, A
     if (acks == Acks::leader) {
       co_await self->log_->whenDurable(appended->offsets.end);
     } else {
-      co_await self->whenHighWatermark(appended->offsets.end);
+      kj::Promise<void> committed = self->whenHighWatermark(appended->offsets.end);
+      if (options.timeout) committed = committed.exclusiveJoin(self->shard_.after(*options.timeout));
+      co_await committed;
+      if (!self->lost(reign) && self->highWatermark_ < appended->offsets.end) {
+        co_return failure(Error::requestTimedOut, "{}: written, but not replicated within the request's timeout",
+                          self->name_);
+      }
     }
     if (auto why = self->lost(reign)) co_return *why;
     if (acks == Acks::all && inSync() < self->inSyncNeeded()) {
@@ -219,11 +235,35 @@ kj::Promise<Result<void>> Partition::whenCommitted(Offset end) {
 
 kj::Promise<void> Partition::whenHighWatermark(Offset end) {
   if (end <= highWatermark_) return kj::READY_NOW;
+  while (!waiting_.empty() && !waiting_.front().passed->isWaiting()) waiting_.pop_front();  // timed out
+  const Instant now = shard_.now();
+  if (!waitingSince_ || (waiting_.empty() && now - lastWait_ > kWaitRemembered)) waitingSince_ = now;
+  lastWait_ = now;
+  noteActive();
   auto promise = kj::newPromiseAndFulfiller<void>();
   auto at = std::upper_bound(waiting_.begin(), waiting_.end(), end,
                              [](Offset wanted, const Waiting& waiting) { return wanted < waiting.end; });
   waiting_.insert(at, Waiting{end, kj::mv(promise.fulfiller)});
   return kj::mv(promise.promise);
+}
+
+Duration Partition::stalledFor() const {
+  if (!waitingSince_) return Duration::zero();
+  const Instant now = shard_.now();
+  const bool isAwaited =
+      now - lastWait_ <= kWaitRemembered ||
+      std::ranges::any_of(waiting_, [](const Waiting& waiting) { return waiting.passed->isWaiting(); });
+  return isAwaited ? now - *waitingSince_ : Duration::zero();
+}
+
+void Partition::noteActive() {
+  if (!stopped_ && !std::exchange(isActive_, true)) watcher_.active(*this);
+}
+
+bool Partition::isStillActive() {
+  const Instant now = shard_.now();
+  isActive_ = waitingSince_ || bytesIn_.perSecond(now) + bytesOut_.perSecond(now) > 0;
+  return isActive_;
 }
 
 void Partition::advanceHighWatermark() {
@@ -240,6 +280,7 @@ void Partition::setHighWatermark(Offset next) {
     waiting_.front().passed->fulfill();
     waiting_.pop_front();
   }
+  waitingSince_ = waiting_.empty() ? std::nullopt : std::optional(shard_.now());
   uint64_t bytes = log_->sizeBytes();
   uint64_t more = bytes > readableBytes_ ? bytes - readableBytes_ : 1;
   readableBytes_ = bytes;
@@ -256,6 +297,14 @@ void Partition::written(Offset end) {
 void Partition::durable(Offset) {
   if (isLeader()) {
     advanceHighWatermark();
+  } else if (isFollower()) {
+    watcher_.durableHere(*this);
+  }
+}
+
+void Partition::compacted() {
+  if (isLeader()) {
+    advanceCompacted();
   } else if (isFollower()) {
     watcher_.durableHere(*this);
   }
@@ -336,6 +385,7 @@ Fetched Partition::fetch(const Fetch& request) {
     fetched.aborted = std::move(*aborted);
   }
   bytesOut_.add(slice->length, shard_.now());
+  noteActive();
   fetched.file = std::move(slice->file);
   fetched.position = slice->position;
   fetched.length = slice->length;
@@ -344,7 +394,8 @@ Fetched Partition::fetch(const Fetch& request) {
 }
 
 Result<std::vector<AbortedTransaction>> Partition::abortedIn(const storage::LogSlice& slice, Offset upTo) {
-  Result<std::vector<storage::AbortedTransaction>> found = log_->abortedTransactions(slice.base, upTo);
+  Result<std::vector<storage::AbortedTransaction>> found =
+      log_->abortedTransactions(slice.base, std::min(upTo, slice.end));
   std::vector<AbortedTransaction> aborted;
   if (!found) return found.failure();
   if (found->empty()) return aborted;
@@ -424,7 +475,7 @@ kj::Promise<Result<Offset>> Partition::deleteRecords(Offset before) {
   }
   Offset target = before.value() == -1 ? highWatermark_ : before;
   if (target.value() < 0 || target > highWatermark_) {
-    return Result<Offset>(failure(Error::offsetOutOfRange, "{}: {} is not within 0 and the high watermark {}", name_,
+    return Result<Offset>(failure(Error::offsetOutOfRange, "{}: {} is not between 0 and the high watermark {}", name_,
                                   before, highWatermark_));
   }
   auto run = [](std::shared_ptr<Partition> self, Offset target) -> Co<Result<Offset>> {

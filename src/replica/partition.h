@@ -8,7 +8,7 @@
 // The leader's high watermark is the least durable end over the in-sync replicas and those that are proposed
 // (followers.h); it stands still while fewer are in sync than min.insync.replicas asks for (KIP-966), and never moves
 // back. A follower's is its leader's, as far as its own log goes. A new leader begins with the one that it knew as a
-// follower; one that was started knows none, and begins at its log start unless nobody else has to be asked.
+// follower; after a restart that is the stored one (storage::Log::highWatermark).
 //
 // Consumers see records below the high watermark; read_committed ones below the last stable offset, which is the first
 // offset of the oldest transaction that is still open (or decided but not yet below the high watermark).
@@ -139,6 +139,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
     virtual void changed(Partition& partition) = 0;                   // deleted, offline, another leader or epoch
     virtual void startMoved(Partition& partition) = 0;                // followers are to follow
     virtual void ails(Partition& partition) = 0;                      // see ails()
+    virtual void active(Partition& partition) = 0;                    // see isStillActive()
     virtual bool isInRack(NodeId node, const std::string& rack) const = 0;
     // A leader with followers:
     virtual void written(Partition& partition) = 0;       // its log end moved
@@ -167,11 +168,17 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   bool hasSpace() const { return log_ != nullptr && log_->hasSpace(); }  // false at the free-disk floor
   Offset logStart() const;
   Offset logEnd() const;
+  LeaderEpoch lastEpoch() const { return log_ ? log_->lastEpoch() : kNoLeaderEpoch; }  // of the last batch
+  Offset lastEpochStart() const { return log_ ? log_->lastEpochStart() : Offset(-1); }
   Offset highWatermark() const { return highWatermark_; }
   Offset lastStableOffset() const;
   uint64_t sizeBytes() const;
   const Rate& bytesIn() const { return bytesIn_; }    // from producers, as sent
   const Rate& bytesOut() const { return bytesOut_; }  // to consumers, as stored
+  // Whether it has had traffic or waiting producers lately. After false, the next activity calls Watcher::active().
+  bool isStillActive();
+  // For how long the high watermark has stood still under waiting producers; zero if none waits.
+  Duration stalledFor() const;
   // Set: every call answers KAFKA_STORAGE_ERROR, for this reason.
   const std::optional<std::string>& offlineReason() const;
 
@@ -272,7 +279,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
  private:
   struct Waiting {
     Offset end;
-    kj::Own<kj::PromiseFulfiller<void>> passed;  // or over for another reason: who waits looks
+    mutable kj::Own<kj::PromiseFulfiller<void>> passed;  // or over for another reason: who waits looks
   };
 
   void written(Offset end) override;
@@ -281,6 +288,10 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   void startMoved(Offset start) override;
   void wentOffline(const std::string& reason) override;
   void foundDamage(OffsetRange batch) override;
+  void compacted() override;
+  void advanceCompacted();
+  void noteActive();
+  storage::Removed fateOf(Offset from);
 
   // none, or why a client cannot be served with its idea of the leader epoch (-1: it has none).
   Error unserved(LeaderEpoch currentLeaderEpoch) const;
@@ -300,7 +311,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   void followHighWatermark();
   void followStart();
   void cutTo(Offset end);
-  void beginAt(Offset start);
+  void beginAt(Offset start, storage::Removed removed = storage::Removed::discard);
   void cutDone(const Result<void>& outcome);
   void advanceHighWatermark();
   kj::Promise<void> whenHighWatermark(Offset end);
@@ -354,6 +365,9 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   std::deque<Waiting> waiting_;  // by end, ascending
   std::deque<Waiting> deletions_;
   Rate bytesIn_, bytesOut_;
+  bool isActive_ = false;
+  std::optional<Instant> waitingSince_;  // producers have waited since then, and the high watermark has not moved
+  Instant lastWait_;
   metrics::Registration shown_;
 };
 

@@ -28,7 +28,8 @@ std::optional<FollowPlace> Partition::followPlace() const {
                      .from = log_->end(),
                      .lastEpoch = log_->lastEpoch(),
                      .durable = log_->durableEnd(),
-                     .logStart = std::min(durableStart_, log_->start())};
+                     .logStart = std::min(durableStart_, log_->start()),
+                     .compacted = log_->compactedEnd()};
 }
 
 kj::Promise<Partition::Next> Partition::replicate(Followed news, std::shared_ptr<void> buffer) {
@@ -41,7 +42,8 @@ kj::Promise<Partition::Next> Partition::replicate(Followed news, std::shared_ptr
   }
   if (news.leaderEpoch != leaderEpoch_) return Next::stay;
   if (news.error == Error::offsetOutOfRange) {
-    beginAt(news.logStart);
+    leaderStart_ = news.logStart;
+    beginAt(news.logStart, fateOf(news.logStart));
     return Next::stay;
   }
   if (news.diverging.end.value() >= 0) {
@@ -57,6 +59,13 @@ kj::Promise<Partition::Next> Partition::replicate(Followed news, std::shared_ptr
     cutTo(cut);
     return Next::stay;
   }
+  // The other replicas may have dropped tombstones that this log has never seen: it comes from an old copy of the disk,
+  // or the node was out of the assignment for a while. Copying on from its end would keep deleted keys alive.
+  if (log_->start() < log_->end() && news.compactedEverywhere > std::max(log_->end(), log_->compactedEverywhere())) {
+    beginAt(news.logStart);
+    return Next::stay;
+  }
+  log_->setCompactedEverywhere(std::max(news.compactedEverywhere, std::min(log_->compactedEverywhere(), log_->end())));
   leaderHighWatermark_ = news.highWatermark;
   leaderStart_ = news.logStart;
   if (news.bytes.empty()) {
@@ -65,8 +74,8 @@ kj::Promise<Partition::Next> Partition::replicate(Followed news, std::shared_ptr
   }
   if (hasLaterEpoch(news.bytes, leaderEpoch_)) {
     shard_.log().warning("replication-failed",
-                         "{}: node {} has sent a batch of a later epoch than its {}, at or after offset {}", name_,
-                         leader_, leaderEpoch_, log_->end());
+                         "{}: node {} sent a batch with a later epoch than its leader epoch {}, at or after offset {}",
+                         name_, leader_, leaderEpoch_, log_->end());
     return Next::later;
   }
   auto outcome = kj::newPromiseAndFulfiller<Next>();
@@ -127,31 +136,39 @@ void Partition::followStart() {
 
 // --- cuts: the log does them by itself, and is not touched until they are done
 
+// What becomes of the records from this offset on. Those that either replica has deleted are no loss.
+storage::Removed Partition::fateOf(Offset from) {
+  from = std::max({from, leaderStart_, log_->start()});
+  if (from >= highWatermark_) return storage::Removed::discard;
+  shard_.log().error(
+      "committed-records-lost",
+      "{}: leader {} lacks the committed offsets [{}, {}). This replica keeps them aside and truncates its log", name_,
+      leader_, from, highWatermark_);
+  return storage::Removed::setAside;
+}
+
 void Partition::cutTo(Offset end) {
   // Logs may differ in records that both have deleted, which is no loss.
   const bool isAll = end < log_->start();
   if (isAll) end = std::max(end, leaderStart_);
-  if (end < highWatermark_) {
-    shard_.log().warning("committed-records-lost", "{}: cut to {}, below its high watermark {}, to follow node {}",
-                         name_, end, highWatermark_, leader_);
-  } else {
-    shard_.log().info("truncated", "{}: from {} to {}, to follow node {} in epoch {}", name_, log_->end(), end, leader_,
-                      leaderEpoch_);
-  }
-  if (isAll) return beginAt(end);
+  const storage::Removed removed = fateOf(end);
+  shard_.log().info("truncated", "{}: truncating from offset {} to {} to follow node {} in epoch {}", name_,
+                    log_->end(), end, leader_, leaderEpoch_);
+  if (isAll) return beginAt(end, removed);
   isCutting_ = true;
-  shard_.spawn(log_->truncateTo(end)
+  shard_.spawn(log_->truncateTo(end, removed)
                    .catch_([](kj::Exception&& exception) -> Result<void> {
                      return Failure(Error::kafkaStorageError, describe(exception));
                    })
                    .then([self = shared_from_this()](Result<void>&& outcome) { self->cutDone(outcome); }));
 }
 
-void Partition::beginAt(Offset start) {
-  shard_.log().info("log-begins-anew", "{}: at {} instead of [{}, {}), to follow node {} in epoch {}", name_, start,
-                    log_->start(), log_->end(), leader_, leaderEpoch_);
+void Partition::beginAt(Offset start, storage::Removed removed) {
+  shard_.log().info("log-begins-anew",
+                    "{}: restarting the log at offset {} in place of [{}, {}), to follow node {} in epoch {}", name_,
+                    start, log_->start(), log_->end(), leader_, leaderEpoch_);
   isCutting_ = true;
-  shard_.spawn(log_->restartAt(start)
+  shard_.spawn(log_->restartAt(start, removed)
                    .catch_([](kj::Exception&& exception) -> Result<void> {
                      return Failure(Error::kafkaStorageError, describe(exception));
                    })

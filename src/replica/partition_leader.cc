@@ -33,11 +33,14 @@ Followed Partition::follow(const FollowerId& who, const FollowPlace& place, bool
     return news;
   }
   if (isNew && followers_.placed(who, place.from, {place.logStart, place.durable}, shard_.now())) {
+    followers_.setCompacted(who.node, place.compacted);
+    advanceCompacted();
     advanceHighWatermark();
     releaseDeletions();
     lookAtFollowers(true);
     news.highWatermark = highWatermark_;
   }
+  news.compactedEverywhere = log_->compactedEverywhere();
   if (place.from >= log_->end() || (bytesMax == 0 && !firstBatchWhole)) return news;
   Result<storage::LogSlice> slice = log_->read(place.from, bytesMax, log_->end(), firstBatchWhole, disk);
   if (!slice) {
@@ -54,9 +57,20 @@ Followed Partition::follow(const FollowerId& who, const FollowPlace& place, bool
 void Partition::report(const FollowerId& who, const DurableReport& report) {
   if (!isLeader() || stopped_ || report.leaderEpoch != leaderEpoch_) return;
   if (!followers_.reported(who, {report.logStart, report.durable}, shard_.now())) return;
+  followers_.setCompacted(who.node, report.compacted);
+  advanceCompacted();
   advanceHighWatermark();
   releaseDeletions();
   lookAtFollowers(true);
+}
+
+// Once every replica has compacted past a tombstone or a marker, none holds the records that it cancels.
+void Partition::advanceCompacted() {
+  if (!settings_.cleanup.compacts) return;
+  const Offset end = followers_.compactedEnd(log_->compactedEnd());
+  if (end <= log_->compactedEverywhere()) return;
+  log_->setCompactedEverywhere(end);
+  watcher_.startMoved(*this);  // wakes the followers' sessions
 }
 
 void Partition::followerGone(const FollowerId& who) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/saturating.h"
 #include "controller/dynamic_config.h"
 
 namespace mq::replica {
@@ -48,19 +49,18 @@ void Partitions::close() {
 
 void Partitions::connect(Peers peers) {
   const config::BrokerSettings& settings = config_.settings();
-  const Duration backoff = std::chrono::milliseconds(settings.replicaFetchBackoffMs);
+  const Duration backoff = std::max(durationOfMs(settings.replicaFetchBackoffMs), storage::kIntervalMin);
   peers_ = std::move(peers);
   tuneThrottles();
   auto find = [this](const TopicIdPartition& id) { return this->find(id); };
   inSync_ = std::make_unique<InSync>(
-      shard_,
-      InSync::Options{.self = self_, .lagMax = std::chrono::milliseconds(settings.replicaLagMaxMs), .backoff = backoff},
+      shard_, InSync::Options{.self = self_, .lagMax = durationOfMs(settings.replicaLagMaxMs), .backoff = backoff},
       find, peers_.propose);
   inSync_->setImage(image_);
   if (peers_.leaders != nullptr) {
     following_ = std::make_unique<Following>(
         shard_, *peers_.leaders,
-        Fetcher::Options{.waitMax = std::chrono::milliseconds(settings.replicaFetchWaitMaxMs),
+        Fetcher::Options{.waitMax = std::max(durationOfMs(settings.replicaFetchWaitMaxMs), storage::kIntervalMin),
                          .bytesMax = static_cast<uint32_t>(settings.replicaFetchBytesMax),
                          .backoff = backoff,
                          .throttle = peers_.throttles->follower,
@@ -138,7 +138,7 @@ config::TopicSettings Partitions::settingsOf(std::string_view topic) const {
       config::resolveTopic(config_.settings().topicDefaults, *image_->topicConfigs(topic), &ignored);
   for (const std::string& name : ignored) {
     shard_.log().warning("topic-config-ignored",
-                         "{}: {} is not understood by this version; the broker's default is in force", topic, name);
+                         "{}: {} is not supported by this version; the broker's default applies", topic, name);
   }
   return settings;
 }
@@ -175,11 +175,21 @@ void Partitions::take(const metadata::Topic& topic, int32_t index) {
 
 kj::Promise<void> Partitions::open(TopicIdPartition id, TopicPartition name) {
   auto run = [](Partitions& self, TopicIdPartition id, TopicPartition name) -> Co<void> {
-    Result<storage::Log*> log = co_await self.logs_.open(name, id.topic, self.settingsOf(name.topic));
+    const storage::WasDeleted wasDeleted = [image = self.image_](const TopicId& topic) {
+      return image->wasDeleted(topic);
+    };
+    Result<storage::Log*> log = co_await self.logs_.open(name, id.topic, self.settingsOf(name.topic), wasDeleted);
     self.opening_.erase(id);
     const metadata::Partition* assignment = self.image_->partition(id);
-    if (!self.isHeldHere(assignment)) {  // taken from us while it was being opened
-      if (log) co_await self.remove(id, name);
+    // Taken from this node while it was being opened. remove() opens it again if it has been given back.
+    if (!self.isHeldHere(assignment) || log.errorCode() == Error::notLeaderOrFollower) {
+      co_await self.remove(id, name);
+    } else if (!log && !self.logs_.offlineReason() && self.logs_.refusesWrites()) {
+      // Opening had to store an offset and found no space.
+      self.tasks_.add(self.shard_.after(1s).then([&self, id] {
+        metadata::TopicRef topic = self.image_->topic(id.topic);
+        if (topic) self.take(*topic, id.partition);
+      }));
     } else if (!log) {
       self.failed_.emplace(id, log.failure());
       self.shard_.log().error("partition-offline", "{}: {}", name, log.failure().message);
@@ -188,6 +198,7 @@ kj::Promise<void> Partitions::open(TopicIdPartition id, TopicPartition name) {
           std::make_shared<Partition>(self.shard_, id, name, self.self_, **log, static_cast<Partition::Watcher&>(self));
       if (const auto& reason = (*log)->offlineReason())
         self.shard_.log().error("partition-offline", "{}: {}", name, *reason);
+      if (partition->offlineReason()) self.offline_.insert(id);
       self.partitions_.emplace(id, partition);
       partition->setSettings(self.settingsOf(name.topic));
       partition->setAssignment(*assignment);
@@ -203,14 +214,19 @@ void Partitions::drop(const metadata::Topic& topic, int32_t index, Error why, st
   TopicIdPartition id{topic.id, index};
   if (shardOf(id, shard_.count()) != shard_.index()) return;
   if (following_) following_->drop(id);
+  // Its open may be waiting for the name, which a newer topic holds and will never give up.
+  if (opening_.contains(id)) logs_.cancelOpen({topic.name, index}, topic.id);
+  active_.erase(id);
+  offline_.erase(id);
   bool failed = failed_.erase(id) > 0;
   auto found = partitions_.find(id);
   if (found == partitions_.end() && !failed) return;
   if (found != partitions_.end()) {
     auto partition = std::move(found->second);
     partitions_.erase(found);
-    partition->stop(failure(why, "{}-{} {}", topic.name, index,
-                            why == Error::unknownTopicOrPartition ? "was deleted" : "is not held here any more"));
+    partition->stop(
+        failure(why, "{}-{} {}", topic.name, index,
+                why == Error::unknownTopicOrPartition ? "was deleted" : "is no longer assigned to this node"));
   }
   tasks_.add(remove(id, {topic.name, index}, how));
 }
@@ -221,8 +237,8 @@ Co<void> Partitions::remove(TopicIdPartition id, TopicPartition name, storage::R
     try {
       co_await logs_.remove(name, id.topic, how);
       break;
-    } catch (...) {
-      if (!isNoSpace(caughtException())) throw;
+    } catch (const kj::Exception& reason) {
+      if (!isNoSpace(reason)) throw;
     }
     co_await shard_.after(1s);
   }
@@ -240,8 +256,8 @@ void Partitions::ails(Partition& partition) {
 void Partitions::refill(const TopicIdPartition& id) {
   if (logs_.offlineReason()) return;
   ++refills_;
-  shard_.log().warning("replica-refilled", "{} is damaged here and is copied anew from node {}", find(id)->name(),
-                       image_->partition(id)->leader);
+  shard_.log().warning("replica-refilled", "{} is damaged on this node and is copied again from node {}",
+                       find(id)->name(), image_->partition(id)->leader);
   drop(*image_->topic(id.topic), id.partition, Error::notLeaderOrFollower, storage::Removal::quarantine);
 }
 
@@ -275,16 +291,42 @@ std::vector<Partitions::Usage> Partitions::usage() const {
   return rows;
 }
 
-controller::BrokerLoad Partitions::load() const {
+controller::BrokerLoad Partitions::load() {
   const Instant now = shard_.now();
   controller::BrokerLoad load;
-  for (const auto& [id, partition] : partitions_) {
+  std::erase_if(active_, [this](const TopicIdPartition& id) { return !find(id) || !find(id)->isStillActive(); });
+  for (const TopicIdPartition& id : active_) {
+    const Partition* partition = find(id);
     const int64_t rate = partition->bytesIn().perSecond(now) + partition->bytesOut().perSecond(now);
     if (rate == 0 || !partition->isLeader()) continue;
     load.bytesPerSecond += rate;
     load.hottest.push_back({id, rate});
   }
   return load;
+}
+
+Partitions::Troubles Partitions::troubles() const {
+  constexpr Duration kStalledAfter = 5s;
+  Troubles troubles{.stalled = {}, .setAside = logs_.setAside(), .offline = {}, .refusesWrites = logs_.refusesWrites()};
+  for (const TopicIdPartition& id : active_) {
+    auto found = partitions_.find(id);
+    if (found == partitions_.end() || found->second->stalledFor() < kStalledAfter) continue;
+    const Partition& partition = *found->second;
+    troubles.stalled.push_back(
+        fmt::format("{}: producers are waiting, and the high watermark has stayed at {} for {} s", partition.name(),
+                    partition.highWatermark(), partition.stalledFor() / 1s));
+  }
+  for (const TopicIdPartition& id : offline_) {
+    auto found = partitions_.find(id);
+    if (found == partitions_.end()) continue;
+    troubles.offline.push_back(
+        fmt::format("{}: {}", found->second->name(), found->second->offlineReason().value_or("")));
+  }
+  for (const auto& [id, why] : failed_) {
+    if (auto topic = image_->topic(id.topic))
+      troubles.offline.push_back(fmt::format("{}-{}: {}", topic->name, id.partition, why.message));
+  }
+  return troubles;
 }
 
 Partitions::Counts Partitions::counts() const {
@@ -408,6 +450,7 @@ void Partitions::readable(Partition& partition, uint64_t bytes) {
 }
 
 void Partitions::changed(Partition& partition) {
+  if (partition.offlineReason()) offline_.insert(partition.id());
   if (following_ && partition.offlineReason()) following_->drop(partition.id());
   Audience* audience = audienceOf(partition.id());
   if (!audience) return;
@@ -481,12 +524,12 @@ void Partitions::recognised(ServedFollower& session) {
 void Partitions::forget(ServedFollower& session) { sessions_.erase(session.who().session); }
 
 Co<void> Partitions::endSilentSessions() {
-  const Duration limit = std::chrono::milliseconds(config_.settings().replicaLagMaxMs);
+  const Duration limit = durationOfMs(config_.settings().replicaLagMaxMs);
   for (;;) {
     co_await shard_.after(std::max<Duration>(limit / 4, 100ms));
     auto sessions = sessions_;
     for (auto& [number, session] : sessions) {
-      if (session->isSilent(shard_.now(), limit)) session->end("nothing was asked for too long");
+      if (session->isSilent(shard_.now(), limit)) session->end("the follower sent no request for too long");
     }
   }
 }

@@ -101,7 +101,15 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
     int64_t bytesIn = 0, bytesOut = 0;  // per second
   };
   std::vector<Usage> usage() const;
-  controller::BrokerLoad load() const;  // this shard's part of it
+  controller::BrokerLoad load();  // this shard's part of it
+  // For health reports. Each line begins with the name of a partition.
+  struct Troubles {
+    std::vector<std::string> stalled;   // producers wait, and the high watermark has not moved for several seconds
+    std::vector<std::string> setAside;  // committed records were truncated; shard 0 reports them for the whole node
+    std::vector<std::string> offline;   // the replica cannot be served
+    bool refusesWrites = false;         // for lack of disk space
+  };
+  Troubles troubles() const;
   struct Counts {
     size_t held = 0;
     size_t led = 0;
@@ -134,6 +142,7 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
   void changed(Partition& partition) override;
   void startMoved(Partition& partition) override;
   void ails(Partition& partition) override;
+  void active(Partition& partition) override { active_.insert(partition.id()); }
   void refill(const TopicIdPartition& id) override;
   bool isInRack(NodeId node, const std::string& rack) const override;
   void written(Partition& partition) override;
@@ -176,6 +185,8 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
   std::map<TopicIdPartition, Failure> failed_;  // could not be opened
   std::set<TopicIdPartition> opening_;
   std::set<TopicIdPartition> removing_;
+  std::set<TopicIdPartition> active_;   // see Partition::isStillActive()
+  std::set<TopicIdPartition> offline_;  // of partitions_
   std::vector<kj::Own<kj::PromiseFulfiller<void>>> whenOpened_;
 
   // Who wants to hear of a partition, by token.

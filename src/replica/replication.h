@@ -32,7 +32,8 @@ struct FollowPlace {
   Offset from;                               // its log end
   LeaderEpoch lastEpoch = kNoLeaderEpoch;    // of its last batch; -1: it holds nothing
   Offset durable;
-  Offset logStart;  // durable
+  Offset logStart;      // durable
+  Offset compacted{0};  // storage::Log::compactedEnd()
 };
 
 struct FollowRequest {
@@ -49,6 +50,7 @@ struct DurableReport {
   LeaderEpoch leaderEpoch = kNoLeaderEpoch;
   Offset durable{-1};
   Offset logStart{0};
+  Offset compacted{0};
 };
 
 // News of one partition. `error`: notLeaderOrFollower, fencedLeaderEpoch, offsetOutOfRange (begin anew at logStart),
@@ -67,8 +69,9 @@ struct Followed {
   FileRef file;  // the leader's side: whole batches [position, position + length) of it; null: none
   uint64_t position = 0;
   uint32_t length = 0;
-  MutableBytes bytes;       // the follower's side: the same bytes, in the answer's buffer
-  storage::ColdRange cold;  // never sent: what the leader has to load first
+  MutableBytes bytes;             // the follower's side: the same bytes, in the answer's buffer
+  storage::ColdRange cold;        // never sent: what the leader has to load first
+  Offset compactedEverywhere{0};  // the leader's storage::Log::compactedEverywhere()
 };
 
 struct FollowResponse {

@@ -38,8 +38,9 @@ bool ServedFollower::isRecognised() const {
 void ServedFollower::brokersChanged() {
   if (home_ == nullptr) return;
   if (wasRecognised_ && !isRecognised()) {
-    shard_.log().info("incarnation-fenced", "node {} was started anew: its former session counts no more", who_.node);
-    return end("the node has been started anew");
+    shard_.log().info("incarnation-fenced", "node {} has restarted: its previous replication session is closed",
+                      who_.node);
+    return end("the node has restarted");
   }
   if (!wasRecognised_) wake();
 }
@@ -107,6 +108,7 @@ void ServedFollower::report(const std::vector<DurableReport>& reports) {
       if (place.leaderEpoch != report.leaderEpoch) continue;
       place.durable = std::max(place.durable, report.durable);
       place.logStart = std::max(place.logStart, report.logStart);
+      place.compacted = report.compacted;
       continue;
     }
     if (Partition* partition = home_->partitionOf(report.id)) partition->report(who_, report);
@@ -154,7 +156,8 @@ FollowResponse ServedFollower::look(uint32_t bytesMax) {
       left -= std::min(left, news.length);
       if (throttle) throttle->spend(news.length, shard_.now());
     } else if (kept.place.from >= partition->logEnd()) {
-      bool isQuiet = news.highWatermark == kept.toldHighWatermark && news.logStart == kept.toldStart;
+      bool isQuiet = news.highWatermark == kept.toldHighWatermark && news.logStart == kept.toldStart &&
+                     news.compactedEverywhere == kept.toldCompacted;
       if (isQuiet) {
         notDue(kept);
         continue;
@@ -184,6 +187,7 @@ void ServedFollower::noteTold(const FollowResponse& response) {
     Kept& kept = places_.at(news.id);
     kept.toldHighWatermark = news.highWatermark;
     kept.toldStart = news.logStart;
+    kept.toldCompacted = news.compactedEverywhere;
     kept.isAwaited = news.error != Error::none || news.diverging.end.value() >= 0 || news.length > 0;
     notDue(kept);
   }
@@ -192,7 +196,7 @@ void ServedFollower::noteTold(const FollowResponse& response) {
 kj::Promise<FollowResponse> ServedFollower::follow(FollowRequest request) {
   if (isAsked_) {
     return kj::Exception(kj::Exception::Type::FAILED, __FILE__, __LINE__,
-                         kj::str("one follow() of a session at a time"));
+                         kj::str("a replication session allows one request at a time"));
   }
   isAsked_ = true;
   return serve(std::move(request)).attach(kj::defer([this] {
@@ -219,7 +223,7 @@ Co<FollowResponse> ServedFollower::serve(FollowRequest request) {
         continue;
       }
       isUrgent_ = false;
-      if (left <= Duration::zero()) end("the metadata does not know the node in this incarnation");
+      if (left <= Duration::zero()) end("this process of the node is not registered in the metadata");
     } else {
       FollowResponse response = look(bytesMax);
       if (isNews_ || left <= Duration::zero()) {

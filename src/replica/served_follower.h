@@ -63,6 +63,7 @@ class ServedFollower final : public FollowerSession {
     Due::iterator due;
     Offset toldHighWatermark{-1};
     Offset toldStart{-1};
+    Offset toldCompacted{0};
   };
   Co<FollowResponse> serve(FollowRequest request);
   void take(const FollowRequest& request);

@@ -22,7 +22,7 @@ Result<Checkpoint> decodeCheckpoint(std::string_view text) {
     if (topic.find(' ') != std::string_view::npos || !partition || !offset)
       return "not a topic, a partition and an offset";
     TopicPartition name{std::string(topic), static_cast<int32_t>(*partition)};
-    if (!checkpoint.emplace(std::move(name), Offset(*offset)).second) return "this partition stands there twice";
+    if (!checkpoint.emplace(std::move(name), Offset(*offset)).second) return "this partition is listed twice";
     return {};
   });
   if (!parsed) return parsed.failure();

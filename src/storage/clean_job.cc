@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "runtime/coro.h"
+#include "runtime/shortage.h"
 #include "runtime/tasks.h"
 #include "storage/batch_walk.h"
 #include "storage/file_names.h"
@@ -18,6 +19,7 @@ using record::Layout;
 namespace {
 
 constexpr size_t kIoBytesMin = 64_KiB;
+constexpr size_t kIoBytesMax = 16_MiB;
 // Files are renamed on the loop.
 constexpr size_t kGroupSegmentsMax = 64;
 constexpr std::array kDerivedSuffixes = {kOffsetIndexSuffix, kTimeIndexSuffix, kTransactionIndexSuffix};
@@ -40,7 +42,7 @@ class CleanJob::Source {
   Source(FileSystem& files, const std::string& directory, const SegmentFacts& facts, size_t ioBytes)
       : facts_(facts),
         log_(files.open(filePath(directory, facts.base, kLogSuffix), OpenMode::read)),
-        window_(*log_, std::max(ioBytes, kIoBytesMin)) {}
+        window_(*log_, std::clamp(ioBytes, kIoBytesMin, kIoBytesMax)) {}
 
   uint64_t position() const { return position_; }
   void moveTo(uint64_t position) { position_ = position; }
@@ -51,7 +53,8 @@ class CleanJob::Source {
       const uint64_t left = facts_.size - position_;
       Bytes bytes = window_.at(position_, std::min<uint64_t>(Layout::kHeaderBytes, left), window_.capacity());
       auto header = record::peekBatch(bytes);
-      if (header.kind != record::NextBatch::Kind::whole || header.sizeBytes > left) return damaged("no batch begins");
+      if (header.kind != record::NextBatch::Kind::whole || header.sizeBytes > left)
+        return damaged("invalid batch header");
       const size_t size = header.sizeBytes;
       if (BatchView(bytes).lastOffset() < from) {
         position_ += size;
@@ -66,7 +69,7 @@ class CleanJob::Source {
         return damaged("the checksum is wrong");
       }
       BatchView batch(bytes.first(size));
-      if (batch.lastOffsetDelta() < 0 || batch.recordCount() < 0) return damaged("no batch begins");
+      if (batch.lastOffsetDelta() < 0 || batch.recordCount() < 0) return damaged("invalid batch header");
       position_ += size;
       return batch;
     }
@@ -101,8 +104,8 @@ class CleanJob::Writer {
   bool fits(const BatchView& batch) const {
     const uint64_t size = facts_.size + batch.sizeBytes();
     if (size > INT32_MAX || batch.lastOffset() - facts_.base > INT32_MAX) return false;
-    const bool isFull =
-        size > plan_.segmentBytesMax || (times_.size() + 2) * TimeIndexEntry::kBytes > plan_.indexBytesMax;
+    const bool isFull = size > plan_.segmentBytesMax ||
+                        (!times_.empty() && (times_.size() + 2) * TimeIndexEntry::kBytes > plan_.indexBytesMax);
     return facts_.size == 0 || !isFull;
   }
 
@@ -115,16 +118,24 @@ class CleanJob::Writer {
     facts_.size += bytes.size();
     facts_.end = batch.nextOffset();
     pending_.insert(pending_.end(), bytes.begin(), bytes.end());
-    if (pending_.size() >= std::max(plan_.ioBytes, kIoBytesMin)) flush();
+    if (pending_.size() >= std::clamp(plan_.ioBytes, kIoBytesMin, kIoBytesMax)) flush();
   }
 
   Offset base() const { return facts_.base; }
   void addAborted(const AbortedTransaction& aborted) { aborted_.push_back(aborted); }
 
-  // Everything written and synced.
-  CleanedSegment finish() {
+  // No batch follows. A group may come out as thousands of segments, so none keeps its descriptor and buffer.
+  void closeLog() {
+    if (log_ == nullptr) return;
     flush();
     log_->sync();
+    log_ = nullptr;
+    pending_ = Buffer();
+  }
+
+  // Everything written and synced.
+  CleanedSegment finish() {
+    closeLog();
     if (builder_.close()) times_.push_back(builder_.timeEntry());
     facts_.maxTimestamp = builder_.maxTimestamp();
     if (facts_.maxTimestamp != kNoTimestamp) facts_.maxTimestampOffset = builder_.maxTimestampOffset();
@@ -199,7 +210,9 @@ auto reading(Read read) -> decltype(read()) {
   try {
     return read();
   } catch (...) {
-    return Failure(Error::kafkaStorageError, describe(caughtException()));
+    kj::Exception reason = caughtException();
+    if (isShortage(reason)) throw reason;  // only this clean is put off
+    return Failure(Error::kafkaStorageError, describe(reason));
   }
 }
 
@@ -226,6 +239,11 @@ Result<void> CleanJob::map(uint64_t bytes) {
   if (!mapping_) {
     // Beside one that an earlier clean left over, recovery would take what we commit for a part.
     discardCleaned(files_, plan_.directory);
+    // Listed once for all groups. The snapshot of a recent roll may still be unwritten, so every base counts too.
+    for (const DirectoryEntry& entry : files_.list(plan_.directory)) {
+      auto name = parseFileName(entry.name);
+      if (name && name->suffix == kSnapshotSuffix) snapshots_.insert(name->base);
+    }
     auto aborted = reading([&] { return readAborted(plan_.dirty); });
     if (!aborted) return aborted.failure();
     mapping_ = std::make_unique<KeyPass>(keys_, std::move(*aborted), plan_.dirty);
@@ -261,6 +279,7 @@ Result<void> CleanJob::map(uint64_t bytes) {
                                                         .deleteRetentionMs = plan_.deleteRetentionMs,
                                                         .mapped = end(),
                                                         .uncleanable = plan_.uncleanable,
+                                                        .expiresBelow = plan_.expiresBelow,
                                                         .producers = std::move(plan_.producers)});
   at_ = 0;
   state_ = State::filtering;
@@ -296,7 +315,10 @@ void CleanJob::startWriting() {
 void CleanJob::write(Bytes bytes) {
   while (!bytes.empty()) {
     BatchView batch(bytes);
-    if (!writers_.back()->fits(batch)) writers_.push_back(std::make_unique<Writer>(files_, plan_, batch.baseOffset()));
+    if (!writers_.back()->fits(batch)) {
+      writers_.back()->closeLog();
+      writers_.push_back(std::make_unique<Writer>(files_, plan_, batch.baseOffset()));
+    }
     writers_.back()->add(batch);
     figures_.writtenBytes += batch.sizeBytes();
     bytes = bytes.subspan(batch.sizeBytes());
@@ -312,6 +334,11 @@ void CleanJob::finishGroup() {
   }
   for (auto& writer : writers_) group_.segments.push_back(writer->finish());
   writers_.clear();
+  for (const SegmentFacts& segment : group_.replaced) snapshots_.insert(segment.base);
+  const auto behind = snapshots_.upper_bound(group_.replaced.back().base);
+  group_.outdatedSnapshots.assign(snapshots_.begin(), behind);
+  if (behind != snapshots_.end()) group_.nextSnapshot = *behind;
+  snapshots_.erase(snapshots_.begin(), behind);
   state_ = State::group;
 }
 
@@ -385,17 +412,14 @@ void commitGroup(FileSystem& files, const std::string& directory, const CleanedG
   };
   // A snapshot before a marker that goes would hold its transaction open for ever. The one behind the group tells all
   // that these did; a clean stop may have left it unsynced.
-  std::vector<std::string> outdated;
-  for (const DirectoryEntry& entry : files.list(directory)) {
-    auto name = parseFileName(entry.name);
-    if (!name || name->suffix != kSnapshotSuffix) continue;
-    if (name->base > group.replaced.back().base) {
-      files.open(directory + "/" + entry.name, OpenMode::readWrite)->sync();
-      break;
-    }
-    outdated.push_back(directory + "/" + entry.name);
+  if (group.nextSnapshot) {
+    const std::string path = filePath(directory, *group.nextSnapshot, kSnapshotSuffix);
+    if (files.exists(path)) files.open(path, OpenMode::readWrite)->sync();
   }
-  for (const std::string& path : outdated) files.remove(path);
+  for (Offset offset : group.outdatedSnapshots) {
+    const std::string path = filePath(directory, offset, kSnapshotSuffix);
+    if (files.exists(path)) files.remove(path);
+  }
   try {
     for (auto segment = group.segments.rbegin(); segment != group.segments.rend(); ++segment) {
       for (std::string_view suffix : kDerivedSuffixes) swap(segment->facts.base, suffix);
@@ -409,7 +433,6 @@ void commitGroup(FileSystem& files, const std::string& directory, const CleanedG
     }
     kj::throwFatalException(kj::mv(reason));
   }
-  files.syncDirectory(directory);
 }
 
 void placeGroup(FileSystem& files, const std::string& directory, const CleanedGroup& group) {

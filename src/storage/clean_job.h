@@ -12,6 +12,7 @@
 #pragma once
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -41,6 +42,7 @@ struct CleanPlan {
   double loadFactor = 0.9;
   size_t ioBytes = 0;
   uint64_t seed = 0;
+  Offset expiresBelow{INT64_MAX};  // see FilterRules
 };
 
 struct CleanedSegment {
@@ -52,7 +54,9 @@ struct CleanedSegment {
 struct CleanedGroup {
   Offset uncleanable;  // of the clean
   std::vector<SegmentFacts> replaced;
-  std::vector<CleanedSegment> segments;  // the first has the base of the first replaced, and may be empty
+  std::vector<CleanedSegment> segments;   // the first has the base of the first replaced, and may be empty
+  std::vector<Offset> outdatedSnapshots;  // producer snapshots that may exist, up to the last replaced segment
+  std::optional<Offset> nextSnapshot;     // the first one after those
 };
 
 class CleanJob {
@@ -98,7 +102,8 @@ class CleanJob {
   std::unique_ptr<Source> source_;
   std::vector<std::unique_ptr<Writer>> writers_;  // of the group
   CleanedGroup group_;
-  size_t groupLeft_ = 0;  // segments of the group not yet begun
+  size_t groupLeft_ = 0;        // segments of the group not yet begun
+  std::set<Offset> snapshots_;  // that may exist and that no group has taken
   Buffer rewritten_;
   Figures figures_;
 };
@@ -110,7 +115,7 @@ Offset gapsBelow(FileSystem& files, const std::string& directory);
 // How a group takes the place of what it replaces; a crash between two steps is finished or undone by recovery.
 //   commitGroup   notes in `compacted` below which offset there may be gaps, removes producer snapshots before the
 //   group's end; *.cleaned → *.swap, the first segment's log last of all: from then on the group is the truth.
-//                 Synced. Throws with nothing changed when there is no space
+//                 The caller syncs the directory. Throws with nothing changed when there is no space
 //   placeGroup    the replaced files → *.deleted, then *.swap → final names, logs last
 //   discardGroup  removes *.cleaned
 void commitGroup(FileSystem& files, const std::string& directory, const CleanedGroup& group);

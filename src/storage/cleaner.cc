@@ -135,6 +135,10 @@ bool FilterPass::isLastOfProducer(const BatchView& batch) const {
   return batch.isControl() && batch.producerEpoch() == last.epoch;
 }
 
+bool FilterPass::isExpired(const BatchView& batch) const {
+  return batch.hasDeleteHorizon() && *batch.deleteHorizon() <= rules_.now && batch.lastOffset() < rules_.expiresBelow;
+}
+
 bool FilterPass::staysEmpty(const BatchView& batch) const {
   return batch.nextOffset() == rules_.uncleanable || isLastOfProducer(batch);
 }
@@ -167,6 +171,17 @@ WallMs horizonAt(WallMs now, int64_t retentionMs) {
   return retentionMs > INT64_MAX - now.value() ? WallMs(INT64_MAX) : now + retentionMs;
 }
 
+// BatchBuilder requires offsets that grow and lie inside the batch. A good checksum does not promise that.
+bool takeOffset(const BatchView& batch, const record::RecordView& record, Offset& next) {
+  if (record.offset < next || record.offset > batch.lastOffset()) return false;
+  next = record.offset + 1;
+  return true;
+}
+
+Failure badOffset(const record::RecordView& record) {
+  return failure(Error::corruptMessage, "the record at offset {} is out of order or outside its batch", record.offset);
+}
+
 void append(Buffer& out, const Buffer& batch) { out.insert(out.end(), batch.begin(), batch.end()); }
 
 }  // namespace
@@ -174,7 +189,7 @@ void append(Buffer& out, const Buffer& batch) { out.insert(out.end(), batch.begi
 Result<FilterPass::Fate> FilterPass::filterMarker(const BatchView& batch, record::Workspace& workspace, Buffer& out) {
   auto marker = transactions_.marker(batch, workspace);
   if (!marker) return marker.failure();
-  bool isOver = marker->isBare && batch.hasDeleteHorizon() && *batch.deleteHorizon() <= rules_.now;
+  bool isOver = marker->isBare && isExpired(batch);
   if ((isOver || batch.recordCount() == 0) && !staysEmpty(batch)) return Fate::dropped;
   if (marker->aborted) abortedKept_.push_back(*marker->aborted);
   figures_.recordsKept += static_cast<uint64_t>(batch.recordCount());
@@ -184,7 +199,10 @@ Result<FilterPass::Fate> FilterPass::filterMarker(const BatchView& batch, record
   if (!records) return records.failure();
   record::BatchBuilder builder(optionsOf(batch, horizonAt(rules_.now, rules_.deleteRetentionMs)));
   record::RecordView record;
-  while (records->next(record)) builder.addCopy(record);
+  for (Offset next = batch.baseOffset(); records->next(record);) {
+    if (!takeOffset(batch, record, next)) return badOffset(record);
+    builder.addCopy(record);
+  }
   if (!records->ok()) return Failure(Error::corruptMessage, std::string(records->problem()));
   builder.setLastOffset(batch.lastOffset());
   append(out, builder.build(workspace));
@@ -195,7 +213,7 @@ Result<FilterPass::Fate> FilterPass::filterData(const BatchView& batch, record::
   const bool isAborted = transactions_.isAborted(batch);
   int32_t kept = 0;
   bool hasTombstone = false;
-  const bool tombstonesStay = !batch.hasDeleteHorizon() || rules_.now < *batch.deleteHorizon();
+  const bool tombstonesStay = !isExpired(batch);
   auto stays = [&](const record::RecordView& record) {
     if (record.offset >= rules_.mapped) return true;
     if (!record.key) return false;
@@ -232,7 +250,8 @@ Result<FilterPass::Fate> FilterPass::filterData(const BatchView& batch, record::
   record::BatchBuilder builder(
       optionsOf(batch, needsHorizon ? horizonAt(rules_.now, rules_.deleteRetentionMs) : batch.deleteHorizon()));
   record::RecordView record;
-  while (records->next(record)) {
+  for (Offset next = batch.baseOffset(); records->next(record);) {
+    if (!takeOffset(batch, record, next)) return badOffset(record);
     if (stays(record)) builder.addCopy(record);
   }
   builder.setLastOffset(batch.lastOffset());

@@ -123,8 +123,9 @@ struct LastOfProducer {
 struct FilterRules {
   WallMs now;
   int64_t deleteRetentionMs = 0;
-  Offset mapped;       // end() of the KeyPass
-  Offset uncleanable;  // the batch that ends here is kept
+  Offset mapped;                   // end() of the KeyPass
+  Offset uncleanable;              // the batch that ends here is kept
+  Offset expiresBelow{INT64_MAX};  // tombstones and markers from here on stay, whatever their delete horizon
   std::map<ProducerId, LastOfProducer> producers;
 };
 
@@ -149,6 +150,7 @@ class FilterPass {
   Result<Fate> filterMarker(const record::BatchView& batch, record::Workspace& workspace, Buffer& out);
   Result<Fate> filterData(const record::BatchView& batch, record::Workspace& workspace, Buffer& out);
   bool isLastOfProducer(const record::BatchView& batch) const;
+  bool isExpired(const record::BatchView& batch) const;
   bool staysEmpty(const record::BatchView& batch) const;
 
   const KeyMap& keys_;

@@ -8,7 +8,8 @@ namespace mq::storage {
 namespace {
 
 constexpr uint64_t kPieceBytes = 1_MiB;
-constexpr Duration kBusyPause = 200ms;  // until a place among the cleans of the node may be free
+constexpr double kLoadFactorMin = 0.01;  // at 0 each clean would map one key and read the whole log for it
+constexpr Duration kBusyPause = 200ms;   // until a place among the cleans of the node may be free
 
 }  // namespace
 
@@ -30,8 +31,8 @@ kj::Promise<void> Compactor::stop() {
 }
 
 size_t Compactor::uncleanable() const {
-  return static_cast<size_t>(
-      std::ranges::count_if(logs_.logs, [](const auto& entry) { return entry.second->uncleanable_.has_value(); }));
+  return static_cast<size_t>(std::ranges::count_if(
+      logs_.compactedLogs, [&](const auto& name) { return logs_.logs.at(name)->uncleanable_.has_value(); }));
 }
 
 bool Compactor::enabled() const { return logs_.tuning.cleansMax > 0 && !logs_.offline && !stopping_; }
@@ -53,7 +54,7 @@ Co<void> Compactor::run() {
     } catch (...) {
       logs_.shard.log().warning("compaction-failed", "{}", describe(caughtException()));
     }
-    if (!cleaned) co_await pause(logs_.tuning.cleanBackoff);
+    if (!cleaned) co_await pause(std::max(logs_.tuning.cleanBackoff, kIntervalMin));
   }
 }
 
@@ -88,7 +89,8 @@ Log* Compactor::find(const TopicPartition& name, uint64_t epoch) {
 Log* Compactor::dirtiest() {
   Log* found = nullptr;
   double ratio = 0, ratioMax = 0;
-  for (auto& [name, log] : logs_.logs) {
+  for (const TopicPartition& name : logs_.compactedLogs) {
+    Log* log = logs_.logs.at(name).get();
     log->rollForCompaction();
     auto range = log->cleanRange();
     if (!range) continue;
@@ -96,7 +98,7 @@ Log* Compactor::dirtiest() {
     bool isDue = range->isLate || range->ratio() > log->settings_.minCleanableDirtyRatio;
     if (!isDue || (found != nullptr && range->ratio() <= ratio)) continue;
     ratio = range->ratio();
-    found = log.get();
+    found = log;
   }
   logs_.tellDirty(static_cast<uint32_t>(ratioMax * 100));
   return found;
@@ -108,9 +110,11 @@ Co<bool> Compactor::clean(TopicPartition name, uint64_t epoch) {
   auto plan = range ? log->planClean(*range) : std::nullopt;
   if (!plan) co_return false;
   plan->mapBytes = logs_.tuning.cleanMapBytes;
-  plan->loadFactor = logs_.tuning.cleanLoadFactor;
+  plan->loadFactor = std::max(logs_.tuning.cleanLoadFactor, kLoadFactorMin);
   plan->ioBytes = logs_.tuning.cleanIoBytes;
   plan->seed = logs_.shard.random().next();
+  // A leader that has dropped tombstones must still know that after a crash, to tell a returning follower.
+  if (log->limitsExpiry_) co_await logs_.storeOffsets(*log);
   const std::string directory = plan->directory;
   const Offset first = plan->segments.front().base;
   auto job = std::make_shared<CleanJob>(logs_.shard.files(), std::move(*plan));
@@ -131,8 +135,9 @@ Co<bool> Compactor::clean(TopicPartition name, uint64_t epoch) {
   if (cleaned) {
     ++logs_.figures.cleans;
     logs_.figures.cleanRecordsDropped += figures.records.recordsRead - figures.records.recordsKept;
-    logs_.shard.log().info("compacted", "{}: [{}, {}) of it, {} of {} records are left; {} bytes read, {} written",
-                           name, range->dirty, end, figures.records.recordsKept, figures.records.recordsRead,
+    logs_.shard.log().info("compacted",
+                           "{}: compacted offsets [{}, {}), kept {} of {} records; {} bytes read, {} written", name,
+                           range->dirty, end, figures.records.recordsKept, figures.records.recordsRead,
                            figures.readBytes, figures.writtenBytes);
     co_return true;
   }
@@ -142,7 +147,7 @@ Co<bool> Compactor::clean(TopicPartition name, uint64_t epoch) {
   if (log != nullptr && !log->unusable() && !isNoSpace(*failed)) {
     logs_.diskFailed("compacting " + directory, *failed);
   } else {
-    logs_.shard.log().warning("compaction-failed", "{} is not compacted now: {}", name, describe(*failed));
+    logs_.shard.log().warning("compaction-failed", "compaction of {} is postponed: {}", name, describe(*failed));
   }
   co_return false;
 }
@@ -168,7 +173,7 @@ Co<bool> Compactor::work(TopicPartition name, uint64_t epoch, std::shared_ptr<Cl
       if (log == nullptr || log->unusable() || log->segments_.begin()->first != first)
         co_return false;  // deleted under our hands
       log->uncleanable_ = stepped->failure().message;
-      logs_.shard.log().error("uncleanable", "{} is not compacted any more: {}", name, *log->uncleanable_);
+      logs_.shard.log().error("uncleanable", "compaction of {} has stopped: {}", name, *log->uncleanable_);
       co_return false;
     }
     if (**stepped == CleanJob::State::group) {

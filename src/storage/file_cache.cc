@@ -1,6 +1,7 @@
 #include "storage/file_cache.h"
 
 #include "base/check.h"
+#include "runtime/shortage.h"
 
 namespace mq::storage {
 namespace {
@@ -25,13 +26,28 @@ void FileCache::Slot::close() {
 
 FileRef FileCache::openInto(Slot& slot, const std::string& path, OpenMode mode) {
   makePlace();
-  FileRef file = system_.open(path, mode);
+  FileRef file;
+  try {
+    file = system_.open(path, mode);
+  } catch (const kj::Exception& reason) {
+    if (!isShortage(reason)) throw;
+    closeIdle();
+    file = system_.open(path, mode);
+  }
   slot.file_ = file;
   slot.cache_ = this;
   ++openCount_;
   ++opened_;
   attach(slot);
   return file;
+}
+
+void FileCache::closeIdle() {
+  for (Slot* slot = oldest_; slot != nullptr;) {
+    Slot* next = slot->newer_;
+    if (slot->file_.use_count() == 1) slot->close();
+    slot = next;
+  }
 }
 
 void FileCache::touch(Slot& slot) {

@@ -52,6 +52,8 @@ class FileCache {
     return openInto(slot, path(), mode);
   }
 
+  void closeIdle();  // closes every file that is not pinned, to free descriptors
+
   FileSystem& fileSystem() { return system_; }
   size_t openCount() const { return openCount_; }
   size_t openMax() const { return openMax_; }

@@ -67,7 +67,8 @@ Result<LeaderEpochs> LeaderEpochs::decode(std::string_view text) {
     EpochStart entry{LeaderEpoch(static_cast<int32_t>(*epoch)), Offset(*start)};
     if (!epochs.entries_.empty()) {
       const EpochStart& before = epochs.entries_.back();
-      if (entry.epoch <= before.epoch || entry.start <= before.start) return "epochs and offsets do not grow";
+      if (entry.epoch <= before.epoch || entry.start <= before.start)
+        return "epochs and offsets are not in ascending order";
     }
     epochs.entries_.push_back(entry);
     return {};

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/saturating.h"
 #include "storage/file_names.h"
 #include "storage/shard_logs.h"
 
@@ -24,6 +25,9 @@ Log::Log(ShardLogs& home, TopicPartition name, TopicId topic, config::TopicSetti
       storedStart_(recovered.start),
       end_(recovered.end),
       next_(recovered.end),
+      highWatermark_(std::min(recovered.stored.highWatermark, recovered.end)),
+      compactedEverywhere_(recovered.stored.compactedEverywhere),
+      sent_(recovered.stored),
       producers_(std::move(recovered.producers)),
       epochs_(std::move(recovered.epochs)),
       announced_(recovered.end),
@@ -44,12 +48,16 @@ Log::Log(ShardLogs& home, TopicPartition name, TopicId topic, config::TopicSetti
     if (found.indexes) held.segment->adoptIndexes(*found.indexes);
     if (found.aborted) held.segment->adoptTransactions(*found.aborted);
     for (const AbortedTransaction& aborted : found.abortedUnwritten) held.segment->noteAborted(aborted);
+    if (held.segment->abortedCount() > 0) withAborted_.insert(found.facts.base);
     held.firstAppend = found.modified;
     held.lastAppend = found.modified;
     if (!segments_.empty()) sealedBytes_ += segments_.rbegin()->second.segment->size();
     segments_.emplace(found.facts.base, std::move(held));
   }
   epochsDirty_ = recovered.epochsChanged;
+  if (segments_.size() > 1) home_.rolledLogs.insert(name_);
+  noteSettings();
+  if (hasDirectory_) home_.touch(*this);
   // The files of a log that is not listed yet may go with the name of their directory.
   if (newNames_) home_.syncs.request(*this);
   advanceDurable();
@@ -70,6 +78,7 @@ LeaderEpoch Log::lastEpoch() const { return epochs_.latest().value_or(kNoLeaderE
 
 void Log::setSettings(const config::TopicSettings& settings) {
   settings_ = settings;
+  noteSettings();
   context_.indexIntervalBytes = static_cast<uint32_t>(settings.indexIntervalBytes);
   if (settings_.durability == config::Durability::fsync && hasUnsynced()) home_.syncs.request(*this);
   advanceDurable();
@@ -78,6 +87,35 @@ void Log::setSettings(const config::TopicSettings& settings) {
 void Log::setHighWatermark(Offset highWatermark) {
   highWatermark_ = highWatermark;
   producers_.onHighWatermark(highWatermark);
+  if (highWatermark != sent_.highWatermark) home_.touch(*this);
+}
+
+void Log::noteSettings() {
+  if (settings_.cleanup.compacts && !removed_) {
+    home_.compactedLogs.insert(name_);
+  } else {
+    home_.compactedLogs.erase(name_);
+  }
+}
+
+void Log::storeOffsetsSoon() {
+  if (isTouched_ && !closing_) home_.markMoved();
+}
+
+void Log::setCompactedEverywhere(Offset offset) {
+  limitsExpiry_ = true;
+  if (std::exchange(compactedEverywhere_, offset) != offset) home_.touch(*this);
+}
+
+Failure Log::ioFailed(const std::string& what, const kj::Exception& reason) {
+  if (isShortage(reason)) {
+    home_.noteShortage(reason);
+  } else if (isNoSpace(reason)) {
+    home_.refusedForSpace(1);
+  } else {
+    home_.diskFailed(what, reason);
+  }
+  return Failure(Error::kafkaStorageError, describe(reason));
 }
 
 // --- syncs
@@ -115,6 +153,7 @@ Unsynced Log::takeUnsynced() {
 
 void Log::synced() {
   syncing_ = false;
+  home_.touch(*this);
   for (const Taken& taken : taken_) {
     auto at = segments_.find(taken.base);
     if (at != segments_.end()) at->second.segment->synced(taken.size);
@@ -136,6 +175,7 @@ void Log::synced() {
                  .then(
                      [this] {
                        listed_ = true;
+                       home_.touch(*this);
                        listing_ = false;
                        advanceDurable();
                        checkIdle();
@@ -159,7 +199,15 @@ void Log::listAgainLater() {
 
 void Log::syncFailed(const kj::Exception& reason) {
   syncing_ = false;
-  home_.diskFailed("syncing " + context_.directory, reason);
+  if (!isShortage(reason)) return home_.diskFailed("syncing " + context_.directory, reason);
+  // The files are synced, but a directory could not be opened. No sync has failed, so this may be tried again.
+  newNames_ = newDirectory_ = true;
+  home_.touch(*this);
+  tasks_.add(home_.shard.after(kShortagePause).then([this, reason] {
+    if (removed_ || offline_) return;
+    if (!home_.mayRetry(reason)) return goOffline(describe(reason));  // ends the stop that waits for this sync
+    home_.syncs.request(*this);
+  }));
 }
 
 void Log::advanceDurable() {
@@ -195,7 +243,7 @@ void Log::dropWaiters(Offset from, const kj::Exception& reason) {
 
 void Log::armFlushTimer() {
   if (settings_.flushMs == config::TopicSettings::kUnlimited || std::exchange(flushTimerArmed_, true)) return;
-  tasks_.add(home_.shard.after(std::chrono::milliseconds(settings_.flushMs)).then([this] {
+  tasks_.add(home_.shard.after(durationOfMs(settings_.flushMs)).then([this] {
     flushTimerArmed_ = false;
     if (hasUnsynced()) home_.syncs.request(*this);
   }));
@@ -208,6 +256,14 @@ std::optional<Offset> Log::durableMark() const {
   if (!sealed_.empty()) mark = std::min(mark, sealed_.front());
   if (cutTo_) mark = std::min(mark, *cutTo_);
   return mark;
+}
+
+// During a truncation the stored high watermark stays. If the process ends halfway, the next start still knows that
+// the remaining records were committed.
+std::optional<StoredOffsets> Log::offsetsToStore() const {
+  const std::optional<Offset> mark = durableMark();
+  if (!mark) return std::nullopt;
+  return StoredOffsets{*mark, cutTo_ ? sent_.highWatermark : highWatermark_, compactedEverywhere_};
 }
 
 // --- files beside the segments
@@ -235,7 +291,7 @@ Co<void> Log::sideWork() {
     ++jobs_;
     std::optional<kj::Exception> failed;
     try {
-      co_await home_.shard.run(
+      co_await home_.runRetrying(
           Pool::sync, [&system = home_.shard.files(), directory = context_.directory, epochs = std::move(epochs),
                        snapshots = std::move(snapshots), sealed, sync] {
             for (const auto& [offset, bytes] : snapshots) {
@@ -268,10 +324,11 @@ Co<void> Log::sideWork() {
       epochsDirty_ = true;
       full = true;
     } else if (failed && !removed_) {
-      home_.diskFailed("writing beside " + context_.directory, *failed);
+      home_.diskFailed("writing the index and snapshot files of " + context_.directory, *failed);
     } else if (!failed) {
       // By value: segments may have been deleted meanwhile.
       std::erase_if(sealed_, [&](Offset base) { return std::ranges::find(sealed, base) != sealed.end(); });
+      home_.touch(*this);
       if (moved) home_.markMoved();
     }
   }
@@ -359,6 +416,8 @@ void Log::dropSegmentsBelowStart() {
     sealedBytes_ -= bytes;
     Offset base = segment.base();
     std::erase(sealed_, base);
+    withAborted_.erase(base);
+    home_.touch(*this);
     try {
       segment.markDeleted();
     } catch (...) {
@@ -380,7 +439,7 @@ void Log::dropSegmentsBelowStart() {
 void Log::unlinkLater(std::vector<std::string> paths) {
   const bool now = trimming_ || !home_.writable;
   home_.unlinking += now;
-  tasks_.add(home_.shard.after(std::chrono::milliseconds(now ? 0 : settings_.fileDeleteDelayMs))
+  tasks_.add(home_.shard.after(durationOfMs(now ? 0 : settings_.fileDeleteDelayMs))
                  .then([this, paths = std::move(paths)]() mutable {
                    return home_.shard.run(Pool::background, [&system = home_.shard.files(), paths = std::move(paths)] {
                      for (const std::string& path : paths) {
@@ -444,7 +503,7 @@ kj::Promise<bool> Log::trimTo(Offset start) {
 
 void Log::expireProducers() {
   if (unusable() || exclusive_) return;
-  producers_.expire(home_.wall.now(), home_.options.producerExpiration / 1ms);
+  producers_.expire(home_.wall.now(), home_.tuning.producerExpiration / 1ms);
 }
 
 void Log::refreshMetrics() {
@@ -461,9 +520,7 @@ Result<void> Log::roll() {
     sealActive();
     openSegment(next_);
   } catch (...) {
-    kj::Exception reason = caughtException();
-    if (!isNoSpace(reason)) home_.diskFailed("rolling " + context_.directory, reason);
-    return Failure(Error::kafkaStorageError, describe(reason));
+    return ioFailed("rolling " + context_.directory, caughtException());
   }
   return {};
 }
@@ -507,16 +564,20 @@ Co<void> Log::close() {
   co_await whenIdle();
   if (offline_ || removed_ || segments_.empty() || !changed_) co_return;
   // The state at the end beside the log, so that the next start reads no record.
-  try {
-    Segment& active = *segments_.rbegin()->second.segment;
-    ensureIndexes(active);
-    active.seal();
-    stopping_ = true;
-    sealed_.push_back(active.base());
-    snapshots_.emplace_back(end_, producers_.encodeSnapshot());
-  } catch (...) {
-    home_.diskFailed("closing " + context_.directory, caughtException());
-    co_return;
+  for (bool isSealed = false; !isSealed;) {
+    try {
+      Segment& active = *segments_.rbegin()->second.segment;
+      ensureIndexes(active);
+      active.seal();
+      isSealed = stopping_ = true;
+      sealed_.push_back(active.base());
+      snapshots_.emplace_back(end_, producers_.encodeSnapshot());
+    } catch (...) {
+      kj::Exception reason = caughtException();
+      if (!isShortage(reason)) home_.diskFailed("closing " + context_.directory, reason);
+      if (!home_.mayRetry(reason)) co_return;  // without the snapshot, the next start scans the active segment
+    }
+    if (!isSealed) co_await home_.shard.after(kShortagePause);
   }
   startSideWork();
   co_await whenIdle();

@@ -64,10 +64,11 @@ struct AppendRequest {
   LeaderEpoch leaderEpoch;  // stamped into the batch; replica: unused
   // If given, gets the records that alone made the batch be refused. Lives as long as `bytes`.
   std::vector<record::RecordError>* recordErrors = nullptr;
-  uint64_t guard = 0;           // of guardTransaction(): for a client's batch that begins a transaction here
-  bool hasPredecessor = false;  // its producer has just sent the batch before it, which is not acknowledged
-  bool hadOtherLeader = false;  // so a batch before it may be on its way there (sequence_gaps.h)
-  bool isCold = false;          // old records that nobody is about to read: once synced they leave the page cache
+  uint64_t guard = 0;                 // of guardTransaction(): for a client's batch that begins a transaction here
+  bool hasPredecessor = false;        // its producer has just sent the batch before it, which is not acknowledged
+  bool hadOtherLeader = false;        // so a batch before it may be on its way there (sequence_gaps.h)
+  bool startsAtSequenceZero = false;  // a transaction of an unknown producer must begin with sequence 0 (KIP-890)
+  bool isCold = false;                // old records that nobody is about to read: once synced they leave the page cache
 };
 
 struct Appended {
@@ -125,6 +126,13 @@ class LogObserver {
   virtual void startMoved(Offset start) = 0;                // by retention or deleteRecordsTo
   virtual void wentOffline(const std::string& reason) = 0;  // every call answers KAFKA_STORAGE_ERROR from now on
   virtual void foundDamage(OffsetRange batch) = 0;          // by scrubbing: the batch is not served any more
+  virtual void compacted() {}                               // compactedEnd() moved
+};
+
+// What a truncation does with the records that it removes.
+enum class Removed : uint8_t {
+  discard,
+  setAside,  // some of them were committed: see set_aside.h
 };
 
 class Log final : private Syncable {
@@ -146,12 +154,25 @@ class Log final : private Syncable {
   LeaderEpoch lastEpoch() const;                                                // of the last batch; -1: none
   const std::optional<std::string>& offlineReason() const { return offline_; }  // set: unusable, and why
 
+  // The first offset of lastEpoch(); the log start if there is no epoch.
+  Offset lastEpochStart() const { return epochs_.entries().empty() ? start_ : epochs_.entries().back().start; }
   bool hasSpace() const;  // false at the free-disk floor
 
   void setSettings(const config::TopicSettings& settings);  // takes effect with the next append
   // Where the replica's high watermark is: segments at or above it are never deleted, transactions whose marker is not
   // below it still hold the last stable offset.
   void setHighWatermark(Offset highWatermark);
+  // As last set. It is stored every few seconds and at a clean stop; after a restart it is at most end().
+  Offset highWatermark() const { return highWatermark_; }
+  void storeOffsetsSoon();  // without waiting for those seconds
+
+  // Below this offset the log has been compacted: it holds no aborted record, and no record that a later one there
+  // supersedes.
+  Offset compactedEnd() const { return std::max(cleanedTo_, start_); }
+  // Below this offset every replica has been compacted. Only there may tombstones and transaction markers expire,
+  // because no replica still needs them. The limit applies from the first call of the setter on. It is stored.
+  Offset compactedEverywhere() const { return compactedEverywhere_; }
+  void setCompactedEverywhere(Offset offset);
 
   // Resolves when written. The caller keeps the bytes alive and untouched until then, also if it stops waiting:
   // dropping the promise does not take the append back. Errors are Kafka's for Produce: CORRUPT_MESSAGE,
@@ -198,10 +219,10 @@ class Log final : private Syncable {
   // durable. OFFSET_OUT_OF_RANGE above end().
   kj::Promise<Result<Offset>> deleteRecordsTo(Offset offset);
   // Cuts everything at or above `offset` (a follower whose log diverged). Appends called later wait for it.
-  kj::Promise<Result<void>> truncateTo(Offset offset);
+  kj::Promise<Result<void>> truncateTo(Offset offset, Removed removed = Removed::discard);
   // Throws everything away and begins anew at `offset` (a follower that is wholly behind its leader's start).
   // Resolves once the new start is durable, which on a full disk is when there is space again.
-  kj::Promise<Result<void>> restartAt(Offset offset);
+  kj::Promise<Result<void>> restartAt(Offset offset, Removed removed = Removed::discard);
   // Seals the active segment if it holds anything.
   Result<void> roll();
   // Deletes what retention.ms and retention.bytes allow now. The directory calls it regularly.
@@ -291,6 +312,10 @@ class Log final : private Syncable {
   void dropWaiters(Offset from, const kj::Exception& reason);
   void armFlushTimer();
   std::optional<Offset> durableMark() const;  // nullopt: the directory does not list it yet
+  std::optional<StoredOffsets> offsetsToStore() const;
+  // For a failed file operation: takes the directory offline, unless space or descriptors ran out.
+  Failure ioFailed(const std::string& what, const kj::Exception& reason);
+  void noteSettings();
 
   // files beside the segments
   void startSideWork();
@@ -358,10 +383,13 @@ class Log final : private Syncable {
   Co<void> cleanedTo(Offset end);  // once all groups are in place
 
   // one at a time, appends wait
-  Co<void> truncateNow(Offset offset, kj::Own<kj::PromiseFulfiller<Result<void>>> answer);
+  Co<void> truncateNow(Offset offset, Removed removed, kj::Own<kj::PromiseFulfiller<Result<void>>> answer);
   Co<std::optional<Failure>> storeNewStart();
-  Co<void> restartNow(Offset offset, kj::Own<kj::PromiseFulfiller<Result<void>>> answer);
-  Co<void> removeSegmentsFrom(Offset base);
+  Co<void> restartNow(Offset offset, Removed removed, kj::Own<kj::PromiseFulfiller<Result<void>>> answer);
+  Co<Result<std::string>> prepareSetAside(Offset from, std::optional<Offset> partOf);
+  Co<void> removeSegmentsFrom(Offset base, std::string aside);
+  void truncateLastSegment();
+  Co<std::optional<Failure>> storeLoweredOffsets();
   Co<std::optional<Failure>> lowerMark(Offset mark);
   void finishCut(std::optional<Failure> failed, kj::PromiseFulfiller<Result<void>>& answer);
   Co<Result<TimestampedOffset>> timeLookUp(int64_t timestamp);
@@ -387,7 +415,12 @@ class Log final : private Syncable {
   Offset end_{0};
   Offset next_{0};
   Offset highWatermark_{0};
-  uint64_t sealedBytes_ = 0;  // of all segments but the last
+  Offset compactedEverywhere_{0};
+  bool limitsExpiry_ = false;     // to offsets below compactedEverywhere_
+  StoredOffsets sent_;            // to the directory
+  bool isTouched_ = false;        // see ShardLogs::touch()
+  std::set<Offset> withAborted_;  // bases of the segments that have, or had, aborted transactions
+  uint64_t sealedBytes_ = 0;      // of all segments but the last
   ProducerState producers_;
   SequenceGaps sequenceGaps_;
   struct Guard {

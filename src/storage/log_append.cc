@@ -42,6 +42,7 @@ CheckRules rulesOf(const config::TopicSettings& settings, Origin origin, WallMs 
   CheckRules rules;
   rules.validation.origin = origin == Origin::client ? record::Origin::client : record::Origin::coordinator;
   rules.validation.batchBytesMax = static_cast<size_t>(settings.maxMessageBytes);
+  rules.validation.recordBytesMax = static_cast<size_t>(settings.maxDecompressedBytes);
   rules.validation.timestampType = timestampType(settings);
   rules.validation.timestampBeforeMaxMs = settings.timestampBeforeMaxMs;
   rules.validation.timestampAfterMaxMs = settings.timestampAfterMaxMs;
@@ -187,11 +188,19 @@ void Log::checkCopied(Pending& pending) {
                                 pending.batches.size(), name_, left.data() - pending.request.bytes.data());
       return;
     }
+    // The base offset lies outside the checksum, and a good checksum says nothing about the sender.
+    const record::BatchView batch(next.batch);
+    if (batch.lastOffsetDelta() < 0 || batch.recordCount() < 0 || batch.baseOffset().value() < 0 ||
+        batch.baseOffset().value() > INT64_MAX - 2 * int64_t{INT32_MAX}) {
+      pending.refused = failure(Error::corruptMessage, "batch {} of {} from the leader has invalid offsets",
+                                pending.batches.size(), name_);
+      return;
+    }
     pending.batches.push_back(left.first(next.sizeBytes));
     left = left.subspan(next.sizeBytes);
   }
   if (pending.batches.empty()) {
-    pending.refused = Failure(Error::corruptMessage, "no batch");
+    pending.refused = Failure(Error::corruptMessage, "the leader sent no complete batch");
   } else {
     pending.copiedEnd = record::BatchView(pending.batches.back()).nextOffset();
   }
@@ -226,8 +235,10 @@ void Log::sequence(std::unique_ptr<Pending> pending) {
   }
   if (auto failure = unusable()) return refuse(std::move(pending), std::move(*failure));
   if (!home_.writable) {
-    ++home_.figures.refusedForSpace;
-    return refuse(std::move(pending), Failure(Error::kafkaStorageError, "free disk space is at its floor"));
+    home_.refusedForSpace(1);
+    return refuse(std::move(pending),
+                  Failure(Error::kafkaStorageError,
+                          "the disk is full: free space is below the configured minimum (disk.free.min.bytes)"));
   }
   if (!std::exchange(endsTurn_, true)) home_.flushAtEndOfTurn(*this);
   if (pending->request.origin != Origin::replica) {
@@ -270,7 +281,7 @@ Result<void> Log::queueBatch(std::unique_ptr<Pending>& pending, MutableBytes byt
 
   if (origin == Origin::replica) {
     if (batch.baseOffset() < next_ && !isFirst) {
-      return failure(Error::offsetOutOfRange, "{} goes on at offset {}, the leader sent {}", name_, next_,
+      return failure(Error::offsetOutOfRange, "{} continues at offset {}, but the leader sent offset {}", name_, next_,
                      batch.baseOffset());
     }
     // Compaction has left a gap at the leader, perhaps when its topic had another policy.
@@ -282,6 +293,11 @@ Result<void> Log::queueBatch(std::unique_ptr<Pending>& pending, MutableBytes byt
   } else if (auto data = producerBatch(batch, pending->now)) {
     // A coordinator's batches have no sequence numbers; a fence is for them too.
     auto duplicate = producers_.check(*data);
+    if (pending->request.startsAtSequenceZero && data->transactional && data->firstSequence != 0 &&
+        !producers_.producers().contains(data->producer)) {
+      duplicate = failure(Error::outOfOrderSequenceNumber, "producer {} begins a transaction with sequence {}, not 0",
+                          data->producer, data->firstSequence);
+    }
     const bool isFenced = !duplicate && duplicate.failure().error == Error::invalidProducerEpoch;
     if (origin == Origin::coordinator && !isFenced) duplicate = std::optional<Duplicate>();
     const bool isDuplicate = duplicate && *duplicate;
@@ -292,7 +308,7 @@ Result<void> Log::queueBatch(std::unique_ptr<Pending>& pending, MutableBytes byt
     }
     if (origin == Origin::client && mayHaveOvertaken(*data, duplicate.errorCode(), pending->request)) {
       return failure(Error::notEnoughReplicas,
-                     "the batch of producer {} before sequence {} is not here: send again what is not acknowledged",
+                     "the batch of producer {} before sequence {} has not arrived: resend the unacknowledged batches",
                      data->producer, data->firstSequence);
     }
     if (!duplicate) return duplicate.failure();
@@ -389,7 +405,7 @@ Result<void> Log::mayEnd(const ProducerMarker& marker, bool strict) const {
 // A start takes a gap for loss unless the file `compacted` says otherwise. That is synced in the round that makes what
 // is behind the gap durable, and written over in place: half of it says that there may be gaps everywhere.
 std::optional<Failure> Log::noteGaps(Offset below) {
-  if (replacing_) return Failure(Error::kafkaStorageError, "a compaction writes the same note");
+  if (replacing_) return Failure(Error::kafkaStorageError, "a compaction is replacing segments: try again");
   try {
     FileSystem& system = home_.shard.files();
     if (below <= gapsEnd()) return std::nullopt;
@@ -400,9 +416,7 @@ std::optional<Failure> Log::noteGaps(Offset below) {
     newNames_ |= isNew;
     gapsBelow_ = below;
   } catch (...) {
-    kj::Exception reason = caughtException();
-    if (!isNoSpace(reason)) home_.diskFailed("noting gaps in " + context_.directory, reason);
-    return Failure(Error::kafkaStorageError, describe(reason));
+    return ioFailed("recording offset gaps in " + context_.directory, caughtException());
   }
   return std::nullopt;
 }
@@ -425,9 +439,7 @@ std::optional<Failure> Log::makeRoom(uint64_t bytes, OffsetRange batch) {
       openSegment(next_);
     }
   } catch (...) {
-    kj::Exception reason = caughtException();
-    if (!isNoSpace(reason)) home_.diskFailed("opening a segment of " + context_.directory, reason);
-    return Failure(Error::kafkaStorageError, describe(reason));
+    return ioFailed("opening a segment of " + context_.directory, caughtException());
   }
   return std::nullopt;
 }
@@ -456,6 +468,7 @@ void Log::makeDirectory() {
   hasDirectory_ = true;
   newDirectory_ = true;
   newNames_ = true;
+  home_.touch(*this);
 }
 
 void Log::openSegment(Offset base) {
@@ -468,7 +481,9 @@ void Log::openSegment(Offset base) {
   }
   if (!segments_.empty()) sealedBytes_ += segments_.rbegin()->second.segment->size();
   segments_.emplace(base, std::move(held));
+  if (segments_.size() == 2) home_.rolledLogs.insert(name_);
   newNames_ = true;
+  home_.touch(*this);
 }
 
 // At a roll: everything queued is written, so the producer state is that at the new segment's base.
@@ -525,11 +540,15 @@ void Log::flush() {
   end_ = next_;
   if (active != nullptr && end_ > end) {
     changed_ = true;
+    home_.touch(*this);
     active->lastAppend = home_.wall.now();
     unsyncedRecords_ += records;
     metrics_.appendedRecords.add(static_cast<uint64_t>(records));
     for (Queued& queued : writes) {
-      if (queued.aborted) active->segment->noteAborted(*queued.aborted);
+      if (queued.aborted) {
+        active->segment->noteAborted(*queued.aborted);
+        withAborted_.insert(active->segment->base());
+      }
       metrics_.appendedBatches.add(!queued.bytes.empty());
       metrics_.appendedBytes.add(queued.bytes.size());
       home_.wrote(queued.bytes.size());
@@ -559,20 +578,22 @@ void Log::takeBack(std::vector<Queued>& writes, Offset end, uint64_t size, const
   if (epochs_.truncateFromEnd(end)) epochsDirty_ = true;
   next_ = end;
   Segment& active = *segments_.rbegin()->second.segment;
-  bool full = isNoSpace(reason);
+  bool full = isNoSpace(reason) && !isShortage(reason);
   if (full) {
     try {
       active.truncate(size, active.end());  // below `end` where an empty log starts inside a batch
     } catch (...) {
-      full = false;
-      home_.diskFailed("cutting back " + active.path(), caughtException());
+      kj::Exception second = caughtException();
+      full = isShortage(second);  // Segment::append has removed its partial write already
+      if (!full) home_.diskFailed("truncating " + active.path(), second);
     }
   } else {
-    home_.diskFailed("appending to " + active.path(), reason);
+    ioFailed("appending to " + active.path(), reason);  // after a shortage nothing was written
   }
   if (full) {
-    home_.figures.refusedForSpace += writes.size();
-    home_.shard.log().warning("disk-full", "no space for {} appends to {}: refused, nothing is lost ({})",
+    home_.refusedForSpace(writes.size());
+    home_.shard.log().warning("disk-full",
+                              "the disk is full: {} appends to {} were refused. No acknowledged record is lost ({})",
                               writes.size(), active.path(), describe(reason));
   }
   Failure answer(Error::kafkaStorageError, describe(reason));

@@ -74,6 +74,7 @@ std::optional<CleanPlan> Log::planClean(CleanRange range) {
   plan.dirty = range.dirty;
   plan.uncleanable = range.uncleanable;
   plan.now = home_.wall.now();
+  if (limitsExpiry_) plan.expiresBelow = compactedEverywhere_;
   plan.deleteRetentionMs = settings_.deleteRetentionMs;
   plan.segmentBytesMax = static_cast<uint64_t>(settings_.segmentBytes);
   plan.indexBytesMax = static_cast<uint64_t>(settings_.segmentIndexBytes);
@@ -138,17 +139,23 @@ Co<bool> Log::replaceSegments(const CleanedGroup& group, uint64_t epoch) {
   }
   replacing_ = OffsetRange{group.replaced.front().base, group.replaced.back().base + 1};
   std::optional<kj::Exception> failed;
+  bool isCommitted = false;
   try {
     co_await home_.shard.run(Pool::background, [&system = home_.shard.files(), directory = context_.directory, group] {
       commitGroup(system, directory, group);
+    });
+    isCommitted = true;  // from here on there is no way back
+    co_await home_.runRetrying(Pool::background, [&system = home_.shard.files(), directory = context_.directory] {
+      system.syncDirectory(directory);
     });
   } catch (...) {
     failed.emplace(caughtException());
   }
   replacing_.reset();
   gapsBelow_.reset();
-  if (failed && isNoSpace(*failed)) {
-    home_.shard.log().warning("disk-full", "{} is not compacted now: {}", name_, describe(*failed));
+  if (failed && isNoSpace(*failed) && !isCommitted) {
+    home_.shard.log().warning(isShortage(*failed) ? "compaction-failed" : "disk-full",
+                              "compaction of {} is postponed: {}", name_, describe(*failed));
   } else if (failed) {
     home_.diskFailed("compacting " + context_.directory, *failed);
   } else if (!removed_ && !offline_) {  // else a start finishes it
@@ -176,6 +183,7 @@ void Log::placeSegments(const CleanedGroup& group) {
     }
     sealedBytes_ -= facts.size;
     checkFailed_.erase(facts.base);
+    withAborted_.erase(facts.base);
     segments_.erase(at);
   }
   placeGroup(home_.shard.files(), context_.directory, group);
@@ -185,6 +193,7 @@ void Log::placeSegments(const CleanedGroup& group) {
     held.segment = std::make_unique<Segment>(context_, cleaned.facts);
     held.segment->adoptIndexes(cleaned.indexes);
     held.segment->adoptTransactions(cleaned.aborted);
+    if (cleaned.aborted > 0) withAborted_.insert(cleaned.facts.base);
     held.firstAppend = joined.firstAppend;
     held.lastAppend = joined.lastAppend;
     held.replacement = replacements_;
@@ -202,11 +211,12 @@ Co<void> Log::cleanedTo(Offset end) {
     checkIdle();
   });
   const uint64_t epoch = cleanEpoch_;
-  co_await home_.shard.run(
+  co_await home_.runRetrying(
       Pool::sync, [&system = home_.shard.files(), directory = context_.directory] { system.syncDirectory(directory); });
   if (cleanEpoch_ != epoch || unusable()) co_return;
   cleanedTo_ = end;
   co_await home_.storeCleaned(name_, end);
+  if (observer_ != nullptr) observer_->compacted();
 }
 
 }  // namespace mq::storage

@@ -33,7 +33,7 @@ void Log::indexesScrubbed(const SegmentFacts& facts, const IndexCounts& counts) 
   auto at = segments_.find(facts.base);
   if (at == segments_.end() || at->second.segment->indexesChecked() || at->second.segment->size() != facts.size) return;
   if (!counts.mended.empty()) {
-    home_.shard.log().warning("index-mended", "indexes of {} were mended: {}", at->second.segment->path(),
+    home_.shard.log().warning("index-mended", "the indexes of {} were rebuilt: {}", at->second.segment->path(),
                               counts.mended);
   }
   at->second.segment->adoptIndexes(counts);
@@ -42,8 +42,8 @@ void Log::indexesScrubbed(const SegmentFacts& facts, const IndexCounts& counts) 
 void Log::damageFound(const ScrubTarget& target, const Damage& damage) {
   if (damage.offsets.end <= start_ || !damaged_.emplace(damage.offsets.first, damage).second) return;
   ++home_.figures.damagedBatches;
-  home_.shard.log().error("batch-damaged", "{} {}: offsets [{}, {}) are not served any more", target.path,
-                          damage.problem, damage.offsets.first, damage.offsets.end);
+  home_.shard.log().error("batch-damaged", "{} {}: offsets [{}, {}) are no longer served", target.path, damage.problem,
+                          damage.offsets.first, damage.offsets.end);
   if (observer_ != nullptr) observer_->foundDamage(damage.offsets);
 }
 
@@ -51,7 +51,8 @@ void Log::unreadableFound(const ScrubTarget& target, const std::string& why) {
   if (isUnreadable()) return;
   unreadable_ = target.facts.base;
   home_.shard.log().error("segment-unreadable",
-                          "{}: look at the disk; if there are other replicas, this one is refilled", why);
+                          "{}. Check the disk. If the partition has other replicas, this one is copied again from them",
+                          why);
   if (observer_ != nullptr) observer_->foundDamage({target.facts.base, target.facts.end});
 }
 
@@ -100,8 +101,7 @@ Co<Mended> Log::mendNow(Offset first, std::shared_ptr<const Buffer> copy) {
     home_.shard.log().info("batch-mended", "{}: offsets [{}, {}) at byte {} were copied from another replica",
                            target->path, first, patch->end, damage.position);
   } catch (...) {
-    kj::Exception reason = caughtException();
-    if (!isNoSpace(reason)) home_.diskFailed("mending " + target->path, reason);
+    ioFailed("repairing " + target->path, caughtException());
     co_return Mended::later;
   }
   if (observer_ != nullptr) observer_->readable();

@@ -4,34 +4,24 @@
 #include <charconv>
 
 #include "base/check.h"
-#include "base/crc32c.h"
 #include "storage/file_names.h"
 #include "storage/log_directory_state.h"
 #include "storage/partition_metadata.h"
+#include "storage/set_aside.h"
 #include "storage/shard_logs.h"
+#include "storage/text_lines.h"
 
 namespace mq::storage {
 namespace {
 
 constexpr std::string_view kOwnerFile = "mq-directory";
 constexpr std::string_view kLockFile = ".lock";
-constexpr std::string_view kListFile = "partitions";
-constexpr std::string_view kMarksFile = "recovery-point-offset-checkpoint";
-constexpr std::string_view kStartsFile = "log-start-offset-checkpoint";
-constexpr std::string_view kCleanedFile = "cleaner-offset-checkpoint";
 constexpr std::string_view kCleanFile = "clean-shutdown";
 constexpr std::string_view kReserveFile = "reserve";
 constexpr std::string_view kQuarantine = "quarantine";
 constexpr std::string_view kDeleteSuffix = "-delete";
 constexpr int kFormat = 1;
-constexpr size_t kSmallFileMax = 256_MiB;
 constexpr std::string_view kKafkaFiles[] = {"meta.properties", ".kafka_cleanshutdown", "cleaner-offset-checkpoint"};
-
-template <class... Args>
-[[noreturn]] void refuse(fmt::format_string<Args...> format, Args&&... args) {
-  throw kj::Exception(kj::Exception::Type::FAILED, __FILE__, __LINE__,
-                      kj::str(fmt::format(format, std::forward<Args>(args)...).c_str()));
-}
 
 template <class T>
 std::optional<T> number(std::string_view text) {
@@ -39,15 +29,6 @@ std::optional<T> number(std::string_view text) {
   auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
   if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
   return value;
-}
-
-// The next line, without its end; nullopt when there is none.
-std::optional<std::string_view> takeLine(std::string_view& text) {
-  if (text.empty()) return std::nullopt;
-  size_t end = text.find('\n');
-  std::string_view line = text.substr(0, end);
-  text.remove_prefix(end == std::string_view::npos ? text.size() : end + 1);
-  return line;
 }
 
 struct OwnerFile {
@@ -74,41 +55,14 @@ struct OwnerFile {
       if (key == "directory.id") directory = Uuid::parse(value) && (owner.directoryId = *Uuid::parse(value), true);
     }
     if (owner.format > kFormat) {
-      refuse("{} has format {}, written by a newer mq; this one knows up to {}. Nothing was changed", path,
-             owner.format, kFormat);
+      refuseDirectory(
+          "{} has format {}, written by a newer mq. This version supports formats up to {}. Nothing was changed", path,
+          owner.format, kFormat);
     }
-    if (owner.format < 1 || !cluster || !node || !directory) refuse("{} is damaged: {}", path, text);
+    if (owner.format < 1 || !cluster || !node || !directory) refuseDirectory("{} is damaged: {}", path, text);
     return owner;
   }
 };
-
-// "1\n" COUNT "\n" then COUNT lines "TOPIC PARTITION TOPIC_ID\n" and "crc HEX\n" over all before.
-std::string encodeList(const std::map<TopicPartition, TopicId>& listed) {
-  std::string text = fmt::format("1\n{}\n", listed.size());
-  for (const auto& [name, topic] : listed) text += fmt::format("{} {} {}\n", name.topic, name.partition, topic);
-  return text + fmt::format("crc {:08x}\n", crc32c(asBytes(text)));
-}
-
-std::map<TopicPartition, TopicId> decodeList(std::string_view text, const std::string& path) {
-  std::map<TopicPartition, TopicId> listed;
-  size_t tail = text.rfind("crc ");
-  std::string_view body = text.substr(0, tail == std::string_view::npos ? 0 : tail);
-  if (tail == std::string_view::npos || text.substr(tail) != fmt::format("crc {:08x}\n", crc32c(asBytes(body)))) {
-    refuse("{}, the list of partitions, is damaged: restore it, or remove the partition directories and it", path);
-  }
-  std::string_view left = body;
-  auto version = takeLine(left);
-  auto count = takeLine(left);
-  if (version != "1" || !count) refuse("{} has version {}, which this mq does not know", path, version.value_or(""));
-  while (auto line = takeLine(left)) {
-    size_t first = line->find(' '), second = line->rfind(' ');
-    auto topic = second == std::string_view::npos ? std::nullopt : Uuid::parse(line->substr(second + 1));
-    auto partition = first == second ? std::nullopt : number<int32_t>(line->substr(first + 1, second - first - 1));
-    if (!topic || !partition) refuse("{} is damaged in the line \"{}\"", path, *line);
-    listed[{std::string(line->substr(0, first)), *partition}] = *topic;
-  }
-  return listed;
-}
 
 // "<topic>-<number>"
 bool looksLikePartition(std::string_view name) {
@@ -131,6 +85,13 @@ void makeDurably(FileSystem& files, const std::string& path) {
   files.syncDirectory(parent);
 }
 
+// False for a reserve file of zeros, which takes no space on a file system that compresses.
+bool isIncompressible(FileSystem& files, const std::string& path) {
+  uint8_t start[16] = {};
+  files.open(path, OpenMode::read)->read(0, start);
+  return std::ranges::any_of(start, [](uint8_t byte) { return byte != 0; });
+}
+
 void removeTree(FileSystem& files, const std::string& path) {
   for (const DirectoryEntry& entry : files.list(path)) {
     std::string inside = path + "/" + entry.name;
@@ -145,6 +106,7 @@ LogDirectory::State::State(Shard& shard0, Options o)
     : shard(shard0),
       options(std::move(o)),
       tuning(options.tuning),
+      catalog(options.path, options.journalFromPartitions),
       dirtyPercents(shard0.count(), 0),
       members(shard0.count(), nullptr),
       tasks(shard0.log(), "directory-task-failed") {
@@ -162,8 +124,9 @@ void LogDirectory::State::claim(const DirectoryOwner& owner) {
     if (!files.exists(ownerPath)) {
       for (std::string_view name : kKafkaFiles) {
         if (files.exists(path(name))) {
-          refuse("{} is a data directory of Apache Kafka ({} is there); mq does not touch it. Choose another directory",
-                 options.path, name);
+          refuseDirectory(
+              "{} is a data directory of Apache Kafka ({} is there); mq does not touch it. Choose another directory",
+              options.path, name);
         }
       }
       for (const DirectoryEntry& entry : files.list(options.path)) {
@@ -171,18 +134,18 @@ void LogDirectory::State::claim(const DirectoryOwner& owner) {
                      entry.name == std::string(kOwnerFile) + ".tmp" ||
                      std::ranges::find(options.otherNames, entry.name) != options.otherNames.end();
         if (!known) {
-          refuse("{} is not empty ({} is there) and not a data directory of mq. Choose another directory", options.path,
-                 entry.name);
+          refuseDirectory("{} is not empty ({} is there) and not a data directory of mq. Choose another directory",
+                          options.path, entry.name);
         }
       }
       return std::nullopt;
     }
     OwnerFile found = OwnerFile::decode(files.readFile(ownerPath, 64_KiB), ownerPath);
     if (found.node != owner.node.value()) {
-      refuse("{} belongs to node {}, not to node {}", options.path, found.node, owner.node);
+      refuseDirectory("{} belongs to node {}, not to node {}", options.path, found.node, owner.node);
     }
     if (owner.clusterId && !found.clusterId.isZero() && found.clusterId != *owner.clusterId) {
-      refuse("{} belongs to cluster {}, not to cluster {}", options.path, found.clusterId, *owner.clusterId);
+      refuseDirectory("{} belongs to cluster {}, not to cluster {}", options.path, found.clusterId, *owner.clusterId);
     }
     return found;
   };
@@ -191,8 +154,8 @@ void LogDirectory::State::claim(const DirectoryOwner& owner) {
   int64_t holder = 0;
   auto locked = files.lock(path(kLockFile), &holder);
   if (!locked) {
-    if (holder > 0) refuse("{} is in use by process {}", options.path, holder);
-    refuse("{} is in use by another process", options.path);
+    if (holder > 0) refuseDirectory("{} is in use by process {}", options.path, holder);
+    refuseDirectory("{} is in use by another process", options.path);
   }
   lock = std::move(*locked);
   std::optional<OwnerFile> found = read();  // whoever held the lock before us may have been the first
@@ -212,7 +175,8 @@ void LogDirectory::State::claim(const DirectoryOwner& owner) {
 
 void LogDirectory::State::adopt(const Uuid& cluster) {
   if (clusterId == cluster) return;
-  if (!clusterId.isZero()) refuse("{} belongs to cluster {}, not to cluster {}", options.path, clusterId, cluster);
+  if (!clusterId.isZero())
+    refuseDirectory("{} belongs to cluster {}, not to cluster {}", options.path, clusterId, cluster);
   OwnerFile owner = OwnerFile::decode(shard.files().readFile(path(kOwnerFile), 64_KiB), path(kOwnerFile));
   owner.clusterId = clusterId = cluster;
   shard.files().replaceFile(path(kOwnerFile), owner.encode());
@@ -222,37 +186,23 @@ void LogDirectory::State::readLists() {
   FileSystem& files = shard.files();
   space = files.space(options.path);
   reserved = files.exists(path(kReserveFile));
+  if (reserved && !isIncompressible(files, path(kReserveFile))) {  // watchSpace() writes a new one
+    files.remove(path(kReserveFile));
+    reserved = false;
+    space = files.space(options.path);
+  }
   if (reserved && space.available < reserveBytes(space)) {
-    shard.log().warning("disk-full", "{} has {} bytes free: the reserve of it is given up so that mq can start",
+    shard.log().warning("disk-full", "{} has only {} bytes free: deleting the reserve file so that mq can start",
                         options.path, space.available);
     files.remove(path(kReserveFile));
     reserved = false;
   }
   writable = space.available >= floorBytes(space);
-  clean = files.exists(path(kCleanFile));
-  if (files.exists(path(kListFile))) {
-    listed = decodeList(files.readFile(path(kListFile), kSmallFileMax), path(kListFile));
-  }
-  auto readCheckpoint = [&](std::string_view name, Checkpoint& into) {
-    if (!files.exists(path(name))) return true;
-    auto decoded = decodeCheckpoint(files.readFile(path(name), kSmallFileMax));
-    if (!decoded) {
-      shard.log().error("checkpoint-damaged", "{}: {}", path(name), decoded.failure().message);
-      return false;
-    }
-    into = std::move(*decoded);
-    return true;
-  };
-  // Marks only save work, so without them everything is scanned; starts hide what was deleted, so they must be there.
-  if (!readCheckpoint(kMarksFile, marks)) clean = false;
-  readCheckpoint(kCleanedFile, cleaned);  // without it compaction begins anew
-  if (!readCheckpoint(kStartsFile, starts)) {
-    refuse(
-        "{} is damaged: it says where logs start after DeleteRecords and retention. Restore it, or remove it to see "
-        "deleted records again",
-        path(kStartsFile));
-  }
-  if (clean) {
+  catalog.load(files, shard.log());
+  clean = files.exists(path(kCleanFile)) && !catalog.lostRecoveryPoints();  // without them every log is scanned
+  setAside = describeSetAside(files, options.path);
+  for (const std::string& line : setAside) shard.log().error("records-set-aside", "{}", line);
+  if (files.exists(path(kCleanFile))) {
     files.remove(path(kCleanFile));
     files.syncDirectory(options.path);
   }
@@ -264,16 +214,10 @@ void LogDirectory::State::survey() {
   for (const DirectoryEntry& entry : files.list(options.path)) {
     if (entry.isDirectory) directories[entry.name] = true;
   }
-  for (auto at = listed.begin(); at != listed.end();) {
-    const auto& [name, topic] = *at;
-    if (!directories.contains(nameOf(name)) &&
-        directories.contains(deletedName(topic, std::to_string(name.partition)))) {
-      forgetOffsets(name);
-      at = listed.erase(at);
-      listChanged = true;
-    } else {
-      directories.erase(nameOf(name));
-      ++at;
+  for (const auto& [name, topic] : Catalog::List(catalog.listed())) {
+    const bool isThere = directories.erase(nameOf(name)) > 0;
+    if (!isThere && directories.contains(deletedName(topic, std::to_string(name.partition)))) {
+      catalog.remove(name, topic);
     }
   }
   for (const auto& [name, there] : directories) {
@@ -287,9 +231,15 @@ void LogDirectory::State::survey() {
 }
 
 void LogDirectory::State::startTasks() {
-  for (const std::string& name : std::exchange(deleted, {})) tasks.add(unlinkDirectory(name));
-  if (options.spaceCheckInterval > Duration(0)) tasks.add(watchSpace());
-  if (listChanged) tasks.add(stored());
+  // A directory that is being deleted is the only evidence for the missing one in the list, so the list goes first.
+  kj::Promise<void> ready = catalog.hasChanges() ? stored() : kj::Promise<void>(kj::READY_NOW);
+  tasks.add(ready.then([this] {
+    for (const std::string& name : std::exchange(deleted, {})) tasks.add(unlinkDirectory(name));
+  }));
+  if (options.spaceCheckInterval > Duration(0)) {
+    tasks.add(watchSpace());
+    tasks.add(watchSetAside());
+  }
 }
 
 uint64_t LogDirectory::State::floorBytes(const DiskSpace& now) const {
@@ -307,117 +257,120 @@ void LogDirectory::State::join(ShardLogs& logs) { members[logs.shard.index()] = 
 Co<void> LogDirectory::State::leave(uint32_t index, std::vector<TopicPartition> closed) {
   members[index] = nullptr;
   for (TopicPartition& name : closed) recovered.insert(std::move(name));
-  marksChanged = true;  // close() stores what the last one left
   co_return;
 }
 
-Co<OpenTicket> LogDirectory::State::prepareOpen(TopicPartition name, TopicId topic) {
-  // A topic of the same name whose deletion is still under way.
-  while (true) {
-    auto at = open.find(name);
-    if (at == open.end() || at->second.topic == topic) break;
+Co<OpenTicket> LogDirectory::State::prepareOpen(TopicPartition name, TopicId topic, WasDeleted wasDeleted) {
+  // Another topic holds the name. Either that one is being deleted, or this one is and cancelOpen() follows.
+  const std::pair<TopicPartition, TopicId> request(name, topic);
+  for (auto at = open.find(name); at != open.end() && at->second.topic != topic && !offline; at = open.find(name)) {
     auto paf = kj::newPromiseAndFulfiller<void>();
     at->second.waiting.push_back(kj::mv(paf.fulfiller));
+    queuedOpens.insert(request);
     co_await paf.promise;
+    if (queuedOpens.erase(request) == 0) co_return OpenTicket{.cancelled = true};
   }
-  open[name] = {.topic = topic, .waiting = {}};
-  auto at = listed.find(name);
-  auto mark = marks.find(name);
-  auto start = starts.find(name);
-  OpenTicket ticket{.files = true,
-                    .listed = true,
-                    .clean = clean,
-                    .mark = mark == marks.end() ? Offset(0) : mark->second,
-                    .start = start == starts.end() ? Offset(0) : start->second};
-  if (auto compacted = cleaned.find(name); compacted != cleaned.end()) ticket.cleanedTo = compacted->second;
-  if (at != listed.end() && at->second == topic) co_return ticket;
-  if (at != listed.end()) {
-    shard.log().warning("quarantine", "{} belongs to topic id {}, not to {}: its directory goes to {}", name,
-                        at->second, topic, path(kQuarantine));
-    listed.erase(name);
-    forgetOffsets(name);
-    listChanged = true;
-    co_await quarantine(nameOf(name));
-    co_await stored();
-    co_return OpenTicket{};
+  if (offline) co_return OpenTicket{};
+  open[name].topic = topic;
+  if (catalog.isListed(name, topic)) {
+    co_return OpenTicket{
+        .files = true,
+        .listed = true,
+        .clean = clean,
+        .offsets = {catalog.get(Catalog::recoveryPoint, name, topic), catalog.get(Catalog::highWatermark, name, topic),
+                    catalog.get(Catalog::compactedEverywhere, name, topic)},
+        .start = catalog.get(Catalog::logStart, name, topic),
+        .cleanedTo = catalog.get(Catalog::cleaned, name, topic)};
   }
-  const bool isThere = unlisted.erase(nameOf(name)) > 0;
-  // Written, but not listed when the process ended: it is ours if it says so.
-  if (isThere && topicOf(nameOf(name)) == topic) co_return OpenTicket{.files = true, .start = ticket.start};
-  // A start that outlived its log would hide records of this one. That is stored before this one is listed.
-  if (starts.contains(name)) forgetOffsets(name);
-  if (isThere) co_await quarantine(nameOf(name));
+  if (auto at = catalog.listed().find(name); at != catalog.listed().end()) {
+    const TopicId other = at->second;
+    co_await clearAway(name, other, wasDeleted && wasDeleted(other));
+  } else if (unlisted.erase(nameOf(name)) > 0) {
+    // It was written but not yet listed when the process ended. Under page-cache it may hold acknowledged records.
+    const std::optional<TopicId> owner = co_await topicOf(nameOf(name));
+    if (owner == topic) co_return OpenTicket{.files = true, .start = catalog.get(Catalog::logStart, name, topic)};
+    co_await clearAway(name, owner, owner && wasDeleted && wasDeleted(*owner));
+  }
+  // A log start that outlived its log would hide records of this one. Its removal is stored before this one is listed.
+  catalog.remove(name, topic);
   co_return OpenTicket{};
 }
 
-// What partition.metadata in it says; nullopt: nothing that can be read.
-std::optional<TopicId> LogDirectory::State::topicOf(const std::string& directory) const {
-  std::string metadata = path(directory) + "/" + std::string(kPartitionMetadataFile);
-  if (!shard.files().exists(metadata)) return std::nullopt;
-  auto id = decodePartitionMetadata(shard.files().readFile(metadata, 64_KiB));
-  return id ? std::optional(*id) : std::nullopt;
+void LogDirectory::State::cancelOpen(const TopicPartition& name, const TopicId& topic) {
+  auto at = open.find(name);
+  if (queuedOpens.erase({name, topic}) == 0 || at == open.end()) return;
+  for (auto& waiter : std::exchange(at->second.waiting, {})) waiter->fulfill();
 }
 
+// Removes a directory that no open log owns. The caller holds its name in `open`.
+Co<void> LogDirectory::State::clearAway(TopicPartition name, std::optional<TopicId> topic, bool isDeleted) {
+  std::string doomed;
+  if (isDeleted && topic) {
+    shard.log().info("deleted", "deleting {}: its topic was deleted or reassigned while this node was down",
+                     path(nameOf(name)));
+    doomed = deletedName(*topic, std::to_string(name.partition));
+    co_await renameDurably(nameOf(name), doomed);
+  } else {
+    co_await quarantine(nameOf(name), topic ? fmt::format("has topic id {}, which is not known to this node", *topic)
+                                            : std::string("is not known to this node"));
+  }
+  const bool wasListed = catalog.listed().contains(name);
+  catalog.remove(name, topic.value_or(TopicId()));
+  // Without space the change stays pending, and is stored before the next log of this name is listed.
+  bool isStored = true;
+  if (wasListed) isStored = co_await stored().then([] { return true; }, [](kj::Exception&&) { return false; });
+  if (isStored && !doomed.empty()) tasks.add(unlinkDirectory(doomed));
+}
+
+// What partition.metadata in it says; nullopt: nothing that can be read.
+kj::Promise<std::optional<TopicId>> LogDirectory::State::topicOf(const std::string& directory) {
+  const std::string metadata = path(directory) + "/" + std::string(kPartitionMetadataFile);
+  return runRetrying(Pool::read, [&files = shard.files(), metadata]() -> std::optional<TopicId> {
+    if (!files.exists(metadata)) return std::nullopt;
+    auto id = decodePartitionMetadata(files.readFile(metadata, 64_KiB));
+    return id ? std::optional(*id) : std::nullopt;
+  });
+}
+
+// Each name is held meanwhile: should the node get a partition of that name, its open() waits.
 Co<void> LogDirectory::State::settleUnknown(std::function<bool(const TopicIdPartition&)> wasTaken) {
   surveyed = true;
-  for (const auto& [directory, there] : std::exchange(unlisted, {})) {
-    auto topic = topicOf(directory);
+  while (!unlisted.empty()) {
+    const std::string directory = unlisted.begin()->first;
+    unlisted.erase(unlisted.begin());
     const size_t dash = directory.rfind('-');
     const TopicPartition name{directory.substr(0, dash), *number<int32_t>(directory.substr(dash + 1))};
-    if (!topic || !wasTaken({*topic, name.partition})) {
-      co_await quarantine(directory);
+    if (nameOf(name) != directory) {  // "t-01": no log has this name
+      co_await quarantine(directory, "is not known to this node");
       continue;
     }
-    shard.log().info("deleted", "{} was deleted or moved away while this node was down: it goes", path(directory));
-    co_await discard(directory, deletedName(*topic, std::to_string(name.partition)));
+    if (!open.try_emplace(name).second) continue;
+    KJ_DEFER(release(name));
+    const std::optional<TopicId> topic = co_await topicOf(directory);
+    co_await clearAway(name, topic, topic && wasTaken({*topic, name.partition}));
   }
-  for (const auto& [name, topic] : std::map(listed)) {
-    if (open.contains(name)) continue;
-    if (wasTaken({topic, name.partition})) {
-      shard.log().info("deleted", "{} was deleted or moved away while this node was down: it goes", path(nameOf(name)));
-      open[name] = {};  // should it be given to us again meanwhile, that waits
-      KJ_DEFER(release(name));
-      co_await removePartition(name, topic);
-      continue;
-    }
-    listed.erase(name);
-    forgetOffsets(name);
-    listChanged = true;
-    co_await quarantine(nameOf(name));
+  const Catalog::List listed = catalog.listed();
+  for (const auto& entry : listed) {
+    if (!catalog.isListed(entry.first, entry.second) || !open.try_emplace(entry.first).second) continue;
+    KJ_DEFER(release(entry.first));
+    co_await clearAway(entry.first, entry.second, wasTaken({entry.second, entry.first.partition}));
   }
-  if (listChanged) co_await stored();
 }
 
 kj::Promise<void> LogDirectory::State::list(TopicPartition name, TopicId topic) {
-  listed[std::move(name)] = topic;
-  listChanged = true;
+  catalog.list(name, topic);
   return stored();
 }
 
 kj::Promise<void> LogDirectory::State::storeStart(TopicPartition name, Offset start) {
-  starts[std::move(name)] = start;
-  startsChanged = true;
-  return stored();
-}
-
-kj::Promise<void> LogDirectory::State::storeMark(TopicPartition name, Offset mark) {
-  marks[std::move(name)] = mark;
-  marksChanged = true;
+  catalog.set(Catalog::logStart, name, {}, start);
   return stored();
 }
 
 kj::Promise<void> LogDirectory::State::storeCleaned(TopicPartition name, Offset cleanedTo) {
-  if (!listed.contains(name)) return kj::READY_NOW;  // deleted meanwhile
-  cleaned[std::move(name)] = cleanedTo;
-  cleanedChanged = true;
+  if (!catalog.listed().contains(name)) return kj::READY_NOW;  // deleted meanwhile
+  catalog.set(Catalog::cleaned, name, {}, cleanedTo);
   return stored();
-}
-
-void LogDirectory::State::forgetOffsets(const TopicPartition& name) {
-  marks.erase(name);
-  starts.erase(name);
-  cleaned.erase(name);
-  marksChanged = startsChanged = cleanedChanged = true;
 }
 
 bool LogDirectory::State::takeClean() {
@@ -431,55 +384,82 @@ void LogDirectory::State::giveClean(bool cleaned) {
   if (cleaned) lastClean = shard.wallNow();
 }
 
-void LogDirectory::State::noteMarks(std::vector<std::pair<TopicPartition, Offset>> moved) {
-  for (auto& [name, mark] : moved) {
-    if (!listed.contains(name)) continue;  // deleted meanwhile
-    marks[name] = mark;
-    marksChanged = true;
+kj::Promise<void> LogDirectory::State::storeOffsets(const std::vector<MovedOffsets>& moved) {
+  for (const auto& [name, topic, offsets] : moved) {
+    if (!catalog.isListed(name, topic)) continue;  // deleted meanwhile
+    catalog.set(Catalog::recoveryPoint, name, topic, offsets.mark);
+    catalog.set(Catalog::highWatermark, name, topic, offsets.highWatermark);
+    catalog.set(Catalog::compactedEverywhere, name, topic, offsets.compactedEverywhere);
   }
-  if (marksChanged && !writing) tasks.add(stored().catch_([](kj::Exception&&) {}));
+  return stored();
+}
+
+void LogDirectory::State::noteOffsets(const std::vector<MovedOffsets>& moved) {
+  tasks.add(storeOffsets(moved).catch_([](kj::Exception&&) {}));  // the next write takes them along
 }
 
 Co<void> LogDirectory::State::removePartition(TopicPartition name, TopicId topic, Removal how) {
-  auto at = listed.find(name);
-  bool isListed = at != listed.end() && at->second == topic;
-  bool isOpen = open.contains(name) && open.at(name).topic == topic;
-  if (isListed || isOpen) {
+  const bool isListed = catalog.isListed(name, topic);
+  const bool isOpen = open.contains(name) && open.at(name).topic == topic;
+  // If another topic holds the name, its open() clears these files away.
+  if (!isOpen && (!isListed || !open.try_emplace(name, Open{topic, {}}).second)) co_return;
+  const std::string doomed = deletedName(topic, std::to_string(name.partition));
+  try {
     if (how == Removal::quarantine) co_await quarantine(nameOf(name), "is damaged");
-    bool renamed = co_await renameDurably(nameOf(name), deletedName(topic, std::to_string(name.partition)));
-    listed.erase(name);
-    forgetOffsets(name);
-    listChanged = true;
-    if (isListed && !offline) co_await stored();
-    if (renamed) tasks.add(unlinkDirectory(deletedName(topic, std::to_string(name.partition))));
+    co_await renameDurably(nameOf(name), doomed);
+  } catch (...) {
+    kj::Exception reason = caughtException();
+    if (!isNoSpace(reason)) fail("deleting " + path(nameOf(name)), reason);
+    throw reason;
   }
-  if (isOpen) release(name);
+  catalog.remove(name, topic);
+  // An earlier attempt that found no space has left the list entry's removal pending.
+  if ((isListed || catalog.hasChanges()) && !offline) co_await stored();
+  tasks.add(unlinkDirectory(doomed));
+  release(name);
 }
 
 void LogDirectory::State::release(const TopicPartition& name) {
-  auto waiters = std::move(open.at(name).waiting);
-  open.erase(name);
+  auto at = open.find(name);
+  if (at == open.end()) return;
+  auto waiters = std::move(at->second.waiting);
+  open.erase(at);
   for (auto& waiter : waiters) waiter->fulfill();
 }
 
-// False: it is not there.
-Co<bool> LogDirectory::State::renameDurably(std::string from, std::string to) {
-  co_return co_await shard.run(Pool::sync, [&files = shard.files(), root = options.path, from, to] {
-    if (!files.exists(root + "/" + from)) return false;
-    if (files.exists(root + "/" + to)) removeTree(files, root + "/" + to);
-    files.rename(root + "/" + from, root + "/" + to);
-    files.syncDirectory(root);
+// Does nothing if `from` is not there.
+Co<void> LogDirectory::State::renameDurably(std::string from, std::string to) {
+  const bool renamed = co_await runRetrying(Pool::sync, [&files = shard.files(), from = path(from), to = path(to)] {
+    if (!files.exists(from)) return false;
+    if (files.exists(to)) removeTree(files, to);
+    files.rename(from, to);
     return true;
   });
+  if (!renamed) co_return;
+  co_await runRetrying(Pool::sync, [&files = shard.files(), root = options.path] { files.syncDirectory(root); });
 }
 
-Co<void> LogDirectory::State::discard(std::string directory, std::string as) {
-  if (co_await renameDurably(std::move(directory), as)) tasks.add(unlinkDirectory(std::move(as)));
+bool LogDirectory::State::mayRetry(const kj::Exception& reason) const {
+  if (!isShortage(reason) || offline) return false;
+  for (ShardLogs* member : members) {
+    if (member != nullptr) shard.post(member->shard.index(), [member, reason] { member->noteShortage(reason); });
+  }
+  return !closingSince || shard.now() - *closingSince < kShortageStopLimit;
+}
+
+void LogDirectory::State::fail(const std::string& what, const kj::Exception& reason) {
+  if (offline) return;
+  const std::string text = fmt::format("log directory {} is offline: {}: {}", options.path, what, describe(reason));
+  shard.log().error("directory-offline", "{}", text);
+  goOffline(text);
 }
 
 void LogDirectory::State::goOffline(const std::string& reason) {
   if (offline) return;
   offline = reason;
+  for (auto& [name, holder] : open) {
+    for (auto& waiter : std::exchange(holder.waiting, {})) waiter->fulfill();
+  }
   for (auto& waiter : std::exchange(waiting, {})) {
     waiter->reject(kj::Exception(kj::Exception::Type::FAILED, __FILE__, __LINE__, kj::str(reason.c_str())));
   }
@@ -503,50 +483,47 @@ Co<void> LogDirectory::State::writeChanges() {
   co_await kj::evalLater([] {});
   while (!waiting.empty() && !offline) {
     auto served = std::exchange(waiting, {});
-    struct File {
-      std::string path;
-      std::string text;
-    };
-    std::vector<File> changed;
-    const bool list = std::exchange(listChanged, false);
-    const bool start = std::exchange(startsChanged, false);
-    const bool mark = std::exchange(marksChanged, false);
-    const bool clean = std::exchange(cleanedChanged, false);
-    // First, since one that is too high would hide what is to be cleaned once the log has been cut.
-    if (clean) changed.push_back({path(kCleanedFile), encodeCheckpoint(cleaned)});
-    // Starts before the list: a listed partition without its start would show deleted records.
-    if (start) changed.push_back({path(kStartsFile), encodeCheckpoint(starts)});
-    // Marks too: one that outlived its partition would make the next log of that name look cut short.
-    if (mark) changed.push_back({path(kMarksFile), encodeCheckpoint(marks)});
-    if (list) changed.push_back({path(kListFile), encodeList(listed)});
-    std::optional<kj::Exception> failed;
-    for (int attempt = 0; attempt < 2; ++attempt) {
+    std::optional<kj::Exception> failed = co_await writeCatalog();
+    if (failed && isNoSpace(*failed) && !isShortage(*failed) && std::exchange(reserved, false)) {
+      shard.log().warning("disk-full", "{} is full: deleting the reserve file to write the checkpoint files",
+                          options.path);
+      if (shard.files().exists(path(kReserveFile))) shard.files().remove(path(kReserveFile));
+      std::optional<kj::Exception> again = co_await writeCatalog();
       failed.reset();
-      try {
-        co_await shard.run(Pool::sync, [&files = shard.files(), changed] {
-          for (const File& file : changed) files.replaceFile(file.path, file.text);
-        });
-      } catch (...) {
-        failed.emplace(caughtException());
-      }
-      if (!failed || !isNoSpace(*failed) || !std::exchange(reserved, false)) break;
-      shard.log().warning("disk-full", "the reserve of {} is given up to write its small files", options.path);
-      shard.files().remove(path(kReserveFile));
+      if (again) failed.emplace(kj::mv(*again));
     }
-    if (!failed) {
-      for (auto& waiter : served) waiter->fulfill();
-      continue;
-    }
-    // Nothing is lost by a later try when there was no space; anything else cannot be trusted.
-    listChanged |= list;
-    startsChanged |= start;
-    marksChanged |= mark;
-    cleanedChanged |= clean;
-    for (auto& waiter : served) waiter->reject(kj::cp(*failed));
-    if (!isNoSpace(*failed))
-      goOffline(fmt::format("writing the small files of {}: {}", options.path, describe(*failed)));
+    for (auto& waiter : served) failed ? waiter->reject(kj::cp(*failed)) : waiter->fulfill();
   }
   writing = false;
+}
+
+Co<std::optional<kj::Exception>> LogDirectory::State::writeCatalog() {
+  auto write = std::make_shared<const Catalog::Write>(catalog.beginWrite(closingSince.has_value()));
+  std::optional<kj::Exception> failed;
+  bool isAppended = false;
+  try {
+    if (write->journalAt) co_await runRetrying(Pool::sync, [&files = shard.files(), write] { write->append(files); });
+    isAppended = true;
+    if (write->rewrites) co_await runRetrying(Pool::sync, [&files = shard.files(), write] { write->rewrite(files); });
+  } catch (...) {
+    failed.emplace(caughtException());
+  }
+  // A later write loses nothing after a lack of space. After any other error the disk cannot be trusted.
+  if (failed && !isNoSpace(*failed)) fail("writing the checkpoint files", *failed);
+  if (catalog.finish(*write, isAppended, !failed)) failed.reset();
+  co_return failed;
+}
+
+Co<void> LogDirectory::State::watchSetAside() {
+  while (!offline) {
+    co_await shard.after(options.spaceCheckInterval + 5ms * static_cast<int64_t>(setAside.size()));
+    try {
+      setAside = co_await shard.run(
+          Pool::read, [&files = shard.files(), path = options.path] { return describeSetAside(files, path); });
+    } catch (...) {  // the operator may be removing the files; the last answer stays
+      shard.log().debug("records-set-aside", "{}", describe(caughtException()));
+    }
+  }
 }
 
 Co<void> LogDirectory::State::watchSpace() {
@@ -565,8 +542,8 @@ Co<void> LogDirectory::State::watchSpace() {
           shard.log().info("disk-space", "{} has {} bytes free again: writes resume", options.path, space.available);
         } else {
           shard.log().error("disk-full",
-                            "{} has {} bytes free, below the floor of {}: writes are refused, reads and "
-                            "deletes go on",
+                            "{} has {} bytes free, below the minimum of {}: writes are refused. Reads and "
+                            "deletes still work",
                             options.path, space.available, floor);
         }
         for (ShardLogs* member : members) {
@@ -578,7 +555,8 @@ Co<void> LogDirectory::State::watchSpace() {
       if (!reserved && reserve > 0 && space.available > floor + 2 * reserve) co_await makeReserve(reserve);
     } catch (...) {
       if (!std::exchange(failing, true)) {
-        shard.log().warning("disk-space", "cannot look at {}: {}", options.path, describe(caughtException()));
+        shard.log().warning("disk-space", "cannot check the free space of {}: {}", options.path,
+                            describe(caughtException()));
       }
     }
     co_await shard.after(options.spaceCheckInterval);
@@ -596,41 +574,50 @@ Co<void> LogDirectory::State::trim(uint64_t bytes) {
   for (auto& promise : trimming) co_await promise;
 }
 
-// Real blocks, not a hole: giving the file up must free space.
+// Random bytes, so that the file takes its space on a file system that compresses or deduplicates.
 Co<void> LogDirectory::State::makeReserve(uint64_t bytes) {
-  co_await shard.run(Pool::background, [&files = shard.files(), path = path(kReserveFile), bytes] {
+  const uint64_t seed = shard.random().next();
+  co_await shard.run(Pool::background, [&files = shard.files(), path = path(kReserveFile), bytes, seed] {
     FileRef file = files.open(path, OpenMode::create);
-    Buffer zeros(std::min<uint64_t>(bytes, 256_KiB));
-    for (uint64_t at = 0; at < bytes; at += zeros.size()) file->write(at, Bytes(zeros));
+    Prng random(seed);
+    std::vector<uint64_t> words(256_KiB / sizeof(uint64_t));
+    for (uint64_t at = 0; at < bytes; at += 256_KiB) {
+      for (uint64_t& word : words) word = random.next();
+      file->write(at, Bytes(reinterpret_cast<const uint8_t*>(words.data()), std::min<uint64_t>(bytes - at, 256_KiB)));
+    }
   });
   reserved = true;
 }
 
 Co<void> LogDirectory::State::unlinkDirectory(std::string name) {
-  co_await shard.run(Pool::background, [&files = shard.files(), path = path(name)] {
+  co_await runRetrying(Pool::background, [&files = shard.files(), path = path(name)] {
     if (files.exists(path)) removeTree(files, path);
   });
 }
 
-Co<void> LogDirectory::State::quarantine(std::string name, std::string_view why) {
-  std::string to = co_await shard.run(Pool::sync, [&files = shard.files(), root = options.path, name] {
-    std::string aside = root + "/" + std::string(kQuarantine);
+Co<void> LogDirectory::State::quarantine(std::string name, std::string why) {
+  const std::string aside = path(kQuarantine);
+  const std::string to = co_await shard.run(Pool::sync, [&files = shard.files(), from = path(name), aside, name] {
+    if (!files.exists(from)) return std::string();
     files.makeDirectory(aside);
     std::string target = aside + "/" + name;
-    for (int n = 1; files.exists(target); ++n) target = fmt::format("{}/{}.{}", aside, name, n);
-    if (!files.exists(root + "/" + name)) return std::string();
-    files.rename(root + "/" + name, target);
-    files.syncDirectory(aside);
-    files.syncDirectory(root);
+    constexpr size_t kStemMax = 240;  // leaves room for the number in a file name of 255 bytes
+    for (int n = 1; files.exists(target); ++n) target = fmt::format("{}/{}.{}", aside, name.substr(0, kStemMax), n);
+    files.rename(from, target);
     return target;
   });
-  if (!to.empty()) shard.log().warning("quarantine", "{} {}: moved to {}", path(name), why, to);
+  if (to.empty()) co_return;
+  co_await runRetrying(Pool::sync, [&files = shard.files(), root = options.path, aside] {
+    files.syncDirectory(aside);
+    files.syncDirectory(root);
+  });
+  shard.log().warning("quarantine", "{} {}: moved to {}", path(name), why, to);
 }
 
 // A stop in the middle of the recovery that an unclean stop asked for: the rest of it is still to be done.
 size_t LogDirectory::State::unrecovered() const {
   if (clean) return 0;
-  return static_cast<size_t>(std::ranges::count_if(listed, [this](const auto& row) {
+  return static_cast<size_t>(std::ranges::count_if(catalog.listed(), [this](const auto& row) {
     bool unclaimed = surveyed && !open.contains(row.first);
     return !recovered.contains(row.first) && !unclaimed;
   }));
@@ -638,18 +625,19 @@ size_t LogDirectory::State::unrecovered() const {
 
 Co<void> LogDirectory::State::close() {
   for (ShardLogs* member : members) MQ_CHECK(member == nullptr, member->shard.index());
+  closingSince = shard.now();
   try {
     if (!offline) co_await stored();
     while (writing) co_await shard.after(1ms);
     tasks.cancelAll();
     if (offline) co_return;
     if (size_t left = unrecovered(); left > 0) {
-      shard.log().warning("unclean-stop", "{}: {} partitions were not recovered yet; the next start does that",
+      shard.log().warning("unclean-stop", "{}: {} partitions are not recovered yet. The next start recovers them",
                           options.path, left);
       co_return;
     }
-    co_await shard.run(Pool::sync,
-                       [&files = shard.files(), path = path(kCleanFile)] { files.replaceFile(path, "1\n"); });
+    co_await runRetrying(Pool::sync,
+                         [&files = shard.files(), path = path(kCleanFile)] { files.replaceFile(path, "1\n"); });
   } catch (...) {
     // Nothing is lost by it: the next start scans what a clean one would not.
     kj::Exception reason = caughtException();
@@ -680,8 +668,8 @@ bool LogDirectory::wasClean() const { return state_->clean; }
 
 std::vector<ListedPartition> LogDirectory::partitions() const {
   std::vector<ListedPartition> partitions;
-  partitions.reserve(state_->listed.size());
-  for (const auto& [name, topic] : state_->listed) partitions.push_back({name, topic});
+  partitions.reserve(state_->catalog.listed().size());
+  for (const auto& [name, topic] : state_->catalog.listed()) partitions.push_back({name, topic});
   return partitions;
 }
 

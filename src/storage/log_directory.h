@@ -9,9 +9,13 @@
 //   recovery-point-offset-checkpoint  durable marks: synced log ends, written every few seconds and at each roll
 //   log-start-offset-checkpoint       log starts moved by DeleteRecords
 //   cleaner-offset-checkpoint         how far compacted logs are compacted; without it that begins anew
+//   high-watermark-checkpoint         by topic id; written with the durable marks
+//   compacted-everywhere-checkpoint   by topic id; see Log::compactedEverywhere()
+//   partitions.journal                recent changes to the six files above (catalog.h)
 //   clean-shutdown                    there after a clean stop; removed durably before anything else is written
 //   reserve                           space that is given up when the disk is full at start
 //   quarantine/                       partition directories that are unknown or damaged: moved aside, never deleted
+//   quarantine/truncated/             committed records that a truncation removed (set_aside.h)
 //   <topic>-<partition>/              a log; renamed to <topic id>-<partition>-delete when it is deleted
 //
 // LogDirectory lives on shard 0, which writes the files above; they are shared by all shards, so changes are posted to
@@ -61,6 +65,9 @@ struct DirectoryUsage {
 };
 
 enum class Removal : uint8_t { unlink, quarantine };  // what becomes of the files
+
+// Whether the metadata log has committed the deletion of the topic. Called on shard 0.
+using WasDeleted = std::function<bool(const TopicId&)>;
 
 class ShardLogs;
 
@@ -139,9 +146,15 @@ class LogShard {
 
   // Opens a log: one without files at once, one with files after recovery. A log whose files are damaged below its
   // durable mark, or missing, opens too: offlineReason() then says what and where. KAFKA_STORAGE_ERROR when the
-  // directory is offline, INCONSISTENT_TOPIC_ID when the files there belong to another topic id. The Log belongs to
-  // this LogShard and lives until remove() resolves or the LogShard goes; after close() it takes nothing any more.
-  kj::Promise<Result<Log*>> open(TopicPartition name, TopicId topic, config::TopicSettings settings);
+  // directory is offline. The Log belongs to this LogShard and lives until remove() resolves or the LogShard goes;
+  // after close() it takes nothing any more.
+  //
+  // While a log of another topic id is open under this name, on any shard, the call waits for its removal. Files of
+  // another topic id are deleted if `wasDeleted` says so, and go to quarantine otherwise.
+  kj::Promise<Result<Log*>> open(TopicPartition name, TopicId topic, config::TopicSettings settings,
+                                 WasDeleted wasDeleted = nullptr);
+  // Ends an open() that still waits for its name, with NOT_LEADER_OR_FOLLOWER. Any other open() goes on.
+  void cancelOpen(TopicPartition name, TopicId topic);
   Log* find(const TopicPartition& name);
   std::vector<Log*> logs();  // in order of name
 
@@ -150,7 +163,10 @@ class LogShard {
   // for a partition that is not open.
   kj::Promise<void> remove(TopicPartition name, TopicId topic, Removal how = Removal::unlink);
 
-  bool writable() const;  // false at the free-disk floor
+  bool writable() const;       // false at the free-disk floor
+  bool refusesWrites() const;  // at the floor, or a write found no space within the last seconds
+  // One line for each partition of the node with truncated committed records (set_aside.h). Empty but on shard 0.
+  std::vector<std::string> setAside() const;
   const std::optional<std::string>& offlineReason() const;
   void onOffline(std::function<void(const std::string& reason)> call);
   Figures figures() const;

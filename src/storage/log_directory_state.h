@@ -9,8 +9,9 @@
 #include <vector>
 
 #include "runtime/tasks.h"
-#include "storage/checkpoint.h"
+#include "storage/catalog.h"
 #include "storage/log_directory.h"
+#include "storage/retry.h"
 
 namespace mq::storage {
 
@@ -21,9 +22,16 @@ struct OpenTicket {
   bool files = false;   // there may be some
   bool listed = false;  // there must be some
   bool clean = false;
-  Offset mark{0};
+  bool cancelled = false;
+  StoredOffsets offsets;
   Offset start{0};
   Offset cleanedTo{0};
+};
+
+struct MovedOffsets {
+  TopicPartition name;
+  TopicId topic;
+  StoredOffsets offsets;
 };
 
 struct LogDirectory::State {
@@ -39,16 +47,16 @@ struct LogDirectory::State {
   // --- for LogShards
   void join(ShardLogs& logs);
   Co<void> leave(uint32_t shard, std::vector<TopicPartition> closed);
-  Co<OpenTicket> prepareOpen(TopicPartition name, TopicId topic);
+  Co<OpenTicket> prepareOpen(TopicPartition name, TopicId topic, WasDeleted wasDeleted);
+  void cancelOpen(const TopicPartition& name, const TopicId& topic);
   kj::Promise<void> list(TopicPartition name, TopicId topic);
   Co<void> removePartition(TopicPartition name, TopicId topic, Removal how = Removal::unlink);
   kj::Promise<void> storeStart(TopicPartition name, Offset start);
-  kj::Promise<void> storeMark(TopicPartition name, Offset mark);
   kj::Promise<void> storeCleaned(TopicPartition name, Offset cleanedTo);
   bool takeClean();
   void giveClean(bool cleaned);
-  void noteMarks(std::vector<std::pair<TopicPartition, Offset>> moved);
-  void forgetOffsets(const TopicPartition& name);
+  kj::Promise<void> storeOffsets(const std::vector<MovedOffsets>& moved);
+  void noteOffsets(const std::vector<MovedOffsets>& moved);  // as storeOffsets(), but nobody waits
   void goOffline(const std::string& reason);
 
   Co<void> settleUnknown(std::function<bool(const TopicIdPartition&)> wasTaken);
@@ -61,14 +69,23 @@ struct LogDirectory::State {
   uint64_t reserveBytes(const DiskSpace& space) const;
   kj::Promise<void> stored();  // resolves when every change made so far is on disk
   Co<void> writeChanges();
+  Co<std::optional<kj::Exception>> writeCatalog();  // the error, if the changes are not durable
+  void fail(const std::string& what, const kj::Exception& reason);
+  bool mayRetry(const kj::Exception& reason) const;
+  template <class Job>
+  auto runRetrying(Pool pool, Job job) {
+    return runWithRetries(shard, pool, std::move(job),
+                          [this](const kj::Exception& reason) { return mayRetry(reason); });
+  }
+  Co<void> clearAway(TopicPartition name, std::optional<TopicId> topic, bool isDeleted);
+  Co<void> watchSetAside();
   Co<void> watchSpace();
   Co<void> trim(uint64_t bytes);
   size_t unrecovered() const;
   Co<void> unlinkDirectory(std::string name);
-  Co<void> quarantine(std::string name, std::string_view why = "is not known to this node");
-  Co<bool> renameDurably(std::string from, std::string to);
-  Co<void> discard(std::string directory, std::string as);
-  std::optional<TopicId> topicOf(const std::string& directory) const;
+  Co<void> quarantine(std::string name, std::string why);
+  Co<void> renameDurably(std::string from, std::string to);
+  kj::Promise<std::optional<TopicId>> topicOf(const std::string& directory);
   Co<void> makeReserve(uint64_t bytes);
 
   Shard& shard;
@@ -82,22 +99,18 @@ struct LogDirectory::State {
   bool surveyed = false;               // every partition of the node has been opened
   std::set<TopicPartition> recovered;  // and closed in order
 
-  std::map<TopicPartition, TopicId> listed;
+  Catalog catalog;
   std::map<std::string, bool> unlisted;  // partition directories that the list does not name
   std::vector<std::string> deleted;      // found at the start: half-deleted
-  Checkpoint marks;
-  Checkpoint starts;
-  Checkpoint cleaned;
   struct Open {
     TopicId topic;
     std::vector<kj::Own<kj::PromiseFulfiller<void>>> waiting;  // for its removal
   };
   std::map<TopicPartition, Open> open;
+  std::set<std::pair<TopicPartition, TopicId>> queuedOpens;  // they wait for a name in `open`
+  std::vector<std::string> setAside;                         // as describeSetAside() last answered
+  std::optional<Instant> closingSince;
 
-  bool listChanged = false;
-  bool marksChanged = false;
-  bool startsChanged = false;
-  bool cleanedChanged = false;
   uint32_t cleans = 0;  // under way
   WallMs lastClean = kNoTimestamp;
   std::vector<uint32_t> dirtyPercents;  // of the dirtiest log, by shard

@@ -24,7 +24,7 @@ void Log::ensureIndexes(Segment& segment) {
     return;  // a full disk cannot be mended on; without indexes the segment walks
   }
   if (!counts.mended.empty()) {
-    home_.shard.log().warning("index-mended", "indexes of {} were mended: {}", segment.path(), counts.mended);
+    home_.shard.log().warning("index-mended", "the indexes of {} were rebuilt: {}", segment.path(), counts.mended);
   }
   segment.adoptIndexes(counts);
 }
@@ -125,6 +125,7 @@ Result<LogSlice> Log::read(Offset from, uint32_t bytesMax, Offset upTo, bool atL
     }
   } catch (...) {
     kj::Exception reason = caughtException();
+    if (isShortage(reason)) return ioFailed("reading " + context_.directory, reason);
     home_.shard.log().error("read-failed", "{} at offset {}: {}", name_, from, describe(reason));
     suspect(from);
     return Failure(Error::kafkaStorageError, describe(reason));
@@ -136,11 +137,14 @@ Result<std::vector<AbortedTransaction>> Log::abortedTransactions(Offset first, O
   if (auto failure = unusable(); failure && !closing_) return std::move(*failure);
   std::vector<AbortedTransaction> found;
   try {
-    for (auto at = segmentOf(first); at != segments_.end(); ++at) {
-      if (at->second.segment->collectAborted(first, end, found)) break;
+    if (withAborted_.empty() || segments_.empty()) return found;
+    for (auto base = withAborted_.lower_bound(segmentOf(first)->first); base != withAborted_.end(); ++base) {
+      auto at = segments_.find(*base);
+      if (at != segments_.end() && at->second.segment->collectAborted(first, end, found)) break;
     }
   } catch (...) {
     kj::Exception reason = caughtException();
+    if (isShortage(reason)) return ioFailed("reading " + context_.directory, reason);
     home_.shard.log().error("read-failed", "transaction index of {}: {}", name_, describe(reason));
     return Failure(Error::kafkaStorageError, describe(reason));
   }
@@ -149,7 +153,8 @@ Result<std::vector<AbortedTransaction>> Log::abortedTransactions(Offset first, O
 
 Offset Log::lastStableOffset(Offset highWatermark) const {
   auto unstable = producers_.firstUnstable();
-  return unstable ? std::min(*unstable, highWatermark) : highWatermark;
+  // The beginning of an open transaction may have been deleted.
+  return unstable ? std::min(std::max(*unstable, start_), highWatermark) : highWatermark;
 }
 
 EpochBoundary Log::epochEnd(LeaderEpoch epoch) const {

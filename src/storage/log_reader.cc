@@ -65,7 +65,7 @@ std::string LogReader::load(const LogFileName& file, size_t sizeMax) {
   FileRef open = system_.open(pathOf(file), OpenMode::read);
   uint64_t size = open->size();
   if (size > sizeMax) {
-    problem(file, 0, fmt::format("{} bytes, more than such a file can have", size));
+    problem(file, 0, fmt::format("{} bytes is too large for this kind of file", size));
     return {};
   }
   std::string content(size, '\0');
@@ -88,7 +88,7 @@ LogFileSummary LogReader::readLog(const LogFileName& file, const std::function<v
     Bytes header = window.at(position, std::min<uint64_t>(Layout::kHeaderBytes, left), 64 << 10);
     Verdict verdict = judgeStart(header, left);
     if (!verdict) {
-      problem(file, position, fmt::format("{} bytes behind the last whole batch: {}", left, verdict.problem));
+      problem(file, position, fmt::format("{} bytes after the last complete batch: {}", left, verdict.problem));
       summary.trailingBytes = left;
       break;
     }
@@ -184,14 +184,16 @@ std::vector<TimeIndexEntry> LogReader::readTimeIndex(const LogFileName& file, bo
 std::vector<AbortedTransaction> LogReader::readTransactionIndex(const LogFileName& file) {
   std::string content = load(file, kDerivedBytesMax);
   auto decoded = decodeTransactionIndex(asBytes(content), file.base, endFor(file.base));
-  if (decoded.zeroPadded)
-    problem(file, decoded.entries.size() * AbortedTransaction::kBytes, "zeros behind the entries");
+  if (decoded.zeroPadded) problem(file, decoded.entries.size() * AbortedTransaction::kBytes, "zeros after the entries");
   return take(std::move(decoded), [&](uint64_t at, const std::string& what) { problem(file, at, what); });
 }
 
 ProducerState LogReader::readSnapshot(const LogFileName& file) {
   ProducerState state;
-  std::string content = load(file, kDerivedBytesMax);
+  uint8_t header[ProducerState::kSnapshotHeaderBytes] = {};
+  system_.open(pathOf(file), OpenMode::read)->read(0, header);
+  std::string content =
+      load(file, std::max<uint64_t>(kDerivedBytesMax, ProducerState::snapshotBytesMax(Bytes(header))));
   if (auto decoded = state.decodeSnapshot(asBytes(content)); !decoded) problem(file, 0, decoded.failure().message);
   return state;
 }
@@ -259,7 +261,8 @@ void LogReader::verify() {
       case LogFileKind::timeIndex: readTimeIndex(file, true); break;
       case LogFileKind::transactionIndex: readTransactionIndex(file); break;
       case LogFileKind::snapshot: {
-        if (file.base > end) problem(file, 0, fmt::format("of offset {}, past the log's end {}", file.base, end));
+        if (file.base > end)
+          problem(file, 0, fmt::format("the snapshot is at offset {}, past the log's end {}", file.base, end));
         ProducerState state = readSnapshot(file);
         for (const auto& [id, producer] : state.producers()) {
           if (producer.lastOffset() < file.base && producer.transactionFirst < file.base) continue;

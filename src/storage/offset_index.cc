@@ -18,7 +18,7 @@ OffsetIndexEntry OffsetIndexEntry::decode(const uint8_t* from, Offset base) {
 DecodedIndex<OffsetIndexEntry> decodeOffsetIndex(Bytes file, Offset base, Offset end, uint64_t logSize) {
   OffsetIndexEntry before{base - 1, 0};
   return decodeEntries<OffsetIndexEntry>(file, base, [&](const OffsetIndexEntry& entry) -> std::string {
-    if (entry.offset <= before.offset || entry.position <= before.position) return "entries do not grow";
+    if (entry.offset <= before.offset || entry.position <= before.position) return "entries are not in ascending order";
     if (entry.offset >= end) return fmt::format("offset {} is past the log's end {}", entry.offset, end);
     if (entry.position >= logSize)
       return fmt::format("position {} is past the log's {} bytes", entry.position, logSize);

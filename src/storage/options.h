@@ -8,6 +8,9 @@
 
 namespace mq::storage {
 
+// Periodic work never repeats faster than this, so that an interval of 0 or 1 ms does not keep a CPU busy.
+inline constexpr Duration kIntervalMin = 20ms;
+
 // What can be changed while logs are open: LogDirectory::tune().
 struct Tuning {
   uint64_t freeBytesMin = 1_GiB;         // the floor: with less free disk, appends are refused; 0: no floor
@@ -20,6 +23,7 @@ struct Tuning {
   uint64_t cleanMapBytes = 128_MiB;      // memory for the keys of one
   double cleanLoadFactor = 0.9;          // how full it may get
   size_t cleanIoBytes = 256_KiB;         // of each buffer of one
+  Duration producerExpiration = 86400s;  // Kafka's producer.id.expiration.ms
 };
 
 struct Options {
@@ -34,10 +38,11 @@ struct Options {
   Duration pageCacheSyncInterval = 30s;  // under page-cache: how often the unsynced is synced behind the appends' back
   uint32_t syncParallel = 4;             // syncs of one shard in flight at a time
 
-  Duration retentionInterval = 300s;     // Kafka's log.retention.check.interval.ms
-  Duration producerExpiration = 86400s;  // Kafka's producer.id.expiration.ms
+  Duration retentionInterval = 300s;  // Kafka's log.retention.check.interval.ms
   Duration producerCheckInterval = 600s;
   uint32_t openFilesMax = 512;  // of one shard's logs
+
+  size_t journalFromPartitions = 256;  // see catalog.h
 
   // The indexes of a larger segment are looked at on a pool before its first read.
   uint64_t inlineCheckBytesMax = 64_MiB;

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/crc32c.h"
+#include "base/saturating.h"
 #include "record/batch.h"
 
 namespace mq::storage {
@@ -12,7 +13,6 @@ namespace {
 constexpr int16_t kSnapshotVersion = 1;
 constexpr size_t kSnapshotCrcAt = 2;
 constexpr size_t kSnapshotCrcFrom = 6;
-constexpr size_t kSnapshotHeaderBytes = 10;
 constexpr size_t kSnapshotEntryBytes = 46;
 static_assert(8 + 2 + 4 + 8 + 4 + 8 + 4 + 8 == kSnapshotEntryBytes);
 constexpr uint32_t kEarlierMagic = 0x4d514231;
@@ -42,7 +42,7 @@ Result<std::optional<Duplicate>> ProducerState::check(const ProducerBatch& batch
   if (found == producers_.end()) return std::nullopt;
   const Producer& producer = found->second;
   if (batch.epoch < producer.epoch) {
-    return failure(Error::invalidProducerEpoch, "producer {} has epoch {}, the batch {}", batch.producer,
+    return failure(Error::invalidProducerEpoch, "producer {} has epoch {}, but the batch has epoch {}", batch.producer,
                    producer.epoch, batch.epoch);
   }
   if (batch.epoch == producer.epoch) {
@@ -63,8 +63,8 @@ Result<std::optional<Duplicate>> ProducerState::check(const ProducerBatch& batch
   }
   if (producer.inTransaction() && !batch.transactional) {
     return failure(Error::invalidTxnState,
-                   "producer {} has a transaction open since offset {}, the batch is outside it", batch.producer,
-                   producer.transactionFirst);
+                   "producer {} has a transaction open since offset {}, but the batch is not transactional",
+                   batch.producer, producer.transactionFirst);
   }
   return std::nullopt;
 }
@@ -74,11 +74,11 @@ Result<void> ProducerState::check(const ProducerMarker& marker) const {
   if (found == producers_.end()) return {};
   const Producer& producer = found->second;
   if (marker.epoch < producer.epoch) {
-    return failure(Error::invalidProducerEpoch, "producer {} has epoch {}, the marker {}", marker.producer,
-                   producer.epoch, marker.epoch);
+    return failure(Error::invalidProducerEpoch, "producer {} has epoch {}, but the marker has epoch {}",
+                   marker.producer, producer.epoch, marker.epoch);
   }
   if (marker.coordinatorEpoch < producer.coordinatorEpoch) {
-    return failure(Error::transactionCoordinatorFenced, "coordinator epoch {} wrote here, the marker has {}",
+    return failure(Error::transactionCoordinatorFenced, "the last marker had coordinator epoch {}, but this one has {}",
                    producer.coordinatorEpoch, marker.coordinatorEpoch);
   }
   return {};
@@ -147,7 +147,7 @@ void ProducerState::undo(Undo&& undo) {
 
 size_t ProducerState::expire(WallMs now, int64_t expirationMs) {
   return std::erase_if(producers_, [&](const auto& entry) {
-    return !entry.second.inTransaction() && now - entry.second.timestamp >= expirationMs;
+    return !entry.second.inTransaction() && saturatingSub(now.value(), entry.second.timestamp.value()) >= expirationMs;
   });
 }
 
@@ -217,6 +217,16 @@ Buffer ProducerState::encodeSnapshot(Earlier earlier) const {
   return file;
 }
 
+uint64_t ProducerState::snapshotBytesMax(Bytes header) {
+  ByteReader reader(header);
+  reader.int16();
+  reader.uint32();
+  const auto count = static_cast<uint64_t>(std::max(reader.int32(), 0));
+  constexpr uint64_t kEarlierHeaderBytes = 8;
+  return kSnapshotHeaderBytes + kEarlierHeaderBytes +
+         count * (kSnapshotEntryBytes + (kBatchesKept - 1) * kEarlierEntryBytes);
+}
+
 Result<void> ProducerState::decodeSnapshot(Bytes file) {
   clear();
   auto bad = [&](std::string what) {
@@ -227,7 +237,7 @@ Result<void> ProducerState::decodeSnapshot(Bytes file) {
   int16_t version = reader.int16();
   uint32_t crc = reader.uint32();
   int32_t count = reader.int32();
-  if (!reader.ok()) return bad(fmt::format("{} bytes are no snapshot", file.size()));
+  if (!reader.ok()) return bad(fmt::format("{} bytes are too short for a snapshot", file.size()));
   if (version != kSnapshotVersion) return bad(fmt::format("version {}, not {}", version, kSnapshotVersion));
   if (crc32c(file.subspan(kSnapshotCrcFrom)) != crc) return bad("the checksum is wrong");
   if (count < 0 || reader.left() < static_cast<uint64_t>(count) * kSnapshotEntryBytes)
@@ -251,7 +261,7 @@ Result<void> ProducerState::decodeSnapshot(Bytes file) {
       addBatch(producer, last);
     }
     auto [place, isNew] = producers_.emplace(id, producer);
-    if (!isNew) return bad(fmt::format("producer {} stands there twice", id));
+    if (!isNew) return bad(fmt::format("producer {} is listed twice", id));
     if (transactionFirst.value() >= 0) setTransaction(id, place->second, transactionFirst);
   }
   if (reader.left() > 0) {
@@ -266,7 +276,7 @@ std::optional<std::string> ProducerState::decodeEarlier(ByteReader& reader) {
   int32_t count = reader.int32();
   if (!reader.ok() || magic != kEarlierMagic || count < 0 ||
       reader.left() != static_cast<uint64_t>(count) * kEarlierEntryBytes) {
-    return "behind the producers stands what is none of ours";
+    return "unknown data follows the producer entries";
   }
   for (int32_t i = 0; i < count; ++i) {
     ProducerId id(reader.int64());
@@ -277,7 +287,7 @@ std::optional<std::string> ProducerState::decodeEarlier(ByteReader& reader) {
     batch.timestamp = WallMs(reader.int64());
     auto found = producers_.find(id);
     if (found == producers_.end() || found->second.batchCount == 0 || found->second.batchCount == kBatchesKept)
-      return fmt::format("an earlier batch of producer {}, which has no place for it", id);
+      return fmt::format("an earlier batch of producer {}, which is unknown or has too many batches", id);
     Producer& producer = found->second;
     Batch last = producer.batches[producer.batchCount - 1];
     bool isFirst = producer.batchCount == 1;

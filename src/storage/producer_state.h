@@ -133,6 +133,8 @@ class ProducerState {
   static constexpr int64_t kRecentMs = 900'000;  // longer than clients try again
   enum class Earlier { recent, none };
   Buffer encodeSnapshot(Earlier earlier = Earlier::recent) const;
+  static constexpr size_t kSnapshotHeaderBytes = 10;
+  static uint64_t snapshotBytesMax(Bytes header);  // of a snapshot that begins with these bytes
   // Replaces the state. Errors (corruptMessage, with the reason) leave it empty.
   Result<void> decodeSnapshot(Bytes file);
 

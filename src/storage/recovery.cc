@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "record/batch.h"
 #include "runtime/coro.h"
+#include "runtime/shortage.h"
 #include "runtime/tasks.h"
 #include "storage/clean_job.h"
 #include "storage/file_names.h"
@@ -19,7 +20,6 @@ namespace {
 
 using record::BatchView;
 
-constexpr size_t kSnapshotBytesMax = 256_MiB;
 constexpr size_t kEpochFileBytesMax = 16_MiB;
 constexpr size_t kMetadataBytesMax = 64_KiB;
 constexpr size_t kControlBatchBytesMax = 64_KiB;
@@ -85,8 +85,8 @@ class Recovery {
     loadEpochs();
 
     if (!found.bases.empty() && found.bases.front() > settings_.start && settings_.mark > settings_.start) {
-      damage("{}: the log starts at {}, but its first segment is {}: the records between are missing", directory_,
-             settings_.start, fileName(found.bases.front(), kLogSuffix));
+      damage("{}: the log starts at offset {}, but its first segment is {}: the records in between are missing",
+             directory_, settings_.start, fileName(found.bases.front(), kLogSuffix));
     }
     size_t first = firstToScan(found.bases);
     const bool clean = settings_.clean && !found.bases.empty() && found.bases.back() <= settings_.mark;
@@ -142,7 +142,7 @@ class Recovery {
       problem = "is damaged (" + topic.failure().message + ")";
     }
     unlessFull([&] { files_.replaceFile(path, encodePartitionMetadata(*settings_.topic)); });
-    note("{} {} and is written anew", path, problem);
+    note("{} {} and was rebuilt", path, problem);
   }
 
   // `.deleted` and `.cleaned` were on their way out or never finished. `.log.swap` files are whole replacements for the
@@ -168,7 +168,7 @@ class Recovery {
     if (isPart || swaps.empty()) {
       for (const std::string& name : swapNames) removeFile(name);
       if (isPart) {
-        note("{}: compaction had not finished; its {} segments are removed", directory_, swaps.size());
+        note("{}: compaction was interrupted; its {} unfinished segments were removed", directory_, swaps.size());
         files_.syncDirectory(directory_);  // before the file that tells so goes
       }
       swaps.clear();
@@ -225,7 +225,7 @@ class Recovery {
     }
     for (auto log = logs.rbegin(); log != logs.rend(); ++log) {
       renameFile(*log + std::string(kSwapSuffix), *log);
-      note("{}/{}.swap was whole and replaces what it covers", directory_, *log);
+      note("{}/{}.swap is complete and replaces the segments that it covers", directory_, *log);
     }
   }
 
@@ -301,7 +301,7 @@ class Recovery {
     std::string problem;
     SegmentFacts facts = inspectSegment(files_, directory_, base, &problem);
     if (!problem.empty()) {
-      return damage("{} is damaged below the durable mark {}, behind offset {}: {}", pathOf(base, kLogSuffix),
+      return damage("{} is damaged below the recovery point {}, after offset {}: {}", pathOf(base, kLogSuffix),
                     settings_.mark, facts.end, problem);
     }
     if (!joins(facts.end, next)) {
@@ -337,7 +337,7 @@ class Recovery {
     std::string snapshot = pathOf(facts.end, kSnapshotSuffix);
     if (facts.end.value() > 0) {
       if (!files_.exists(snapshot)) return false;
-      if (!log_.producers.decodeSnapshot(asBytes(files_.readFile(snapshot, kSnapshotBytesMax)))) return false;
+      if (!log_.producers.decodeSnapshot(asBytes(readSnapshotFile(files_, snapshot)))) return false;
     }
     add(facts);
     log_.wasClean = true;
@@ -377,10 +377,11 @@ class Recovery {
         if (log_.end < settings_.mark) {
           return damage(
               "{} begins at offset {}, but the log before it ends at {}: {} records are missing below the "
-              "durable mark {}",
+              "recovery point {}",
               pathOf(base, kLogSuffix), base, log_.end, base - log_.end, settings_.mark);
         }
-        note("{}: records [{}, {}) are missing above the durable mark {}", directory_, log_.end, base, settings_.mark);
+        note("{}: records [{}, {}) are missing above the recovery point {}", directory_, log_.end, base,
+             settings_.mark);
         return setAside(bases, i);
       }
       if (!scanOne(base, i + 1 == bases.size())) return log_.damage ? void() : setAside(bases, i + 1);
@@ -413,7 +414,7 @@ class Recovery {
                                          if (below) take(batch, position);
                                        });
       if (facts.end < settings_.mark && headers.stop != ScanStop::end) {
-        damage("{} is damaged below the durable mark {}, at byte {}, behind offset {}: {}", pathOf(base, kLogSuffix),
+        damage("{} is damaged below the recovery point {}, at byte {}, after offset {}: {}", pathOf(base, kLogSuffix),
                settings_.mark, headers.validEnd, facts.end, headers.problem);
         add(facts);
         return false;
@@ -433,9 +434,9 @@ class Recovery {
     if (cut) {
       uint64_t size = scan.fileSize;
       std::string kept = keepCutTail(files_, directory_, base, facts.size, facts.end);
-      note("{} was cut from {} to {} bytes, the log ends at offset {}: {}. {}", pathOf(base, kLogSuffix), size,
-           facts.size, facts.end, scan.problem,
-           kept.empty() ? "What was cut is all zeros." : "What was cut is kept in " + kept);
+      note("{} was truncated from {} to {} bytes, and the log ends at offset {}: {}. {}", pathOf(base, kLogSuffix),
+           size, facts.size, facts.end, scan.problem,
+           kept.empty() ? "The removed bytes were all zeros." : "The removed bytes are kept in " + kept);
       log_.cutBytes += size - facts.size;
       log->truncate(facts.size);
       log->sync();
@@ -462,8 +463,8 @@ class Recovery {
       return true;
     } catch (...) {
       kj::Exception reason = caughtException();
-      if (!isNoSpace(reason)) kj::throwFatalException(kj::mv(reason));
-      note("{} has to do without some of its derived files: {}", directory_, describe(reason));
+      if (!isNoSpace(reason) || isShortage(reason)) kj::throwFatalException(kj::mv(reason));
+      note("some index or checkpoint files of {} could not be written: {}", directory_, describe(reason));
       return false;
     }
   }
@@ -507,7 +508,7 @@ class Recovery {
                   });
       bool missing = bytes == transactionIndexBytes_.end();
       if (!missing || !aborted.empty()) {
-        note("{} {} and is written anew: {} aborted transactions", pathOf(base, kTransactionIndexSuffix),
+        note("{} {} and was rebuilt: {} aborted transactions", pathOf(base, kTransactionIndexSuffix),
              missing ? "is missing" : "is damaged", aborted.size());
       }
       writeAborted(segment, std::move(aborted));
@@ -524,7 +525,7 @@ class Recovery {
       renameFile(name, kept);
       removeFiles(files_, directory_, bases[i], "");
       log_.cutBytes += size;
-      note("{} lies behind the end of the log at offset {}: its {} bytes are kept in {}", pathOf(bases[i], kLogSuffix),
+      note("{} lies after the end of the log at offset {}: its {} bytes are kept in {}", pathOf(bases[i], kLogSuffix),
            log_.end, size, kept);
     }
   }
@@ -534,11 +535,12 @@ class Recovery {
     if (!log_.segments.empty()) log_.start = std::max(log_.start, log_.segments.front().facts.base);
     if (log_.end >= log_.start && log_.end >= settings_.mark) return;
     if (log_.end < settings_.mark && settings_.mark > log_.start) {
-      return damage("{} ends at offset {}, below its durable mark {}: {} records are missing", directory_, log_.end,
+      return damage("{} ends at offset {}, below its recovery point {}: {} records are missing", directory_, log_.end,
                     settings_.mark, settings_.mark - std::max(log_.end, log_.start));
     }
     if (log_.end >= log_.start) return;
-    note("{} ends at offset {}, below its start {}: it goes on at its start", directory_, log_.end, log_.start);
+    note("{} ends at offset {}, below its log start offset {}: the log continues at its start offset", directory_,
+         log_.end, log_.start);
     for (const RecoveredSegment& segment : log_.segments) removeFiles(files_, directory_, segment.facts.base, "");
     log_.segments.clear();
     log_.end = log_.start;
@@ -575,6 +577,17 @@ class Recovery {
 
 }  // namespace
 
+std::string readSnapshotFile(FileSystem& files, const std::string& path) {
+  FileRef file = files.open(path, OpenMode::read);
+  uint8_t header[ProducerState::kSnapshotHeaderBytes] = {};
+  file->read(0, header);
+  const uint64_t size = file->size();
+  if (size > ProducerState::snapshotBytesMax(Bytes(header))) return {};
+  std::string content(size, '\0');
+  content.resize(file->read(0, {reinterpret_cast<uint8_t*>(content.data()), content.size()}));
+  return content;
+}
+
 ProducerState rebuildProducers(FileSystem& files, const std::string& directory,
                                const std::vector<SegmentFacts>& segments, Offset end, WallMs now) {
   ProducerState producers;
@@ -588,7 +601,7 @@ ProducerState rebuildProducers(FileSystem& files, const std::string& directory,
   for (size_t i = snapshots.size(); i-- > 0;) {
     // An older one knows nothing of what was deleted since: it would hold transactions open whose markers are gone.
     if (snapshots[i] < from) break;
-    std::string bytes = files.readFile(filePath(directory, snapshots[i], kSnapshotSuffix), kSnapshotBytesMax);
+    std::string bytes = readSnapshotFile(files, filePath(directory, snapshots[i], kSnapshotSuffix));
     if (!producers.decodeSnapshot(asBytes(bytes))) continue;
     from = snapshots[i];
     break;

@@ -50,12 +50,21 @@ struct RecoveredSegment {
   std::vector<AbortedTransaction> abortedUnwritten;  // and those that there was no space for
 };
 
+// The offsets of a log that the data directory stores every few seconds.
+struct StoredOffsets {
+  Offset mark{0};
+  Offset highWatermark{0};
+  Offset compactedEverywhere{0};
+  friend bool operator==(const StoredOffsets&, const StoredOffsets&) = default;
+};
+
 struct RecoveredLog {
   bool exists = false;  // there was a directory
   bool listed = false;  // the data directory's list names it
   Offset start{0};
   Offset end{0};
   Offset cleanedTo{0};  // everything below has been compacted once
+  StoredOffsets stored;
   std::vector<RecoveredSegment> segments;
   LeaderEpochs epochs;
   bool epochsChanged = false;  // the file must be written
@@ -72,6 +81,9 @@ using RecoveryProgress = std::atomic<uint64_t>;
 
 RecoveredLog recoverLog(FileSystem& files, const std::string& directory, const RecoverySettings& settings,
                         RecoveryProgress* progress = nullptr);
+
+// The content of a snapshot file of any size. Empty if the file is larger than its number of producers allows.
+std::string readSnapshotFile(FileSystem& files, const std::string& path);
 
 // Producer state at `end`, from the newest snapshot at or below it that is sound and the headers behind that.
 ProducerState rebuildProducers(FileSystem& files, const std::string& directory,

@@ -11,6 +11,8 @@ namespace {
 
 constexpr uint32_t kPieceBytes = 1_MiB;
 constexpr Duration kSuspectEvery = 100ms;
+constexpr Duration kSegmentPause = 20ms;  // bounds the CPU of a pass over many small segments
+constexpr size_t kSegmentsUnpaced = 200;  // of each pass
 constexpr int kReadAttempts = 3;
 
 // An error: the disk has refused it several times.
@@ -46,28 +48,45 @@ Log* Scrubber::find(const TopicPartition& name) {
   return found == logs_.logs.end() ? nullptr : found->second.get();
 }
 
+// The next log by name that may have something to scrub.
+std::optional<TopicPartition> Scrubber::logAfter(const TopicPartition& name, bool active) const {
+  if (active) {
+    auto at = logs_.logs.upper_bound(name);
+    return at == logs_.logs.end() ? std::nullopt : std::optional(at->first);
+  }
+  auto at = logs_.rolledLogs.upper_bound(name);
+  return at == logs_.rolledLogs.end() ? std::nullopt : std::optional(*at);
+}
+
 Co<void> Scrubber::run() {
   Instant activeAt = logs_.shard.now() + logs_.options.scrubActiveEvery;
   while (true) {
     const Instant began = logs_.shard.now();
     const bool active = began >= activeAt;
     if (active) activeAt = began + logs_.options.scrubActiveEvery;
+    size_t scrubbed = 0;
     // Logs and segments come and go while this goes on: always the next by name.
-    for (auto at = logs_.logs.begin(); at != logs_.logs.end();) {
-      const TopicPartition name = at->first;
-      for (auto base = at->second->segmentAfter(Offset(-1), active); base;) {
+    for (auto next = logAfter({"", -1}, active); next; next = logAfter(*next, active)) {
+      const TopicPartition name = *next;
+      for (auto base = find(name)->segmentAfter(Offset(-1), active); base;) {
+        const Instant due = logs_.shard.now() + kSegmentPause;
         try {
           co_await scrub(name, *base, Pace::bounded);
         } catch (...) {
-          if (Log* log = find(name); log && log->segmentAfter(*base - 1, true) == base) {  // not deleted meanwhile
-            logs_.shard.log().warning("scrub-failed", "{} at {}: {}", name, *base, describe(caughtException()));
+          const kj::Exception reason = caughtException();
+          if (isShortage(reason)) {
+            logs_.noteShortage(reason);
+          } else if (Log* log = find(name);
+                     log && log->segmentAfter(*base - 1, true) == base) {  // not deleted meanwhile
+            logs_.shard.log().warning("scrub-failed", "{} at {}: {}", name, *base, describe(reason));
             suspect(name, *base);
           }
         }
+        if (++scrubbed > kSegmentsUnpaced && logs_.shard.now() < due)
+          co_await logs_.shard.after(due - logs_.shard.now());
         Log* log = find(name);
         base = log ? log->segmentAfter(*base, active) : std::nullopt;
       }
-      at = logs_.logs.upper_bound(name);
     }
     co_await logs_.shard.after(std::max<Duration>(logs_.options.scrubPassMin - (logs_.shard.now() - began), 100ms));
   }

@@ -10,6 +10,7 @@
 // there are none. Reading happens on Pool::background. Belongs to its shard.
 #pragma once
 #include <map>
+#include <optional>
 
 #include "runtime/shard.h"
 #include "runtime/tasks.h"
@@ -29,6 +30,7 @@ class Scrubber {
  private:
   enum class Pace { bounded, atOnce };
   Log* find(const TopicPartition& name);
+  std::optional<TopicPartition> logAfter(const TopicPartition& name, bool active) const;
   Co<void> run();
   Co<void> scrub(TopicPartition name, Offset offset, Pace pace);
   Co<void> lookAtSuspects();

@@ -24,7 +24,7 @@ constexpr uint64_t kLoadBytesMax = 8_MiB;      // on a guess, before the slice i
 constexpr uint64_t kWalkBytes = 64_KiB;        // that the search for its ends reads beside it
 
 Failure brokenAt(const File& log, uint64_t position) {
-  return failure(Error::corruptMessage, "{}: no batch begins at position {}, where one must", log.path(), position);
+  return failure(Error::corruptMessage, "{}: expected a batch header at position {}", log.path(), position);
 }
 
 Failure damagedAt(const File& log, uint64_t position, std::string_view what) {
@@ -355,7 +355,12 @@ void Segment::append(std::span<const Bytes> pieces, std::span<const BatchMark> b
     facts_.size += batch.size;
     facts_.end = batch.last + 1;
   }
-  if (offsetIndex_.shouldFlush()) flushIndexes();
+  if (!offsetIndex_.shouldFlush()) return;
+  try {
+    flushIndexes();
+  } catch (const kj::Exception& reason) {
+    if (!isNoSpace(reason)) throw;  // else the batches are written, and the entries wait for the next flush
+  }
 }
 
 void Segment::noteAborted(const AbortedTransaction& aborted) {
@@ -392,7 +397,11 @@ void Segment::seal() {
 
 void Segment::truncate(uint64_t position, Offset end) {
   MQ_CHECK(position <= facts_.size && end >= facts_.base && end <= facts_.end, position, facts_.size, end, facts_.end);
+  // Every file is opened first, so that a shortage of descriptors changes nothing.
   FileRef file = logFile();
+  FileRef transactions = indexFile(transactionSlot_, kTransactionIndexSuffix, transactionIndex_.written());
+  FileRef offsets = indexFile(offsetSlot_, kOffsetIndexSuffix, offsetIndex_.written());
+  FileRef times = indexFile(timeSlot_, kTimeIndexSuffix, timeIndex_.written());
   unsynced_ = file;
   file->truncate(position);
   reserved_ = 0;
@@ -400,15 +409,12 @@ void Segment::truncate(uint64_t position, Offset end) {
   facts_.end = end;
   hints_ = {};
   if (transactionsChecked_) {
-    transactionIndex_.truncate(indexFile(transactionSlot_, kTransactionIndexSuffix, transactionIndex_.written()).get(),
-                               [&](const AbortedTransaction& entry) { return entry.last < end; });
+    transactionIndex_.truncate(transactions.get(), [&](const AbortedTransaction& entry) { return entry.last < end; });
   }
   if (!indexesChecked_) {
     facts_.maxTimestamp = kNoTimestamp;
     return;
   }
-  FileRef offsets = indexFile(offsetSlot_, kOffsetIndexSuffix, offsetIndex_.written());
-  FileRef times = indexFile(timeSlot_, kTimeIndexSuffix, timeIndex_.written());
   offsetIndex_.truncate(offsets.get(), [&](const OffsetIndexEntry& entry) { return entry.position < position; });
   timeIndex_.truncate(times.get(), [&](const TimeIndexEntry& entry) { return entry.offset < end; });
   auto lastOffset = offsetIndex_.last(offsets.get());
@@ -504,8 +510,8 @@ bool Segment::collectAborted(Offset first, Offset end, std::vector<AbortedTransa
   if (transactionIndex_.count() == 0) return false;
   FileRef file = indexFile(transactionSlot_, kTransactionIndexSuffix, transactionIndex_.written());
   if (file && file->size() < transactionIndex_.written() * AbortedTransaction::kBytes)
-    throw KJ_EXCEPTION(
-        FAILED, kj::str(file->path().c_str(), " was cut or removed: remove it and restart, then it is made anew"));
+    throw KJ_EXCEPTION(FAILED, kj::str(file->path().c_str(),
+                                       " was truncated or removed. Remove it and restart the node to rebuild it"));
   transactionIndex_.visitAfter(
       file.get(), [&](const AbortedTransaction& entry) { return entry.last < first; },
       [&](const AbortedTransaction& entry) {

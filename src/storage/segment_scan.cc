@@ -43,7 +43,7 @@ Buffer readDerived(FileSystem& system, const std::string& path, size_t sizeMax, 
   if (file == nullptr) return {};
   uint64_t size = file->size();
   if (size > sizeMax) {
-    *problem = fmt::format("{} bytes are too many", size);
+    *problem = fmt::format("the file is too large: {} bytes", size);
     return {};
   }
   Buffer bytes(size);
@@ -163,7 +163,8 @@ Verdict judgeStart(Bytes header, uint64_t left) {
   switch (next.kind) {
     case record::NextBatch::Kind::whole:
       if (next.sizeBytes <= left) return {};
-      return {ScanStop::tornTail, fmt::format("a batch of {} bytes, of which {} are there", next.sizeBytes, left)};
+      return {ScanStop::tornTail,
+              fmt::format("a batch of {} bytes, of which only {} are present", next.sizeBytes, left)};
     case record::NextBatch::Kind::torn:
     case record::NextBatch::Kind::end:
       return {ScanStop::tornTail, fmt::format("{} bytes are less than a batch header", left)};
@@ -186,13 +187,13 @@ Verdict judgeHeader(const BatchView& batch, Offset base, Offset nextOffset, bool
     return {ScanStop::offsetOutOfRange, fmt::format("offsets {} to {}", batch.baseOffset(), batch.lastOffset())};
   }
   if (batch.baseOffset() < nextOffset) {
-    return {ScanStop::offsetsBackwards, fmt::format("offset {} where {} comes next", batch.baseOffset(), nextOffset)};
+    return {ScanStop::offsetsBackwards, fmt::format("found offset {}, expected {}", batch.baseOffset(), nextOffset)};
   }
   if (batch.lastOffset() - base > INT32_MAX) {
     return {ScanStop::offsetOutOfRange, fmt::format("offset {} in the segment of {}", batch.lastOffset(), base)};
   }
   if (dense && batch.baseOffset() != nextOffset)
-    return {ScanStop::offsetGap, fmt::format("offset {} where {} comes next", batch.baseOffset(), nextOffset)};
+    return {ScanStop::offsetGap, fmt::format("found offset {}, expected {}", batch.baseOffset(), nextOffset)};
   return {};
 }
 
@@ -332,17 +333,17 @@ IndexCounts checkIndexes(FileSystem& system, const std::string& directory, const
   if (!problem.empty()) return rebuildIndexes(system, directory, facts, intervalBytes);
   if (!offsets.problem.empty()) problem = "offset index: " + offsets.problem;
   if (!times.problem.empty()) problem += (problem.empty() ? "time index: " : "; time index: ") + times.problem;
-  if (problem.empty() && (offsets.zeroPadded || times.zeroPadded)) problem = "zeros behind the entries";
+  if (problem.empty() && (offsets.zeroPadded || times.zeroPadded)) problem = "zeros after the entries";
   kept.offsets = offsets.entries;
   kept.times = times.entries;
   // One entry that is not its batch's, and nothing in the file is believed.
   if (!sampleAgrees(kept.offsets, [&](const auto& entry) { return agrees(*log, entry, facts.size); })) {
-    problem = "offset index: entries are not those of their batches";
+    problem = "offset index: entries do not match their batches";
     kept = {};
   } else if (!sampleAgrees(kept.times, [&](const auto& entry) {
                return agrees(*log, entry, floorPosition(kept.offsets, entry.offset), facts.size);
              })) {
-    problem = "time index: entries are not those of their batches";
+    problem = "time index: entries do not match their batches";
     kept = {};
   }
   return complete(system, directory, facts, intervalBytes, std::move(kept),

@@ -12,6 +12,8 @@ namespace {
 
 constexpr size_t kIdleWorkspacesMax = 2;
 constexpr size_t kScratchKept = 4_MiB;
+constexpr Duration kRefusalReportedFor = 10s;
+constexpr Duration kShortageWarningEvery = 10s;
 
 // A promise for work that goes on whoever waits for it.
 kj::Promise<void> detached(Tasks& tasks, kj::Promise<void> work) {
@@ -61,30 +63,35 @@ ShardLogs::~ShardLogs() {
 
 // --- opening and removing
 
-kj::Promise<Result<Log*>> ShardLogs::open(TopicPartition name, TopicId topic, config::TopicSettings settings) {
+kj::Promise<Result<Log*>> ShardLogs::open(TopicPartition name, TopicId topic, config::TopicSettings settings,
+                                          WasDeleted wasDeleted) {
   auto paf = kj::newPromiseAndFulfiller<Result<Log*>>();
   auto& answer = *paf.fulfiller;
-  tasks_.add(openNow(std::move(name), topic, std::move(settings), answer)
-                 .catch_([&answer](kj::Exception&& reason) {
+  tasks_.add(openNow(std::move(name), topic, std::move(settings), std::move(wasDeleted), answer)
+                 .catch_([this, &answer](kj::Exception&& reason) {
+                   if (isNoSpace(reason)) refusedForSpace(0);
                    answer.fulfill(Result<Log*>(Failure(Error::kafkaStorageError, describe(reason))));
                  })
                  .attach(kj::mv(paf.fulfiller)));
   return kj::mv(paf.promise);
 }
 
-Co<void> ShardLogs::openNow(TopicPartition name, TopicId topic, config::TopicSettings settings,
+void ShardLogs::cancelOpen(TopicPartition name, TopicId topic) {
+  shard.post(0, [&directory = directory_, name = std::move(name), topic] { directory.cancelOpen(name, topic); });
+}
+
+Co<void> ShardLogs::openNow(TopicPartition name, TopicId topic, config::TopicSettings settings, WasDeleted wasDeleted,
                             kj::PromiseFulfiller<Result<Log*>>& answer) {
-  if (auto at = logs.find(name); at != logs.end()) {
-    if (at->second->topic() == topic) {
-      answer.fulfill(Result<Log*>(at->second.get()));
-    } else {
-      answer.fulfill(Result<Log*>(failure(Error::inconsistentTopicId, "{} is open with topic id {}, not {}", name,
-                                          at->second->topic(), topic)));
-    }
+  if (auto at = logs.find(name); at != logs.end() && at->second->topic() == topic) {
+    answer.fulfill(Result<Log*>(at->second.get()));
     co_return;
   }
-  OpenTicket ticket =
-      co_await shard.call(0, [&directory = directory_, name, topic] { return directory.prepareOpen(name, topic); });
+  OpenTicket ticket = co_await shard.call(
+      0, [&directory = directory_, name, topic, wasDeleted] { return directory.prepareOpen(name, topic, wasDeleted); });
+  if (ticket.cancelled) {
+    answer.fulfill(Result<Log*>(failure(Error::notLeaderOrFollower, "{} was removed from this node", name)));
+    co_return;
+  }
   if (offline) {
     answer.fulfill(Result<Log*>(Failure(Error::kafkaStorageError, *offline)));
     co_return;
@@ -97,12 +104,12 @@ Co<void> ShardLogs::openNow(TopicPartition name, TopicId topic, config::TopicSet
                          .clean = ticket.clean,
                          .readsDisk = settings.durability == config::Durability::fsync ||
                                       settings.flushMessages != config::TopicSettings::kUnlimited,
-                         .mark = ticket.mark,
+                         .mark = ticket.offsets.mark,
                          .start = ticket.start,
                          .indexIntervalBytes = static_cast<uint32_t>(settings.indexIntervalBytes),
                          .now = wall.now()};
     try {
-      recovered = co_await shard.run(
+      recovered = co_await runRetrying(
           Pool::background, [&system = shard.files(), directory, how] { return recoverLog(system, directory, how); });
     } catch (...) {
       recovered = {};
@@ -122,7 +129,13 @@ Co<void> ShardLogs::openNow(TopicPartition name, TopicId topic, config::TopicSet
     figures.recoveredLogs += recovered.wasClean ? 0 : 1;
     figures.cutBytes += recovered.cutBytes;
     figures.scannedBytes += recovered.scannedBytes;
-    if (ticket.listed) sentMarks_[name] = ticket.mark;
+    recovered.stored = ticket.offsets;
+    // A crash took the end of the log. Other records will get these offsets, and must not pass for committed ones.
+    if (recovered.stored.highWatermark > recovered.end && !recovered.damage) {
+      recovered.stored.highWatermark = recovered.end;
+      const std::vector<MovedOffsets> lowered(1, MovedOffsets{name, topic, recovered.stored});
+      co_await shard.call(0, [&directory = directory_, lowered] { return directory.storeOffsets(lowered); });
+    }
   }
   std::unique_ptr<Log> log(new Log(*this, name, topic, std::move(settings), std::move(recovered)));
   if (offline) log->goOffline(*offline);
@@ -140,7 +153,9 @@ Co<void> ShardLogs::removeNow(TopicPartition name, TopicId topic, Removal how) {
   if (at != logs.end() && at->second->topic() == topic) {
     std::unique_ptr<Log> log = std::move(at->second);
     logs.erase(at);
-    sentMarks_.erase(name);
+    touched_.erase(name);
+    compactedLogs.erase(name);
+    rolledLogs.erase(name);
     co_await log->abandon();
   }
   co_await shard.call(
@@ -150,16 +165,17 @@ Co<void> ShardLogs::removeNow(TopicPartition name, TopicId topic, Removal how) {
 kj::Promise<void> ShardLogs::close() { return closeNow(); }
 
 Co<void> ShardLogs::closeNow() {
+  closingSince_ = shard.now();
   scrubber_->stop();
   co_await compactor_->stop();
   auto closing = kj::heapArrayBuilder<kj::Promise<void>>(logs.size());
   for (auto& [name, log] : logs) closing.add(log->close());
   co_await kj::joinPromises(closing.finish());
   tasks_.cancelAll();
-  auto marks = movedMarks();
-  if (!offline && !marks.empty()) {
-    co_await shard.call(
-        0, [&directory = directory_, marks = std::move(marks)]() mutable { directory.noteMarks(std::move(marks)); });
+  for (auto& [name, log] : logs) touch(*log);
+  auto moved = takeMovedOffsets();
+  if (!offline && !moved.empty()) {
+    co_await shard.call(0, [&directory = directory_, moved = std::move(moved)] { directory.noteOffsets(moved); });
   }
   std::vector<TopicPartition> closed;
   for (const auto& [name, log] : logs) closed.push_back(name);
@@ -179,9 +195,13 @@ kj::Promise<void> ShardLogs::storeStart(TopicPartition name, Offset start) {
   return shard.call(0, [&directory = directory_, name, start] { return directory.storeStart(name, start); });
 }
 
-kj::Promise<void> ShardLogs::storeMark(TopicPartition name, Offset mark) {
-  sentMarks_[name] = mark;
-  return shard.call(0, [&directory = directory_, name, mark] { return directory.storeMark(name, mark); });
+kj::Promise<void> ShardLogs::storeOffsets(Log& log) {
+  const std::optional<StoredOffsets> offsets = log.offsetsToStore();
+  if (!offsets) return kj::READY_NOW;
+  log.sent_ = *offsets;
+  return shard.call(0, [&directory = directory_, moved = MovedOffsets{log.name_, log.topic_, *offsets}] {
+    return directory.storeOffsets({moved});
+  });
 }
 
 kj::Promise<void> ShardLogs::storeCleaned(TopicPartition name, Offset cleanedTo) {
@@ -206,17 +226,62 @@ void ShardLogs::giveClean(bool cleaned) {
   shard.post(0, [&directory = directory_, cleaned] { directory.giveClean(cleaned); });
 }
 
-std::vector<std::pair<TopicPartition, Offset>> ShardLogs::movedMarks() {
-  std::vector<std::pair<TopicPartition, Offset>> moved;
-  for (const auto& [name, log] : logs) {
-    auto mark = log->durableMark();
-    if (!mark) continue;
-    auto [at, added] = sentMarks_.try_emplace(name, *mark);
-    if (!added && at->second == *mark) continue;
-    at->second = *mark;
-    moved.emplace_back(name, *mark);
+void ShardLogs::touch(Log& log) {
+  if (!log.removed_ && !std::exchange(log.isTouched_, true)) touched_[log.name_] = &log;
+}
+
+// A log stays touched while it has unsynced data, for syncTouched().
+std::vector<MovedOffsets> ShardLogs::takeMovedOffsets() {
+  std::vector<MovedOffsets> moved;
+  for (auto at = touched_.begin(); at != touched_.end();) {
+    Log& log = *at->second;
+    if (auto offsets = log.offsetsToStore(); offsets && *offsets != log.sent_) {
+      log.sent_ = *offsets;
+      moved.push_back({log.name_, log.topic_, *offsets});
+    }
+    log.isTouched_ = log.hasUnsynced();
+    at = log.isTouched_ ? std::next(at) : touched_.erase(at);
   }
   return moved;
+}
+
+void ShardLogs::syncTouched() {
+  for (auto& [name, log] : touched_) {
+    if (log->hasUnsynced() && !log->unusable()) syncs.request(*log);
+  }
+}
+
+void ShardLogs::refusedForSpace(uint64_t appends) {
+  figures.refusedForSpace += appends;
+  lastRefusal_ = shard.now();
+}
+
+bool ShardLogs::refusesWrites() const {
+  return !writable || (lastRefusal_ && shard.now() - *lastRefusal_ < kRefusalReportedFor);
+}
+
+std::vector<std::string> ShardLogs::setAside() const {
+  return shard.index() == 0 ? directory_.setAside : std::vector<std::string>();
+}
+
+void ShardLogs::noteShortage(const kj::Exception& reason) {
+  const Instant now = shard.now();
+  if (now >= nextShortageWarning_) {
+    nextShortageWarning_ = now + kShortageWarningEvery;
+    shard.log().warning("descriptors-exhausted",
+                        "{}. No data is lost, and the operation is retried. Raise the open file limit if this persists",
+                        describe(reason));
+  }
+  if (now < nextShortageRelief_) return;
+  nextShortageRelief_ = now + kShortagePause;
+  files.closeIdle();
+  syncTouched();  // a written file stays open until its sync
+}
+
+bool ShardLogs::mayRetry(const kj::Exception& reason) {
+  if (!isShortage(reason) || offline) return false;
+  noteShortage(reason);
+  return !closingSince_ || shard.now() - *closingSince_ < kShortageStopLimit;
 }
 
 void ShardLogs::markMoved() {
@@ -224,10 +289,9 @@ void ShardLogs::markMoved() {
   if (std::exchange(marksSoon_, true)) return;
   tasks_.add(kj::evalLast([this] {
     marksSoon_ = false;
-    auto moved = movedMarks();
+    auto moved = takeMovedOffsets();
     if (moved.empty() || offline) return;
-    shard.post(
-        0, [&directory = directory_, moved = std::move(moved)]() mutable { directory.noteMarks(std::move(moved)); });
+    shard.post(0, [&directory = directory_, moved = std::move(moved)] { directory.noteOffsets(moved); });
   }));
 }
 
@@ -238,7 +302,7 @@ void ShardLogs::wrote(uint64_t bytes) {
 
 Co<void> ShardLogs::storeMarksRegularly() {
   while (true) {
-    co_await shard.after(options.markInterval);
+    co_await shard.after(std::max(options.markInterval, kIntervalMin));
     markMoved();
   }
 }
@@ -246,15 +310,13 @@ Co<void> ShardLogs::storeMarksRegularly() {
 Co<void> ShardLogs::syncPageCacheRegularly() {
   while (true) {
     co_await shard.after(options.pageCacheSyncInterval);
-    for (auto& [name, log] : logs) {
-      if (log->hasUnsynced() && !log->unusable()) syncs.request(*log);
-    }
+    syncTouched();
   }
 }
 
 Co<void> ShardLogs::enforceRetentionRegularly() {
   while (true) {
-    co_await shard.after(options.retentionInterval);
+    co_await shard.after(std::max(options.retentionInterval, kIntervalMin));
     wall.now();
     for (auto& [name, log] : logs) log->enforceRetention();
   }
@@ -262,7 +324,7 @@ Co<void> ShardLogs::enforceRetentionRegularly() {
 
 Co<void> ShardLogs::expireProducersRegularly() {
   while (true) {
-    co_await shard.after(options.producerCheckInterval);
+    co_await shard.after(std::max(options.producerCheckInterval, kIntervalMin));
     for (auto& [name, log] : logs) log->expireProducers();
   }
 }
@@ -290,8 +352,9 @@ Co<void> ShardLogs::trimNow(uint64_t wanted) {
       }
     }
     if (oldest == nullptr) break;
-    shard.log().warning("disk-trim", "{}: {} bytes up to offset {} are deleted before their time: the disk is full",
-                        oldest->name(), found->bytes, found->end);
+    shard.log().warning(
+        "disk-trim", "{}: the disk is full, so {} bytes up to offset {} are deleted before their retention time ends",
+        oldest->name(), found->bytes, found->end);
     if (!co_await oldest->trimTo(found->end)) break;
     freed += found->bytes;
     figures.trimmedBytes += found->bytes;
@@ -327,7 +390,10 @@ void ShardLogs::endTurn() {
   for (Log* log : std::exchange(toFlush_, {})) log->endTurn();
 }
 
-void ShardLogs::forget(Log& log) { std::erase(toFlush_, &log); }
+void ShardLogs::forget(Log& log) {
+  std::erase(toFlush_, &log);
+  if (auto at = touched_.find(log.name_); at != touched_.end() && at->second == &log) touched_.erase(at);
+}
 
 std::unique_ptr<record::Workspace> ShardLogs::takeWorkspace() {
   if (idle_.empty()) return std::make_unique<record::Workspace>();
@@ -347,9 +413,12 @@ LogShard::LogShard(Shard& shard, LogDirectory& directory)
     : logs_(std::make_unique<ShardLogs>(shard, *directory.state_)) {}
 LogShard::~LogShard() = default;
 
-kj::Promise<Result<Log*>> LogShard::open(TopicPartition name, TopicId topic, config::TopicSettings settings) {
-  return logs_->open(std::move(name), topic, std::move(settings));
+kj::Promise<Result<Log*>> LogShard::open(TopicPartition name, TopicId topic, config::TopicSettings settings,
+                                         WasDeleted wasDeleted) {
+  return logs_->open(std::move(name), topic, std::move(settings), std::move(wasDeleted));
 }
+
+void LogShard::cancelOpen(TopicPartition name, TopicId topic) { logs_->cancelOpen(std::move(name), topic); }
 
 Log* LogShard::find(const TopicPartition& name) {
   auto at = logs_->logs.find(name);
@@ -366,6 +435,8 @@ kj::Promise<void> LogShard::remove(TopicPartition name, TopicId topic, Removal h
   return logs_->remove(std::move(name), topic, how);
 }
 bool LogShard::writable() const { return logs_->writable; }
+bool LogShard::refusesWrites() const { return logs_->refusesWrites(); }
+std::vector<std::string> LogShard::setAside() const { return logs_->setAside(); }
 const std::optional<std::string>& LogShard::offlineReason() const { return logs_->offline; }
 void LogShard::onOffline(std::function<void(const std::string& reason)> call) {
   logs_->offlineCalls.push_back(std::move(call));

@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -32,11 +33,15 @@ class ShardLogs {
   KJ_DISALLOW_COPY(ShardLogs);
 
   // --- for LogShard
-  kj::Promise<Result<Log*>> open(TopicPartition name, TopicId topic, config::TopicSettings settings);
+  kj::Promise<Result<Log*>> open(TopicPartition name, TopicId topic, config::TopicSettings settings,
+                                 WasDeleted wasDeleted);
+  void cancelOpen(TopicPartition name, TopicId topic);
   kj::Promise<void> remove(TopicPartition name, TopicId topic, Removal how);
   kj::Promise<void> close();
 
   size_t uncleanable() const;
+  bool refusesWrites() const;
+  std::vector<std::string> setAside() const;
 
   // --- for the directory
   void tune(const Tuning& tuning);
@@ -46,13 +51,27 @@ class ShardLogs {
   // --- for Log: what the directory on shard 0 keeps. Each resolves when it is durable.
   kj::Promise<void> list(TopicPartition name, TopicId topic);
   kj::Promise<void> storeStart(TopicPartition name, Offset start);
-  kj::Promise<void> storeMark(TopicPartition name, Offset mark);
+  kj::Promise<void> storeOffsets(Log& log);  // Log::offsetsToStore(), if it has any
   kj::Promise<void> storeCleaned(TopicPartition name, Offset cleanedTo);
   void markMoved();            // a durable mark has moved by a whole segment: it is stored soon
   void wrote(uint64_t bytes);  // marks are stored every so many, which bounds what a start after a crash has to read
   // An I/O error that is not lack of space: the directory goes offline, for all shards.
   void diskFailed(const std::string& what, const kj::Exception& reason);
   void goOffline(const std::string& reason);
+
+  void touch(Log& log);  // its stored offsets may have moved, or it may need a sync
+  void refusedForSpace(uint64_t appends);
+
+  // Reports a shortage of descriptors and frees those that the logs can spare.
+  void noteShortage(const kj::Exception& reason);
+  // True for a shortage, unless the directory is offline or a stop has waited too long. Calls noteShortage().
+  bool mayRetry(const kj::Exception& reason);
+  // Shard::run for a job that is safe to repeat and must not fail for lack of descriptors.
+  template <class Job>
+  auto runRetrying(Pool pool, Job job) {
+    return runWithRetries(shard, pool, std::move(job),
+                          [this](const kj::Exception& reason) { return mayRetry(reason); });
+  }
 
   // One of the cleans that may run in the node at a time; give it back. False: all are taken.
   kj::Promise<bool> takeClean();
@@ -81,9 +100,12 @@ class ShardLogs {
   std::optional<std::string> offline;
   std::vector<std::function<void(const std::string&)>> offlineCalls;
   std::map<TopicPartition, std::unique_ptr<Log>> logs;
+  // Subsets of `logs`, so that periodic work does not visit every idle log.
+  std::set<TopicPartition> compactedLogs;  // with cleanup.policy=compact
+  std::set<TopicPartition> rolledLogs;     // that have or had a sealed segment
 
  private:
-  Co<void> openNow(TopicPartition name, TopicId topic, config::TopicSettings settings,
+  Co<void> openNow(TopicPartition name, TopicId topic, config::TopicSettings settings, WasDeleted wasDeleted,
                    kj::PromiseFulfiller<Result<Log*>>& answer);
   Co<void> removeNow(TopicPartition name, TopicId topic, Removal how);
   Co<void> closeNow();
@@ -92,11 +114,16 @@ class ShardLogs {
   Co<void> enforceRetentionRegularly();
   Co<void> expireProducersRegularly();
   Co<void> trimNow(uint64_t wanted);
-  std::vector<std::pair<TopicPartition, Offset>> movedMarks();
+  std::vector<MovedOffsets> takeMovedOffsets();
+  void syncTouched();
   void endTurn();
 
   LogDirectory::State& directory_;
-  std::map<TopicPartition, Offset> sentMarks_;
+  std::map<TopicPartition, Log*> touched_;
+  std::optional<Instant> closingSince_;
+  std::optional<Instant> lastRefusal_;  // of a write, for lack of space
+  Instant nextShortageWarning_;
+  Instant nextShortageRelief_;
   std::vector<Log*> toFlush_;
   std::vector<std::unique_ptr<record::Workspace>> idle_;
   bool turnEnds_ = false;

@@ -5,9 +5,27 @@
 #include <string>
 #include <string_view>
 
+#include <kj/exception.h>
+
 #include "base/error.h"
 
 namespace mq::storage {
+
+// Throws the one line with which mq refuses to start on a data directory.
+template <class... Args>
+[[noreturn]] void refuseDirectory(fmt::format_string<Args...> format, Args&&... args) {
+  throw kj::Exception(kj::Exception::Type::FAILED, __FILE__, __LINE__,
+                      kj::str(fmt::format(format, std::forward<Args>(args)...).c_str()));
+}
+
+// The next line, without its end; nullopt when there is none.
+inline std::optional<std::string_view> takeLine(std::string_view& text) {
+  if (text.empty()) return std::nullopt;
+  size_t end = text.find('\n');
+  std::string_view line = text.substr(0, end);
+  text.remove_prefix(end == std::string_view::npos ? text.size() : end + 1);
+  return line;
+}
 
 // Digits only, at most `max`.
 inline std::optional<int64_t> parseNumber(std::string_view text, int64_t max) {
@@ -24,12 +42,8 @@ template <class Take>
 Result<void> forEachLine(std::string_view text, Take take) {
   size_t number = 0;
   auto nextLine = [&]() -> std::optional<std::string_view> {
-    if (text.empty()) return std::nullopt;
-    size_t end = text.find('\n');
-    std::string_view line = text.substr(0, end);
-    text.remove_prefix(end == std::string_view::npos ? text.size() : end + 1);
-    ++number;
-    return line;
+    number += text.empty() ? 0 : 1;
+    return takeLine(text);
   };
   auto bad = [&](std::string_view what) { return failure(Error::corruptMessage, "line {}: {}", number, what); };
 
@@ -40,10 +54,10 @@ Result<void> forEachLine(std::string_view text, Take take) {
   if (!count) return bad("not a count");
   for (int64_t i = 0; i < *count; ++i) {
     auto line = nextLine();
-    if (!line) return failure(Error::corruptMessage, "{} lines were promised, {} are there", *count, i);
+    if (!line) return failure(Error::corruptMessage, "expected {} lines, found {}", *count, i);
     if (std::string problem = take(*line); !problem.empty()) return bad(problem);
   }
-  if (nextLine()) return bad("more lines than were promised");
+  if (nextLine()) return bad("more lines than the header announces");
   return {};
 }
 

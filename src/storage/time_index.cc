@@ -16,7 +16,8 @@ TimeIndexEntry TimeIndexEntry::decode(const uint8_t* from, Offset base) {
 DecodedIndex<TimeIndexEntry> decodeTimeIndex(Bytes file, Offset base, Offset end) {
   TimeIndexEntry before{kNoTimestamp, base - 1};
   return decodeEntries<TimeIndexEntry>(file, base, [&](const TimeIndexEntry& entry) -> std::string {
-    if (entry.timestamp <= before.timestamp || entry.offset <= before.offset) return "entries do not grow";
+    if (entry.timestamp <= before.timestamp || entry.offset <= before.offset)
+      return "entries are not in ascending order";
     if (entry.offset >= end) return fmt::format("offset {} is past the log's end {}", entry.offset, end);
     before = entry;
     return {};

@@ -30,7 +30,7 @@ DecodedIndex<AbortedTransaction> decodeTransactionIndex(Bytes file, Offset base,
     if (entry.producer.value() < 0) return fmt::format("producer id {}", entry.producer);
     if (entry.first.value() < 0 || entry.first > entry.last)
       return fmt::format("a transaction from {} to {}", entry.first, entry.last);
-    if (entry.last <= before) return "entries do not grow";
+    if (entry.last <= before) return "entries are not in ascending order";
     if (entry.last >= end) return fmt::format("offset {} is past the log's end {}", entry.last, end);
     if (entry.lastStable.value() < 0 || entry.lastStable > entry.last + 1)
       return fmt::format("last stable offset {} for a marker at {}", entry.lastStable, entry.last);

@@ -614,7 +614,7 @@ TEST_CASE("What was accepted in one role does not land in the next") {
   });
 }
 
-TEST_CASE("A leader that was started anew knows no high watermark until its followers have told, or if it is alone") {
+TEST_CASE("A restarted leader knows its high watermark before its followers have reported, and when it is alone") {
   withReplicas(2, [](ReplicaWorld& w) -> Co<void> {
     Sent sent = w.produce(1, 5);
     co_await w.sleep(1s);
@@ -624,7 +624,7 @@ TEST_CASE("A leader that was started anew knows no high watermark until its foll
     w.lead(1, {1, 2});
     co_await w.opened();
     CHECK(w.log(1).end() == Offset(5));
-    CHECK(w.partition(1).highWatermark() == Offset(0));
+    CHECK(w.partition(1).highWatermark() == Offset(5));
     w.heal();
     CHECK(co_await w.within(2s, [&] { return w.partition(1).highWatermark() == Offset(5); }));
     w.isolate(1);

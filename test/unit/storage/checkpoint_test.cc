@@ -28,10 +28,10 @@ TEST_CASE("a damaged checkpoint is refused with the line that is wrong") {
   CHECK(problem("1\n0\n") == "line 1: not version 0");
   CHECK(problem("0\n") == "line 1: not a count");
   CHECK(problem("0\n99999999999\n") == "line 2: not a count");
-  CHECK(problem("0\n2000000000\n") == "2000000000 lines were promised, 0 are there");
+  CHECK(problem("0\n2000000000\n") == "expected 2000000000 lines, found 0");
   CHECK(problem("0\n-1\n") == "line 2: not a count");
-  CHECK(problem("0\n1\na 0 7\nb 0 7\n") == "line 4: more lines than were promised");
-  CHECK(problem("0\n2\na 0 7\na 0 8\n") == "line 4: this partition stands there twice");
+  CHECK(problem("0\n1\na 0 7\nb 0 7\n") == "line 4: more lines than the header announces");
+  CHECK(problem("0\n2\na 0 7\na 0 8\n") == "line 4: this partition is listed twice");
   for (auto line :
        {"a 0", "a 0 -1", "a 0 x", " 0 1", "a b 0 1", "a 0 1 ", "a 2147483648 1", "a 0 9223372036854775808", ""})
     CHECK(problem("0\n1\n" + std::string(line) + "\n") == "line 3: not a topic, a partition and an offset");

@@ -43,8 +43,8 @@ TEST_CASE("a damaged offset index ends at its first bad entry") {
     return decode(encodeIndex(entries, kBase));
   };
   CHECK(with(Offset(1030), 15000).problem == "");
-  CHECK(with(Offset(1020), 15000).problem == "entry 2: entries do not grow");
-  CHECK(with(Offset(1030), 10000).problem == "entry 2: entries do not grow");
+  CHECK(with(Offset(1020), 15000).problem == "entry 2: entries are not in ascending order");
+  CHECK(with(Offset(1030), 10000).problem == "entry 2: entries are not in ascending order");
   CHECK(with(Offset(1500), 15000).problem == "entry 2: offset 1500 is past the log's end 1500");
   CHECK(with(Offset(1030), 50000).problem == "entry 2: position 50000 is past the log's 50000 bytes");
   CHECK(with(Offset(900), 15000).entries == good);
@@ -65,8 +65,8 @@ TEST_CASE("a damaged time index ends at its first bad entry") {
     return decodeTimeIndex(encodeIndex(entries, kBase), kBase, Offset(1500)).problem;
   };
   CHECK(with(61, 1021) == "");
-  CHECK(with(60, 1021) == "entry 2: entries do not grow");
-  CHECK(with(61, 1020) == "entry 2: entries do not grow");
+  CHECK(with(60, 1021) == "entry 2: entries are not in ascending order");
+  CHECK(with(61, 1020) == "entry 2: entries are not in ascending order");
   CHECK(with(61, 1500) == "entry 2: offset 1500 is past the log's end 1500");
 }
 
@@ -83,7 +83,7 @@ TEST_CASE("a transaction index entry with an impossible field is refused") {
   };
   CHECK(problem([](auto& t) { t.producer = kNoProducer; }) == "entry 0: producer id -1");
   CHECK(problem([](auto& t) { t.first = Offset(1101); }) == "entry 0: a transaction from 1101 to 1100");
-  CHECK(problem([](auto& t) { t.last = Offset(999); }) == "entry 0: entries do not grow");
+  CHECK(problem([](auto& t) { t.last = Offset(999); }) == "entry 0: entries are not in ascending order");
   CHECK(problem([](auto& t) { t.last = Offset(1500); }) == "entry 0: offset 1500 is past the log's end 1500");
   CHECK(problem([](auto& t) { t.lastStable = Offset(1102); }) ==
         "entry 0: last stable offset 1102 for a marker at 1100");

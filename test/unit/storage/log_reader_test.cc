@@ -384,7 +384,8 @@ TEST_CASE("verifying names what is wrong in a damaged directory, and where") {
     auto problems = problemsOf();
     REQUIRE(!problems.empty());
     CHECK(problems[0].position == 14168);
-    CHECK(problems[0].what == "832 bytes behind the last whole batch: a batch of 1392 bytes, of which 832 are there");
+    CHECK(problems[0].what ==
+          "832 bytes after the last complete batch: a batch of 1392 bytes, of which only 832 are present");
   }
   SUBCASE("an index entry that points elsewhere") {
     FileRef file = files->open(fixture / "u-0/00000000000000000110.index", OpenMode::readWrite);

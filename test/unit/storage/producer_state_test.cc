@@ -281,13 +281,13 @@ TEST_CASE("a damaged snapshot is refused and leaves nothing behind") {
     file[at] = value;
     return file;
   };
-  CHECK(problem({}, false) == "0 bytes are no snapshot");
+  CHECK(problem({}, false) == "0 bytes are too short for a snapshot");
   CHECK(problem(changed(1, 2), false) == "version 2, not 1");
   for (size_t at = 6; at < good.size(); ++at)
     CHECK(problem(changed(at, good[at] ^ 0x20), false) == "the checksum is wrong");
   CHECK(problem(changed(9, 3), true) == "3 producers in 102 bytes");
   CHECK(problem(changed(6, 0x7f), true) == "2130706434 producers in 102 bytes");
-  CHECK(problem(changed(10 + 46 + 7, 5), true) == "producer 5 stands there twice");
+  CHECK(problem(changed(10 + 46 + 7, 5), true) == "producer 5 is listed twice");
   CHECK(problem(changed(10, 0x80), true).starts_with("producer id -"));
   for (size_t size = 0; size < good.size(); ++size) problem(Buffer(good.begin(), good.begin() + size), true);
 }

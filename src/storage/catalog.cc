@@ -1,0 +1,239 @@
+#include "storage/catalog.h"
+
+#include <algorithm>
+
+#include "base/crc32c.h"
+#include "storage/text_lines.h"
+
+namespace mq::storage {
+namespace {
+
+constexpr std::array<std::string_view, Catalog::kColumns> kColumnFiles = {
+    "cleaner-offset-checkpoint", "log-start-offset-checkpoint", "recovery-point-offset-checkpoint",
+    "high-watermark-checkpoint", "compacted-everywhere-checkpoint"};
+constexpr std::string_view kListFile = "partitions";
+constexpr std::string_view kJournalFile = "partitions.journal";
+constexpr size_t kListKind = Catalog::kColumns;
+constexpr size_t kCatalogFileBytesMax = 1_GiB;
+constexpr uint64_t kJournalBytesMin = 64_KiB;
+constexpr uint64_t kJournalBytesPerPartition = 512;  // a few times what a partition takes in all files together
+
+std::string crcLine(std::string_view text) { return fmt::format("crc {:08x}\n", crc32c(asBytes(text))); }
+
+std::string_view takeWord(std::string_view& line) {
+  const size_t end = std::min(line.find(' '), line.size());
+  const std::string_view word = line.substr(0, end);
+  line.remove_prefix(std::min(end + 1, line.size()));
+  return word;
+}
+
+// Takes "NAME PARTITION" from the front of the line.
+std::optional<TopicPartition> takeKey(std::string_view& line) {
+  const std::string_view name = takeWord(line);
+  const auto partition = parseNumber(takeWord(line), INT32_MAX);
+  if (name.empty() || !partition) return std::nullopt;
+  return TopicPartition{std::string(name), static_cast<int32_t>(*partition)};
+}
+
+// "1\n" COUNT "\n", then COUNT lines "TOPIC PARTITION TOPIC_ID\n", then "crc HEX\n" over all of that.
+std::string encodeList(const Catalog::List& listed) {
+  std::string text = fmt::format("1\n{}\n", listed.size());
+  for (const auto& [name, topic] : listed) text += fmt::format("{} {} {}\n", name.topic, name.partition, topic);
+  return text + crcLine(text);
+}
+
+Catalog::List decodeList(std::string_view text, const std::string& path) {
+  const size_t tail = text.rfind("crc ");
+  std::string_view body = text.substr(0, tail == std::string_view::npos ? 0 : tail);
+  if (tail == std::string_view::npos || text.substr(tail) != crcLine(body)) {
+    refuseDirectory("{}, the list of partitions, is damaged. Restore it, or remove it and the partition directories",
+                    path);
+  }
+  const auto version = takeLine(body);
+  if (version != "1" || !takeLine(body)) {
+    refuseDirectory("{} has version {}, which this mq does not support", path, version.value_or(""));
+  }
+  Catalog::List listed;
+  while (auto line = takeLine(body)) {
+    std::string_view rest = *line;
+    auto name = takeKey(rest);
+    auto topic = Uuid::parse(rest);
+    if (!name || !topic) refuseDirectory("{} is damaged in the line \"{}\"", path, *line);
+    listed[std::move(*name)] = *topic;
+  }
+  return listed;
+}
+
+}  // namespace
+
+void Catalog::load(FileSystem& files, Logger& log) {
+  if (files.exists(path(kListFile))) {
+    listed_ = decodeList(files.readFile(path(kListFile), kCatalogFileBytesMax), path(kListFile));
+  }
+  for (size_t column = 0; column < kColumns; ++column) {
+    const std::string file = path(kColumnFiles[column]);
+    if (!files.exists(file)) continue;
+    auto decoded = decodeCheckpoint(files.readFile(file, kCatalogFileBytesMax));
+    if (decoded) {
+      columns_[column] = std::move(*decoded);
+      continue;
+    }
+    log.error("checkpoint-damaged", "{} is damaged: {}", file, decoded.failure().message);
+    // Every other column can be found again. Without the log starts, deleted records would come back.
+    if (column == logStart) {
+      refuseDirectory(
+          "{} is damaged. It holds the log start offsets after DeleteRecords and retention. Restore it, or remove it "
+          "and accept that deleted records may reappear",
+          file);
+    }
+    lostRecoveryPoints_ |= column == recoveryPoint;
+    staleFiles_ |= 1U << column;
+  }
+  hasJournal_ = files.exists(path(kJournalFile));
+  if (hasJournal_) replay(files.readFile(path(kJournalFile), kCatalogFileBytesMax));
+}
+
+// The last process may not have synced what is read here. So the lines become pending again, and the first write
+// replaces the journal.
+void Catalog::replay(std::string_view journal) {
+  bool isTorn = false;
+  std::string_view rest = journal;
+  size_t blockAt = 0;
+  while (auto line = takeLine(rest)) {
+    if (!line->starts_with("crc ")) continue;
+    const auto lineAt = static_cast<size_t>(line->data() - journal.data());
+    std::string_view block = journal.substr(blockAt, lineAt - blockAt);
+    blockAt = journal.size() - rest.size();
+    if (journal.substr(lineAt, blockAt - lineAt) != crcLine(block)) {
+      isTorn = true;
+      continue;
+    }
+    pending_ += block;
+    while (auto change = takeLine(block)) {
+      if (isTorn || !apply(*change)) {
+        refuseDirectory(
+            "{} is damaged before byte {}. Restore the data directory, or empty it and let the node copy "
+            "its partitions from other replicas",
+            path(kJournalFile), lineAt);
+      }
+    }
+  }
+}
+
+bool Catalog::apply(std::string_view line) {
+  const std::string_view kind = takeWord(line);
+  const auto key = takeKey(line);
+  if (!key) return false;
+  if (kind == "p") {
+    staleFiles_ |= 1U << kListKind;
+    listed_.erase(*key);
+    const auto topic = Uuid::parse(line);
+    if (topic) listed_[*key] = *topic;
+    return topic || line == "-";
+  }
+  const auto column = parseNumber(kind, kColumns - 1);
+  if (!column) return false;
+  staleFiles_ |= 1U << *column;
+  Checkpoint& offsets = columns_[static_cast<size_t>(*column)];
+  offsets.erase(*key);
+  const auto offset = parseNumber(line, INT64_MAX);
+  if (offset) offsets[*key] = Offset(*offset);
+  return offset || line == "-";
+}
+
+void Catalog::note(size_t kind, const TopicPartition& key, std::string_view value) {
+  staleFiles_ |= 1U << kind;
+  pending_ +=
+      fmt::format("{} {} {} {}\n", kind == kListKind ? "p" : std::to_string(kind), key.topic, key.partition, value);
+}
+
+bool Catalog::isListed(const TopicPartition& name, const TopicId& topic) const {
+  auto at = listed_.find(name);
+  return at != listed_.end() && at->second == topic;
+}
+
+void Catalog::list(const TopicPartition& name, const TopicId& topic) {
+  listed_[name] = topic;
+  note(kListKind, name, fmt::format("{}", topic));
+}
+
+void Catalog::remove(const TopicPartition& name, const TopicId& topic) {
+  for (size_t column = 0; column < kColumns; ++column) erase(static_cast<Column>(column), name, topic);
+  if (listed_.erase(name) > 0) note(kListKind, name, "-");
+}
+
+TopicPartition Catalog::keyOf(Column column, const TopicPartition& name, const TopicId& topic) {
+  return column < highWatermark ? name : TopicPartition{fmt::format("{}", topic), name.partition};
+}
+
+Offset Catalog::get(Column column, const TopicPartition& name, const TopicId& topic) const {
+  auto at = columns_[column].find(keyOf(column, name, topic));
+  return at == columns_[column].end() ? Offset(0) : at->second;
+}
+
+void Catalog::set(Column column, const TopicPartition& name, const TopicId& topic, Offset offset) {
+  if (get(column, name, topic) == offset) return;
+  const TopicPartition key = keyOf(column, name, topic);
+  columns_[column][key] = offset;
+  note(column, key, std::to_string(offset.value()));
+}
+
+void Catalog::erase(Column column, const TopicPartition& name, const TopicId& topic) {
+  const TopicPartition key = keyOf(column, name, topic);
+  if (columns_[column].erase(key) > 0) note(column, key, "-");
+}
+
+Catalog::Write Catalog::beginWrite(bool isLast) {
+  Write write;
+  write.journalPath = path(kJournalFile);
+  write.lines = std::exchange(pending_, {});
+  if (hasJournal_ || (listed_.size() >= journalFrom_ && !write.lines.empty())) {
+    write.journalAt = journalBytes_;
+    hasJournal_ = true;
+  }
+  const uint64_t bytesMax = std::max<uint64_t>(kJournalBytesMin, listed_.size() * kJournalBytesPerPartition);
+  write.rewrites =
+      !write.journalAt || isLast || listed_.size() < journalFrom_ || journalBytes_ + write.lines.size() > bytesMax;
+  if (!write.rewrites) return write;
+  write.fileBits = std::exchange(staleFiles_, 0);
+  for (size_t column = 0; column < kColumns; ++column) {
+    if ((write.fileBits & (1U << column)) == 0) continue;
+    write.files.emplace_back(path(kColumnFiles[column]), encodeCheckpoint(columns_[column]));
+  }
+  if ((write.fileBits & (1U << kListKind)) != 0) write.files.emplace_back(path(kListFile), encodeList(listed_));
+  return write;
+}
+
+void Catalog::Write::append(FileSystem& system) const {
+  if (!journalAt || lines.empty()) return;
+  const std::string block = lines + crcLine(lines);
+  if (*journalAt == 0) return system.replaceFile(journalPath, block);
+  FileRef file = system.open(journalPath, OpenMode::readWrite);
+  if (file->size() > *journalAt) file->truncate(*journalAt);  // the remains of an append that found no space
+  file->write(*journalAt, asBytes(block));
+  file->sync();
+}
+
+// The removal needs no sync: a journal that comes back changes nothing, and the next rename here syncs the directory.
+void Catalog::Write::rewrite(FileSystem& system) const {
+  if (!rewrites) return;
+  for (const auto& [file, content] : files) system.replaceFile(file, content);
+  if (journalAt && system.exists(journalPath)) system.remove(journalPath);
+}
+
+bool Catalog::finish(const Write& write, bool isAppended, bool isRewritten) {
+  if (write.rewrites && isRewritten) {
+    hasJournal_ = false;
+    journalBytes_ = 0;
+    return true;
+  }
+  staleFiles_ |= write.fileBits;
+  if (write.journalAt && isAppended) {
+    if (!write.lines.empty()) journalBytes_ += write.lines.size() + crcLine({}).size();
+    return true;
+  }
+  pending_.insert(0, write.lines);
+  return false;
+}
+
+}  // namespace mq::storage
