@@ -86,13 +86,19 @@ void History::acknowledged(RecordId id, int64_t offset) {
     violated("unique", "{} was acknowledged at {} and at {} of {}", text(id), *sent.ackedAt, offset, sent.to);
   if (!sent.ackedAt) ++acked_;
   sent.ackedAt = offset;
+  noteCommitted(sent.to, {offset, id});
 }
 
 void History::seen(const TopicPartition& partition, const StoredRecord& record) {
-  auto [at, isNew] = seen_[partition].try_emplace(record.offset, record.id);
-  if (!isNew && at->second != record.id) {
-    violated("stable", "offset {} of {} was {} and is {}", record.offset, partition, text(at->second), text(record.id));
-  }
+  noteCommitted(partition, record);
+  seen_[partition].try_emplace(record.offset, record.id);
+}
+
+void History::noteCommitted(const TopicPartition& partition, const StoredRecord& record) {
+  const RecordId known = committed_[partition].try_emplace(record.offset, record.id).first->second;
+  if (known != record.id)
+    violated("committed-kept", "offset {} of {} was {} and is {}", record.offset, partition, text(known),
+             text(record.id));
 }
 
 void History::trimming(const TopicPartition& partition, int64_t offset) {

@@ -6,6 +6,8 @@
 //   no-phantom      nothing is there that was not sent to that partition, and every byte of it as it was sent
 //   gapless         offsets have no holes, from the log start to the high watermark
 //   stable          what any reader was shown stays, at its offset
+//   committed-kept  an offset that was acknowledged or read never has another record. This is checked at once, because
+//                   a later DeleteRecords or DeleteTopics would hide the loss
 //   start           the log start is at least what was acknowledged and at most what was asked for
 //   topics          created ones are there, deleted ones are not
 //
@@ -83,12 +85,14 @@ class History {
     int64_t asked = 0, acknowledged = 0;
   };
 
+  void noteCommitted(const TopicPartition& partition, const StoredRecord& record);
   void checkPartition(const TopicPartition& name, const FinalPartition& partition) const;
 
   std::map<RecordId, Sent> sent_;
   uint64_t acked_ = 0;
   std::map<std::string, Topic> topics_;
   std::map<TopicPartition, std::map<int64_t, RecordId>> seen_;
+  std::map<TopicPartition, std::map<int64_t, RecordId>> committed_;  // acknowledged or seen
   std::map<TopicPartition, Trim> trims_;
 };
 

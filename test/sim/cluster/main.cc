@@ -1,11 +1,12 @@
 // mq_sim: runs simulated clusters from seeds.
 //
 //   mq_sim SEED [--trace] [--until SECONDS]     one run, with every line of its processes
-//   mq_sim --runs N [--from SEED]               N seeds in a row; the first violation ends it
+//   mq_sim --runs N [--from SEED]               N seeds in a row; the first violation ends it, unless --keep-going
 //   mq_sim --fresh N                            N seeds that nobody has seen
 //   mq_sim --suite                              for the tests: fixed seeds, some of them twice
 //
 // Each of these with --nodes N: so many brokers, whatever the seeds say; above 5 with 500 partitions for each.
+// With --fault KIND, which may be repeated: these kinds of fault_kinds.h instead of the drawn ones; `none` for none.
 //
 // Prints a line per run; exit 1 when a promise was broken, with the command that repeats it.
 #include <fmt/format.h>
@@ -28,14 +29,19 @@ constexpr uint64_t kFixedSeeds = 40;
 constexpr uint64_t kFixedSeedsMax = 300;  // while a mark is missing: any change makes other runs of the same seeds
 constexpr uint64_t kTwiceOneIn = 5;
 
-std::optional<uint32_t> nodes;  // of every run; none: as the seed says
+std::optional<uint32_t> nodes;    // of every run; none: as the seed says
+std::optional<FaultKinds> kinds;  // likewise
 
 RunResult runOf(uint64_t seed) {
-  return runCluster({.seed = seed, .until = std::nullopt, .trace = nullptr, .nodes = nodes});
+  return runCluster({.seed = seed, .until = std::nullopt, .trace = nullptr, .nodes = nodes, .kinds = kinds});
 }
 
 void repeatWith(uint64_t seed) {
-  fmt::print("repeat with: ./dev sim {} --trace{}\n", seed, nodes ? fmt::format(" --nodes {}", *nodes) : "");
+  std::string flags = nodes ? fmt::format(" --nodes {}", *nodes) : "";
+  if (kinds && kinds->empty()) flags += " --fault none";
+  for (const FaultKindInfo& info : kFaultKinds)
+    if (kinds && kinds->contains(info.kind)) flags += fmt::format(" --fault {}", info.name);
+  fmt::print("repeat with: ./dev sim {} --trace{}\n", seed, flags);
 }
 
 bool report(uint64_t seed, const RunResult& result) {
@@ -56,7 +62,7 @@ void print(const std::map<std::string, uint64_t>& marks) {
 }
 
 int one(uint64_t seed, bool trace, std::optional<Duration> until) {
-  RunOptions options{.seed = seed, .until = until, .trace = nullptr, .nodes = nodes};
+  RunOptions options{.seed = seed, .until = until, .trace = nullptr, .nodes = nodes, .kinds = kinds};
   if (trace) options.trace = [](const std::string& line) { fmt::print("{}\n", line); };
   RunResult result = runCluster(options);
   if (!report(seed, result)) return 1;
@@ -65,16 +71,18 @@ int one(uint64_t seed, bool trace, std::optional<Duration> until) {
   return 0;
 }
 
-int many(uint64_t from, uint64_t runs) {
+int many(uint64_t from, uint64_t runs, bool keepsGoing) {
   std::map<std::string, uint64_t> sum;
+  uint64_t failed = 0;
   for (uint64_t seed = from; seed < from + runs; ++seed) {
     RunResult result = runOf(seed);
-    if (!report(seed, result)) return 1;
+    failed += !report(seed, result);
+    if (failed > 0 && !keepsGoing) return 1;
     add(sum, result);
   }
-  fmt::print("{} runs from seed {} are good\n", runs, from);
+  fmt::print("{} runs from seed {}{}\n", runs, from, failed == 0 ? " are good" : fmt::format(": {} failed", failed));
   print(sum);
-  return 0;
+  return failed == 0 ? 0 : 1;
 }
 
 int fresh(uint64_t runs) {
@@ -139,7 +147,26 @@ constexpr const char* kMarks[] = {"acknowledged",
                                   "emptied",
                                   "cold-pages",
                                   "read-stalled",
-                                  "read-failed"};
+                                  "read-failed",
+                                  "settings-differ",
+                                  "settings-changed",
+                                  "leader-stranded",
+                                  "backup-restored",
+                                  "snapshot-restored",
+                                  "voter-restored",
+                                  "restored-while-all-down",
+                                  "name-reused",
+                                  "stayed-away",
+                                  "tombstone-expired",
+                                  "marker-expired",
+                                  "crash-all",
+                                  "page-cache-lost",
+                                  "sequence-wrapped",
+                                  "epoch-exhausted",
+                                  "no-descriptor",
+                                  "large-request",
+                                  "large-request-left",
+                                  "many-shards"};
 
 int suite() {
   std::map<std::string, uint64_t> sum;
@@ -160,7 +187,8 @@ int suite() {
   print(sum);
   uint64_t found = 0;
   for (uint64_t seed = 1; seed <= 5; ++seed) {
-    RunOptions planted{.seed = seed, .until = std::nullopt, .trace = nullptr, .nodes = 1, .lyingDisk = true};
+    RunOptions planted{
+        .seed = seed, .until = std::nullopt, .trace = nullptr, .nodes = 1, .kinds = FaultKinds(), .lyingDisk = true};
     if (!runCluster(planted).violation.empty()) ++found;
   }
   if (found == 0) {
@@ -177,10 +205,22 @@ int suite() {
 }
 
 int usage() {
+  std::string names;
+  for (const FaultKindInfo& info : kFaultKinds) names += fmt::format("{}, ", info.name);
   fmt::print(stderr,
-             "usage: mq_sim SEED [--trace] [--until SECONDS] | --runs N [--from SEED] | --fresh N | --suite"
-             "  [--nodes N]\n");
+             "usage: mq_sim SEED [--trace] [--until SECONDS] | --runs N [--from SEED] [--keep-going] | --fresh N |"
+             " --suite\n       each with [--nodes N] [--fault KIND]...\nKIND is one of: {}none\n",
+             names);
   return 2;
+}
+
+// False: there is no kind of that name.
+bool force(std::string_view name) {
+  if (!kinds) kinds.emplace();
+  const auto* info = std::ranges::find(kFaultKinds, name, &FaultKindInfo::name);
+  if (info == std::end(kFaultKinds)) return name == "none";
+  kinds->insert(info->kind);
+  return true;
 }
 
 bool readNumber(const char* text, uint64_t* into) {
@@ -194,7 +234,7 @@ bool readNumber(const char* text, uint64_t* into) {
 int main(int count, char** arguments) {
   std::optional<uint64_t> seed, runs, freshRuns;
   uint64_t from = 1, until = 0;
-  bool trace = false, isSuite = false;
+  bool trace = false, isSuite = false, keepsGoing = false;
   for (int i = 1; i < count; ++i) {
     std::string_view word = arguments[i];
     uint64_t number = 0;
@@ -203,6 +243,10 @@ int main(int count, char** arguments) {
       trace = true;
     } else if (word == "--suite") {
       isSuite = true;
+    } else if (word == "--keep-going") {
+      keepsGoing = true;
+    } else if (word == "--fault") {
+      if (++i == count || !force(arguments[i])) return usage();
     } else if (word == "--fresh") {
       if (!value()) return usage();
       freshRuns = number;
@@ -226,7 +270,7 @@ int main(int count, char** arguments) {
   }
   if (isSuite) return suite();
   if (freshRuns) return fresh(*freshRuns);
-  if (runs) return many(from, *runs);
+  if (runs) return many(from, *runs, keepsGoing);
   if (!seed) return usage();
   return one(*seed, trace, until == 0 ? std::nullopt : std::optional<Duration>(std::chrono::seconds(until)));
 }

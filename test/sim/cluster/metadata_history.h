@@ -41,6 +41,11 @@ class MetadataHistory {
     return own != nullptr && own->leaderEpoch == latest->leaderEpoch ? latest->leader : kNoNode;
   }
 
+  // The newest image that any node has applied. There is one as soon as a node serves.
+  const metadata::Image& latest() const { return *latest_; }
+  // The last entry that the node applied while it served; -1: none.
+  int64_t appliedBy(NodeId node) const { return known_.contains(node) ? known_.at(node)->offset() : -1; }
+
   std::string violation;  // empty: none. Not thrown, since a subscriber must not
 
  private:

@@ -127,6 +127,12 @@ Co<void> createTopics(Workload& w, wire::CreateTopicsRequest request) {
   });
 }
 
+std::vector<wire::CreateTopicsRequest::CreatableTopicConfig> expiringConfigs(Prng& random) {
+  return {{.name = "delete.retention.ms", .value = std::to_string(random.between(0, 1000))},
+          {.name = "segment.ms", .value = std::to_string(random.between(300, 1500))},
+          {.name = "min.cleanable.dirty.ratio", .value = "0.001"}};
+}
+
 Co<void> createLooseTopic(Workload& w) {
   return createTopics(w, {.topics = {{.name = std::string(kLooseTopic),
                                       .numPartitions = kLoosePartitions,
@@ -134,7 +140,14 @@ Co<void> createLooseTopic(Workload& w) {
                                       .configs = {{.name = "unclean.leader.election.enable", .value = "true"}}}}});
 }
 
-Co<void> produceLooselyUntilStopped(Workload& w) {
+Co<void> createCachedTopic(Workload& w) {
+  return createTopics(w, {.topics = {{.name = std::string(kCachedTopic),
+                                      .numPartitions = kLoosePartitions,
+                                      .replicationFactor = w.replicas,
+                                      .configs = {{.name = "durability", .value = "page-cache"}}}}});
+}
+
+Co<void> produceLooselyUntilStopped(Workload& w, std::string_view topic) {
   ClusterClient client(w.shard, w.brokers);
   record::Workspace workspace;
   for (int32_t number = 0; !w.stopping && !w.isQuiet; ++number) {
@@ -142,7 +155,7 @@ Co<void> produceLooselyUntilStopped(Workload& w) {
     builder.add({.timestamp = w.shard.wallNow(), .value = asBytes(std::to_string(number))});
     const Buffer batch = builder.build(workspace);
     wire::ProduceRequest request{.acks = 1, .timeoutMs = 1000};
-    request.topicData = {{.name = std::string(kLooseTopic),
+    request.topicData = {{.name = std::string(topic),
                           .partitionData = {{.index = number % kLoosePartitions, .records = wire::Blob(batch)}}}};
     co_await attempted(client.call(std::move(request), 9, 500ms).ignoreResult());
     co_await w.shard.after(100ms);

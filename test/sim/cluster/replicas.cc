@@ -9,6 +9,7 @@
 #include "operator.h"
 #include "record/batch.h"
 #include "table.h"
+#include "transactions.h"
 #include "wire/fetch_request.h"
 #include "wire/fetch_response.h"
 #include "wire/metadata_request.h"
@@ -158,6 +159,16 @@ Co<InSyncState> lookAtReplicas(Workload& w) {
   co_return state;
 }
 
+Co<std::vector<int32_t>> replicasOf(Workload& w, ClusterClient& client, TopicPartition partition) {
+  using Replicas = std::vector<int32_t>;
+  co_return co_await patiently<Replicas>(w.shard, "Metadata", [&]() -> Co<std::optional<Replicas>> {
+    wire::MetadataRequest request{.allowAutoTopicCreation = false};
+    request.topics.emplace().push_back({.name = partition.topic});
+    auto answer = co_await client.call(std::move(request), 9, kPatience);
+    co_return answer.message.topics.at(0).partitions.at(static_cast<size_t>(partition.partition)).replicaNodes;
+  });
+}
+
 Co<void> awaitInSync(Workload& w, Duration limit) {
   const Instant end = w.shard.now() + limit;
   for (;;) {
@@ -204,6 +215,7 @@ Co<void> compareReplicas(Workload& w, std::map<TopicPartition, FinalPartition> p
   const Instant limit = w.shard.now() + kEqualWithin;
   for (const auto& topic : metadata.message.topics) {
     if (topic.isInternal || *topic.name == kTableTopic || topic.name->starts_with(kWideTopics)) continue;
+    if (w.hasExpiry && *topic.name == kCompactedTransactionTopic) continue;
     for (const auto& row : topic.partitions) {
       const TopicPartition partition{*topic.name, row.partitionIndex};
       auto read = partitions.find(partition);

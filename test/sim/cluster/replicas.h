@@ -18,6 +18,8 @@ struct InSyncState {
 };
 
 Co<InSyncState> lookAtReplicas(Workload& workload);
+// When all is healed.
+Co<std::vector<int32_t>> replicasOf(Workload& workload, ClusterClient& client, TopicPartition partition);
 // Looks until all are in sync; what is still wrong after `limit` is thrown.
 Co<void> awaitInSync(Workload& workload, Duration limit);
 // Leaders that change, replicas that leave the ISR and come back: counted as marks.

@@ -7,13 +7,18 @@
 #include <memory>
 
 #include "answers.h"
-#include "broker/node.h"
+#include "fleet.h"
 #include "group_members.h"
-#include "metadata_history.h"
+#include "last_epoch.h"
 #include "operator.h"
+#include "outages.h"
 #include "record/batch.h"
 #include "replicas.h"
+#include "reused_name.h"
+#include "rollback.h"
 #include "runtime/tasks.h"
+#include "safety_settings.h"
+#include "scarcity.h"
 #include "sim_world.h"
 #include "storage/partition_metadata.h"
 #include "table.h"
@@ -25,22 +30,26 @@ namespace {
 
 constexpr uint32_t kSizes[] = {1, 1, 1, 2, 3, 3, 3, 3, 4, 4, 5};
 constexpr int32_t kPartitionsPerBroker = 500;  // of a large cluster
-constexpr Duration kReadyWithin = 120s;        // a node whose world is healed
 constexpr Duration kDrainWithin = 120s;        // requests under way, after the last fault
 constexpr Duration kInSyncWithin = 120s;
 
-// One broker of the cluster, and its process if it has one.
-struct Broker {
-  SimNode& node;
-  config::StartInput input = {};
-  bool mayMove = false;  // nobody has listed it: it listens for peers at another port in each life
-  Duration clockOffset{0};
-  uint64_t starts = 0;
-  bool ready = false;
-  kj::Own<kj::PromiseFulfiller<void>> stop;
+// A forced kind gets the nodes that it needs; a drawn one is left out where they are too few.
+uint32_t nodesFor(const FaultKinds& forced, uint32_t drawn) {
+  for (const FaultKindInfo& info : kFaultKinds)
+    if (forced.contains(info.kind)) drawn = std::max(drawn, info.nodesMin);
+  return drawn;
+}
 
-  bool isServing() const { return ready && node.running(); }
-};
+FaultKinds kindsOf(const RunOptions& options, uint32_t nodes) {
+  Prng random(options.seed ^ 0x94D049BB133111EBu);
+  FaultKinds kinds;
+  for (const FaultKindInfo& info : kFaultKinds) {
+    const bool isDrawn = random.chance(1, info.oneIn) && nodes <= 5;
+    if (nodes >= info.nodesMin && (options.kinds ? options.kinds->contains(info.kind) : isDrawn))
+      kinds.insert(info.kind);
+  }
+  return kinds;
+}
 
 // kj::joinPromises waits for all, also when one has failed: a trace would end long after its violation.
 kj::Promise<void> allOrFirstFailure(std::vector<kj::Promise<void>> promises) {
@@ -58,15 +67,20 @@ kj::Promise<void> allOrFirstFailure(std::vector<kj::Promise<void>> promises) {
 class Cluster {
  public:
   explicit Cluster(const RunOptions& options)
-      : random_(options.seed ^ 0x9E3779B97F4A7C15u), world_({.seed = options.seed}) {
+      : random_(options.seed ^ 0x9E3779B97F4A7C15u), world_({.seed = options.seed}), fleet_(world_, random_, marks) {
     Prng shape(options.seed ^ 0xD1B54A32D192ED03u);  // of its own: a forced number of nodes changes nothing else
     uint64_t size = shape.below(std::size(kSizes));
-    uint32_t count = options.nodes.value_or(kSizes[size]);
-    for (uint32_t i = 0; i < count; ++i) brokers_.push_back(std::make_unique<Broker>(Broker{.node = world_.addNode()}));
+    uint32_t count = options.nodes.value_or(nodesFor(options.kinds.value_or(FaultKinds()), kSizes[size]));
+    kinds_ = kindsOf(options, count);
+    for (uint32_t i = 0; i < count; ++i)
+      fleet_.brokers.push_back(std::make_unique<Broker>(Broker{.node = world_.addNode()}));
     clients_ = &world_.addNode();
     if (options.trace) world_.trace().setSink(options.trace);
     world_.watchLog([this](uint32_t, std::string_view event, std::string_view text) { logged(event, text); });
-    powerCuts_ = random_.chance(4, 5);
+    for (const FaultKindInfo& info : kFaultKinds)
+      if (has(info.kind)) world_.tell("fault kind {}", info.name);
+    fleet_.isSynced = has(FaultKind::crashAll) ? random_.chance(1, 3) : random_.chance(4, 5);
+    fleet_.shardsMax = has(FaultKind::shards) ? 16 : isLarge() ? 1 : has(FaultKind::scarcity) ? 6 : 3;
     world_.network().options().delayMax = std::chrono::microseconds(random_.between(100, 3000));
     world_.network().options().resetOneIn = !isLarge() && random_.chance(1, 3) ? random_.between(300, 3000) : 0;
     config::StartInput input;
@@ -78,12 +92,28 @@ class Cluster {
       set(std::move(name), std::to_string(random_.between(low, high)));
     };
     // Records that are only in the page cache survive a killed process, and no power cut.
-    set("durability", powerCuts_ && !options.lyingDisk ? "fsync" : "page-cache");
+    if (has(FaultKind::skew)) {
+      safety_.emplace(random_.fork(), count,
+                      SafetySettings::Needs{.fsync = fleet_.isSynced, .twoCopies = has(FaultKind::rollback)}, marks);
+      fleet_.configure = [this](const Broker& broker, config::StartInput& own) {
+        const size_t given = own.flags.size();
+        safety_->configure(broker.node.id() - 1, own);
+        for (size_t i = given; i < own.flags.size(); ++i)
+          world_.tell("node {} setting {}={}", broker.node.id(), own.flags[i].name, own.flags[i].value);
+      };
+    } else {
+      set("durability", fleet_.isSynced && !options.lyingDisk ? "fsync" : "page-cache");
+    }
+    if (has(FaultKind::scarcity)) {
+      set("socket.request.max.bytes", std::to_string(kScarceRequestBytes));
+      set("queued.max.request.bytes", std::to_string(kScarceRequestBytes));
+      draw("fetch.max.bytes", 1024, 100'000);
+    }
     set("disk.free.min.bytes", shape.chance(2, 3) ? "200000" : "0");  // a full disk is foreseen, or met
     set("disk.free.min.percent", "50");
     set("disk.reserve.bytes", std::to_string(random_.chance(1, 2) ? 0 : random_.between(0, 1'000'000)));
     draw("log.flush.offset.checkpoint.interval.ms", 200, 60'000);
-    draw("log.open.files.max", 16, 200);
+    draw("log.open.files.max", 16, has(FaultKind::scarcity) ? 16 : 200);
     draw("metadata.log.max.record.bytes.between.snapshots", 1000, isLarge() ? 2'000'000 : isAlone() ? 100'000 : 4000);
     draw("offsets.topic.num.partitions", 1, 4);
     set("group.min.session.timeout.ms", "1000");
@@ -95,7 +125,7 @@ class Cluster {
     draw("transaction.state.log.num.partitions", 1, 3);
     set("transaction.abort.timed.out.transaction.cleanup.interval.ms", "500");
     draw("log.scrub.bytes.per.second", 0, 1'000'000);
-    draw("log.cleaner.backoff.ms", 100, 5000);
+    draw("log.cleaner.backoff.ms", 100, has(FaultKind::expiry) ? 500 : 5000);
     set("log.cleaner.dedupe.buffer.size", "1048576");
     set("log.cleaner.min.cleanable.ratio", random_.chance(1, 2) ? "0.01" : "0.5");
     if (random_.chance(1, 2)) draw("log.roll.ms", 500, 8000);  // so that the coordinators' logs are compacted, too
@@ -113,19 +143,20 @@ class Cluster {
       draw("leader.imbalance.check.interval.seconds", 1, 60);
       draw("shutdown.timeout.ms", 3000, 30'000);
       if (random_.chance(1, 2)) draw("leader.hot.bytes.per.second", 1, 10'000);
-      isHarming_ = count >= 3 && random_.chance(1, 2);
+      // A wiped disk and a rolled-back one could have been the two holders of a record.
+      isHarming_ = count >= 3 && random_.chance(1, 2) && !has(FaultKind::rollback);
     }
     std::string controllers;
     const uint32_t voters = count < 3 ? 1 : count < 5 || shape.chance(1, 2) ? 3 : 5;
     for (uint32_t i = 0; i < voters; ++i)
-      controllers += fmt::format("{}{}@{}:9093", i == 0 ? "" : ",", i + 1, brokers_[i]->node.host());
+      controllers += fmt::format("{}{}@{}:9093", i == 0 ? "" : ",", i + 1, fleet_.brokers[i]->node.host());
     for (uint32_t i = 0; i < count; ++i) {
       config::StartInput own = input;
       auto setOwn = [&](std::string name, std::string value) {
         own.flags.push_back({std::move(name), std::move(value), "sim"});
       };
-      setOwn("listeners", brokers_[i]->node.host() + ":9092");
-      if (!isAlone()) setOwn("advertised.listeners", brokers_[i]->node.host() + ":9092");
+      setOwn("listeners", fleet_.brokers[i]->node.host() + ":9092");
+      if (!isAlone()) setOwn("advertised.listeners", fleet_.brokers[i]->node.host() + ":9092");
       if (!isAlone()) {
         setOwn("node.id", std::to_string(i + 1));
         setOwn("broker.rack", fmt::format("rack{}", i % 3));
@@ -133,10 +164,10 @@ class Cluster {
         const bool isLater = i >= voters && !isLarge() && shape.chance(1, 2);
         if (i >= voters && !isLater) setOwn("roles", "broker");
         setOwn("controllers",
-               controllers + (isLater ? fmt::format(",{}@{}:9093", i + 1, brokers_[i]->node.host()) : ""));
-        brokers_[i]->mayMove = i >= voters && !isLater && shape.chance(1, 2);
+               controllers + (isLater ? fmt::format(",{}@{}:9093", i + 1, fleet_.brokers[i]->node.host()) : ""));
+        fleet_.brokers[i]->mayMove = i >= voters && !isLater && shape.chance(1, 2);
       }
-      brokers_[i]->input = std::move(own);
+      fleet_.brokers[i]->input = std::move(own);
     }
   }
 
@@ -147,13 +178,13 @@ class Cluster {
 
   SimWorld& world() { return world_; }
   const History& history() const { return history_; }
-  std::map<std::string, uint64_t> marks;
+  Marks marks;
 
  private:
-  bool isAlone() const { return brokers_.size() == 1; }
-  bool isLarge() const { return brokers_.size() > 5; }
-  size_t replicas() const { return std::min<size_t>(brokers_.size(), 3); }
-  Broker& anyBroker() { return *brokers_[random_.below(brokers_.size())]; }
+  bool isAlone() const { return fleet_.isAlone(); }
+  bool isLarge() const { return fleet_.isLarge(); }
+  bool has(FaultKind kind) const { return kinds_.contains(kind); }
+  size_t replicas() const { return std::min<size_t>(fleet_.brokers.size(), 3); }
 
   // What only the nodes themselves can tell of.
   void logged(std::string_view event, std::string_view text) {
@@ -166,97 +197,19 @@ class Cluster {
     if (event == "committed-records-lost" && lost_.empty() && !text.starts_with(kLooseTopic)) lost_ = text;
   }
 
-  // --- the brokers
-
-  void startBroker(Broker& broker) {
-    if (broker.node.running()) return;
-    broker.ready = false;
-    broker.stop = nullptr;
-    auto paf = kj::newPromiseAndFulfiller<void>();
-    broker.stop = kj::mv(paf.fulfiller);
-    ++broker.starts;
-    broker.node.start(isLarge() ? 1 : static_cast<uint32_t>(random_.between(1, 3)),
-                      [this, &broker, stopped = kj::mv(paf.promise)](Shard& first) mutable {
-                        return process(broker, first, kj::mv(stopped), broker.starts);
-                      });
-  }
-
-  void startAll() {
-    for (auto& broker : brokers_) startBroker(*broker);
-  }
-
-  Co<void> process(Broker& broker, Shard& first, kj::Promise<void> stopped, uint64_t start) {
-    config::StartInput input = broker.input;
-    const Address peer{broker.node.host(), static_cast<uint16_t>(9093 + (broker.mayMove ? start : 0))};
-    if (!isAlone()) input.flags.push_back({"peer.listen", peer.toString(), "sim"});
-    auto config = config::BrokerConfig::load(input);
-    if (!config) kj::throwFatalException(KJ_EXCEPTION(FAILED, config.error().front().toString().c_str()));
-    if (broker.mayMove && start > 1) ++marks["broker-moved"];
-    broker::Node node(first, {.config = std::move(*config), .dataDirectory = "/data"});
-    auto serving = co_await node.start([](broker::RecoveryProgress) {});
-    auto watched = node.watchMetadata(
-        [this, id = serving.node](const auto& image, const auto& delta) { metadata_.published(id, image, delta); });
-    if (start == broker.starts) broker.ready = true;
-    if (!serving.wasClean && !serving.newDirectory) ++marks["recovery"];
-    if (serving.wasClean && !serving.newDirectory) ++marks["clean-start"];
-    if (serving.offlinePartitions > 0) ++marks["offline-partition"];
-    auto failed = node.failed().then([this](std::string&& why) {
-      world_.tell("the node gives up: {}", why);
-      ++marks["node-gave-up"];
-    });
-    co_await stopped.exclusiveJoin(kj::mv(failed));
-    co_await node.stop();
-  }
-
-  // Their processes have ended somehow: takes down, if it has not, and starts anew until all serve.
-  Co<void> ensureServing() {
-    Instant limit = world_.now() + kReadyWithin;
-    for (auto& broker : brokers_) {
-      while (!broker->isServing()) {
-        KJ_REQUIRE(world_.now() < limit, "ready: a node does not come up although nothing keeps it from it",
-                   broker->node.id());
-        startAll();
-        co_await world_.sleep(50ms);
-      }
-    }
-  }
-
-  Co<bool> stopBroker(Broker& broker) {
-    if (!broker.isServing()) co_return false;
-    auto ended = broker.node.ended();
-    broker.stop->fulfill();
-    bool clean = true;
-    co_await ended.catch_([&clean](kj::Exception&&) { clean = false; });
-    ++marks[clean ? "clean-stop" : "unclean-stop"];
-    co_return clean;
-  }
-
   // --- the faults
 
-  void takeDown(Broker& broker, bool power) {
-    if (broker.node.running()) power ? broker.node.crash() : broker.node.kill();
-    ++marks[power ? "power-cut" : "kill"];
-  }
-
-  // Now and then so long that the others have to do without it.
-  Duration downTime() {
-    uint64_t longest = !isAlone() && random_.chance(1, 3) ? 10'000 : 1500;
-    return Duration(std::chrono::milliseconds(random_.between(0, longest)));
-  }
-
-  // Of records that were only in the page cache a node cannot know whether they survived, and what no replica is sure
-  // of nobody leads: then one has to be left.
-  Co<bool> mayTakeDown() {
-    if (isAlone() || powerCuts_) co_return true;
-    InSyncState state = co_await lookAtReplicas(*workload_);
-    co_return state.problem.empty();
-  }
+  // Under page-cache a partition whose replicas were all killed waits for all of them. Only crash-all runs go there.
+  bool mayKillAll() const { return isAlone() || fleet_.isSynced || has(FaultKind::crashAll); }
 
   Co<void> down(Broker& broker, bool power) {
-    if (!co_await mayTakeDown()) co_return;
-    takeDown(broker, power);
-    co_await world_.sleep(downTime());
-    startBroker(broker);
+    if (!mayKillAll()) {
+      const InSyncState state = co_await lookAtReplicas(*workload_);
+      if (!state.problem.empty()) co_return;
+    }
+    fleet_.takeDown(broker, power);
+    co_await world_.sleep(fleet_.downTime());
+    fleet_.start(broker);
     // Perhaps again before it is up.
     if (random_.chance(1, 4)) {
       co_await world_.sleep(Duration(std::chrono::microseconds(random_.between(0, 100'000))));
@@ -270,11 +223,11 @@ class Cluster {
     switch (random_.below(9)) {
       case 0:
       case 1:
-      case 2: co_await down(broker, powerCuts_); break;
+      case 2: co_await down(broker, fleet_.isSynced); break;
       case 3: co_await down(broker, false); break;
       case 4:
-        co_await stopBroker(broker);
-        startBroker(broker);
+        co_await fleet_.stop(broker);
+        fleet_.start(broker);
         break;
       case 5: {
         ++marks["cut"];
@@ -299,12 +252,12 @@ class Cluster {
         ++marks["full-disk"];
         broker.node.disk().setCapacity(broker.node.disk().used() + random_.between(0, 100'000));
         co_await world_.sleep(hold);
-        if (random_.chance(1, 2)) co_await down(broker, powerCuts_);
+        if (random_.chance(1, 2)) co_await down(broker, fleet_.isSynced);
         broker.node.disk().setCapacity(UINT64_MAX);
         break;
       }
       case 8: {
-        if (!isAlone() && !powerCuts_) break;  // it would have to be taken down, whoever is in sync
+        if (!isAlone() && !fleet_.isSynced) break;  // it would have to be taken down, whoever is in sync
         ++marks["io-error"];
         const uint64_t offline = marks["directory-offline"];
         uint64_t left = random_.between(1, 30);
@@ -326,7 +279,7 @@ class Cluster {
           co_await down(broker, false);
           co_await world_.sleep(hold);
         }
-        co_await down(broker, powerCuts_);
+        co_await down(broker, fleet_.isSynced);
         break;
       }
     }
@@ -341,19 +294,19 @@ class Cluster {
 
   // What only several nodes can suffer.
   Co<void> strikeCluster() {
-    Broker& broker = anyBroker();
-    Broker* other = &anyBroker();
-    while (other == &broker) other = &anyBroker();
+    Broker& broker = fleet_.anyBroker();
+    Broker* other = &fleet_.anyBroker();
+    while (other == &broker) other = &fleet_.anyBroker();
     SimNetwork& network = world_.network();
     const auto a = broker.node.id(), b = other->node.id();
     switch (random_.below(9)) {
       case 8:  // the one goes just as the other comes back, behind
-        if (!powerCuts_) co_return;
-        co_await down(broker, true);
-        co_await down(*other, true);
+        if (!mayKillAll()) co_return;
+        co_await down(broker, fleet_.isSynced);
+        co_await down(*other, fleet_.isSynced);
         co_return;
       case 0:
-        if (powerCuts_) co_await downTogether();
+        if (mayKillAll()) co_await downTogether();
         co_return;
       case 1:
       case 7: co_await harm(broker); co_return;
@@ -367,7 +320,7 @@ class Cluster {
         break;
       case 4:  // clients still reach it
         ++marks["isolated"];
-        for (auto& peer : brokers_)
+        for (auto& peer : fleet_.brokers)
           if (peer.get() != &broker) network.cut(a, peer->node.id());
         break;
       case 5:
@@ -387,14 +340,14 @@ class Cluster {
   // Several at once, or all.
   Co<void> downTogether() {
     ++marks["down-together"];
-    const bool all = random_.chance(1, 2), power = powerCuts_ && random_.chance(3, 4);
+    const bool all = random_.chance(1, 2), power = fleet_.isSynced && random_.chance(3, 4);
     std::vector<Broker*> struck;
-    for (auto& broker : brokers_)
+    for (auto& broker : fleet_.brokers)
       if (all || random_.chance(1, 2)) struck.push_back(broker.get());
-    for (Broker* broker : struck) takeDown(*broker, power);
+    for (Broker* broker : struck) fleet_.takeDown(*broker, power);
     for (Broker* broker : struck) {
-      co_await world_.sleep(downTime());
-      startBroker(*broker);
+      co_await world_.sleep(fleet_.downTime());
+      fleet_.start(*broker);
     }
   }
 
@@ -406,7 +359,7 @@ class Cluster {
     KJ_DEFER(world_.network().options().resetOneIn = resets);
     if (!isHarming_) co_return;
     world_.network().heal();
-    co_await ensureServing();
+    co_await fleet_.ensureServing();
     const Instant limit = world_.now() + 30s;
     InSyncState state = co_await lookAtReplicas(*workload_);
     while (!state.problem.empty() && world_.now() < limit) {
@@ -417,13 +370,13 @@ class Cluster {
     isHarming_ = false;
     const uint64_t kind = random_.below(3);
     if (kind == 0) {
-      takeDown(broker, false);
+      fleet_.takeDown(broker, false);
       broker.node.disk().wipe();
-    } else if (co_await stopBroker(broker)) {  // else damage cannot be told from a torn write
+    } else if (co_await fleet_.stop(broker)) {  // else damage cannot be told from a torn write
       damageSegment(broker.node.disk(), kind == 1);
     }
-    co_await world_.sleep(downTime());
-    co_await ensureServing();
+    co_await world_.sleep(fleet_.downTime());
+    co_await fleet_.ensureServing();
     co_await awaitInSync(*workload_, kInSyncWithin);
     if (kind == 0) ++marks["wiped-refilled"];
   }
@@ -432,10 +385,10 @@ class Cluster {
   Co<void> strikeEmptyLogs() {
     ++marks["emptied"];
     world_.network().heal();
-    startAll();
+    fleet_.startAll();
     workload_->isQuiet = workload_->isExpiring = true;
     co_await world_.sleep(4s);
-    co_await harm(anyBroker());
+    co_await harm(fleet_.anyBroker());
     co_await downTogether();
     workload_->isQuiet = random_.chance(1, 2);
   }
@@ -467,9 +420,55 @@ class Cluster {
 
   // --- the whole
 
+  Co<void> strikeAtRandom() {
+    if (random_.chance(1, 2)) fleet_.anyBroker().node.disk().dropCache();
+    if (!isAlone()) {
+      // Who was struck while it started, or gave up.
+      for (auto& broker : fleet_.brokers)
+        if (random_.chance(3, 4)) fleet_.start(*broker);
+      if (random_.chance(1, 2)) co_return co_await strikeCluster();
+    }
+    co_await strike(fleet_.anyBroker());
+  }
+
+  // Random faults, and between them those of the run's kinds, which take the place of some.
+  std::vector<std::function<Co<void>()>> drawFaults() {
+    std::vector<std::function<Co<void>()>> faults(random_.between(1, kinds_.empty() ? 8 : 5),
+                                                  [this] { return strikeAtRandom(); });
+    auto insert = [&](size_t earliest, std::function<Co<void>()> fault) {
+      const size_t at = random_.between(earliest, faults.size());
+      faults.insert(faults.begin() + static_cast<ptrdiff_t>(at), std::move(fault));
+      return at;
+    };
+    if (has(FaultKind::skew)) insert(0, [this] { return loseStrandedLeaders(fleet_); });
+    if (has(FaultKind::crashAll)) insert(0, [this] { return crashAll(fleet_); });
+    if (has(FaultKind::expiry) && !isAlone()) insert(0, [this] { return stayAway(fleet_); });
+    if (has(FaultKind::scarcity)) insert(0, [this] { return exhaustDescriptors(fleet_); });
+    if (has(FaultKind::rollback)) {
+      const size_t copiedAt = insert(0, [this] { return rollback_.takeCopy(); });
+      insert(copiedAt + 1, [this] { return rollback_.restore(); });
+    }
+    return faults;
+  }
+
+  Co<void> faults() {
+    const auto drawn = drawFaults();
+    for (size_t i = 0; i < drawn.size(); ++i) {
+      co_await fleet_.sleepMs(100, 4000);
+      // Most kinds need records to lose, so their producers fall silent later.
+      if (!isAlone() && drawn.size() - i <= (kinds_.empty() ? 2 : 1) && random_.chance(1, 3)) {
+        ++marks["quiet"];
+        workload_->isQuiet = true;
+      }
+      co_await drawn[i]();
+    }
+    if (isHarming_ && fleet_.isSynced && random_.chance(1, 2)) co_await strikeEmptyLogs();
+    co_await fleet_.sleepMs(0, 2000);
+  }
+
   Co<void> live() {
-    startAll();
-    co_await ensureServing();
+    fleet_.startAll();
+    co_await fleet_.ensureServing();
 
     auto paf = kj::newPromiseAndFulfiller<void>();
     clients_->start(1, [this, done = kj::mv(paf.fulfiller)](Shard& shard) mutable -> kj::Promise<void> {
@@ -479,54 +478,37 @@ class Cluster {
     auto ready = paf.promise.fork();
     co_await ready.addBranch().exclusiveJoin(clientsEnded.addBranch());
 
-    auto faults = [&]() -> Co<void> {
-      for (uint64_t count = random_.between(1, 8); count > 0; --count) {
-        co_await world_.sleep(Duration(std::chrono::milliseconds(random_.between(100, 4000))));
-        if (!isAlone() && count <= 2 && random_.chance(1, 3)) {
-          ++marks["quiet"];
-          workload_->isQuiet = true;
-        }
-        if (random_.chance(1, 2)) anyBroker().node.disk().dropCache();
-        if (!isAlone()) {
-          // Who was struck while it started, or gave up.
-          for (auto& broker : brokers_)
-            if (random_.chance(3, 4)) startBroker(*broker);
-          if (random_.chance(1, 2)) {
-            co_await strikeCluster();
-            continue;
-          }
-        }
-        co_await strike(anyBroker());
-      }
-      if (isHarming_ && powerCuts_ && random_.chance(1, 2)) co_await strikeEmptyLogs();
-      co_await world_.sleep(Duration(std::chrono::milliseconds(random_.between(0, 2000))));
-    };
     // A violation that a client meets ends the run at once.
     co_await faults().exclusiveJoin(clientsEnded.addBranch());
 
     world_.tell("all is healed");
     world_.network().heal();
     world_.network().options().resetOneIn = 0;
-    for (auto& broker : brokers_) {
+    for (auto& broker : fleet_.brokers) {
       broker->node.disk().setFault(nullptr);
       broker->node.disk().setCapacity(UINT64_MAX);
     }
     workload_->stopping = true;
-    co_await ensureServing();
+    co_await fleet_.ensureServing();
     co_await clientsEnded.addBranch().exclusiveJoin(watch());
-    for (auto& broker : brokers_) {
+    for (auto& broker : fleet_.brokers) {
       marks["cold-pages"] += broker->node.disk().pagesRead();
       KJ_REQUIRE(broker->node.disk().changesAfterCrash() == 0, "a process changed the disk after it had died",
                  broker->node.disk().changesAfterCrash());
     }
     if (marks["replica-refilled"] == 0) checkNothingSetAside();
-    KJ_REQUIRE(metadata_.violation.empty(), metadata_.violation.c_str());
-    KJ_REQUIRE(lost_.empty(), "committed-kept: a node threw away what it knew to be committed", lost_.c_str());
+    KJ_REQUIRE(fleet_.metadata.violation.empty(), fleet_.metadata.violation.c_str());
+    // The clients have found every record by now, so this is about the report, not about a loss.
+    KJ_REQUIRE(lost_.empty(), "no-false-alarm: a node reported a loss that no client saw", lost_.c_str());
     if (workload_.get() != nullptr) {
       marks["retries"] += workload_->retries;
       marks["topics-deleted"] += workload_->deletedTopics;
       marks["sent-to-rack"] += workload_->referrals;
       marks["batch-overtook"] += workload_->overtakings;
+      marks["sequence-wrapped"] += workload_->wrappedSequences;
+      marks["epoch-exhausted"] += workload_->changedProducerIds;
+      marks["tombstone-expired"] += workload_->expiredTombstones;
+      marks["marker-expired"] += workload_->expiredMarkers;
       marks["trims"] += workload_->trims;
       marks["below-min-in-sync"] += workload_->belowMinInSync;
     }
@@ -535,10 +517,11 @@ class Cluster {
   // Only damage is a reason to keep a log that nobody reads: one that was deleted or moved away goes, also when its
   // node was down then. A directory whose making was cut short does not say whose it is.
   void checkNothingSetAside() {
-    for (auto& broker : brokers_) {
+    for (auto& broker : fleet_.brokers) {
       auto files = broker->node.disk().mount(std::make_shared<bool>(false), 0);
       if (!files->exists("/data/quarantine")) continue;
       for (const DirectoryEntry& entry : files->list("/data/quarantine")) {
+        if (entry.name.starts_with(kLooseTopic)) continue;  // these lose committed records, which are then kept aside
         const std::string metadata = "/data/quarantine/" + entry.name + "/partition.metadata";
         if (files->exists(metadata) && storage::decodePartitionMetadata(files->readFile(metadata, 64_KiB)))
           violated("nothing-set-aside: node {} keeps {}", broker->node.id(), entry.name);
@@ -551,7 +534,7 @@ class Cluster {
     Instant limit = world_.now() + kDrainWithin + (isAlone() ? 0s : kInSyncWithin);
     for (;;) {
       co_await world_.sleep(200ms);
-      co_await ensureServing();
+      co_await fleet_.ensureServing();
       if (world_.now() < limit) continue;
       InSyncState state = co_await lookAtReplicas(*workload_);
       KJ_FAIL_REQUIRE("drain: clients still wait for answers although all is healed", state.problem.c_str());
@@ -560,28 +543,44 @@ class Cluster {
 
   Co<void> clients(Shard& shard, kj::Own<kj::PromiseFulfiller<void>> started) {
     std::vector<Address> addresses;
-    for (auto& broker : brokers_) addresses.push_back({broker->node.host(), 9092});
+    for (auto& broker : fleet_.brokers) addresses.push_back({broker->node.host(), 9092});
     workload_ = kj::heap<Workload>(
         Workload{.shard = shard, .brokers = std::move(addresses), .history = history_, .random = random_.fork()});
     Workload& w = *workload_;
     w.coordinatorOf = [this, &w](std::string_view group) {
-      const NodeId node = metadata_.coordinatorOf(group);
+      const NodeId node = fleet_.metadata.coordinatorOf(group);
       return node == kNoNode ? std::string() : w.brokers.at(static_cast<size_t>(node.value()) - 1).toString();
     };
     w.partitions = static_cast<int>(random_.between(1, 4));
     w.replicas = static_cast<int16_t>(replicas());
-    w.singles = !isAlone() && !isHarming_;  // a wiped node is no reason to lose a record
+    w.singles = !isAlone() && !isHarming_ && !has(FaultKind::rollback);  // these need a second copy of each record
+    w.isNearLimits = has(FaultKind::limits);
+    w.hasExpiry = has(FaultKind::expiry);
     {
       ClusterClient admin(shard, w.brokers);
       co_await createTopic(w, admin, "first");
     }
-    w.replicasMin = w.singles && powerCuts_ ? 1 : 3;
+    w.replicasMin = w.singles && fleet_.isSynced ? 1 : 3;
     if (!isAlone()) co_await createLooseTopic(w);
-    if (isLarge()) co_await createWideTopics(w, kPartitionsPerBroker * static_cast<int32_t>(brokers_.size()));
+    if (isLarge()) co_await createWideTopics(w, kPartitionsPerBroker * static_cast<int32_t>(fleet_.brokers.size()));
     Table table(w);
     co_await table.create();
+    const bool hasCachedTopic = has(FaultKind::crashAll) && fleet_.isSynced;
+    if (hasCachedTopic) co_await createCachedTopic(w);
+    if (has(FaultKind::scarcity)) co_await createBulkTopic(w);
+    std::vector<std::string> transactionalIds;
+    for (uint64_t count = random_.between(w.isNearLimits || w.hasExpiry ? 1 : 0, 2); count > 0; --count)
+      transactionalIds.push_back(fmt::format("transactional{}", count));
+    if (w.isNearLimits) co_await startNearLastEpoch(fleet_, w, transactionalIds);
+    co_await prepareGroups(w);
+    if (!transactionalIds.empty()) co_await prepareTransactions(w);
+    ReusedName reused(w, marks);
     started->fulfill();
     std::vector<kj::Promise<void>> actors;
+    if (hasCachedTopic) actors.push_back(produceLooselyUntilStopped(w, kCachedTopic));
+    if (has(FaultKind::reuse)) actors.push_back(reused.runUntilStopped());
+    for (int count = has(FaultKind::scarcity) ? 3 : 0; count > 0; --count)
+      actors.push_back(sendLargeUntilStopped(w, marks));
     actors.push_back(table.produceUntilStopped());
     actors.push_back(table.readUntilStopped());
     for (uint64_t count = random_.between(1, 3); count > 0; --count) actors.push_back(produceUntilStopped(w, true));
@@ -591,19 +590,15 @@ class Cluster {
     if (!isAlone()) {
       actors.push_back(watchReplicasUntilStopped(w, marks));
       actors.push_back(readNearbyUntilStopped(w));
-      actors.push_back(produceLooselyUntilStopped(w));
+      actors.push_back(produceLooselyUntilStopped(w, kLooseTopic));
       if (random_.chance(2, 3)) actors.push_back(operateUntilStopped(w, marks));
       // Where a voter may be wiped, the others must stay a majority.
       if (!isLarge() && random_.chance(1, 2)) actors.push_back(changeVotersUntilStopped(w, w.singles, marks));
     }
     groups_.mayBeDeposed(!isAlone());
-    co_await startGroups(w, actors);
-    if (uint64_t count = random_.between(0, 2); count > 0) {
-      co_await prepareTransactions(w);
-      for (; count > 0; --count)
-        actors.push_back(transactUntilStopped(w, transactions_, fmt::format("transactional{}", count)));
-      actors.push_back(readCommittedUntilStopped(w, transactions_));
-    }
+    startGroups(w, actors);
+    for (const std::string& id : transactionalIds) actors.push_back(transactUntilStopped(w, transactions_, id));
+    if (!transactionalIds.empty()) actors.push_back(readCommittedUntilStopped(w, transactions_));
     co_await allOrFirstFailure(std::move(actors));
     if (!isAlone()) {
       world_.tell("the clients are done; waiting until all is in sync");
@@ -614,9 +609,11 @@ class Cluster {
     history_.check(partitions);
     if (!isAlone()) co_await compareReplicas(w, std::move(partitions));
     co_await table.checkReplicas();
+    co_await reused.check();
     groups_.mayBeDeposed(false);
     co_await checkCommits(w, groups_, groupNames_);
     if (!transactions_.producers().empty()) co_await checkTransactions(w, transactions_);
+    if (safety_) co_await safety_->check(w);
     using Outcome = TransactionHistory::Outcome;
     marks["txn-committed"] += transactions_.count(Outcome::committed);
     marks["txn-aborted"] += transactions_.count(Outcome::aborted);
@@ -625,8 +622,7 @@ class Cluster {
     marks["assignments"] += groups_.assignments();
   }
 
-  Co<void> startGroups(Workload& w, std::vector<kj::Promise<void>>& actors) {
-    co_await prepareGroups(w);
+  void startGroups(Workload& w, std::vector<kj::Promise<void>>& actors) {
     for (uint64_t group = random_.between(0, 2); group > 0; --group) {
       groupNames_.push_back(fmt::format("group{}", group));
       for (uint64_t member = random_.between(1, 4); member > 0; --member) {
@@ -663,15 +659,16 @@ class Cluster {
 
   Prng random_;
   SimWorld world_;
-  std::vector<std::unique_ptr<Broker>> brokers_;
+  Fleet fleet_;
+  FaultKinds kinds_;
+  Rollback rollback_{fleet_};
+  std::optional<SafetySettings> safety_;
   SimNode* clients_ = nullptr;
   History history_;
   GroupHistory groups_;
   TransactionHistory transactions_;
   std::vector<std::string> groupNames_;
-  bool powerCuts_ = true;
-  bool isHarming_ = false;  // a disk will be wiped or damaged, and was not yet
-  MetadataHistory metadata_;
+  bool isHarming_ = false;    // a disk will be wiped or damaged, and was not yet
   uint64_t leaderships_ = 0;  // of the quorum
   std::string lost_;          // what a node said that it lost
   kj::Own<Workload> workload_;

@@ -5,13 +5,12 @@
 #include "answers.h"
 #include "operator.h"
 #include "record/builder.h"
+#include "replicas.h"
 #include "wire/create_topics_request.h"
 #include "wire/fetch_request.h"
 #include "wire/fetch_response.h"
 #include "wire/init_producer_id_request.h"
 #include "wire/init_producer_id_response.h"
-#include "wire/metadata_request.h"
-#include "wire/metadata_response.h"
 #include "wire/produce_request.h"
 #include "wire/produce_response.h"
 
@@ -20,7 +19,7 @@ namespace {
 
 const std::string kTopic(kTableTopic);
 
-// nullopt: a tombstone. No run is as long as delete.retention.ms, so they stay.
+// nullopt: a tombstone.
 std::optional<std::string> valueAt(int64_t offset) {
   return offset % 7 == 0 ? std::nullopt : std::optional(fmt::format("{:60}", offset));
 }
@@ -28,18 +27,31 @@ std::optional<std::string> valueAt(int64_t offset) {
 }  // namespace
 
 Co<void> Table::create() {
-  return createTopics(w_, {.topics = {{.name = kTopic,
-                                       .numPartitions = 1,
-                                       .replicationFactor = w_.replicas,
-                                       .configs = {{.name = "cleanup.policy", .value = "compact"},
-                                                   {.name = "internal.segment.bytes",
-                                                    .value = std::to_string(random_.between(2000, 20'000))}}}}});
+  wire::CreateTopicsRequest::CreatableTopic topic{.name = kTopic, .numPartitions = 1, .replicationFactor = w_.replicas};
+  if (w_.hasExpiry) topic.configs = expiringConfigs(random_);
+  topic.configs.push_back({.name = "cleanup.policy", .value = "compact"});
+  topic.configs.push_back({.name = "internal.segment.bytes", .value = std::to_string(random_.between(2000, 20'000))});
+  return createTopics(w_, {.topics = {std::move(topic)}});
 }
 
 Co<std::optional<ProducerId>> Table::askProducerId(ClusterClient& client) {
   auto answer = co_await client.call(wire::InitProducerIdRequest{.transactionalId = std::nullopt}, 4, kPatience);
   if (answer.message.errorCode != Error::none) co_return std::nullopt;
   co_return ProducerId(answer.message.producerId);
+}
+
+std::string Table::nextKey() {
+  const bool isTombstone = !valueAt(std::ssize(keys_));
+  if (w_.hasExpiry && !isTombstone && random_.chance(1, 20))
+    return toDelete_.emplace_back(fmt::format("once{}", keys_.size()));
+  if (isTombstone && toDelete_.size() > 5 && random_.chance(1, 3)) {
+    std::swap(toDelete_.back(), toDelete_[random_.below(toDelete_.size())]);
+    std::string key = std::move(toDelete_.back());
+    toDelete_.pop_back();
+    return key;
+  }
+  // Most keys come again soon, so that whole batches and segments go; a few never do.
+  return std::to_string(random_.below(random_.chance(1, 30) ? 1000 : 6));
 }
 
 Buffer Table::nextBatch(ProducerId producer) {
@@ -49,8 +61,7 @@ Buffer Table::nextBatch(ProducerId producer) {
   options.baseSequence = static_cast<int32_t>(keys_.size());
   record::BatchBuilder builder(options);
   for (uint64_t count = random_.between(1, 8); count > 0; --count) {
-    // Most keys come again soon, so that whole batches and segments go; a few never do.
-    const std::string key = std::to_string(random_.below(random_.chance(1, 30) ? 1000 : 6));
+    const std::string key = nextKey();
     const auto value = valueAt(latest_[key] = std::ssize(keys_));
     keys_.push_back(key);
     builder.add({.timestamp = w_.shard.wallNow(),
@@ -94,12 +105,15 @@ Co<void> Table::produceUntilStopped() {
 void Table::checkLeftOut(int64_t first, int64_t end) const {
   for (int64_t offset = first; offset < end; ++offset) {
     const std::string& key = keys_.at(static_cast<size_t>(offset));
-    if (latest_.at(key) == offset)
+    if (latest_.at(key) != offset) continue;
+    if (w_.hasExpiry && !valueAt(offset))
+      ++w_.expiredTombstones;
+    else
       violated("table-whole: [{}, {}) is left out, though {} is the last of key {}", first, end, offset, key);
   }
 }
 
-Co<int64_t> Table::read(KafkaClient& broker, int64_t from) {
+Co<int64_t> Table::read(KafkaClient& broker, int64_t from, std::set<std::string>& present) {
   const auto bytesMax = static_cast<int32_t>(random_.between(1, 20'000));
   wire::FetchRequest request{.maxWaitMs = 0, .minBytes = 0, .maxBytes = bytesMax};
   request.topics = {{.topic = kTopic, .partitions = {{.fetchOffset = from, .partitionMaxBytes = bytesMax}}}};
@@ -123,6 +137,11 @@ Co<int64_t> Table::read(KafkaClient& broker, int64_t from) {
       if (record.key.transform(text) != keys_.at(static_cast<size_t>(offset)) ||
           record.value.transform(text) != valueAt(offset))
         violated("table-right: offset {} has another record", offset);
+      const std::string& key = keys_[static_cast<size_t>(offset)];
+      if (record.value)
+        present.insert(key);
+      else
+        present.erase(key);
       checkLeftOut(std::exchange(from, offset + 1), offset);
     }
     checkLeftOut(from, view.nextOffset().value());
@@ -136,30 +155,36 @@ Co<void> Table::readUntilStopped() {
   while (!w_.stopping) {
     co_await w_.shard.after(random_.between(1, 200) * 1ms);
     const auto from = static_cast<int64_t>(random_.between(0, static_cast<uint64_t>(acknowledged_)));
-    co_await attempted(read(brokers[random_.below(brokers.size())], from).ignoreResult());
+    std::set<std::string> present;
+    co_await attempted(read(brokers[random_.below(brokers.size())], from, present).ignoreResult());
   }
+}
+
+Co<std::set<std::string>> Table::revivedAt(int32_t replica) {
+  KafkaClient broker(w_.shard, w_.brokers.at(static_cast<size_t>(replica) - 1));
+  std::set<std::string> present;
+  for (int64_t from = 0; from < acknowledged_;) {
+    const std::string what = fmt::format("the table at node {} from {} of {}", replica, from, acknowledged_);
+    from = co_await patiently<int64_t>(w_.shard, what.c_str(), [&]() -> Co<std::optional<int64_t>> {
+      const int64_t next = co_await read(broker, from, present);
+      co_return next > from ? std::optional(next) : std::nullopt;
+    });
+  }
+  std::erase_if(present, [&](const std::string& key) { return valueAt(latest_.at(key)).has_value(); });
+  co_return present;
 }
 
 Co<void> Table::checkReplicas() {
   ClusterClient client(w_.shard, w_.brokers);
-  using Replicas = std::vector<int32_t>;
-  const Replicas replicas = co_await patiently<Replicas>(w_.shard, "Metadata", [&]() -> Co<std::optional<Replicas>> {
-    wire::MetadataRequest request{.allowAutoTopicCreation = false};
-    request.topics.emplace().push_back({.name = kTopic});
-    co_return (co_await client.call(std::move(request), 9, kPatience))
-        .message.topics.at(0)
-        .partitions.at(0)
-        .replicaNodes;
-  });
+  const std::vector<int32_t> replicas = co_await replicasOf(w_, client, {kTopic, 0});
   for (int32_t replica : replicas) {
-    KafkaClient broker(w_.shard, w_.brokers.at(static_cast<size_t>(replica) - 1));
-    for (int64_t from = 0; from < acknowledged_;) {
-      const std::string what = fmt::format("the table at node {} from {} of {}", replica, from, acknowledged_);
-      from = co_await patiently<int64_t>(w_.shard, what.c_str(), [&]() -> Co<std::optional<int64_t>> {
-        const int64_t next = co_await read(broker, from);
-        co_return next > from ? std::optional(next) : std::nullopt;
-      });
-    }
+    // A value and its tombstone may both be removed while a reader is between them. Then a second reading has neither.
+    const std::set<std::string> first = co_await revivedAt(replica);
+    if (first.empty()) continue;
+    const std::set<std::string> second = co_await revivedAt(replica);
+    for (const std::string& key : second)
+      if (first.contains(key))
+        violated("table-deleted: node {} has key {}, which was deleted at offset {}", replica, key, latest_.at(key));
   }
 }
 

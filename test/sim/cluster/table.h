@@ -5,7 +5,9 @@
 //
 //   table-once   a batch is acknowledged at that offset, however often it was sent
 //   table-right  what any replica serves at an offset is what was sent for it
-//   table-whole  what it leaves out has a later record of the same key; in the end each serves all the rest
+//   table-whole  what it leaves out has a later record of the same key; in the end each serves all the rest.
+//                Where tombstones expire, it may leave them out too
+//   table-deleted  in the end no replica serves a deleted key's value without the tombstone after it
 //
 // A violation is thrown as kj::Exception that begins with the check's name.
 #pragma once
@@ -26,16 +28,20 @@ class Table {
 
  private:
   Co<std::optional<ProducerId>> askProducerId(ClusterClient& client);
+  std::string nextKey();
   Buffer nextBatch(ProducerId producer);
   Co<void> send(ClusterClient& client, const Buffer& batch);
-  // Checks what one fetch brings; the offset to go on at.
-  Co<int64_t> read(KafkaClient& broker, int64_t from);
+  // Checks what one fetch brings; the offset to go on at. `present` follows the keys that have a value.
+  Co<int64_t> read(KafkaClient& broker, int64_t from, std::set<std::string>& present);
   void checkLeftOut(int64_t first, int64_t end) const;
+  // Reads one replica whole; returns the deleted keys that have a value there.
+  Co<std::set<std::string>> revivedAt(int32_t replica);
 
   Workload& w_;
   Prng random_;
   std::vector<std::string> keys_;          // by offset
   std::map<std::string, int64_t> latest_;  // the last offset of each key
+  std::vector<std::string> toDelete_;      // keys that get one value, later one tombstone, and nothing else
   int64_t acknowledged_ = 0;
 };
 

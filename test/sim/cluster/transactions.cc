@@ -7,8 +7,10 @@
 
 #include "answers.h"
 #include "group_members.h"
+#include "operator.h"
 #include "record/batch.h"
 #include "record/builder.h"
+#include "replicas.h"
 #include "wire/add_offsets_to_txn_request.h"
 #include "wire/add_offsets_to_txn_response.h"
 #include "wire/add_partitions_to_txn_request.h"
@@ -110,9 +112,16 @@ class Producer {
       if (!isWaiting(given.message.errorCode)) unexpected("InitProducerId", given.message.errorCode);
       co_return;
     }
-    producerId_ = ProducerId(given.message.producerId);
-    epoch_ = given.message.producerEpoch;
+    take(given.message.producerId, given.message.producerEpoch);
     sequences_.clear();
+  }
+
+  void take(int64_t producerId, int16_t epoch) {
+    if (epoch < 0 || epoch == INT16_MAX)
+      violated("last-epoch: {} was given epoch {}, which cannot be fenced", name_, epoch);
+    w_.changedProducerIds += epoch == 0 && epoch_ > INT16_MAX / 2;
+    producerId_ = ProducerId(producerId);
+    epoch_ = epoch;
   }
 
   Co<void> transaction() {
@@ -146,7 +155,7 @@ class Producer {
     Told told = isNew_ ? Told::done : co_await add(to);
     if (told == Told::done) told = co_await produce(to, bytes);
     if (told == Told::done) {
-      for (RecordId id : ids) history_.acknowledged(transaction, id);
+      for (RecordId id : ids) history_.acknowledged(transaction, to, id);
       sequences_[to] += static_cast<int32_t>(ids.size());
     }
     co_return told;
@@ -158,7 +167,8 @@ class Producer {
     for (; count > 0; --count) {
       RecordId id{number_, next_++};
       std::string value = valueOf(id);
-      builder.add({.timestamp = w_.shard.wallNow(), .value = asBytes(value)});
+      const std::string key = fmt::format("{}/{}", id.producer, id.number);
+      builder.add({.timestamp = w_.shard.wallNow(), .key = asBytes(key), .value = asBytes(value)});
       ids.push_back(id);
     }
     return builder.build(workspace_);
@@ -260,8 +270,7 @@ class Producer {
       co_return commits&& wasUnanswered ? Outcome::unknown : Outcome::aborted;
     }
     if (nextEpoch != epoch_ || nextId != producerId_->value()) sequences_.clear();
-    epoch_ = nextEpoch;
-    producerId_ = ProducerId(nextId);
+    take(nextId, nextEpoch);
     co_return commits ? Outcome::committed : Outcome::aborted;
   }
 
@@ -317,12 +326,14 @@ class Producer {
 struct Committed {
   Error error = Error::none;
   int64_t next = 0, lastStable = 0, highWatermark = 0;
+  uint64_t markers = 0;
   std::vector<RecordId> records;
 };
 
 // As a reader with isolation.level=read_committed takes an answer: it leaves out what the list of aborted transactions
 // says.
-Co<Committed> fetchCommitted(ClusterClient& client, TopicPartition partition, int64_t from, int32_t bytesMax) {
+template <class Client>
+Co<Committed> fetchCommitted(Client& client, TopicPartition partition, int64_t from, int32_t bytesMax) {
   wire::FetchRequest request{.maxWaitMs = 0, .minBytes = 1, .maxBytes = bytesMax};
   request.isolationLevel = 1;
   request.topics = {
@@ -351,7 +362,8 @@ Co<Committed> fetchCommitted(ClusterClient& client, TopicPartition partition, in
       aborted.erase(aborted.begin());
     }
     if (view.isControl()) {
-      skipped.erase(view.producerId().value());
+      got.markers += view.recordCount() > 0;
+      if (view.recordCount() > 0) skipped.erase(view.producerId().value());
     } else if (!view.isTransactional() || !skipped.contains(view.producerId().value())) {
       auto records = record::openRecords(view, workspace);
       if (!records) violated("gapless: a batch that cannot be opened in {}", partition);
@@ -369,6 +381,39 @@ Co<Committed> fetchCommitted(ClusterClient& client, TopicPartition partition, in
   }
 }
 
+// All that a reader of committed records is shown, once the last stable offset has passed `end`.
+template <class Client>
+Co<Committed> readStable(Workload& w, Client& client, TopicPartition partition, int64_t end, Instant limit) {
+  for (Committed all;;) {
+    Committed got = co_await patiently<Committed>(w.shard, "Fetch", [&]() -> Co<std::optional<Committed>> {
+      Committed one = co_await fetchCommitted(client, partition, all.next, 1 << 20);
+      if (isPassing(one.error)) co_return std::nullopt;
+      co_return one;
+    });
+    if (got.error != Error::none) unexpected("the last Fetch", got.error, partition.topic);
+    all.records.insert(all.records.end(), got.records.begin(), got.records.end());
+    all.markers += got.markers;
+    const bool moved = got.next > std::exchange(all.next, got.next);
+    if (all.next >= std::max(got.highWatermark, end)) co_return all;
+    if (moved) continue;
+    if (w.shard.now() > limit)
+      violated("stable-end: {} can be read to {} of {} only", partition, all.next, got.highWatermark);
+    co_await w.shard.after(200ms);
+  }
+}
+
+// Each replica compacts in its own time, so their bytes cannot be compared.
+Co<void> compareVisible(Workload& w, ClusterClient& client, TopicPartition partition, const Committed& atLeader) {
+  const std::vector<int32_t> replicas = co_await replicasOf(w, client, partition);
+  for (int32_t replica : replicas) {
+    KafkaClient broker(w.shard, w.brokers.at(static_cast<size_t>(replica) - 1));
+    const Committed got = co_await readStable(w, broker, partition, atLeader.next, w.shard.now() + kStableWithin);
+    if (got.records != atLeader.records)
+      violated("same-visible: node {} shows {} records of {}, the leader {}", replica, got.records.size(), partition,
+               atLeader.records.size());
+  }
+}
+
 }  // namespace
 
 TransactionHistory::Number TransactionHistory::begin(const std::string& producer) {
@@ -376,7 +421,8 @@ TransactionHistory::Number TransactionHistory::begin(const std::string& producer
   return transactions_.size() - 1;
 }
 void TransactionHistory::sent(Number transaction, RecordId id) { owners_[id] = transaction; }
-void TransactionHistory::acknowledged(Number transaction, RecordId id) {
+void TransactionHistory::acknowledged(Number transaction, const TopicPartition& partition, RecordId id) {
+  transactions_.at(transaction).partitions.insert(partition);
   transactions_.at(transaction).records.push_back(id);
 }
 void TransactionHistory::offsetAcknowledged(Number transaction, int64_t offset) {
@@ -432,6 +478,11 @@ uint64_t TransactionHistory::count(Outcome outcome) const {
       std::ranges::count_if(transactions_, [&](const Transaction& one) { return one.outcome == outcome; }));
 }
 
+uint64_t TransactionHistory::writersOf(const TopicPartition& partition) const {
+  return static_cast<uint64_t>(
+      std::ranges::count_if(transactions_, [&](const Transaction& one) { return one.partitions.contains(partition); }));
+}
+
 Co<void> prepareTransactions(Workload& w) {
   ClusterClient client(w.shard, w.brokers);
   for (const char* name : kTransactionTopics) {
@@ -442,6 +493,11 @@ Co<void> prepareTransactions(Workload& w) {
          .replicationFactor = w.replicas,
          .configs = {{.name = "internal.segment.bytes", .value = std::to_string(w.random.between(5000, 200'000))},
                      {.name = "retention.ms", .value = "-1"}}}};
+    if (w.hasExpiry && std::string_view(name) == kCompactedTransactionTopic) {
+      auto& configs = request.topics[0].configs;
+      std::ranges::move(expiringConfigs(w.random), std::back_inserter(configs));
+      configs.push_back({.name = "cleanup.policy", .value = "compact"});
+    }
     for (bool done = false; !done && !w.stopping;) {
       Error error = Error::none;
       bool answered = co_await attempted(client.call(request, 7, kPatience).then([&](auto&& answer) {
@@ -489,22 +545,11 @@ Co<void> checkTransactions(Workload& w, const TransactionHistory& transactions) 
     for (int32_t index = 0; index < w.partitions; ++index) {
       TopicPartition partition{topic, index};
       const int64_t end = co_await latestOffset(w, client, partition);
-      for (int64_t next = 0;;) {
-        Committed got = co_await patiently<Committed>(w.shard, "Fetch", [&]() -> Co<std::optional<Committed>> {
-          Committed one = co_await fetchCommitted(client, partition, next, 1 << 20);
-          if (isPassing(one.error)) co_return std::nullopt;
-          co_return one;
-        });
-        if (got.error != Error::none) unexpected("the last Fetch", got.error, partition.topic);
-        visible.insert(visible.end(), got.records.begin(), got.records.end());
-        const bool moved = got.next > next;
-        next = got.next;
-        if (next >= std::max(got.highWatermark, end)) break;
-        if (moved) continue;
-        if (w.shard.now() > limit)
-          violated("stable-end: {} can be read to {} of {} only", partition, next, got.highWatermark);
-        co_await w.shard.after(200ms);
-      }
+      const Committed got = co_await readStable(w, client, partition, end, limit);
+      visible.insert(visible.end(), got.records.begin(), got.records.end());
+      if (!w.hasExpiry || partition.topic != kCompactedTransactionTopic) continue;
+      w.expiredMarkers += std::max(transactions.writersOf(partition), got.markers) - got.markers;
+      co_await compareVisible(w, client, partition, got);
     }
   }
   std::map<std::string, int64_t> offsets;

@@ -6,6 +6,8 @@
 //   unique       and each record once
 //   stable       what a reader of committed records was shown stays visible
 //   stable-end   once every time-out has passed, the last stable offset is the end
+//   last-epoch   no producer is given the largest epoch, which is needed to fence it
+//   same-visible every replica shows the same records to a reader of committed records
 //
 // A violation is thrown as kj::Exception that begins with the check's name.
 #pragma once
@@ -20,6 +22,8 @@
 namespace mq::sim {
 
 inline constexpr const char* kTransactionTopics[] = {"txn-a", "txn-b"};  // nobody deletes them
+// Compacted where markers expire. Each record has a key of its own, so only aborted records and their markers go.
+inline constexpr const char* kCompactedTransactionTopic = kTransactionTopics[1];
 
 class TransactionHistory {
  public:
@@ -27,7 +31,8 @@ class TransactionHistory {
   using Number = size_t;
 
   Number begin(const std::string& producer);
-  void acknowledged(Number transaction, RecordId id);  // it is in the log, visible or not
+  void acknowledged(Number transaction, const TopicPartition& partition,
+                    RecordId id);  // it is in the log, visible or not
   void sent(Number transaction, RecordId id);
   void offsetAcknowledged(Number transaction, int64_t offset);  // of the producer's group; ever higher
   void ended(Number transaction, Outcome outcome);
@@ -38,11 +43,13 @@ class TransactionHistory {
 
   std::set<std::string> producers() const;
   uint64_t count(Outcome outcome) const;
+  uint64_t writersOf(const TopicPartition& partition) const;  // transactions; each has written a marker there
 
  private:
   struct Transaction {
     std::string producer;
     std::vector<RecordId> records;
+    std::set<TopicPartition> partitions = {};
     std::optional<int64_t> offset;
     Outcome outcome = Outcome::open;
   };

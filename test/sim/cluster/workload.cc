@@ -8,7 +8,9 @@
 #include "group_members.h"
 #include "operator.h"
 #include "record/builder.h"
+#include "reused_name.h"
 #include "runtime/tasks.h"
+#include "scarcity.h"
 #include "table.h"
 #include "wire/create_topics_request.h"
 #include "wire/create_topics_response.h"
@@ -69,20 +71,29 @@ class Producer {
       }
       std::vector<Batch> round;
       for (uint64_t count = random_.between(1, kInFlightMax); count > 0; --count) {
-        round.push_back(makeBatch({topics[random_.below(topics.size())],
-                                   static_cast<int32_t>(random_.below(static_cast<uint64_t>(w_.partitions)))}));
+        const TopicPartition to{topics[random_.below(topics.size())],
+                                static_cast<int32_t>(random_.below(static_cast<uint64_t>(w_.partitions)))};
+        if (mustGoAlone(to) && !round.empty()) break;
+        round.push_back(makeBatch(to));
+        if (mustGoAlone(to)) break;
       }
       co_await sendAll(round);
+      if (!round.empty()) begun_.insert(round.front().to);
       if (random_.chance(1, 3)) co_await w_.shard.after(Duration(std::chrono::milliseconds(random_.between(1, 400))));
     }
   }
 
  private:
+  // A leader takes any sequence from a producer that it does not know. Unless the first one is 0, it cannot tell that
+  // the second batch has overtaken the first.
+  bool mustGoAlone(const TopicPartition& to) const { return idempotent_ && w_.isNearLimits && !begun_.contains(to); }
+
   Co<void> getProducerId() {
     auto answer = co_await client_.call(wire::InitProducerIdRequest{.transactionalId = std::nullopt}, 4, kPatience);
     if (answer.message.errorCode == Error::none) {
       producerId_ = ProducerId(answer.message.producerId);
-      epoch_ = answer.message.producerEpoch;
+      // An idempotent producer raises its epoch by itself (KIP-360).
+      epoch_ = w_.isNearLimits ? int16_t{INT16_MAX} : answer.message.producerEpoch;
     } else if (!isPassing(answer.message.errorCode)) {
       unexpected("InitProducerId", answer.message.errorCode);
     }
@@ -98,6 +109,7 @@ class Producer {
     if (idempotent_) {
       options.producerId = *producerId_;
       options.producerEpoch = epoch_;
+      if (mustGoAlone(batch.to)) sequences_[batch.to] = INT32_MAX - static_cast<int32_t>(random_.below(200));
       options.baseSequence = sequences_[batch.to];
     }
     record::BatchBuilder builder(options);
@@ -108,7 +120,10 @@ class Producer {
       builder.add({.timestamp = w_.shard.wallNow(), .value = asBytes(value)});
       batch.ids.push_back(id);
     }
-    if (idempotent_) sequences_[batch.to] += builder.recordCount();
+    if (idempotent_) {
+      sequences_[batch.to] = record::sequenceAfter(options.baseSequence, builder.recordCount());
+      w_.wrappedSequences += sequences_[batch.to] < options.baseSequence;
+    }
     batch.bytes = builder.build(workspace_);
     return batch;
   }
@@ -141,7 +156,7 @@ class Producer {
              batch.sentTo != client_.leaderOf(batch.to);
     };
     auto late = std::ranges::find_if(round, hasMoved);
-    if (late == round.end() || random_.chance(1, 2)) co_return;
+    if (late == round.end() || mustGoAlone(late->to) || random_.chance(1, 2)) co_return;
     ++w_.overtakings;
     round.push_back(makeBatch(late->to));
     co_await attempted(send(round.back()));
@@ -183,6 +198,7 @@ class Producer {
   int16_t epoch_ = 0;
   uint32_t next_ = 0;
   std::map<TopicPartition, int32_t> sequences_;
+  std::set<TopicPartition> begun_;  // a batch was acknowledged there
 };
 
 // The records at or above `from`, checked batch by batch; the offset behind them.
@@ -219,6 +235,13 @@ int64_t takeRecords(const Workload& w, Bytes left, const TopicPartition& partiti
     }
     if (!records->ok()) complain("a broken record in");
   }
+}
+
+// Topics of which the History knows nothing.
+bool hasOwnChecks(std::string_view topic) {
+  const std::string_view prefixes[] = {kGroupTopic, "txn-",       kLooseTopic, kTableTopic,
+                                       kWideTopics, kReusedTopic, kBulkTopic};
+  return std::ranges::any_of(prefixes, [&](std::string_view prefix) { return topic.starts_with(prefix); });
 }
 
 constexpr int64_t kEarliest = -2, kLatest = -1;
@@ -469,9 +492,7 @@ Co<std::map<TopicPartition, FinalPartition>> readAll(Workload& w) {
                                    kPatience);
   });
   for (const auto& topic : metadata.message.topics) {
-    // Nobody writes to the one; the others have checks of their own.
-    if (topic.isInternal || *topic.name == kGroupTopic || topic.name->starts_with("txn-")) continue;
-    if (*topic.name == kLooseTopic || *topic.name == kTableTopic || topic.name->starts_with(kWideTopics)) continue;
+    if (topic.isInternal || hasOwnChecks(*topic.name)) continue;
     if (topic.errorCode != Error::none) unexpected("Metadata", topic.errorCode, *topic.name);
     for (const auto& row : topic.partitions) {
       TopicPartition name{*topic.name, row.partitionIndex};

@@ -24,16 +24,18 @@ struct Workload {
   // As no client can know it: the address of the broker that is the group's coordinator just now; empty: none is.
   std::function<std::string(std::string_view group)> coordinatorOf = {};
   bool stopping = false;
-  bool isExpiring = false;   // all records are to be deleted, as retention does to an idle topic
-  bool isQuiet = false;      // no new records: nothing but the cluster itself stirs a partition that got stuck
-  int partitions = 2;        // of each topic
-  int16_t replicas = 1;      // of each partition
-  bool singles = false;      // some topics have one replica nevertheless
-  uint64_t replicasMin = 3;  // that a reassignment leaves
-  bool isDamaged = false;    // a bit was flipped: readers may meet a bad checksum, and ask again
+  bool isExpiring = false;    // all records are to be deleted, as retention does to an idle topic
+  bool isQuiet = false;       // no new records: nothing but the cluster itself stirs a partition that got stuck
+  int partitions = 2;         // of each topic
+  int16_t replicas = 1;       // of each partition
+  bool singles = false;       // some topics have one replica nevertheless
+  uint64_t replicasMin = 3;   // that a reassignment leaves
+  bool isDamaged = false;     // a bit was flipped: readers may meet a bad checksum, and ask again
+  bool isNearLimits = false;  // idempotent producers start with the last epoch and just below the last sequence
+  bool hasExpiry = false;     // compaction removes tombstones and transaction markers within a second
   uint32_t nextProducer = 0;
   uint64_t retries = 0, duplicatesAnswered = 0, deletedTopics = 0, trims = 0, belowMinInSync = 0, referrals = 0;
-  uint64_t overtakings = 0;
+  uint64_t overtakings = 0, wrappedSequences = 0, changedProducerIds = 0, expiredTombstones = 0, expiredMarkers = 0;
   std::set<std::string> inDoubt = {};  // never deleted: a request to create them may still be on its way
 };
 

@@ -1,0 +1,68 @@
+// Fleet: the brokers of one simulated cluster and their processes. Faults start, stop and crash them through it.
+#pragma once
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "config/broker_settings.h"
+#include "fault_kinds.h"
+#include "metadata_history.h"
+#include "sim_world.h"
+
+namespace mq::sim {
+
+// One broker of the cluster, and its process if it has one.
+struct Broker {
+  SimNode& node;
+  config::StartInput input = {};
+  bool mayMove = false;  // no node lists it, so it listens for peers on another port after each start
+  Duration clockOffset{0};
+  uint64_t starts = 0;
+  bool ready = false;
+  kj::Own<kj::PromiseFulfiller<void>> stop;
+
+  NodeId id() const { return NodeId(static_cast<int32_t>(node.id())); }
+  bool isServing() const { return ready && node.running(); }
+};
+
+class Fleet {
+ public:
+  Fleet(SimWorld& inWorld, Prng& withRandom, Marks& toMarks) : world(inWorld), random(withRandom), marks(toMarks) {}
+
+  bool isAlone() const { return brokers.size() == 1; }
+  bool isLarge() const { return brokers.size() > 5; }
+  Broker& anyBroker() { return *brokers[random.below(brokers.size())]; }
+  std::vector<Broker*> shuffled();
+  kj::Promise<void> sleepMs(uint64_t shortest, uint64_t longest);
+  // Sometimes long enough for the other nodes to fence the one that is down.
+  Duration downTime();
+
+  void start(Broker& broker);  // unless it runs
+  void startAll();
+  // Starts every broker that has no process, until all of them serve.
+  Co<void> ensureServing();
+  Co<bool> stop(Broker& broker);  // false: it did not serve, or the stop was not clean
+  void takeDown(Broker& broker, bool power);
+
+  // Heals the network, and waits until all brokers serve, all replicas are in sync and all nodes have applied the same
+  // metadata. That state holds until the caller next waits. False: it was not reached in time.
+  Co<bool> settle();
+  // Whether any partition of the newest metadata that a node has applied matches.
+  bool anyPartition(const std::function<bool(const metadata::Partition&)>& matches) const;
+
+  SimWorld& world;
+  Prng& random;
+  Marks& marks;
+  std::vector<std::unique_ptr<Broker>> brokers;
+  MetadataHistory metadata;
+  bool isSynced = true;    // durability=fsync is enforced, so a power cut loses no acknowledged record
+  uint32_t shardsMax = 3;  // each start draws its number of shards
+  // Adds the settings that change from one start of a broker to the next. May be null.
+  std::function<void(const Broker&, config::StartInput&)> configure;
+
+ private:
+  Co<void> process(Broker& broker, Shard& first, kj::Promise<void> stopped, uint64_t number);
+  bool isSettled() const;
+};
+
+}  // namespace mq::sim

@@ -1,0 +1,87 @@
+#include "outages.h"
+
+#include <cerrno>
+
+#include "answers.h"
+
+namespace mq::sim {
+namespace {
+
+constexpr Duration kLeadersWithin = 120s;
+
+// A reassignment that is on its way to the controller may leave any three of the replicas.
+bool leavesIntactReplicas(const Fleet& fleet, const std::set<NodeId>& withoutPower) {
+  return !fleet.anyPartition([&](const metadata::Partition& partition) {
+    const auto lost = std::ranges::count_if(partition.isr, [&](NodeId node) { return withoutPower.contains(node); });
+    return static_cast<size_t>(lost) >= std::min<size_t>(partition.isr.size(), 3);
+  });
+}
+
+Co<void> awaitLeaders(Fleet& fleet) {
+  const uint64_t resets = std::exchange(fleet.world.network().options().resetOneIn, 0);
+  KJ_DEFER(fleet.world.network().options().resetOneIn = resets);
+  co_await fleet.ensureServing();
+  const Instant limit = fleet.world.now() + kLeadersWithin;
+  while (fleet.anyPartition([](const metadata::Partition& partition) { return partition.leader == kNoNode; })) {
+    if (fleet.world.now() > limit) violated("leads-again: all nodes are back, and a partition has no leader");
+    co_await fleet.world.sleep(100ms);
+  }
+}
+
+}  // namespace
+
+Co<void> strandLeaders(Fleet& fleet, Broker& kept) {
+  fleet.world.tell("only node {} can append", kept.node.id());
+  for (auto& broker : fleet.brokers) {
+    if (broker.get() == &kept) continue;
+    broker->node.disk().setFault([](DiskOperation operation, const std::string& path) {
+      const bool isSegment = path.ends_with(".log") && !path.starts_with("/data/metadata/");
+      return operation == DiskOperation::write && isSegment ? ENOSPC : 0;
+    });
+  }
+  co_await fleet.sleepMs(4000, 9000);
+  fleet.marks["leader-stranded"] += fleet.anyPartition([&](const metadata::Partition& partition) {
+    return partition.replicas.size() >= 3 && partition.isr == std::vector{kept.id()};
+  });
+  for (auto& broker : fleet.brokers) broker->node.disk().setFault(nullptr);
+}
+
+Co<void> loseStrandedLeaders(Fleet& fleet) {
+  fleet.world.network().heal();
+  fleet.startAll();
+  Broker& broker = fleet.anyBroker();
+  co_await strandLeaders(fleet, broker);
+  fleet.takeDown(broker, fleet.isSynced && fleet.random.chance(1, 2));
+  co_await fleet.sleepMs(1000, 6000);
+  fleet.start(broker);
+}
+
+Co<void> crashAll(Fleet& fleet) {
+  const bool isSettled = co_await fleet.settle();
+  std::set<NodeId> withoutPower;
+  for (Broker* broker : fleet.shuffled()) {
+    withoutPower.insert(broker->id());
+    const bool mayLosePower = fleet.isSynced || (isSettled && leavesIntactReplicas(fleet, withoutPower));
+    if (!mayLosePower || fleet.random.chance(1, 5)) withoutPower.erase(broker->id());
+    fleet.takeDown(*broker, withoutPower.contains(broker->id()));
+  }
+  for (Broker* broker : fleet.shuffled()) {
+    co_await fleet.world.sleep(fleet.downTime());
+    fleet.start(*broker);
+  }
+  co_await awaitLeaders(fleet);
+  ++fleet.marks["crash-all"];
+  if (!fleet.isSynced) fleet.marks["page-cache-lost"] += withoutPower.size();
+}
+
+Co<void> stayAway(Fleet& fleet) {
+  fleet.world.network().heal();
+  fleet.startAll();
+  Broker& broker = fleet.anyBroker();
+  if (fleet.random.chance(1, 2) || !co_await fleet.stop(broker)) fleet.takeDown(broker, fleet.isSynced);
+  co_await fleet.sleepMs(6000, 12'000);
+  fleet.start(broker);
+  ++fleet.marks["stayed-away"];
+}
+
+}  // namespace mq::sim

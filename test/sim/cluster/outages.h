@@ -1,0 +1,20 @@
+// Outages that random faults would rarely put together.
+//
+//   leads-again   after a crash of all nodes every partition gets a leader without an operator
+#pragma once
+#include "fleet.h"
+
+namespace mq::sim {
+
+// The other brokers cannot append until the leaders on `kept` have had time to shrink their ISRs. Their metadata logs
+// still work. Returns when they can append again, before they have caught up.
+Co<void> strandLeaders(Fleet& fleet, Broker& kept);
+// Strands the leaders of one broker and takes it down. Only replicas that hold all committed records may follow it.
+Co<void> loseStrandedLeaders(Fleet& fleet);
+// All nodes crash at once and start in any order. Where appends are not synced, each partition keeps the page cache
+// of at least one in-sync replica, so no acknowledged record may be lost.
+Co<void> crashAll(Fleet& fleet);
+// One broker stays down for many times delete.retention.ms.
+Co<void> stayAway(Fleet& fleet);
+
+}  // namespace mq::sim
