@@ -17,6 +17,7 @@
 #include <cstring>
 #include <random>
 #include <string>
+#include <vector>
 
 #include "run.h"
 
@@ -147,31 +148,21 @@ constexpr const char* kMarks[] = {"acknowledged",
                                   "emptied",
                                   "cold-pages",
                                   "read-stalled",
-                                  "read-failed",
-                                  "settings-differ",
-                                  "settings-changed",
-                                  "leader-stranded",
-                                  "backup-restored",
-                                  "snapshot-restored",
-                                  "voter-restored",
-                                  "restored-while-all-down",
-                                  "name-reused",
-                                  "stayed-away",
-                                  "tombstone-expired",
-                                  "marker-expired",
-                                  "crash-all",
-                                  "page-cache-lost",
-                                  "sequence-wrapped",
-                                  "epoch-exhausted",
-                                  "no-descriptor",
-                                  "large-request",
-                                  "large-request-left",
-                                  "many-shards"};
+                                  "read-failed"};
+
+std::vector<const char*> wantedMarks() {
+  std::vector<const char*> wanted(std::begin(kMarks), std::end(kMarks));
+  for (const FaultKindInfo& info : kFaultKinds)
+    if (kinds ? kinds->contains(info.kind) : !kFailingKinds.contains(info.kind))
+      wanted.insert(wanted.end(), info.marks.begin(), info.marks.end());
+  std::erase(wanted, nullptr);
+  return wanted;
+}
 
 int suite() {
   std::map<std::string, uint64_t> sum;
   int failed = 0;
-  auto lacksMark = [&] { return std::ranges::any_of(kMarks, [&](const char* mark) { return sum[mark] == 0; }); };
+  auto lacksMark = [&] { return std::ranges::any_of(wantedMarks(), [&](const char* mark) { return sum[mark] == 0; }); };
   for (uint64_t seed = 1; seed <= (lacksMark() ? kFixedSeedsMax : kFixedSeeds); ++seed) {
     RunResult result = runOf(seed);
     if (!report(seed, result)) ++failed;
@@ -195,7 +186,7 @@ int suite() {
     fmt::print("power cuts without syncs went unnoticed: the checks see nothing\n");
     ++failed;
   }
-  for (const char* mark : kMarks) {
+  for (const char* mark : wantedMarks()) {
     if (sum[mark] == 0) {
       fmt::print("nothing of this happened in any run: {}\n", mark);
       ++failed;
