@@ -103,7 +103,7 @@ void Table::print(Output& out, const Arguments& arguments) const {
     else if (isJson)
       out.write(fmt::format("{{{}}}\n", fmt::join(row, ",")));
     else
-      out.line("- {}", fmt::join(row, "\n  "));
+      out.write(fmt::format("- {}\n", fmt::join(row, "\n  ")));
   }
 }
 

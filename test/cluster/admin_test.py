@@ -26,7 +26,7 @@ def test_trim_and_empty_delete_what_was_agreed_on_every_leader():
         sh("for p in 0 1 2; do seq 10 | mq produce t -p $p; done")
         assert rows(sh("mq topic trim t:1 --before 4 --dry-run -J")) == [{"partition": 1, "oldStart": 0, "newStart": 4}]
         sh.refuses("mq topic empty t", 2, "--yes")
-        sh.refuses("mq topic trim t --before 11 --yes", 5, "ends at 10")
+        sh.refuses("mq topic trim t --before 11 --yes", 5, "ends at offset 10")
         sh.refuses("mq topic trim t:7 --before 1 --yes", 5, "partition 7")
         sh.refuses("mq topic trim t --before 1:2 --yes", 2, "one offset")
         for keys, code in ("n\n", 1), ("\x03", -signal.SIGINT):
@@ -38,7 +38,7 @@ def test_trim_and_empty_delete_what_was_agreed_on_every_leader():
         sh("mq topic trim t:0,2 --before -3 --yes")
         assert starts() == [7, 0, 7]
         asked = Terminal(sh, "mq topic empty t")
-        assert asked.shows("16 offsets")
+        assert asked.shows("16 records")
         sh("echo meanwhile | mq produce t -p 1")
         assert asked.agree() == 0
         assert sh("mq consume t -e") == "meanwhile\n"
@@ -60,7 +60,7 @@ def test_tables_in_each_form():
     with Node() as node, Shell(node.address) as sh:
         sh("""mq topic create t -p 2 && mq group seek $'a,"b\\e[2J' t=0""")
         assert "\x1b" not in sh("mq group list")
-        assert list(csv.reader(sh("mq group list --format csv").splitlines()))[1][0] == 'a,"b\x1b[2J'
+        assert list(csv.reader(sh("mq group list --format csv").splitlines()))[1][0] == 'a,"b\\x1b[2J'
         assert sh("mq topic list --format yaml") == '- name: "t"\n  partitions: 2\n  replicas: 1\n'
         assert sh("mq topic list --no-headers").split() == ["t", "2", "1"]
         assert [row["leader"] for row in rows(sh("mq topic describe t --format json"))] == [1, 1]
@@ -184,7 +184,7 @@ def test_a_new_broker_gets_its_share_and_a_leader_is_chosen():
         sh("mq topic create t -p 2 && mq topic partitions add t 9 --dry-run && mq topic partitions add t 2 && seq 99 | mq produce t")
         sh.refuses("mq topic alter t -p 9 -c no.such=1", 1, "no.such")
         sh.refuses("mq topic partitions add t 0", 2)
-        sh.refuses("mq reassign move --to 1", 2, "which?")
+        sh.refuses("mq reassign move --to 1", 2, "partitions to move")
         cluster.add(2)
         cluster.add(3)
         sh("mq broker drain 3 && mq cluster balance --dry-run")

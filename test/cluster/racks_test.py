@@ -34,7 +34,7 @@ def test_a_new_broker_gets_its_share_by_a_plan_and_gives_it_back_when_it_goes():
         assert counts(row["replicas"] for row in rows).get(4) == 4, plan.stderr  # shares rack a with broker 1
         before = replicas(cluster, "t")
         dry = cluster.mq("reassign", "apply", "--dry-run", input=plan.stdout)
-        assert "would begin" in dry.stderr and replicas(cluster, "t") == before
+        assert "would start" in dry.stderr and replicas(cluster, "t") == before
         cluster.mq("reassign", "apply", "--wait", "60", input=plan.stdout)
         assert counts(replicas(cluster, "t")) == {1: 4, 2: 8, 3: 8, 4: 4}
         for row in replicas(cluster, "t"):
@@ -48,10 +48,10 @@ def test_a_new_broker_gets_its_share_by_a_plan_and_gives_it_back_when_it_goes():
             result = cluster.mq(*arguments, check=False, **options)
             assert (result.returncode, text in result.stderr) == (code, True), (result.returncode, result.stderr)
         refused(2, "not a reassignment plan", "reassign", "apply", input="{}")
-        for row, text in (({"topic": "u", "partition": 0, "replicas": [1]}, "no partition u-0"), ({"topic": "t", "partition": 0, "replicas": [9]}, "broker 9")):
+        for row, text in (({"topic": "u", "partition": 0, "replicas": [1]}, "partition u-0 does not exist"), ({"topic": "t", "partition": 0, "replicas": [9]}, "broker 9")):
             refused(5, text, "reassign", "apply", input=json.dumps({"version": 1, "partitions": [row]}))
-        refused(5, "no broker 9", "broker", "describe", "9")
-        refused(5, "no broker 9", "broker", "decommission", "9", "--yes")
+        refused(5, "broker 9 does not exist", "broker", "describe", "9")
+        refused(5, "broker 9 does not exist", "broker", "decommission", "9", "--yes")
         refused(2, "--yes", "broker", "decommission", "4")
 
         assert "rack        a" in cluster.mq("broker", "describe", "4").stdout
@@ -63,13 +63,13 @@ def test_a_new_broker_gets_its_share_by_a_plan_and_gives_it_back_when_it_goes():
         second = cluster.mq("broker", "decommission", "4", "--yes", "--wait", "60")
         assert "stop its process" in second.stderr and "cluster leave" not in second.stderr, second.stderr
         assert 4 not in counts(replicas(cluster, "t"))
-        assert "alive, drained" in cluster.mq("broker", "describe", "4").stdout
+        assert "online, drained" in cluster.mq("broker", "describe", "4").stdout
         cluster.create("u", partitions=4)  # nothing new for it
         assert 4 not in counts(replicas(cluster, "u"))
         assert cluster[4].stop() == 0
         assert eventually(lambda: "broker 4" in cluster.events("fenced"))  # the controller notices a moment later
         assert "was removed from the cluster" in cluster.mq("broker", "decommission", "4", "--yes").stderr
-        refused(5, "no broker 4", "broker", "describe", "4")
+        refused(5, "broker 4 does not exist", "broker", "describe", "4")
         refused(6, "available brokers is 2", "broker", "decommission", "3", "--yes")
         assert len(cluster.mq("consume", "t", "-e").stdout.split()) == 500
         # The number may be used again, and is not drained then.

@@ -157,7 +157,7 @@ def test_what_is_open_is_shown_and_can_be_aborted():
         assert len(rows(node, "producers", "t:1")) <= 2 and {row["partition"] for row in rows(node, "producers", "t:1")} == {1}
         # Its coordinator knows it, so it does not hang.
         quiet = node.mq("txn", "hanging", "--older-than", "0")
-        assert quiet.stdout == "" and "nothing hangs" in quiet.stderr, quiet
+        assert quiet.stdout == "" and "no hanging transactions" in quiet.stderr, quiet
         # Past the coordinator it cannot be ended by mistake.
         refused = node.mq("txn", "abort", "--producer", str(described["producer"]), "t:0", "--yes", check=False)
         assert refused.returncode == 6 and "mq txn abort a" in refused.stderr, refused.stderr
@@ -192,7 +192,7 @@ def test_what_hangs_is_found_and_ended_on_its_partition():
         assert [(row["topic"], row["partition"], row["producer"]) for row in map(json.loads, found.stdout.splitlines())] == [("t", 0, producer)]
         assert node.mq("txn", "hanging", "--older-than", "3600").stdout == ""
         # The command that it suggests works.
-        hint = next(line for line in found.stderr.splitlines() if "end one with" in line).split(": mq ", 1)[1].split()
+        hint = next(line for line in found.stderr.splitlines() if "to abort the first one" in line).split(": mq ", 1)[1].split()
         node.mq(*hint, "--yes")
         assert node.mq("txn", "hanging", "--older-than", "0").returncode == 0
         node.mq("produce", "t", input=lines(500, 510))
@@ -209,14 +209,14 @@ def test_wrong_words():
 
         refused(5, "txn", "describe", "nobody", says="mq txn list")
         refused(5, "txn", "abort", "nobody", "--yes", says="nobody")
-        refused(2, "txn", "abort", says="which?")
+        refused(2, "txn", "abort", says="transactional ids")
         refused(2, "txn", "abort", "--producer", "7", says="TOPIC:N")
         refused(3, "txn", "abort", "--producer", "7", "t:0", "--yes", says="no open transaction")
         refused(5, "txn", "producers", "t:9", says="no partition 9")
         refused(2, "txn", "list", "--state", "Sleeping", says="Ongoing")
         refused(2, "produce", "t", "--txn", "a", "--acks", "1", says="--acks all")
         refused(2, "produce", "t", "--txn-every", "5", says="--txn")
-        for wrong in ("0", "-1", "5 s", "1h", "ms", "99999999999999999999"):
+        for wrong in ("0", "-1", "5 x", "1h", "ms", "99999999999999999999"):
             refused(2, "produce", "t", "--txn", "a", f"--txn-every={wrong}", says="100ms or 5s")
         refused(2, "produce", "t", "--txn", "", says="transactional id")
         refused(5, "produce", "nowhere", "--txn", "a", says="mq topic create")
