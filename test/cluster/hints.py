@@ -4,7 +4,8 @@ import re
 from node import ROOT
 
 # What follows "mq" where it is a word of a sentence.
-PROSE = {"knows", "do", "does", "data", "can", "speaks", "remember", "that"}
+PROSE = {"knows", "do", "does", "data", "can", "speaks", "remember", "that", "always", "and", "brokers", "cannot", "computes", "handshake",
+         "has", "it", "limits", "needs", "node", "nodes", "reserves", "supports"}
 LITERAL = r'"((?:[^"\\\n]|\\.)*)"'
 
 HELP_FILES = {"help_topics.cc", "help_text.cc", "manual.cc", "reference.cc"}

@@ -81,7 +81,7 @@ def test_damage_is_named_with_file_position_and_remedy_and_whole_records_can_be_
         (node.data / "t-1" / "00000000000000000000.index").write_bytes(b"noise!!!" * 3)
         (node.data / "other-0" / "partition.metadata").write_text("nothing")
         verified = mq_log("verify", node.data)
-        for part in ("behind the last whole batch", "00000000000000000000.index at byte", "rebuilds it", "partition.metadata at byte"):
+        for part in ("after the last complete batch", "00000000000000000000.index at byte", "rebuilds it", "partition.metadata at byte"):
             assert part in verified.stdout, (part, verified.stdout)
 
 

@@ -74,7 +74,7 @@ def test_a_new_broker_gets_its_share_by_a_plan_and_gives_it_back_when_it_goes():
         assert len(cluster.mq("consume", "t", "-e").stdout.split()) == 500
         # The number may be used again, and is not drained then.
         cluster[4].start()
-        assert eventually(lambda: "alive\n" in cluster.mq("broker", "describe", "4", check=False).stdout)
+        assert eventually(lambda: "online\n" in cluster.mq("broker", "describe", "4", check=False).stdout)
 
 
 def test_a_move_that_cannot_end_is_shown_replaced_and_cancelled():
