@@ -151,7 +151,7 @@ def test_a_request_that_decodes_to_far_more_than_its_bytes_costs_little():
                 client.send(names(20_000_000))
                 assert client.closed()
         assert node.rss_kb() - before < 100_000, (before, node.rss_kb())
-        assert "Metadata" in node.log() and "once decoded" in node.log(), node.log()
+        assert "Metadata" in node.log() and "to decode the message" in node.log(), node.log()
         with Raw(node.port) as client:
             client.send(names(10_000))
             assert client.receive() is not None

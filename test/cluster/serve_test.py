@@ -324,7 +324,7 @@ def test_a_topic_made_again_is_another_one_for_clients_that_go_on():
             writer.stdin.close()
             assert writer.wait(40) == 0, writer.stderr.read()
             # Its place is gone: that is told, not taken for the same place in another topic.
-            assert reader.wait(40) == 1 and "made again" in reader.stderr.read()
+            assert reader.wait(40) == 1 and "deleted and recreated" in reader.stderr.read()
             assert reader.stdout.read() == ""
             for command in (["kcat", "-C", "-b", node.address, "-t", "t", "-e", "-q"], [MQ, "consume", "t", "-b", node.address, "-e"]):
                 assert subprocess.run(command, capture_output=True, text=True, timeout=40).stdout == "".join(new)
