@@ -11,7 +11,7 @@ kj::StringPtr asText(const std::string& text) { return {text.c_str(), text.size(
 std::string asString(capnp::Text::Reader text) { return std::string(text.begin(), text.size()); }
 
 int32_t partitionIn(int32_t value) {
-  KJ_REQUIRE(value >= 0, "a partition that is none", value);
+  KJ_REQUIRE(value >= 0, "the message has an invalid partition number", value);
   return value;
 }
 
@@ -39,7 +39,8 @@ void write(schema::MarkerRequest::Builder into, const coordinator::MarkerRequest
 }
 
 coordinator::MarkerRequest read(schema::MarkerRequest::Reader request) {
-  KJ_REQUIRE(request.getCoordinatorEpoch() >= 0, "a coordinator epoch that is none", request.getCoordinatorEpoch());
+  KJ_REQUIRE(request.getCoordinatorEpoch() >= 0, "the message has an invalid coordinator epoch",
+             request.getCoordinatorEpoch());
   return {.partition = {Uuid::fromHalves(request.getTopicHigh(), request.getTopicLow()),
                         partitionIn(request.getPartition())},
           .marker = {.producer = readProducer(request),

@@ -59,6 +59,9 @@ struct Followed {
   divergingEnd @8 :Int64;
   bytes @9 :Data;
   compactedEverywhere @10 :Int64;  # 0 from an older node
+  # Instead of bytes, which holds less than 512 MiB: the first wideLength bytes of this list.
+  wideBytes @11 :List(UInt64);
+  wideLength @12 :UInt32;
 }
 
 struct FollowResponse {

@@ -1,5 +1,6 @@
 #include "peer/replication_messages.h"
 
+#include <capnp/any.h>
 #include <kj/debug.h>
 
 #include <algorithm>
@@ -17,22 +18,22 @@ void writeId(Builder into, const TopicIdPartition& id) {
 }
 template <class Reader>
 TopicIdPartition readId(Reader from) {
-  KJ_REQUIRE(from.getPartition() >= 0, "a partition that is none", from.getPartition());
+  KJ_REQUIRE(from.getPartition() >= 0, "the message has an invalid partition number", from.getPartition());
   return {.topic = Uuid::fromHalves(from.getTopicHigh(), from.getTopicLow()), .partition = from.getPartition()};
 }
 
 Offset offsetAtLeast(int64_t least, int64_t value) {
-  KJ_REQUIRE(value >= least, "an offset that is none", value);
+  KJ_REQUIRE(value >= least, "the message has an invalid offset", value);
   return Offset(value);
 }
 LeaderEpoch epochOf(int32_t value) {
-  KJ_REQUIRE(value >= -1, "a leader epoch that is none", value);
+  KJ_REQUIRE(value >= -1, "the message has an invalid leader epoch", value);
   return LeaderEpoch(value);
 }
 
 template <class List>
 unsigned checkedSize(const List& list) {
-  KJ_REQUIRE(list.size() <= kItemsMax, "a list of too many items", list.size());
+  KJ_REQUIRE(list.size() <= kItemsMax, "a list in the message has too many items", list.size());
   return static_cast<unsigned>(list.size());
 }
 
@@ -75,6 +76,14 @@ replica::FollowRequest read(schema::FollowRequest::Reader request) {
   return result;
 }
 
+MutableBytes initBatches(schema::Followed::Builder into, uint32_t length) {
+  constexpr uint32_t kDataBytesMax = (1u << 29) - 1;  // of Cap'n Proto's type Data
+  if (length <= kDataBytesMax) return MutableBytes(into.initBytes(length).begin(), length);
+  into.setWideLength(length);
+  auto words = into.initWideBytes(length / 8 + 1);
+  return MutableBytes(const_cast<uint8_t*>(capnp::AnyList::Reader(words.asReader()).getRawBytes().begin()), length);
+}
+
 void write(schema::Followed::Builder into, const replica::Followed& followed) {
   writeId(into, followed.id);
   into.setError(static_cast<int16_t>(followed.error));
@@ -90,7 +99,12 @@ std::vector<replica::Followed> read(schema::FollowResponse::Reader response) {
   std::vector<replica::Followed> result;
   result.reserve(checkedSize(response.getPartitions()));
   for (auto from : response.getPartitions()) {
-    auto bytes = from.getBytes();
+    kj::ArrayPtr<const kj::byte> bytes = from.getBytes();
+    if (from.hasWideBytes()) {
+      bytes = capnp::AnyList::Reader(from.getWideBytes()).getRawBytes();
+      KJ_REQUIRE(from.getWideLength() <= bytes.size(), "a batch is shorter than its stated length");
+      bytes = bytes.slice(0, from.getWideLength());
+    }
     replica::Followed& followed = result.emplace_back();
     followed.id = readId(from);
     // One that a newer node has is an error all the same.

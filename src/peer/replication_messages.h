@@ -13,6 +13,7 @@ void write(schema::FollowRequest::Builder into, const replica::FollowRequest& re
 replica::FollowRequest read(schema::FollowRequest::Reader request);  // within the bounds above
 
 // Without the bytes: who answers puts them there.
+MutableBytes initBatches(schema::Followed::Builder into, uint32_t length);  // room for them in the message
 void write(schema::Followed::Builder into, const replica::Followed& followed);
 // `bytes` of the partitions lie in the message, which must be the caller's alone: it may change them.
 std::vector<replica::Followed> read(schema::FollowResponse::Reader response);

@@ -68,9 +68,9 @@ class Conversation {
           partitions[i].adoptBytes(
               capnp::Orphanage::getForMessageContaining(partitions).referenceExternalData(*standIns[i]));
         } else if (one.length > 0 && one.file) {
-          auto into = partitions[i].initBytes(one.length);
-          if (!fill({into.begin(), into.size()}, one)) {
+          if (!fill(initBatches(partitions[i], one.length), one)) {
             partitions[i].disownBytes();
+            partitions[i].disownWideBytes();
             one.error = Error::kafkaStorageError;
           }
         }
