@@ -67,7 +67,7 @@ void Neighbours::setPeers(const std::map<NodeId, Address>& peers) {
 
 peer::Link& Neighbours::reach(NodeId node) {
   peer::Link* link = links_.control(node);
-  KJ_REQUIRE(link != nullptr, "no address is known of this node", node.value());
+  KJ_REQUIRE(link != nullptr, "the address of this node is unknown", node.value());
   return *link;
 }
 
@@ -83,27 +83,28 @@ kj::Promise<Result<controller::Answered>> Neighbours::ask(NodeId node, const con
                                                           Duration limit) {
   peer::Link* link = links_.control(node);
   if (link == nullptr)
-    return Result<controller::Answered>(failure(Error::notController, "no address is known of node {}", node));
+    return Result<controller::Answered>(failure(Error::notController, "the address of node {} is unknown", node));
   return link->ask(request, limit);
 }
 
 kj::Promise<Result<void>> Neighbours::writeMarker(NodeId node, coordinator::MarkerRequest request, Duration limit) {
   peer::Link* link = links_.control(node);
-  if (link == nullptr) return Result<void>(failure(Error::networkException, "no address is known of node {}", node));
+  if (link == nullptr) return Result<void>(failure(Error::networkException, "the address of node {} is unknown", node));
   return link->writeMarker(request, limit);
 }
 
 kj::Promise<Result<void>> Neighbours::mayEnter(NodeId node, coordinator::EntryRequest request, Duration limit) {
   peer::Link* link = links_.control(node);
   if (link == nullptr)
-    return Result<void>(failure(Error::coordinatorNotAvailable, "no address is known of node {}", node));
+    return Result<void>(failure(Error::coordinatorNotAvailable, "the address of node {} is unknown", node));
   return link->mayEnter(request, limit);
 }
 
 kj::Promise<Result<Buffer>> Neighbours::copy(NodeId node, const replica::CopyRequest& request) {
   constexpr Duration kCopyWithin = 10s;
   peer::Link* link = links_.bulk(node);
-  if (link == nullptr) return Result<Buffer>(failure(Error::networkException, "no address is known of node {}", node));
+  if (link == nullptr)
+    return Result<Buffer>(failure(Error::networkException, "the address of node {} is unknown", node));
   return link->copy(request, kCopyWithin);
 }
 
@@ -120,8 +121,17 @@ std::optional<Instant> Neighbours::refusedAt(NodeId node) const {
   return found->second;
 }
 
+std::optional<Instant> Neighbours::lostAt(NodeId node) const {
+  auto found = lost_.find(node);
+  return found == lost_.end() ? std::nullopt : std::optional(found->second);
+}
+
 void Neighbours::changed(NodeId node) {
   const peer::Link* link = links_.control(node);
+  if (link == nullptr || link->isUp())
+    lost_.erase(node);
+  else
+    lost_.try_emplace(node, first_.now());
   if (link != nullptr && link->isUp() && controller_ != nullptr) controller_->peerReached();
   if (link == nullptr || !link->wasRefused()) return;
   refused_[node] = first_.now();

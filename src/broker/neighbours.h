@@ -42,6 +42,7 @@ class Neighbours final : public controller::Peers, public coordinator::RemoteCoo
                                                 Duration limit) override;
   std::optional<Uuid> directoryOf(NodeId node) const override;
   std::optional<Instant> refusedAt(NodeId node) const override;
+  std::optional<Instant> lostAt(NodeId node) const override;
 
   kj::Promise<Result<void>> writeMarker(NodeId node, coordinator::MarkerRequest request, Duration limit) override;
   kj::Promise<Result<void>> mayEnter(NodeId node, coordinator::EntryRequest request, Duration limit) override;
@@ -57,7 +58,7 @@ class Neighbours final : public controller::Peers, public coordinator::RemoteCoo
   peer::Identity self_;
   std::vector<OnShard> shards_;
   mutable peer::RaftLinks links_;
-  std::map<NodeId, Instant> refused_;
+  std::map<NodeId, Instant> refused_, lost_;
   controller::Controller* controller_ = nullptr;
   std::unique_ptr<peer::Server> server_;
   Tasks tasks_;

@@ -4,9 +4,11 @@
 
 #include <algorithm>
 
+#include "broker/incarnation_file.h"
 #include "broker/neighbours.h"
 #include "broker/options.h"
 #include "broker/registration.h"
+#include "broker/replica_logs.h"
 #include "controller/controller.h"
 #include "controller/dynamic_config.h"
 #include "controller/metadata_feed.h"
@@ -101,6 +103,7 @@ class Node::Impl {
       });
     }
     parts_[0]->tuned = feeds[0]->subscribe([this](const metadata::ImageRef& image, const metadata::Delta& delta) {
+      if (registration_) registration_->metadataChanged();
       if (!controller::changesConfigOf(node_, delta)) return;
       config::BrokerConfig config = controller::configOf(node_, options_.config, *image);
       directory_.tune(storageTuning(config.settings(), first_.count()));
@@ -118,6 +121,7 @@ class Node::Impl {
     if (isBroker()) {
       registration_ = std::make_unique<Registration>(first_, *controller_, brokerRegistration(), heartbeatEvery());
       co_await registration_->begin();
+      if (isClustered()) writeIncarnation(first_.files(), options_.dataDirectory, incarnation_, false);
     }
     const Uuid cluster = controller_->image()->clusterId();
     directory_.adopt(cluster);
@@ -140,7 +144,9 @@ class Node::Impl {
     if (isBroker()) {
       co_await startServers();
       acceptor_->start();
-      co_await registration_->serve([this]() -> kj::Promise<controller::BrokerLoad> { return load(); });
+      co_await registration_->serve(
+          [this]() -> kj::Promise<controller::BrokerLoad> { return load(); },
+          [this]() -> kj::Promise<std::vector<controller::ReplicaLog>> { return logsToCompare(); });
     }
     phase_ = Phase::serving;
 
@@ -160,7 +166,8 @@ class Node::Impl {
   }
 
   Co<bool> stop() {
-    const bool recovered = phase_ == Phase::serving || directory_.wasClean();
+    const bool wasServing = phase_ == Phase::serving;
+    const bool recovered = wasServing || directory_.wasClean();
     // With a disk that fails nothing is worth a wait: its connections end, and others lead.
     if (phase_ == Phase::serving && registration_ && !directory_.offlineReason())
       co_await registration_->leave(stopWithin() / 3);
@@ -182,6 +189,9 @@ class Node::Impl {
       parts.partitions.close();
       return parts.logs.close();
     });
+    // It counts only together with the clean-shutdown file, which close() writes.
+    if (wasServing && isBroker() && isClustered() && !directory_.offlineReason())
+      writeIncarnation(first_.files(), options_.dataDirectory, incarnation_, true);
     co_await directory_.close();
     http_ = nullptr;
     co_return recovered && !directory_.offlineReason();
@@ -258,6 +268,22 @@ class Node::Impl {
       std::ranges::move(part.hottest, std::back_inserter(sum.hottest));
     }
     co_return sum;
+  }
+
+  Co<std::vector<controller::ReplicaLog>> logsToCompare() {
+    const metadata::ImageRef image = controller_->image();
+    std::map<uint32_t, std::vector<TopicIdPartition>> byShard;
+    for (const TopicIdPartition& id : awaitingComparison(*image, node_))
+      byShard[replica::shardOf(id, first_.count())].push_back(id);
+    std::vector<controller::ReplicaLog> logs;
+    for (auto& entry : byShard) {
+      auto part =
+          co_await first_.call(entry.first, [parts = parts_[entry.first], image, ids = std::move(entry.second)] {
+            return describeLogs(parts->partitions, *image, ids);
+          });
+      logs.insert(logs.end(), part.begin(), part.end());
+    }
+    co_return logs;
   }
 
   std::vector<coordinator::CoordinatorShard> coordinatorsOfShards() {
@@ -362,6 +388,8 @@ class Node::Impl {
     if (!settings_.rack.empty()) registration.rack = settings_.rack;
     registration.directories = {directory_.directoryId()};
     registration.mayLack = !directory_.isNew() && !directory_.wasClean();
+    if (isClustered() && directory_.wasClean() && controller_->image()->level(metadata::kClusterVersion) >= 1)
+      registration.stoppedIncarnation = readStoppedIncarnation(first_.files(), options_.dataDirectory);
     for (const kafka::ListenerOptions& listener : listeners_) {
       metadata::Listener row;
       row.name = listener.name;

@@ -47,9 +47,10 @@ kj::Promise<void> Registration::begin() {
   return run(*this);
 }
 
-kj::Promise<void> Registration::serve(Measure measure) {
+kj::Promise<void> Registration::serve(Measure measure, Describe describe) {
   if (!interval_) return kj::READY_NOW;
   tasks_.add(watchLoad(std::move(measure)));
+  tasks_.add(reportLogs(std::move(describe)));
   auto run = [](Registration& self) -> Co<void> {
     self.tasks_.add(self.beat());
     while (true) {
@@ -61,12 +62,36 @@ kj::Promise<void> Registration::serve(Measure measure) {
   return run(*this);
 }
 
-Co<Result<controller::BrokerState>> Registration::beatOnce(Duration limit) {
+void Registration::metadataChanged() {
+  hasMetadataChanged_ = true;
+  if (changed_) changed_->fulfill();
+}
+
+// In heartbeats of its own, since the regular ones must not wait for a busy shard. It repeats the report, because a
+// new controller has not seen it.
+Co<void> Registration::reportLogs(Describe describe) {
+  while (!wantsStop_) {
+    hasMetadataChanged_ = false;
+    const bool isAwaited = controller_.image()->unverifiedCount() > 0;
+    if (isAwaited) {
+      auto logs = co_await describe();
+      if (!logs.empty()) std::ignore = co_await beatOnce(*interval_ * 4, std::move(logs));
+    }
+    if (hasMetadataChanged_) continue;
+    auto change = kj::newPromiseAndFulfiller<void>();
+    changed_ = kj::mv(change.fulfiller);
+    if (isAwaited) change.promise = change.promise.exclusiveJoin(shard_.after(*interval_));
+    co_await change.promise;
+  }
+}
+
+Co<Result<controller::BrokerState>> Registration::beatOnce(Duration limit, std::vector<controller::ReplicaLog> logs) {
   controller::BrokerHeartbeat beat{.id = broker_.id,
                                    .epoch = epoch_,
                                    .offset = controller_.image()->offset(),
                                    .wantsStop = wantsStop_,
-                                   .load = load_};
+                                   .load = load_,
+                                   .logs = std::move(logs)};
   auto answer = co_await controller_.ask(beat, limit);
   if (!answer) co_return answer.failure();
   co_return std::get<controller::BrokerState>(answer->response);
@@ -92,7 +117,7 @@ Co<void> Registration::beat() {
     if (state) {
       if (state->isFenced != std::exchange(wasFenced, state->isFenced))
         shard_.log().warning("broker-state", "broker {} {}", broker_.id,
-                             state->isFenced ? "is fenced" : "is not fenced any more");
+                             state->isFenced ? "is fenced" : "is no longer fenced");
     } else if (state.errorCode() == Error::staleBrokerEpoch && !wantsStop_) {
       // Unregistered by hand, or a registration that the cluster has lost with its log.
       auto again = co_await controller_.ask(broker_, kRegisterWithin);
@@ -115,7 +140,8 @@ kj::Promise<void> Registration::leave(Duration limit) {
       if (!state && self.controller_.leader() == kNoNode) break;  // as when all nodes are stopped at once
       co_await self.shard_.after(kRetryEvery);
     }
-    self.shard_.log().warning("leave-unanswered", "broker {} stops without having handed over what it leads",
+    self.shard_.log().warning("leave-unanswered",
+                              "broker {} stops without transferring its leaderships: no controller answered",
                               self.broker_.id);
   };
   return run(*this, limit);

@@ -25,7 +25,10 @@ class Registration {
   // Resolves when the controller counts it as alive: it may lead from now on.
   // `measure` is asked now and then, apart from the heartbeats: those must not wait for a busy shard.
   using Measure = std::function<kj::Promise<controller::BrokerLoad>()>;
-  kj::Promise<void> serve(Measure measure);
+  // `describe` returns the logs that the controller needs for a comparison.
+  using Describe = std::function<kj::Promise<std::vector<controller::ReplicaLog>>()>;
+  kj::Promise<void> serve(Measure measure, Describe describe);
+  void metadataChanged();  // a partition may have lost its leader
   // Resolves when what it led is led by others, as far as there are any; or when no controller is to be
   // found, or `limit` has passed.
   kj::Promise<void> leave(Duration limit);
@@ -35,7 +38,8 @@ class Registration {
  private:
   Co<void> beat();
   Co<void> watchLoad(Measure measure);
-  Co<Result<controller::BrokerState>> beatOnce(Duration limit);
+  Co<void> reportLogs(Describe describe);
+  Co<Result<controller::BrokerState>> beatOnce(Duration limit, std::vector<controller::ReplicaLog> logs = {});
 
   Shard& shard_;
   controller::Controller& controller_;
@@ -44,6 +48,8 @@ class Registration {
   int64_t epoch_ = -1;
   bool wantsStop_ = false;
   controller::BrokerLoad load_;
+  bool hasMetadataChanged_ = false;
+  kj::Own<kj::PromiseFulfiller<void>> changed_;  // wakes reportLogs()
   Tasks tasks_;
 };
 

@@ -8,8 +8,8 @@ namespace mq::cli {
 const std::vector<Command>& allCommands() {
   static const std::vector<Command> rows = [] {
     std::vector<Command> all = {
-        completionCommand(), consumeCommand(), doctorCommand(),  helpCommand(),   kcatCommand(),
-        produceCommand(),    serveCommand(),   versionCommand(), eventsCommand(), verifyCommand(),
+        completionCommand(), consumeCommand(), doctorCommand(), helpCommand(),   kcatCommand(),    produceCommand(),
+        serveCommand(),      versionCommand(), eventsCommand(), verifyCommand(), recoverCommand(),
     };
     for (auto group : {benchCommands(), brokerCommands(), clusterCommands(), configCommands(), featureCommands(),
                        groupCommands(), groupChangeCommands(), leaderCommands(), logCommands(), reassignCommands(),

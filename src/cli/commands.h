@@ -12,6 +12,7 @@ Command eventsCommand();
 Command helpCommand();
 Command kcatCommand();
 Command produceCommand();
+Command recoverCommand();
 Command serveCommand();
 Command verifyCommand();
 Command versionCommand();

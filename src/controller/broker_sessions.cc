@@ -11,6 +11,7 @@ std::optional<Instant> BrokerSessions::refusedAt(NodeId node) const {
 void BrokerSessions::begin(const metadata::Image& image, Instant now) {
   heard_.clear();
   loads_.clear();
+  logs_.clear();
   // Who is known to be dead does not get the time of a session.
   for (const auto& [id, broker] : image.brokers()) {
     auto refused = refusedAt(id);
@@ -25,9 +26,10 @@ Result<void> BrokerSessions::open(const metadata::Image& image, const BrokerRegi
   auto heard = heard_.find(registration.id);
   if (isAnother && heard != heard_.end() && now - heard->second <= timeout_)
     return failure(Error::duplicateBrokerRegistration,
-                   "broker id {} is in use by a broker with another log directory, which lives or ended a moment ago",
+                   "broker id {} is in use by a broker with another data directory that is running or has just stopped",
                    registration.id);
   heard_[registration.id] = now;
+  logs_.erase(registration.id);
   return {};
 }
 
@@ -36,6 +38,11 @@ void BrokerSessions::renew(const metadata::Image& image, const BrokerHeartbeat& 
   if (!broker || broker->epoch != heartbeat.epoch) return;
   heard_[heartbeat.id] = now;
   loads_[heartbeat.id] = heartbeat.load;
+  if (image.unverifiedCount() == 0) return logs_.clear();
+  for (const ReplicaLog& log : heartbeat.logs) {
+    const metadata::Partition* partition = image.partition(log.id);
+    if (partition != nullptr && partition->leaderEpoch == log.leaderEpoch) logs_[heartbeat.id][log.id] = log;
+  }
 }
 
 void BrokerSessions::excuse(Duration stall, Instant now) {
@@ -52,7 +59,7 @@ std::map<NodeId, std::string> BrokerSessions::gone(const metadata::Image& image,
     if (refusedAt(id) > heard) {
       gone[id] = "its process has ended";
     } else if (now - heard > timeout_) {
-      gone[id] = fmt::format("nothing heard for {} ms", (now - heard) / 1ms);
+      gone[id] = fmt::format("no heartbeat for {} ms", (now - heard) / 1ms);
     }
   }
   return gone;

@@ -23,6 +23,7 @@ class BrokerSessions {
   // Who is to be fenced, and why: its session is over, or its process is known to have ended.
   std::map<NodeId, std::string> gone(const metadata::Image& image, Instant now);
   const Loads& loads() const { return loads_; }
+  const ReplicaLogs& logs() const { return logs_; }
 
  private:
   std::optional<Instant> refusedAt(NodeId node) const;
@@ -32,6 +33,7 @@ class BrokerSessions {
   const Duration timeout_;
   std::map<NodeId, Instant> heard_;
   Loads loads_;
+  ReplicaLogs logs_;
 };
 
 }  // namespace mq::controller

@@ -15,8 +15,11 @@
 #include "controller/planner.h"
 #include "controller/publisher.h"
 #include "controller/quorum.h"
+#include "controller/quorum_recovery.h"
 #include "controller/raft_driver.h"
 #include "controller/raft_log.h"
+#include "controller/safety_settings.h"
+#include "controller/stale_leaders.h"
 #include "metadata/record.h"
 #include "raft/membership.h"
 #include "runtime/tasks.h"
@@ -31,6 +34,7 @@ namespace {
 
 constexpr Duration kWatchEvery = 100ms;
 constexpr Duration kRetryEvery = 50ms;
+constexpr Duration kHoldStep = 2ms;           // of a Metadata response
 constexpr Duration kRatesSettleWithin = 30s;  // at a new leader, which counts from nothing
 constexpr Duration kJoinEvery = 1s;
 constexpr Duration kJoinWithin = 1s;
@@ -74,12 +78,7 @@ class Controller::Impl final : public StateMachine {
         decided_(committed_),
         failed_(kj::newPromiseAndFulfiller<kj::Exception>()),
         tasks_(shard.log(), "controller") {
-    log_ = RaftLog::load(shard.files(), shard.log(),
-                         {.directory = options_.directory,
-                          .node = options_.node,
-                          .newDirectoryId = newId(shard.random()),
-                          .mustExist = options_.mustExist && !peers_,
-                          .segmentBytes = segmentBytes()});
+    loadLog(newId(shard.random()));
     tellPeers();
     if (isLogEmpty() && !peers_) bootstrap({{{self(), true}}});
     if (!isLogEmpty()) begin();
@@ -89,18 +88,33 @@ class Controller::Impl final : public StateMachine {
   // --- life
 
   Co<void> start() {
-    if (!driver_) {
-      FoundQuorum found = co_await findQuorum(shard_, *peers_, self(), settings_.controllers);
-      if (found.isNew && options_.mustExist)
-        throw broken(kj::Exception::Type::FAILED,
-                     "{} is missing or empty beside partitions, and no controller knows a cluster: restore it",
-                     options_.directory);
-      if (found.isNew) bootstrap(found.members);
-      begin();
+    while (true) {
+      if (!driver_) {
+        FoundQuorum found = co_await findQuorum(shard_, *peers_, self(), settings_.controllers);
+        if (found.isNew && options_.mustExist)
+          throw broken(kj::Exception::Type::FAILED,
+                       "{} is missing or empty beside partitions, and no controller knows a cluster: restore it",
+                       options_.directory);
+        if (found.isNew) bootstrap(found.members);
+        begin();
+      }
+      kj::Promise<void> joining = peers_ ? kj::Promise<void>(stayMember()).eagerlyEvaluate(nullptr) : kj::READY_NOW;
+      co_await catchUp();
+      if (!isSuperseded()) {
+        tasks_.add(kj::mv(joining));
+        break;
+      }
+      joining = nullptr;
+      co_await quarantineLog();
+      while (performing_ > 0 || leadsIn_ != 0) co_await shard_.after(kRetryEvery);
+      co_await shard_.after(2 * kWatchEvery);  // a former leader's watch() ends
+      driver_ = nullptr;
+      committed_ = decided_ = metadata::emptyImage();
+      loadLog(self().directory);
     }
-    if (peers_) tasks_.add(stayMember());
-    co_await catchUp();
+    isStarted_ = true;
     checkCluster();
+    if (peers_) tasks_.add(keepSettingsRecorded());
   }
 
   kj::Promise<void> publish() {
@@ -127,6 +141,24 @@ class Controller::Impl final : public StateMachine {
 
   kj::Promise<kj::Exception> failed() { return kj::mv(failed_.promise); }
 
+  Co<void> whenLeadersAreCurrent() {
+    co_await kj::evalLater([] {});  // a connection that broke in this turn is noticed first
+    const Instant arrived = shard_.now();
+    const int64_t awaited = driver_ ? driver_->core().log().lastIndex() : 0;
+    while (peers_ && !isStopping_ && staleLeaders_.arePossible(*committed_, *peers_, awaited, arrived, shard_.now()))
+      co_await shard_.after(kHoldStep);
+    co_await publisher_.published();
+  }
+
+  ControllerHealth health() const {
+    ControllerHealth health{.settingsDisagree = safetyDisagreements(*committed_)};
+    health.isOutOfSpace = driver_ && driver_->lastSpace() != Space::plenty;
+    if (peers_)
+      health.noQuorum =
+          driver_ ? whyNoQuorum(driver_->core(), options_.node, *peers_) : "this node has not found its quorum yet";
+    return health;
+  }
+
   // --- requests
 
   Co<Result<Answered>> ask(Request request, Duration limit) {
@@ -136,9 +168,9 @@ class Controller::Impl final : public StateMachine {
       checkOpen();
       Result<Answered> answer = isLeading_ ? co_await performBy(request, end) : co_await askLeader(request, end);
       if (answer && !co_await isReached(answer->offset, end))
-        co_return failure(Error::requestTimedOut, "done, but this node has not heard of it yet");
+        co_return failure(Error::requestTimedOut, "the change is committed, but this node has not applied it yet");
       if (answer || answer.errorCode() != Error::notController) co_return answer;
-      if (shard_.now() >= end)
+      if (shard_.now() >= end || isSuperseded())
         co_return failure(Error::requestTimedOut, "no controller has answered: {}", answer.failure().message);
       co_await changed().exclusiveJoin(shard_.after(kRetryEvery));
     }
@@ -146,7 +178,7 @@ class Controller::Impl final : public StateMachine {
 
   Co<Result<Answered>> askHere(Request request) {
     checkOpen();
-    if (!isLeading_) co_return failure(Error::notController, "node {} does not lead", options_.node);
+    if (!isLeading_) co_return failure(Error::notController, "node {} is not the active controller", options_.node);
     co_return co_await perform(request);
   }
 
@@ -165,6 +197,8 @@ class Controller::Impl final : public StateMachine {
     for (const config::Voter& voter : settings_.controllers)
       status.controllers.emplace_back(NodeId(voter.id), voter.address);
     status.addresses.assign(addresses_.all().begin(), addresses_.all().end());
+    status.clusterVersionMax = metadata::kClusterVersionMax;
+    status.settings = ownSettings();
     return status;
   }
 
@@ -286,6 +320,39 @@ class Controller::Impl final : public StateMachine {
   raft::Replica self() const { return {options_.node, log_->directoryId()}; }
   bool isLogEmpty() const { return log_->lastIndex() == 0 && log_->snapshot().index == 0; }
 
+  bool isSuperseded() const { return driver_ && driver_->core().isSuperseded(); }
+  NodeSettings ownSettings() const { return {options_.node, safetyOf(settings_.topicDefaults)}; }
+
+  void loadLog(Uuid newDirectoryId) {
+    log_ = RaftLog::load(shard_.files(), shard_.log(),
+                         {.directory = options_.directory,
+                          .node = options_.node,
+                          .newDirectoryId = newDirectoryId,
+                          .mustExist = options_.mustExist && !peers_,
+                          .segmentBytes = segmentBytes()});
+  }
+
+  // With the log out of the way, this node can never again form a quorum with the other former voters.
+  Co<void> quarantineLog() {
+    co_await driver_->stop();
+    const std::string path = quarantineMetadata(shard_.files(), options_.directory, driver_->core().term());
+    shard_.log().warning("metadata-superseded",
+                         "{}. This node's metadata log was moved to {}; the node joins as an observer",
+                         driver_->core().stopReason().value_or(""), path);
+  }
+
+  // A node that serves cannot exchange its image, so it ends. During the start, start() begins anew.
+  Co<void> driverFailed(kj::Exception reason) {
+    if (!isSuperseded()) co_return fail(kj::mv(reason));
+    if (!isStarted_) co_return wake();
+    try {
+      co_await quarantineLog();
+      fail(broken(kj::Exception::Type::FAILED, "{}: start this node again to join it", describe(reason)));
+    } catch (...) {
+      fail(caughtException());
+    }
+  }
+
   void checkOpen() const {
     if (failure_) throw kj::Exception(*failure_);
     if (isStopping_) throw broken(kj::Exception::Type::DISCONNECTED, "the controller is stopping");
@@ -309,6 +376,7 @@ class Controller::Impl final : public StateMachine {
     options.raft.heartbeat = options.raft.electionTimeout / 5;
     if (!isLogEmpty()) options.members = firstMembers();
     options.snapshotBytes = static_cast<uint64_t>(settings_.metadataSnapshotBytes);
+    if (peers_) options.memoryDirectory = options_.directory;
     driver_ = kj::heap<RaftDriver>(
         shard_, log_, *this,
         [this](const raft::Message& message) {
@@ -316,7 +384,8 @@ class Controller::Impl final : public StateMachine {
         },
         std::move(options));
     startTerm_ = driver_->core().term();
-    tasks_.add(driver_->failed().then([this](kj::Exception&& reason) { fail(kj::mv(reason)); }));
+    tasks_.add(driver_->failed().then(
+        [this](kj::Exception&& reason) -> kj::Promise<void> { return driverFailed(kj::mv(reason)); }));
   }
 
   // Logs that were begun before there were quorums name their voter in the first entry's records.
@@ -332,7 +401,7 @@ class Controller::Impl final : public StateMachine {
   void checkAlone() const {
     const raft::Membership& members = driver_->core().membership();
     if (!members.isVoter(self()))
-      throw broken(kj::Exception::Type::FAILED, "node {} with metadata directory {} ({}) is no voter of its cluster",
+      throw broken(kj::Exception::Type::FAILED, "node {} with metadata directory {} ({}) is not a voter of its cluster",
                    options_.node, log_->directoryId(), options_.directory);
     if (members.voterCount() > 1)
       throw broken(kj::Exception::Type::FAILED,
@@ -353,11 +422,29 @@ class Controller::Impl final : public StateMachine {
 
   // Until everything that was committed when we came is applied here.
   Co<void> catchUp() {
-    while (true) {
+    while (!isSuperseded()) {
       auto answer = co_await ask(DescribeQuorumRequest(), 5s);
-      if (answer) break;
+      if (answer && lacksOwnSettings()) {
+        // On a full disk the node starts all the same; keepSettingsRecorded() tries again.
+        std::ignore = co_await ask(ownSettings(), 5s);
+      }
+      if (answer || isSuperseded()) break;
       shard_.log().warning("quorum-awaited", "node {} waits for a controller: {}", options_.node,
                            answer.failure().message);
+    }
+  }
+
+  // A node without peers records nothing, unless it once had some.
+  bool lacksOwnSettings() const {
+    if (committed_->level(metadata::kClusterVersion) < 1) return false;
+    if (!peers_ && nodesWithRecordedSettings(*committed_).empty()) return false;
+    return *committed_->configs(nodeFileOf(options_.node)) != configsOf(ownSettings().safety);
+  }
+
+  Co<void> keepSettingsRecorded() {
+    while (!isStopping_ && !failure_) {
+      if (lacksOwnSettings()) std::ignore = co_await ask(ownSettings(), 5s);
+      co_await shard_.after(kJoinEvery);
     }
   }
 
@@ -405,7 +492,8 @@ class Controller::Impl final : public StateMachine {
       shard_.log().info("cluster-created", "new cluster {} with voters {}", cluster,
                         raft::show(driver_->core().membership()));
     }
-    if (peers_) shard_.log().info("controller-leads", "node {} leads the quorum in term {}", options_.node, term);
+    if (peers_)
+      shard_.log().info("controller-leads", "node {} is the active controller in term {}", options_.node, term);
     tasks_.add(watch(term));
     wake();
   }
@@ -417,6 +505,7 @@ class Controller::Impl final : public StateMachine {
       dismissSilent();
       if (isLeading_ && std::exchange(reviewedAt_, decided_->offset()) != decided_->offset()) {
         std::ignore = co_await decide([&](Now now) { return planner_.electUnclean(now); });
+        std::ignore = co_await decide([&](Now now) { return planner_.forgetSettings(now); });
         // Who is drained by now, or was and leads again since nobody else could.
         if (planner_.hasDrained(*decided_)) std::ignore = co_await decide([&](Now now) { return planner_.drain(now); });
       }
@@ -457,8 +546,7 @@ class Controller::Impl final : public StateMachine {
     if (members.has(replica)) return;
     const raft::Member* present = members.find(replica.id);
     if (present && peers_->directoryOf(replica.id) == present->replica.directory) {
-      shard_.log().warning("join-refused",
-                           "node id {} is in use by another directory ({}) than that of the one that joins ({})",
+      shard_.log().warning("join-refused", "node id {} is in use by directory {}, so directory {} cannot join",
                            replica.id, present->replica.directory, replica.directory);
       return;
     }
@@ -466,7 +554,7 @@ class Controller::Impl final : public StateMachine {
     if (changeMembers([&] { return driver_->setMember({replica, false}); }) && wasVoter)
       shard_.log().warning(
           "voter-lost",
-          "node {} has come back with another metadata directory: it is an observer until it is made a voter again",
+          "node {} returned with a new metadata directory. It is an observer until mq cluster join makes it a voter",
           replica.id);
   }
 
@@ -476,13 +564,14 @@ class Controller::Impl final : public StateMachine {
     const Instant since = shard_.now() - std::chrono::milliseconds(settings_.brokerSessionTimeoutMs);
     const NodeId node = silentObserver(driver_->core(), *decided_, since);
     if (node != kNoNode && changeMembers([&] { return driver_->removeMember(node); }))
-      shard_.log().info("observer-dismissed", "node {} is silent, has no vote and is no broker: it is forgotten", node);
+      shard_.log().info("observer-dismissed",
+                        "observer {} does not respond and is not a broker, so it was removed from the quorum", node);
   }
 
   template <class Change>
   Result<raft::Position> changeMembers(Change change) {
     if (!isLeading_ || driver_->core().log().lastIndex() != decided_->offset())
-      return failure(Error::notController, "node {} does not lead", options_.node);
+      return failure(Error::notController, "node {} is not the active controller", options_.node);
     Result<raft::Position> position = change();
     if (position) note({clusterRecord(decided_->clusterId(), driver_->core().membership())}, *position);
     return position;
@@ -491,7 +580,7 @@ class Controller::Impl final : public StateMachine {
   Co<Result<Answered>> changeVoter(const ChangeVoterRequest& request) {
     const raft::Member* present = driver_->core().membership().find(request.id);
     if (!present || (!request.directory.isZero() && present->replica.directory != request.directory))
-      co_return failure(Error::voterNotFound, "node {} is no member of the quorum with that directory", request.id);
+      co_return failure(Error::voterNotFound, "the quorum has no node {} with that directory", request.id);
     raft::Replica replica = present->replica;
     Result<raft::Position> position = changeMembers([&] { return driver_->setMember({replica, request.isVoter}); });
     if (!position) co_return position.failure();
@@ -499,7 +588,7 @@ class Controller::Impl final : public StateMachine {
     // A leader that removes itself steps down before that is applied, and a last voter may take over even sooner.
     if (!co_await isReached(position->index, shard_.now() + kHandOverWithin) ||
         (std::ranges::count(committed_->voters(), replica.id, &metadata::Voter::id) > 0) != request.isVoter)
-      co_return failure(Error::requestTimedOut, "leadership was lost");
+      co_return failure(Error::requestTimedOut, "the active controller changed; the request may still take effect");
     co_return Answered{position->index, std::monostate()};
   }
 
@@ -508,8 +597,22 @@ class Controller::Impl final : public StateMachine {
     if (!read) co_return read.failure();
     // Also what the leader itself has begun: in a new cluster, its name.
     if (!co_await committedUpTo(decided_->offset()))
-      co_return failure(Error::notController, "node {} does not lead any more", options_.node);
+      co_return failure(Error::notController, "node {} is no longer the active controller", options_.node);
     co_return Answered{committed_->offset(), quorumState(driver_->core(), shard_.now(), shard_.wallNow())};
+  }
+
+  // A level of cluster.version comes into force only when every node has said that it supports it.
+  Co<Result<Answered>> updateFeatures(UpdateFeaturesRequest request) {
+    auto wish = std::ranges::find(request.features, metadata::kClusterVersion, &UpdateFeaturesRequest::Feature::name);
+    std::vector<NodeSettings> nodes;
+    if (peers_ && wish != request.features.end() && wish->level > decided_->level(metadata::kClusterVersion) &&
+        wish->level <= metadata::kClusterVersionMax) {
+      auto others = co_await settingsOfOthers(*peers_, decided_, options_.node, wish->level);
+      if (!others) co_return others.failure();
+      nodes = std::move(*others);
+      nodes.push_back(ownSettings());
+    }
+    co_return co_await decide([&](Now now) { return planner_.updateFeatures(now, request, nodes); });
   }
 
   // --- decisions
@@ -523,7 +626,7 @@ class Controller::Impl final : public StateMachine {
   // A leader whose disk stands still stays one as long as the others answer.
   kj::Promise<Result<Answered>> performBy(const Request& request, Instant end) {
     auto late = shard_.after(std::max<Duration>(end - shard_.now(), kRetryEvery)).then([]() -> Result<Answered> {
-      return failure(Error::requestTimedOut, "the metadata log has not committed it in time; it may still be done");
+      return failure(Error::requestTimedOut, "the change was not committed in time; it may still take effect");
     });
     return perform(request).exclusiveJoin(kj::mv(late));
   }
@@ -534,7 +637,8 @@ class Controller::Impl final : public StateMachine {
     return plan(&Planner::createPartitions, r);
   }
   kj::Promise<Result<Answered>> performOne(const AlterConfigsRequest& r) { return plan(&Planner::alterConfigs, r); }
-  kj::Promise<Result<Answered>> performOne(const UpdateFeaturesRequest& r) { return plan(&Planner::updateFeatures, r); }
+  kj::Promise<Result<Answered>> performOne(const UpdateFeaturesRequest& r) { return updateFeatures(r); }
+  kj::Promise<Result<Answered>> performOne(const NodeSettings& r) { return plan(&Planner::recordSettings, r); }
   kj::Promise<Result<Answered>> performOne(const EnsureTopicsRequest& r) { return plan(&Planner::ensureTopics, r); }
   kj::Promise<Result<Answered>> performOne(const AllocateProducerIdsRequest&) {
     return decide([this](Now now) { return planner_.allocateProducerIds(now); });
@@ -573,8 +677,8 @@ class Controller::Impl final : public StateMachine {
     // The disk was full a moment ago; it may not be any more.
     Space space = driver_->lastSpace();
     if (space != Space::plenty) space = co_await driver_->space();
-    if (!isLeading_) co_return failure(Error::notController, "node {} does not lead", options_.node);
-    auto made = decision(Now{*decided_, shard_.random(), space});
+    if (!isLeading_) co_return failure(Error::notController, "node {} is not the active controller", options_.node);
+    auto made = decision(Now{.image = *decided_, .random = shard_.random(), .space = space, .logs = &sessions_.logs()});
     int64_t offset = decided_->offset();
     if (!made.records.empty()) {
       auto committing = propose(std::move(made.records));
@@ -587,7 +691,7 @@ class Controller::Impl final : public StateMachine {
       if (auto& reason = driver_->core().stopReason()) throw broken(kj::Exception::Type::FAILED, "{}", *reason);
       if (!done) co_return done.failure();
     } else if (!co_await committedUpTo(offset)) {
-      co_return failure(Error::notController, "node {} does not lead any more", options_.node);
+      co_return failure(Error::notController, "node {} is no longer the active controller", options_.node);
     }
     co_await publisher_.published();
     co_return answerWith(offset, std::move(made.response));
@@ -596,7 +700,8 @@ class Controller::Impl final : public StateMachine {
   kj::Promise<Result<raft::Position>> propose(std::vector<Record> records) {
     int64_t before = driver_->core().log().lastIndex();
     if (before != decided_->offset())
-      return Result<raft::Position>(failure(Error::notController, "node {} does not lead any more", options_.node));
+      return Result<raft::Position>(
+          failure(Error::notController, "node {} is no longer the active controller", options_.node));
     auto promise = driver_->propose(metadata::encodeRecords(records));
     if (driver_->core().log().lastIndex() > before) note(records, {before + 1, driver_->core().term()});
     return promise;
@@ -619,7 +724,7 @@ class Controller::Impl final : public StateMachine {
   Co<Result<Answered>> askLeader(const Request& request, Instant end) {
     NodeId leading = leader();
     if (!peers_ || leading == kNoNode || leading == options_.node)
-      co_return failure(Error::notController, "nobody is known to lead the quorum");
+      co_return failure(Error::notController, "no active controller is known");
     co_return co_await peers_->ask(leading, request, std::max<Duration>(end - shard_.now(), kRetryEvery));
   }
 
@@ -711,7 +816,8 @@ class Controller::Impl final : public StateMachine {
   ImageRef decided_;           // leading: with what is on its way
   std::deque<Decided> queue_;  // leading: that, by index
   int64_t startTerm_ = 0;
-  bool isPublishing_ = false, isStopping_ = false;
+  StaleLeaders staleLeaders_;
+  bool isStarted_ = false, isPublishing_ = false, isStopping_ = false;
   bool isLeading_ = false;   // and has taken up its office
   int64_t leadsIn_ = 0;      // term; 0: does not lead
   int64_t reviewedAt_ = -1;  // leading: the image in which leaders were last held against the settings
@@ -727,7 +833,7 @@ class Controller::Impl final : public StateMachine {
 };
 
 Controller::Controller(Shard& shard, ControllerOptions options, std::vector<MetadataFeed*> feeds, Peers* peers)
-    : impl_(kj::heap<Impl>(shard, std::move(options), std::move(feeds), peers)) {}
+    : hasPeers_(peers != nullptr), impl_(kj::heap<Impl>(shard, std::move(options), std::move(feeds), peers)) {}
 Controller::~Controller() noexcept(false) {}
 
 kj::Promise<void> Controller::start() { return impl_->start(); }
@@ -738,6 +844,8 @@ kj::Promise<Result<Answered>> Controller::ask(Request request, Duration limit) {
   return impl_->ask(std::move(request), limit);
 }
 kj::Promise<Result<Answered>> Controller::askHere(Request request) { return impl_->askHere(std::move(request)); }
+kj::Promise<void> Controller::whenLeadersAreCurrent() { return impl_->whenLeadersAreCurrent(); }
+ControllerHealth Controller::health() const { return impl_->health(); }
 NodeStatus Controller::status() const { return impl_->status(); }
 NodeStatus Controller::join(const JoinRequest& request) { return impl_->join(request); }
 void Controller::greeted(NodeId node, const Address& address) { impl_->greeted(node, address); }

@@ -49,6 +49,12 @@ struct ControllerOptions {
   Address address;                 // where its peers find this node
 };
 
+struct ControllerHealth {
+  std::optional<std::string> noQuorum;        // why this node sees none
+  bool isOutOfSpace = false;                  // this node's metadata log cannot grow
+  std::vector<std::string> settingsDisagree;  // one line for each safety setting
+};
+
 class Controller {
  public:
   // Opens and recovers the log: blocks, so construct it before the loops serve anybody. Throws kj::Exception with one
@@ -72,6 +78,12 @@ class Controller {
   // Answered by whoever leads. Refused: requestTimedOut when none did within the limit, or when the outcome is open.
   kj::Promise<Result<Answered>> ask(Request request, Duration limit = kAskWithin);
 
+  // Resolves when every shard has an image that names no leader which another node may already have replaced, or after
+  // at most two seconds (stale_leaders.h).
+  kj::Promise<void> whenLeadersAreCurrent();
+  bool hasPeers() const { return hasPeers_; }  // any thread
+  ControllerHealth health() const;
+
   // --- for peers
   kj::Promise<Result<Answered>> askHere(Request request);  // notController: this node does not lead
   NodeStatus status() const;
@@ -90,6 +102,7 @@ class Controller {
 
  private:
   class Impl;
+  const bool hasPeers_;
   kj::Own<Impl> impl_;
 };
 
@@ -106,6 +119,8 @@ class ControllerClient {
   kj::Promise<Result<Answered>> ask(Request request);
 
   kj::Promise<std::vector<Event>> events();
+  bool hasPeers() const { return controller_.hasPeers(); }
+  kj::Promise<void> whenLeadersAreCurrent();
 
   kj::Promise<CreateTopicsResponse> createTopics(CreateTopicsRequest request);
   kj::Promise<DeleteTopicsResponse> deleteTopics(DeleteTopicsRequest request);

@@ -38,13 +38,13 @@ std::vector<NodeId> idsOf(const std::vector<config::Voter>& controllers) {
 std::string obstacle(const std::vector<Heard>& all, const std::vector<NodeId>& listed) {
   for (const Heard& heard : all) {
     if (!heard.status) return fmt::format("node {} cannot be reached ({})", heard.node, heard.problem);
-    if (!heard.status->isEmpty) return fmt::format("node {} has data, but no cluster that it knows", heard.node);
+    if (!heard.status->isEmpty) return fmt::format("node {} has data but has not found its quorum yet", heard.node);
     std::vector<NodeId> theirs;
     for (const auto& [id, address] : heard.status->controllers) theirs.push_back(id);
     std::ranges::sort(theirs);
     if (theirs != listed)
-      return fmt::format("node {} was given other controllers ({}) than this one ({})", heard.node,
-                         fmt::join(theirs, ","), fmt::join(listed, ","));
+      return fmt::format("node {} lists the controllers {}, but this node lists {}", heard.node, fmt::join(theirs, ","),
+                         fmt::join(listed, ","));
   }
   return {};
 }
@@ -63,7 +63,7 @@ Co<FoundQuorum> findQuorum(Shard& shard, Peers& peers, raft::Replica self, std::
     for (auto& answer : asked) all.push_back(co_await answer);
     for (const Heard& heard : all)
       if (heard.status && heard.status->members.voterCount() > 0) co_return FoundQuorum{};
-    std::string why = isListed ? obstacle(all, listed) : "none of the listed controllers knows a cluster yet";
+    std::string why = isListed ? obstacle(all, listed) : "none of the listed controllers belongs to a cluster yet";
     if (why.empty()) {
       FoundQuorum found{.isNew = true, .members = {}};
       for (const Heard& heard : all) found.members.members.push_back({heard.status->replica, true});

@@ -1,8 +1,11 @@
 #include "controller/elections.h"
 
+#include <fmt/ranges.h>
+
 #include <algorithm>
 
 #include "base/check.h"
+#include "controller/safety_settings.h"
 
 namespace mq::controller {
 namespace {
@@ -36,10 +39,41 @@ MayLead mayLead(const metadata::Image& image, NodeId node) {
   return broker ? mayLead(image, *broker) : MayLead::no;
 }
 
+std::string whyLeaderless(const metadata::Image& image, const Partition& partition) {
+  const std::vector<NodeId> candidates = Elections::candidatesOf(partition);
+  std::vector<NodeId> down = candidates;
+  std::erase_if(down, [&](NodeId node) { return mayLead(image, node) != MayLead::no; });
+  if (candidates.empty())
+    return "no replica is known to hold all committed records; mq leader elect --unclean accepts the loss";
+  if (down.empty()) return "the logs of its replicas are being compared";
+  if (down.size() == candidates.size())
+    return fmt::format("every replica that holds all committed records is down; start broker {}",
+                       fmt::join(down, " or "));
+  return fmt::format(
+      "its live replicas restarted uncleanly and may hold an older copy; start broker {} so that the logs can be "
+      "compared, or accept the risk with mq leader elect --unclean",
+      fmt::join(down, ", "));
+}
+
+Elections::Elections(const metadata::Image& image, const config::BrokerSettings& settings)
+    : image_(image), defaults_(enforcedTopicDefaults(settings.topicDefaults, image)) {}
+
+std::vector<NodeId> Elections::candidatesOf(const Partition& partition) {
+  std::vector<NodeId> candidates;
+  for (NodeId node : partition.replicas)
+    if (has(partition.isr, node) || has(partition.eligibleLeaders, node)) candidates.push_back(node);
+  return candidates;
+}
+
+bool Elections::isUnverified(const Partition& partition, NodeId broker) { return has(partition.unverified, broker); }
+
 void Elections::trimEligible(Partition& partition, const PartitionRules& rules) {
-  if (partition.isr.size() >= rules.minInSync) partition.eligibleLeaders.clear();
+  if (partition.leader != kNoNode && partition.isr.size() >= rules.minInSync) partition.eligibleLeaders.clear();
   std::erase_if(partition.eligibleLeaders,
                 [&](NodeId node) { return has(partition.isr, node) || !has(partition.replicas, node); });
+  std::erase_if(partition.unverified, [&](NodeId node) {
+    return node == partition.leader || (!has(partition.isr, node) && !has(partition.eligibleLeaders, node));
+  });
 }
 
 void Elections::setLeader(Partition& partition, NodeId leader) {
@@ -49,10 +83,10 @@ void Elections::setLeader(Partition& partition, NodeId leader) {
   partition.leaderEpoch = partition.leaderEpoch + 1;
 }
 
-void Elections::leave(Partition& partition, NodeId broker, const PartitionRules& rules) {
+void Elections::leave(Partition& partition, NodeId broker) {
   if (has(partition.isr, broker) && partition.isr.size() > 1) {
     std::erase(partition.isr, broker);
-    if (partition.isr.size() < rules.minInSync) insert(partition.eligibleLeaders, broker);
+    insert(partition.eligibleLeaders, broker);
   }
   if (partition.leader == broker) setLeader(partition, kNoNode);
 }
@@ -62,11 +96,26 @@ void Elections::doubt(Partition& partition, NodeId broker, bool lostAll) {
     return;  // what it has is all there is
   std::erase(partition.isr, broker);
   std::erase(partition.eligibleLeaders, broker);
+  std::erase(partition.unverified, broker);
   if (partition.leader == broker) setLeader(partition, kNoNode);
   if (lostAll) std::erase(partition.lastKnownEligible, broker);
 }
 
+void Elections::lead(Partition& partition, NodeId leader, std::vector<NodeId> isr, const PartitionRules& rules) {
+  for (NodeId member : partition.isr) insert(partition.eligibleLeaders, member);
+  std::erase_if(partition.unverified, [&](NodeId node) { return has(isr, node); });
+  partition.isr = std::move(isr);
+  setLeader(partition, leader);
+  trimEligible(partition, rules);
+}
+
 bool Elections::elect(Partition& partition, const Judge& judge, const PartitionRules& rules) {
+  const bool hasLeader = findLeader(partition, judge, rules);
+  trimEligible(partition, rules);
+  return hasLeader;
+}
+
+bool Elections::findLeader(Partition& partition, const Judge& judge, const PartitionRules& rules) {
   if (partition.leader != kNoNode && judge(partition.leader) == MayLead::yes) return true;
   // The first of these that may lead; else one at need, if possible the present leader.
   auto best = [&](const std::vector<NodeId>& among) {
@@ -79,24 +128,31 @@ bool Elections::elect(Partition& partition, const Judge& judge, const PartitionR
     }
     return atNeed;
   };
-  if (NodeId node = best(partition.isr); node != kNoNode) {
+  const bool hasOneCandidate = candidatesOf(partition).size() == 1;
+  auto trusted = [&](std::vector<NodeId> nodes) {
+    std::erase_if(nodes, [&](NodeId node) { return !hasOneCandidate && isUnverified(partition, node); });
+    return nodes;
+  };
+  if (NodeId node = best(trusted(partition.isr)); node != kNoNode) {
     if (node != partition.leader) setLeader(partition, node);
     return true;
   }
-  if (NodeId node = best(partition.eligibleLeaders); node != kNoNode) {
-    for (NodeId member : partition.isr) insert(partition.eligibleLeaders, member);
-    partition.isr = {node};
-    trimEligible(partition, rules);
-    setLeader(partition, node);
+  if (NodeId node = best(trusted(partition.eligibleLeaders)); node != kNoNode) {
+    lead(partition, node, {node}, rules);
     return true;
   }
-  if (rules.unclean) {
-    NodeId node = best(partition.lastKnownEligible);  // who led last lacks least
+  // Two live replicas are about to be compared, which is better than a guess.
+  const auto isAlive = [&](NodeId node) { return judge(node) != MayLead::no; };
+  if (rules.unclean && (rules.isForced || std::ranges::count_if(partition.unverified, isAlive) < 2)) {
+    NodeId node = best(partition.unverified);
+    if (node == kNoNode) node = best(partition.lastKnownEligible);  // who led last lacks least
     if (node == kNoNode) node = best(partition.replicas);
     if (node != kNoNode) {
       partition.isr = {node};
       partition.eligibleLeaders.clear();
       setLeader(partition, node);
+      // A reassignment to this replica alone is complete now, and no leader would report that.
+      finishReassignment(partition, judge, rules);
       return true;
     }
   }
@@ -105,13 +161,15 @@ bool Elections::elect(Partition& partition, const Judge& judge, const PartitionR
 }
 
 bool Elections::electThis(Partition& partition, NodeId leader) {
-  if (partition.leader == leader || !has(partition.isr, leader)) return false;
+  if (partition.leader == leader || !has(partition.isr, leader) || isUnverified(partition, leader)) return false;
   setLeader(partition, leader);
   return true;
 }
 
 void Elections::setInSync(Partition& partition, std::vector<NodeId> isr, const PartitionRules& rules) {
   std::vector<NodeId> before = std::exchange(partition.isr, std::move(isr));
+  // A leader adds only a replica that has caught up with it.
+  std::erase_if(partition.unverified, [&](NodeId node) { return has(partition.isr, node) && !has(before, node); });
   // In the order of the replicas: equal states look equal.
   std::vector<NodeId> ordered;
   for (NodeId node : partition.replicas)
@@ -130,7 +188,7 @@ bool Elections::finishReassignment(Partition& partition, const Judge& judge, con
   for (NodeId node : partition.replicas)
     if (!has(partition.removing, node)) target.push_back(node);
   for (NodeId node : target)
-    if (!has(partition.isr, node)) return false;
+    if (!has(partition.isr, node) || isUnverified(partition, node)) return false;
   partition.replicas = target;
   partition.adding.clear();
   partition.removing.clear();
@@ -148,8 +206,7 @@ bool Elections::finishReassignment(Partition& partition, const Judge& judge, con
 
 config::TopicSettings Elections::settingsOf(const metadata::Topic& topic) const {
   auto overrides = image_.topicConfigs(topic.name);
-  return overrides->empty() ? settings_.topicDefaults
-                            : config::resolveTopic(settings_.topicDefaults, *overrides, nullptr);
+  return overrides->empty() ? defaults_ : config::resolveTopic(defaults_, *overrides, nullptr);
 }
 
 PartitionRules Elections::rulesOf(const metadata::Topic& topic, size_t replicas) const {
@@ -173,7 +230,7 @@ std::vector<metadata::Record> Elections::change(const Wanted& wanted, const Edit
       if (!wanted(now)) continue;
       Partition next = now;
       if (!settings) settings = settingsOf(*topic);
-      edit(next, rulesOf(*settings, now.replicationFactor()));
+      edit(next, rulesOf(*settings, now.replicationFactor()), {topic->id, i});
       changes.add(*topic, i, std::move(next));
     }
   }

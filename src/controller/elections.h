@@ -5,8 +5,11 @@
 //   - Every member of the ISR, and every eligible leader, holds all that was committed.
 //   - Whoever leaves the ISR while it is, or becomes, smaller than min.insync.replicas stays eligible: the high
 //     watermark stands still then, so it goes on holding all that was committed.
-//   - The last member of the ISR stays in it, unless it may lack what it acknowledged. Then the partition is offline
-//     until somebody accepts the loss (unclean.leader.election.enable, or ElectLeaders asked for it).
+//   - While a partition has no leader its high watermark stands still too, so no replica stops being eligible.
+//   - The last member of the ISR stays in it, unless it has lost its log. Then the partition is offline until the
+//     operator accepts the loss (unclean.leader.election.enable, or an unclean ElectLeaders).
+//   - The exception to the first rule is an unverified replica (log_comparison.h). It leads only after a comparison of
+//     logs, or when it is the only in-sync or eligible replica.
 //   - Leaders come from the ISR, in the order of the replicas, else from the eligible ones; else unclean, where
 //   allowed. Among these, drained brokers come last.
 #pragma once
@@ -23,8 +26,9 @@ namespace mq::controller {
 // What the settings of a partition's topic ask for.
 struct PartitionRules {
   size_t minInSync = 1;
-  bool unclean = false;  // a replica that may lack records may lead, when no other can
-  bool isSynced = true;  // durability=fsync: an unclean stop loses nothing that was acknowledged
+  bool unclean = false;   // a replica that may lack records may lead, when no other can
+  bool isSynced = true;   // durability=fsync: an unclean stop loses nothing that was acknowledged
+  bool isForced = false;  // the operator has asked for an unclean election, so nothing is waited for
 };
 
 // Whether a broker may be made a leader now; at need: it is drained (broker.drained), and leads only what no other can.
@@ -33,25 +37,33 @@ bool isDrained(const metadata::Image& image, NodeId node);
 MayLead mayLead(const metadata::Image& image, const metadata::Broker& broker);
 MayLead mayLead(const metadata::Image& image, NodeId node);
 
+// Why a partition has no leader, and what ends that, in one sentence.
+std::string whyLeaderless(const metadata::Image& image, const metadata::Partition& partition);
+
 class Elections {
  public:
-  // `settings`: the cluster's defaults for topics. Both outlive it.
-  Elections(const metadata::Image& image, const config::BrokerSettings& settings)
-      : image_(image), settings_(settings) {}
+  // `settings`: this node's; the image has the defaults that the cluster enforces. The image outlives this object.
+  Elections(const metadata::Image& image, const config::BrokerSettings& settings);
 
   // Says who may lead; what the image says, but for what is being decided.
   using Judge = std::function<MayLead(NodeId)>;
 
-  // The broker is dead, or says good-bye: it leaves the ISR and leads nothing.
-  static void leave(metadata::Partition& partition, NodeId broker, const PartitionRules& rules);
+  // The ISR and the eligible replicas together, in the order of the replicas.
+  static std::vector<NodeId> candidatesOf(const metadata::Partition& partition);
+  static bool isUnverified(const metadata::Partition& partition, NodeId broker);
+
+  // The broker leaves the ISR and stops leading. It stays eligible until elect() finds a leader and a large enough ISR.
+  static void leave(metadata::Partition& partition, NodeId broker);
   // The broker may lack what it acknowledged: nobody counts on it any more, not even when it is the last; but when it
   // is the only replica, only if it has lost all.
   static void doubt(metadata::Partition& partition, NodeId broker, bool lostAll);
   // A leader, unless the present one may go on. False: there is none now.
   static bool elect(metadata::Partition& partition, const Judge& judge, const PartitionRules& rules);
-  // This one, if it is in the ISR. False: it is not, or leads already.
+  // This one, if it is a verified member of the ISR. False: it is not, or leads already.
   static bool electThis(metadata::Partition& partition, NodeId leader);
   static void setLeader(metadata::Partition& partition, NodeId leader);
+  // Makes `leader` the leader, with `isr` as the verified ISR. The other candidates stay eligible.
+  static void lead(metadata::Partition& partition, NodeId leader, std::vector<NodeId> isr, const PartitionRules& rules);
   // The leader's proposal was found right.
   static void setInSync(metadata::Partition& partition, std::vector<NodeId> isr, const PartitionRules& rules);
   // While the ISR is large enough the high watermark moves on, and who is not in it falls behind.
@@ -61,17 +73,18 @@ class Elections {
 
   // What `edit` makes of the partitions that are wanted, as records.
   using Wanted = std::function<bool(const metadata::Partition&)>;
-  using Edit = std::function<void(metadata::Partition&, const PartitionRules&)>;
+  using Edit = std::function<void(metadata::Partition&, const PartitionRules&, const TopicIdPartition&)>;
   std::vector<metadata::Record> change(const Wanted& wanted, const Edit& edit) const;
 
   PartitionRules rulesOf(const metadata::Topic& topic, size_t replicas) const;
 
  private:
   static PartitionRules rulesOf(const config::TopicSettings& settings, size_t replicas);
+  static bool findLeader(metadata::Partition& partition, const Judge& judge, const PartitionRules& rules);
   config::TopicSettings settingsOf(const metadata::Topic& topic) const;
 
   const metadata::Image& image_;
-  const config::BrokerSettings& settings_;
+  config::TopicSettings defaults_;
 };
 
 // Partitions whose state is not that of the image any more, as records: neighbours share one.

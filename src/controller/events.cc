@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <map>
 
+#include "controller/elections.h"
+
 namespace mq::controller {
 namespace {
 
@@ -41,17 +43,17 @@ void tell(Lines& lines, NodeId id, const Broker* was, const Broker* is) {
   auto say = [&](std::string_view kind, std::string_view what) {
     lines.add(kind, fmt::format("broker {} {}", id, what));
   };
-  if (!is) return say("broker-removed", "is not of the cluster any more");
-  if (!was) return say("broker-started", "is new");
-  if (was->directories != is->directories)
-    return say("broker-started", "is back with another, or an empty, data directory");
-  if (was->incarnation != is->incarnation) return say("broker-started", "is back");
-  if (is->stopping && !was->stopping) say("broker-stopping", "hands over what it leads");
-  if (is->fenced && !was->fenced) say("broker-fenced", "is gone: " + is->whyFenced);
-  if (!is->fenced && was->fenced) say("broker-ready", "is heard of, and may lead");
+  if (!is) return say("broker-removed", "was removed from the cluster");
+  if (!was) return say("broker-started", "registered for the first time");
+  if (was->directories != is->directories) return say("broker-started", "restarted with a new or empty data directory");
+  if (was->incarnation != is->incarnation) return say("broker-started", "restarted");
+  if (is->stopping && !was->stopping) say("broker-stopping", "is shutting down and transfers its leaderships");
+  if (is->fenced && !was->fenced) say("broker-fenced", "was fenced: " + is->whyFenced);
+  if (!is->fenced && was->fenced) say("broker-ready", "is online");
 }
 
-void tell(Lines& lines, const std::string& name, const Partition& was, const Partition& is) {
+void tell(Lines& lines, const metadata::Image& image, const std::string& name, const Partition& was,
+          const Partition& is) {
   auto lacks = [](const std::vector<NodeId>& nodes, NodeId node) { return std::ranges::count(nodes, node) == 0; };
   if (is.replicas != was.replicas || is.adding != was.adding || is.removing != was.removing) {
     std::vector<NodeId> target = is.replicas;
@@ -62,14 +64,11 @@ void tell(Lines& lines, const std::string& name, const Partition& was, const Par
   }
   if (is.leader == kNoNode) {
     if (was.leader != kNoNode || (is.isr.empty() && !was.isr.empty()))
-      lines.add("leader-lost",
-                is.isr.empty() && is.eligibleLeaders.empty()
-                    ? "no replica is sure to hold all that was committed; that can be accepted (mq help leader elect)"
-                    : "no replica that holds all that was committed is alive",
-                name);
+      lines.add("leader-lost", whyLeaderless(image, is), name);
   } else if (lacks(was.isr, is.leader) && lacks(was.eligibleLeaders, is.leader) &&
              (was.leader == kNoNode || is.replicas == was.replicas)) {
-    lines.add(kUncleanElection, fmt::format("broker {} leads, and may lack acknowledged records", is.leader), name);
+    lines.add(kUncleanElection, fmt::format("broker {} was elected and may lack acknowledged records", is.leader),
+              name);
   } else if (is.leader != was.leader) {
     lines.add("leader-moved", fmt::format("to broker {}", is.leader), name);
   }
@@ -77,7 +76,7 @@ void tell(Lines& lines, const std::string& name, const Partition& was, const Par
     if (lacks(was.isr, node) == lacks(is.isr, node)) continue;
     const bool isOut = lacks(is.isr, node);
     lines.add(isOut ? "isr-shrunk" : "isr-expanded",
-              fmt::format("broker {} {}", node, isOut ? "is out of sync" : "has caught up"), name);
+              fmt::format("broker {} {}", node, isOut ? "left the ISR" : "joined the ISR"), name);
   }
 }
 
@@ -87,7 +86,8 @@ std::vector<Event> eventsOf(const metadata::Image& before, const metadata::Appli
   const metadata::Image& after = *entry.image;
   const metadata::Delta& delta = *entry.delta;
   Lines lines;
-  if (after.epoch() != before.epoch()) lines.add("controller-elected", fmt::format("term {} begins", after.epoch()));
+  if (after.epoch() != before.epoch())
+    lines.add("controller-elected", fmt::format("a controller was elected in term {}", after.epoch()));
   if (after.voters() != before.voters())
     for (const metadata::Voter& voter : after.voters()) lines.add("voters-changed", "voters", fmt::to_string(voter.id));
   for (NodeId id : delta.brokers) tell(lines, id, before.broker(id), after.broker(id));
@@ -100,11 +100,16 @@ std::vector<Event> eventsOf(const metadata::Image& before, const metadata::Appli
     if (resource.type == broker)
       lines.add("config-changed", "of broker", resource.name.empty() ? "all" : resource.name);
   }
-  for (const auto& changed : delta.changed) {
+  // A line names only a few partitions, so users' topics come before the internal ones.
+  std::vector<const metadata::Delta::ChangedTopic*> topics;
+  for (const auto& changed : delta.changed) topics.push_back(&changed);
+  std::ranges::stable_partition(topics, [](const auto* topic) { return !topic->after->name.starts_with("__"); });
+  for (const auto* topic : topics) {
+    const metadata::Delta::ChangedTopic& changed = *topic;
     for (int32_t index : changed.partitions) {
       const std::string name = fmt::format("{}-{}", changed.after->name, index);
       if (const Partition* was = changed.before->partition(index))
-        tell(lines, name, *was, *changed.after->partition(index));
+        tell(lines, after, name, *was, *changed.after->partition(index));
       else
         lines.add("partitions-added", "added", name);
     }

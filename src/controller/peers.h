@@ -23,6 +23,8 @@ class Peers {
   virtual kj::Promise<Result<Answered>> ask(NodeId node, const Request& request, Duration limit) = 0;
   // Whose metadata log answers there now; nullopt: it is away.
   virtual std::optional<Uuid> directoryOf(NodeId node) const = 0;
+  // When the connection to it broke; nullopt: it is connected, or never was.
+  virtual std::optional<Instant> lostAt(NodeId) const { return std::nullopt; }
   // Its process has ended: the connection closed, and its host refused another one at that time; nullopt: not so.
   virtual std::optional<Instant> refusedAt(NodeId node) const = 0;
 };

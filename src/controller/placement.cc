@@ -10,6 +10,8 @@ namespace {
 
 using Broker = Placement::Broker;
 
+int reluctanceOf(const Broker& broker) { return broker.isDown ? 2 : broker.isSpare ? 1 : 0; }
+
 // The partitions of one topic as they are placed, one after the other.
 class TopicSpread {
  public:
@@ -20,7 +22,7 @@ class TopicSpread {
       row_.push_back({.broker = &broker, .rack = rack});
     }
     std::ranges::sort(row_, {}, [](const Seat& seat) {
-      return std::tuple(seat.broker->isSpare, seat.broker->leads, seat.broker->holds, seat.broker->id);
+      return std::tuple(reluctanceOf(*seat.broker), seat.broker->leads, seat.broker->holds, seat.broker->id);
     });
     for (size_t i = 0; i < row_.size(); ++i) places_[row_[i].broker->id] = i;
     inRack_.resize(racks.size());
@@ -46,6 +48,7 @@ class TopicSpread {
       Rank rankOfBest;
       for (size_t place = 0; place < row_.size(); ++place) {
         if (std::ranges::find(taken, place) != taken.end() || !hasRoom(row_[place])) continue;
+        if (taken.empty() && row_[place].broker->isDown) continue;
         Rank rank = taken.empty() ? asLeader(place) : asFollower(place, taken.front(), taken.size() == 1);
         if (best && rank >= rankOfBest) continue;
         best = place;
@@ -69,20 +72,25 @@ class TopicSpread {
   struct Partner {
     int64_t first = 0, any = 0;  // partitions of a leader whose first follower, or any, it is
   };
-  using Rank = std::tuple<bool, int64_t, int64_t, int64_t, int64_t, int64_t, size_t>;  // the least is the best
+  using Rank = std::tuple<int, int64_t, int64_t, int64_t, int64_t, int64_t, size_t>;  // the least is the best
 
   bool hasRoom(const Seat& seat) const { return seat.broker->holds + seat.added < replicasMax_; }
 
   Rank asLeader(size_t place) const {
     const Seat& seat = row_[place];
-    return {seat.broker->isSpare, seat.leads, 0, 0, 0, 0, place};
+    return {reluctanceOf(*seat.broker), seat.leads, 0, 0, 0, 0, place};
   }
   Rank asFollower(size_t place, size_t leader, bool isFirst) const {
     const Seat& seat = row_[place];
     const Partner& partner = partners_[leader * row_.size() + place];
     size_t behind = (place + row_.size() - leader) % row_.size();
-    return {seat.broker->isSpare, inRack_[seat.rack], seat.holds, isFirst ? partner.first : 0,
-            partner.any,          seat.broker->holds, behind};
+    return {reluctanceOf(*seat.broker),
+            inRack_[seat.rack],
+            seat.holds,
+            isFirst ? partner.first : 0,
+            partner.any,
+            seat.broker->holds,
+            behind};
   }
 
   void take(size_t place, std::vector<size_t>& taken) {
@@ -107,26 +115,22 @@ class TopicSpread {
   std::vector<Partner> partners_;    // by leader's place, then follower's
 };
 
-std::vector<Broker> usable(const metadata::Image& image) {
-  std::map<NodeId, int64_t> leads;
-  for (const auto& [name, topic] : image.topics())
-    for (const metadata::PartitionRef& partition : topic->partitions)
-      if (!partition->replicas.empty()) ++leads[partition->replicas.front()];
+std::vector<Broker> registered(const metadata::Image& image) {
   std::vector<Broker> brokers;
   for (const auto& [id, broker] : image.brokers()) {
-    if (!broker->mayHold()) continue;
     brokers.push_back({.id = id,
                        .rack = broker->rack,
-                       .leads = leads[id],
+                       .leads = image.preferredCount(id),
                        .holds = image.replicaCount(id),
-                       .isSpare = isDrained(image, id)});
+                       .isSpare = isDrained(image, id),
+                       .isDown = !broker->mayHold()});
   }
   return brokers;
 }
 
 }  // namespace
 
-Placement::Placement(const metadata::Image& image, int64_t replicasMax) : Placement(usable(image), replicasMax) {}
+Placement::Placement(const metadata::Image& image, int64_t replicasMax) : Placement(registered(image), replicasMax) {}
 
 Placement::Placement(std::vector<Broker> brokers, int64_t replicasMax) : replicasMax_(replicasMax) {
   for (Broker& broker : brokers) {
@@ -146,7 +150,7 @@ Failure Placement::overBudget(int64_t asked) const {
   int64_t held = 0;
   for (const auto& [id, broker] : brokers_) held += broker.holds;
   return failure(Error::policyViolation,
-                 "{} more replicas do not fit on {} broker(s) that hold {}, and at most {} each: delete topics, add "
+                 "{} more replicas do not fit on {} broker(s), which hold {} and may hold {} each: delete topics, add "
                  "brokers or raise max.partitions",
                  asked, brokers_.size(), held, replicasMax_);
 }
@@ -155,8 +159,11 @@ Result<std::vector<std::vector<NodeId>>> Placement::place(int32_t count, int32_t
                                                           const metadata::Topic* topic) {
   if (replicationFactor > static_cast<int64_t>(brokers_.size()))
     return failure(Error::invalidReplicationFactor,
-                   "Unable to replicate the partition {} time(s): only {} broker(s) are registered and not fenced",
-                   replicationFactor, brokers_.size());
+                   "Unable to replicate the partition {} time(s): only {} broker(s) are registered", replicationFactor,
+                   brokers_.size());
+  if (std::ranges::all_of(brokers_, [](const auto& row) { return row.second.isDown; }))
+    return failure(Error::invalidReplicationFactor,
+                   "Unable to place the partition: all brokers are fenced or stopping");
   // Said before a list of billions is made.
   const int64_t asked = int64_t{count} * replicationFactor;
   int64_t room = 0;

@@ -11,7 +11,8 @@
 //   partners  the first followers of one broker's partitions are different ones, so that the load of a dead leader
 //             spreads over all others.
 //
-// Fenced brokers get nothing, drained ones only what nobody else can take, full ones (max.partitions) no more.
+// Drained brokers get only what the others cannot take, and brokers that are down only what no live broker can take.
+// A full broker (max.partitions) gets no more.
 #pragma once
 #include <map>
 #include <optional>
@@ -31,6 +32,7 @@ class Placement {
     int64_t leads = 0;  // partitions of which it is the preferred leader
     int64_t holds = 0;  // replicas
     bool isSpare = false;
+    bool isDown = false;  // fenced or stopping; never the first replica
   };
 
   // A replica may not be put on a broker that has `replicasMax` already.
@@ -41,17 +43,18 @@ class Placement {
   // Refusals change nothing: invalidReplicationFactor (not enough brokers), policyViolation (the budget).
   Result<std::vector<std::vector<NodeId>>> place(int32_t count, int32_t replicationFactor,
                                                  const metadata::Topic* topic = nullptr);
-  // The same for replicas chosen by hand, which are all usable: checks the budget only.
+  // The same for replicas chosen by hand, which are all registered: checks the budget only.
   Result<void> take(const std::vector<std::vector<NodeId>>& replicas);
 
-  bool isUsable(NodeId broker) const { return brokers_.contains(broker); }
+  bool isRegistered(NodeId broker) const { return brokers_.contains(broker); }
+  bool isUsable(NodeId broker) const { return isRegistered(broker) && !brokers_.at(broker).isDown; }
 
  private:
   Failure overBudget(int64_t asked, const Broker& broker) const;
   Failure overBudget(int64_t asked) const;  // of all brokers together
   bool hasRoom(const Broker& broker, int64_t more) const { return broker.holds + more <= replicasMax_; }
   int64_t replicasMax_;
-  std::map<NodeId, Broker> brokers_;  // the usable ones
+  std::map<NodeId, Broker> brokers_;
 };
 
 }  // namespace mq::controller

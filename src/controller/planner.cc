@@ -7,6 +7,7 @@
 #include <map>
 #include <set>
 
+#include "base/escape.h"
 #include "config/group_settings.h"
 #include "controller/dynamic_config.h"
 #include "controller/elections.h"
@@ -26,6 +27,7 @@ using metadata::TopicRef;
 namespace {
 
 constexpr size_t kTopicNameMax = 249;  // a directory name has 255, less "-" and the partition
+constexpr size_t kReplicasByDefault = 3;
 constexpr size_t kConfigValueMax = 32767;
 constexpr size_t kPlanBytesMax = 8 << 20;  // a decision is one log entry, which has a limit
 
@@ -40,8 +42,8 @@ class Records {
     if (space_ == Space::none || (space_ == Space::low && grows)) return noSpace();
     size_t bytes = metadata::encodeRecords(item).size();
     if (bytes_ + bytes > kPlanBytesMax)
-      return failure(Error::policyViolation, "too much for one request (over {} bytes of metadata): split it",
-                     kPlanBytesMax);
+      return failure(Error::policyViolation,
+                     "the request needs more than {} bytes of metadata; split it into smaller requests", kPlanBytesMax);
     bytes_ += bytes;
     std::move(item.begin(), item.end(), std::back_inserter(records_));
     return {};
@@ -62,9 +64,9 @@ PartitionsRecord partitionsRecord(const Image& image, const TopicId& topic, int3
   for (auto& replicas : placed) {
     PartitionsRecord::Partition partition;
     for (NodeId id : replicas) partition.replicas.push_back(id.value());
-    partition.isr = partition.replicas;
-    auto leader = std::ranges::find_if(replicas, [&](NodeId id) { return mayLead(image, id) == MayLead::yes; });
-    partition.leader = leader == replicas.end() ? replicas.front().value() : leader->value();
+    for (NodeId id : replicas)
+      if (mayLead(image, id) != MayLead::no) partition.isr.push_back(id.value());
+    partition.leader = std::ranges::max(replicas, {}, [&](NodeId id) { return mayLead(image, id); }).value();
     record.partitions.push_back(std::move(partition));
   }
   return record;
@@ -81,7 +83,8 @@ ConfigRecord configRecord(const ConfigResource& resource, std::string name, std:
 
 Result<void> checkValueSize(std::string_view name, std::string_view value) {
   if (value.size() <= kConfigValueMax) return {};
-  return failure(Error::invalidConfig, "the value of {} has {} bytes, over {}", name, value.size(), kConfigValueMax);
+  return failure(Error::invalidConfig, "the value of {} has {} bytes; the limit is {}", name, value.size(),
+                 kConfigValueMax);
 }
 
 // The replicas of one partition, chosen by hand.
@@ -93,19 +96,25 @@ Result<void> checkReplicas(const Placement& placement, const std::vector<NodeId>
     if (!seen.insert(id).second)
       return failure(Error::invalidReplicaAssignment,
                      "The manual partition assignment includes the broker {} more than once.", id);
-    if (!placement.isUsable(id))
-      return failure(
-          Error::invalidReplicaAssignment,
-          "The manual partition assignment includes broker {}, but no such broker is registered and not fenced.", id);
+    if (!placement.isRegistered(id))
+      return failure(Error::invalidReplicaAssignment,
+                     "The manual partition assignment includes broker {}, but no such broker is registered.", id);
   }
+  if (std::ranges::none_of(replicas, [&](NodeId id) { return placement.isUsable(id); }))
+    return failure(Error::invalidReplicaAssignment,
+                   "All brokers of the manual partition assignment are fenced or in controlled shutdown.");
   return {};
 }
 
 // The topics of one CreateTopics as they come to be: later ones see earlier ones.
 class TopicMaker {
  public:
-  TopicMaker(const Now& now, const config::BrokerSettings& settings)
-      : now_(now), settings_(settings), placement_(now.image, settings.partitionsMax), records_(now) {}
+  TopicMaker(const Now& now, const config::BrokerConfig& config)
+      : now_(now),
+        config_(config),
+        settings_(config.settings()),
+        placement_(now.image, settings_.partitionsMax),
+        records_(now) {}
 
   Result<CreatedTopic> make(const NewTopic& topic) {
     if (auto ok = checkName(topic.name); !ok) return ok.failure();
@@ -117,6 +126,7 @@ class TopicMaker {
       created.configs[entry.name] = *entry.value;
     }
     if (auto ok = config::checkTopic(settings_.topicDefaults, created.configs); !ok) return ok.failure();
+    config::canonicalize(config::topicTable(), created.configs);
 
     auto placed = place(topic);
     if (!placed) return placed.failure();
@@ -156,9 +166,13 @@ class TopicMaker {
     if (topic.replicationFactor == 0 || topic.replicationFactor < -1)
       return failure(Error::invalidReplicationFactor,
                      "Replication factor must be larger than 0, or -1 to use the default value.");
-    return placement_.place(
-        topic.partitions == -1 ? settings_.partitionsDefault : topic.partitions,
-        topic.replicationFactor == -1 ? settings_.replicationFactorDefault : topic.replicationFactor);
+    return placement_.place(topic.partitions == -1 ? settings_.partitionsDefault : topic.partitions,
+                            topic.replicationFactor == -1 ? defaultReplicationFactor() : topic.replicationFactor);
+  }
+
+  int32_t defaultReplicationFactor() const {
+    if (config_.isSet("default.replication.factor")) return settings_.replicationFactorDefault;
+    return static_cast<int32_t>(std::clamp<size_t>(now_.image.brokers().size(), 1, kReplicasByDefault));
   }
 
   Result<std::vector<std::vector<NodeId>>> placeByHand(const NewTopic& topic) {
@@ -184,6 +198,7 @@ class TopicMaker {
   }
 
   const Now& now_;
+  const config::BrokerConfig& config_;
   const config::BrokerSettings& settings_;
   Placement placement_;
   Records records_;
@@ -209,13 +224,13 @@ Result<void> checkTopicName(std::string_view name) {
   if (name.empty()) return invalid("the empty string is not allowed");
   if (name == "." || name == "..") return invalid(fmt::format("'{}' is not allowed", name));
   if (name.size() > kTopicNameMax)
-    return invalid(fmt::format("it has {} characters, over {}", name.size(), kTopicNameMax));
+    return invalid(fmt::format("it has {} characters; the limit is {}", name.size(), kTopicNameMax));
   for (char c : name) {
     bool fine =
         (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' || c == '_' || c == '-';
     if (!fine)
-      return invalid(
-          fmt::format("'{}' contains one or more characters other than ASCII alphanumerics, '.', '_' and '-'", name));
+      return invalid(fmt::format(
+          "'{}' contains one or more characters other than ASCII alphanumerics, '.', '_' and '-'", escapeText(name)));
   }
   return {};
 }
@@ -233,8 +248,8 @@ config::BrokerConfig Planner::effective(const Image& image) const {
 
 Plan<CreateTopicsResponse> Planner::createTopics(Now now, const CreateTopicsRequest& request) const {
   Plan<CreateTopicsResponse> plan;
-  config::BrokerSettings settings = effective(now.image).settings();
-  TopicMaker maker(now, settings);
+  const config::BrokerConfig config = effective(now.image);
+  TopicMaker maker(now, config);
   auto counts = countOf(request.topics, [](const NewTopic& t) { return std::string_view(t.name); });
   std::set<std::string_view> answered;
   for (auto& topic : request.topics) {
@@ -250,8 +265,8 @@ Plan<CreateTopicsResponse> Planner::createTopics(Now now, const CreateTopicsRequ
 
 Plan<EnsureTopicsResponse> Planner::ensureTopics(Now now, const EnsureTopicsRequest& request) const {
   Plan<EnsureTopicsResponse> plan;
-  config::BrokerSettings settings = effective(now.image).settings();
-  TopicMaker maker(now, settings);
+  const config::BrokerConfig config = effective(now.image);
+  TopicMaker maker(now, config);
   std::set<std::string_view> answered;
   for (auto& name : request.names) {
     if (!answered.insert(name).second) continue;
@@ -328,7 +343,7 @@ Plan<CreatePartitionsResponse> Planner::createPartitions(Now now, const CreatePa
                        "The topic {} currently has {} partition(s); {} would not be an increase.", asked.topic, present,
                        asked.count);
       int32_t added = asked.count - present;
-      size_t replicationFactor = present > 0 ? topic->partitions.front()->replicas.size() : 1;
+      size_t replicationFactor = present > 0 ? topic->partitions.front()->replicationFactor() : 1;
       std::vector<std::vector<NodeId>> placed;
       if (asked.assignments) {
         if (static_cast<int64_t>(asked.assignments->size()) != added)
@@ -372,7 +387,7 @@ Result<void> checkResource(const Image& image, const ConfigResource& resource) {
       auto end = resource.name.data() + resource.name.size();
       auto parsed = std::from_chars(resource.name.data(), end, id);
       if (parsed.ec != std::errc() || parsed.ptr != end || fmt::to_string(id) != resource.name)
-        return failure(Error::invalidRequest, "Node id must be an integer, but it is: {}", resource.name);
+        return failure(Error::invalidRequest, "Node id must be an integer, but it is: {}", quoteShort(resource.name));
       if (image.broker(NodeId(id))) return {};
       return failure(Error::invalidRequest, "No broker {} is registered.", id);
     }
@@ -428,6 +443,10 @@ Plan<AlterConfigsResponse> Planner::alterConfigs(Now now, const AlterConfigsRequ
       for (auto& change : asked.changes)
         if (change.value) next[change.name] = *change.value;
       if (auto ok = checkConfigs(config, resource, next); !ok) return ok.failure();
+      config::canonicalize(resource.type == ResourceType::topic   ? config::topicTable()
+                           : resource.type == ResourceType::group ? config::groupTable()
+                                                                  : config::brokerTable(),
+                           next);
       return next;
     };
     auto store = [&](const config::Overrides& next) {
@@ -470,22 +489,23 @@ Result<void> checkFeature(const Image& image, const UpdateFeaturesRequest::Featu
   auto at = image.features().find(wish.name);
   int16_t now = at == image.features().end() ? int16_t{0} : at->second;
   if (wish.level < now && wish.kind == Kind::upgrade) {
-    return failure(Error::invalidUpdateVersion,
-                   "Invalid update version {} for feature {}: it is at {}, and going back has to be asked for as a "
-                   "downgrade.",
-                   wish.level, wish.name, now);
+    return failure(
+        Error::invalidUpdateVersion,
+        "Invalid update version {} for feature {}: its level is {}, and a lower level needs a downgrade request.",
+        wish.level, wish.name, now);
   }
   if (wish.level > now && wish.kind != Kind::upgrade) {
     return failure(Error::invalidUpdateVersion,
-                   "Invalid update version {} for feature {}: it is at {}, and a downgrade was asked for.", wish.level,
-                   wish.name, now);
+                   "Invalid update version {} for feature {}: its level is {}, and a downgrade cannot raise it.",
+                   wish.level, wish.name, now);
   }
   return {};
 }
 
 }  // namespace
 
-Plan<Result<void>> Planner::updateFeatures(Now now, const UpdateFeaturesRequest& request) const {
+Plan<Result<void>> Planner::updateFeatures(Now now, const UpdateFeaturesRequest& request,
+                                           const std::vector<NodeSettings>& nodes) const {
   Plan<Result<void>> plan;
   auto counts = countOf(request.features, [](const UpdateFeaturesRequest::Feature& f) { return f.name; });
   for (const auto& wish : request.features) {
@@ -495,6 +515,14 @@ Plan<Result<void>> Planner::updateFeatures(Now now, const UpdateFeaturesRequest&
     auto at = now.image.features().find(wish.name);
     if (wish.level == (at == now.image.features().end() ? 0 : at->second)) continue;
     plan.records.push_back(metadata::FeatureRecord{wish.name, wish.level, {}});
+    if (wish.name != metadata::kClusterVersion) continue;
+    if (wish.level == 0 && now.image.unverifiedCount() > 0)
+      return {failure(Error::invalidUpdateVersion,
+                      "{} partitions have a replica that has not caught up since its restart. Start all brokers and "
+                      "wait until mq cluster health is green.",
+                      now.image.unverifiedCount()),
+              {}};
+    std::ranges::move(clusterVersionChange(now, wish.level, nodes), std::back_inserter(plan.records));
   }
   if (!plan.records.empty() && now.space == Space::none) return {noSpace(), {}};
   if (request.validateOnly) plan.records.clear();

@@ -11,6 +11,7 @@
 
 #include "base/random.h"
 #include "config/broker_settings.h"
+#include "controller/log_comparison.h"
 #include "controller/raft_log.h"
 #include "controller/requests.h"
 #include "metadata/image.h"
@@ -36,6 +37,7 @@ struct Now {
   Prng& random;                        // for ids
   Space space = Space::plenty;         // low: nothing that grows the cluster; none: nothing at all
   int64_t index = image.offset() + 1;  // of the entry that the records will be in
+  const ReplicaLogs* logs = nullptr;   // null: none were reported
 };
 
 using Loads = std::map<NodeId, BrokerLoad>;
@@ -48,7 +50,9 @@ class Planner {
   Plan<DeleteTopicsResponse> deleteTopics(Now now, const DeleteTopicsRequest& request) const;
   Plan<CreatePartitionsResponse> createPartitions(Now now, const CreatePartitionsRequest& request) const;
   Plan<AlterConfigsResponse> alterConfigs(Now now, const AlterConfigsRequest& request) const;
-  Plan<Result<void>> updateFeatures(Now now, const UpdateFeaturesRequest& request) const;
+  // `nodes`: the settings of all nodes; they are recorded together with a rise of cluster.version.
+  Plan<Result<void>> updateFeatures(Now now, const UpdateFeaturesRequest& request,
+                                    const std::vector<NodeSettings>& nodes = {}) const;
   Plan<EnsureTopicsResponse> ensureTopics(Now now, const EnsureTopicsRequest& request) const;
   Plan<Result<ProducerIdBlock>> allocateProducerIds(Now now) const;
 
@@ -62,6 +66,10 @@ class Planner {
   // What drained brokers lead goes to others, where another may lead it.
   static bool hasDrained(const metadata::Image& image);
   Plan<std::monostate> drain(Now now) const;
+
+  // planner_settings.cc: the nodes' safety settings (safety_settings.h).
+  Plan<Result<void>> recordSettings(Now now, const NodeSettings& settings) const;
+  Plan<std::monostate> forgetSettings(Now now) const;  // of nodes that have left the cluster
 
   // planner_balance.cc: leaders away from hot brokers and back to their preferred replicas, some at a time.
   Plan<std::monostate> balance(Now now, const Loads& loads) const;
@@ -80,6 +88,8 @@ class Planner {
 
  private:
   std::vector<metadata::Record> withEligibleTrimmed(Now now, std::vector<metadata::Record> configs) const;
+  std::vector<metadata::Record> clusterVersionChange(Now now, int16_t level,
+                                                     const std::vector<NodeSettings>& nodes) const;
 
   PlannerOptions options_;
 };

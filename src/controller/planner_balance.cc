@@ -61,6 +61,7 @@ class Balance {
  private:
   void tryMove(const TopicIdPartition& id, const Partition& partition, NodeId to) {
     if (partition.leader == to || partition.leader == kNoNode || !partition.adding.empty()) return;
+    if (Elections::isUnverified(partition, to)) return;
     if (!brokers_.contains(to) || std::ranges::count(partition.isr, to) == 0 || moves_.size() >= kMovesMax) return;
     const double rate = rates_.contains(id) ? rates_.at(id) : 0;
     if (brokers_.at(to) + rate > limit_ || !moves_.emplace(id, to).second) return;

@@ -28,35 +28,50 @@ Result<void> check(const Image& image, const BrokerRegistration& registration) {
   if (registration.id.value() < 0 || registration.incarnation.isZero() || registration.listeners.empty())
     return failure(Error::invalidRegistration, "broker {}: a registration needs an id, an incarnation and a listener",
                    registration.id);
+  auto isTooLong = [](std::string_view text) { return text.size() > INT16_MAX; };  // for Metadata responses
+  auto hasLongName = [&](const metadata::Listener& one) { return isTooLong(one.name) || isTooLong(one.host); };
+  if (isTooLong(registration.rack.value_or("")) || isTooLong(registration.peer.host) ||
+      std::ranges::any_of(registration.listeners, hasLongName))
+    return failure(Error::invalidRegistration, "broker {}: its rack, a listener name or a host has more than {} bytes",
+                   registration.id, INT16_MAX);
   std::set<std::string_view> names;
   for (const metadata::Listener& listener : registration.listeners) {
     if (!names.insert(listener.name).second)
-      return failure(Error::invalidRegistration, "broker {}: two listeners have one name", registration.id);
+      return failure(Error::invalidRegistration, "broker {}: two listeners have the same name", registration.id);
   }
   return {};
 }
 
-// What a new life of a broker means for one of its partitions.
+// What the restart of a broker means for one of its partitions.
 class Comeback {
  public:
-  Comeback(const Image& image, const Broker& broker, const Broker* before, bool mayLack)
+  Comeback(const Image& image, const Broker& broker, const Broker* before, const BrokerRegistration& registration)
       : image_(image),
         broker_(broker),
         id_(broker.id),
         isMoved_(before && !before->directories.empty() && before->directories != broker.directories),
-        mayLack_(mayLack) {}
+        mayLack_(registration.mayLack),
+        verifies_(image.level(metadata::kClusterVersion) >= 1),
+        isProven_(registration.isAlone ? !mayLack_ : before && before->incarnation == registration.stoppedIncarnation) {
+  }
 
   bool concerns(const Partition& partition) const { return has(partition.replicas, id_); }
 
-  void operator()(Partition& partition, const PartitionRules& rules) const {
-    bool lacks = isMoved_ || (mayLack_ && !rules.isSynced);
-    if (lacks) Elections::doubt(partition, id_, isMoved_);
+  void operator()(Partition& partition, const PartitionRules& rules, const TopicIdPartition&) const {
+    if (isMoved_ || (!verifies_ && mayLack_ && !rules.isSynced)) Elections::doubt(partition, id_, isMoved_);
+    const std::vector<NodeId> candidates = Elections::candidatesOf(partition);
+    const bool isSuspect = verifies_ && !isProven_;
+    if (isSuspect && candidates.size() > 1 && has(candidates, id_) && !Elections::isUnverified(partition, id_))
+      partition.unverified.push_back(id_);
     if (partition.leader == id_) {
-      // Its high watermark begins anew, so somebody who kept his goes on; and readers that saw what is lost now learn
-      // from the end of the old epoch where it was cut (KIP-320).
-      if (partition.isr.size() > 1)
-        Elections::leave(partition, id_, rules);
-      else if (partition.replicas.size() > 1 || mayLack_ || isMoved_)
+      // Another replica takes over if there is one. The broker stays in the ISR: the others may have died too, and
+      // its log is needed for the comparison then. Otherwise a new epoch tells consumers where records may have been
+      // lost (KIP-320).
+      if (Elections::isUnverified(partition, id_) || (verifies_ && partition.isr.size() > 1))
+        Elections::setLeader(partition, kNoNode);
+      else if (partition.isr.size() > 1)
+        Elections::leave(partition, id_);
+      else if (partition.replicas.size() > 1 || mayLack_ || isMoved_ || isSuspect)
         Elections::setLeader(partition, id_);
     }
     const bool goesOn = partition.leader == id_;  // nobody else can
@@ -73,7 +88,19 @@ class Comeback {
   NodeId id_;
   bool isMoved_;  // its data lies elsewhere, or was wiped
   bool mayLack_;
+  bool verifies_;  // the cluster knows unverified replicas
+  bool isProven_;  // its directory is the one that its last registration left at a clean stop
 };
+
+// A heartbeat of `sender` has arrived. If it leads, it is alive, so the unverified replicas leave the ISR; it adds each
+// one again when that has caught up.
+void settleUnverified(Partition& partition, const TopicIdPartition& id, NodeId sender, const ReplicaLogs* logs,
+                      const Elections::Judge& judge, const PartitionRules& rules) {
+  if (logs != nullptr) electByComparison(partition, id, *logs, judge, rules);
+  if (partition.leader != sender) return;
+  for (NodeId node : partition.unverified) Elections::leave(partition, node);
+  Elections::trimEligible(partition, rules);
+}
 
 }  // namespace
 
@@ -103,7 +130,7 @@ Plan<Result<RegisteredBroker>> Planner::registerBroker(Now now, const BrokerRegi
   plan.records.push_back(metadata::recordOf(next));
   config::BrokerSettings settings = effective(now.image).settings();
   Elections elections(now.image, settings);
-  Comeback comeback(now.image, next, present, registration.mayLack);
+  Comeback comeback(now.image, next, present, registration);
   append(plan.records,
          elections.change([&](const Partition& partition) { return comeback.concerns(partition); }, comeback));
   return plan;
@@ -131,8 +158,8 @@ Plan<std::monostate> Planner::fence(Now now, const std::map<NodeId, std::string>
                                     std::ranges::any_of(partition.isr,
                                                         [&](NodeId node) { return gone.contains(node); });
                            },
-                           [&](Partition& partition, const PartitionRules& rules) {
-                             for (NodeId node : gone) Elections::leave(partition, node, rules);
+                           [&](Partition& partition, const PartitionRules& rules, const TopicIdPartition&) {
+                             for (NodeId node : gone) Elections::leave(partition, node);
                              Elections::elect(partition, alive, rules);
                            }));
   return plan;
@@ -154,20 +181,32 @@ Plan<Result<BrokerState>> Planner::heartbeat(Now now, const BrokerHeartbeat& bea
     if (comesBack) next.whyFenced.clear();
     plan.records.push_back(metadata::recordOf(next));
     auto alive = [&](NodeId node) { return node == beat.id ? mayLead(now.image, next) : mayLead(now.image, node); };
-    append(plan.records, elections.change([&](const Partition& partition) { return has(partition.replicas, beat.id); },
-                                          [&](Partition& partition, const PartitionRules& rules) {
-                                            // Where nobody else can lead it goes on until its very end.
-                                            if (beginsStop) {
-                                              Partition without = partition;
-                                              Elections::leave(without, beat.id, rules);
-                                              if (Elections::elect(without, alive, rules))
-                                                partition = std::move(without);
-                                            } else {
-                                              Elections::elect(partition, alive, rules);
-                                            }
-                                          }));
+    append(plan.records,
+           elections.change([&](const Partition& partition) { return has(partition.replicas, beat.id); },
+                            [&](Partition& partition, const PartitionRules& rules, const TopicIdPartition& id) {
+                              // Where nobody else can lead it goes on until its very end.
+                              if (beginsStop) {
+                                Partition without = partition;
+                                Elections::leave(without, beat.id);
+                                if (Elections::elect(without, alive, rules)) partition = std::move(without);
+                              } else {
+                                Elections::elect(partition, alive, rules);
+                                settleUnverified(partition, id, beat.id, now.logs, alive, rules);
+                              }
+                            }));
     plan.response = BrokerState{.isFenced = next.fenced, .mayStop = beat.wantsStop};
     return plan;
+  }
+  if (now.image.unverifiedCount() > 0 && broker->mayHold() && now.space != Space::none) {
+    auto alive = [&](NodeId node) { return mayLead(now.image, node); };
+    plan.records = Elections(now.image, effective(now.image).settings())
+                       .change(
+                           [&](const Partition& partition) {
+                             return !partition.unverified.empty() && has(partition.replicas, beat.id);
+                           },
+                           [&](Partition& partition, const PartitionRules& rules, const TopicIdPartition& id) {
+                             settleUnverified(partition, id, beat.id, now.logs, alive, rules);
+                           });
   }
   plan.response = BrokerState{.isFenced = broker->fenced, .mayStop = beat.wantsStop && broker->stopping};
   return plan;
@@ -178,10 +217,10 @@ Plan<Result<void>> Planner::unregisterBroker(Now now, const UnregisterBrokerRequ
   if (!broker)
     return {failure(Error::brokerIdNotRegistered, "Broker ID {} is not currently registered.", request.id), {}};
   if (!broker->fenced)
-    return {failure(Error::invalidRequest, "broker {} is alive: stop it first, or it would register again", request.id),
+    return {failure(Error::invalidRequest, "broker {} is running and would register again; stop it first", request.id),
             {}};
   if (int64_t count = now.image.replicaCount(request.id); count > 0) {
-    return {failure(Error::invalidRequest, "broker {} is to hold {} replicas: move them first (mq help reassign)",
+    return {failure(Error::invalidRequest, "broker {} still has {} replicas; move them first (mq help reassign)",
                     request.id, count),
             {}};
   }
@@ -190,13 +229,13 @@ Plan<Result<void>> Planner::unregisterBroker(Now now, const UnregisterBrokerRequ
 }
 
 Plan<std::monostate> Planner::electUnclean(Now now) const {
-  if (now.space == Space::none) return {};
+  if (now.space == Space::none || now.image.leaderlessCount() == 0) return {};
   config::BrokerSettings settings = effective(now.image).settings();
   auto alive = [&](NodeId node) { return mayLead(now.image, node); };
   return {{},
           Elections(now.image, settings)
               .change([](const Partition& partition) { return partition.leader == kNoNode; },
-                      [&](Partition& partition, const PartitionRules& rules) {
+                      [&](Partition& partition, const PartitionRules& rules, const TopicIdPartition&) {
                         Elections::elect(partition, alive, rules);
                       })};
 }
@@ -213,7 +252,7 @@ Plan<std::monostate> Planner::drain(Now now) const {
   Plan<std::monostate> plan;
   plan.records = elections.change(
       [&](const Partition& partition) { return partition.leader != kNoNode && isDrained(now.image, partition.leader); },
-      [&](Partition& partition, const PartitionRules& rules) {
+      [&](Partition& partition, const PartitionRules& rules, const TopicIdPartition&) {
         Elections::elect(partition, alive, rules);  // it stays in sync
       });
   return plan;

@@ -30,7 +30,7 @@ std::vector<metadata::Record> recordsOf(const Image& image, Decided decided, boo
 Result<void> checkProposal(const Image& image, NodeId leader, const Partition& now,
                            const AlterPartitionsRequest::Partition& asked) {
   if (now.leader != leader || asked.leaderEpoch < now.leaderEpoch)
-    return failure(Error::fencedLeaderEpoch, "node {} leads in epoch {}", now.leader, now.leaderEpoch);
+    return failure(Error::fencedLeaderEpoch, "broker {} is the leader in epoch {}", now.leader, now.leaderEpoch);
   if (asked.leaderEpoch > now.leaderEpoch || asked.partitionEpoch > now.partitionEpoch)
     return failure(Error::notController, "this controller knows leader epoch {}, partition epoch {}", now.leaderEpoch,
                    now.partitionEpoch);
@@ -39,11 +39,11 @@ Result<void> checkProposal(const Image& image, NodeId leader, const Partition& n
   std::set<NodeId> seen;
   for (const InSyncReplica& member : asked.isr) {
     if (!has(now.replicas, member.node) || !seen.insert(member.node).second)
-      return failure(Error::invalidRequest, "node {} is no replica, or named twice", member.node);
+      return failure(Error::invalidRequest, "broker {} is not a replica, or is named twice", member.node);
     if (member.node == leader) continue;
     const Broker* broker = image.broker(member.node);
     if (!broker || !broker->mayHold() || broker->epoch != member.brokerEpoch)
-      return failure(Error::ineligibleReplica, "node {} is fenced, stopping, or registered anew", member.node);
+      return failure(Error::ineligibleReplica, "broker {} is fenced, is stopping, or has restarted", member.node);
   }
   if (!seen.contains(leader)) return failure(Error::invalidRequest, "the leader is missing in its own ISR");
   return {};
@@ -66,7 +66,7 @@ Plan<AlterPartitionsResponse> Planner::alterPartitions(Now now, const AlterParti
       const Partition* present = topic ? topic->partition(asked.id.partition) : nullptr;
       if (!present) return failure(Error::unknownTopicId, "there is no such partition");
       std::pair key(topic->name, asked.id.partition);
-      if (decided.contains(key)) return failure(Error::invalidRequest, "named twice");
+      if (decided.contains(key)) return failure(Error::invalidRequest, "the partition is named twice");
       if (auto ok = checkProposal(now.image, request.broker, *present, asked); !ok) return ok;
       if (now.space == Space::none) return noSpace();
       Partition next = *present;
@@ -100,7 +100,7 @@ Plan<AlterPartitionsResponse> Planner::withdrawReplicas(Now now, const WithdrawR
     TopicRef topic = now.image.topic(asked.id.topic);
     const PartitionRules rules = elections.rulesOf(*topic, present->replicationFactor());
     if (!asked.isDamaged && (!has(present->isr, request.broker) || present->isr.size() <= rules.minInSync))
-      return failure(Error::notEnoughReplicas, "in sync are {}", fmt::join(present->isr, ","));
+      return failure(Error::notEnoughReplicas, "only the replicas {} are in sync", fmt::join(present->isr, ","));
     Partition next = *present;
     Elections::doubt(next, request.broker, true);
     if (!Elections::elect(next, others, rules))
@@ -125,9 +125,11 @@ std::vector<metadata::Record> Planner::withEligibleTrimmed(Now now, std::vector<
   if (std::ranges::none_of(configs, isMinimum)) return configs;
   auto next = metadata::apply(std::make_shared<const Image>(now.image), configs, now.index, now.image.epoch()).image;
   config::BrokerSettings settings = effective(*next).settings();
+  auto trim = [](Partition& partition, const PartitionRules& rules, const TopicIdPartition&) {
+    Elections::trimEligible(partition, rules);
+  };
   auto hasEligible = [](const Partition& partition) { return !partition.eligibleLeaders.empty(); };
-  std::ranges::move(Elections(*next, settings).change(hasEligible, Elections::trimEligible),
-                    std::back_inserter(configs));
+  std::ranges::move(Elections(*next, settings).change(hasEligible, trim), std::back_inserter(configs));
   return configs;
 }
 
@@ -143,8 +145,10 @@ Plan<ElectLeadersResponse> Planner::electLeaders(Now now, const ElectLeadersRequ
     if (request.unclean) {
       if (present.leader != kNoNode)
         return failure(Error::electionNotNeeded, "Leader election not needed for topic partition.");
-      rules.unclean = true;
-      if (!Elections::elect(next, [&](NodeId node) { return mayLead(now.image, node); }, rules))
+      rules.unclean = rules.isForced = true;
+      auto alive = [&](NodeId node) { return mayLead(now.image, node); };
+      const bool isCompared = now.logs && electByComparison(next, {topic.id, index}, *now.logs, alive, rules);
+      if (!isCompared && !Elections::elect(next, alive, rules))
         return failure(Error::eligibleLeadersNotAvailable, "None of the replicas {} is alive.",
                        fmt::join(present.replicas, ", "));
     } else {
@@ -152,8 +156,8 @@ Plan<ElectLeadersResponse> Planner::electLeaders(Now now, const ElectLeadersRequ
       if (present.leader == preferred)
         return failure(Error::electionNotNeeded, "Leader election not needed for topic partition.");
       if (mayLead(now.image, preferred) != MayLead::yes || !Elections::electThis(next, preferred))
-        return failure(Error::preferredLeaderNotAvailable,
-                       "The preferred leader {} is not alive, drained, or not in sync.", preferred);
+        return failure(Error::preferredLeaderNotAvailable, "The preferred leader {} is down, drained, or not in sync.",
+                       preferred);
     }
     if (now.space == Space::none) return noSpace();
     decided[{topic.name, index}] = std::move(next);
@@ -199,9 +203,11 @@ Plan<AlterReassignmentsResponse> Planner::alterReassignments(Now now, const Alte
     for (NodeId node : next.isr)
       if (has(back, node)) isr.push_back(node);
     auto takesOver = [&](NodeId node) { return has(back, node) && alive(node) != MayLead::no; };
-    if (isr.empty() && std::ranges::none_of(next.eligibleLeaders, takesOver))
+    auto isVerified = [&](NodeId node) { return !Elections::isUnverified(next, node); };
+    if (std::ranges::none_of(isr, isVerified) &&
+        std::ranges::none_of(next.eligibleLeaders, [&](NodeId node) { return takesOver(node) && isVerified(node); }))
       return failure(Error::invalidReplicaAssignment,
-                     "Of the replicas before the reassignment none is in sync: it cannot be cancelled now.");
+                     "The reassignment cannot be cancelled now: none of the original replicas is in sync.");
     next.replicas = back;
     next.adding.clear();
     next.removing.clear();
@@ -221,7 +227,7 @@ Plan<AlterReassignmentsResponse> Planner::alterReassignments(Now now, const Alte
       if (!seen.insert(node).second)
         return failure(Error::invalidReplicaAssignment, "Broker {} is named more than once.", node);
       if (!has(next.replicas, node) && !placement.isUsable(node))
-        return failure(Error::invalidReplicaAssignment, "Broker {} is not registered, or fenced.", node);
+        return failure(Error::invalidReplicaAssignment, "Broker {} is fenced or not registered.", node);
     }
     if (!request.mayChangeFactor && target.size() != present.size())
       return failure(Error::invalidReplicationFactor,
@@ -243,7 +249,8 @@ Plan<AlterReassignmentsResponse> Planner::alterReassignments(Now now, const Alte
     std::vector<NodeId> isr;
     for (NodeId node : next.isr)
       if (has(all, node)) isr.push_back(node);
-    if (isr.empty()) return failure(Error::invalidReplicaAssignment, "None of the replicas that stay is in sync.");
+    if (std::ranges::all_of(isr, [&](NodeId node) { return Elections::isUnverified(next, node); }))
+      return failure(Error::invalidReplicaAssignment, "None of the remaining replicas is in sync.");
     next.replicas = all;
     next.adding = adding;
     next.removing = removing;

@@ -1,6 +1,9 @@
 #include "controller/quorum.h"
 
 #include <algorithm>
+#include <set>
+
+#include "runtime/tasks.h"
 
 namespace mq::controller {
 
@@ -48,6 +51,45 @@ QuorumState quorumState(const raft::Core& core, Instant now, WallMs wall) {
     (member.isVoter ? state.voters : state.observers).push_back(row);
   }
   return state;
+}
+
+std::optional<std::string> whyNoQuorum(const raft::Core& core, NodeId self, const Peers& peers) {
+  size_t reached = 0;
+  for (const raft::Member& member : core.membership().members)
+    reached += member.isVoter && (member.replica.id == self || peers.directoryOf(member.replica.id));
+  const size_t voters = core.membership().voterCount();
+  if (reached <= voters / 2) return fmt::format("node {} reaches only {} of the {} voters", self, reached, voters);
+  if (core.leader() != kNoNode) return std::nullopt;
+  if (core.rolledBack() != kNoNode)
+    return fmt::format(
+        "no controller is elected; the vote of node {} did not count because it has an older copy of the metadata",
+        core.rolledBack());
+  return fmt::format("node {} knows no active controller", self);
+}
+
+Co<Result<std::vector<NodeSettings>>> settingsOfOthers(Peers& peers, metadata::ImageRef image, NodeId self,
+                                                       int16_t level) {
+  std::set<NodeId> others;
+  for (const auto* members : {&image->voters(), &image->observers()})
+    for (const metadata::Voter& member : *members) others.insert(member.id);
+  for (const auto& [id, broker] : image->brokers()) others.insert(id);
+  others.erase(self);
+  std::vector<NodeSettings> settings;
+  for (NodeId node : others) {
+    try {
+      const NodeStatus status = co_await peers.status(node, 2s);
+      if (status.clusterVersionMax < level)
+        co_return failure(Error::invalidUpdateVersion, "Node {} does not support {} {}. Upgrade it first.", node,
+                          metadata::kClusterVersion, level);
+      settings.push_back({node, status.settings.safety});
+    } catch (...) {
+      co_return failure(
+          Error::invalidUpdateVersion,
+          "Node {} must confirm that it supports {} {}, and cannot be reached ({}). Start or decommission it.", node,
+          metadata::kClusterVersion, level, describe(caughtException()));
+    }
+  }
+  co_return settings;
 }
 
 bool votes(const raft::Membership& members, NodeId node) {

@@ -7,6 +7,7 @@
 #include "metadata/image.h"
 #include "metadata/record.h"
 #include "raft/core.h"
+#include "runtime/coro.h"
 
 namespace mq::controller {
 
@@ -18,6 +19,13 @@ const metadata::ClusterRecord* findCluster(const std::vector<metadata::Record>& 
 QuorumState quorumState(const raft::Core& core, Instant now, WallMs wall);
 // Of the voters that `core`, which leads, can reach, the one with most of the log; or kNoNode.
 NodeId successor(const raft::Core& core, const Peers& peers);
+
+// Why `self` sees no working quorum; nullopt: it sees one.
+std::optional<std::string> whyNoQuorum(const raft::Core& core, NodeId self, const Peers& peers);
+// Asks every other node of the cluster for its settings. Fails if one is unreachable or does not support `level` of
+// cluster.version. `peers` outlive the promise.
+Co<Result<std::vector<NodeSettings>>> settingsOfOthers(Peers& peers, metadata::ImageRef image, NodeId self,
+                                                       int16_t level);
 
 bool votes(const raft::Membership& members, NodeId node);
 // Whom a node asks for its place in the quorum, those that are likely to lead first. `named`: by another node.

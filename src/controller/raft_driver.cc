@@ -7,6 +7,7 @@
 #include <kj/debug.h>
 
 #include "base/check.h"
+#include "controller/commit_memory_file.h"
 #include "runtime/tasks.h"
 
 namespace mq::controller {
@@ -24,6 +25,9 @@ class RaftDriver::Impl {
         machine_(machine),
         send_(std::move(send)),
         options_(std::move(options)),
+        memoryFile_(options_.memoryDirectory.empty()
+                        ? nullptr
+                        : std::make_shared<CommitMemoryFile>(shard.files(), options_.memoryDirectory)),
         core_(options_.raft, startOf(), shard.random().next(), shard.now()),
         snapshotDueAt_(options_.snapshotBytes),
         failed_(kj::newPromiseAndFulfiller<kj::Exception>()),
@@ -95,7 +99,7 @@ class RaftDriver::Impl {
 
   kj::Promise<void> stop() {
     isStopping_ = true;
-    loseAll("the node stops");
+    loseAll("the node is stopping");
     return jobs_.addBranch();
   }
 
@@ -124,7 +128,8 @@ class RaftDriver::Impl {
     return {.self = {log_->node(), log_->directoryId()},
             .hardState = log_->hardState(),
             .snapshot = std::move(snapshot),
-            .logStart = startOf(*log_)};
+            .logStart = startOf(*log_),
+            .memory = memoryFile_ ? memoryFile_->read() : raft::CommitMemory()};
   }
   static raft::Position startOf(const RaftLog& log) {
     int64_t before = log.firstIndex() - 1;
@@ -134,7 +139,7 @@ class RaftDriver::Impl {
   }
 
   // Nothing is driven any more, so nothing would ever be answered.
-  Failure stopped() const { return failure(Error::notController, "node {} stops", self()); }
+  Failure stopped() const { return failure(Error::notController, "node {} is stopping", self()); }
 
   // In a later event: what comes together is one write.
   void driveSoon() {
@@ -156,14 +161,40 @@ class RaftDriver::Impl {
       if (!ready.apply.empty()) apply(ready.apply);
       for (raft::ReadId id : ready.readsReady) answer(id, {});
       for (raft::ReadId id : ready.readsFailed)
-        answer(id, failure(Error::notController, "node {} does not lead any more", self()));
+        answer(id, failure(Error::notController, "node {} is no longer the active controller", self()));
       if (ready.write) tasks_.add(write(std::move(*ready.write)));
       for (raft::LogRead& read : ready.reads) tasks_.add(load(read));
       for (raft::SnapshotRead& read : ready.snapshotReads) tasks_.add(load(read));
     }
     if (core_.stopReason()) return fail(*core_.stopReason());
     snapshotIfDue();
+    watchRollbacks();
     armTimer();
+  }
+
+  void watchRollbacks() {
+    if (std::exchange(rolledBack_, core_.rolledBack()) != core_.rolledBack())
+      shard_.log().warning("metadata-rolled-back",
+                           "node {} has an older copy of its metadata log. Its vote does not count until a controller "
+                           "has sent it the missing entries; see: mq help recovery",
+                           rolledBack_);
+    if (!memoryFile_ || isSavingMemory_ || savedMemory_ == core_.memory()) return;
+    isSavingMemory_ = true;
+    savedMemory_ = core_.memory();
+    tasks_.add(saveMemory());
+  }
+
+  Co<void> saveMemory() {
+    try {
+      co_await onLog([file = memoryFile_, memory = savedMemory_](RaftLog&) {
+        file->write(memory);
+        return true;
+      });
+    } catch (...) {
+      core_.fail(describe(caughtException()));
+    }
+    isSavingMemory_ = false;
+    drive();
   }
 
   void noteState() {
@@ -171,7 +202,7 @@ class RaftDriver::Impl {
     if (leads == isLeader_ && (!leads || core_.term() == term_)) return;
     if (std::exchange(isLeader_, leads)) {
       if (std::exchange(isReady_, false)) machine_.follows();
-      loseAll("it does not lead any more");
+      loseAll("it is no longer the active controller");
     }
     term_ = core_.term();
   }
@@ -241,7 +272,7 @@ class RaftDriver::Impl {
         if (write->install && !log.install(write->install->snapshot.id, write->install->data))
           return factsOf(log, Space::none);
         Space space = write->append.empty() ? Space::plenty : log.append(write->append);
-        KJ_REQUIRE(space != Space::none || !write->install, "no space for the entries behind a snapshot");
+        KJ_REQUIRE(space != Space::none || !write->install, "no disk space for the metadata entries after a snapshot");
         return factsOf(log, space);
       });
       isWriting_ = false;
@@ -265,16 +296,16 @@ class RaftDriver::Impl {
     applied_ = snapshotIndex_ = install.snapshot.id.index;
     appliedTerm_ = install.snapshot.id.term;
     served_.reset();
-    shard_.log().info("raft-snapshot", "node {} has taken over the state as of entry {} ({} bytes)", self(),
+    shard_.log().info("raft-snapshot", "node {} installed a metadata snapshot at entry {} ({} bytes)", self(),
                       raft::show(install.snapshot.id), install.data.size());
   }
 
   void note(Space space) {
     bool wasFull = std::exchange(space_, space) != Space::plenty, isFull = space != Space::plenty;
     if (isFull && !wasFull)
-      shard_.log().warning("metadata-space",
-                           "no space to extend the metadata log of node {}: only deletions and registrations go on",
-                           self());
+      shard_.log().warning(
+          "metadata-space",
+          "no space to extend the metadata log of node {}: only deletions and registrations are accepted", self());
     if (wasFull && !isFull)
       shard_.log().info("metadata-space", "there is space for the metadata log of node {} again", self());
   }
@@ -363,7 +394,7 @@ class RaftDriver::Impl {
 
   void fail(const std::string& reason) {
     if (std::exchange(isStopping_, true)) return;
-    shard_.log().error("metadata-log-failed", "node {}: {}", self(), reason);
+    if (!core_.isSuperseded()) shard_.log().error("metadata-log-failed", "node {}: {}", self(), reason);
     if (std::exchange(isReady_, false)) machine_.follows();
     loseAll(reason);
     failed_.fulfiller->fulfill(KJ_EXCEPTION(FAILED, kj::str(reason.c_str())));
@@ -378,7 +409,11 @@ class RaftDriver::Impl {
   RaftDriverOptions options_;
   int64_t applied_ = 0;  // by the state machine
   int64_t appliedTerm_ = 0;
-  int64_t snapshotIndex_ = 0;  // of the newest on the disk
+  int64_t snapshotIndex_ = 0;                     // of the newest on the disk
+  std::shared_ptr<CommitMemoryFile> memoryFile_;  // null: none is kept
+  raft::CommitMemory savedMemory_;
+  bool isSavingMemory_ = false;
+  NodeId rolledBack_ = kNoNode;  // as last logged
   raft::Core core_;
   bool isSoon_ = false, isStopping_ = false, isWriting_ = false, isSaving_ = false;
   Space space_ = Space::plenty;

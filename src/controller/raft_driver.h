@@ -43,8 +43,9 @@ class StateMachine {
 
 struct RaftDriverOptions {
   raft::Options raft;
-  raft::Membership members;         // of a log that has neither a snapshot nor a membership entry
-  uint64_t snapshotBytes = 20_MiB;  // of log behind the newest snapshot, until the next is due
+  raft::Membership members;          // of a log that has neither a snapshot nor a membership entry
+  uint64_t snapshotBytes = 20_MiB;   // of log behind the newest snapshot, until the next is due
+  std::string memoryDirectory = {};  // of the CommitMemoryFile; empty: the node has no peers and needs none
 };
 
 class RaftDriver {

@@ -168,7 +168,7 @@ void RaftLog::recover(const std::vector<DirectoryEntry>& entries) {
   // install() ended between writing its snapshot and replacing the log.
   if (last_.index < newest.index || (newest.index > 0 && termAt(newest.index).value_or(newest.term) != newest.term)) {
     if (!restartBehind(newest))
-      refuse("no space in {} to finish taking over a snapshot: free some", options_.directory);
+      refuse("no space in {} to finish installing a snapshot: free some space", options_.directory);
   }
   setAside(segments_.back(), segments_.back().end + options_.reserveBytes);
 }
@@ -247,14 +247,14 @@ void RaftLog::recoverSegment(int64_t number, bool isActive) {
   Bytes rest = Bytes(bytes).subspan(position);
   if (!isZero(rest)) {
     if (auto next = findFrame(number, position, rest))
-      refuse("{} is damaged at byte {}: a whole frame follows at byte {}, so this is no torn end: {}", path, position,
-             position + *next, kRestore);
+      refuse("{} is damaged at byte {}: a whole frame follows at byte {}, so this is not a torn write: {}", path,
+             position, position + *next, kRestore);
     if (!isActive) refuse("{} is damaged at byte {}, and a later segment follows: {}", path, position, kRestore);
     uint64_t torn = rest.size();
     while (rest[torn - 1] == 0) --torn;
     repairs_.push_back([this, file, path, position, torn] {
-      log_.warning("metadata-tail-cut", "{}: {} bytes of a frame that was never acknowledged cut at byte {}", path,
-                   torn, position);
+      log_.warning("metadata-tail-cut", "{}: {} bytes of an unacknowledged frame were truncated at byte {}", path, torn,
+                   position);
       writeZeros(*file, position, position + torn);
     });
   }
@@ -319,7 +319,7 @@ std::vector<LogEntry> RaftLog::read(int64_t from, int64_t end, size_t bytesMax) 
     bytes.resize(segment.file->read(ref->position, bytes));
     auto frame = decodeFrame(ref->segment, ref->position, bytes);
     if (!frame)
-      refuse("{}: the frame at byte {} was whole when the log was opened and is damaged now", segment.file->path(),
+      refuse("{}: the frame at byte {} was intact when the log was opened and is damaged now", segment.file->path(),
              ref->position);
     for (auto& entry : entriesOf(*frame)) {
       if (entry.index < from || entry.index >= std::min(end, ref->end)) continue;

@@ -136,6 +136,9 @@ struct BrokerRegistration {
   Address peer;          // where other nodes reach it; host empty: it is alone
   // The cluster is this node: it lives from now on, without heartbeats. Else it is fenced until its first one.
   bool isAlone = false;
+  // The incarnation whose clean stop left this data directory; zero: the last stop was not clean. If it is the
+  // registered one, the directory is proven current.
+  Uuid stoppedIncarnation = {};
 };
 struct RegisteredBroker {
   int64_t epoch = -1;
@@ -152,6 +155,30 @@ struct BrokerLoad {
   std::vector<Partition> hottest;
 };
 
+// The log of an unverified replica, reported while its partition has no leader.
+struct ReplicaLog {
+  TopicIdPartition id;
+  LeaderEpoch leaderEpoch = kNoLeaderEpoch;  // of the partition at that time; the log does not change within it
+  LeaderEpoch lastEpoch = kNoLeaderEpoch;    // of the log's last record
+  Offset lastEpochStart{-1};
+  Offset start{-1};
+  Offset highWatermark{-1};
+  Offset end{-1};  // -1: the log cannot be read
+};
+
+// The defaults for topics on which the controller and every leader must agree.
+struct SafetySettings {
+  int32_t minInSyncReplicas = 0;  // 0: by the number of replicas
+  bool isSynced = true;           // durability=fsync
+  bool isUncleanAllowed = false;
+  friend bool operator==(const SafetySettings&, const SafetySettings&) = default;
+};
+// What a node was started with. It is a request too: the node asks the controller to record it.
+struct NodeSettings {
+  NodeId node = kNoNode;
+  SafetySettings safety;
+};
+
 // From a registered broker, several times within its session: without, it is fenced.
 struct BrokerHeartbeat {
   NodeId id = kNoNode;
@@ -159,6 +186,7 @@ struct BrokerHeartbeat {
   int64_t offset = 0;      // of its image
   bool wantsStop = false;  // asks for its leaderships to be moved
   BrokerLoad load;
+  std::vector<ReplicaLog> logs = {};
 };
 struct BrokerState {
   bool isFenced = false;
@@ -275,11 +303,11 @@ struct EnsureTopicsResponse {
 
 // All of them as one, for the way to the controller of another node.
 struct AllocateProducerIdsRequest {};
-using Request =
-    std::variant<CreateTopicsRequest, DeleteTopicsRequest, CreatePartitionsRequest, AlterConfigsRequest,
-                 UpdateFeaturesRequest, EnsureTopicsRequest, AllocateProducerIdsRequest, BrokerRegistration,
-                 BrokerHeartbeat, AlterPartitionsRequest, ElectLeadersRequest, AlterReassignmentsRequest,
-                 UnregisterBrokerRequest, ChangeVoterRequest, DescribeQuorumRequest, WithdrawReplicasRequest>;
+using Request = std::variant<CreateTopicsRequest, DeleteTopicsRequest, CreatePartitionsRequest, AlterConfigsRequest,
+                             UpdateFeaturesRequest, EnsureTopicsRequest, AllocateProducerIdsRequest, BrokerRegistration,
+                             BrokerHeartbeat, AlterPartitionsRequest, ElectLeadersRequest, AlterReassignmentsRequest,
+                             UnregisterBrokerRequest, ChangeVoterRequest, DescribeQuorumRequest,
+                             WithdrawReplicasRequest, NodeSettings>;
 using Response =
     std::variant<CreateTopicsResponse, DeleteTopicsResponse, CreatePartitionsResponse, AlterConfigsResponse,
                  EnsureTopicsResponse, ProducerIdBlock, RegisteredBroker, BrokerState, AlterPartitionsResponse,
@@ -303,6 +331,8 @@ struct NodeStatus {
   int64_t term = 0;
   std::vector<std::pair<NodeId, Address>> controllers;  // as its settings list them
   std::vector<std::pair<NodeId, Address>> addresses;    // of the other nodes, as far as it knows them
+  int16_t clusterVersionMax = 0;                        // the highest level of cluster.version that it supports
+  NodeSettings settings = {};
 };
 
 // A node that is no member yet wants the metadata log. The leader makes it an observer; any other node answers with who

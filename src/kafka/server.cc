@@ -175,22 +175,31 @@ bool Server::hasConsumerProtocol() const {
 
 Co<Result<metadata::TopicRef>> Server::offsetsTopic() {
   const config::BrokerSettings& wanted = settings();
-  return internalTopic(coordinator::kOffsetsTopic, wanted.offsetsTopicPartitions, wanted.offsetsTopicReplicationFactor,
-                       wanted.offsetsTopicSegmentBytes, "producer");
+  return internalTopic(coordinator::kOffsetsTopic, wanted.offsetsTopicPartitions, "offsets.topic.replication.factor",
+                       wanted.offsetsTopicReplicationFactor, wanted.offsetsTopicSegmentBytes, "producer");
 }
 
 Co<Result<metadata::TopicRef>> Server::transactionsTopic() {
   const config::BrokerSettings& wanted = settings();
   return internalTopic(coordinator::kTransactionsTopic, wanted.transactionTopicPartitions,
-                       wanted.transactionTopicReplicationFactor, wanted.transactionTopicSegmentBytes, "uncompressed");
+                       "transaction.state.log.replication.factor", wanted.transactionTopicReplicationFactor,
+                       wanted.transactionTopicSegmentBytes, "uncompressed");
 }
 
 Co<Result<metadata::TopicRef>> Server::internalTopic(std::string_view name, int32_t partitions,
-                                                     int32_t replicationFactor, int32_t segmentBytes,
-                                                     std::string_view compression) {
+                                                     std::string_view factorSetting, int32_t replicationFactor,
+                                                     int32_t segmentBytes, std::string_view compression) {
   if (metadata::TopicRef topic = image().topic(name)) co_return topic;
   controller::NewTopic topic{.name = std::string(name), .partitions = partitions};
-  topic.replicationFactor = static_cast<int16_t>(std::clamp(replicationFactor, 1, brokersToBe()));
+  // An explicit factor waits for its brokers. Only a node without a cluster, which never gets any, lowers it.
+  const bool isExplicit = config_.isSet(factorSetting), isAlone = settings().controllers.empty();
+  topic.replicationFactor =
+      static_cast<int16_t>(std::clamp(replicationFactor, 1, isExplicit && !isAlone ? INT16_MAX : brokersToBe()));
+  if (isExplicit && replicationFactor > (isAlone ? 1 : std::ssize(image().brokers()))) {
+    shard_.log().warning("internal-topic-replicas", "{} is {}, but {}", factorSetting, replicationFactor,
+                         isAlone ? fmt::format("this node has no cluster, so {} gets one replica", name)
+                                 : fmt::format("fewer brokers are registered, so {} is not created yet", name));
+  }
   topic.configs = {{"cleanup.policy", "compact"},
                    {"compression.type", std::string(compression)},
                    {"segment.bytes", std::to_string(segmentBytes)}};

@@ -100,7 +100,8 @@ class Server {
 
  private:
   Co<void> sweep();
-  Co<Result<metadata::TopicRef>> internalTopic(std::string_view name, int32_t partitions, int32_t replicationFactor,
+  Co<Result<metadata::TopicRef>> internalTopic(std::string_view name, int32_t partitions,
+                                               std::string_view factorSetting, int32_t replicationFactor,
                                                int32_t segmentBytes, std::string_view compression);
   // How many brokers the cluster has, also those that are away, or have not come yet because it has just begun: a topic
   // that keeps groups for years gets no fewer replicas for a bad moment.

@@ -30,6 +30,7 @@ PartitionRef toPartition(const PartitionsRecord::Partition& from) {
   partition->adding = toNodes(from.adding);
   partition->removing = toNodes(from.removing);
   partition->directories = from.directories;
+  partition->unverified = toNodes(from.unverified);
   return partition;
 }
 
@@ -95,6 +96,11 @@ const Partition* Image::partition(const TopicIdPartition& id) const {
 int64_t Image::replicaCount(NodeId node) const {
   auto found = replicaCounts_.find(node);
   return found == replicaCounts_.end() ? 0 : found->second;
+}
+
+int64_t Image::preferredCount(NodeId node) const {
+  auto found = preferredCounts_.find(node);
+  return found == preferredCounts_.end() ? 0 : found->second;
 }
 
 ConfigsRef Image::configs(const ConfigResource& resource) const {
@@ -276,6 +282,9 @@ class Applier {
   void count(const Partition& partition, int64_t by) {
     for (NodeId node : partition.replicas)
       if ((now_->replicaCounts_[node] += by) == 0) now_->replicaCounts_.erase(node);
+    if (!partition.replicas.empty()) now_->preferredCounts_[partition.replicas.front()] += by;
+    if (partition.leader == kNoNode) now_->leaderlessCount_ += by;
+    if (!partition.unverified.empty()) now_->unverifiedCount_ += by;
   }
 
   ImageRef before_;
@@ -340,6 +349,7 @@ PartitionsRecord::Partition recordOf(const Partition& from) {
   record.adding = toNumbers(from.adding);
   record.removing = toNumbers(from.removing);
   record.directories = from.directories;
+  record.unverified = toNumbers(from.unverified);
   return record;
 }
 

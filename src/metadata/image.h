@@ -34,6 +34,8 @@ struct Partition {
   std::vector<NodeId> adding;  // of a reassignment under way
   std::vector<NodeId> removing;
   std::vector<Uuid> directories;  // one per replica; empty: not told
+  // Members of `isr` and `eligibleLeaders` that restarted without proof that their log is current.
+  std::vector<NodeId> unverified;
 
   // Those that are being added do not count: a reassignment changes it only when all its replicas are in sync.
   size_t replicationFactor() const { return replicas.size() - adding.size(); }
@@ -67,7 +69,11 @@ struct Feature {
   std::string_view name;
   int16_t levelMax = 0;
 };
+// Level 1: unverified replicas, and the nodes' safety settings in the metadata log.
+inline constexpr char kClusterVersion[] = "cluster.version";
+inline constexpr int16_t kClusterVersionMax = 1;
 inline constexpr Feature kFeatures[] = {
+    {kClusterVersion, kClusterVersionMax},
     {"group.version", 1},        // 1: the consumer protocol of KIP-848
     {"transaction.version", 2},  // 2: an epoch for each transaction (KIP-890)
 };
@@ -91,8 +97,15 @@ struct Broker {
 };
 using BrokerRef = std::shared_ptr<const Broker>;
 
-// Kafka's numbers.
-enum class ResourceType : int8_t { topic = 2, broker = 4, brokerLogger = 8, clientMetrics = 16, group = 32 };
+// Kafka's numbers, except nodeFile: the safety settings that a node was started with. Clients cannot alter those.
+enum class ResourceType : int8_t {
+  topic = 2,
+  broker = 4,
+  brokerLogger = 8,
+  clientMetrics = 16,
+  group = 32,
+  nodeFile = 64,
+};
 
 struct ConfigResource {
   ResourceType type = ResourceType::topic;
@@ -128,6 +141,9 @@ class Image {
   const Partition* partition(const TopicIdPartition& id) const;               // null: no such topic or index
   int64_t partitionCount() const { return partitionCount_; }                  // of all topics
   int64_t replicaCount(NodeId node) const;                                    // replicas placed on that broker
+  int64_t preferredCount(NodeId node) const;                                  // partitions whose first replica it is
+  int64_t leaderlessCount() const { return leaderlessCount_; }
+  int64_t unverifiedCount() const { return unverifiedCount_; }  // partitions that have an unverified replica
 
   // The overrides of one resource, never null; empty when there are none.
   ConfigsRef configs(const ConfigResource& resource) const;
@@ -160,7 +176,8 @@ class Image {
   SortedMap<TopicId, TopicRef> topicsById_;
   SortedMap<std::string, TopicId> topicsByMetricName_;  // of names with '.' or '_' in them
   int64_t partitionCount_ = 0;
-  std::map<NodeId, int64_t> replicaCounts_;
+  int64_t leaderlessCount_ = 0, unverifiedCount_ = 0;
+  std::map<NodeId, int64_t> replicaCounts_, preferredCounts_;
   SortedMap<ConfigResource, ConfigsRef> configs_;
   std::map<NodeId, BrokerRef> brokers_;
   std::map<std::string, int16_t> features_;

@@ -19,6 +19,7 @@ std::string_view nameOf(ResourceType type) {
     case ResourceType::brokerLogger: return "broker-logger";
     case ResourceType::clientMetrics: return "client-metrics";
     case ResourceType::group: return "group";
+    case ResourceType::nodeFile: return "node-file";
   }
   return "unknown";
 }
@@ -28,6 +29,7 @@ std::string printPartition(const Partition& p) {
                                  numbers(p.isr), p.leader, p.leaderEpoch, p.partitionEpoch);
   if (!p.eligibleLeaders.empty()) text += " eligible=" + numbers(p.eligibleLeaders);
   if (!p.lastKnownEligible.empty()) text += " lastKnownEligible=" + numbers(p.lastKnownEligible);
+  if (!p.unverified.empty()) text += " unverified=" + numbers(p.unverified);
   if (!p.adding.empty()) text += " adding=" + numbers(p.adding);
   if (!p.removing.empty()) text += " removing=" + numbers(p.removing);
   if (!p.directories.empty()) text += " directories=" + numbers(p.directories);

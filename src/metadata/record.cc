@@ -53,7 +53,7 @@ Buffer encodeRecords(std::span<const Record> records) {
 Result<std::vector<Record>> decodeRecords(Bytes data) {
   ByteReader in(data);
   int8_t layout = in.int8();
-  if (!in.ok()) return failure(Error::invalidRequest, "no metadata records: not even their layout");
+  if (!in.ok()) return failure(Error::invalidRequest, "the metadata entry is empty");
   if (layout != kLayout)
     return failure(Error::unsupportedVersion,
                    "metadata records in layout {}, and this mq knows {} only: start a newer mq", layout, kLayout);
@@ -63,7 +63,7 @@ Result<std::vector<Record>> decodeRecords(Bytes data) {
     uint32_t type = in.unsignedVarint();
     uint32_t version = in.unsignedVarint();
     Bytes fields = in.bytes(in.unsignedVarint());
-    if (!in.ok()) return failure(Error::invalidRequest, "the metadata record at byte {} is cut short", at);
+    if (!in.ok()) return failure(Error::invalidRequest, "the metadata record at byte {} is truncated", at);
     auto record = decodeKind(type, version, fields);
     if (!record)
       return failure(Error::unsupportedVersion,

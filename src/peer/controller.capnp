@@ -28,6 +28,7 @@ struct Request {
     changeVoter @14 :ChangeVoterRequest;
     describeQuorum @15 :Void;
     withdrawReplicas @16 :WithdrawReplicasRequest;
+    announceSettings @17 :NodeSettings;  # from cluster.version 1
   }
 }
 
@@ -232,6 +233,7 @@ struct BrokerRegistration {
   directories @5 :List(Data);
   mayLack @6 :Bool;
   peer @7 :Address;
+  stoppedIncarnation @8 :Data;  # optional; from cluster.version 1
 }
 struct BrokerHeartbeat {
   id @0 :Int32;
@@ -240,10 +242,26 @@ struct BrokerHeartbeat {
   wantsStop @3 :Bool;
   bytesPerSecond @4 :Int64;
   hottest @5 :List(Hot);
+  logs @6 :List(ReplicaLog);  # from cluster.version 1
   struct Hot {
     id @0 :TopicIdPartition;
     bytesPerSecond @1 :Int64;
   }
+}
+struct ReplicaLog {
+  id @0 :TopicIdPartition;
+  leaderEpoch @1 :Int32;
+  lastEpoch @2 :Int32;
+  lastEpochStart @3 :Int64;
+  start @4 :Int64;
+  highWatermark @5 :Int64;
+  end @6 :Int64;
+}
+struct NodeSettings {
+  node @0 :Int32;
+  minInSyncReplicas @1 :Int32;
+  isSynced @2 :Bool;
+  isUncleanAllowed @3 :Bool;
 }
 struct BrokerState {
   isFenced @0 :Bool;
@@ -331,6 +349,8 @@ struct NodeStatus {
   term @5 :Int64;
   controllers @6 :List(Controller);
   addresses @7 :List(Controller);  # of any nodes
+  clusterVersionMax @8 :Int16;
+  settings @9 :NodeSettings;
   struct Controller {
     node @0 :Int32;
     address @1 :Address;

@@ -25,7 +25,7 @@ Overloaded(Cases...) -> Overloaded<Cases...>;
 
 kj::ArrayPtr<const kj::byte> asData(const Uuid& id) { return kj::arrayPtr(id.bytes.data(), id.bytes.size()); }
 Uuid asUuid(capnp::Data::Reader data) {
-  KJ_REQUIRE(data.size() == 16, "an id that has not 16 bytes", data.size());
+  KJ_REQUIRE(data.size() == 16, "an id does not have 16 bytes", data.size());
   Uuid id;
   std::memcpy(id.bytes.data(), data.begin(), 16);
   return id;
@@ -36,7 +36,7 @@ std::string asString(capnp::Text::Reader text) { return std::string(text.begin()
 
 template <class T>
 unsigned countOf(const T& items) {
-  KJ_REQUIRE(items.size() <= kItemsMax, "more items than a message may have", items.size());
+  KJ_REQUIRE(items.size() <= kItemsMax, "a list is too long for a message between nodes", items.size());
   return static_cast<unsigned>(items.size());
 }
 template <class List, class Items, class Each>
@@ -204,7 +204,7 @@ CreateTopicsResponse read(schema::CreateTopicsResponse::Reader response) {
       case Result::CREATED: topic.result = read(result.getCreated()); return topic;
       case Result::FAILED: topic.result = readFailure(result.getFailed()); return topic;
     }
-    KJ_FAIL_REQUIRE("an answer of a kind that is not known");
+    KJ_FAIL_REQUIRE("unknown kind of response");
   })};
 }
 
@@ -402,6 +402,7 @@ void write(schema::BrokerRegistration::Builder into, const BrokerRegistration& b
   for (unsigned i = 0; i < directories.size(); ++i) directories.set(i, asData(broker.directories[i]));
   into.setMayLack(broker.mayLack);
   write(into.initPeer(), broker.peer);
+  if (!broker.stoppedIncarnation.isZero()) into.setStoppedIncarnation(asData(broker.stoppedIncarnation));
 }
 BrokerRegistration read(schema::BrokerRegistration::Reader broker) {
   BrokerRegistration result{.id = NodeId(atLeast(0, broker.getId())),
@@ -420,7 +421,40 @@ BrokerRegistration read(schema::BrokerRegistration::Reader broker) {
                             .mayLack = broker.getMayLack(),
                             .peer = read(broker.getPeer())};
   if (broker.hasRack()) result.rack = asString(broker.getRack());
+  if (broker.hasStoppedIncarnation()) result.stoppedIncarnation = asUuid(broker.getStoppedIncarnation());
   return result;
+}
+
+void write(schema::NodeSettings::Builder into, const NodeSettings& settings) {
+  into.setNode(settings.node.value());
+  into.setMinInSyncReplicas(settings.safety.minInSyncReplicas);
+  into.setIsSynced(settings.safety.isSynced);
+  into.setIsUncleanAllowed(settings.safety.isUncleanAllowed);
+}
+NodeSettings read(schema::NodeSettings::Reader settings) {
+  return {.node = NodeId(atLeast(-1, settings.getNode())),
+          .safety = {.minInSyncReplicas = atLeast(0, settings.getMinInSyncReplicas()),
+                     .isSynced = settings.getIsSynced(),
+                     .isUncleanAllowed = settings.getIsUncleanAllowed()}};
+}
+
+void writeLog(schema::ReplicaLog::Builder into, const ReplicaLog& log) {
+  write(into.initId(), log.id);
+  into.setLeaderEpoch(log.leaderEpoch.value());
+  into.setLastEpoch(log.lastEpoch.value());
+  into.setLastEpochStart(log.lastEpochStart.value());
+  into.setStart(log.start.value());
+  into.setHighWatermark(log.highWatermark.value());
+  into.setEnd(log.end.value());
+}
+ReplicaLog readLog(schema::ReplicaLog::Reader log) {
+  return {.id = read(log.getId()),
+          .leaderEpoch = LeaderEpoch(log.getLeaderEpoch()),
+          .lastEpoch = LeaderEpoch(log.getLastEpoch()),
+          .lastEpochStart = Offset(log.getLastEpochStart()),
+          .start = Offset(log.getStart()),
+          .highWatermark = Offset(log.getHighWatermark()),
+          .end = Offset(log.getEnd())};
 }
 
 void write(schema::BrokerHeartbeat::Builder into, const BrokerHeartbeat& beat) {
@@ -428,6 +462,7 @@ void write(schema::BrokerHeartbeat::Builder into, const BrokerHeartbeat& beat) {
   into.setEpoch(beat.epoch);
   into.setOffset(beat.offset);
   into.setWantsStop(beat.wantsStop);
+  fill(into.initLogs(countOf(beat.logs)), beat.logs, writeLog);
   into.setBytesPerSecond(beat.load.bytesPerSecond);
   fill(into.initHottest(countOf(beat.load.hottest)), beat.load.hottest,
        [](schema::BrokerHeartbeat::Hot::Builder item, const controller::BrokerLoad::Partition& hot) {
@@ -440,9 +475,12 @@ BrokerHeartbeat read(schema::BrokerHeartbeat::Reader beat) {
           .epoch = beat.getEpoch(),
           .offset = beat.getOffset(),
           .wantsStop = beat.getWantsStop(),
-          .load = {beat.getBytesPerSecond(), listOf(beat.getHottest(), [](schema::BrokerHeartbeat::Hot::Reader item) {
-                     return controller::BrokerLoad::Partition{read(item.getId()), item.getBytesPerSecond()};
-                   })}};
+          .load = {beat.getBytesPerSecond(), listOf(beat.getHottest(),
+                                                    [](schema::BrokerHeartbeat::Hot::Reader item) {
+                                                      return controller::BrokerLoad::Partition{
+                                                          read(item.getId()), item.getBytesPerSecond()};
+                                                    })},
+          .logs = listOf(beat.getLogs(), readLog)};
 }
 
 void write(schema::AlterPartitionsRequest::Builder into, const AlterPartitionsRequest& request) {
@@ -664,6 +702,7 @@ void write(schema::Request::Builder into, const controller::Request& request) {
                  },
                  [&](const DescribeQuorumRequest&) { into.setDescribeQuorum(); },
                  [&](const WithdrawReplicasRequest& asked) { write(into.initWithdrawReplicas(), asked); },
+                 [&](const NodeSettings& settings) { write(into.initAnnounceSettings(), settings); },
              },
              request);
 }
@@ -692,8 +731,9 @@ controller::Request read(schema::Request::Reader request) {
     }
     case Kind::DESCRIBE_QUORUM: return DescribeQuorumRequest{};
     case Kind::WITHDRAW_REPLICAS: return read(request.getWithdrawReplicas());
+    case Kind::ANNOUNCE_SETTINGS: return read(request.getAnnounceSettings());
   }
-  KJ_FAIL_REQUIRE("a request of a kind that is not known");
+  KJ_FAIL_REQUIRE("unknown kind of request");
 }
 
 void write(schema::Answer::Builder into, const Result<controller::Answered>& answer) {
@@ -722,6 +762,8 @@ void write(schema::NodeStatus::Builder into, const controller::NodeStatus& statu
   write(into.initMembers(countOf(status.members.members)), status.members);
   into.setLeader(status.leader.value());
   into.setTerm(status.term);
+  into.setClusterVersionMax(status.clusterVersionMax);
+  write(into.initSettings(), status.settings);
   auto writePlace = [](schema::NodeStatus::Controller::Builder item, const auto& place) {
     item.setNode(place.first.value());
     write(item.initAddress(), place.second);
@@ -741,7 +783,9 @@ controller::NodeStatus read(schema::NodeStatus::Reader status) {
                     .leader = NodeId(atLeast(-1, status.getLeader())),
                     .term = atLeast(int64_t{0}, status.getTerm()),
                     .controllers = listOf(status.getControllers(), readPlace),
-                    .addresses = listOf(status.getAddresses(), readPlace)};
+                    .addresses = listOf(status.getAddresses(), readPlace),
+                    .clusterVersionMax = status.getClusterVersionMax(),
+                    .settings = read(status.getSettings())};
   if (status.hasCluster()) result.cluster = asUuid(status.getCluster());
   // As everybody who looks a member up expects them.
   for (size_t i = 1; i < result.members.members.size(); ++i) {

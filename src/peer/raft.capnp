@@ -20,6 +20,7 @@ struct RaftMessage {
     timeoutNow @11 :Void;
     removed @12 :Int64;  # index
   }
+  isRolledBack @13 :Bool;  # of a heartbeatReply
 }
 
 struct Replica {
@@ -58,6 +59,7 @@ struct VoteRequest {
 struct VoteReply {
   isPreVote @0 :Bool;
   isGranted @1 :Bool;
+  lastIndex @2 :Int64 = -1;
 }
 
 struct Append {
@@ -75,6 +77,12 @@ struct AppendReply {
 struct Heartbeat {
   commit @0 :Int64;
   round @1 :Int64;
+  commitTerm @2 :Int64;
+  voters @3 :List(Acknowledged);
+  struct Acknowledged {
+    replica @0 :Replica;
+    index @1 :Int64;
+  }
 }
 
 struct InstallSnapshot {

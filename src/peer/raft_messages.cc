@@ -106,6 +106,7 @@ void write(schema::RaftMessage::Builder into, const raft::Message& message) {
                    auto vote = body.initVoteReply();
                    vote.setIsPreVote(reply.isPreVote);
                    vote.setIsGranted(reply.isGranted);
+                   vote.setLastIndex(reply.lastIndex);
                  },
                  [&](const raft::Append& append) { write(body.initAppend(), append); },
                  [&](const raft::AppendReply& reply) {
@@ -118,8 +119,17 @@ void write(schema::RaftMessage::Builder into, const raft::Message& message) {
                    auto heartbeat = body.initHeartbeat();
                    heartbeat.setCommit(beat.commit);
                    heartbeat.setRound(beat.round);
+                   heartbeat.setCommitTerm(beat.commitTerm);
+                   auto voters = heartbeat.initVoters(static_cast<unsigned>(beat.voters.size()));
+                   for (unsigned i = 0; i < voters.size(); ++i) {
+                     write(voters[i].initReplica(), beat.voters[i].replica);
+                     voters[i].setIndex(beat.voters[i].index);
+                   }
                  },
-                 [&](const raft::HeartbeatReply& reply) { body.setHeartbeatReply(reply.round); },
+                 [&](const raft::HeartbeatReply& reply) {
+                   body.setHeartbeatReply(reply.round);
+                   into.setIsRolledBack(reply.isRolledBack);
+                 },
                  [&](const raft::InstallSnapshot& install) {
                    auto snapshot = body.initInstallSnapshot();
                    write(snapshot.initSnapshot(), install.snapshot);
@@ -151,7 +161,8 @@ raft::Message read(schema::RaftMessage::Reader message) {
     }
     case Body::VOTE_REPLY: {
       auto vote = body.getVoteReply();
-      result.body = raft::VoteReply{.isPreVote = vote.getIsPreVote(), .isGranted = vote.getIsGranted()};
+      result.body = raft::VoteReply{
+          .isPreVote = vote.getIsPreVote(), .isGranted = vote.getIsGranted(), .lastIndex = vote.getLastIndex()};
       return result;
     }
     case Body::APPEND: result.body = read(body.getAppend()); return result;
@@ -163,10 +174,16 @@ raft::Message read(schema::RaftMessage::Reader message) {
     }
     case Body::HEARTBEAT: {
       auto beat = body.getHeartbeat();
-      result.body = raft::Heartbeat{.commit = beat.getCommit(), .round = beat.getRound()};
+      raft::Heartbeat heartbeat{
+          .commit = beat.getCommit(), .round = beat.getRound(), .commitTerm = beat.getCommitTerm()};
+      KJ_REQUIRE(beat.getVoters().size() <= raft::kMembersMax, "a heartbeat names too many voters");
+      for (auto voter : beat.getVoters()) heartbeat.voters.push_back({read(voter.getReplica()), voter.getIndex()});
+      result.body = std::move(heartbeat);
       return result;
     }
-    case Body::HEARTBEAT_REPLY: result.body = raft::HeartbeatReply{body.getHeartbeatReply()}; return result;
+    case Body::HEARTBEAT_REPLY:
+      result.body = raft::HeartbeatReply{body.getHeartbeatReply(), message.getIsRolledBack()};
+      return result;
     case Body::INSTALL_SNAPSHOT: {
       auto install = body.getInstallSnapshot();
       result.body = raft::InstallSnapshot{.snapshot = read(install.getSnapshot()),

@@ -9,7 +9,8 @@ Result<Position> Core::setMember(Member member) {
   const Member* present = next.find(member.replica.id);
   bool isSame = present && present->replica == member.replica;
   if (isSame && present->isVoter == member.isVoter)
-    return failure(Error::duplicateVoter, "node {} is that already", member.replica.id);
+    return failure(Error::duplicateVoter, "node {} is already {}", member.replica.id,
+                   member.isVoter ? "a voter" : "an observer");
   if (member.isVoter) {
     // It would count from its first moment, and with an empty log it would keep everybody waiting.
     if (!isSame)
@@ -17,8 +18,8 @@ Result<Position> Core::setMember(Member member) {
                      member.replica.id);
     const Progress* progress = progressOf(member.replica.id);
     if (progress && progress->match + options_.promotionLagMax < log_.lastIndex())
-      return failure(Error::ineligibleReplica, "node {} lacks {} entries", member.replica.id,
-                     log_.lastIndex() - progress->match);
+      return failure(Error::ineligibleReplica, "node {} is {} entries behind; try again when it has caught up",
+                     member.replica.id, log_.lastIndex() - progress->match);
   }
   std::erase_if(next.members, [&](const Member& one) { return one.replica.id == member.replica.id; });
   auto at = std::find_if(next.members.begin(), next.members.end(),
@@ -30,7 +31,7 @@ Result<Position> Core::setMember(Member member) {
 Result<Position> Core::removeMember(NodeId id) {
   Membership next = membership();
   if (std::erase_if(next.members, [&](const Member& one) { return one.replica.id == id; }) == 0)
-    return failure(Error::voterNotFound, "node {} is no member", id);
+    return failure(Error::voterNotFound, "node {} is not a member of the quorum", id);
   return change(std::move(next));
 }
 
@@ -41,10 +42,11 @@ Result<Position> Core::change(Membership next) {
   if (commit_ < termStart_)
     return failure(Error::leaderNotAvailable, "node {} has not committed anything in its term yet", self_.id);
   if (members_.latestIndex() > commit_)
-    return failure(Error::reassignmentInProgress, "the change before, entry {}, is not committed",
+    return failure(Error::reassignmentInProgress, "the previous change of the quorum (entry {}) is not committed yet",
                    members_.latestIndex());
-  if (next.voterCount() == 0) return failure(Error::invalidRequest, "the last voter cannot go");
-  if (next.members.size() > kMembersMax) return failure(Error::invalidRequest, "more than {} members", kMembersMax);
+  if (next.voterCount() == 0) return failure(Error::invalidRequest, "the last voter cannot be removed");
+  if (next.members.size() > kMembersMax)
+    return failure(Error::invalidRequest, "the quorum cannot have more than {} members", kMembersMax);
   MQ_CHECK(votersChanged(membership(), next) <= 1, show(membership()), show(next));
   Position position = appendOwn(EntryType::membership, encodeMembership(next));
   members_.add(position.index, std::move(next));

@@ -9,6 +9,7 @@ Core::Core(Options options, Start start, uint64_t seed, Instant now)
       self_(start.self),
       random_(seed),
       now_(now),
+      memory_(std::move(start.memory)),
       hard_(start.hardState),
       saved_(start.hardState),
       log_(start.logStart, options.tailBytesMax),
@@ -28,7 +29,8 @@ void Core::restore(const std::vector<Entry>& entries) {
       return fail(fmt::format("the log has an entry of term {}, but the saved term is {}", entry.term, hard_.term));
     if (entry.type != EntryType::membership || entry.index <= snapshot_.id.index) continue;
     auto membership = decodeMembership(entry.data);
-    if (!membership) return fail(fmt::format("entry {} of the log is no membership", entry.index));
+    if (!membership)
+      return fail(fmt::format("entry {} of the metadata log is not a valid list of members", entry.index));
     members_.add(entry.index, std::move(*membership));
   }
 }
@@ -76,6 +78,7 @@ void Core::step(Message message) {
     ++ignored_;
     return;
   }
+  if (isOfOtherGeneration(message)) return;
   if (auto* removed = std::get_if<Removed>(&message.body)) return on(message, *removed);
   auto* vote = std::get_if<VoteRequest>(&message.body);
   if (vote) {
@@ -204,7 +207,7 @@ void Core::loaded(const LogRead& read, std::vector<Entry> entries) {
     if (read.number != applyRead_) return;  // a snapshot came in between
     applyRead_ = 0;
     if (entries.empty() || !log_.has({entries.back().index, entries.back().term}))
-      return fail(fmt::format("entry {} is to be applied and cannot be read from the log", read.from));
+      return fail(fmt::format("committed entry {} cannot be read from the metadata log", read.from));
     loadedApply_ = std::move(entries);
     return;
   }

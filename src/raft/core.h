@@ -51,6 +51,7 @@ struct Start {
   HardState hardState;
   SnapshotInfo snapshot;  // the newest; none (index 0): `members` are those of a log without a membership entry
   Position logStart;      // the entry before the first one in the log; not behind the snapshot
+  CommitMemory memory = {};
 };
 
 class Core {
@@ -90,6 +91,12 @@ class Core {
   void fail(std::string reason);
 
   // --- what comes of it
+  CommitMemory memory() const;  // for the next Start
+  // The quorum was rebuilt without this replica (generationOf). The core has stopped, and its log must not be used
+  // again.
+  bool isSuperseded() const { return isSuperseded_; }
+  // The last voter, perhaps this one, that was found to lack entries that it had acknowledged; kNoNode: none.
+  NodeId rolledBack() const { return rolledBack_; }
   Ready take();
   Instant wakeAt() const;  // tick() then, or earlier
 
@@ -156,6 +163,13 @@ class Core {
   void on(const Message& message, TimeoutNow& now);
   void on(const Message& message, Removed& removed);
 
+  // rollback.cc
+  bool isOfOtherGeneration(const Message& message);
+  void remember(const Acknowledged& voter);
+  void rememberFollowers();
+  bool hasForgotten(const Replica& voter, int64_t lastIndex);
+  int64_t knownCommit() const;
+
   // follower.cc
   bool follow(const Replica& leader);
   void acknowledge(int64_t verified);
@@ -201,6 +215,9 @@ class Core {
   Instant now_;
   std::optional<std::string> stopReason_;
   uint64_t ignored_ = 0;
+  CommitMemory memory_;
+  bool isSuperseded_ = false;
+  NodeId rolledBack_ = kNoNode;
 
   HardState hard_;
   HardState saved_;  // durable

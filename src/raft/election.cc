@@ -103,7 +103,7 @@ void Core::tellIfRemoved(const Replica& replica) {
 }
 
 void Core::on(const Message& message, VoteRequest& request) {
-  bool isGranted = isUpToDate(request.last, log_.last());
+  bool isGranted = !hasForgotten(message.from, request.last.index) && isUpToDate(request.last, log_.last());
   if (!request.isPreVote) {
     isGranted = isGranted && state_ == State::follower && (hard_.vote == kNoNode || hard_.vote == message.from.id);
     if (isGranted) {
@@ -111,14 +111,14 @@ void Core::on(const Message& message, VoteRequest& request) {
       setElectionTimer();
     }
   }
-  send(message.from, VoteReply{.isPreVote = request.isPreVote, .isGranted = isGranted});
+  send(message.from, VoteReply{.isPreVote = request.isPreVote, .isGranted = isGranted, .lastIndex = log_.lastIndex()});
 }
 
 void Core::on(const Message& message, VoteReply& reply) {
   if (state_ != (reply.isPreVote ? State::preCandidate : State::candidate)) return;
   if (!members_.latest().isVoter(message.from)) return;
   if (!reply.isPreVote && !isDurablyTermed()) return;  // nobody has been asked yet
-  votes_[message.from.id] = reply.isGranted;
+  votes_[message.from.id] = reply.isGranted && !hasForgotten(message.from, reply.lastIndex);
   count();
 }
 

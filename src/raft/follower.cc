@@ -66,6 +66,13 @@ bool Core::takeEntries(std::vector<Entry> entries) {
   if (fresh == entries.end()) return true;
   if (log_.unsyncedBytes() >= options_.unsyncedBytesMax) return false;
   if (fresh->index <= log_.lastIndex()) {
+    if (fresh->index > commit_ && fresh->index <= knownCommit()) {
+      fail(fmt::format(
+          "the controller, node {}, lacks committed entry {} of this node's metadata log. It was elected by a voter "
+          "with an older copy of its data. This node stops to keep the entry; see: mq help recovery",
+          leader_.id, fresh->index));
+      return false;
+    }
     if (fresh->index <= std::max(commit_, verified_)) {
       fail(fmt::format("node {}, leader of term {}, replaces entry {} of term {}, which {}, by one of term {}",
                        leader_.id, hard_.term, fresh->index, *log_.termAt(fresh->index),
@@ -84,12 +91,13 @@ bool Core::takeEntries(std::vector<Entry> entries) {
 
 void Core::on(const Message& message, Heartbeat& beat) {
   if (!follow(message.from)) return;
-  if (beat.commit > log_.lastIndex())
-    return fail(
-        fmt::format("node {}, leader of term {}, has our word that entry {} is on our disk, but the last one is {}"
-                    ": the data directory is an older copy, or the disk has lost what it had synced. Start with an "
-                    "empty one; the others will fill it",
-                    leader_.id, hard_.term, beat.commit, log_.lastIndex()));
+  for (const Acknowledged& voter : beat.voters) remember(voter);
+  // The leader names only an entry that this replica has acknowledged. An older copy may hold another entry there.
+  const int64_t term = log_.termAt(beat.commit).value_or(beat.commitTerm);
+  if (beat.commit > log_.lastIndex() || (beat.commitTerm != 0 && term != beat.commitTerm)) {
+    rolledBack_ = self_.id;
+    return send(message.from, HeartbeatReply{.round = beat.round, .isRolledBack = true});
+  }
   setCommit(beat.commit);
   send(message.from, HeartbeatReply{beat.round});
 }

@@ -48,27 +48,30 @@ Position Core::appendOwn(EntryType type, Buffer data) {
 
 Result<void> Core::doesLead() const {
   if (stopReason_) return failure(Error::kafkaStorageError, "node {} has stopped: {}", self_.id, *stopReason_);
-  if (state_ != State::leader) return failure(Error::notController, "node {} does not lead", self_.id);
+  if (state_ != State::leader) return failure(Error::notController, "node {} is not the active controller", self_.id);
   return {};
 }
 
 Result<void> Core::mayPropose() const {
   if (auto leads = doesLead(); !leads) return leads;
   if (handover_)
-    return failure(Error::leaderNotAvailable, "node {} hands over to node {}", self_.id, handover_->target);
+    return failure(Error::leaderNotAvailable, "node {} is transferring quorum leadership to node {}", self_.id,
+                   handover_->target);
   return {};
 }
 
 Result<Position> Core::propose(Buffer data) {
   if (auto may = mayPropose(); !may) return may.failure();
   if (data.size() > options_.entryBytesMax)
-    return failure(Error::messageTooLarge, "{} bytes are more than the {} of one entry", data.size(),
+    return failure(Error::messageTooLarge, "the change has {} bytes; a metadata entry holds at most {}", data.size(),
                    options_.entryBytesMax);
   size_t cost = data.size() + kEntryOverheadBytes;
   if (uncommittedBytes_ + cost > options_.uncommittedBytesMax)
-    return failure(Error::throttlingQuotaExceeded, "{} bytes of the log are not committed yet", uncommittedBytes_);
+    return failure(Error::throttlingQuotaExceeded, "{} bytes of the metadata log are not committed yet",
+                   uncommittedBytes_);
   if (log_.unsyncedBytes() + cost > options_.unsyncedBytesMax)
-    return failure(Error::throttlingQuotaExceeded, "{} bytes of the log are not on the disk yet", log_.unsyncedBytes());
+    return failure(Error::throttlingQuotaExceeded, "{} bytes of the metadata log are not on disk yet",
+                   log_.unsyncedBytes());
   return appendOwn(EntryType::records, std::move(data));
 }
 
@@ -121,7 +124,12 @@ void Core::sendEntries(Progress& progress, std::vector<Entry> entries) {
 void Core::sendHeartbeat(Progress& progress) {
   int64_t commit = std::min(progress.match, commit_);
   progress.commitTold = std::max(progress.commitTold, commit);
-  send(progress.replica, Heartbeat{.commit = commit, .round = round_});
+  Heartbeat beat{.commit = commit, .round = round_, .commitTerm = log_.termAt(commit).value_or(0)};
+  if (members_.latest().isVoter(progress.replica)) {
+    rememberFollowers();
+    beat.voters = memory_.voters;
+  }
+  send(progress.replica, std::move(beat));
 }
 
 void Core::sendChunk(Progress& progress, Ready& ready) {
@@ -135,7 +143,7 @@ void Core::sendChunk(Progress& progress, Ready& ready) {
 Result<void> Core::read(ReadId id) {
   if (auto leads = doesLead(); !leads) return leads;
   if (reads_.size() >= options_.readsMax)
-    return failure(Error::throttlingQuotaExceeded, "{} reads wait for their turn", reads_.size());
+    return failure(Error::throttlingQuotaExceeded, "{} metadata reads are already waiting", reads_.size());
   reads_.ask(id);
   return {};
 }
@@ -181,6 +189,10 @@ void Core::on(const Message& message, HeartbeatReply& reply) {
   Progress* progress = answering(message);
   if (!progress || reply.round > round_) return;
   progress->roundConfirmed = std::max(progress->roundConfirmed, reply.round);
+  if (reply.isRolledBack && progress->match > 0) {
+    rolledBack_ = message.from.id;
+    *progress = Progress(progress->replica, log_.lastIndex() + 1, now_);
+  }
   // It is alive, so it would have answered a probe by now.
   if (progress->state() == Progress::State::probe) progress->giveUp(now_, options_.heartbeat);
 }

@@ -1,5 +1,7 @@
 #include "raft/messages.h"
 
+#include <algorithm>
+
 #include "raft/membership.h"
 
 namespace mq::raft {
@@ -38,7 +40,9 @@ struct Judge {
   }
   bool operator()(const AppendReply& reply) const { return isNumber(reply.index) && isPosition(reply.hint); }
   bool operator()(const Heartbeat& beat) const {
-    return message.term >= 1 && isNumber(beat.commit) && isNumber(beat.round);
+    return message.term >= 1 && isNumber(beat.commit) && isNumber(beat.round) && isNumber(beat.commitTerm) &&
+           beat.voters.size() <= kMembersMax &&
+           std::ranges::all_of(beat.voters, [](const Acknowledged& voter) { return isNumber(voter.index); });
   }
   bool operator()(const HeartbeatReply& reply) const { return isNumber(reply.round); }
   bool operator()(const InstallSnapshot& install) const {
@@ -75,7 +79,9 @@ struct Printer {
   std::string operator()(const Heartbeat& beat) const {
     return fmt::format("heartbeat commit {} round {}", beat.commit, beat.round);
   }
-  std::string operator()(const HeartbeatReply& reply) const { return fmt::format("alive round {}", reply.round); }
+  std::string operator()(const HeartbeatReply& reply) const {
+    return fmt::format("alive round {}{}", reply.round, reply.isRolledBack ? " rolled back" : "");
+  }
   std::string operator()(const InstallSnapshot& install) const {
     return fmt::format("snapshot {} [{}, {}) of {}", show(install.snapshot.id), install.offset,
                        install.offset + install.chunk.size(), install.snapshot.bytes);

@@ -22,6 +22,7 @@ struct VoteRequest {
 struct VoteReply {
   bool isPreVote = false;
   bool isGranted = false;
+  int64_t lastIndex = -1;  // of the voter's log; -1: an older release, which does not tell
 };
 
 // Raft §5.3. Entries follow `previous` without gaps. None: asks only whether `previous` is there.
@@ -43,9 +44,12 @@ struct AppendReply {
 struct Heartbeat {
   int64_t commit = 0;  // never beyond what the receiver has acknowledged
   int64_t round = 0;
+  int64_t commitTerm = 0;                 // of the entry `commit`; 0: unknown
+  std::vector<Acknowledged> voters = {};  // only sent to voters
 };
 struct HeartbeatReply {
   int64_t round = 0;
+  bool isRolledBack = false;  // the sender lacks entries that it has acknowledged
 };
 
 // Raft §7, one chunk at a time.

@@ -60,6 +60,27 @@ struct Replica {
   friend auto operator<=>(const Replica&, const Replica&) = default;
 };
 
+// A replica had the committed entries up to `index` on its disk. Its log never becomes shorter than that, unless its
+// directory is replaced by an older copy.
+struct Acknowledged {
+  Replica replica;
+  int64_t index = 0;
+  friend bool operator==(const Acknowledged&, const Acknowledged&) = default;
+};
+
+// What a replica remembers about committed entries across a restart, so that a voter that returns with an older copy
+// of its log is noticed. Any earlier value is still true, so it needs no sync.
+struct CommitMemory {
+  Position committed;                // in this replica's own log
+  std::vector<Acknowledged> voters;  // ascending by node id
+  friend bool operator==(const CommitMemory&, const CommitMemory&) = default;
+};
+
+// The upper bits of a term count how often the quorum was rebuilt from one survivor. Replicas of different generations
+// never work together: the earlier one stops.
+inline constexpr int64_t kTermsPerGeneration = int64_t{1} << 40;
+inline int64_t generationOf(int64_t term) { return term / kTermsPerGeneration; }
+
 struct Member {
   Replica replica;
   bool isVoter = false;  // else an observer: gets the log, never counts

@@ -3,6 +3,7 @@ cli_admin_sources = files(
   'cluster.cc',
   'cluster_events.cc',
   'cluster_health.cc',
+  'cluster_recover.cc',
   'config.cc',
   'debug.cc',
   'diagnosis.cc',

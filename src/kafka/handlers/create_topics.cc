@@ -1,3 +1,4 @@
+#include "kafka/handlers/enforced_configs.h"
 #include "kafka/handlers/handlers.h"
 #include "kafka/server.h"
 #include "wire/create_topics_request.h"
@@ -25,7 +26,7 @@ void describe(Server& server, const controller::CreatedTopic& created,
   into.errorMessage.reset();
   into.numPartitions = created.partitions;
   into.replicationFactor = created.replicationFactor;
-  for (auto& entry : config::describeTopic(server.config(), created.configs)) {
+  for (auto& entry : enforcedTopicConfigs(server, created.configs, static_cast<size_t>(created.replicationFactor))) {
     into.configs->push_back({.name = std::move(entry.name),
                              .value = std::move(entry.value),
                              .readOnly = entry.readOnly,

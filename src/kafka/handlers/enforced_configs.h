@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "config/topic_settings.h"
+#include "controller/safety_settings.h"
 #include "kafka/server.h"
 
 namespace mq::kafka {
@@ -35,7 +36,9 @@ inline void showSafetySettings(std::vector<config::Entry>& entries, const config
   showEnforcedValue(entries, "unclean.leader.election.enable", enforced.uncleanLeaderElection ? "true" : "false");
 }
 
-inline config::TopicSettings describedTopicDefaults(const Server& server) { return server.settings().topicDefaults; }
+inline config::TopicSettings describedTopicDefaults(const Server& server) {
+  return controller::enforcedTopicDefaults(server.settings().topicDefaults, server.image());
+}
 
 inline std::vector<config::Entry> enforcedTopicConfigs(const Server& server, const config::Overrides& overrides,
                                                        size_t replicas) {

@@ -110,6 +110,9 @@ Co<wire::MetadataResponse> metadata(Request& request, wire::MetadataRequest aske
     }
   }
 
+  if (server.controller().hasPeers() && (all || !asked.topics->empty()))
+    co_await server.controller().whenLeadersAreCurrent();
+
   const metadata::Image& image = server.image();
   wire::MetadataResponse response;
   for (auto& endpoint : server.endpoints(request.session)) {

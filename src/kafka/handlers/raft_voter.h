@@ -15,16 +15,16 @@ inline Co<Result<void>> changeVoter(Server& server, std::optional<std::string> c
   if (cluster && *cluster != here)
     co_return failure(Error::inconsistentClusterId, "this is cluster {}, not {}", here, *cluster);
   if (wish.id < NodeId(0) || wish.directory.isZero())
-    co_return failure(Error::invalidRequest, "a voter has a node id and the id of its directory");
+    co_return failure(Error::invalidRequest, "the request needs a node id and a directory id");
   auto present = co_await server.controller().within(timeoutMs).ask(controller::DescribeQuorumRequest());
   if (!present) co_return present.failure();
   const auto& voters = std::get<controller::QuorumState>(present->response).voters;
   bool isVoter = std::ranges::any_of(
       voters, [&](const auto& voter) { return voter.id == wish.id && voter.directory == wish.directory; });
   if (isVoter && wish.isVoter)
-    co_return failure(Error::duplicateVoter, "node {} with directory {} votes already", wish.id, wish.directory);
+    co_return failure(Error::duplicateVoter, "node {} with directory {} is already a voter", wish.id, wish.directory);
   if (!isVoter && !wish.isVoter)
-    co_return failure(Error::voterNotFound, "node {} with directory {} is no voter", wish.id, wish.directory);
+    co_return failure(Error::voterNotFound, "node {} with directory {} is not a voter", wish.id, wish.directory);
   auto changed = co_await server.controller().within(timeoutMs).ask(wish);
   if (!changed) co_return changed.failure();
   co_return Result<void>();

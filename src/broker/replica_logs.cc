@@ -1,0 +1,41 @@
+#include "broker/replica_logs.h"
+
+#include "controller/elections.h"
+
+namespace mq::broker {
+
+std::vector<TopicIdPartition> awaitingComparison(const metadata::Image& image, NodeId self) {
+  std::vector<TopicIdPartition> ids;
+  if (image.unverifiedCount() == 0 || image.leaderlessCount() == 0) return ids;
+  for (const auto& [name, topic] : image.topics()) {
+    for (int32_t index = 0; index < topic->partitionCount(); ++index) {
+      const metadata::Partition& partition = *topic->partition(index);
+      if (partition.leader == kNoNode && controller::Elections::isUnverified(partition, self))
+        ids.push_back({topic->id, index});
+    }
+  }
+  return ids;
+}
+
+std::vector<controller::ReplicaLog> describeLogs(replica::Partitions& partitions, const metadata::Image& image,
+                                                 const std::vector<TopicIdPartition>& ids) {
+  std::vector<controller::ReplicaLog> logs;
+  for (const TopicIdPartition& id : ids) {
+    const replica::Partition* partition = partitions.find(id);
+    if (partition ? partition->offlineReason().has_value()
+                  : partitions.whyMissing(id).error == Error::kafkaStorageError) {
+      logs.push_back({.id = id, .leaderEpoch = image.partition(id)->leaderEpoch});
+    } else if (partition && partition->leader() == kNoNode) {
+      logs.push_back({.id = id,
+                      .leaderEpoch = partition->leaderEpoch(),
+                      .lastEpoch = partition->lastEpoch(),
+                      .lastEpochStart = partition->lastEpochStart(),
+                      .start = partition->logStart(),
+                      .highWatermark = partition->highWatermark(),
+                      .end = partition->logEnd()});
+    }
+  }
+  return logs;
+}
+
+}  // namespace mq::broker

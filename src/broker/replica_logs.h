@@ -1,0 +1,17 @@
+// What a broker reports to the controller so that it can compare logs (controller/log_comparison.h).
+#pragma once
+#include <vector>
+
+#include "controller/requests.h"
+#include "metadata/image.h"
+#include "replica/partitions.h"
+
+namespace mq::broker {
+
+// The partitions without a leader in which `self` is unverified.
+std::vector<TopicIdPartition> awaitingComparison(const metadata::Image& image, NodeId self);
+// On the shard of `partitions`. Leaves out a partition that is still opening, or that has a leader here.
+std::vector<controller::ReplicaLog> describeLogs(replica::Partitions& partitions, const metadata::Image& image,
+                                                 const std::vector<TopicIdPartition>& ids);
+
+}  // namespace mq::broker

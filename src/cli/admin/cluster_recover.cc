@@ -1,0 +1,100 @@
+// `mq cluster recover`: rebuilds the quorum from one stopped node.
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <filesystem>
+
+#include "cli/client/admin.h"
+#include "cli/commands.h"
+#include "cli/output.h"
+#include "controller/quorum_recovery.h"
+#include "runtime/tasks.h"
+#include "runtime/uv/file_system.h"
+#include "runtime/uv/log.h"
+
+namespace mq::cli {
+namespace {
+
+constexpr size_t kRecoveryNamesMax = 20;
+
+// Users' partitions come first.
+std::string somePartitionsOf(std::vector<TopicPartition> partitions) {
+  std::ranges::stable_partition(partitions, [](const TopicPartition& one) { return !one.topic.starts_with("__"); });
+  const size_t named = std::min(partitions.size(), kRecoveryNamesMax);
+  const std::string names = fmt::format("{}", fmt::join(std::span(partitions).first(named), ", "));
+  return named == partitions.size() ? names : fmt::format("{} and {} more", names, partitions.size() - named);
+}
+
+void printRecovery(const controller::QuorumRecovery& recovery, NodeId node) {
+  printLine(fmt::format("Node {} becomes the only voter of cluster {}. It knows {} topics.", node, recovery.cluster,
+                        recovery.topics));
+  printLine(fmt::format("Metadata changes after entry {} (term {}) are lost: topics, settings and reassignments.",
+                        recovery.last.index, recovery.last.term));
+  if (!recovery.formerVoters.empty())
+    printLine(fmt::format("These nodes lose their vote: {}.", fmt::join(recovery.formerVoters, ", ")));
+  if (!recovery.atRisk.empty())
+    printLine(fmt::format("{} partitions lose any record that only those nodes hold: {}.", recovery.atRisk.size(),
+                          somePartitionsOf(recovery.atRisk)));
+  if (!recovery.offline.empty())
+    printLine(
+        fmt::format("{} partitions stay offline until one of those nodes returns or you elect an unclean leader: {}.",
+                    recovery.offline.size(), somePartitionsOf(recovery.offline)));
+}
+
+NodeId ownerOfMetadata(FileSystem& files, const std::string& directory) {
+  const std::string state = files.readFile(directory + "/state", 1_MiB);
+  for (size_t at : {size_t{0}, size_t{controller::log_format::kStateSecondCopyAt}})
+    if (auto copy = controller::log_format::decodeState(asBytes(state).subspan(std::min(at, state.size()))))
+      return copy->node;
+  fail(exitFailed, "{}/state is damaged; choose another survivor", directory);
+}
+
+int runClusterRecover(const Arguments& arguments) {
+  const std::string data = arguments.positionals().front(), directory = data + "/metadata";
+  const auto files = realFileSystem();
+  const auto logger = stderrLogger(LogLevel::warning);
+  try {
+    if (!files->exists(directory + "/state"))
+      fail(exitNotFound, "{} has no metadata log; pass the data directory of a surviving node", data);
+    int64_t holder = 0;
+    const auto lock = files->lock(data + "/.lock", &holder);
+    if (!lock) fail(exitConflict, "{} is in use by process {}; stop that node first", data, holder);
+    const NodeId node = ownerOfMetadata(*files, directory);
+    const auto log =
+        controller::RaftLog::load(*files, *logger, {.directory = directory, .node = node, .mustExist = true});
+    const controller::QuorumRecovery recovery = controller::planQuorumRecovery(*log);
+    printRecovery(recovery, node);
+    if (arguments.has("dry-run")) return exitDone;
+    confirm(arguments, fmt::format("rebuild the quorum from node {}?", node));
+    const std::string copy = fmt::format("{}/quarantine/metadata.before-term{}", data, recovery.snapshot.id.term);
+    std::filesystem::create_directories(copy);
+    std::filesystem::copy(directory, copy,
+                          std::filesystem::copy_options::recursive | std::filesystem::copy_options::overwrite_existing);
+    controller::applyQuorumRecovery(*log, recovery);
+    complain(fmt::format("the quorum is rebuilt, and the old log is in {}. Start node {} first, then the others", copy,
+                         node));
+  } catch (const kj::Exception& error) {
+    fail(exitFailed, "{}", describe(error));
+  } catch (const std::filesystem::filesystem_error& error) {
+    fail(exitFailed, "{}", error.what());
+  }
+  return exitDone;
+}
+
+}  // namespace
+
+Command recoverCommand() {
+  return {
+      .path = "cluster recover",
+      .summary = "Rebuild the quorum from one stopped node after most controllers are lost",
+      .details =
+          "The node becomes the only voter. Metadata changes that it has not received are lost, so choose the "
+          "survivor whose --dry-run shows the highest term, and then the highest entry. Run the command as "
+          "the user who owns the directory, on one node only.\n\nA former voter that reaches the rebuilt "
+          "quorum moves its metadata log to quarantine/ and joins as an observer. `mq help recovery` has all steps.",
+      .positionals = {{.name = "DIR", .help = "the data directory of the survivor"}},
+      .flags = {kYes, kDryRun},
+      .run = runClusterRecover};
+}
+
+}  // namespace mq::cli

@@ -1,0 +1,68 @@
+#include "controller/log_comparison.h"
+
+#include <algorithm>
+#include <tuple>
+#include <vector>
+
+namespace mq::controller {
+namespace {
+
+struct ReportedLog {
+  NodeId node;
+  const ReplicaLog* log;
+};
+
+// The log start counts so that deleted records do not come back.
+auto contentOf(const ReplicaLog& log) { return std::tuple(log.lastEpoch, log.end, log.start); }
+
+// A later epoch is not always better: an older copy may end in records that were truncated since.
+bool lacksCommittedRecordsOf(const ReplicaLog& log, const ReplicaLog& other) {
+  if (other.highWatermark > log.end) return true;
+  return other.lastEpoch != kNoLeaderEpoch && other.lastEpoch < log.lastEpoch && other.start < other.highWatermark &&
+         other.highWatermark > log.lastEpochStart && log.lastEpochStart > log.start;
+}
+
+bool isMoreComplete(const ReplicaLog& one, const ReplicaLog& other) {
+  const bool oneLacks = lacksCommittedRecordsOf(one, other), otherLacks = lacksCommittedRecordsOf(other, one);
+  return oneLacks != otherLacks ? otherLacks : contentOf(one) > contentOf(other);
+}
+
+const ReplicaLog* reportOf(const ReplicaLogs& logs, NodeId node, const TopicIdPartition& id) {
+  auto broker = logs.find(node);
+  if (broker == logs.end()) return nullptr;
+  auto found = broker->second.find(id);
+  return found == broker->second.end() ? nullptr : &found->second;
+}
+
+}  // namespace
+
+bool electByComparison(metadata::Partition& partition, const TopicIdPartition& id, const ReplicaLogs& logs,
+                       const Elections::Judge& judge, const PartitionRules& rules) {
+  if (partition.leader != kNoNode) return false;
+  const std::vector<NodeId> candidates = Elections::candidatesOf(partition);
+  std::vector<ReportedLog> readable;
+  size_t reported = 0;
+  for (NodeId node : candidates) {
+    const ReplicaLog* log = reportOf(logs, node, id);
+    if (log == nullptr || log->leaderEpoch != partition.leaderEpoch || judge(node) == MayLead::no) continue;
+    ++reported;
+    if (log->end >= Offset(0)) readable.push_back({node, log});
+  }
+  const bool twoSuffice = rules.isSynced || rules.unclean;
+  if (readable.empty() || (reported < candidates.size() && !(twoSuffice && readable.size() >= 2))) return false;
+
+  // Among equal logs the first one wins: drained brokers last, otherwise in the order of the replicas.
+  std::ranges::stable_partition(readable, [&](const ReportedLog& one) { return judge(one.node) == MayLead::yes; });
+  ReportedLog best = readable.front();
+  for (const ReportedLog& one : readable)
+    if (isMoreComplete(*one.log, *best.log)) best = one;
+  std::vector<NodeId> isr;
+  for (NodeId node : candidates) {
+    auto one = std::ranges::find(readable, node, &ReportedLog::node);
+    if (one != readable.end() && contentOf(*one->log) == contentOf(*best.log)) isr.push_back(node);
+  }
+  Elections::lead(partition, best.node, std::move(isr), rules);
+  return true;
+}
+
+}  // namespace mq::controller

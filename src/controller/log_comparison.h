@@ -1,0 +1,25 @@
+// Elects a leader among unverified replicas by comparing their logs. Pure.
+//
+// After kill -9 a broker cannot tell whether its data directory is current or a snapshot that was put back. Under
+// page-cache it may also have lost what it acknowledged. The controller therefore marks its replicas unverified, and
+// each of them reports its log while the partition has no leader.
+//
+//   fsync        any two in-sync or eligible replicas are compared: with one stale node, the better log is complete
+//   page-cache   all of them are compared, since each may have lost records
+#pragma once
+#include <map>
+
+#include "controller/elections.h"
+#include "controller/requests.h"
+
+namespace mq::controller {
+
+// What the brokers have reported in their present registrations.
+using ReplicaLogs = std::map<NodeId, std::map<TopicIdPartition, ReplicaLog>>;
+
+// Returns false, and changes nothing, if the partition has a leader or too few logs are known. Replicas whose log
+// equals the leader's are in sync at once.
+bool electByComparison(metadata::Partition& partition, const TopicIdPartition& id, const ReplicaLogs& logs,
+                       const Elections::Judge& judge, const PartitionRules& rules);
+
+}  // namespace mq::controller

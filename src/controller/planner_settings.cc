@@ -1,0 +1,58 @@
+// Decisions about the nodes' safety settings, and about the feature level that they wait for.
+#include <algorithm>
+
+#include "controller/elections.h"
+#include "controller/planner.h"
+#include "controller/safety_settings.h"
+
+namespace mq::controller {
+namespace {
+
+// Appends the records that make the stored values of `node` equal to `next`.
+void storeNodeFile(std::vector<metadata::Record>& records, const metadata::Image& image, NodeId node,
+                   const metadata::Configs& next) {
+  const metadata::ConfigResource file = nodeFileOf(node);
+  const metadata::ConfigsRef present = image.configs(file);
+  if (*present == next) return;
+  const auto type = static_cast<int8_t>(file.type);
+  for (const auto& [name, value] : *present)
+    if (!next.contains(name)) records.emplace_back(metadata::ConfigRecord{type, file.name, name, std::nullopt, {}});
+  for (const auto& [name, value] : next) records.emplace_back(metadata::ConfigRecord{type, file.name, name, value, {}});
+}
+
+bool isInCluster(const metadata::Image& image, NodeId node) {
+  return image.broker(node) != nullptr || std::ranges::count(image.voters(), node, &metadata::Voter::id) > 0 ||
+         std::ranges::count(image.observers(), node, &metadata::Voter::id) > 0;
+}
+
+}  // namespace
+
+Plan<Result<void>> Planner::recordSettings(Now now, const NodeSettings& settings) const {
+  std::vector<metadata::Record> records;
+  if (now.image.level(metadata::kClusterVersion) >= 1 && isInCluster(now.image, settings.node))
+    storeNodeFile(records, now.image, settings.node, configsOf(settings.safety));
+  if (!records.empty() && now.space == Space::none) return {noSpace(), {}};
+  return {{}, withEligibleTrimmed(now, std::move(records))};
+}
+
+Plan<std::monostate> Planner::forgetSettings(Now now) const {
+  if (now.space == Space::none) return {};
+  std::vector<metadata::Record> records;
+  for (NodeId node : nodesWithRecordedSettings(now.image))
+    if (!isInCluster(now.image, node)) storeNodeFile(records, now.image, node, {});
+  return {{}, withEligibleTrimmed(now, std::move(records))};
+}
+
+// At level 0 the metadata holds nothing that an older release would misread.
+std::vector<metadata::Record> Planner::clusterVersionChange(Now now, int16_t level,
+                                                            const std::vector<NodeSettings>& nodes) const {
+  std::vector<metadata::Record> records;
+  if (level == 0) {
+    for (NodeId node : nodesWithRecordedSettings(now.image)) storeNodeFile(records, now.image, node, {});
+  } else {
+    for (const NodeSettings& node : nodes) storeNodeFile(records, now.image, node.node, configsOf(node.safety));
+  }
+  return withEligibleTrimmed(now, std::move(records));
+}
+
+}  // namespace mq::controller

@@ -1,0 +1,120 @@
+#include "controller/quorum_recovery.h"
+
+#include <kj/debug.h>
+
+#include <algorithm>
+#include <set>
+
+#include "controller/elections.h"
+#include "controller/quorum.h"
+#include "metadata/record.h"
+#include "raft/membership.h"
+
+namespace mq::controller {
+namespace {
+
+// The lost voters may have handed out numbers that the survivor has not seen. The new quorum starts far above them.
+constexpr int64_t kSkippedEntries = 1'000'000;  // broker epochs are log indexes
+constexpr int32_t kSkippedEpochs = 1'000;
+constexpr int64_t kSkippedProducerIds = 100'000'000;
+constexpr size_t kReplayBytes = 4_MiB;
+
+[[noreturn]] void cannotRecover(const std::string& why) {
+  kj::throwFatalException(kj::Exception(kj::Exception::Type::FAILED, __FILE__, __LINE__, kj::str(why.c_str())));
+}
+
+metadata::ImageRef replayed(const metadata::ImageRef& image, Bytes data, raft::Position at) {
+  auto records = metadata::decodeRecords(data);
+  if (!records) cannotRecover(fmt::format("metadata entry {} cannot be read: {}", at.index, records.failure().message));
+  return metadata::apply(image, *records, at.index, at.term).image;
+}
+
+// Includes entries that may not be committed: the survivor cannot tell, and they may have been acknowledged.
+metadata::ImageRef imageOfWholeLog(const RaftLog& log) {
+  metadata::ImageRef image = metadata::emptyImage();
+  if (auto snapshot = log.readSnapshot()) image = replayed(image, snapshot->data, snapshot->id);
+  for (int64_t next = log.snapshot().index + 1; next <= log.lastIndex();) {
+    for (const LogEntry& entry : log.read(next, log.lastIndex() + 1, kReplayBytes)) {
+      next = entry.index + 1;
+      if (entry.type == raft::EntryType::records) image = replayed(image, entry.data, {entry.index, entry.term});
+      auto members = entry.type == raft::EntryType::membership ? raft::decodeMembership(entry.data) : std::nullopt;
+      if (!members) continue;
+      const std::vector<metadata::Record> cluster = {clusterRecord(image->clusterId(), *members)};
+      image = metadata::apply(image, cluster, entry.index, entry.term).image;
+    }
+  }
+  return image;
+}
+
+// Every broker must register again, so no partition has a leader. Former voters stop being candidates wherever another
+// replica is one: the operator has said that they are lost.
+std::vector<metadata::Record> withoutLeaders(const metadata::Image& image, QuorumRecovery& recovery) {
+  auto isFormer = [&](NodeId node) { return std::ranges::count(recovery.formerVoters, node) > 0; };
+  std::vector<metadata::Record> records;
+  for (const auto& [name, topic] : image.topics()) {
+    for (int32_t index = 0; index < topic->partitionCount(); ++index) {
+      metadata::Partition next = *topic->partition(index);
+      if (std::ranges::all_of(Elections::candidatesOf(next), isFormer)) {
+        recovery.offline.push_back({name, index});
+      } else if (std::ranges::any_of(next.replicas, isFormer)) {
+        recovery.atRisk.push_back({name, index});
+        for (auto* nodes : {&next.isr, &next.eligibleLeaders, &next.unverified}) std::erase_if(*nodes, isFormer);
+      }
+      next.leader = kNoNode;
+      next.leaderEpoch = next.leaderEpoch + kSkippedEpochs;
+      next.partitionEpoch += kSkippedEpochs;
+      records.emplace_back(metadata::PartitionsRecord{topic->id, index, {metadata::recordOf(next)}, {}});
+    }
+  }
+  for (const auto& [id, broker] : image.brokers()) {
+    metadata::Broker fenced = *broker;
+    fenced.fenced = true;
+    fenced.whyFenced = "the quorum was rebuilt";
+    records.push_back(metadata::recordOf(fenced));
+  }
+  return records;
+}
+
+}  // namespace
+
+QuorumRecovery planQuorumRecovery(const RaftLog& log) {
+  const metadata::ImageRef image = imageOfWholeLog(log);
+  if (image->clusterId().isZero()) cannotRecover("this node has never joined a cluster; choose another survivor");
+  QuorumRecovery recovery;
+  recovery.cluster = image->clusterId();
+  recovery.last = {log.lastIndex(), log.lastTerm()};
+  recovery.topics = image->topics().size();
+  for (const metadata::Voter& voter : image->voters())
+    if (voter.id != log.node()) recovery.formerVoters.push_back(voter.id);
+
+  std::vector<metadata::Record> changes = withoutLeaders(*image, recovery);
+  const raft::Member survivor{{log.node(), log.directoryId()}, true};
+  changes.emplace_back(clusterRecord(image->clusterId(), raft::Membership{{survivor}}));
+  changes.emplace_back(metadata::ProducerIdsRecord{image->nextProducerId() + kSkippedProducerIds, {}});
+  const SnapshotId id{log.lastIndex() + kSkippedEntries, log.hardState().term + raft::kTermsPerGeneration};
+  const metadata::ImageRef rebuilt = metadata::apply(image, changes, id.index, id.term).image;
+  recovery.snapshot = {id, metadata::encodeRecords(metadata::recordsOf(*rebuilt))};
+  return recovery;
+}
+
+void applyQuorumRecovery(RaftLog& log, const QuorumRecovery& recovery) {
+  log.saveHardState({recovery.snapshot.id.term, kNoNode});
+  if (!log.install(recovery.snapshot.id, recovery.snapshot.data))
+    cannotRecover("there is no disk space for the new metadata; free some and run the command again");
+  log.close();
+}
+
+std::string quarantineMetadata(FileSystem& files, const std::string& directory, int64_t term) {
+  const size_t slash = directory.rfind('/');
+  const std::string parent = slash == std::string::npos ? "." : directory.substr(0, slash);
+  files.makeDirectory(parent + "/quarantine");
+  files.syncDirectory(parent);
+  std::string target = fmt::format("{}/quarantine/metadata.term{}", parent, term);
+  while (files.exists(target)) target += "+";
+  files.rename(directory, target);
+  files.syncDirectory(parent + "/quarantine");
+  files.syncDirectory(parent);
+  return target;
+}
+
+}  // namespace mq::controller

@@ -1,0 +1,33 @@
+// Rebuilds the quorum from the metadata log of one stopped node, after most voters are lost (mq cluster recover).
+//
+// The survivor becomes the only voter of the next generation (raft::generationOf). Its log is replaced by one snapshot,
+// so no other node ever replays the former membership. A node of an earlier generation that meets the new one moves its
+// metadata log to quarantine/ and joins as an observer.
+#pragma once
+#include <string>
+#include <vector>
+
+#include "controller/raft_log.h"
+#include "metadata/image.h"
+
+namespace mq::controller {
+
+struct QuorumRecovery {
+  Uuid cluster;
+  raft::Position last;  // of the survivor's log; later entries are lost
+  size_t topics = 0;
+  std::vector<NodeId> formerVoters;
+  std::vector<TopicPartition> atRisk;   // a former voter held a replica, and is no longer counted on
+  std::vector<TopicPartition> offline;  // only former voters hold all committed records
+  Snapshot snapshot;
+};
+
+// Changes nothing. Throws kj::Exception with one line if the log names no cluster or cannot be decoded.
+QuorumRecovery planQuorumRecovery(const RaftLog& log);
+// Can be repeated after a crash. Throws kj::Exception.
+void applyQuorumRecovery(RaftLog& log, const QuorumRecovery& recovery);
+
+// Moves a superseded metadata directory into quarantine/ beside it, and returns its new path. Blocks.
+std::string quarantineMetadata(FileSystem& files, const std::string& directory, int64_t term);
+
+}  // namespace mq::controller

@@ -1,0 +1,33 @@
+// The cluster-wide defaults of min.insync.replicas, durability and unclean.leader.election.enable.
+//
+// The controller decides which replicas may lead from these settings, and leaders acknowledge by them. If the two
+// disagreed, the controller could elect a replica that lacks acknowledged records. So every node records the values of
+// its own settings in the metadata log, and every node derives the same result from the image: a node's value is its
+// dynamic broker config, else the dynamic cluster default, else its recorded value, and the safest node wins.
+#pragma once
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "config/topic_settings.h"
+#include "controller/requests.h"
+#include "metadata/image.h"
+
+namespace mq::controller {
+
+SafetySettings safetyOf(const config::TopicSettings& defaults);
+
+// Returns `own` with the three settings as the cluster enforces them. They stay as they are while the image has no
+// recorded values: on a single node, and at cluster.version 0.
+config::TopicSettings enforcedTopicDefaults(const config::TopicSettings& own, const metadata::Image& image);
+// Whether enforcedTopicDefaults() may have changed.
+bool changesSafetySettings(const metadata::Delta& delta);
+// One line for each setting on which the nodes disagree.
+std::vector<std::string> safetyDisagreements(const metadata::Image& image);
+
+// How a node's values are stored.
+metadata::ConfigResource nodeFileOf(NodeId node);
+metadata::Configs configsOf(const SafetySettings& safety);
+std::vector<NodeId> nodesWithRecordedSettings(const metadata::Image& image);
+
+}  // namespace mq::controller

@@ -1,0 +1,186 @@
+"""Nodes that return with an older copy of their disk, nodes whose settings differ, and a quorum that is rebuilt."""
+import shutil
+import signal
+import time
+
+from manual_test import page_lines, run_session
+from quorum import Quorum
+from wire import eventually
+
+QUICK = ("--set", "broker.session.timeout.ms=2000")
+
+
+def produce(cluster, first, last, topic="t"):
+    cluster.mq("produce", topic, input="".join(f"{n}\n" for n in range(first, last)))
+
+
+def assert_has(cluster, count, topic="t"):
+    assert sorted(map(int, cluster.mq("consume", topic, "-e").stdout.split())) == list(range(count)), cluster.logs()
+
+
+def snapshot(node):
+    """A copy of the directory at one moment, while the node runs."""
+    node.process.send_signal(signal.SIGSTOP)
+    try:
+        return shutil.copytree(node.data, node.base / "backup")
+    finally:
+        node.process.send_signal(signal.SIGCONT)
+
+
+def cold_backup(cluster, number):
+    cluster[number].stop()
+    backup = shutil.copytree(cluster[number].data, cluster[number].base / "backup")
+    cluster.start()
+    return backup
+
+
+def restore(node, backup):
+    shutil.rmtree(node.data)
+    shutil.copytree(backup, node.data)
+
+
+def kill_all(cluster):
+    for node in cluster.nodes.values():
+        node.process.kill()
+    for node in cluster.nodes.values():
+        node.process.wait(10)
+
+
+def test_a_cold_backup_that_stopped_last_erases_nothing():
+    with Quorum(3) as cluster:
+        cluster.create("t", partitions=3)
+        produce(cluster, 0, 30)
+        backup = cold_backup(cluster, 3)
+        cluster.wait_in_sync("t")
+        produce(cluster, 30, 300)
+        for node in cluster.nodes.values():
+            node.stop()
+        restore(cluster[3], backup)
+        cluster.start().wait_in_sync("t")
+        assert_has(cluster, 300)
+
+
+def test_a_snapshot_does_not_lead_alone_and_loses_the_comparison():
+    with Quorum(1, *QUICK, brokers=2) as cluster:
+        cluster.create("t", partitions=2, replicas=2)
+        produce(cluster, 0, 30)
+        backup = snapshot(cluster[3])
+        produce(cluster, 30, 300)
+        kill_all(cluster)
+        restore(cluster[3], backup)
+        cluster[1].start()
+        cluster[3].start()
+        assert eventually(lambda: all(row["leader"] < 0 for row in cluster.describe("t").values()), 20), cluster.describe("t")
+        cluster.start().wait_in_sync("t", replicas=2)
+        assert_has(cluster, 300)
+
+
+def test_two_of_three_lead_after_all_were_killed():
+    with Quorum(3, *QUICK) as cluster:
+        cluster.create("t", partitions=3)
+        produce(cluster, 0, 300)
+        kill_all(cluster)
+        for node in [cluster[1].spawn(), cluster[2].spawn()]:
+            node.ready()
+        assert eventually(lambda: all(row["leader"] in (1, 2) for row in cluster.describe("t").values()), 30), cluster.logs()
+        produce(cluster, 300, 330)
+        assert_has(cluster, 330)
+
+
+def test_page_cache_partitions_get_a_leader_after_all_were_killed():
+    with Quorum(3, "--set", "durability=page-cache") as cluster:
+        cluster.create("t", partitions=3)
+        produce(cluster, 0, 300)
+        kill_all(cluster)
+        cluster.start().wait_in_sync("t")
+        assert_has(cluster, 300)
+
+
+def test_a_node_that_is_restored_beside_running_ones_catches_up():
+    with Quorum(3) as cluster:
+        cluster.create("t", partitions=3)
+        backup = snapshot(cluster[3])
+        cluster.create("later")
+        produce(cluster, 0, 300)
+        cluster[3].kill()
+        restore(cluster[3], backup)
+        cluster.start().wait_in_sync("t")
+        cluster.wait_equal("t")
+        assert cluster.describe("later", cluster[3])
+
+
+def test_the_vote_of_a_restored_voter_does_not_count():
+    with Quorum(3) as cluster:
+        backup = snapshot(cluster[2])
+        cluster.create("seen")
+        time.sleep(0.5)  # some heartbeats tell node 3 what node 2 has
+        cluster[3].kill()
+        cluster.create("t", replicas=2)
+        produce(cluster, 0, 30)
+        cluster[1].kill()
+        cluster[2].kill()
+        restore(cluster[2], backup)
+        cluster[2].spawn()
+        cluster[3].spawn()
+        assert eventually(lambda: "metadata-rolled-back" in cluster[3].log(), 20), cluster.logs()
+        assert not cluster[3].is_ready()
+        cluster[1].start()
+        cluster[2].ready()
+        cluster[3].ready()
+        cluster.wait_in_sync("t", replicas=2)
+        assert_has(cluster, 30)
+
+
+def test_the_safest_minimum_of_all_nodes_is_enforced():
+    def prepare(number, node):
+        node.arguments += ["--set", "min.insync.replicas=1"] if number > 1 else []
+
+    with Quorum(1, brokers=3, prepare=prepare) as cluster:
+        cluster.create("t")
+        assert "min.insync.replicas" in cluster.mq("doctor", check=False).stdout
+        cluster[3].stop()
+        cluster[4].stop()
+        assert eventually(lambda: cluster.describe("t")[0]["isr"] == [2], 20)
+        refused = cluster.mq("produce", "t", "-X", "message.timeout.ms=1500", input="1\n", check=False)
+        assert refused.returncode == 1, refused
+        cluster[1].stop()
+        cluster[1].arguments += ["--set", "min.insync.replicas=1"]
+        cluster[1].start()
+        produce(cluster, 0, 1)
+
+
+def test_topics_get_three_replicas_while_a_broker_is_down():
+    with Quorum(3) as cluster:
+        cluster[3].stop()
+        cluster.mq("produce", "t", "--create", input="0\n")
+        cluster.mq("topic", "partitions", "add", "t", "2")
+        assert all(sorted(row["replicas"]) == [1, 2, 3] and 3 not in row["isr"] for row in cluster.describe("t").values())
+        cluster.start().wait_in_sync("t")
+
+
+def test_former_voters_join_a_rebuilt_quorum_instead_of_forming_their_own():
+    with Quorum(3) as cluster:
+        cluster.create("t", partitions=3)
+        produce(cluster, 0, 300)
+        assert cluster[1].mq("cluster", "recover", str(cluster[1].data), "--yes", check=False).returncode == 6
+        kill_all(cluster)
+        cluster[1].mq("cluster", "recover", str(cluster[1].data), "--yes")
+        cluster[1].start()
+        assert_has(cluster, 300)
+        cluster[1].mq("topic", "create", "rebuilt", "-r", "1")
+        former = [cluster[2].spawn(), cluster[3].spawn()]
+        for node in former:
+            assert eventually(lambda node=node: list(node.data.glob("quarantine/metadata.*")), 20), cluster.logs()
+
+        def knows(node):
+            if not node.running():  # it was serving when it heard of the new quorum
+                node.spawn()
+            return node.is_ready() and "rebuilt" in node.mq("topic", "list", check=False).stdout
+
+        assert all(eventually(lambda node=node: knows(node), 30) for node in former), cluster.logs()
+        cluster.wait_in_sync("t")
+        assert_has(cluster, 300)
+
+
+def test_the_commands_of_the_recovery_page():
+    run_session(page_lines("recovery"))
