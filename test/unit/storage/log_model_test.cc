@@ -257,7 +257,8 @@ class Driver {
            log.start().value(), ", ", log.end().value(), ")");
       // On a full disk a snapshot may be missing when segments are deleted, and with it transactions that begin there;
       // a log that was emptied by a cut below its start knows nothing of before.
-      if (!mayForget_ || stable >= log.start()) REQUIRE(log.lastStableOffset(log.end()) == stable);
+      if (!mayForget_ || stable >= log.start())
+        REQUIRE(log.lastStableOffset(log.end()) == std::max(stable, log.start()));
     }
     auto aborted = log.abortedTransactions(log.start(), log.end());
     REQUIRE(aborted.has_value());
