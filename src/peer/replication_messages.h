@@ -12,8 +12,9 @@ inline constexpr Duration kFollowMax = 60s;            // that a request may wai
 void write(schema::FollowRequest::Builder into, const replica::FollowRequest& request);
 replica::FollowRequest read(schema::FollowRequest::Reader request);  // within the bounds above
 
+// Makes room in the message for a partition's batches.
+MutableBytes initBatches(schema::Followed::Builder into, uint32_t length);
 // Without the bytes: who answers puts them there.
-MutableBytes initBatches(schema::Followed::Builder into, uint32_t length);  // room for them in the message
 void write(schema::Followed::Builder into, const replica::Followed& followed);
 // `bytes` of the partitions lie in the message, which must be the caller's alone: it may change them.
 std::vector<replica::Followed> read(schema::FollowResponse::Reader response);
