@@ -8,7 +8,7 @@ int64_t signedOf(uint64_t value) { return static_cast<int64_t>(value); }
 }  // namespace
 
 ShardGauges::ShardGauges(Shard& shard, metrics::Registry& registry, const storage::LogDirectory& directory,
-                         const storage::LogShard& logs, const replica::Partitions& partitions,
+                         const storage::LogShard& logs, replica::Partitions& partitions,
                          coordinator::GroupCoordinator& groups, const coordinator::TransactionCoordinator& transactions,
                          ProcessProbe process)
     : shard_(shard),
@@ -18,6 +18,7 @@ ShardGauges::ShardGauges(Shard& shard, metrics::Registry& registry, const storag
       partitions_(partitions),
       groups_(groups),
       transactions_(transactions),
+      conditions_(shard.index() == 0 ? &directory : nullptr, partitions, groups, transactions),
       probe_(std::move(process)) {
   directoryShown_ = registry.add(directoryMetrics_, {.value = directory.options().path}, [this] { refresh(); });
   if (shard.index() == 0 && probe_) {
@@ -86,6 +87,7 @@ void ShardGauges::refresh() {
   directoryMetrics_.sync = figures.syncTime;
   if (shard_.index() == 0) refreshNode();
   if (controller_) refreshCluster();
+  conditions_.setGauges(metrics_);
 }
 
 void ShardGauges::refreshCluster() {

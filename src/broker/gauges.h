@@ -3,6 +3,7 @@
 #pragma once
 #include <functional>
 
+#include "broker/conditions.h"
 #include "controller/controller.h"
 #include "coordinator/group_coordinator.h"
 #include "coordinator/transaction_coordinator.h"
@@ -20,11 +21,15 @@ class ShardGauges {
  public:
   // All outlive it. `process` is used on shard 0 only.
   ShardGauges(Shard& shard, metrics::Registry& registry, const storage::LogDirectory& directory,
-              const storage::LogShard& logs, const replica::Partitions& partitions,
-              coordinator::GroupCoordinator& groups, const coordinator::TransactionCoordinator& transactions,
-              ProcessProbe process);
+              const storage::LogShard& logs, replica::Partitions& partitions, coordinator::GroupCoordinator& groups,
+              const coordinator::TransactionCoordinator& transactions, ProcessProbe process);
   KJ_DISALLOW_COPY(ShardGauges);
-  void watch(const controller::Controller& controller) { controller_ = &controller; }  // on shard 0; outlives it
+  // On shard 0; the controller outlives this object.
+  void watch(const controller::Controller& controller) {
+    controller_ = &controller;
+    conditions_.watch(controller);
+  }
+  const ShardConditions& conditions() const { return conditions_; }
 
  private:
   void refresh();
@@ -40,6 +45,7 @@ class ShardGauges {
   coordinator::GroupCoordinator& groups_;
   const coordinator::TransactionCoordinator& transactions_;
   const controller::Controller* controller_ = nullptr;
+  ShardConditions conditions_;
   ProcessProbe probe_;
   metrics::DirectoryMetrics directoryMetrics_;
   metrics::ProcessMetrics processMetrics_;

@@ -318,12 +318,21 @@ class Node::Impl {
                           .seriesMax = static_cast<size_t>(settings_.metricsSeriesMax)};
     http::Providers providers;
     providers.readiness = [this] { return readiness(); };
+    providers.conditions = [this] { return conditions(first_); };
     providers.registries = [this] {
       std::vector<metrics::Registry*> registries;
       for (ShardParts* parts : parts_) registries.push_back(&parts->metrics);
       return registries;
     };
     return std::make_unique<http::Server>(first_, std::move(options), std::move(providers));
+  }
+
+  // Other shards call it only once the servers run, when parts_ no longer changes.
+  kj::Promise<std::vector<metrics::Condition>> conditions(Shard& from) const {
+    std::vector<const ShardConditions*> shards;
+    shards.reserve(parts_.size());
+    for (const ShardParts* parts : parts_) shards.push_back(&parts->gauges.conditions());
+    return gatherConditions(from, node_, std::move(shards));
   }
 
   std::vector<http::Check> readiness() const {
@@ -412,6 +421,7 @@ class Node::Impl {
     const std::vector<coordinator::CoordinatorShard> shards = coordinatorsOfShards();
     for (uint32_t i = 0; i < first_.count(); ++i) {
       kafka::ServerOptions options{node_, options_.config, options_.dataDirectory};
+      options.conditions = [this](Shard& from) { return conditions(from); };
       servers_.push_back(co_await first_.call(i, [this, i, options = std::move(options), shards](Shard& shard) mutable {
         ShardParts& parts = *parts_[i];
         parts.server = std::make_unique<kafka::Server>(shard, std::move(options), parts.feed,

@@ -349,7 +349,7 @@ def test_every_effective_setting_tells_where_it_comes_from():
             node.mq("config", "set", "--broker", "1", "log.retention.ms=1000000")
             said = node.mq("config", "explain", "--broker", "1", "log.retention.ms").stdout
             assert "1000000" in said and "dynamic broker" in said, said
-            for wrong in ("log.retention.ms=168h", "log.retention.mss=5", "log.retention.ms=-2", "auto.create.topics.enable=true"):
+            for wrong in ("log.retention.ms=soon", "log.retention.mss=5", "log.retention.ms=-2", "auto.create.topics.enable=true"):
                 result = node.mq("config", "set", "--broker", "1", wrong, check=False)
                 assert result.returncode != 0 and wrong.split("=")[0] in result.stderr, (wrong, result)
 

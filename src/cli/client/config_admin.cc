@@ -5,7 +5,9 @@
 #include "base/java_properties.h"
 #include "cli/output.h"
 #include "cli/secrets.h"
+#include "config/broker_settings.h"
 #include "config/setting.h"
+#include "config/topic_settings.h"
 #include "wire/describe_configs_request.h"
 #include "wire/incremental_alter_configs_request.h"
 #include "wire/incremental_alter_configs_response.h"
@@ -50,7 +52,12 @@ SettingChanges settingChanges(const std::vector<std::string>& assignments, const
     auto [key, value] = keyValue(text, "a setting");
     changes.push_back({key, config::withoutUnit(key, value)});
   }
-  for (const std::string& key : unset) changes.push_back({key, std::nullopt});
+  for (const std::string& key : unset) {
+    // Brokers accept the removal of an unknown key, so a misspelling would pass unnoticed.
+    if (!config::find(config::topicTable(), key) && !config::find(config::brokerTable(), key))
+      printNote("warning: {} is not a known topic or broker setting; check its spelling", quoteShort(key));
+    changes.push_back({key, std::nullopt});
+  }
   return changes;
 }
 

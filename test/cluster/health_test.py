@@ -1,0 +1,199 @@
+"""Each condition is provoked on real nodes, and must show in `mq cluster health`, `mq doctor`, the metrics and /readyz?verbose."""
+import contextlib
+import json
+import shutil
+import signal
+import struct
+import time
+import urllib.request
+
+import openmetrics
+import records
+from node import Node, free_port
+from proxy import Proxy, Session, with_versions
+from quorum import Quorum
+from wire import eventually
+
+PATIENT = ("--set", "broker.session.timeout.ms=120000", "--set", "replica.lag.time.max.ms=120000")
+ONE_OFFSETS_PARTITION = ("--set", "offsets.topic.num.partitions=1")
+
+
+def with_http(_, node):
+    node.http = f"127.0.0.1:{free_port()}"
+    node.arguments += ["--http-listen", node.http, "--set", "shards=2"]
+    return node
+
+
+def get(node, path):
+    with urllib.request.urlopen(f"http://{node.http}{path}", timeout=30) as response:
+        return response.read().decode()
+
+
+def metric(node, name):
+    return openmetrics.total(openmetrics.parse(get(node, "/metrics")), name)
+
+
+def health(node, *flags):
+    result = node.mq("cluster", "health", "-J", *flags, check=False)
+    verdict = json.loads(result.stdout)
+    assert result.returncode == (0 if verdict["healthy"] else 10), result
+    return verdict
+
+
+def by_name(conditions):
+    return {condition["name"]: condition["items"] for condition in conditions}
+
+
+def doctor(node):
+    result = node.mq("doctor", "-J", check=False)
+    return result.returncode, {finding["check"]: finding for finding in map(json.loads, result.stdout.splitlines())}
+
+
+def assert_reported(node, name, gauge, check=None):
+    """Returns the items of the condition. urlopen() raises unless /readyz has status 200."""
+    assert eventually(lambda: name in by_name(json.loads(get(node, "/readyz?verbose"))["conditions"]), 60, 0.2), node.log()
+    assert metric(node, gauge) > 0 and metric(node, "mq_health_problems") > 0
+    code, findings = doctor(node)
+    assert code == 10 and findings[check or name]["level"] == "problem", findings
+    verdict = health(node)
+    assert not verdict["healthy"], verdict
+    return by_name(verdict["conditions"])[name]
+
+
+def assert_recovers(node):
+    assert health(node, "--wait", "1m")["healthy"], node.mq("cluster", "health", check=False)
+    assert eventually(lambda: metric(node, "mq_health_problems") == 0, 30)
+
+
+@contextlib.contextmanager
+def frozen(*nodes):
+    for node in nodes:
+        node.process.send_signal(signal.SIGSTOP)
+    try:
+        yield
+    finally:
+        for node in nodes:
+            node.process.send_signal(signal.SIGCONT)
+
+
+def test_no_quorum():
+    # The voters are dedicated controllers, so the brokers and partitions themselves look fine throughout.
+    with Quorum(3, brokers=1, prepare=with_http) as cluster:
+        broker = cluster[4]
+        cluster.create("t", replicas=1)
+        assert_recovers(broker)
+        rows = map(json.loads, broker.mq("cluster", "quorum", "-J").stdout.splitlines())
+        active = next(row["node"] for row in rows if row["role"] == "leader")
+        others = [cluster[number] for number in cluster.voters - {active}]
+        with frozen(*others):  # no connection closes, and the check starts at once
+            assert "no-quorum" in by_name(health(broker)["conditions"])
+        assert_recovers(broker)
+        for node in others:
+            node.kill()
+        assert "no-quorum" in by_name(health(broker)["conditions"])
+        assert_reported(broker, "no-quorum", "mq_cluster_quorum_lost", check="quorum-lost")
+        assert "mq cluster recover" in doctor(broker)[1]["quorum-lost"]["todo"]
+        assert metric(cluster[active], "mq_cluster_quorum_lost") == 1
+        cluster.start()
+        assert_recovers(broker)
+
+
+def test_writes_refused_on_another_broker():
+    with Quorum(1, prepare=with_http) as cluster:
+        full = cluster.add(2, "--set", f"disk.free.min.bytes={1 << 60}", "--set", "disk.free.min.percent=99")
+        assert assert_reported(full, "writes-refused", "mq_log_directory_full") == ["log directory (node 2)"]
+        assert "writes-refused" in by_name(health(cluster[1])["conditions"])
+        assert metric(cluster[1], "mq_health_problems") == 0
+
+
+def test_a_coordinator_that_cannot_load():
+    with with_http(1, Node(*ONE_OFFSETS_PARTITION, start=False)) as node:
+        node.start().mq("topic", "create", "t")
+        for group in "a", "b":
+            node.mq("group", "seek", group, "t=0")
+        node.stop()
+        segment = next(node.data.glob("__consumer_offsets-0/*.log"))
+        data = bytearray(segment.read_bytes())
+        data[70] ^= 1
+        segment.write_bytes(data)
+        node.start()
+        items = assert_reported(node, "coordinator-not-loaded", "mq_coordinator_partitions_not_loaded")
+        assert items[0].startswith("__consumer_offsets-0: "), items
+
+
+def test_a_high_watermark_that_stands_still():
+    with Quorum(1, *PATIENT, prepare=with_http) as cluster:
+        leader, follower = cluster[1], cluster.add(2)
+        cluster.create("t", replicas=2)
+        cluster.wait_in_sync("t", replicas=2)
+        cluster.mq("leader", "transfer", "t", "--to", "1")
+        cluster.mq("produce", "t", input="first\n")
+        with frozen(follower), records.Client(leader.port, 60) as client:
+            request = records.produce("t", 0, records.batch([b"waits"], int(time.time() * 1000)), -1, 1)
+            client.send(request.replace(struct.pack(">i", 10_000), struct.pack(">i", 300_000), 1))  # its timeout
+            items = assert_reported(leader, "high-watermark-stalled", "mq_partitions_high_watermark_stalled")
+            assert len(items) == 1 and items[0].startswith("t-0"), items
+        assert_recovers(leader)
+
+
+def test_committed_records_that_were_truncated():
+    with Quorum(1, brokers=2, prepare=with_http) as cluster:
+        cluster.create("t", replicas=2)
+        cluster.wait_in_sync("t", replicas=2)
+        leader, stale = (cluster[number] for number in cluster.describe("t")[0]["replicas"])
+        stale.stop()
+        leader.mq("produce", "t", input="committed\n")
+        leader.stop()
+        stale.start()
+        verdict = health(stale)
+        assert verdict["offlinePartitions"] == ["t-0"], verdict
+        stale.mq("leader", "elect", "t", "--unclean", "--yes")
+        leader.start()
+        cluster.wait_in_sync("t", replicas=2)
+        items = assert_reported(leader, "committed-records-set-aside", "mq_partitions_committed_records_set_aside")
+        assert items[0].startswith("t-0: ") and str(leader.data) in items[0], items
+        shutil.rmtree(leader.data / "quarantine")
+        assert_recovers(leader)
+
+
+def test_settings_that_disagree_are_a_warning():
+    def prepare(number, node):
+        with_http(number, node)
+        if number == 1:  # the dedicated controller
+            node.arguments += ["--set", "min.insync.replicas=2", "--set", "durability=page-cache",
+                               "--set", "unclean.leader.election.enable=true"]
+    with Quorum(1, brokers=1, prepare=prepare) as cluster:
+        assert eventually(lambda: metric(cluster[2], "mq_cluster_disagreeing_settings") == 3, 30), cluster.logs()
+        code, findings = doctor(cluster[2])
+        items = findings["settings-disagree"]["items"]
+        assert code == 0 and len(items) == 3 and all("node 1" in item for item in items), findings
+        assert health(cluster[2])["healthy"] and metric(cluster[2], "mq_health_warnings") == 3
+
+
+def test_users_topics_come_first_and_json_lists_everything():
+    with Quorum(1) as cluster:
+        second = cluster.add(2)
+        cluster.create("zebra", replicas=2)
+        cluster.mq("group", "seek", "g", "zebra=0")
+        second.stop()
+        assert eventually(lambda: health(cluster[1])["offline"] + health(cluster[1])["lacking"] > 20, 30)
+        verdict = health(cluster[1])
+        assert verdict["underReplicatedPartitions"][0] == "zebra-0", verdict
+        assert len(verdict["underReplicatedPartitions"]) == verdict["lacking"] and len(verdict["offlinePartitions"]) == verdict["offline"]
+        for command in ("cluster", "health"), ("doctor",), ("broker", "describe", "2"):
+            assert "zebra-0" in cluster[1].mq(*command, check=False).stdout, command
+
+
+class WithoutQuorumApis(Session):
+    """Like a Kafka broker under ZooKeeper: neither DescribeQuorum nor DescribeCluster is served."""
+
+    def answer(self, api, version, request):
+        assert api not in (55, 60)
+        answer = super().answer(api, version, request)
+        return with_versions(answer, {55: (9, 9), 60: (9, 9)}) if api == 18 else answer
+
+
+def test_a_broker_without_these_apis_is_judged_by_its_metadata():
+    with Node(start=False) as node, Proxy(node, WithoutQuorumApis) as proxy:
+        node.start().mq("topic", "create", "t")
+        assert health(node, "-b", proxy.address)["healthy"]
