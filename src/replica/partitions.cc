@@ -4,6 +4,7 @@
 
 #include "base/saturating.h"
 #include "controller/dynamic_config.h"
+#include "controller/safety_settings.h"
 
 namespace mq::replica {
 
@@ -95,7 +96,7 @@ Failure Partitions::whyMissing(const TopicIdPartition& id) const {
 void Partitions::follow(const metadata::ImageRef& image, const metadata::Delta& delta) {
   image_ = image;
   if (inSync_) inSync_->setImage(image);
-  if (controller::changesConfigOf(self_, delta)) {
+  if (controller::changesConfigOf(self_, delta) || controller::changesSafetySettings(delta)) {
     config_ = controller::configOf(self_, started_, *image);
     tuneThrottles();
     for (auto& [id, partition] : partitions_) partition->setSettings(settingsOf(partition->name().topic));
@@ -135,7 +136,8 @@ bool Partitions::isInRack(NodeId node, const std::string& rack) const {
 config::TopicSettings Partitions::settingsOf(std::string_view topic) const {
   std::vector<std::string> ignored;
   config::TopicSettings settings =
-      config::resolveTopic(config_.settings().topicDefaults, *image_->topicConfigs(topic), &ignored);
+      config::resolveTopic(controller::enforcedTopicDefaults(config_.settings().topicDefaults, *image_),
+                           *image_->topicConfigs(topic), &ignored);
   for (const std::string& name : ignored) {
     shard_.log().warning("topic-config-ignored",
                          "{}: {} is not supported by this version; the broker's default applies", topic, name);
