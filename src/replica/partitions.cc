@@ -188,9 +188,10 @@ kj::Promise<void> Partitions::open(TopicIdPartition id, TopicPartition name) {
       co_await self.remove(id, name);
     } else if (!log && !self.logs_.offlineReason() && self.logs_.refusesWrites()) {
       // Opening had to store an offset and found no space.
-      self.tasks_.add(self.shard_.after(1s).then([&self, id] {
+      self.tasks_.add(self.shard_.after(1s).then([&self, id, name] {
         metadata::TopicRef topic = self.image_->topic(id.topic);
-        if (topic) self.take(*topic, id.partition);
+        if (self.isHeldHere(self.image_->partition(id))) return self.take(*topic, id.partition);
+        self.tasks_.add(self.remove(id, name));  // frees the name
       }));
     } else if (!log) {
       self.failed_.emplace(id, log.failure());
