@@ -28,6 +28,7 @@ TOPICS_PER_REQUEST = 250
 
 
 def cpu_ms(node: Node) -> float:
+    assert node.process is not None
     tasks = pathlib.Path(f"/proc/{node.process.pid}/task")
     return sum(int(path.read_text().split()[0]) for path in tasks.glob("*/schedstat")) / 1e6
 
