@@ -1,5 +1,7 @@
 #include "peer/raft_messages.h"
 
+#include "raft/membership.h"
+
 #include <kj/debug.h>
 
 #include <cstring>
