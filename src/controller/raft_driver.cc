@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "controller/commit_memory_file.h"
+#include "runtime/shortage.h"
 #include "runtime/tasks.h"
 
 namespace mq::controller {
@@ -335,7 +336,11 @@ class RaftDriver::Impl {
       }
       core_.loaded(read, std::move(chunk));
     } catch (...) {
-      core_.fail(describe(caughtException()));
+      const kj::Exception error = caughtException();
+      if (isShortage(error))
+        core_.loaded(read, std::optional<Buffer>());  // the core asks again later
+      else
+        core_.fail(describe(error));
     }
     drive();
   }

@@ -7,6 +7,7 @@
 #include <kj/debug.h>
 
 #include "base/check.h"
+#include "runtime/shortage.h"
 
 namespace mq::controller {
 
@@ -56,6 +57,24 @@ bool hasSpaceFor(Body body) {
     if (!isNoSpace(e)) throw;
     return false;
   }
+}
+
+// False: there was no descriptor to open the directory with. No sync was tried, so a later one can be trusted.
+bool trySyncDirectory(FileSystem& files, const std::string& directory) {
+  try {
+    files.syncDirectory(directory);
+    return true;
+  } catch (const kj::Exception& e) {
+    if (!isShortage(e)) throw;
+    return false;
+  }
+}
+
+// Makes the name of a new file durable. False: there was no descriptor for that, and the file is removed.
+bool keepNewFile(FileSystem& files, const std::string& directory, const std::string& path) {
+  if (trySyncDirectory(files, directory)) return true;
+  files.remove(path);
+  return false;
 }
 
 }  // namespace
@@ -396,7 +415,7 @@ RaftLog::Segment RaftLog::createSegment(int64_t number) {
 bool RaftLog::roll() {
   std::optional<Segment> next;
   if (!hasSpaceFor([&] { next = createSegment(segments_.back().number + 1); })) return false;
-  files_.syncDirectory(options_.directory);
+  if (!keepNewFile(files_, options_.directory, next->file->path())) return false;
   state_.activeSegment = next->number;
   writeState();
   segments_.back().file->truncate(segments_.back().end);  // gives the unused zeros back
@@ -444,8 +463,7 @@ bool RaftLog::writeSnapshotFile(SnapshotId id, Bytes data) {
     return false;
   }
   files_.rename(temporary, path);
-  files_.syncDirectory(options_.directory);
-  return true;
+  return keepNewFile(files_, options_.directory, path);
 }
 
 Snapshot RaftLog::loadSnapshot(SnapshotId id) const {
@@ -521,7 +539,8 @@ bool RaftLog::install(SnapshotId id, Bytes data) {
     if (!writeSnapshotFile(id, data)) return false;
     if (restartBehind(id)) return true;
     files_.remove(pathOf(snapshotName(id)));
-    files_.syncDirectory(options_.directory);  // or the next start would finish what we say was not done
+    // If the removal does not last, the next start installs the snapshot. It holds only committed entries.
+    trySyncDirectory(files_, options_.directory);
     return false;
   });
 }
@@ -530,11 +549,11 @@ bool RaftLog::install(SnapshotId id, Bytes data) {
 bool RaftLog::restartBehind(SnapshotId start) {
   SnapshotId before = std::exchange(last_, start);
   std::optional<Segment> next;
-  if (!hasSpaceFor([&] { next = createSegment(segments_.back().number + 1); })) {
+  if (!hasSpaceFor([&] { next = createSegment(segments_.back().number + 1); }) ||
+      !keepNewFile(files_, options_.directory, next->file->path())) {
     last_ = before;
     return false;
   }
-  files_.syncDirectory(options_.directory);
   state_.activeSegment = next->number;
   writeState();
   for (auto& segment : segments_) {

@@ -501,6 +501,26 @@ TEST_CASE("A full disk is noticed before anything is written; what is set aside 
   rig.append({entry(next, 1, std::string(100, 'b'))});
 }
 
+TEST_CASE("Without a descriptor to sync its directory the log goes on in its segment, and takes no snapshot") {
+  Rig rig;
+  rig.open();
+  rig.disk.setFault([](DiskOperation operation, const std::string&) {
+    return operation == DiskOperation::syncDirectory ? EMFILE : 0;
+  });
+  const std::vector<std::string> names = rig.names();
+  for (int64_t index = 1; index <= 30; ++index) rig.append({entry(index, 1, std::string(100, 'b'))});
+  CHECK_FALSE(rig.log->saveSnapshot({30, 1}, asBytes("state")));
+  CHECK_FALSE(rig.log->install({500, 2}, asBytes("state")));
+  CHECK(rig.names() == names);
+  rig.disk.setFault(nullptr);
+  rig.append({entry(31, 1, "rolls")});
+  CHECK(rig.log->saveSnapshot({30, 1}, asBytes("state")));
+  const std::string before = contentOf(*rig.log);
+  rig.powerCut();
+  rig.open();
+  CHECK(contentOf(*rig.log) == before);
+}
+
 TEST_CASE("A failed write or sync is final for the process; the next one finds all that was acknowledged") {
   for (uint64_t seed = 1; seed <= 40; ++seed) {
     CAPTURE(seed);
