@@ -22,7 +22,7 @@ FAULTS = {
     "messages leave before the term is durable": (
         "src/raft/core.cc", "  if (!isDurablyTermed()) return;\n  ready.messages", "  ready.messages"),
     "a vote for a worse log": (
-        "src/raft/election.cc", "bool isGranted = isUpToDate(request.last, log_.last());", "bool isGranted = request.last.index >= log_.lastIndex();"),
+        "src/raft/election.cc", " && isUpToDate(request.last, log_.last());", " && request.last.index >= log_.lastIndex();"),
     "entries are acknowledged before they are durable": (
         "src/raft/follower.cc", "int64_t index = std::min(verified_, log_.durableIndex());", "int64_t index = verified_;"),
     "a leader counts itself before its entry is durable": (

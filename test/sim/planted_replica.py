@@ -37,9 +37,10 @@ FAULTS = {
     "ISR: a fenced leader proposes": ("src/replica/in_sync.cc", " || self->fenced", ""),
     "ISR: a refusal that is explained is waited out": ("src/replica/in_sync.cc", "isOvertaken_ = true;", ""),
     "cold: the middle of a slice is not looked at": ("src/storage/segment.cc", "if (disk == Disk::avoid) cached.probe(", "if (false) cached.probe("),
-    "ISR: a wiped replica stays": ("src/controller/planner_brokers.cc", "bool lacks = isMoved_ || (", "bool lacks = ("),
-    "ISR: a replica that was killed unsynced stays": ("src/controller/planner_brokers.cc", " || (mayLack_ && !rules.isSynced)", ""),
-    "election: any replica may lead": (ELECTIONS, "if (rules.unclean) {", "{"),
+    "ISR: a wiped replica stays": ("src/controller/planner_brokers.cc", "if (isMoved_ || (!verifies_", "if ((!verifies_"),
+    "ISR: an unverified replica stays without catching up": (
+        "src/controller/planner_brokers.cc", "for (NodeId node : partition.unverified) Elections::leave(partition, node);", "partition.unverified.clear();"),
+    "election: any replica may lead": (ELECTIONS, "if (rules.unclean && (", "if (("),
     "election: who is eligible stays so while the others commit": (
         ELECTIONS, "partition.isr.size() >= rules.minInSync", "partition.isr.size() > rules.minInSync"),
     "election: a removed replica stays eligible": (ELECTIONS, " || !has(partition.replicas, node)", ""),

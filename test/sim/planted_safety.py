@@ -1,0 +1,57 @@
+#!/usr/bin/env python3
+"""Takes out the protections against stale replicas and differing settings, one at a time; the simulation must notice.
+
+    test/sim/planted_safety.py [--list] [--seeds 200] [--build build] [NAME...]        in a tree without changes
+
+A name begins with the kind of fault (mq_sim --fault) that needs the protection. Only runs of that kind are tried.
+"""
+import pathlib
+import re
+import sys
+
+import planting
+
+BROKERS, COMPARISON, ELECTIONS, SAFETY = (
+    f"src/controller/{name}.cc" for name in ("planner_brokers", "log_comparison", "elections", "safety_settings"))
+
+FAULTS = {
+    "rollback: every restart is trusted": (BROKERS, "isSuspect = verifies_ && !isProven_;", "isSuspect = false && verifies_;"),
+    "rollback: any clean stop proves a directory current": (
+        BROKERS, "before && before->incarnation == registration.stoppedIncarnation", "!mayLack_"),
+    "rollback: an unverified replica may lead": (ELECTIONS, "return !hasOneCandidate &&", "return false && !hasOneCandidate &&"),
+    "rollback: one log is enough for a comparison": (COMPARISON, "readable.size() >= 2", "readable.size() >= 1"),
+    "rollback: the first log wins a comparison": (COMPARISON, "if (isMoreComplete(", "if (false && isMoreComplete("),
+    "rollback: a voter that has forgotten entries counts": (
+        "src/raft/rollback.cc", "if (lastIndex < 0 || known", "if (true || lastIndex < 0 || known"),
+    "crash-all: two logs are enough under page-cache": (COMPARISON, "twoSuffice = rules.isSynced ||", "twoSuffice = true ||"),
+    "skew: the controller follows its own file": (
+        ELECTIONS, "defaults_(enforcedTopicDefaults(settings.topicDefaults, image))", "defaults_(settings.topicDefaults)"),
+    "skew: a leader follows its own file": (
+        "src/replica/partitions.cc",
+        "controller::enforcedTopicDefaults(config_.settings().topicDefaults, *image_)", "config_.settings().topicDefaults"),
+    "skew: one node's page-cache wins": (SAFETY, "safest.isSynced || safety.isSynced", "safest.isSynced && safety.isSynced"),
+    "skew: one node allows unclean elections": (
+        SAFETY, "safest.isUncleanAllowed && safety.isUncleanAllowed", "safest.isUncleanAllowed || safety.isUncleanAllowed"),
+    "skew: the lowest min.insync.replicas wins": (SAFETY, "std::ranges::max(safest.minInSync", "std::ranges::min(safest.minInSync"),
+    "expiry: tombstones expire whatever other replicas hold": (
+        "src/storage/log_clean.cc", "if (limitsExpiry_) plan.", "if (false && limitsExpiry_) plan."),
+}
+
+TARGETS = ["test/sim/cluster/mq_sim"]
+
+
+def planted_kind():
+    """The kind of the fault that is in the tree now."""
+    return next(name for name, fault in FAULTS.items() if not planting.is_there(fault)).partition(":")[0]
+
+
+def hunt(directory, seeds):
+    program = str(pathlib.Path(directory).resolve() / TARGETS[0])
+    ran = planting.run([program, "--runs", str(seeds), "--fault", planted_kind()], timeout=3600)
+    if broken := re.search(r"seed (\d+): BROKEN: (.*)", ran.stdout):
+        return [f"seed {broken[1]} ({broken[2][:110]})"]
+    return [f"a failed check in a run ({ran.stderr[:100]!r})"] if ran.returncode != 0 else []
+
+
+if __name__ == "__main__":
+    sys.exit(planting.main(__doc__, FAULTS, TARGETS, 200, hunt))
