@@ -142,7 +142,11 @@ kj::Promise<Response> serve(Request& request) {
   if constexpr (requires(Answer answer) { Answer::kDescriptor; }) {
     return finish(request, handler(request, std::move(*message)));
   } else {
-    return handler(request, std::move(*message)).then([&request](auto&& answer) { return finish(request, answer); });
+    auto later = handler(request, std::move(*message));
+    // A request that waits, such as a JoinGroup, holds no frame. Decoded strings are copies; a handler copies a bytes
+    // field (own()) before its first co_await.
+    request.frame = {};
+    return later.then([&request](auto&& answer) { return finish(request, answer); });
   }
 }
 

@@ -42,8 +42,8 @@ size_t BufferPool::capacityFor(size_t bytes) const {
 }
 
 bool BufferPool::fits(size_t capacity, Claim claim) const {
-  if (claim == Claim::small) return charged() + capacity <= options_.bytesMax;
-  // One data frame always gets in: long polls and slow readers may hold the rest of the account for a long time.
+  // One frame of each claim always gets in: long polls and slow readers may hold the rest of the account for long.
+  if (claim == Claim::small) return small_ == 0 || charged() + capacity <= options_.bytesMax;
   return data_ == 0 || charged() + capacity + options_.reserveBytes <= options_.bytesMax;
 }
 

@@ -122,7 +122,9 @@ Connection::Overdue Connection::overdue(Instant now) const {
   }
   const Duration idle = durationOfMsOrForever(settings.connectionsIdleMaxMs);
   if (writingSince_) {
-    const bool blocksOthers = unsentBytes_ >= kCopiedSliceBytesMax && server_.pool().isBlockedByCounted();
+    const BufferPool& pool = server_.pool();
+    const bool blocksOthers = (unsentBytes_ >= kCopiedSliceBytesMax && pool.isBlockedByCounted()) ||
+                              (unsentBytes_ >= kUnsentBytesMax && pool.spent());
     const Duration limit = kReadUnderPressureWithin + std::chrono::seconds(unsentBytes_ >> 20);
     if (now - *writingSince_ > (blocksOthers ? std::min(idle, limit) : idle)) return Overdue::notReading;
   }

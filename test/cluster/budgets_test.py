@@ -9,8 +9,8 @@ from concurrent.futures import ThreadPoolExecutor
 
 from node import Node
 from quorum import Quorum
-from records import Client, batch, produce, produced
-from wire import eventually
+from records import Client, batch, produce, produced, string
+from wire import eventually, frame
 
 
 def noise(size):
@@ -74,6 +74,22 @@ def test_a_large_batch_is_replicated_and_frozen_followers_block_no_other_topic()
                 assert produced(other.receive())[1] == 0
         finally:
             follower.process.send_signal(signal.SIGCONT)
+
+
+def test_members_that_wait_for_a_rebalance_hold_no_request_memory():
+    with Node("--set", "shards=1", "--set", "queued.max.request.bytes=2097152", "--set", "socket.request.max.bytes=2097152",
+              "--set", "group.initial.rebalance.delay.ms=120000") as node, contextlib.ExitStack() as members:
+        node.mq("topic", "create", "t")
+        with Client(node.port) as client:
+            assert eventually(lambda: client.ask(10, 0, string("g"))[:2] == b"\0\0")
+            heartbeat = string("g") + struct.pack(">i", 1) + string("nobody")
+            assert eventually(lambda: client.ask(12, 0, heartbeat) == struct.pack(">h", 25))  # UNKNOWN_MEMBER_ID: loaded
+        join = string("g") + struct.pack(">ii", 120_000, 120_000) + string("") + string("other") + struct.pack(">i", 1)
+        for size in [100_000] * 20 + [40_000] * 40:
+            member = members.enter_context(Client(node.port))
+            member.send(frame(11, 1, join + string("p") + struct.pack(">i", size) + bytes(size)))
+        assert append(node.port, "t", noise(500_000)) == 0
+        assert "t" in node.mq("topic", "list").stdout
 
 
 def test_clients_cannot_take_the_descriptors_of_the_logs():

@@ -111,12 +111,14 @@ TEST_CASE("BufferPool: memory that was granted to a connection that has ended go
   CHECK(second.poll(loop.scope));
 }
 
-TEST_CASE("BufferPool: one large unsent response blocks no request, many do") {
+TEST_CASE("BufferPool: one large unsent response blocks no request, and many let one in at a time") {
   BufferPool pool({.bytesMax = 80'000, .reserveBytes = 10'000});
   pool.count(500'000);
   CHECK(pool.take(10, Claim::small));
   for (int i = 0; i < 7; ++i) pool.count(500'000);
   CHECK(pool.spent());
+  BufferRef alone = pool.take(10, Claim::small);
+  CHECK(alone);
   CHECK_FALSE(pool.take(10, Claim::small));
   for (int i = 0; i < 8; ++i) pool.uncount(500'000);
   CHECK(pool.take(10, Claim::small));
