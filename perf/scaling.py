@@ -86,11 +86,19 @@ def fetch_committed(client: Client, _: int) -> None:
 
 def segments(count: int) -> Costs:
     record = keyed([(b"key", b"x" * 600)], int(time.time() * 1000))
-    with Node("--set", "log.cleaner.backoff.ms=200") as node, Client(node.port, 120) as client:
-        settings = {"internal_segment_bytes": 1024, "compression_type": "producer", "durability": "page-cache"}
-        require(client.create_topic("t", 1, **settings), "CreateTopics")
-        for _ in range(count):
-            append(client, "t", record)
+    with Node("--set", "log.cleaner.backoff.ms=200") as node:
+        with Client(node.port, 120) as client:
+            settings = {"internal_segment_bytes": 1024, "compression_type": "producer", "durability": "page-cache"}
+            require(client.create_topic("t", 1, **settings), "CreateTopics")
+            for _ in range(count):
+                append(client, "t", record)
+        node.stop(600)  # so that the syncs of all those segments are not measured
+        node.start(600)
+        return measure_segments(node, count)
+
+
+def measure_segments(node: Node, count: int) -> Costs:
+    with Client(node.port, 120) as client:
         costs = {"idle second, by segments": idle(node),
                  "read_committed fetch": cost(node, 10 * SAMPLES, functools.partial(fetch_committed, client))}
         before, deadline = cpu_ms(node), time.monotonic() + 900

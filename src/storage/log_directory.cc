@@ -21,6 +21,8 @@ constexpr std::string_view kReserveFile = "reserve";
 constexpr std::string_view kQuarantine = "quarantine";
 constexpr std::string_view kDeleteSuffix = "-delete";
 constexpr int kFormat = 1;
+// While the catalog may have a journal. A release that would ignore the journal refuses this format.
+constexpr int kJournalFormat = 2;
 constexpr std::string_view kKafkaFiles[] = {"meta.properties", ".kafka_cleanshutdown", "cleaner-offset-checkpoint"};
 
 template <class T>
@@ -54,15 +56,20 @@ struct OwnerFile {
       if (key == "node.id") node = number<int32_t>(value) && (owner.node = *number<int32_t>(value), true);
       if (key == "directory.id") directory = Uuid::parse(value) && (owner.directoryId = *Uuid::parse(value), true);
     }
-    if (owner.format > kFormat) {
+    if (owner.format > kJournalFormat) {
       refuseDirectory(
           "{} has format {}, written by a newer mq. This version supports formats up to {}. Nothing was changed", path,
-          owner.format, kFormat);
+          owner.format, kJournalFormat);
     }
     if (owner.format < 1 || !cluster || !node || !directory) refuseDirectory("{} is damaged: {}", path, text);
     return owner;
   }
 };
+
+void storeFormat(FileSystem& files, const std::string& ownerPath, int format) {
+  OwnerFile owner = OwnerFile::decode(files.readFile(ownerPath, 64_KiB), ownerPath);
+  if (std::exchange(owner.format, format) != format) files.replaceFile(ownerPath, owner.encode());
+}
 
 // "<topic>-<number>"
 bool looksLikePartition(std::string_view name) {
@@ -283,13 +290,20 @@ Co<OpenTicket> LogDirectory::State::prepareOpen(TopicPartition name, TopicId top
         .cleanedTo = catalog.get(Catalog::cleaned, name, topic)};
   }
   if (auto at = catalog.listed().find(name); at != catalog.listed().end()) {
+    // The list may be older than the directory, so partition.metadata decides whose files these are.
     const TopicId other = at->second;
-    co_await clearAway(name, other, wasDeleted && wasDeleted(other));
-  } else if (unlisted.erase(nameOf(name)) > 0) {
+    const std::optional<TopicId> owner = co_await topicOf(nameOf(name));
+    if (owner == topic) {
+      catalog.remove(name, other);
+      co_return OpenTicket{.files = true};
+    }
+    co_await clearAway(name, other, owner == other && wasDeleted && wasDeleted(other));
+  } else if (unlisted.contains(nameOf(name))) {
     // It was written but not yet listed when the process ended. Under page-cache it may hold acknowledged records.
     const std::optional<TopicId> owner = co_await topicOf(nameOf(name));
+    if (owner != topic) co_await clearAway(name, owner, owner && wasDeleted && wasDeleted(*owner));
+    unlisted.erase(nameOf(name));  // only now: after a failure above, the next open must find the files again
     if (owner == topic) co_return OpenTicket{.files = true, .start = catalog.get(Catalog::logStart, name, topic)};
-    co_await clearAway(name, owner, owner && wasDeleted && wasDeleted(*owner));
   }
   // A log start that outlived its log would hide records of this one. Its removal is stored before this one is listed.
   catalog.remove(name, topic);
@@ -335,9 +349,10 @@ kj::Promise<std::optional<TopicId>> LogDirectory::State::topicOf(const std::stri
 // Each name is held meanwhile: should the node get a partition of that name, its open() waits.
 Co<void> LogDirectory::State::settleUnknown(std::function<bool(const TopicIdPartition&)> wasTaken) {
   surveyed = true;
-  while (!unlisted.empty()) {
-    const std::string directory = unlisted.begin()->first;
-    unlisted.erase(unlisted.begin());
+  const std::map<std::string, bool> found = unlisted;
+  for (const auto& entry : found) {
+    const std::string directory = entry.first;
+    if (!unlisted.contains(directory)) continue;  // an open() has dealt with it meanwhile
     const size_t dash = directory.rfind('-');
     const TopicPartition name{directory.substr(0, dash), *number<int32_t>(directory.substr(dash + 1))};
     if (nameOf(name) != directory) {  // "t-01": no log has this name
@@ -348,12 +363,14 @@ Co<void> LogDirectory::State::settleUnknown(std::function<bool(const TopicIdPart
     KJ_DEFER(release(name));
     const std::optional<TopicId> topic = co_await topicOf(directory);
     co_await clearAway(name, topic, topic && wasTaken({*topic, name.partition}));
+    unlisted.erase(directory);
   }
   const Catalog::List listed = catalog.listed();
   for (const auto& entry : listed) {
     if (!catalog.isListed(entry.first, entry.second) || !open.try_emplace(entry.first).second) continue;
     KJ_DEFER(release(entry.first));
-    co_await clearAway(entry.first, entry.second, wasTaken({entry.second, entry.first.partition}));
+    const std::optional<TopicId> owner = co_await topicOf(nameOf(entry.first));
+    co_await clearAway(entry.first, entry.second, owner && wasTaken({*owner, entry.first.partition}));
   }
 }
 
@@ -403,6 +420,10 @@ Co<void> LogDirectory::State::removePartition(TopicPartition name, TopicId topic
   const bool isOpen = open.contains(name) && open.at(name).topic == topic;
   // If another topic holds the name, its open() clears these files away.
   if (!isOpen && (!isListed || !open.try_emplace(name, Open{topic, {}}).second)) co_return;
+  if (!isListed && (unlisted.contains(nameOf(name)) || catalog.listed().contains(name))) {
+    release(name);  // its open() failed before it had cleared away the files of another topic
+    co_return;
+  }
   const std::string doomed = deletedName(topic, std::to_string(name.partition));
   try {
     if (how == Removal::quarantine) co_await quarantine(nameOf(name), "is damaged");
@@ -502,6 +523,11 @@ Co<std::optional<kj::Exception>> LogDirectory::State::writeCatalog() {
   std::optional<kj::Exception> failed;
   bool isAppended = false;
   try {
+    if (write->journalAt == uint64_t{0} && !write->lines.empty()) {
+      co_await runRetrying(Pool::sync, [&files = shard.files(), owner = path(kOwnerFile)] {
+        storeFormat(files, owner, kJournalFormat);
+      });
+    }
     if (write->journalAt) co_await runRetrying(Pool::sync, [&files = shard.files(), write] { write->append(files); });
     isAppended = true;
     if (write->rewrites) co_await runRetrying(Pool::sync, [&files = shard.files(), write] { write->rewrite(files); });
@@ -631,6 +657,11 @@ Co<void> LogDirectory::State::close() {
     while (writing) co_await shard.after(1ms);
     tasks.cancelAll();
     if (offline) co_return;
+    co_await runRetrying(Pool::sync, [&files = shard.files(), root = options.path, owner = path(kOwnerFile)] {
+      if (files.exists(root + "/partitions.journal")) return;
+      files.syncDirectory(root);  // the removal of the journal
+      storeFormat(files, owner, kFormat);
+    });
     if (size_t left = unrecovered(); left > 0) {
       shard.log().warning("unclean-stop", "{}: {} partitions are not recovered yet. The next start recovers them",
                           options.path, left);
