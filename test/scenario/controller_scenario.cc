@@ -4,6 +4,10 @@
 //   settings KEY=VALUE ...            what the node is started with
 //   disk plenty|low|none
 //   broker ID [rack=R] [fenced] [may-lack] [wiped] [starting]  registers, or changes, a broker
+//   broker ID starting proven         restarts after a clean stop; without `proven` its directory may be an older copy
+//   version LEVEL                     sets cluster.version
+//   log ID TOPIC-P EPOCH END [HIGH-WATERMARK EPOCH-START]  a heartbeat that reports this log; END -1: unreadable
+//   file ID MIN-ISR fsync|page-cache clean|unclean  the safety settings that this node was started with
 //   create NAME [partitions=N] [rf=N] [assign=1,2/2,3] [KEY=VALUE ...] [; NAME ...] [validate]
 //   ensure NAME ...
 //   grow NAME COUNT [assign=1/2] [; NAME COUNT ...] [validate]
@@ -33,6 +37,7 @@
 
 #include "base/check.h"
 #include "controller/planner.h"
+#include "controller/safety_settings.h"
 #include "metadata/print.h"
 #include "scenario.h"
 
@@ -109,6 +114,9 @@ class ControllerWorld {
     if (verb == "settings") return settings(words);
     if (verb == "disk") return disk(words[0]);
     if (verb == "broker") return broker(words);
+    if (verb == "version") return version(words[0]);
+    if (verb == "log") return log(words);
+    if (verb == "file") return file(words);
     if (verb == "create") return create(words);
     if (verb == "ensure") return ensure(words);
     if (verb == "grow") return grow(words);
@@ -157,11 +165,14 @@ class ControllerWorld {
     for (size_t i = 1; i < words.size(); ++i) {
       if (words[i] == "fenced") fenced = true;
       if (words[i] == "starting") registration.isAlone = false;
+      if (words[i] == "proven") registration.stoppedIncarnation = image_->broker(registration.id)->incarnation;
       if (words[i] == "may-lack") registration.mayLack = true;
       if (words[i] == "wiped") registration.directories = {random_.uuid()};
       if (words[i].starts_with("rack=")) registration.rack = words[i].substr(5);
     }
+    logs_.erase(registration.id);
     auto plan = planner_.registerBroker(now(), registration);
+    if (plan.response && image_->level(metadata::kClusterVersion) > 0) return quietly(plan.records);
     std::string text = plan.response ? fmt::format("{}: ok epoch={}\n", registration.id, plan.response->epoch)
                                      : fmt::format("{}: {}\n", registration.id, show(plan.response.failure()));
     text += apply(plan.records);
@@ -342,6 +353,33 @@ class ControllerWorld {
     return text + quietly(plan.records);
   }
 
+  std::string version(const std::string& level) {
+    using Kind = UpdateFeaturesRequest::Kind;
+    const auto number = static_cast<int16_t>(numberOf(level));
+    return done(planner_.updateFeatures(
+        now(), {.features = {{metadata::kClusterVersion, number, number == 0 ? Kind::safeDowngrade : Kind::upgrade}}}));
+  }
+
+  std::string log(const Words& words) {
+    const TopicIdPartition id = idOf(words[1]);
+    logs_[NodeId(numberOf(words[0]))][id] = {.id = id,
+                                             .leaderEpoch = image_->partition(id)->leaderEpoch,
+                                             .lastEpoch = LeaderEpoch(numberOf(words[2])),
+                                             .lastEpochStart = Offset(words.size() > 5 ? numberOf(words[5]) : 0),
+                                             .start = Offset(0),
+                                             .highWatermark = Offset(words.size() > 4 ? numberOf(words[4]) : -1),
+                                             .end = Offset(numberOf(words[3]))};
+    beat({words[0]});
+    return "";
+  }
+
+  std::string file(const Words& words) {
+    const SafetySettings safety{numberOf(words[1]), words[2] == "fsync", words[3] == "unclean"};
+    std::string text = quietly(planner_.recordSettings(now(), {NodeId(numberOf(words[0])), safety}).records);
+    for (const std::string& line : safetyDisagreements(*image_)) text += line + "\n";
+    return text;
+  }
+
   // "words-3": the topic may have dashes itself.
   static TopicPartition partitionOf(std::string_view word) {
     size_t dash = word.rfind('-');
@@ -444,6 +482,7 @@ class ControllerWorld {
           fmt::format("{} leader {} epoch {} isr {} of {}", i, p.leader, p.leaderEpoch, list(p.isr), list(p.replicas));
       if (!p.eligibleLeaders.empty()) text += " eligible " + list(p.eligibleLeaders);
       if (!p.lastKnownEligible.empty()) text += " last " + list(p.lastKnownEligible);
+      if (!p.unverified.empty()) text += " unverified " + list(p.unverified);
       if (!p.adding.empty()) text += " adding " + list(p.adding);
       if (!p.removing.empty()) text += " removing " + list(p.removing);
       text += "\n";
@@ -452,7 +491,7 @@ class ControllerWorld {
   }
   static std::string list(const std::vector<NodeId>& nodes) { return fmt::format("{}", fmt::join(nodes, ",")); }
 
-  Now now() { return {*image_, random_, space_}; }
+  Now now() { return {.image = *image_, .random = random_, .space = space_, .logs = &logs_}; }
   static std::string show(const Failure& failure) { return fmt::format("{} {}", failure.error, failure.message); }
   static std::string show(const Result<void>& result) { return result ? "ok" : show(result.failure()); }
 
@@ -487,6 +526,7 @@ class ControllerWorld {
 
   Planner planner_{{NodeId(1), {}, 1000}};
   metadata::ImageRef image_ = metadata::emptyImage();
+  ReplicaLogs logs_;
   Prng random_{1};
   Space space_ = Space::plenty;
   std::map<std::string, std::string> names_;  // topic id to its short name

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <tuple>
 
 #include "cli/client/admin.h"
 #include "cli/commands.h"
@@ -19,7 +20,9 @@ constexpr size_t kRecoveryNamesMax = 20;
 
 // Users' partitions come first.
 std::string somePartitionsOf(std::vector<TopicPartition> partitions) {
-  std::ranges::stable_partition(partitions, [](const TopicPartition& one) { return !one.topic.starts_with("__"); });
+  std::ranges::sort(partitions, {}, [](const TopicPartition& one) {
+    return std::tuple(one.topic.starts_with("__"), std::string_view(one.topic), one.partition);
+  });
   const size_t named = std::min(partitions.size(), kRecoveryNamesMax);
   const std::string names = fmt::format("{}", fmt::join(std::span(partitions).first(named), ", "));
   return named == partitions.size() ? names : fmt::format("{} and {} more", names, partitions.size() - named);
