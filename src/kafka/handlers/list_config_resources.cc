@@ -32,6 +32,7 @@ wire::ListConfigResourcesResponse listConfigResources(Request& request, wire::Li
   };
   for (ResourceType type : types) {
     switch (type) {
+      case ResourceType::nodeFile: break;  // not for clients
       case ResourceType::topic:
         for (const auto& [name, topic] : image.topics()) add(type, name);
         break;
