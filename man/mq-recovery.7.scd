@@ -87,6 +87,8 @@ mq consume orders -e | wc -l #=> 200
 
 The other nodes join as observers, with empty disks or with their old ones, and *mq cluster join* makes them voters. A node that still has the former metadata log moves it to *quarantine/* as soon as it reaches the rebuilt quorum. If that node was already serving clients, it exits, and joins at its next start. Former voters that cannot reach the rebuilt quorum cannot learn of it, so keep them stopped until they can.
 
+Until a partition has *min.insync.replicas* replicas again, it refuses writes with *acks=all*, and consumers may not see its newest records. Lower that setting if the other nodes will not return soon.
+
 A partition whose in-sync replicas were all on lost nodes stays offline. *mq leader elect --unclean* accepts the loss.
 
 # SEE ALSO

@@ -115,7 +115,8 @@ def test_the_vote_of_a_restored_voter_does_not_count():
         cluster.create("seen")
         time.sleep(0.5)  # some heartbeats tell node 3 what node 2 has
         cluster[3].kill()
-        cluster.create("t", replicas=2)
+        assert eventually(lambda: 3 not in cluster.describe("seen")[0]["isr"], 20)
+        cluster.create("t")
         produce(cluster, 0, 30)
         cluster[1].kill()
         cluster[2].kill()
@@ -127,7 +128,7 @@ def test_the_vote_of_a_restored_voter_does_not_count():
         cluster[1].start()
         cluster[2].ready()
         cluster[3].ready()
-        cluster.wait_in_sync("t", replicas=2)
+        cluster.wait_in_sync("t")
         assert_has(cluster, 30)
 
 
@@ -166,7 +167,6 @@ def test_former_voters_join_a_rebuilt_quorum_instead_of_forming_their_own():
         kill_all(cluster)
         cluster[1].mq("cluster", "recover", str(cluster[1].data), "--yes")
         cluster[1].start()
-        assert_has(cluster, 300)
         cluster[1].mq("topic", "create", "rebuilt", "-r", "1")
         former = [cluster[2].spawn(), cluster[3].spawn()]
         for node in former:
