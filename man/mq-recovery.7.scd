@@ -53,13 +53,15 @@ A restored snapshot looks like a node that was killed. So after any start that d
 
 *mq cluster health* names the broker that a partition waits for.
 
-A restored voter gets the missing metadata from the active controller. The voters remember how much of the metadata log each of them has acknowledged, and do not count the vote of one that has less.
+A restored voter gets the missing metadata from the active controller. The voters remember how much of the metadata log each of them has acknowledged, and do not count the vote of one that has less, unless all voters agree.
 
 # WHAT CANNOT BE DETECTED
 
-- The restored node was the only in-sync replica of a partition, for example with *min.insync.replicas=1*. It leads, and the others truncate their logs. They keep the committed records that they remove in files beside the log, log an error, and show it in *mq cluster health* until you delete those files.
+- The restored node was the only in-sync replica of a partition, for example with *min.insync.replicas=1*. It leads, and the others truncate their logs. They keep the committed records that they remove in files beside the log, log an error, and show it in *mq cluster health* until you delete those files. A replica stores its high watermark every few seconds, so one that was killed may truncate its newest committed records without keeping them.
 - Two replicas of a partition are restored together, and are compared before the third one starts. Start the nodes that were not restored first.
 - A voter is restored while the voter with the newest metadata is down, and the third voter has been away since the backup. The two then look like the cluster at the time of the backup, and elect a controller. When the newest voter returns, it stops with an error and keeps its log. To keep its metadata, stop all nodes and rebuild the quorum from it. To give that metadata up, move its *metadata* directory away and start it.
+- The only voter is restored. Brokers that hold newer metadata stop with an error and keep their logs; the same two remedies apply.
+- *durability* is changed from *page-cache* to *fsync* between a power cut and the next election. Two logs are then compared instead of all.
 - Part of a directory is restored, or a node without a cluster is restored.
 
 # REBUILDING A LOST QUORUM

@@ -1,4 +1,5 @@
 #include "broker/node.h"
+#include "base/saturating.h"
 
 #include <kj/debug.h>
 
@@ -209,7 +210,7 @@ class Node::Impl {
     return metadata.exclusiveJoin(kj::mv(disk.promise));
   }
 
-  Duration stopWithin() const { return std::chrono::milliseconds(settings_.shutdownTimeoutMs); }
+  Duration stopWithin() const { return durationOfMs(settings_.shutdownTimeoutMs); }
   Shard& shard() { return first_; }
   controller::MetadataFeed& feed() { return parts_[0]->feed; }
 

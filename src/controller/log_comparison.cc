@@ -48,8 +48,9 @@ bool electByComparison(metadata::Partition& partition, const TopicIdPartition& i
     ++reported;
     if (log->end >= Offset(0)) readable.push_back({node, log});
   }
-  const bool twoSuffice = rules.isSynced || rules.unclean;
-  if (readable.empty() || (reported < candidates.size() && !(twoSuffice && readable.size() >= 2))) return false;
+  const bool isEnough =
+      reported == candidates.size() || (rules.isSynced && readable.size() >= 2) || (rules.unclean && reported >= 2);
+  if (readable.empty() || !isEnough) return false;
 
   // Among equal logs the first one wins: drained brokers last, otherwise in the order of the replicas.
   std::ranges::stable_partition(readable, [&](const ReportedLog& one) { return judge(one.node) == MayLead::yes; });

@@ -92,6 +92,16 @@ class Comeback {
   bool isProven_;  // its directory is the one that its last registration left at a clean stop
 };
 
+// The only remaining candidate may be dead too without being fenced yet, and may return with an older copy. So one
+// replica that has just left the ISR stays eligible for a comparison, until the leader's next heartbeat.
+void keepSecondCandidate(Partition& partition, const std::vector<NodeId>& isrBefore) {
+  if (partition.leader == kNoNode || Elections::candidatesOf(partition).size() != 1) return;
+  auto left = std::ranges::find_if(isrBefore, [&](NodeId node) { return node != partition.leader; });
+  if (left == isrBefore.end()) return;
+  partition.eligibleLeaders = {*left};
+  partition.unverified = {*left};
+}
+
 // A heartbeat of `sender` has arrived. If it leads, it is alive, so the unverified replicas leave the ISR; it adds each
 // one again when that has caught up.
 void settleUnverified(Partition& partition, const TopicIdPartition& id, NodeId sender, const ReplicaLogs* logs,
@@ -159,8 +169,11 @@ Plan<std::monostate> Planner::fence(Now now, const std::map<NodeId, std::string>
                                                         [&](NodeId node) { return gone.contains(node); });
                            },
                            [&](Partition& partition, const PartitionRules& rules, const TopicIdPartition&) {
+                             const std::vector<NodeId> isrBefore = partition.isr;
                              for (NodeId node : gone) Elections::leave(partition, node);
                              Elections::elect(partition, alive, rules);
+                             if (now.image.level(metadata::kClusterVersion) >= 1)
+                               keepSecondCandidate(partition, isrBefore);
                            }));
   return plan;
 }

@@ -60,6 +60,9 @@ std::vector<metadata::Record> withoutLeaders(const metadata::Image& image, Quoru
         recovery.atRisk.push_back({name, index});
         for (auto* nodes : {&next.isr, &next.eligibleLeaders, &next.unverified}) std::erase_if(*nodes, isFormer);
       }
+      // The survivor's ISR may be outdated, so even a replica that stopped cleanly must be compared.
+      const std::vector<NodeId> candidates = Elections::candidatesOf(next);
+      if (image.level(metadata::kClusterVersion) >= 1 && candidates.size() > 1) next.unverified = candidates;
       next.leader = kNoNode;
       next.leaderEpoch = next.leaderEpoch + kSkippedEpochs;
       next.partitionEpoch += kSkippedEpochs;

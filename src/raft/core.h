@@ -28,6 +28,7 @@
 #pragma once
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -226,6 +227,7 @@ class Core {
   Instant heardAt_;  // from the leader
   Instant electionAt_;
   std::map<NodeId, bool> votes_;  // of this (pre-)election
+  std::set<NodeId> discounted_;   // granted their vote, but have an older copy of their log
   int64_t removedAt_ = -1;        // somebody said that the membership committed there does not have us
 
   LogView log_;

@@ -3,6 +3,9 @@
 #include "raft/core.h"
 
 namespace mq::raft {
+namespace {
+constexpr uint64_t kTermsSkippedMax = 1024;
+}  // namespace
 
 void Core::setElectionTimer() {
   auto timeout = static_cast<uint64_t>(options_.electionTimeout.count());
@@ -45,6 +48,7 @@ void Core::becomeFollower(int64_t term, const Replica& leader) {
   state_ = State::follower;
   leader_ = leader;
   votes_.clear();
+  discounted_.clear();
   if (leader.id != kNoNode) heardAt_ = now_;
   if (wasLeader || leader.id != kNoNode) setElectionTimer();
 }
@@ -53,6 +57,7 @@ void Core::beginPreVote() {
   state_ = State::preCandidate;
   leader_ = Replica();
   votes_.clear();
+  discounted_.clear();
   setElectionTimer();
   if (isVoter()) votes_[self_.id] = true;
   askForVotes(true, false);
@@ -60,7 +65,11 @@ void Core::beginPreVote() {
 }
 
 void Core::beginElection(bool isTransfer) {
-  beginTerm(hard_.term + 1, self_.id);
+  // No other voter can tell a sole voter that it has an older copy and has led the next term before. It skips some
+  // terms at random, so that its observers see a conflict instead of taking its new entries for the ones they hold.
+  const bool mayReuseTerm = termStart_ == 0 && memory_.committed.index > 0 && members_.latest().voterCount() == 1;
+  beginTerm(hard_.term + 1 + (mayReuseTerm ? static_cast<int64_t>(random_.below(kTermsSkippedMax)) : 0), self_.id);
+  discounted_.clear();
   state_ = State::candidate;
   leader_ = Replica();
   votes_.clear();  // our own counts when it is durable: persisted()
@@ -81,7 +90,8 @@ void Core::askForVotes(bool isPreVote, bool isTransfer) {
 void Core::count() {
   size_t granted = 0, refused = 0, voters = members_.latest().voterCount();
   for (auto [_, isGranted] : votes_) ++(isGranted ? granted : refused);
-  if (granted > voters / 2)
+  // If every voter agrees, no better log exists, so even the discounted votes count.
+  if (granted - discounted_.size() > voters / 2 || granted == voters)
     state_ == State::preCandidate ? beginElection(false) : becomeLeader();
   else if (voters - refused <= voters / 2)
     becomeFollower(hard_.term, Replica());
@@ -118,7 +128,9 @@ void Core::on(const Message& message, VoteReply& reply) {
   if (state_ != (reply.isPreVote ? State::preCandidate : State::candidate)) return;
   if (!members_.latest().isVoter(message.from)) return;
   if (!reply.isPreVote && !isDurablyTermed()) return;  // nobody has been asked yet
-  votes_[message.from.id] = reply.isGranted && !hasForgotten(message.from, reply.lastIndex);
+  votes_[message.from.id] = reply.isGranted;
+  discounted_.erase(message.from.id);
+  if (reply.isGranted && hasForgotten(message.from, reply.lastIndex)) discounted_.insert(message.from.id);
   count();
 }
 

@@ -132,6 +132,34 @@ def test_the_vote_of_a_restored_voter_does_not_count():
         assert_has(cluster, 30)
 
 
+def test_a_replica_that_was_elected_after_its_death_is_compared():
+    with Quorum(1, brokers=2) as cluster:
+        cluster.create("t", partitions=2, replicas=2)
+        backup = snapshot(cluster[3])
+        produce(cluster, 0, 300)
+        cluster[3].process.send_signal(signal.SIGSTOP)
+        time.sleep(0.2)  # its last heartbeat arrives
+        cluster[2].kill()
+        assert eventually(lambda: "broker 2" in cluster[1].log(), 20)
+        cluster[3].kill()
+        restore(cluster[3], backup)
+        cluster[3].start()
+        cluster.start().wait_in_sync("t", replicas=2)
+        assert_has(cluster, 300)
+
+
+def test_three_restored_voters_elect_a_controller():
+    with Quorum(3) as cluster:
+        backups = {}
+        for number in (1, 2, 3):
+            cluster.create(f"t{number}")
+            backups[number] = cold_backup(cluster, number)
+        kill_all(cluster)
+        for number, backup in backups.items():
+            restore(cluster[number], backup)
+        cluster.start().wait_in_sync("t3")
+
+
 def test_the_safest_minimum_of_all_nodes_is_enforced():
     def prepare(number, node):
         node.arguments += ["--set", "min.insync.replicas=1"] if number > 1 else []

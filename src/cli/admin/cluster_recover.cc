@@ -33,6 +33,7 @@ void printRecovery(const controller::QuorumRecovery& recovery, NodeId node) {
                         recovery.topics));
   printLine(fmt::format("Metadata changes after entry {} (term {}) are lost: topics, settings and reassignments.",
                         recovery.last.index, recovery.last.term));
+  printLine("If a partition's ISR changed after that entry, the partition may lose the records written since.");
   if (!recovery.formerVoters.empty())
     printLine(fmt::format("These nodes lose their vote: {}.", fmt::join(recovery.formerVoters, ", ")));
   if (!recovery.atRisk.empty())
