@@ -165,7 +165,11 @@ def check_partition(client, topic, index, partition, whole):
     name = f"{topic}-{index}"
     error, start = client.offset(topic, index, -2)
     expect(error == 0, name, "has no start, error", error)
+    deadline = time.monotonic() + 10
     error, end = client.offset(topic, index, -1)
+    while error == 5 and time.monotonic() < deadline:  # a log that was not yet listed is committed after its first sync
+        time.sleep(0.02)
+        error, end = client.offset(topic, index, -1)
     expect(error == 0, name, "has no end, error", error)
     expect(partition.start_told <= start <= max(partition.start_asked, partition.start_told), name, "starts at", start, "told was", partition.start_told,
            "asked was", partition.start_asked)

@@ -83,12 +83,12 @@ def test_the_tour():
             settle()
             leader = cluster.leader_id("t")
             cluster[leader].kill()
-            assert eventually(lambda: f"broker {leader} is gone: its process has ended" in cluster.events("fenced")), cluster.logs()
+            assert eventually(lambda: f"broker {leader} was fenced: its process has ended" in cluster.events("fenced")), cluster.logs()
             settle()
             cluster[2].kill()
             shutil.rmtree(cluster[2].data)
             settle()
-            assert "broker 2 is back with another, or an empty, data directory" in cluster.events("broker")
+            assert "broker 2 restarted with a new or empty data directory" in cluster.events("broker")
             cluster.mq("cluster", "join", "2")
             cluster.add(4)
             assert eventually(lambda: "broker 4" in cluster.events("broker-ready"))
@@ -219,7 +219,7 @@ def test_a_stale_replica_leads_only_when_somebody_says_so():  # B50
         leader, second, stale = (cluster[number] for number in cluster.describe("t")[0]["replicas"])
         stale.kill()
         assert send(leader, "t", b"two") == 0
-        second.kill()
+        second.stop()  # after a kill it would lead only once its log had been compared with the leader's
         assert eventually(lambda: metric(leader, "mq_partitions_under_min_isr") == 1)
         assert metric(leader, "mq_partitions_under_replicated") == 1 and metric(leader, "mq_cluster_fenced_brokers") == 2
         assert send(leader, "t", b"refused") == NOT_ENOUGH_REPLICAS and send(leader, "t", b"one", acks=1) == 0
