@@ -552,10 +552,10 @@ class Controller::Impl final : public StateMachine {
     }
     bool wasVoter = present && present->isVoter;
     if (changeMembers([&] { return driver_->setMember({replica, false}); }) && wasVoter)
-      shard_.log().warning(
-          "voter-lost",
-          "node {} returned with a new metadata directory. It is an observer until mq cluster join makes it a voter",
-          replica.id);
+      shard_.log().warning("voter-lost",
+                           "node {} returned with a new metadata directory. It is an observer until it is made a voter "
+                           "again; see: mq help cluster join",
+                           replica.id);
   }
 
   // So that nobody calls for ever a node that was switched off for good. Should it come back, it joins again.

@@ -44,14 +44,15 @@ std::string whyLeaderless(const metadata::Image& image, const Partition& partiti
   std::vector<NodeId> down = candidates;
   std::erase_if(down, [&](NodeId node) { return mayLead(image, node) != MayLead::no; });
   if (candidates.empty())
-    return "no replica is known to hold all committed records; mq leader elect --unclean accepts the loss";
+    return "no replica is known to hold all committed records; an unclean election accepts the loss (mq help leader "
+           "elect)";
   if (down.empty()) return "the logs of its replicas are being compared";
   if (down.size() == candidates.size())
     return fmt::format("every replica that holds all committed records is down; start broker {}",
                        fmt::join(down, " or "));
   return fmt::format(
       "its live replicas restarted uncleanly and may hold an older copy; start broker {} so that the logs can be "
-      "compared, or accept the risk with mq leader elect --unclean",
+      "compared, or accept the risk of an unclean election (mq help leader elect)",
       fmt::join(down, ", "));
 }
 

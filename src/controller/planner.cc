@@ -519,7 +519,7 @@ Plan<Result<void>> Planner::updateFeatures(Now now, const UpdateFeaturesRequest&
     if (wish.level == 0 && now.image.unverifiedCount() > 0)
       return {failure(Error::invalidUpdateVersion,
                       "{} partitions have a replica that has not caught up since its restart. Start all brokers and "
-                      "wait until mq cluster health is green.",
+                      "wait until the cluster is healthy; see: mq help cluster health",
                       now.image.unverifiedCount()),
               {}};
     std::ranges::move(clusterVersionChange(now, wish.level, nodes), std::back_inserter(plan.records));

@@ -16,7 +16,8 @@ bool Core::isOfOtherGeneration(const Message& message) {
   }
   if (theirs == ours || log_.lastIndex() == 0) return false;
   isSuperseded_ = true;
-  fail(fmt::format("node {} belongs to a quorum that was rebuilt with mq cluster recover", message.from.id));
+  fail(fmt::format("node {} belongs to a quorum that was rebuilt by an offline recovery; see: mq help recovery",
+                   message.from.id));
   return true;
 }
 

@@ -64,8 +64,8 @@ Co<Result<std::string>> Log::prepareSetAside(Offset from, std::optional<Offset> 
           return made;
         });
     home_.shard.log().error("records-set-aside",
-                            "{}: committed records at offsets [{}, {}) are being truncated and are kept in {}. Read "
-                            "them with mq log dump, then remove that directory",
+                            "{}: committed records at offsets [{}, {}) are being truncated and are kept in {}. Inspect "
+                            "them, then remove that directory; see: mq help log dump",
                             name_, committed.first, committed.end, directory);
     co_return directory;
   } catch (...) {

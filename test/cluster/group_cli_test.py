@@ -200,7 +200,7 @@ def test_members_come_and_go_with_kcat_among_them():
             fill(0)
             assert eventually(lambda: committed(node, "g") == 600, within=20), lags(node, "g")
             out, err = end(first)
-            assert "assigned t-" in err and "gives up t-" in err, err
+            assert "assigned t-" in err and "revoked t-" in err, err
             assert eventually(lambda: settled(2), within=20)
             fill(600)
             assert eventually(lambda: committed(node, "g") == 1200, within=20), lags(node, "g")

@@ -10,7 +10,7 @@ LITERAL = r'"((?:[^"\\\n]|\\.)*)"'
 
 HELP_FILES = {"help_topics.cc", "help_text.cc", "manual.cc", "reference.cc"}
 # Texts that have "mq" and suggest nothing: the unit, a synopsis, a version, a reason, a setting's help, the making of suggestions.
-NO_HINT = r"journalctl|.*usage: mq|(\{\}, )?mq \{\}(\n| as kcat| \{\}$|$)|mq (profile use|group kick)$|.*for one broker \(mq"
+NO_HINT = r"journalctl|.*usage: mq|(\{\}, )?mq \{\}(\n| as kcat| \{\}$|$)|mq (profile use|group kick)$|.*for one broker .*\(mq"
 
 
 def sources():

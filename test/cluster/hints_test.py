@@ -7,7 +7,7 @@ import re
 import shutil
 import struct
 
-from hints import all_hints, hints, named_commands, sources
+from hints import all_hints, hints, named_commands, sources, texts
 from node import ROOT, Node, free_port
 from proxy import Proxy, Session, patched, with_versions
 from quorum import Quorum
@@ -181,7 +181,7 @@ def test_the_last_good_replica_is_lost():
         last.stop()
         shutil.rmtree(last.data)
         cluster.start()
-        sh.paste(eventually(lambda: re.search(".*can be accepted.*", cluster.events("leader-lost")), 60)[0])
+        sh.paste(eventually(lambda: re.search(".*accepts the loss.*", cluster.events("leader-lost")), 60)[0])
         sh.paste(advice(first, "partitions-offline"))
 
 
@@ -232,6 +232,16 @@ def test_a_quorum_that_is_lost():
     with Quorum(2) as cluster, Reader() as sh:
         cluster[2].kill()
         sh.paste(advice(cluster[1], "quorum-lost"))
+
+
+def test_pointers_to_the_help_in_messages_about_damaged_nodes():
+    """These take a rolled-back or lost disk to provoke. A pointer to the help needs no address, so the source's text is pasted."""
+    files = {"elections.cc", "planner.cc", "controller.cc", "raft_driver.cc", "follower.cc", "rollback.cc", "log_truncate.cc"}
+    with Reader() as sh:
+        for path, source in sources().items():
+            for _, text in texts(source) if path.name in files else ():
+                if re.search(r"mq help [a-z ]+\)?$", text):
+                    sh.paste(text)
 
 
 def test_every_command_that_the_sources_name_exists_with_its_flags():

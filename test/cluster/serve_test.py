@@ -115,7 +115,7 @@ def test_misspelt_settings_are_refused_with_the_nearest_name():
     one_line(serve("--set", "log.retention.byte=5"), "log.retention.byte", "log.retention.bytes", code=2)
     one_line(serve("--set", "num.partitions=many"), "num.partitions", "many", code=2)
     one_line(serve("--set", "num.partitions=168h"), "num.partitions", code=2)
-    one_line(serve("--set", "auto.create.topics.enable=true "), "auto.create.topics.enable", code=2)
+    one_line(serve("--set", "auto.create.topics.enable=maybe"), "auto.create.topics.enable", code=2)
     one_line(serve("--set", "num.partitions"), "num.partitions", code=2)
     one_line(serve("--listne", "x"), "--listne", "--listen", code=2)
     one_line(serve("--listen", "127.0.0.1"), "127.0.0.1", code=2)
@@ -349,7 +349,7 @@ def test_every_effective_setting_tells_where_it_comes_from():
             node.mq("config", "set", "--broker", "1", "log.retention.ms=1000000")
             said = node.mq("config", "explain", "--broker", "1", "log.retention.ms").stdout
             assert "1000000" in said and "dynamic broker" in said, said
-            for wrong in ("log.retention.ms=soon", "log.retention.mss=5", "log.retention.ms=-2", "auto.create.topics.enable=true"):
+            for wrong in ("log.retention.ms=soon", "log.retention.mss=5", "log.segment.bytes=-2", "auto.create.topics.enable=true"):
                 result = node.mq("config", "set", "--broker", "1", wrong, check=False)
                 assert result.returncode != 0 and wrong.split("=")[0] in result.stderr, (wrong, result)
 
