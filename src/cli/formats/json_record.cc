@@ -164,8 +164,15 @@ void appendJsonString(std::string& into, std::string_view text, JsonEscapes esca
   formatter.clear();
   formatter.string(text);
   size_t at = into.size();
-  into += formatter.str();
-  if (escapes != JsonEscapes::kcat) return;
+  std::string_view quoted = formatter.str();
+  if (escapes != JsonEscapes::kcat) {
+    // JSON allows DEL as it is, but it is a control character on a terminal.
+    for (size_t del = 0; (del = quoted.find('\x7f')) != quoted.npos; quoted.remove_prefix(del + 1))
+      into.append(quoted.substr(0, del)).append("\\u007f");
+    into += quoted;
+    return;
+  }
+  into += quoted;
   for (; (at = into.find('\\', at)) != into.npos; at += 2) {
     if (into[at + 1] == 'u') into[at + 5] = static_cast<char>(std::toupper(into[at + 5]));  // the last digit
   }
