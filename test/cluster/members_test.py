@@ -52,7 +52,8 @@ def test_a_broker_comes_back_at_another_address():
             moving.port, moving.peer_port = free_port(), free_port()
             moving.start()
             cluster.wait_in_sync("t", replicas=4)
-            cluster.mq("leader", "balance")  # the others have to find it, too
+            # After a kill it may lead only once its log is verified. The others have to find it, too.
+            assert eventually(lambda: cluster.mq("leader", "balance", check=False).returncode == 0)
             assert eventually(lambda: 4 in {row["leader"] for row in cluster.describe("t").values()})
         check(cluster, "t", load.end())
 
@@ -82,7 +83,7 @@ def test_a_decommissioned_broker_is_forgotten_and_may_join_again():
         cluster.create("t", replicas=4)
 
 
-def test_a_copy_of_a_node_does_not_disturb_it_and_an_old_one_does_not_replace_it():
+def test_a_copy_of_a_node_does_not_disturb_it_and_an_old_one_catches_up_without_a_loss():
     with Quorum(3) as cluster:
         original = cluster.add(4)
         cluster.create("t", partitions=4, replicas=4)
@@ -98,7 +99,9 @@ def test_a_copy_of_a_node_does_not_disturb_it_and_an_old_one_does_not_replace_it
             time.sleep(1)
             assert twin.running() and cluster.events("fenced") == fenced, cluster.logs()
             original.stop()
-            assert twin.process.wait(20) == 1 and "older copy" in twin.log(), twin.log()
+            twin.ready()
+            assert "older copy" in twin.log(), twin.log()
+            cluster.wait_in_sync("t", replicas=4)
         original.start()
         cluster.wait_in_sync("t", replicas=4)
         check(cluster, "t", load.end())

@@ -73,7 +73,7 @@ def test_a_batch_that_is_read_again_is_neither_counted_nor_filtered_as_seen():
         with running(*member, "u", "-v", "-n", "1", "--uniq-keys", "--exec", f"test -e {node.base}/go || exit 75; cat") as first:
             assert any("retrying in" in line for line in first.stderr)
             with running(*member, "t"):
-                assert any("gives up u-0" in line for line in first.stderr)
+                assert any("revoked u-0" in line for line in first.stderr)
                 (node.base / "go").touch()
                 assert first.communicate(timeout=60)[0] == "only\n"
 

@@ -139,6 +139,13 @@ def catalog():
 
 # What a plain run does not move; each is told of by a test of its own.
 QUIET = {
+    "mq_health_problems": "0 on a healthy node",
+    "mq_health_warnings": "0 on a healthy node",
+    "mq_cluster_quorum_lost": "0 on a healthy node",
+    "mq_cluster_disagreeing_settings": "0 on a healthy node",
+    "mq_coordinator_partitions_not_loaded": "0 on a healthy node",
+    "mq_partitions_high_watermark_stalled": "0 on a healthy node",
+    "mq_partitions_committed_records_set_aside": "0 on a healthy node",
     "mq_cluster_fenced_brokers": "several nodes: replicas_test",
     "mq_cluster_leaderless_partitions": "several nodes: replicas_test",
     "mq_cluster_unclean_elections": "several nodes: replicas_test",
