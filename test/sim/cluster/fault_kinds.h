@@ -36,11 +36,6 @@ inline constexpr FaultKindInfo kFaultKinds[] = {
     {FaultKind::shards, "shards", 1, 10, {"many-shards"}},
 };
 
-// The broker is not known to pass these. No seed draws them and the suite does not ask for their marks; --fault runs
-// them.
-inline const FaultKinds kFailingKinds = {FaultKind::skew, FaultKind::rollback, FaultKind::crashAll,
-                                         FaultKind::scarcity};
-
 // Coverage counters by name: how often a run went through something.
 using Marks = std::map<std::string, uint64_t>;
 

@@ -59,7 +59,7 @@ void add(std::map<std::string, uint64_t>& sum, const RunResult& result) {
 }
 
 void print(const std::map<std::string, uint64_t>& marks) {
-  for (const auto& [mark, count] : marks) fmt::print("  {:<24}{}\n", mark, count);
+  for (const auto& [mark, count] : marks) fmt::print("  {:<30}{}\n", mark, count);
 }
 
 int one(uint64_t seed, bool trace, std::optional<Duration> until) {
@@ -153,8 +153,7 @@ constexpr const char* kMarks[] = {"acknowledged",
 std::vector<const char*> wantedMarks() {
   std::vector<const char*> wanted(std::begin(kMarks), std::end(kMarks));
   for (const FaultKindInfo& info : kFaultKinds)
-    if (kinds ? kinds->contains(info.kind) : !kFailingKinds.contains(info.kind))
-      wanted.insert(wanted.end(), info.marks.begin(), info.marks.end());
+    if (!kinds || kinds->contains(info.kind)) wanted.insert(wanted.end(), info.marks.begin(), info.marks.end());
   std::erase(wanted, nullptr);
   return wanted;
 }

@@ -31,12 +31,16 @@ Co<void> awaitLeaders(Fleet& fleet) {
 }  // namespace
 
 Co<void> strandLeaders(Fleet& fleet, Broker& kept) {
-  fleet.world.tell("only node {} can append", kept.node.id());
+  fleet.world.tell("the followers of node {} cannot append", kept.node.id());
+  std::set<std::string> directories;
+  for (const auto& [name, topic] : fleet.metadata.latest().topics())
+    for (int32_t index = 0; index < topic->partitionCount(); ++index)
+      if (topic->partition(index)->leader == kept.id()) directories.insert(fmt::format("/data/{}-{}", name, index));
   for (auto& broker : fleet.brokers) {
     if (broker.get() == &kept) continue;
-    broker->node.disk().setFault([](DiskOperation operation, const std::string& path) {
-      const bool isSegment = path.ends_with(".log") && !path.starts_with("/data/metadata/");
-      return operation == DiskOperation::write && isSegment ? ENOSPC : 0;
+    broker->node.disk().setFault([directories](DiskOperation operation, const std::string& path) {
+      if (operation != DiskOperation::write || !path.ends_with(".log")) return 0;
+      return directories.contains(path.substr(0, path.rfind('/'))) ? ENOSPC : 0;
     });
   }
   co_await fleet.sleepMs(4000, 9000);

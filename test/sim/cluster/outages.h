@@ -6,8 +6,8 @@
 
 namespace mq::sim {
 
-// The other brokers cannot append until the leaders on `kept` have had time to shrink their ISRs. Their metadata logs
-// still work. Returns when they can append again, before they have caught up.
+// The followers of the partitions that `kept` leads cannot append until it has had time to shrink their ISRs. Returns
+// when they can append again, before they have caught up.
 Co<void> strandLeaders(Fleet& fleet, Broker& kept);
 // Strands the leaders of one broker and takes it down. Only replicas that hold all committed records may follow it.
 Co<void> loseStrandedLeaders(Fleet& fleet);

@@ -44,7 +44,7 @@ FaultKinds kindsOf(const RunOptions& options, uint32_t nodes) {
   Prng random(options.seed ^ 0x94D049BB133111EBu);
   FaultKinds kinds;
   for (const FaultKindInfo& info : kFaultKinds) {
-    const bool isDrawn = random.chance(1, info.oneIn) && nodes <= 5 && !kFailingKinds.contains(info.kind);
+    const bool isDrawn = random.chance(1, info.oneIn) && nodes <= 5;
     if (nodes >= info.nodesMin && (options.kinds ? options.kinds->contains(info.kind) : isDrawn))
       kinds.insert(info.kind);
   }
