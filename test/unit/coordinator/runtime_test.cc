@@ -102,12 +102,12 @@ TEST_CASE("Runtime: a new leader reads what its log holds when that is committed
   sim::SimWorld world({.seed = 1});
   const std::string topic(kOffsetsTopic);
   live(world, [&](Site& site) -> Co<void> {
-    site.topic(topic, {{.leader = 1}, {.leader = 1}});
+    site.topic(topic, {{.replicas = {1, 2}, .leader = 1}, {.leader = 1}});
     replica::Partition* partition = co_await site.open(topic, 0);
-    Buffer batch = batchOf();
-    auto appended = co_await partition->append(batch, replica::Acks::all, {.origin = storage::Origin::coordinator});
-    CHECK(appended.errorCode() == Error::none);
     co_await site.until([&] { return site.groups.figures().loading == 0; });
+    Buffer batch = batchOf();
+    auto appended = co_await partition->append(batch, replica::Acks::leader, {.origin = storage::Origin::coordinator});
+    CHECK(appended.errorCode() == Error::none);
   });
   // It comes back as the leader of an ISR of which the other is away: whether the record was committed is not known.
   live(world, [&](Site& site) -> Co<void> {

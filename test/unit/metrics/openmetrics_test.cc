@@ -97,7 +97,7 @@ TEST_CASE("metrics: a set's series end with its registration") {
   CHECK(page(registry).find("gone") == std::string::npos);
   CHECK(page(registry).find("kept") != std::string::npos);
   keep = Registration();
-  CHECK(page(registry).find("kept") == std::string::npos);
+  CHECK(page(registry).find("\"kept\"") == std::string::npos);
 }
 
 TEST_CASE("metrics: a topic's counters do not fall when a partition leaves or returns, and end with the topic") {

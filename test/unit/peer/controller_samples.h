@@ -103,6 +103,7 @@ class ControllerSamples {
       case 12: return UnregisterBrokerRequest{node()};
       case 13: return ChangeVoterRequest{.id = node(), .directory = id(), .isVoter = flag()};
       case 14: return DescribeQuorumRequest{};
+      case 16: return NodeSettings{node(), {flag() ? 0 : 3, flag(), flag()}};
       default:
         return WithdrawReplicasRequest{node(), number(), some<WithdrawReplicasRequest::Partition>([&] {
                                          return WithdrawReplicasRequest::Partition{idPartition(), flag()};

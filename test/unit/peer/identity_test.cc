@@ -28,7 +28,7 @@ TEST_CASE("identity: who is refused, and the reason that a person reads") {
   CHECK(why(node(1), node(2), 1) == "");
   CHECK(why(node(1), node(2), 3) == "this is node 1, not node 3: check the settings controllers and peer.listen");
   CHECK(why(node(1), node(2, id(9))).starts_with("node 1 belongs to cluster "));
-  CHECK(why(node(1), node(-1)) == "node id -1 is not one");
+  CHECK(why(node(1), node(-1)) == "node id -1 is invalid");
   CHECK(why(node(1), node(1)) == "node 1 connected to itself");
   Identity twin = node(1);
   twin.incarnation = id(7);

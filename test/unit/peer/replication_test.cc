@@ -148,7 +148,7 @@ TEST_CASE("Replication: a follower's shard reaches the shard it wants, by a long
   Site site;
   site.run(2, [&](Shard& shard) -> Co<void> {
     ReplicationLinks links(shard, identityOf(2, 4), {});
-    CHECK((co_await problemOf(links.shardsOf(NodeId(1)).ignoreResult())).find("no address") != std::string::npos);
+    CHECK((co_await problemOf(links.shardsOf(NodeId(1)).ignoreResult())).find("is not known") != std::string::npos);
     links.setPeers(site.peers);
     CHECK(co_await links.shardsOf(NodeId(1)) == 2);
     auto session = co_await links.open(NodeId(1), 1);
@@ -328,14 +328,14 @@ TEST_CASE("Replication: a leader that comes back with another number of shards")
     CHECK(co_await problemOf(links.open(NodeId(1), 1).ignoreResult()) != "");
     site.serve(4);
     co_await site.world.sleep(100ms);
-    CHECK((co_await problemOf(links.open(NodeId(1), 1).ignoreResult())).find("has 4 shards now") != std::string::npos);
+    CHECK((co_await problemOf(links.open(NodeId(1), 1).ignoreResult())).find("now has 4 shards") != std::string::npos);
     CHECK(co_await links.shardsOf(NodeId(1)) == 4);
     session = co_await links.open(NodeId(1), 3);
     co_await site.until([&] { return site.led[3].opened.size() == 1; });
     // Never asked, and out of range: it is not somebody else's shard.
     ReplicationLinks fresh(shard, identityOf(2), {});
     fresh.setPeers(site.peers);
-    CHECK((co_await problemOf(fresh.open(NodeId(1), 4).ignoreResult())).find("has 4 shards now") != std::string::npos);
+    CHECK((co_await problemOf(fresh.open(NodeId(1), 4).ignoreResult())).find("now has 4 shards") != std::string::npos);
   });
 }
 

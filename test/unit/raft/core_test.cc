@@ -302,5 +302,5 @@ TEST_CASE("A restart reads the log behind the snapshot, and what lies before it 
   CHECK(show(core.membershipAt(3)) == "1 2");
   Core bad(Options(), {.self = replicaOf(1), .hardState = {.term = 3}, .snapshot = {}, .logStart = {}}, 1, Instant());
   bad.restore({{1, 1, EntryType::membership, {9}}});
-  CHECK(bad.stopReason() == "entry 1 of the log is no membership");
+  CHECK(bad.stopReason() == "entry 1 of the metadata log is not a valid list of members");
 }
