@@ -2,7 +2,7 @@ mq-bench-consume(1)
 
 # NAME
 
-mq-bench-consume - read a topic from its start and measure throughput
+mq-bench-consume - measure consume throughput from the beginning of a topic
 
 # SYNOPSIS
 
@@ -11,36 +11,39 @@ mq-bench-consume - read a topic from its start and measure throughput
 # ARGUMENTS
 
 _TOPIC_
-	what to read
+	the topic to read
 
 # OPTIONS
 
 *-n*, *--number* N
-	records
+	stop after N records
 
-*--seconds* N
-	at most so long
+*--seconds* TIME
+	stop after this time (a bare number is seconds)
 
 *--rack* RACK
-	of the readers
+	the consumers' rack, for fetching from followers
 
 *-J*, *--json*
-	one line of JSON
+	print each result as a line of JSON
 
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
-	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
+	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
 
-*--request-timeout* MS
-	for a connection and for each answer (default 10000)
+*--request-timeout* TIME
+	how long to wait for a connection or a response (default 10s; a bare number is ms)
 
 *--profile* PROFILE
-	take brokers and properties from it (mq help profiles)
+	use the brokers and properties of this profile (mq help profiles)
+
+*--command-config* FILE
+	read client properties from this file, with Java's or librdkafka's names; flags and -X override it
 
 *-X*, *--property* KEY=VALUE
-	any librdkafka property, which wins; -X list names them, -X dump shows what is set (may be repeated)
+	set a librdkafka property, overriding flags; -X list lists the properties, -X dump shows those that are set (may be repeated)
 
 *-v*, *--verbose*
-	show what librdkafka logs
+	print librdkafka's log to stderr
 
 # SEE ALSO
 

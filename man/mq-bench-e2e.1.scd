@@ -2,7 +2,7 @@ mq-bench-e2e(1)
 
 # NAME
 
-mq-bench-e2e - write at a rate, read in the same process, and measure both latencies
+mq-bench-e2e - measure acknowledgement and end-to-end latency at a fixed rate
 
 # SYNOPSIS
 
@@ -11,48 +11,51 @@ mq-bench-e2e - write at a rate, read in the same process, and measure both laten
 # ARGUMENTS
 
 _TOPIC_
-	a topic that is there; bench writes to it
+	an existing topic; the benchmark writes records to it
 
 # OPTIONS
 
 *--rack* RACK
-	of the readers
+	the consumers' rack, for fetching from followers
 
 *-J*, *--json*
-	one line of JSON
+	print each result as a line of JSON
 
-*--size* BYTES
-	of a value (default 1024)
+*--size* SIZE
+	size of each value: 100, 64k (default 1k)
 
 *-n*, *--number* N
-	records
+	stop after N records
 
-*--seconds* N
-	how long (default 10, without -n)
+*--seconds* TIME
+	how long to run (default 10s without -n; a bare number is seconds)
 
 *--rate* N
-	records a second, due at fixed times (produce: as fast as they go; otherwise 1000)
+	records per second, sent on a fixed schedule (default: unlimited for produce, otherwise 1000)
 
 *--acks* N
-	0, 1 or all (default all)
+	acknowledgements to wait for: 0, 1 or all (default all)
 
 *-z*, *--compression* CODEC
-	of the producer (default none)
+	the producer's compression codec (default none)
 
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
-	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
+	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
 
-*--request-timeout* MS
-	for a connection and for each answer (default 10000)
+*--request-timeout* TIME
+	how long to wait for a connection or a response (default 10s; a bare number is ms)
 
 *--profile* PROFILE
-	take brokers and properties from it (mq help profiles)
+	use the brokers and properties of this profile (mq help profiles)
+
+*--command-config* FILE
+	read client properties from this file, with Java's or librdkafka's names; flags and -X override it
 
 *-X*, *--property* KEY=VALUE
-	any librdkafka property, which wins; -X list names them, -X dump shows what is set (may be repeated)
+	set a librdkafka property, overriding flags; -X list lists the properties, -X dump shows those that are set (may be repeated)
 
 *-v*, *--verbose*
-	show what librdkafka logs
+	print librdkafka's log to stderr
 
 # SEE ALSO
 

@@ -7,16 +7,16 @@ mq-bench - measure produce, consume and end-to-end latency
 # COMMANDS
 
 *mq-bench-consume*(1)
-	Read a topic from its start and measure throughput.
+	Measure consume throughput from the beginning of a topic.
 
 *mq-bench-e2e*(1)
-	Write at a rate, read in the same process, and measure both latencies.
+	Measure acknowledgement and end-to-end latency at a fixed rate.
 
 *mq-bench-fanout*(1)
-	As e2e, with many readers that each get every record.
+	Measure end-to-end latency with many consumers that each read every record.
 
 *mq-bench-produce*(1)
-	Write records and measure throughput and the time to their acknowledgement.
+	Measure produce throughput and acknowledgement latency.
 
 
 # SEE ALSO

@@ -2,7 +2,7 @@ mq-broker-decommission(1)
 
 # NAME
 
-mq-broker-decommission - move everything away from a broker, so that it can go for good
+mq-broker-decommission - move all replicas off a broker and remove it from the cluster
 
 # SYNOPSIS
 
@@ -10,9 +10,9 @@ mq-broker-decommission - move everything away from a broker, so that it can go f
 
 # DESCRIPTION
 
-Drains it (mq broker drain), moves its replicas to the others, rack by rack and where least is held, waits until all are in sync there, and says what to do next: stop the process, then run the command again, which takes the broker off the list. A broker that is dead already is treated alike. It refuses when fewer brokers than a partition has replicas would be left.
+Drains the broker, reassigns its replicas to the least loaded brokers across racks, and waits until the new replicas are in sync. Then stop the broker and run the command again to unregister it. The command also works for a broker that is already down. It refuses to run if fewer brokers would remain than a partition has replicas.
 
-Whenever it ends before, running it again goes on. To keep the broker after all: mq reassign cancel --all, mq broker resume ID.
+If the command is interrupted or times out, run it again to continue. To keep the broker instead, run 'mq reassign cancel --all' and 'mq broker resume ID'.
 
 # ARGUMENTS
 
@@ -21,34 +21,37 @@ _ID_
 
 # OPTIONS
 
-*--wait* SECONDS
-	for its replicas to move (default a day)
+*--wait* TIME
+	how long to wait for the replicas to move; a bare number is seconds (default 1d)
 
 *-y*, *--yes*
-	do not ask
+	do not ask for confirmation
 
 *--dry-run*
-	check and say what would happen, change nothing
+	show what would happen without changing anything
 
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
-	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
+	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
 
-*--request-timeout* MS
-	for a connection and for each answer (default 10000)
+*--request-timeout* TIME
+	how long to wait for a connection or a response (default 10s; a bare number is ms)
 
 *--profile* PROFILE
-	take brokers and properties from it (mq help profiles)
+	use the brokers and properties of this profile (mq help profiles)
+
+*--command-config* FILE
+	read client properties from this file, with Java's or librdkafka's names; flags and -X override it
 
 *-X*, *--property* KEY=VALUE
-	a property of the client; -X list names them, -X dump shows what is set (may be repeated)
+	set a client property; -X list lists the properties, -X dump shows those that are set (may be repeated)
 
 *-v*, *--verbose*
-	show each request on stderr
+	log each request to stderr
 
 # EXAMPLES
 
 *mq broker decommission 4 --yes*
-	twice: before and after its process is stopped
+	run it once before and once after stopping broker 4
 
 # SEE ALSO
 

@@ -2,7 +2,7 @@ mq-broker-drain(1)
 
 # NAME
 
-mq-broker-drain - let others lead what a broker leads
+mq-broker-drain - move partition leadership off a broker
 
 # SYNOPSIS
 
@@ -10,7 +10,7 @@ mq-broker-drain - let others lead what a broker leads
 
 # DESCRIPTION
 
-For as long as it is drained it leads nothing that another in-sync replica can lead, and keeps its replicas. Exits with 3 when some of it nobody else can lead.
+A drained broker keeps its replicas, but leads a partition only if no other in-sync replica can. It stays drained until 'mq broker resume'. Exits with 3 if it still leads partitions when --wait ends.
 
 # ARGUMENTS
 
@@ -19,31 +19,34 @@ _ID_
 
 # OPTIONS
 
-*--wait* SECONDS
-	for that to be so (default 10)
+*--wait* TIME
+	how long to wait for leadership to move; a bare number is seconds (default 10)
 
 *--dry-run*
-	check and say what would happen, change nothing
+	show what would happen without changing anything
 
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
-	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
+	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
 
-*--request-timeout* MS
-	for a connection and for each answer (default 10000)
+*--request-timeout* TIME
+	how long to wait for a connection or a response (default 10s; a bare number is ms)
 
 *--profile* PROFILE
-	take brokers and properties from it (mq help profiles)
+	use the brokers and properties of this profile (mq help profiles)
+
+*--command-config* FILE
+	read client properties from this file, with Java's or librdkafka's names; flags and -X override it
 
 *-X*, *--property* KEY=VALUE
-	a property of the client; -X list names them, -X dump shows what is set (may be repeated)
+	set a client property; -X list lists the properties, -X dump shows those that are set (may be repeated)
 
 *-v*, *--verbose*
-	show each request on stderr
+	log each request to stderr
 
 # EXAMPLES
 
 *mq broker drain 2*
-	before its machine is taken away
+	prepare broker 2 for maintenance
 
 # SEE ALSO
 

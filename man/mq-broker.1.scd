@@ -2,27 +2,27 @@ mq-broker(1)
 
 # NAME
 
-mq-broker - show brokers, take their leaderships, let them go
+mq-broker - list, drain and decommission brokers
 
 # COMMANDS
 
 *mq-broker-decommission*(1)
-	Move everything away from a broker, so that it can go for good.
+	Move all replicas off a broker and remove it from the cluster.
 
 *mq-broker-describe*(1)
-	Show what a broker is and what it carries.
+	Show the state, replicas and disk usage of a broker.
 
 *mq-broker-disks*(1)
-	Show what the data directories hold and how much room is left.
+	Show the size and free space of each log directory.
 
 *mq-broker-drain*(1)
-	Let others lead what a broker leads.
+	Move partition leadership off a broker.
 
 *mq-broker-list*(1)
-	List the brokers and what they hold.
+	List brokers with their leader and replica counts.
 
 *mq-broker-resume*(1)
-	Let a drained broker lead again.
+	Let a drained broker lead partitions again.
 
 
 # SEE ALSO

@@ -2,7 +2,7 @@ mq-cluster-balance(1)
 
 # NAME
 
-mq-cluster-balance - even out replicas and leaders over the brokers
+mq-cluster-balance - spread replicas and leaders evenly over the brokers
 
 # SYNOPSIS
 
@@ -10,41 +10,44 @@ mq-cluster-balance - even out replicas and leaders over the brokers
 
 # DESCRIPTION
 
-Shows what each broker holds before and after, asks, and moves as little as it can; it counts replicas, not bytes. Drained brokers get none. With --wait the preferred leaders are elected at the end. For a plan to look at and edit there is mq reassign plan.
+Shows each broker's replica and leader counts before and after, asks for confirmation, and moves as few replicas as possible. It balances the number of replicas, not their size. Drained brokers get no new replicas. With --wait, a preferred leader election follows. To review or edit the plan first, use 'mq reassign plan'.
 
 # OPTIONS
 
 *--throttle* BYTES|off
-	per second, to and from each broker, such as 50M; holds for all moves until it is changed
+	limit replication to this many bytes per second and broker, such as 50M; stays in effect until changed
 
-*--wait* SECONDS
-	until all have moved, at most so long
+*--wait* TIME
+	wait up to this long for the reassignment to finish; a bare number is seconds
 
 *-y*, *--yes*
-	do not ask
+	do not ask for confirmation
 
 *--dry-run*
-	check and say what would happen, change nothing
+	show what would happen without changing anything
 
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
-	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
+	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
 
-*--request-timeout* MS
-	for a connection and for each answer (default 10000)
+*--request-timeout* TIME
+	how long to wait for a connection or a response (default 10s; a bare number is ms)
 
 *--profile* PROFILE
-	take brokers and properties from it (mq help profiles)
+	use the brokers and properties of this profile (mq help profiles)
+
+*--command-config* FILE
+	read client properties from this file, with Java's or librdkafka's names; flags and -X override it
 
 *-X*, *--property* KEY=VALUE
-	a property of the client; -X list names them, -X dump shows what is set (may be repeated)
+	set a client property; -X list lists the properties, -X dump shows those that are set (may be repeated)
 
 *-v*, *--verbose*
-	show each request on stderr
+	log each request to stderr
 
 # EXAMPLES
 
 *mq cluster balance --throttle 50M --wait 3600*
-	after a broker was added
+	spread the load after adding a broker
 
 # SEE ALSO
 

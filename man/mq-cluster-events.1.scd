@@ -2,7 +2,7 @@ mq-cluster-events(1)
 
 # NAME
 
-mq-cluster-events - show what has happened to brokers, leaders, replicas and topics, and why
+mq-cluster-events - show recent changes to brokers, leaders, replicas and topics
 
 # SYNOPSIS
 
@@ -10,44 +10,47 @@ mq-cluster-events - show what has happened to brokers, leaders, replicas and top
 
 # DESCRIPTION
 
-Events with the same ENTRY were one decision of the controller, and the first of them is its cause. Each broker remembers the last 2,000 since its start; all brokers are asked.
+Events with the same ENTRY belong to one controller decision, and the first of them is the cause. Each broker keeps its last 2,000 events in memory. The command merges the events of all brokers.
 
 # OPTIONS
 
 *-n*, *--last* N
-	so many of the newest (default 100)
+	show the newest N events (default: 100 as text, all in other formats)
 
 *--kind* WORD
-	only events with this in their name: broker, leader, isr, unclean, ...
+	show only events whose name contains WORD: broker, leader, isr, unclean, ...
 
 *--format* text|json|yaml|csv
-	the form of the table (default text)
+	output format (default text)
 
 *-J*, *--json*
-	JSON lines
+	print JSON lines
 
 *--no-headers*
-	leave out the names of the columns
+	omit the column headers
 
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
-	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
+	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
 
-*--request-timeout* MS
-	for a connection and for each answer (default 10000)
+*--request-timeout* TIME
+	how long to wait for a connection or a response (default 10s; a bare number is ms)
 
 *--profile* PROFILE
-	take brokers and properties from it (mq help profiles)
+	use the brokers and properties of this profile (mq help profiles)
+
+*--command-config* FILE
+	read client properties from this file, with Java's or librdkafka's names; flags and -X override it
 
 *-X*, *--property* KEY=VALUE
-	a property of the client; -X list names them, -X dump shows what is set (may be repeated)
+	set a client property; -X list lists the properties, -X dump shows those that are set (may be repeated)
 
 *-v*, *--verbose*
-	show each request on stderr
+	log each request to stderr
 
 # EXAMPLES
 
 *mq cluster events -n 20*
-	the last twenty
+	show the last twenty events
 
 # SEE ALSO
 

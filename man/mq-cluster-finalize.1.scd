@@ -2,7 +2,7 @@ mq-cluster-finalize(1)
 
 # NAME
 
-mq-cluster-finalize - put a level of a feature into force
+mq-cluster-finalize - upgrade or downgrade feature levels
 
 # SYNOPSIS
 
@@ -10,46 +10,49 @@ mq-cluster-finalize - put a level of a feature into force
 
 # DESCRIPTION
 
-All of a request are put into force, or none.
+The change is atomic: either all given levels are finalized, or none.
 
 # ARGUMENTS
 
 _FEATURE=LEVEL_
-	a feature of mq cluster features
+	a feature name from 'mq cluster features', and its new level
 
 # OPTIONS
 
 *--downgrade*
-	the level is lower than the one in force
+	allow a level below the finalized one
 
 *--unsafe*
-	with --downgrade: also when that loses something
+	with --downgrade: allow it even if metadata is lost
 
 *-y*, *--yes*
-	do not ask
+	do not ask for confirmation
 
 *--dry-run*
-	check and say what would happen, change nothing
+	show what would happen without changing anything
 
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
-	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
+	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
 
-*--request-timeout* MS
-	for a connection and for each answer (default 10000)
+*--request-timeout* TIME
+	how long to wait for a connection or a response (default 10s; a bare number is ms)
 
 *--profile* PROFILE
-	take brokers and properties from it (mq help profiles)
+	use the brokers and properties of this profile (mq help profiles)
+
+*--command-config* FILE
+	read client properties from this file, with Java's or librdkafka's names; flags and -X override it
 
 *-X*, *--property* KEY=VALUE
-	a property of the client; -X list names them, -X dump shows what is set (may be repeated)
+	set a client property; -X list lists the properties, -X dump shows those that are set (may be repeated)
 
 *-v*, *--verbose*
-	show each request on stderr
+	log each request to stderr
 
 # EXAMPLES
 
 *mq cluster finalize transaction.version=2*
-	when every broker has been upgraded
+	raise a level after every broker has been upgraded
 
 # SEE ALSO
 

@@ -2,7 +2,7 @@ mq-cluster-health(1)
 
 # NAME
 
-mq-cluster-health - say whether every partition has its leader and replicas
+mq-cluster-health - check the quorum, the brokers and every partition
 
 # SYNOPSIS
 
@@ -10,44 +10,49 @@ mq-cluster-health - say whether every partition has its leader and replicas
 
 # DESCRIPTION
 
-Exits with 10 when something is missing, and names it. While it waits or watches, a cluster that does not answer counts as unhealthy.
+The cluster is healthy if the controller quorum works, every broker responds and reports no problem, and every partition has a leader and all replicas in sync. Otherwise the command lists what is wrong and exits with 10. 'mq help health' explains each condition.
+
+With --wait or --watch, a cluster that does not respond counts as unhealthy. Text output shows ten entries of each list; -J prints all of them.
 
 # OPTIONS
 
-*--wait* SECONDS
-	until it is healthy, at most so long
+*--wait* TIME
+	wait up to this long for a healthy cluster: 60 (seconds), 5m
 
 *--timeout* TIME
-	the same with a unit: 60s, 5m
+	like --wait, but a bare number is milliseconds
 
 *-e*, *--exit-when-healthy*
-	wait until it is healthy (default: at most five minutes)
+	wait until the cluster is healthy (default limit: five minutes)
 
 *-w*, *--watch*
-	go on, and print each change
+	keep checking and print each change
 
 *-J*, *--json*
-	JSON lines
+	print JSON lines
 
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
-	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
+	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
 
-*--request-timeout* MS
-	for a connection and for each answer (default 10000)
+*--request-timeout* TIME
+	how long to wait for a connection or a response (default 10s; a bare number is ms)
 
 *--profile* PROFILE
-	take brokers and properties from it (mq help profiles)
+	use the brokers and properties of this profile (mq help profiles)
+
+*--command-config* FILE
+	read client properties from this file, with Java's or librdkafka's names; flags and -X override it
 
 *-X*, *--property* KEY=VALUE
-	a property of the client; -X list names them, -X dump shows what is set (may be repeated)
+	set a client property; -X list lists the properties, -X dump shows those that are set (may be repeated)
 
 *-v*, *--verbose*
-	show each request on stderr
+	log each request to stderr
 
 # EXAMPLES
 
 *mq cluster health --wait 60*
-	behind a restart
+	wait up to a minute after a restart
 
 # SEE ALSO
 

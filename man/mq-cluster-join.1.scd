@@ -2,7 +2,7 @@ mq-cluster-join(1)
 
 # NAME
 
-mq-cluster-join - let a node vote on the metadata
+mq-cluster-join - add a node to the voters of the controller quorum
 
 # SYNOPSIS
 
@@ -10,7 +10,7 @@ mq-cluster-join - let a node vote on the metadata
 
 # DESCRIPTION
 
-The node runs already and has the metadata log, as an observer (mq cluster quorum): one that was added with --controllers, or a voter that has lost its data directory.
+The node must be running and listed as an observer by 'mq cluster quorum'. A new node that was started with --controllers is an observer. So is a former voter that has lost its data directory.
 
 # ARGUMENTS
 
@@ -20,27 +20,30 @@ _ID_
 # OPTIONS
 
 *--dry-run*
-	check and say what would happen, change nothing
+	show what would happen without changing anything
 
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
-	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
+	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
 
-*--request-timeout* MS
-	for a connection and for each answer (default 10000)
+*--request-timeout* TIME
+	how long to wait for a connection or a response (default 10s; a bare number is ms)
 
 *--profile* PROFILE
-	take brokers and properties from it (mq help profiles)
+	use the brokers and properties of this profile (mq help profiles)
+
+*--command-config* FILE
+	read client properties from this file, with Java's or librdkafka's names; flags and -X override it
 
 *-X*, *--property* KEY=VALUE
-	a property of the client; -X list names them, -X dump shows what is set (may be repeated)
+	set a client property; -X list lists the properties, -X dump shows those that are set (may be repeated)
 
 *-v*, *--verbose*
-	show each request on stderr
+	log each request to stderr
 
 # EXAMPLES
 
 *mq cluster join 2*
-	after node 2 has got a new disk
+	make node 2 a voter again after its disk was replaced
 
 # SEE ALSO
 

@@ -2,42 +2,45 @@ mq-cluster(1)
 
 # NAME
 
-mq-cluster - show the cluster and change its quorum
+mq-cluster - inspect the cluster and manage its controller quorum
 
 # COMMANDS
 
 *mq-cluster-api-versions*(1)
-	List the requests that a broker serves, with their versions.
+	List the APIs and versions that a broker supports.
 
 *mq-cluster-balance*(1)
-	Even out replicas and leaders over the brokers.
+	Spread replicas and leaders evenly over the brokers.
 
 *mq-cluster-events*(1)
-	Show what has happened to brokers, leaders, replicas and topics, and why.
+	Show recent changes to brokers, leaders, replicas and topics.
 
 *mq-cluster-features*(1)
-	Show what the cluster may be told to do otherwise, and what its brokers support.
+	List feature levels.
 
 *mq-cluster-finalize*(1)
-	Put a level of a feature into force.
+	Upgrade or downgrade feature levels.
 
 *mq-cluster-health*(1)
-	Say whether every partition has its leader and replicas.
+	Check the quorum, the brokers and every partition.
 
 *mq-cluster-id*(1)
-	Print the cluster's id.
+	Print the cluster id.
 
 *mq-cluster-info*(1)
-	Show the cluster's id and size.
+	Show the cluster id and the number of brokers, topics and partitions.
 
 *mq-cluster-join*(1)
-	Let a node vote on the metadata.
+	Add a node to the voters of the controller quorum.
 
 *mq-cluster-leave*(1)
-	Take a node's vote on the metadata.
+	Remove a node from the voters of the controller quorum.
 
 *mq-cluster-quorum*(1)
-	Show who votes on the metadata and how far each node has come.
+	Show the voters and observers of the controller quorum, and their lag.
+
+*mq-cluster-recover*(1)
+	Rebuild the quorum from one stopped node after most controllers are lost.
 
 
 # SEE ALSO

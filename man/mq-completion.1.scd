@@ -10,9 +10,9 @@ mq-completion - print the completion script for a shell
 
 # DESCRIPTION
 
-Completes commands, options, settings and profiles, and the topics and groups of the cluster that the line names, if it answers within 150 ms. The packages install all three scripts.
+The script completes commands, options, settings and profiles. It also completes topics and groups if the cluster responds within 150 ms. The packages install the scripts for all three shells.
 
-The scripts call this command with 'words' for SHELL. It then prints what the last WORD may become, or ends with 3 where that is a file.
+The scripts call this command with 'words' as SHELL. It then prints the completions of the last WORD, or exits with 3 if that word is a file name.
 
 # ARGUMENTS
 
@@ -20,15 +20,15 @@ _SHELL_
 	bash, zsh or fish
 
 _WORD_
-	the line so far, for the scripts
+	the command line so far; used by the scripts
 
 # EXAMPLES
 
 *source \<(mq completion bash)*
-	in ~/.bashrc; the same with zsh in ~/.zshrc
+	put this in ~/.bashrc; for zsh, use zsh and ~/.zshrc
 
 *mq completion fish > mq.fish*
-	for ~/.config/fish/completions
+	write a script for ~/.config/fish/completions
 
 # SEE ALSO
 

@@ -2,7 +2,7 @@ mq-config-diff(1)
 
 # NAME
 
-mq-config-diff - show which values of a file are not in force
+mq-config-diff - compare a properties file with the current settings
 
 # SYNOPSIS
 
@@ -10,47 +10,50 @@ mq-config-diff - show which values of a file are not in force
 
 # DESCRIPTION
 
-Values are compared as text, secrets not at all. Exit code 6: some differ.
+Values are compared as text, after units are converted. Secrets are not compared. Exits with 6 if any value differs.
 
 # ARGUMENTS
 
 _FILE_
-	KEY=VALUE lines and \# comments; - is stdin
+	a Java properties file (KEY=VALUE lines, \# comments); - is stdin
 
 # OPTIONS
 
 *--format* text|json|yaml|csv
-	the form of the table (default text)
+	output format (default text)
 
 *-J*, *--json*
-	JSON lines
+	print JSON lines
 
 *--no-headers*
-	leave out the names of the columns
+	omit the column headers
 
 *-t*, *--topic* TOPIC
-	of this topic
+	use the settings of this topic
 
 *--broker* ID
-	of this broker
+	use the settings of this broker
 
 *--all-brokers*
-	the cluster-wide default of all brokers
+	use the cluster-wide defaults for all brokers
 
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
-	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
+	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
 
-*--request-timeout* MS
-	for a connection and for each answer (default 10000)
+*--request-timeout* TIME
+	how long to wait for a connection or a response (default 10s; a bare number is ms)
 
 *--profile* PROFILE
-	take brokers and properties from it (mq help profiles)
+	use the brokers and properties of this profile (mq help profiles)
+
+*--command-config* FILE
+	read client properties from this file, with Java's or librdkafka's names; flags and -X override it
 
 *-X*, *--property* KEY=VALUE
-	a property of the client; -X list names them, -X dump shows what is set (may be repeated)
+	set a client property; -X list lists the properties, -X dump shows those that are set (may be repeated)
 
 *-v*, *--verbose*
-	show each request on stderr
+	log each request to stderr
 
 # SEE ALSO
 

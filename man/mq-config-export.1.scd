@@ -2,7 +2,7 @@ mq-config-export(1)
 
 # NAME
 
-mq-config-export - print what was set as KEY=VALUE lines
+mq-config-export - print the overridden settings as a properties file
 
 # SYNOPSIS
 
@@ -11,36 +11,39 @@ mq-config-export - print what was set as KEY=VALUE lines
 # OPTIONS
 
 *--all*
-	also defaults and what a broker was started with
+	include defaults and the settings that a broker was started with
 
 *-t*, *--topic* TOPIC
-	of this topic
+	use the settings of this topic
 
 *--broker* ID
-	of this broker
+	use the settings of this broker
 
 *--all-brokers*
-	the cluster-wide default of all brokers
+	use the cluster-wide defaults for all brokers
 
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
-	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
+	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
 
-*--request-timeout* MS
-	for a connection and for each answer (default 10000)
+*--request-timeout* TIME
+	how long to wait for a connection or a response (default 10s; a bare number is ms)
 
 *--profile* PROFILE
-	take brokers and properties from it (mq help profiles)
+	use the brokers and properties of this profile (mq help profiles)
+
+*--command-config* FILE
+	read client properties from this file, with Java's or librdkafka's names; flags and -X override it
 
 *-X*, *--property* KEY=VALUE
-	a property of the client; -X list names them, -X dump shows what is set (may be repeated)
+	set a client property; -X list lists the properties, -X dump shows those that are set (may be repeated)
 
 *-v*, *--verbose*
-	show each request on stderr
+	log each request to stderr
 
 # EXAMPLES
 
 *mq config export -t orders | mq config import -t payments -*
-	the same settings for another topic
+	copy the settings of one topic to another
 
 # SEE ALSO
 

@@ -2,7 +2,7 @@ mq-config-import(1)
 
 # NAME
 
-mq-config-import - set all that a file names, or nothing
+mq-config-import - apply all settings of a properties file, or none if one is invalid
 
 # SYNOPSIS
 
@@ -11,36 +11,39 @@ mq-config-import - set all that a file names, or nothing
 # ARGUMENTS
 
 _FILE_
-	KEY=VALUE lines and \# comments; - is stdin
+	a Java properties file (KEY=VALUE lines, \# comments); - is stdin
 
 # OPTIONS
 
 *--dry-run*
-	check and say what would happen, change nothing
+	show what would happen without changing anything
 
 *-t*, *--topic* TOPIC
-	of this topic
+	use the settings of this topic
 
 *--broker* ID
-	of this broker
+	use the settings of this broker
 
 *--all-brokers*
-	the cluster-wide default of all brokers
+	use the cluster-wide defaults for all brokers
 
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
-	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
+	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
 
-*--request-timeout* MS
-	for a connection and for each answer (default 10000)
+*--request-timeout* TIME
+	how long to wait for a connection or a response (default 10s; a bare number is ms)
 
 *--profile* PROFILE
-	take brokers and properties from it (mq help profiles)
+	use the brokers and properties of this profile (mq help profiles)
+
+*--command-config* FILE
+	read client properties from this file, with Java's or librdkafka's names; flags and -X override it
 
 *-X*, *--property* KEY=VALUE
-	a property of the client; -X list names them, -X dump shows what is set (may be repeated)
+	set a client property; -X list lists the properties, -X dump shows those that are set (may be repeated)
 
 *-v*, *--verbose*
-	show each request on stderr
+	log each request to stderr
 
 # SEE ALSO
 

@@ -2,7 +2,7 @@ mq-config-lint(1)
 
 # NAME
 
-mq-config-lint - check a node's configuration file as a start would
+mq-config-lint - validate a node's configuration file without starting the node
 
 # SYNOPSIS
 
@@ -11,7 +11,7 @@ mq-config-lint - check a node's configuration file as a start would
 # ARGUMENTS
 
 _FILE_
-	settings in TOML; - is stdin
+	mq.toml or Kafka's server.properties; - is stdin
 
 # SEE ALSO
 

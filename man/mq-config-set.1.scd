@@ -11,44 +11,47 @@ mq-config-set - change settings
 # ARGUMENTS
 
 _KEY=VALUE_
-	what to set
+	a setting and its value; times and sizes may have a unit (7d, 1GiB)
 
 # OPTIONS
 
 *-d*, *--delete* KEY
-	back to the default (may be repeated)
+	reset this setting to its default (may be repeated)
 
 *--dry-run*
-	check and say what would happen, change nothing
+	show what would happen without changing anything
 
 *-t*, *--topic* TOPIC
-	of this topic
+	use the settings of this topic
 
 *--broker* ID
-	of this broker
+	use the settings of this broker
 
 *--all-brokers*
-	the cluster-wide default of all brokers
+	use the cluster-wide defaults for all brokers
 
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
-	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
+	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
 
-*--request-timeout* MS
-	for a connection and for each answer (default 10000)
+*--request-timeout* TIME
+	how long to wait for a connection or a response (default 10s; a bare number is ms)
 
 *--profile* PROFILE
-	take brokers and properties from it (mq help profiles)
+	use the brokers and properties of this profile (mq help profiles)
+
+*--command-config* FILE
+	read client properties from this file, with Java's or librdkafka's names; flags and -X override it
 
 *-X*, *--property* KEY=VALUE
-	a property of the client; -X list names them, -X dump shows what is set (may be repeated)
+	set a client property; -X list lists the properties, -X dump shows those that are set (may be repeated)
 
 *-v*, *--verbose*
-	show each request on stderr
+	log each request to stderr
 
 # EXAMPLES
 
 *mq config set -t orders retention.ms=86400000*
-	keep a day
+	keep records for one day
 
 # SEE ALSO
 

@@ -2,36 +2,36 @@ mq-config(1)
 
 # NAME
 
-mq-config - show, explain and change settings of topics and brokers
+mq-config - show, explain and change topic and broker settings
 
 # COMMANDS
 
 *mq-config-diff*(1)
-	Show which values of a file are not in force.
+	Compare a properties file with the current settings.
 
 *mq-config-explain*(1)
-	Say what a setting does, what it may be, and what is in force and why.
+	Describe a setting, its allowed values, and its current value and source.
 
 *mq-config-export*(1)
-	Print what was set as KEY=VALUE lines.
+	Print the overridden settings as a properties file.
 
 *mq-config-get*(1)
-	Print the values of settings, one a line.
+	Print the values of settings, one per line.
 
 *mq-config-import*(1)
-	Set all that a file names, or nothing.
+	Apply all settings of a properties file, or none if one is invalid.
 
 *mq-config-lint*(1)
-	Check a node's configuration file as a start would.
+	Validate a node's configuration file without starting the node.
 
 *mq-config-list*(1)
-	List settings with their values and where these come from.
+	List settings with their values and sources.
 
 *mq-config-set*(1)
 	Change settings.
 
 *mq-config-unset*(1)
-	Put settings back to their defaults.
+	Reset settings to their defaults.
 
 
 # SEE ALSO

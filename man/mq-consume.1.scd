@@ -10,207 +10,213 @@ mq-consume - print the records of a topic, alone or as a member of a group
 
 # DESCRIPTION
 
-Reads all partitions, or those of -p, from the start and follows; -e stops at the end as it is when the command starts. Values go to stdout, each with a newline behind it; on a terminal non-printing bytes are escaped. Records of open and aborted transactions are not shown.
+Reads all partitions, or those given with -p, from the beginning and then waits for new records. -e stops at the end offsets as they are when the command starts. Each value is written to stdout, followed by a newline. On a terminal, control characters and invalid UTF-8 are escaped. Records of open and aborted transactions are not shown.
 
-\--offset FROM or FROM:TO, TO exclusive: start, end, N, -N (before the end), +N (behind the start), @TIME, where TIME is epoch seconds or milliseconds, a date, RFC 3339, or -1h, -30m: from then on.
+\--offset takes FROM or FROM:TO, where TO is exclusive. Each is earliest (or start), latest (or end), an offset N, -N (before the end), +N (after the start) or @TIME. TIME is epoch seconds or milliseconds, a date, RFC 3339, or a duration before now such as -1h or -30m.
 
-A record is decoded (--decode), then has to pass all filters, then --uniq-keys and --sample; -n counts what is left. When filters leave nothing the exit code is 3. In a group, what is left out is committed too.
+Each record is decoded (--decode), then must pass all filters, then --uniq-keys and --sample. -n counts the records that remain. If the filters match nothing, the exit code is 3. In a group, filtered records are committed too.
 
-With -g the members of the group share the partitions of the topics and begin where the group has stopped (stored), which is the start when it has committed nothing. Committed, once a second and at the end, is what stdout has taken with all its bytes, also on a closed pipe, Ctrl-C and SIGTERM. A commit proves delivery to the pipe only: not that its reader has done anything with it. Where that matters use --exec, or --no-commit and mq group import.
+With -g, the members of the group share the partitions. They start at the group's committed offsets (stored), or at the beginning if there are none. Fully written records are committed every second and on exit, also after a closed pipe, Ctrl-C or SIGTERM. A commit only shows that the record was written to stdout, not that the next program processed it. If that matters, use --exec, or --no-commit and mq group import.
 
-\--exec runs a shell command for each batch, with the values on stdin (framed as they would be on stdout) and MQ\_TOPIC, MQ\_PARTITION, MQ\_OFFSET and MQ\_KEY of the first record set; MQ\_KEY is missing for a null key and for one with a NUL byte or over 100 kB. A batch is of one partition and not waited for: it has what is there. Exit code 0 commits; 75 runs it again, after a while that grows; anything else stops uncommitted with exit code 1. A record may be handed over again after a crash or a rebalance, so the command should be able to meet it twice.
+\--exec runs a shell command for each batch. The command gets the records on stdin, formatted as they would be on stdout. MQ\_TOPIC, MQ\_PARTITION, MQ\_OFFSET and MQ\_KEY describe the first record; MQ\_KEY is unset if the key is null, contains a NUL byte or exceeds 100 kB. A batch holds the available records of one partition and does not wait to fill up. Exit code 0 commits the batch. Exit code 75 retries it with a growing delay. Any other code stops the consumer with exit code 1 and commits nothing. A record may be delivered again after a crash or a rebalance, so the command should be idempotent.
 
 # ARGUMENTS
 
 _TOPIC_
-	one or more
+	one or more topics to read
 
 # OPTIONS
 
 *-t*, *--topic* TOPIC
-	the same as the argument (may be repeated)
+	same as a TOPIC argument (may be repeated)
 
 *-r*, *--regex*
-	each TOPIC is an expression for whole names, matched at the start
+	each TOPIC is a regular expression for whole names, matched once at startup
 
 *-p*, *--partition* N,...
-	only these partitions (may be repeated)
+	read only these partitions (may be repeated)
 
 *-o*, *--offset* RANGE
-	where to begin and stop (default start, with -g stored)
+	where to start and stop (default earliest; with -g, stored)
+
+*--from-beginning*
+	start at the earliest offset; with -g, only where no offset is committed (the default)
 
 *-e*, *--exit*
-	stop at the end
+	stop at the end of each partition
 
 *-n*, *-c*, *--number* N
 	stop after N records
 
 *--per-partition* N
-	at most N records of each partition
+	print at most N records of each partition
 
 *--tail* N
-	the last N records that match, of all partitions together by time
+	print the last N matching records of all partitions, merged by timestamp
 
 *--follow*
-	wait for new records, also after --tail and with --count
+	keep waiting for new records, also with --tail or --count
 
 *--order* offset|time
-	time merges the partitions; each keeps its own order
+	time: merge the partitions by timestamp; each partition stays in offset order
 
 *--tz* ZONE
-	of the dates in --offset (default: local)
+	time zone of the dates in --offset (default: local)
 
 *--timeout* TIME
-	stop with exit code 3 when nothing was shown for so long: 500ms, 5s
+	exit with code 3 if no record is printed for this long: 500ms, 5s (a bare number is ms)
 
 *--idle-timeout* TIME
-	stop, as at the end, when nothing arrived for so long
+	stop normally if no record arrives for this long (a bare number is ms)
 
 *--isolation* committed|uncommitted
-	uncommitted: also open and aborted transactions
+	uncommitted also reads open and aborted transactions (default committed)
 
 *--read-uncommitted*
-	\--isolation uncommitted
+	same as --isolation uncommitted
 
 *--control*
-	also the markers that end transactions; -J names them
+	also print transaction markers; -J shows commit or abort
 
 *--rack* RACK
-	read from a replica in this rack where the broker offers one
+	fetch from a replica in this rack if the broker offers one
 
 *--count*
 	read to the end and print only the number of records
 
 *--uniq-keys*
-	only the first record of each key; the keys are kept in memory
+	print only the first record of each key; all keys are kept in memory
 
 *--sample* 1/N
-	only the first of every N records
+	print only the first of every N records
 
 *--decode* k=TYPE,v=TYPE
-	string, hex, base64, json, int32be (uint16le, ...) or pack:LAYOUT (may be repeated)
+	decode keys or values as string, hex, base64, json, int32be (uint16le, ...) or pack:LAYOUT (may be repeated)
 
 *--dump* DIR
-	a file TOPIC-PARTITION-OFFSET for each record; - is stdout with NUL bytes
+	write each record to DIR/TOPIC-PARTITION-OFFSET; - writes them to stdout, ended by NUL bytes
 
 *--rate* N
-	at most so many records a second: 0.5, 20k
+	maximum records per second: 0.5, 20k
 
 *-u*, *--unbuffered*
-	one write for each record
+	flush stdout after each record
 
 *-q*, *--quiet*
-	nothing on stderr but errors
+	print only errors on stderr
 
 *--progress* auto|never|json
-	on stderr: a line on a terminal, nothing, or JSON lines; SIGUSR1 asks for one line
+	progress on stderr: on a terminal only (auto), never, or as JSON lines; SIGUSR1 prints it once
 
 *-g*, *--group* GROUP
-	read as a member of this group
+	read as a member of this consumer group
 
 *--protocol* classic|consumer
-	of the group (default classic)
+	the group protocol; consumer is KIP-848 (default classic)
 
 *--instance* ID
-	a static member: it keeps its partitions over a restart that is shorter than its session
+	static member id: the member keeps its partitions if it restarts within the session timeout
 
 *--commit*
-	commit what was delivered (the default, but for --count)
+	commit the delivered records (the default, except with --count)
 
 *--no-commit*
-	read from where the group is and leave it there
+	start at the group's offsets but do not commit
 
 *--exec* CMD
-	run this for each batch; its exit code decides the commit
+	run this shell command for each batch; exit code 0 commits the batch
 
 *--batch* N
-	records for one run of --exec, at most (default 1)
+	maximum records per run of --exec (default 1)
 
 *--on-error* stop|skip
-	when --exec or decoding fails: stop, or log the offsets and go on (default stop)
+	when --exec or decoding fails: stop, or log the offsets and continue (default stop)
 
 *--key* GLOB|re:RE
-	only records with such a key (may be repeated)
+	only records whose key matches (may be repeated)
 
 *--header* NAME\[=GLOB]
-	only records with such a header (may be repeated)
+	only records with this header, optionally with a matching value (may be repeated)
 
 *--grep* RE
-	only values in which this is found (RE2) (may be repeated)
+	only records whose value contains a match of this RE2 expression (may be repeated)
 
 *--jq-lite* PATH=VALUE
-	only JSON values that have this: .items\[0].id=7 (may be repeated)
+	only records whose JSON value has VALUE at PATH: .items\[0].id=7 (may be repeated)
 
 *--not*
-	only the records that the filters together leave out
+	invert the filters: only records that do not pass all of them
 
 *-J*, *--json*
-	JSON lines with everything a record has; mq produce -J reads them
+	print each record as a line of JSON, which mq produce -J can read
 
 *--raw*
-	value bytes, nothing between them; with another framing: no escapes on a terminal
+	print values with no delimiter; with other output flags: do not escape on a terminal
 
 *--len*
-	each value behind 4 bytes of big-endian length; FFFFFFFF is null
+	prefix each value with its length as 4 big-endian bytes; FFFFFFFF means null
 
 *-D*, *--delimiter* TEXT
-	what is printed behind a record (default \\n)
+	print this after each record (default \\n)
 
 *-0*, *--null-delimiter*
-	a NUL byte behind each record
+	print a NUL byte after each record
 
 *-K*, *--key-delimiter* TEXT
-	print the key and this in front of each value
+	print the key and this text before each value
 
 *-f*, *--format* FORMAT
-	each record by a format such as '%p %o %k %v\\n'; see mq help format
+	print each record in a format such as '%p %o %k %v\\n'; see mq help format
 
 *--dialect* rpk|kcat
-	whose meaning %T and %K have in a format
+	read the format as rpk or as kcat does; they differ in %T and %K
 
 *--fields* NAME,...
-	only these fields of -J; without -J they are printed with tabs between them
+	print only these JSON fields; without -J they are separated by tabs
 
 *--pretty*
-	JSON as of -J, indented for people
+	like -J, but indented
 
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
-	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
+	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
 
-*--request-timeout* MS
-	for a connection and for each answer (default 10000)
+*--request-timeout* TIME
+	how long to wait for a connection or a response (default 10s; a bare number is ms)
 
 *--profile* PROFILE
-	take brokers and properties from it (mq help profiles)
+	use the brokers and properties of this profile (mq help profiles)
+
+*--command-config* FILE
+	read client properties from this file, with Java's or librdkafka's names; flags and -X override it
 
 *-X*, *--property* KEY=VALUE
-	any librdkafka property, which wins; -X list names them, -X dump shows what is set (may be repeated)
+	set a librdkafka property, overriding flags; -X list lists the properties, -X dump shows those that are set (may be repeated)
 
 *-v*, *--verbose*
-	show what librdkafka logs
+	print librdkafka's log to stderr
 
 # EXAMPLES
 
 *mq consume orders -o -10 -e*
-	the last ten records of each partition
+	print the last ten records of each partition
 
 *mq consume orders -o @-10m:end -J | jq -r .value*
-	ten minutes, ends by itself
+	print the last ten minutes and exit
 
 *mq consume orders --tail 5 -f '%p %o %k %v\\n'*
-	the newest five of the topic
+	print the five newest records of the topic
 
 *mq consume orders --grep '^test' --not --count*
-	how many values do not begin with test
+	count the values that do not start with test
 
 *mq consume blobs -p 0 -e --raw | tar x*
-	what mq produce --chunk wrote
+	read back binary data that was written with --chunk
 
 *mq consume -g billing orders --exec ./charge*
-	each order is committed when charge ends with 0
+	commit each order when ./charge exits with 0
 
 *mq consume -g billing orders -n 1000 --no-commit -J > batch.jsonl*
-	for a commit by hand, see mq group import
+	read now and commit later; see mq group import
 
 # SEE ALSO
 

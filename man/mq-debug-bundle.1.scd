@@ -2,7 +2,7 @@ mq-debug-bundle(1)
 
 # NAME
 
-mq-debug-bundle - pack the state of the cluster and this machine into one archive
+mq-debug-bundle - save the state of the cluster and of this machine in an archive
 
 # SYNOPSIS
 
@@ -10,40 +10,43 @@ mq-debug-bundle - pack the state of the cluster and this machine into one archiv
 
 # DESCRIPTION
 
-Health, quorum, settings and metrics of each broker, transactions, topics and groups (200 of each in detail); of this machine the configuration, 10,000 lines of log, memory and disks. index.txt has each command and its exit code. Exit code 10: it is written, but brokers could not be asked.
+The archive contains the cluster's health, quorum, transactions, topics and groups, and the settings and metrics of each broker. Up to 200 topics and 200 groups are described in detail. From this machine it contains the configuration file, the last 10,000 log lines, and memory and disk usage. index.txt lists each command and its exit code. Exits with 10 if the archive was written but the brokers could not be reached.
 
-It holds no records. Values under names such as password, secret or token, passwords in URLs and private keys are taken out. Names of hosts, topics and groups stay: look into it before you send it.
+The archive contains no records. Passwords, secrets, tokens and private keys are removed. Host, topic and group names remain, so review the archive before you share it.
 
 # OPTIONS
 
 *-o*, *--output* FILE
-	or - for stdout (default mq-bundle-TIME.tar.gz)
+	the archive to write; - is stdout (default mq-bundle-TIME.tar.gz)
 
 *--config* FILE
-	the node's settings (default /etc/mq/mq.toml)
+	the node's configuration file (default /etc/mq/mq.toml)
 
 *--log* FILE
-	the node's log (default: the journal of the service)
+	the node's log file (default: the systemd journal of the service)
 
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
-	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
+	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
 
-*--request-timeout* MS
-	for a connection and for each answer (default 10000)
+*--request-timeout* TIME
+	how long to wait for a connection or a response (default 10s; a bare number is ms)
 
 *--profile* PROFILE
-	take brokers and properties from it (mq help profiles)
+	use the brokers and properties of this profile (mq help profiles)
+
+*--command-config* FILE
+	read client properties from this file, with Java's or librdkafka's names; flags and -X override it
 
 *-X*, *--property* KEY=VALUE
-	a property of the client; -X list names them, -X dump shows what is set (may be repeated)
+	set a client property; -X list lists the properties, -X dump shows those that are set (may be repeated)
 
 *-v*, *--verbose*
-	show each request on stderr
+	log each request to stderr
 
 # EXAMPLES
 
 *mq debug bundle -o report.tar.gz && tar tf report.tar.gz*
-	for a bug report
+	create an archive for a bug report and list its files
 
 # SEE ALSO
 

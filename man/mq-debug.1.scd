@@ -2,15 +2,15 @@ mq-debug(1)
 
 # NAME
 
-mq-debug - collect what helps to find a fault
+mq-debug - collect diagnostic information
 
 # COMMANDS
 
 *mq-debug-bundle*(1)
-	Pack the state of the cluster and this machine into one archive.
+	Save the state of the cluster and of this machine in an archive.
 
 *mq-debug-metrics*(1)
-	Print the metrics of a broker that has http.listen.
+	Print the metrics of a broker that has http.listen set.
 
 
 # SEE ALSO

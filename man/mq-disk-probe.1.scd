@@ -2,7 +2,7 @@ mq-disk-probe(1)
 
 # NAME
 
-mq-disk-probe - measure synced appends in a directory
+mq-disk-probe - measure the latency and throughput of appends with fsync
 
 # SYNOPSIS
 
@@ -10,33 +10,33 @@ mq-disk-probe - measure synced appends in a directory
 
 # DESCRIPTION
 
-The first row is the least that a durable acknowledgement takes, the last the bandwidth of one partition. Those between sync several files at once; the last number of files that gains a fifth is suggested for log.sync.threads.
+The first row is the lowest latency of a durable acknowledgement. The last row is the throughput of one partition. The rows between sync several files in parallel. The command suggests for log.sync.threads the largest number of files that still gained 20%.
 
-It holds at most 64 MiB and leaves nothing behind. A broker on the same disk is slower meanwhile.
+The probe uses at most 64 MiB and leaves no files behind. It slows down a broker on the same disk while it runs.
 
 # ARGUMENTS
 
 _DIR_
-	where the data is to lie (default: here)
+	a directory on the disk to measure (default: the current directory)
 
 # OPTIONS
 
-*--round-ms* MS
-	the longest that a row is measured (default 500)
+*--round-ms* TIME
+	how long to measure each row; a bare number is milliseconds (default 500)
 
 *--format* text|json|yaml|csv
-	the form of the table (default text)
+	output format (default text)
 
 *-J*, *--json*
-	JSON lines
+	print JSON lines
 
 *--no-headers*
-	leave out the names of the columns
+	omit the column headers
 
 # EXAMPLES
 
 *mq disk probe . --round-ms 100*
-	a quick look
+	measure the current directory's disk quickly
 
 # SEE ALSO
 

@@ -2,12 +2,12 @@ mq-disk(1)
 
 # NAME
 
-mq-disk - measure a disk
+mq-disk - measure disk performance
 
 # COMMANDS
 
 *mq-disk-probe*(1)
-	Measure synced appends in a directory.
+	Measure the latency and throughput of appends with fsync.
 
 
 # SEE ALSO

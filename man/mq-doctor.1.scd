@@ -2,7 +2,7 @@ mq-doctor(1)
 
 # NAME
 
-mq-doctor - look at a cluster from here, and say what is wrong and what to do
+mq-doctor - diagnose a cluster and suggest fixes
 
 # SYNOPSIS
 
@@ -10,32 +10,37 @@ mq-doctor - look at a cluster from here, and say what is wrong and what to do
 
 # DESCRIPTION
 
-First what clients are told there, and whether they can follow it from this machine; then what does not work (PROBLEM), or is not as it should be (warning): controllers, brokers, disks, partitions, topics, clocks, versions. Changes nothing. Exits with 10 when there is a problem; warnings alone exit with 0.
+Lists the advertised address of each broker and whether it is reachable from this machine. Then checks controllers, brokers, disks, coordinators, partitions, topics, settings, clocks and versions. A PROBLEM means that something does not work, or would stop working with one more failure. A warning is a risk or an unusual state. 'mq help health' explains the conditions that brokers report.
+
+The command changes nothing. It exits with 10 if there is a problem, and with 0 if there are only warnings.
 
 # OPTIONS
 
 *-J*, *--json*
-	JSON lines
+	print JSON lines
 
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
-	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
+	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
 
-*--request-timeout* MS
-	for a connection and for each answer (default 10000)
+*--request-timeout* TIME
+	how long to wait for a connection or a response (default 10s; a bare number is ms)
 
 *--profile* PROFILE
-	take brokers and properties from it (mq help profiles)
+	use the brokers and properties of this profile (mq help profiles)
+
+*--command-config* FILE
+	read client properties from this file, with Java's or librdkafka's names; flags and -X override it
 
 *-X*, *--property* KEY=VALUE
-	a property of the client; -X list names them, -X dump shows what is set (may be repeated)
+	set a client property; -X list lists the properties, -X dump shows those that are set (may be repeated)
 
 *-v*, *--verbose*
-	show each request on stderr
+	log each request to stderr
 
 # EXAMPLES
 
 *mq doctor -b broker.example.org:9092*
-	why can no client work with it?
+	find out why clients cannot use this cluster
 
 # SEE ALSO
 

@@ -2,30 +2,30 @@ mq-environment(7)
 
 # NAME
 
-mq-environment - variables that commands read
+mq-environment - environment variables
 
 # TERMS
 
 _MQ\_BROKERS_
-	HOST:PORT,... to ask first
+	the bootstrap brokers, as HOST:PORT,...
 
 _MQ\_PROFILE_
 	the profile to use
 
 _MQ\_PASSWORD_
-	for a login that has no sasl.password
+	the SASL password, if sasl.password is not set
 
 _XDG\_CONFIG\_HOME_
-	holds mq/profiles.toml (default ~/.config)
+	the directory that contains mq/profiles.toml (default ~/.config)
 
 _VISUAL, EDITOR_
-	the editor of mq profile edit
+	the editor for 'mq profile edit'
 
 _NO\_COLOR_
-	no colours
+	turns off colored output
 
 _MQ\_CFG\_NAME_
-	a setting of mq serve: MQ\_CFG\_NUM\_PARTITIONS=3
+	a setting for 'mq serve', such as MQ\_CFG\_NUM\_PARTITIONS=3
 
 # SEE ALSO
 

@@ -2,39 +2,39 @@ mq-exit-codes(7)
 
 # NAME
 
-mq-exit-codes - what a script can branch on
+mq-exit-codes - exit codes of all commands
 
 # TERMS
 
 _0_
-	done
+	success
 
 _1_
-	failed: at least one record was not delivered, or the work could not be done
+	failure: a record was not delivered, or the operation could not be completed
 
 _2_
-	the command line is wrong
+	invalid command line
 
 _3_
-	a filter matched nothing, or a time limit passed
+	nothing matched, or a time limit expired
 
 _4_
-	denied
+	authentication failed or permission denied
 
 _5_
 	not found
 
 _6_
-	exists already, conflicts, or differs
+	already exists, conflicts, or differs
 
 _10_
-	unhealthy: something is damaged or missing
+	unhealthy: something is corrupt, missing or unavailable
 
 _130, 143_
-	ended by SIGINT, by SIGTERM
+	interrupted by SIGINT or SIGTERM
 
 _141_
-	the reader of the output went away; nothing is said
+	stdout was closed by its reader; no message is printed
 
 # SEE ALSO
 

@@ -6,19 +6,29 @@ mq-format - format strings of mq consume and mq produce
 
 # DESCRIPTION
 
-A format is text with \\n \\t \\r \\0 \\\\ \\xHH and these fields: %t topic, %k key, %v or %s value; %T{ascii}, %K and %V their sizes; %S the size of the value with -1 for null, %R the same as 4 big-endian bytes; %p partition, %o offset, %d time in milliseconds, %i a count from 1; %H the number of headers, %h{FORMAT} each header with %k %K %v %V, a bare %h all of them as a=1,b=2; %e leader epoch, %x producer id, %y producer epoch, %\[ log start, %| last stable offset, %] high watermark; %a{compression}, %a{timestamp-type}, %a{transactional-bit}, %a{control-bit}; %% %{ %} the characters themselves. A bare %T is the time to kcat and the size of the topic to rpk: --dialect says which.
+A format is literal text with fields. It may contain the escapes \\n \\t \\r \\0 \\\\ and \\xHH. Write %% %{ and %} for the characters % { and }.
 
-Braces behind a number: ascii, hex, hex4 to hex64, big16 to big64, little16 to little64, byte, bool. Behind %d also strftime\[%F %T.%L] (%L is milliseconds) and go\[2006-01-02], both in UTC. Behind text: hex, base64, base64raw, json, unpack\[LAYOUT]. A LAYOUT has \< and > for the byte order, b h i q for signed and B H I Q for unsigned numbers of 1, 2, 4 and 8 bytes, c for a character, x to skip a byte, s for the rest and $ for the end.
+Record fields: %t topic, %k key, %v or %s value, %p partition, %o offset, %d timestamp in milliseconds, %i a counter that starts at 1.
 
-On input a text is as long as a size in front of it says (%V{8} is always 8, -1 is null), or one JSON value with {json}, or what {re\[PATTERN]} matches; otherwise it reaches to the characters that follow it in the format, or to the end of the file. %h{FORMAT} needs %H in front. %o %e %x %y are read and dropped.
+Sizes: %T{ascii} of the topic, %K of the key, %V of the value. %S is the size of the value with -1 for null, and %R is the same as 4 big-endian bytes. A bare %T is the timestamp in kcat and the size of the topic in rpk, so it needs --dialect.
+
+Headers: %H is their number. %h{FORMAT} applies FORMAT, with %k %K %v %V, to each header. A bare %h prints all headers as a=1,b=2.
+
+Batch and partition fields: %e leader epoch, %x producer id, %y producer epoch, %\[ log start offset, %| last stable offset, %] high watermark, %a{compression}, %a{timestamp-type}, %a{transactional-bit}, %a{control-bit}.
+
+Braces after a field choose its encoding. Numbers take ascii, hex, hex4 to hex64, big16 to big64, little16 to little64, byte or bool. %d also takes strftime\[%F %T.%L] (%L is milliseconds) and go\[2006-01-02], both in UTC. Topic, key and value take hex, base64, base64raw, json or unpack\[LAYOUT].
+
+In a LAYOUT, \< and > set the byte order. b h i q are signed and B H I Q are unsigned integers of 1, 2, 4 and 8 bytes. c is a character, x skips a byte, s is the rest, and $ requires the end.
+
+On input, a size field gives the length of the topic, key or value that follows it (%V{8} is always 8, and -1 means null). With {json} the field is one JSON value, and with {re\[PATTERN]} it is the match. Otherwise the field ends at the literal text that follows it in the format, or at the end of the file. %h{FORMAT} needs %H before it. %o %e %x and %y are read and discarded.
 
 # EXAMPLES
 
 *mq consume orders -e -f '%d{strftime\[%F %T]} %k{hex} %v\\n'*
-	time, key in hex, value
+	print the time, the key in hex, and the value
 
 *echo 'k1 hello' | mq produce orders -f '%k %v\\n'*
-	a key and a value from each line
+	read a key and a value from each line
 
 # SEE ALSO
 

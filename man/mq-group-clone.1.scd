@@ -2,7 +2,7 @@ mq-group-clone(1)
 
 # NAME
 
-mq-group-clone - make a new group with the offsets of another
+mq-group-clone - create a group with the offsets of another group
 
 # SYNOPSIS
 
@@ -11,44 +11,47 @@ mq-group-clone - make a new group with the offsets of another
 # ARGUMENTS
 
 _GROUP_
-	the group
+	the group id
 
 _NAME_
-	of the new group
+	the id of the new group
 
 # OPTIONS
 
 *--dry-run*
-	check and say what would happen, change nothing
+	show what would happen without changing anything
 
 *--format* text|json|yaml|csv
-	the form of the table (default text)
+	output format (default text)
 
 *-J*, *--json*
-	JSON lines
+	print JSON lines
 
 *--no-headers*
-	leave out the names of the columns
+	omit the column headers
 
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
-	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
+	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
 
-*--request-timeout* MS
-	for a connection and for each answer (default 10000)
+*--request-timeout* TIME
+	how long to wait for a connection or a response (default 10s; a bare number is ms)
 
 *--profile* PROFILE
-	take brokers and properties from it (mq help profiles)
+	use the brokers and properties of this profile (mq help profiles)
+
+*--command-config* FILE
+	read client properties from this file, with Java's or librdkafka's names; flags and -X override it
 
 *-X*, *--property* KEY=VALUE
-	a property of the client; -X list names them, -X dump shows what is set (may be repeated)
+	set a client property; -X list lists the properties, -X dump shows those that are set (may be repeated)
 
 *-v*, *--verbose*
-	show each request on stderr
+	log each request to stderr
 
 # EXAMPLES
 
 *mq group clone billing billing-trial*
-	try a new consumer from the same place
+	test a new consumer from the same position
 
 # SEE ALSO
 

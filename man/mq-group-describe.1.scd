@@ -2,7 +2,7 @@ mq-group-describe(1)
 
 # NAME
 
-mq-group-describe - show state, members, offsets and lag
+mq-group-describe - show the state, members, offsets and lag of groups
 
 # SYNOPSIS
 
@@ -10,32 +10,37 @@ mq-group-describe - show state, members, offsets and lag
 
 # DESCRIPTION
 
-Lag is counted in records and in seconds. Records: the end of the partition minus the committed offset; records of open and aborted transactions and transaction markers have offsets too and count. Seconds: now minus the time at which the broker appended the first record that is not committed; 0 when there is none, - when it is not known. With message.timestamp.type=LogAppendTime that is the broker's time; otherwise it is the largest timestamp of the batch with that record, which its producer gave.
+LAG is the end offset minus the committed offset. It includes transaction markers and the records of open and aborted transactions.
+
+SECONDS is the age of the first record that the group has not committed: 0 if there is none, and - if it is unknown. With message.timestamp.type=LogAppendTime the age comes from the broker's clock. Otherwise it comes from the largest producer timestamp in that record's batch.
 
 # ARGUMENTS
 
 _GROUP_
-	one or more groups
+	one or more group ids
 
 # OPTIONS
 
 *-J*, *--json*
-	JSON lines
+	print JSON lines
 
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
-	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
+	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
 
-*--request-timeout* MS
-	for a connection and for each answer (default 10000)
+*--request-timeout* TIME
+	how long to wait for a connection or a response (default 10s; a bare number is ms)
 
 *--profile* PROFILE
-	take brokers and properties from it (mq help profiles)
+	use the brokers and properties of this profile (mq help profiles)
+
+*--command-config* FILE
+	read client properties from this file, with Java's or librdkafka's names; flags and -X override it
 
 *-X*, *--property* KEY=VALUE
-	a property of the client; -X list names them, -X dump shows what is set (may be repeated)
+	set a client property; -X list lists the properties, -X dump shows those that are set (may be repeated)
 
 *-v*, *--verbose*
-	show each request on stderr
+	log each request to stderr
 
 # SEE ALSO
 

@@ -2,7 +2,7 @@ mq-group-export(1)
 
 # NAME
 
-mq-group-export - print what groups have committed as JSON lines
+mq-group-export - print committed offsets as JSON lines
 
 # SYNOPSIS
 
@@ -10,37 +10,40 @@ mq-group-export - print what groups have committed as JSON lines
 
 # DESCRIPTION
 
-One line an offset, with everything it has: group, topic, partition, offset, leaderEpoch, metadata. mq group import reads them.
+Prints one line per partition with the fields group, topic, partition, offset, leaderEpoch and metadata. 'mq group import' reads this format.
 
 # ARGUMENTS
 
 _GROUP_
-	which groups
+	one or more group ids
 
 # OPTIONS
 
 *--all*
-	all groups
+	export all groups
 
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
-	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
+	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
 
-*--request-timeout* MS
-	for a connection and for each answer (default 10000)
+*--request-timeout* TIME
+	how long to wait for a connection or a response (default 10s; a bare number is ms)
 
 *--profile* PROFILE
-	take brokers and properties from it (mq help profiles)
+	use the brokers and properties of this profile (mq help profiles)
+
+*--command-config* FILE
+	read client properties from this file, with Java's or librdkafka's names; flags and -X override it
 
 *-X*, *--property* KEY=VALUE
-	a property of the client; -X list names them, -X dump shows what is set (may be repeated)
+	set a client property; -X list lists the properties, -X dump shows those that are set (may be repeated)
 
 *-v*, *--verbose*
-	show each request on stderr
+	log each request to stderr
 
 # EXAMPLES
 
 *mq group export billing | mq group import --group billing-copy*
-	a copy
+	copy the offsets to another group
 
 # SEE ALSO
 

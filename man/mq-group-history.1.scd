@@ -2,7 +2,7 @@ mq-group-history(1)
 
 # NAME
 
-mq-group-history - show every rebalance of a group and its reason
+mq-group-history - show the recent rebalances of a group and their reasons
 
 # SYNOPSIS
 
@@ -10,38 +10,41 @@ mq-group-history - show every rebalance of a group and its reason
 
 # DESCRIPTION
 
-The broker that coordinates the group remembers its last 32 rebalances, in memory: since when is told on stderr. What began while another rebalance was going on is part of that one's reason. Other brokers than mq do not tell.
+The group coordinator keeps the last 32 rebalances in memory. A note on stderr says when that history starts. A cause that arises during a rebalance is added to that rebalance's reason. Only mq brokers keep this history.
 
 # ARGUMENTS
 
 _GROUP_
-	the group
+	the group id
 
 # OPTIONS
 
 *--format* text|json|yaml|csv
-	the form of the table (default text)
+	output format (default text)
 
 *-J*, *--json*
-	JSON lines
+	print JSON lines
 
 *--no-headers*
-	leave out the names of the columns
+	omit the column headers
 
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
-	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
+	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
 
-*--request-timeout* MS
-	for a connection and for each answer (default 10000)
+*--request-timeout* TIME
+	how long to wait for a connection or a response (default 10s; a bare number is ms)
 
 *--profile* PROFILE
-	take brokers and properties from it (mq help profiles)
+	use the brokers and properties of this profile (mq help profiles)
+
+*--command-config* FILE
+	read client properties from this file, with Java's or librdkafka's names; flags and -X override it
 
 *-X*, *--property* KEY=VALUE
-	a property of the client; -X list names them, -X dump shows what is set (may be repeated)
+	set a client property; -X list lists the properties, -X dump shows those that are set (may be repeated)
 
 *-v*, *--verbose*
-	show each request on stderr
+	log each request to stderr
 
 # SEE ALSO
 

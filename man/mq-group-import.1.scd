@@ -2,7 +2,7 @@ mq-group-import(1)
 
 # NAME
 
-mq-group-import - commit offsets from JSON lines
+mq-group-import - commit offsets from a JSON lines or CSV file
 
 # SYNOPSIS
 
@@ -10,43 +10,48 @@ mq-group-import - commit offsets from JSON lines
 
 # DESCRIPTION
 
-Reads all lines before anything is changed. Of several lines for one partition the last one counts. A group with members is left alone, and then all are.
+Reads the output of 'mq group export', or the CSV of kafka-consumer-groups --reset-offsets --export. The CSV columns are GROUP,TOPIC,PARTITION,OFFSET; without the GROUP column, pass --group. A header line may name the columns in another order.
+
+The whole input is validated before any offset is committed. If several lines name one partition, the last one wins. If any group is active, nothing is imported.
 
 # ARGUMENTS
 
 _FILE_
-	instead of stdin
+	the file to read (default: stdin)
 
 # OPTIONS
 
 *-g*, *--group* GROUP
-	into this group, whatever the lines say
+	import all lines into this group, ignoring the group in the file
 
 *--dry-run*
-	check and say what would happen, change nothing
+	show what would happen without changing anything
 
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
-	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
+	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
 
-*--request-timeout* MS
-	for a connection and for each answer (default 10000)
+*--request-timeout* TIME
+	how long to wait for a connection or a response (default 10s; a bare number is ms)
 
 *--profile* PROFILE
-	take brokers and properties from it (mq help profiles)
+	use the brokers and properties of this profile (mq help profiles)
+
+*--command-config* FILE
+	read client properties from this file, with Java's or librdkafka's names; flags and -X override it
 
 *-X*, *--property* KEY=VALUE
-	a property of the client; -X list names them, -X dump shows what is set (may be repeated)
+	set a client property; -X list lists the properties, -X dump shows those that are set (may be repeated)
 
 *-v*, *--verbose*
-	show each request on stderr
+	log each request to stderr
 
 # EXAMPLES
 
 *mq group import \< offsets.jsonl*
-	what mq group export printed
+	restore offsets that were saved with 'mq group export'
 
 *jq -c '{topic,partition,offset:(.offset+1)}' batch.jsonl | mq group import -g billing*
-	commit by hand what mq consume -J --no-commit has printed
+	commit the records that 'mq consume -J --no-commit' printed
 
 # SEE ALSO
 

@@ -2,7 +2,7 @@ mq-group-kick(1)
 
 # NAME
 
-mq-group-kick - remove a member without waiting for its session to end
+mq-group-kick - remove a member from a group without waiting for its session timeout
 
 # SYNOPSIS
 
@@ -10,38 +10,41 @@ mq-group-kick - remove a member without waiting for its session to end
 
 # DESCRIPTION
 
-Its partitions go to the others. A member that still runs joins again.
+The member's partitions are assigned to the other members. A member that is still running will rejoin.
 
 # ARGUMENTS
 
 _GROUP_
-	the group
+	the group id
 
 _MEMBER_
-	its member id or instance id
+	a member id or a group instance id
 
 # OPTIONS
 
 *-y*, *--yes*
-	do not ask
+	do not ask for confirmation
 
 *--dry-run*
-	check and say what would happen, change nothing
+	show what would happen without changing anything
 
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
-	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
+	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
 
-*--request-timeout* MS
-	for a connection and for each answer (default 10000)
+*--request-timeout* TIME
+	how long to wait for a connection or a response (default 10s; a bare number is ms)
 
 *--profile* PROFILE
-	take brokers and properties from it (mq help profiles)
+	use the brokers and properties of this profile (mq help profiles)
+
+*--command-config* FILE
+	read client properties from this file, with Java's or librdkafka's names; flags and -X override it
 
 *-X*, *--property* KEY=VALUE
-	a property of the client; -X list names them, -X dump shows what is set (may be repeated)
+	set a client property; -X list lists the properties, -X dump shows those that are set (may be repeated)
 
 *-v*, *--verbose*
-	show each request on stderr
+	log each request to stderr
 
 # SEE ALSO
 

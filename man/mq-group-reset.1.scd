@@ -2,7 +2,7 @@ mq-group-reset(1)
 
 # NAME
 
-mq-group-reset - move a whole group to one point
+mq-group-reset - reset all offsets of a group to one position
 
 # SYNOPSIS
 
@@ -10,60 +10,65 @@ mq-group-reset - move a whole group to one point
 
 # DESCRIPTION
 
-Prints where each partition is and where it goes, then asks; where nobody can be asked it takes --execute. POINT: start, end, N, -N (before the end), +N (behind the start), @TIME, where TIME is epoch seconds or milliseconds, a date, RFC 3339, or -1h, -30m: from then on.
+Prints the current and the new offset of each partition, then asks for confirmation. In a script, pass --execute.
 
-A group with members is left alone: they would not notice, and commit over it.
+POINT is start (earliest), end (latest), an offset N, -N (N before the end), +N (N after the start), or @TIME (the first record at or after TIME). TIME is Unix time in seconds or milliseconds, a date, an RFC 3339 timestamp, or a relative time such as -1h.
+
+The group must have no active members, because they would overwrite the new offsets.
 
 # ARGUMENTS
 
 _GROUP_
-	the group
+	the group id
 
 # OPTIONS
 
 *--to* POINT
-	where to
+	the new position
 
 *-t*, *--topic* TOPIC\[:N,...]
-	only this topic or these partitions (default: all the group has committed) (may be repeated)
+	reset only this topic or these partitions (default: all with a committed offset) (may be repeated)
 
 *-y*, *--yes*, *--execute*
-	do not ask
+	apply the change without asking for confirmation
 
 *--dry-run*
-	check and say what would happen, change nothing
+	show what would happen without changing anything
 
 *--format* text|json|yaml|csv
-	the form of the table (default text)
+	output format (default text)
 
 *-J*, *--json*
-	JSON lines
+	print JSON lines
 
 *--no-headers*
-	leave out the names of the columns
+	omit the column headers
 
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
-	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
+	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
 
-*--request-timeout* MS
-	for a connection and for each answer (default 10000)
+*--request-timeout* TIME
+	how long to wait for a connection or a response (default 10s; a bare number is ms)
 
 *--profile* PROFILE
-	take brokers and properties from it (mq help profiles)
+	use the brokers and properties of this profile (mq help profiles)
+
+*--command-config* FILE
+	read client properties from this file, with Java's or librdkafka's names; flags and -X override it
 
 *-X*, *--property* KEY=VALUE
-	a property of the client; -X list names them, -X dump shows what is set (may be repeated)
+	set a client property; -X list lists the properties, -X dump shows those that are set (may be repeated)
 
 *-v*, *--verbose*
-	show each request on stderr
+	log each request to stderr
 
 # EXAMPLES
 
 *mq group reset billing --to @2026-11-28T00:00Z*
-	prints the plan and asks
+	show the new offsets and ask for confirmation
 
 *mq group reset billing -t orders --to start --execute*
-	in a script
+	rewind one topic without asking
 
 # SEE ALSO
 

@@ -2,7 +2,7 @@ mq-group-watch(1)
 
 # NAME
 
-mq-group-watch - show a group's lag again and again
+mq-group-watch - monitor the lag of a group
 
 # SYNOPSIS
 
@@ -10,41 +10,44 @@ mq-group-watch - show a group's lag again and again
 
 # DESCRIPTION
 
-On a terminal the screen is drawn anew each time; elsewhere, and with -J, each time is one line with the totals. Ends with Ctrl-C, or after --seconds.
+On a terminal the table is redrawn at each update. In a pipe, and with -J, each update is one line with the totals. Runs until Ctrl-C or until --seconds has passed.
 
 # ARGUMENTS
 
 _GROUP_
-	the group
+	the group id
 
 _TOPIC_
-	only these topics (default: all of the group)
+	show only these topics (default: all topics of the group)
 
 # OPTIONS
 
-*--every* MS
-	between two looks (default 1000)
+*--every* TIME
+	interval between updates; a bare number is milliseconds (default 1000)
 
-*--seconds* N
-	end after so long
+*--seconds* TIME
+	stop after this long; a bare number is seconds
 
 *-J*, *--json*
-	JSON lines
+	print JSON lines
 
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
-	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
+	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
 
-*--request-timeout* MS
-	for a connection and for each answer (default 10000)
+*--request-timeout* TIME
+	how long to wait for a connection or a response (default 10s; a bare number is ms)
 
 *--profile* PROFILE
-	take brokers and properties from it (mq help profiles)
+	use the brokers and properties of this profile (mq help profiles)
+
+*--command-config* FILE
+	read client properties from this file, with Java's or librdkafka's names; flags and -X override it
 
 *-X*, *--property* KEY=VALUE
-	a property of the client; -X list names them, -X dump shows what is set (may be repeated)
+	set a client property; -X list lists the properties, -X dump shows those that are set (may be repeated)
 
 *-v*, *--verbose*
-	show each request on stderr
+	log each request to stderr
 
 # SEE ALSO
 

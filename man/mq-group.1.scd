@@ -2,51 +2,51 @@ mq-group(1)
 
 # NAME
 
-mq-group - show, move, save and delete consumer groups
+mq-group - inspect consumer groups and change their offsets
 
 # COMMANDS
 
 *mq-group-clone*(1)
-	Make a new group with the offsets of another.
+	Create a group with the offsets of another group.
 
 *mq-group-delete*(1)
-	Delete groups and what they have committed.
+	Delete groups and their committed offsets.
 
 *mq-group-delete-offsets*(1)
-	Delete what a group has committed for topics.
+	Delete the committed offsets of a group for some topics.
 
 *mq-group-describe*(1)
-	Show state, members, offsets and lag.
+	Show the state, members, offsets and lag of groups.
 
 *mq-group-export*(1)
-	Print what groups have committed as JSON lines.
+	Print committed offsets as JSON lines.
 
 *mq-group-history*(1)
-	Show every rebalance of a group and its reason.
+	Show the recent rebalances of a group and their reasons.
 
 *mq-group-import*(1)
-	Commit offsets from JSON lines.
+	Commit offsets from a JSON lines or CSV file.
 
 *mq-group-kick*(1)
-	Remove a member without waiting for its session to end.
+	Remove a member from a group without waiting for its session timeout.
 
 *mq-group-lag*(1)
-	Show how far a group is behind, in records and in seconds.
+	Show the lag of a group in records and in seconds.
 
 *mq-group-list*(1)
-	List groups.
+	List consumer groups.
 
 *mq-group-members*(1)
-	Show the members of a group and what each reads.
+	Show the members of a group and their assigned partitions.
 
 *mq-group-reset*(1)
-	Move a whole group to one point.
+	Reset all offsets of a group to one position.
 
 *mq-group-seek*(1)
-	Set the offsets of a group, one target a topic.
+	Set the offsets of a group per topic or partition.
 
 *mq-group-watch*(1)
-	Show a group's lag again and again.
+	Monitor the lag of a group.
 
 
 # SEE ALSO

@@ -2,7 +2,7 @@ mq-help(1)
 
 # NAME
 
-mq-help - explain a command, or what commands have in common
+mq-help - show help for a command or a topic
 
 # SYNOPSIS
 
@@ -11,7 +11,7 @@ mq-help - explain a command, or what commands have in common
 # ARGUMENTS
 
 _NAME_
-	such as 'topic create' or 'offsets'
+	a command such as 'topic create', or a topic such as 'offsets'
 
 # SEE ALSO
 

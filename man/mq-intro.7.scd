@@ -2,22 +2,22 @@ mq-intro(7)
 
 # NAME
 
-mq-intro - the first records
+mq-intro - produce and consume your first records
 
 # DESCRIPTION
 
-Commands talk to the broker at localhost:9092 unless told otherwise. The Debian package runs one there as the service mq; without it, 'mq serve' starts one.
+Commands connect to localhost:9092 by default; -b HOST:PORT selects another broker. The Debian package runs a broker on localhost:9092 as a systemd service. Without the package, start one with 'mq serve'.
 
 # EXAMPLES
 
 *echo hello | mq produce greetings --create*
-	write a record into a new topic
+	create a topic and write one record
 
 *mq consume greetings -e*
-	read the topic to its end
+	read all its records, then exit
 
 *mq topic describe greetings*
-	see its partitions and offsets
+	show its partitions and offsets
 
 # SEE ALSO
 

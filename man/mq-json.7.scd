@@ -6,12 +6,14 @@ mq-json - records as JSON lines
 
 # DESCRIPTION
 
-With -J a record is one JSON object on one line, and nothing of it is lost in either direction. Bytes are a string, null, or {"base64":"..."} when they are not UTF-8. Unknown fields of the input are ignored.
+With -J, each record is one JSON object on one line. The format is lossless in both directions. Bytes are written as a string, as null, or as {"base64":"..."} if they are not valid UTF-8.
+
+Input may also be the JSON of kcat -J (payload, flat headers) or of rpk (timestamp, header objects). Unknown input fields are ignored.
 
 # TERMS
 
 _topic_
-	on input, used when the command names none
+	on input, used if the command line names no topic
 
 _partition_
 	on input, used only with --keep-partition
@@ -20,7 +22,7 @@ _offset, leaderEpoch_
 	output only
 
 _ts, tstype_
-	milliseconds since 1970, and whether the producer or the broker set them
+	the timestamp in Unix milliseconds, and whether the producer or the broker set it
 
 _headers_
 	a list of \[name, bytes] pairs, in order
@@ -29,12 +31,12 @@ _key_
 	bytes
 
 _value_
-	bytes; required on input, where null makes a tombstone
+	bytes; required on input, where null writes a tombstone
 
 # EXAMPLES
 
 *echo '{"key":"k","value":null}' | mq produce orders -J*
-	a tombstone
+	write a tombstone for the key k
 
 # SEE ALSO
 

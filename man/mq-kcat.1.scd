@@ -2,7 +2,7 @@ mq-kcat(1)
 
 # NAME
 
-mq-kcat - stand in for kcat 1.7.1
+mq-kcat - run as a drop-in replacement for kcat 1.7.1
 
 # SYNOPSIS
 
@@ -10,109 +10,109 @@ mq-kcat - stand in for kcat 1.7.1
 
 # DESCRIPTION
 
-With kcat's letters, outputs, exit codes (0 or 1), configuration file and defaults: its partitioner is not Java's, and it drops empty lines. A link to mq that is named kcat or kafkacat does the same. Without a mode it consumes when stdin is a terminal and produces otherwise.
+Uses kcat's options, output formats, exit codes (0 or 1), configuration file and defaults. As in kcat, the partitioner differs from the Java producer's, and empty lines are dropped. A link to the executable that is named kcat or kafkacat runs this command. Without a mode, it consumes if stdin is a terminal and produces otherwise.
 
-On purpose it differs in this: \\0 in a delimiter or format is a NUL byte; bytes that are not UTF-8 are {"base64":"..."} in -J, so that every line is JSON; a closed pipe ends it silently with 141; only what stdout has taken is committed; the command line always wins over a configuration file; errors have other words. As in Debian's kcat there is no Avro.
+These differences from kcat are deliberate. \\0 in a delimiter or format is a NUL byte. -J writes bytes that are not UTF-8 as {"base64":"..."}, so that every line is valid JSON. Control characters in records are escaped when stdout is a terminal. A closed pipe ends the command silently with exit code 141. Only records that were written to stdout are committed. The command line always overrides the configuration file, which may also use the Java client's property names. Error messages are worded differently. Like Debian's kcat, it does not support Avro.
 
 # ARGUMENTS
 
 _WORD_
-	\-P: files, each one record; -G: topics, or expressions that begin with ^
+	with -P: files, each sent as one record; with -G: topics, or regular expressions that start with ^
 
 # OPTIONS
 
 *-C*, *--consume*
-	mode: records to stdout
+	mode: consume records to stdout
 
 *-P*, *--produce*
-	mode: records from stdin or files
+	mode: produce records from stdin or files
 
 *-L*, *--list*
-	mode: brokers, topics and partitions
+	mode: list brokers, topics and partitions
 
 *-Q*, *--query*
-	mode: the offset of each -t TOPIC:PARTITION:MS
+	mode: look up the offset for each -t TOPIC:PARTITION:MS
 
 *-G*, *--group* GROUP
-	mode: consume as a member
+	mode: consume as a member of this group
 
 *-b*, *--brokers* HOST:PORT,...
-	where to ask first
+	bootstrap brokers
 
 *-t*, *--topic* TOPIC
-	the topic
+	the topic to use
 
 *-p*, *--partition* N
-	only this one
+	use only this partition
 
 *-o*, *--offset* OFFSET
-	beginning, end, stored, N, -N, s@MS (from), e@MS (up to) (may be repeated)
+	start at beginning (earliest), end (latest), stored, N, -N or s@MS; stop at e@MS (may be repeated)
 
 *-e*, *--exit*
-	stop at the end
+	stop at the end of each partition
 
 *-c*, *--count* N
 	stop after N records
 
 *-D*, *--delimiter* TEXT
-	between records (default \\n)
+	the delimiter between records (default \\n)
 
 *-K*, *--key-delimiter* TEXT
-	between key and value
+	the delimiter between key and value
 
 *-f*, *--format* FORMAT
 	%t topic, %p partition, %o offset, %T time, %h headers, %k key, %s value, %K %S %R their sizes
 
 *-J*, *--json*
-	JSON in kcat's shape
+	print JSON in kcat's format
 
 *-s*, *--unpack* \[key=|value=]LAYOUT
-	binary numbers as text (mq help format); as in kcat, \< has no effect (may be repeated)
+	decode binary numbers (mq help format); as in kcat, \< has no effect (may be repeated)
 
 *-Z*, *--null*
-	empty is sent as null, and printed as NULL
+	send empty keys and values as null, and print null as NULL
 
 *-u*, *--unbuffered*
-	one write for each record
+	flush stdout after each record
 
 *-O*, *--offsets*
-	without effect, as in kcat 1.7.1
+	has no effect, as in kcat 1.7.1
 
 *-k*, *--key* TEXT
-	of records that have none
+	the key for records that have none
 
 *-H*, *--header* NAME\[=VALUE]
-	added to every record (may be repeated)
+	add a header to every record (may be repeated)
 
 *-l*, *--lines*
-	split the one file as stdin is
+	split a single file into records, like stdin
 
 *-T*, *--tee*
-	copy what is sent to stdout
+	copy the sent records to stdout
 
 *-z*, *--compression* CODEC
 	gzip, snappy, lz4 or zstd
 
 *-X*, *--property* KEY=VALUE
-	of librdkafka; also list and dump. With transactional.id all is one transaction (may be repeated)
+	set a librdkafka property; also -X list and -X dump. With transactional.id, all records form one transaction (may be repeated)
 
-*-F*, *--config* FILE
-	of properties (default $KCAT\_CONFIG, ~/.config/kcat.conf; - is none)
+*-F*, *--config*, *--command-config* FILE
+	read properties from this file (default $KCAT\_CONFIG, then ~/.config/kcat.conf; - for none)
 
 *-m*, *--timeout* SECONDS
-	for metadata and transactions (default 5)
+	timeout for metadata and transactions: 5, 500ms (default 5 seconds)
 
 *-E*, *--keep-going*
-	wait when all brokers are down
+	keep waiting when all brokers are down
 
 *-d*, *--debug* WHAT,...
-	logs of librdkafka: broker, protocol, all
+	enable librdkafka debug logs: broker, protocol, all
 
 *-q*, *--quiet*
-	only errors on stderr
+	print only errors on stderr
 
 *-v*, *--verbose*
-	more on stderr
+	print more details on stderr
 
 *-V*, *--version*
 	print the version
@@ -120,10 +120,10 @@ _WORD_
 # EXAMPLES
 
 *mq kcat -b "$MQ\_BROKERS" -L*
-	what the cluster has
+	list brokers and topics
 
 *mq kcat -b "$MQ\_BROKERS" -C -t orders -e -f '%o %T %s\\n'*
-	offset, time and value
+	print offset, timestamp and value
 
 # SEE ALSO
 

@@ -2,7 +2,7 @@ mq-leader-elect(1)
 
 # NAME
 
-mq-leader-elect - elect leaders: the preferred replica, or with --unclean any that lives
+mq-leader-elect - run a preferred or unclean leader election
 
 # SYNOPSIS
 
@@ -10,7 +10,9 @@ mq-leader-elect - elect leaders: the preferred replica, or with --unclean any th
 
 # DESCRIPTION
 
-The preferred replica is the first of a partition's list; it is elected when it is in sync. --unclean is for partitions that have no leader because every replica that holds all acknowledged records is gone: what the elected one lacks is lost.
+The preferred replica is the first in a partition's replica list. It is elected if it is in sync.
+
+\--unclean is for partitions that have no leader because every replica with all acknowledged records is lost. It elects another online replica. Records that this replica lacks are lost.
 
 # ARGUMENTS
 
@@ -20,36 +22,39 @@ _TOPIC\[:N,...]_
 # OPTIONS
 
 *--all*
-	every partition that needs it
+	all partitions that need an election
 
 *--unclean*
-	accept the loss of acknowledged records
+	elect an out-of-sync replica and accept the loss of acknowledged records
 
 *-y*, *--yes*
-	do not ask
+	do not ask for confirmation
 
 *--dry-run*
-	check and say what would happen, change nothing
+	show what would happen without changing anything
 
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
-	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
+	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
 
-*--request-timeout* MS
-	for a connection and for each answer (default 10000)
+*--request-timeout* TIME
+	how long to wait for a connection or a response (default 10s; a bare number is ms)
 
 *--profile* PROFILE
-	take brokers and properties from it (mq help profiles)
+	use the brokers and properties of this profile (mq help profiles)
+
+*--command-config* FILE
+	read client properties from this file, with Java's or librdkafka's names; flags and -X override it
 
 *-X*, *--property* KEY=VALUE
-	a property of the client; -X list names them, -X dump shows what is set (may be repeated)
+	set a client property; -X list lists the properties, -X dump shows those that are set (may be repeated)
 
 *-v*, *--verbose*
-	show each request on stderr
+	log each request to stderr
 
 # EXAMPLES
 
 *mq leader elect orders:3*
-	one partition
+	elect the preferred leader of partition 3
 
 # SEE ALSO
 

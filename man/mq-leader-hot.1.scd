@@ -2,7 +2,7 @@ mq-leader-hot(1)
 
 # NAME
 
-mq-leader-hot - show the busiest partitions with their rates
+mq-leader-hot - show the partitions with the most traffic
 
 # SYNOPSIS
 
@@ -10,41 +10,46 @@ mq-leader-hot - show the busiest partitions with their rates
 
 # DESCRIPTION
 
-Bytes per second from producers and to consumers over about the last ten seconds, and each one's share of the whole cluster's. The controller moves leaders away from a hot broker by itself (leader.hot.bytes.per.second); one partition that is too much for any broker needs other keys.
+IN and OUT are the bytes per second produced and consumed over about the last ten seconds. PERCENT is the partition's share of the cluster's traffic.
+
+The controller moves leaders off a busy broker automatically (leader.hot.bytes.per.second). If a single partition is too busy for any broker, spread its records over more keys.
 
 # OPTIONS
 
 *-n*, *--top* N
-	so many (default 20)
+	show N partitions (default: 20 as text, all in other formats)
 
 *--format* text|json|yaml|csv
-	the form of the table (default text)
+	output format (default text)
 
 *-J*, *--json*
-	JSON lines
+	print JSON lines
 
 *--no-headers*
-	leave out the names of the columns
+	omit the column headers
 
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
-	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
+	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
 
-*--request-timeout* MS
-	for a connection and for each answer (default 10000)
+*--request-timeout* TIME
+	how long to wait for a connection or a response (default 10s; a bare number is ms)
 
 *--profile* PROFILE
-	take brokers and properties from it (mq help profiles)
+	use the brokers and properties of this profile (mq help profiles)
+
+*--command-config* FILE
+	read client properties from this file, with Java's or librdkafka's names; flags and -X override it
 
 *-X*, *--property* KEY=VALUE
-	a property of the client; -X list names them, -X dump shows what is set (may be repeated)
+	set a client property; -X list lists the properties, -X dump shows those that are set (may be repeated)
 
 *-v*, *--verbose*
-	show each request on stderr
+	log each request to stderr
 
 # EXAMPLES
 
 *mq leader hot -n 5*
-	the five busiest
+	show the five busiest partitions
 
 # SEE ALSO
 

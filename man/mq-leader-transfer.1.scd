@@ -2,7 +2,7 @@ mq-leader-transfer(1)
 
 # NAME
 
-mq-leader-transfer - let a chosen replica lead
+mq-leader-transfer - move the leadership of partitions to a given broker
 
 # SYNOPSIS
 
@@ -10,7 +10,7 @@ mq-leader-transfer - let a chosen replica lead
 
 # DESCRIPTION
 
-The broker must be in sync. It becomes the preferred replica, so that balancing does not undo it; nothing is copied.
+The broker must hold an in-sync replica. It becomes the preferred replica, so leader balancing does not undo the change. No data is copied.
 
 # ARGUMENTS
 
@@ -20,30 +20,33 @@ _TOPIC\[:N,...]_
 # OPTIONS
 
 *--to* ID
-	the broker that leads then
+	the new leader
 
 *--dry-run*
-	check and say what would happen, change nothing
+	show what would happen without changing anything
 
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
-	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
+	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
 
-*--request-timeout* MS
-	for a connection and for each answer (default 10000)
+*--request-timeout* TIME
+	how long to wait for a connection or a response (default 10s; a bare number is ms)
 
 *--profile* PROFILE
-	take brokers and properties from it (mq help profiles)
+	use the brokers and properties of this profile (mq help profiles)
+
+*--command-config* FILE
+	read client properties from this file, with Java's or librdkafka's names; flags and -X override it
 
 *-X*, *--property* KEY=VALUE
-	a property of the client; -X list names them, -X dump shows what is set (may be repeated)
+	set a client property; -X list lists the properties, -X dump shows those that are set (may be repeated)
 
 *-v*, *--verbose*
-	show each request on stderr
+	log each request to stderr
 
 # EXAMPLES
 
 *mq reassign move orders:0 --to 1,2,3 --wait 60 && mq leader transfer orders:0 --to 2*
-	on three brokers, led by the second
+	place partition 0 on three brokers and make broker 2 its leader
 
 # SEE ALSO
 

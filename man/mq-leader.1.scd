@@ -2,21 +2,21 @@ mq-leader(1)
 
 # NAME
 
-mq-leader - change which replica leads
+mq-leader - elect and move partition leaders
 
 # COMMANDS
 
 *mq-leader-balance*(1)
-	Lead every partition from its preferred replica, where that is in sync.
+	Run a preferred leader election for all partitions.
 
 *mq-leader-elect*(1)
-	Elect leaders: the preferred replica, or with --unclean any that lives.
+	Run a preferred or unclean leader election.
 
 *mq-leader-hot*(1)
-	Show the busiest partitions with their rates.
+	Show the partitions with the most traffic.
 
 *mq-leader-transfer*(1)
-	Let a chosen replica lead.
+	Move the leadership of partitions to a given broker.
 
 
 # SEE ALSO

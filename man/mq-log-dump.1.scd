@@ -10,30 +10,30 @@ mq-log-dump - print the batches, indexes and other files of a log
 
 # DESCRIPTION
 
-Reads only, from a running broker too, and from data directories of Apache Kafka. A damaged batch is printed and marked, and the walk goes on behind it. Exit code 10: something was damaged.
+The command only reads. It works while the broker runs, and on data directories of Apache Kafka. A corrupt batch is marked, and the dump continues after it. Exits with 10 if anything is corrupt.
 
-\--records prints the records alone; with -J in the form of mq consume -J, which mq produce -J reads.
+\--records prints only the records. With -J they have the format of 'mq consume -J', which 'mq produce -J' reads.
 
 # ARGUMENTS
 
 _PATH_
-	a data directory, a partition's directory, or one file of it
+	a data directory, a partition directory, or one file of a partition
 
 # OPTIONS
 
 *-J*, *--json*
-	one JSON object a line
+	print one JSON object per line
 
 *-r*, *--records*
-	the records of the segments, nothing else
+	print only the records
 
 # EXAMPLES
 
 *mq log dump mq-data/hello-0*
-	every batch and index entry of a partition
+	print every batch and index entry of a partition
 
 *mq log dump -r -J mq-data/hello-0 | mq produce -J rescued --create*
-	bring whole records into a new topic
+	copy the intact records into a new topic
 
 # SEE ALSO
 

@@ -2,7 +2,7 @@ mq-log-grep(1)
 
 # NAME
 
-mq-log-grep - print the records on disk whose value matches
+mq-log-grep - search the record values in log files
 
 # SYNOPSIS
 
@@ -10,25 +10,25 @@ mq-log-grep - print the records on disk whose value matches
 
 # DESCRIPTION
 
-Needs no broker. Looks into compressed batches, and also finds what was aborted or trimmed but still lies there. Exit code 3: nothing matched, 10: something was damaged.
+The command needs no running broker. It searches compressed batches too, and finds aborted or deleted records that are still on disk. Exits with 3 if nothing matches, and with 10 if anything is corrupt.
 
 # ARGUMENTS
 
 _REGEX_
-	in the syntax of RE2
+	a regular expression in RE2 syntax
 
 _PATH_
-	a data directory, a partition's directory, or one file of it
+	a data directory, a partition directory, or one file of a partition
 
 # OPTIONS
 
 *-J*, *--json*
-	as mq consume -J
+	print records as JSON lines, like 'mq consume -J'
 
 # EXAMPLES
 
 *mq log grep 'id.:42' mq-data/orders-\**
-	where a value is stored
+	find the partition and offset of a value
 
 # SEE ALSO
 

@@ -10,28 +10,28 @@ mq-log-stat - count the segments, batches and records of each partition
 
 # DESCRIPTION
 
-Needs no broker, and reads every segment whole. What was aborted or trimmed counts while it lies there; damaged batches do not, and make the exit code 10.
+The command needs no running broker. It reads every segment completely. Aborted and deleted records count as long as they are on disk. Corrupt batches are not counted and make the command exit with 10.
 
 # ARGUMENTS
 
 _PATH_
-	a data directory, a partition's directory, or one file of it
+	a data directory, a partition directory, or one file of a partition
 
 # OPTIONS
 
 *--format* text|json|yaml|csv
-	the form of the table (default text)
+	output format (default text)
 
 *-J*, *--json*
-	JSON lines
+	print JSON lines
 
 *--no-headers*
-	leave out the names of the columns
+	omit the column headers
 
 # EXAMPLES
 
 *mq log stat mq-data*
-	what takes the room, and how well producers batch
+	see which partitions use the space and how well producers batch
 
 # SEE ALSO
 

@@ -10,17 +10,17 @@ mq-log-verify - check every checksum, offset and index of a log
 
 # DESCRIPTION
 
-Reads only, from a running broker too, and from data directories of Apache Kafka. Prints what is wrong, where, and what to do about it. Exit code 0: all whole, 10: something is damaged, 1: it could not be read.
+The command only reads. It works while the broker runs, and on data directories of Apache Kafka. It prints each problem with its position and a remedy. Exits with 0 if all is intact, with 10 if anything is corrupt, and with 1 if the files cannot be read.
 
 # ARGUMENTS
 
 _PATH_
-	a data directory, a partition's directory, or one file of it
+	a data directory, a partition directory, or one file of a partition
 
 # OPTIONS
 
 *-J*, *--json*
-	one JSON object a problem
+	print one JSON object per problem
 
 # EXAMPLES
 

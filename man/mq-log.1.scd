@@ -2,7 +2,7 @@ mq-log(1)
 
 # NAME
 
-mq-log - look into the files of a data directory
+mq-log - inspect the log files in a data directory
 
 # COMMANDS
 
@@ -10,7 +10,7 @@ mq-log - look into the files of a data directory
 	Print the batches, indexes and other files of a log.
 
 *mq-log-grep*(1)
-	Print the records on disk whose value matches.
+	Search the record values in log files.
 
 *mq-log-stat*(1)
 	Count the segments, batches and records of each partition.

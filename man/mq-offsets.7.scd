@@ -2,42 +2,44 @@ mq-offsets(7)
 
 # NAME
 
-mq-offsets - points and ranges in a partition
+mq-offsets - positions and ranges in a partition
 
 # DESCRIPTION
 
-A range is a point, or FROM:TO where either may be missing. TO is exclusive and fixed when the command starts; without it a reader follows new records. Each partition is counted by itself.
+Options such as -o, --to and --before take a position (POINT) in one of the forms below. Each partition resolves it separately.
+
+A range is one position, or FROM:TO where either side may be omitted. TO is exclusive and is resolved when the command starts. Without TO, a consumer keeps waiting for new records.
 
 # TERMS
 
-_start, beginning_
-	the oldest record that is kept
+_start, beginning, earliest_
+	the oldest retained record
 
-_end_
-	behind the newest record
+_end, latest_
+	the offset after the newest record
 
 _stored_
-	what the group has committed
+	the group's committed offset
 
 _N_
-	this offset
+	offset N
 
 _\-N, +N_
-	so many before the end, or after the start
+	N offsets before the end, or after the start
 
 _@TIME_
-	the first record at or after it: seconds (10 digits) or milliseconds (13) since 1970, RFC 3339, a date (local without a zone), or a distance from now such as -1h30m
+	the first record at or after TIME. TIME is Unix time in seconds (10 digits) or milliseconds (13 digits), an RFC 3339 timestamp, a date (local time unless it has a zone), or a time relative to now such as -1h30m
 
 _s@MS, e@MS_
-	from, or up to, milliseconds since 1970
+	start at, or end before, this Unix time in milliseconds
 
 # EXAMPLES
 
 *mq consume orders -o 2:5*
-	offsets 2, 3 and 4 of each partition
+	read offsets 2, 3 and 4 of each partition
 
 *mq topic offsets orders --at @-1h*
-	where the last hour begins
+	show the first offset of the last hour
 
 # SEE ALSO
 

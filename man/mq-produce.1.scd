@@ -10,103 +10,105 @@ mq-produce - write records from stdin or files to a topic
 
 # DESCRIPTION
 
-Each line is a record; the last one counts also without a newline, and an empty line is an empty record. Records are acknowledged by all in-sync replicas, in order and without duplicates, before the command ends; a summary on stderr says how many were read, acknowledged and failed. A key reaches the same partition as from Java's producer.
+Each line is one record. The last line needs no newline, and an empty line is an empty record. Before the command exits, all in-sync replicas have acknowledged the records, in order and without duplicates. A summary on stderr counts the records that were read, acknowledged and failed. A key goes to the same partition as with the Java producer.
 
-The first Ctrl-C stops reading, delivers what was read and ends with 130; a second one leaves at once.
+Plain lines are sent byte for byte; a byte order mark, CRLF line ends or UTF-16 only cause a warning. With -K, -J or a format with several fields, the input is UTF-8 text: a byte order mark is dropped and UTF-16 is refused. For CRLF line ends, pass -D '\\r\\n'. -J also reads the JSON output of kcat and rpk.
 
-With --txn all records become visible together when the input has ended, or none: a record that fails, input that breaks and Ctrl-C abort. Another run with the same id ends what the one before has left open. Only readers of committed records, such as mq consume, see it so.
+The first Ctrl-C stops reading, delivers the records that were read and exits with 130. A second Ctrl-C exits at once.
 
-A record that fails makes the exit code 1, and the others go on. Unless --on-error says otherwise, reading stops after a time-out, and with --chunk after any failure; what is already on its way still arrives. --on-error file=PATH appends the failed records as they stood in the input, so that the same flags can send them again.
+With --txn, consumers with read\_committed isolation, such as mq consume, see all records when the input ends, or none. A failed record, malformed input or Ctrl-C aborts the transaction. A later run with the same id aborts a transaction that an earlier run left open.
 
-The timestamp 0 cannot be sent: such a record gets the present time, with a warning.
+If a record fails, the other records are still sent and the exit code is 1. Unless --on-error is given, reading stops after a timeout, and with --chunk after any failure; records that were already sent still arrive. --on-error file=PATH appends the failed records to PATH as they were in the input, so that the same flags can send them again.
+
+Timestamps are in milliseconds since 1970. The timestamp 0 cannot be sent: such a record gets the current time, with a warning.
 
 # ARGUMENTS
 
 _TOPIC_
-	where to; with -J or %t in the format it may be left out, and then the input says
+	the topic to write to; optional with -J or with %t in the format, where the input names it
 
 _FILE_
-	read instead of stdin; - is stdin
+	files to read instead of stdin; - is stdin
 
 # OPTIONS
 
 *-t*, *--topic* TOPIC
-	instead of the first argument
+	same as the TOPIC argument
 
 *-l*, *--file* FILE
-	the same as a FILE argument (may be repeated)
+	same as a FILE argument (may be repeated)
 
 *-f*, *--format* FORMAT
-	read records such as '%k %v\\n'; see mq help format
+	parse records with a format such as '%k %v\\n'; see mq help format
 
 *--dialect* rpk|kcat
-	whose meaning %T and %K have in a format
+	read the format as rpk or as kcat does; they differ in %T and %K
 
 *-D*, *--delimiter* TEXT
-	what ends a record, with \\n \\t \\0 \\xHH (default \\n)
+	the text that ends a record; may contain \\n \\r \\t \\0 \\xHH (default \\n)
 
 *-0*, *--null-delimiter*
 	records end with a NUL byte
 
 *--len*
-	each record is 4 bytes of big-endian length and the value; FFFFFFFF is null
+	each value is preceded by its length as 4 big-endian bytes; FFFFFFFF means null
 
 *--chunk* SIZE
-	cut the input into records of SIZE (64K, 512K), all to one partition
+	split the input into records of SIZE (64k, 1MB) and send all to one partition
 
 *-J*, *--json*
-	JSON lines, as mq consume -J writes them: key, value, headers, time
+	read JSON lines with key, value, headers and timestamp, as mq consume -J writes them
 
 *--keep-partition*
-	\-J: to the partition that the line names
+	with -J: send each record to the partition that its line names
 
 *-k*, *--key* TEXT
-	key of every record that has none of its own
+	the key for records that have none
 
 *-K*, *--key-delimiter* TEXT
-	what stands before its first occurrence in a line is the key
+	the text before the first occurrence of this in a line is the key
 
 *-H*, *--header* NAME=VALUE
-	added to every record; also NAME:VALUE, or @FILE with a JSON object (may be repeated)
+	add a header to every record; also NAME:VALUE, or @FILE for a JSON object (may be repeated)
 
 *-Z*, *--empty-is-null*
-	an empty record is a null value (a tombstone)
+	send an empty value as null (a tombstone)
 
 *-p*, *--partition* N
-	to this partition (default: by key)
+	send to this partition (default: chosen by key)
 
 *-z*, *--compression* CODEC\[:LEVEL]
-	none, gzip, snappy, lz4 or zstd (default none: the broker compresses)
+	none, gzip, snappy, lz4 or zstd (default none, which leaves compression to the broker)
 
 *--acks* N
-	0, 1 or all (default all)
+	acknowledgements to wait for: 0, 1 or all (default all)
 
 *--timeout* TIME
-	until an unacknowledged record has failed (default 30s)
+	a record fails if it is not acknowledged in this time (default 30s; a bare number is ms)
 
 *--idempotent*
-	retries make no duplicates (the default with --acks all)
+	retries create no duplicates (the default with --acks all)
 
 *--no-idempotent*
-	for brokers that refuse it
+	turn idempotence off, for brokers that do not allow it
 
 *--max-inflight* N
-	unanswered requests to one broker (default 5)
+	maximum number of unacknowledged requests per broker (default 5)
 
 *--linger* TIME
-	how long a batch waits for more records (default 25ms)
+	how long a batch waits for more records (default 25ms; a bare number is ms)
 
 *--partitioner* murmur2|consistent|random|rr
-	by key as Java (default) or as kcat, by chance, or in turn
+	hash the key as Java does (default) or as kcat does, choose at random, or go round-robin
 
 *--timestamp* input|now|FIELD
-	that of the input (default), the clock, or a field of the JSON value: .at
+	use the input's timestamp (default), the current time, or a field of the JSON value such as .at
 
 *--schema-id* N
-	put a schema registry's five bytes in front of each value
+	prefix each value with the 5-byte schema registry header for this id
 
 *--template*
-	fill in {{count}} {{now}} {{uuid}} {{rand MIN MAX}} (so many letters) in keys, values and headers
+	expand {{count}}, {{now}}, {{uuid}} and {{rand MIN MAX}} (random letters) in keys, values and headers
 
 *--repeat* N
 	send each record N times
@@ -115,72 +117,75 @@ _FILE_
 	stop after N records
 
 *--rate* N
-	at most so many records a second: 0.5, 20k
+	maximum records per second: 0.5, 20k
 
 *--rate-bytes* SIZE
-	at most so many bytes of keys and values a second: 64K, 10M
+	maximum key and value bytes per second: 64k, 10MB
 
 *--jitter* TIME
-	after each record a further pause of up to this, by chance
+	add a random pause of up to TIME after each record (a bare number is ms)
 
 *-T*, *--tee*
 	copy the input to stdout as it is read
 
 *-o*, *--output* FORMAT
-	print this for each acknowledged record: '%p %o\\n'
+	print each acknowledged record in this format: '%p %o\\n'
 
 *--on-error* stop|skip|file=PATH
-	when a record fails
+	when a record fails: stop reading, skip it, or append it to a file
 
 *--dry-run*
-	check and say what would happen, change nothing
+	show what would happen without changing anything
 
 *--progress* auto|never|json
-	on stderr: a line on a terminal, nothing, or JSON lines; SIGUSR1 asks for one line
+	progress on stderr: on a terminal only (auto), never, or as JSON lines; SIGUSR1 prints it once
 
 *--txn* ID
-	in one transaction of this transactional id
+	send all records in one transaction with this transactional id
 
 *--txn-every* N|TIME
-	\--txn: in transactions of N records each, or of a time: 100ms, 5s
+	with --txn: commit after every N records, or after a duration such as 100ms or 5s
 
 *--create*
-	create the topic if it is not there
+	create the topic if it does not exist, with the broker's default partitions and replication factor
 
 *-q*, *--quiet*
-	no summary when all went well
+	print no summary on success
 
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
-	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
+	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
 
-*--request-timeout* MS
-	for a connection and for each answer (default 10000)
+*--request-timeout* TIME
+	how long to wait for a connection or a response (default 10s; a bare number is ms)
 
 *--profile* PROFILE
-	take brokers and properties from it (mq help profiles)
+	use the brokers and properties of this profile (mq help profiles)
+
+*--command-config* FILE
+	read client properties from this file, with Java's or librdkafka's names; flags and -X override it
 
 *-X*, *--property* KEY=VALUE
-	any librdkafka property, which wins; -X list names them, -X dump shows what is set (may be repeated)
+	set a librdkafka property, overriding flags; -X list lists the properties, -X dump shows those that are set (may be repeated)
 
 *-v*, *--verbose*
-	show what librdkafka logs
+	print librdkafka's log to stderr
 
 # EXAMPLES
 
 *seq 1000 | mq produce numbers --create*
-	a record per line
+	write one record per line
 
 *echo 'order {{count}}' | mq produce orders --template --repeat 5 -o '%p %o\\n'*
-	made-up records, and where each went
+	generate records and print the partition and offset of each
 
 *tar c dir | mq produce blobs -p 0 --chunk 512K*
-	any bytes, in order, in one partition
+	store binary data in order in one partition
 
-*mq produce orders --txn nightly \< batch.txt*
-	all of the file, or nothing of it
+*mq produce orders --create --txn nightly \< batch.txt*
+	write the whole file or nothing
 
 *mq consume orders -J -o :end | mq produce orders-copy -J*
-	a copy with keys, headers and times
+	copy a topic with keys, headers and timestamps
 
 # SEE ALSO
 

@@ -2,7 +2,7 @@ mq-profile-add(1)
 
 # NAME
 
-mq-profile-add - save brokers and properties under a name
+mq-profile-add - save brokers and client properties under a name
 
 # SYNOPSIS
 
@@ -10,28 +10,31 @@ mq-profile-add - save brokers and properties under a name
 
 # DESCRIPTION
 
-Other users can see a command line: write passwords with mq profile edit.
+Other users of this machine can see a command line, so add passwords with 'mq profile edit'.
 
 # ARGUMENTS
 
 _NAME_
-	of the new profile
+	the name of the new profile
 
 # OPTIONS
 
 *-b*, *--brokers* HOST:PORT,...
-	where to ask first
+	the bootstrap brokers
 
 *-X*, *--property* KEY=VALUE
-	a property of the client (may be repeated)
+	a client property (may be repeated)
+
+*--command-config* FILE
+	read client properties from this file, with Java's or librdkafka's names; flags and -X override it
 
 *--dry-run*
-	check and say what would happen, change nothing
+	show what would happen without changing anything
 
 # EXAMPLES
 
 *mq profile add laptop -b localhost:9092 -X client.id=anna*
-	then --profile laptop means this
+	create a profile for use with --profile laptop
 
 # SEE ALSO
 

@@ -2,7 +2,7 @@ mq-profile-check(1)
 
 # NAME
 
-mq-profile-check - check a profile's properties and reach each of its brokers
+mq-profile-check - validate a profile and connect to each of its brokers
 
 # SYNOPSIS
 
@@ -11,12 +11,12 @@ mq-profile-check - check a profile's properties and reach each of its brokers
 # ARGUMENTS
 
 _PROFILE_
-	default: what is in force here
+	a profile name (default: the one that commands would use here)
 
 # EXAMPLES
 
 *mq profile check staging*
-	exit code 0 when all answer
+	exits with 0 if every broker responds
 
 # SEE ALSO
 

@@ -2,7 +2,7 @@ mq-profile-edit(1)
 
 # NAME
 
-mq-profile-edit - open the profiles in an editor, then check the file
+mq-profile-edit - open the profiles file in an editor, then validate it
 
 # SYNOPSIS
 

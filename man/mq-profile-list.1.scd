@@ -11,13 +11,13 @@ mq-profile-list - list profiles
 # OPTIONS
 
 *--format* text|json|yaml|csv
-	the form of the table (default text)
+	output format (default text)
 
 *-J*, *--json*
-	JSON lines
+	print JSON lines
 
 *--no-headers*
-	leave out the names of the columns
+	omit the column headers
 
 # SEE ALSO
 

@@ -10,20 +10,20 @@ mq-profile-remove - remove a profile
 
 # DESCRIPTION
 
-The file is written anew, without its comments.
+The profiles file is rewritten, and its comments are lost.
 
 # ARGUMENTS
 
 _PROFILE_
-	its name
+	a profile name
 
 # OPTIONS
 
 *-y*, *--yes*
-	do not ask
+	do not ask for confirmation
 
 *--dry-run*
-	check and say what would happen, change nothing
+	show what would happen without changing anything
 
 # SEE ALSO
 

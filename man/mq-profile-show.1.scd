@@ -11,7 +11,7 @@ mq-profile-show - show a profile, without its secrets
 # ARGUMENTS
 
 _PROFILE_
-	default: what is in force here
+	a profile name (default: the one that commands would use here)
 
 # SEE ALSO
 

@@ -2,7 +2,7 @@ mq-profile-use(1)
 
 # NAME
 
-mq-profile-use - choose the profile for commands that name none
+mq-profile-use - choose the default profile
 
 # SYNOPSIS
 
@@ -11,7 +11,7 @@ mq-profile-use - choose the profile for commands that name none
 # ARGUMENTS
 
 _PROFILE_
-	its name, or - for the one before
+	a profile name, or - for the previous default
 
 # OPTIONS
 
@@ -19,15 +19,15 @@ _PROFILE_
 	use no profile
 
 *--dry-run*
-	check and say what would happen, change nothing
+	show what would happen without changing anything
 
 # EXAMPLES
 
 *mq profile use staging*
-	from now on
+	make staging the default
 
 *mq profile use -*
-	and back
+	switch back to the previous default
 
 # SEE ALSO
 

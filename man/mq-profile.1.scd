@@ -2,22 +2,22 @@ mq-profile(1)
 
 # NAME
 
-mq-profile - name clusters and switch between them
+mq-profile - save connection settings and switch between clusters
 
 # DESCRIPTION
 
-'mq help profiles' says how a command finds its cluster.
+'mq help profiles' explains how a command chooses its cluster.
 
 # COMMANDS
 
 *mq-profile-add*(1)
-	Save brokers and properties under a name.
+	Save brokers and client properties under a name.
 
 *mq-profile-check*(1)
-	Check a profile's properties and reach each of its brokers.
+	Validate a profile and connect to each of its brokers.
 
 *mq-profile-edit*(1)
-	Open the profiles in an editor, then check the file.
+	Open the profiles file in an editor, then validate it.
 
 *mq-profile-list*(1)
 	List profiles.
@@ -29,7 +29,7 @@ mq-profile - name clusters and switch between them
 	Show a profile, without its secrets.
 
 *mq-profile-use*(1)
-	Choose the profile for commands that name none.
+	Choose the default profile.
 
 
 # SEE ALSO

@@ -2,11 +2,15 @@ mq-profiles(7)
 
 # NAME
 
-mq-profiles - how a command finds its cluster
+mq-profiles - how a command chooses its cluster
 
 # DESCRIPTION
 
-A profile is a table in ~/.config/mq/profiles.toml with brokers = "HOST:PORT,..." and, optionally, a table named properties with what -X takes. The first of the following that is there decides. Only --profile is ever combined with other brokers, so a password does not reach a cluster by accident.
+A profile is a TOML table in ~/.config/mq/profiles.toml. It has brokers = "HOST:PORT,..." and may have a subtable named properties with the keys that -X takes.
+
+The first source below that is set chooses the cluster. A profile's properties are sent to other brokers only if you pass both --profile and -b, so a password cannot reach the wrong cluster by accident.
+
+\--command-config FILE reads Java or librdkafka client properties. Its bootstrap.servers counts as -b. -X overrides the file, and the file overrides the profile.
 
 # TERMS
 
@@ -14,24 +18,24 @@ _\-b, --profile_
 	on the command line
 
 _MQ\_BROKERS_
-	in the environment
+	environment variable
 
 _MQ\_PROFILE_
-	in the environment
+	environment variable
 
 _\.mq.toml_
-	in this directory or one above, up to the one with .git; owned by you or root. It holds either profile = "NAME" or brokers = "HOST:PORT,...", and no properties, because some of them run programs
+	a file in the current directory or a parent, up to the one that contains .git. It must be owned by you or root. It sets either profile = "NAME" or brokers = "HOST:PORT,...". It cannot set properties, because some properties run programs
 
 _mq profile use_
-	the profile chosen last
+	the default profile
 
 _localhost:9092_
-	when nothing is said
+	if none of the above is set
 
 # EXAMPLES
 
 *mq topic list -X dump*
-	where this command would go, and why
+	show which cluster a command would use, and why
 
 # SEE ALSO
 

@@ -2,7 +2,7 @@ mq-reassign-apply(1)
 
 # NAME
 
-mq-reassign-apply - move replicas as a plan says
+mq-reassign-apply - start the reassignments of a plan
 
 # SYNOPSIS
 
@@ -10,45 +10,48 @@ mq-reassign-apply - move replicas as a plan says
 
 # DESCRIPTION
 
-The plan comes from mq reassign plan, from kafka-reassign-partitions, or is written by hand. New replicas are filled first; when all of a partition are in sync the old ones go. A partition that moves already moves to the new place instead. Run again it goes on with what is not there yet.
+The plan is JSON from 'mq reassign plan' or kafka-reassign-partitions, or written by hand. New replicas are added first. The old ones are removed once the new ones are in sync. A reassignment that is already in progress for a partition is replaced. Applying a plan again skips the partitions that are done.
 
-With --wait it exits with 3 when the time is over (the moves go on), and with 6 when another reassignment came between.
+With --wait, the command exits with 3 if the time runs out; the reassignment continues. It exits with 6 if the reassignment was canceled or replaced meanwhile.
 
 # ARGUMENTS
 
 _FILE_
-	the plan; - or nothing: stdin
+	the plan (default: stdin)
 
 # OPTIONS
 
 *--throttle* BYTES|off
-	per second, to and from each broker, such as 50M; holds for all moves until it is changed
+	limit replication to this many bytes per second and broker, such as 50M; stays in effect until changed
 
-*--wait* SECONDS
-	until all have moved, at most so long
+*--wait* TIME
+	wait up to this long for the reassignment to finish; a bare number is seconds
 
 *--dry-run*
-	check and say what would happen, change nothing
+	show what would happen without changing anything
 
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
-	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
+	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
 
-*--request-timeout* MS
-	for a connection and for each answer (default 10000)
+*--request-timeout* TIME
+	how long to wait for a connection or a response (default 10s; a bare number is ms)
 
 *--profile* PROFILE
-	take brokers and properties from it (mq help profiles)
+	use the brokers and properties of this profile (mq help profiles)
+
+*--command-config* FILE
+	read client properties from this file, with Java's or librdkafka's names; flags and -X override it
 
 *-X*, *--property* KEY=VALUE
-	a property of the client; -X list names them, -X dump shows what is set (may be repeated)
+	set a client property; -X list lists the properties, -X dump shows those that are set (may be repeated)
 
 *-v*, *--verbose*
-	show each request on stderr
+	log each request to stderr
 
 # EXAMPLES
 
 *mq reassign apply plan.json --wait 3600*
-	and see it through
+	apply a plan and wait up to an hour for it
 
 # SEE ALSO
 

@@ -2,7 +2,7 @@ mq-reassign-move(1)
 
 # NAME
 
-mq-reassign-move - move partitions to other brokers, or change their number of replicas
+mq-reassign-move - move partitions to given brokers, or change their replication factor
 
 # SYNOPSIS
 
@@ -10,7 +10,7 @@ mq-reassign-move - move partitions to other brokers, or change their number of r
 
 # DESCRIPTION
 
-The new replicas are filled first; when all of them are in sync the old ones go. Leaders are spread over the named brokers.
+New replicas are added first. The old ones are removed once the new ones are in sync. The preferred leaders are spread over the given brokers.
 
 # ARGUMENTS
 
@@ -20,36 +20,39 @@ _TOPIC\[:N,...]_
 # OPTIONS
 
 *--to* ID,...
-	the brokers that hold each of them then
+	the new replicas of each partition
 
 *--throttle* BYTES|off
-	per second, to and from each broker, such as 50M; holds for all moves until it is changed
+	limit replication to this many bytes per second and broker, such as 50M; stays in effect until changed
 
-*--wait* SECONDS
-	until all have moved, at most so long
+*--wait* TIME
+	wait up to this long for the reassignment to finish; a bare number is seconds
 
 *--dry-run*
-	check and say what would happen, change nothing
+	show what would happen without changing anything
 
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
-	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
+	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
 
-*--request-timeout* MS
-	for a connection and for each answer (default 10000)
+*--request-timeout* TIME
+	how long to wait for a connection or a response (default 10s; a bare number is ms)
 
 *--profile* PROFILE
-	take brokers and properties from it (mq help profiles)
+	use the brokers and properties of this profile (mq help profiles)
+
+*--command-config* FILE
+	read client properties from this file, with Java's or librdkafka's names; flags and -X override it
 
 *-X*, *--property* KEY=VALUE
-	a property of the client; -X list names them, -X dump shows what is set (may be repeated)
+	set a client property; -X list lists the properties, -X dump shows those that are set (may be repeated)
 
 *-v*, *--verbose*
-	show each request on stderr
+	log each request to stderr
 
 # EXAMPLES
 
 *mq reassign move orders --to 1,2,4*
-	three replicas, on these brokers
+	place three replicas on brokers 1, 2 and 4
 
 # SEE ALSO
 

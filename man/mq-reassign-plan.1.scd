@@ -2,7 +2,7 @@ mq-reassign-plan(1)
 
 # NAME
 
-mq-reassign-plan - say which replicas should move where, as JSON for mq reassign apply
+mq-reassign-plan - print a reassignment plan as JSON
 
 # SYNOPSIS
 
@@ -10,9 +10,9 @@ mq-reassign-plan - say which replicas should move where, as JSON for mq reassign
 
 # DESCRIPTION
 
-Without a flag the replicas and leaders of all topics are evened out over the brokers that are alive. The replicas of a partition go to as many racks as there are. As little as possible moves: what may stay stays. A replica on a broker that is not alive stays, too, unless --away or --to says otherwise.
+Without options, the plan spreads the replicas and leaders of all topics evenly over the online brokers. It places the replicas of a partition in as many racks as possible, and moves as few replicas as possible. A replica on a broker that is down stays there, unless --away or --to excludes that broker.
 
-The plan is the JSON of kafka-reassign-partitions and can be edited; what each broker holds before and after goes to stderr. Nothing is changed.
+The plan has the JSON format of kafka-reassign-partitions. You can edit it before you pass it to 'mq reassign apply'. Each broker's counts before and after go to stderr. The command changes nothing.
 
 # ARGUMENTS
 
@@ -22,42 +22,45 @@ _TOPIC\[:N,...]_
 # OPTIONS
 
 *--away* ID,...
-	brokers that hold nothing of it then
+	move all replicas off these brokers
 
 *--to* ID,...
-	the only brokers that hold any of it then, evenly
+	spread the replicas evenly over these brokers only
 
-*--replicas* N
-	so many replicas of each partition
+*--replicas*, *--replication-factor* N
+	change the replication factor to N
 
 *--balance*
-	even out the others, too, with --away and --replicas
+	with --away or --replicas: also balance the other replicas
 
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
-	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
+	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
 
-*--request-timeout* MS
-	for a connection and for each answer (default 10000)
+*--request-timeout* TIME
+	how long to wait for a connection or a response (default 10s; a bare number is ms)
 
 *--profile* PROFILE
-	take brokers and properties from it (mq help profiles)
+	use the brokers and properties of this profile (mq help profiles)
+
+*--command-config* FILE
+	read client properties from this file, with Java's or librdkafka's names; flags and -X override it
 
 *-X*, *--property* KEY=VALUE
-	a property of the client; -X list names them, -X dump shows what is set (may be repeated)
+	set a client property; -X list lists the properties, -X dump shows those that are set (may be repeated)
 
 *-v*, *--verbose*
-	show each request on stderr
+	log each request to stderr
 
 # EXAMPLES
 
 *mq reassign plan --away 3 > plan.json*
-	before broker 3 goes for good
+	plan to empty broker 3
 
 *mq reassign plan | mq reassign apply --wait 3600*
-	after a broker was added
+	spread the load after adding a broker
 
 *mq reassign plan orders --replicas 3 | mq reassign apply*
-	more copies of one topic
+	raise the replication factor of one topic
 
 # SEE ALSO
 

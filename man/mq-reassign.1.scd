@@ -2,24 +2,24 @@ mq-reassign(1)
 
 # NAME
 
-mq-reassign - change which brokers hold replicas
+mq-reassign - move partition replicas between brokers
 
 # COMMANDS
 
 *mq-reassign-apply*(1)
-	Move replicas as a plan says.
+	Start the reassignments of a plan.
 
 *mq-reassign-cancel*(1)
-	Go back to the replicas before a reassignment.
+	Cancel reassignments and restore the previous replicas.
 
 *mq-reassign-move*(1)
-	Move partitions to other brokers, or change their number of replicas.
+	Move partitions to given brokers, or change their replication factor.
 
 *mq-reassign-plan*(1)
-	Say which replicas should move where, as JSON for mq reassign apply.
+	Print a reassignment plan as JSON.
 
 *mq-reassign-status*(1)
-	Show the reassignments under way.
+	Show the reassignments in progress.
 
 
 # SEE ALSO

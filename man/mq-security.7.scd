@@ -2,13 +2,15 @@ mq-security(7)
 
 # NAME
 
-mq-security - logging in to a cluster
+mq-security - authenticating to a cluster
 
 # DESCRIPTION
 
-mq's own brokers take no logins yet; this is for others of Kafka's protocol. Give the properties with -X or in a profile. A refused login and a missing right end a command with 4.
+mq's own brokers do not support authentication or TLS. These properties are for connecting to other Kafka clusters. Set them with -X, with --command-config FILE, or in a profile. A failed login or a missing permission makes a command exit with 4.
 
-Every command speaks SASL/PLAIN without TLS, which shows the password to the network. TLS and other mechanisms are librdkafka's, and so only for mq kcat and for mq produce without --create. What cannot use them, or would leave a property of them unused, ends with 2 and sends nothing.
+Every command supports SASL/PLAIN without TLS, which sends the password unencrypted. TLS and the other SASL mechanisms work only in 'mq kcat' and in 'mq produce' without --create, because those use librdkafka. A command that cannot honor a security property exits with 2 before it sends anything.
+
+\--command-config understands sasl.jaas.config for PLAIN and SCRAM, and PEM and PKCS12 key stores. JKS stores are not supported.
 
 # TERMS
 
@@ -19,15 +21,15 @@ _sasl.mechanism_
 	PLAIN
 
 _sasl.username_
-	who you are
+	the user name
 
 _sasl.password_
-	best left out, as others can see a command line: then MQ\_PASSWORD has it, or the terminal is asked
+	avoid it on the command line, which other users can see. Without it, the command reads MQ\_PASSWORD or prompts on the terminal
 
 # EXAMPLES
 
 *mq profile add work -b kafka.example.org -X security.protocol=sasl\_plaintext -X sasl.mechanism=PLAIN -X sasl.username=anna*
-	\--profile work then asks for the password
+	commands with --profile work then prompt for the password
 
 # SEE ALSO
 

@@ -10,50 +10,50 @@ mq-serve - run a node
 
 # DESCRIPTION
 
-Without options a single durable node: 127.0.0.1:9092, data in ./mq-data, every acknowledged record synced to the disk. Settings come from --config, then the environment (MQ\_CFG\_NUM\_PARTITIONS=3), then flags; etc/mq.toml documents them all.
+Without options, runs a single node on 127.0.0.1:9092 with its data in ./mq-data. Every acknowledged record is synced to disk. Settings are read from --config, then the environment (MQ\_CFG\_NUM\_PARTITIONS=3), then flags; the last one wins. etc/mq.toml documents all settings.
 
-SIGTERM or Ctrl-C answers what is pending, flushes and stops; a second one stops at once.
+On SIGTERM, SIGHUP or Ctrl-C the node answers pending requests, flushes its logs and stops. A second SIGTERM or Ctrl-C stops it immediately.
 
 # OPTIONS
 
 *--config* FILE
-	settings in TOML
+	settings in TOML, or Kafka's server.properties
 
 *--set* KEY=VALUE
-	any setting by name; wins over the file (may be repeated)
+	set any setting by name; overrides the file (may be repeated)
 
 *--roles* ROLES
-	broker, controller (default both); a controller alone serves no clients
+	broker, controller (default both); a controller-only node serves no clients
 
 *--node-id* N
-	number of this node in its cluster (default 1)
+	id of this node in its cluster (default 1)
 
 *--data-dir* DIR
-	where everything lies (default ./mq-data)
+	directory for logs and metadata (default ./mq-data)
 
 *--listen* \[NAME=]HOST:PORT
-	for clients (default 127.0.0.1:9092) (may be repeated)
+	address to listen on for clients (default 127.0.0.1:9092) (may be repeated)
 
 *--advertise* \[NAME=]HOST:PORT
-	what clients are told to connect to (default: what they connected to) (may be repeated)
+	address that clients are told to use (default: the one they connected to) (may be repeated)
 
 *--peer-listen* HOST:PORT
-	for other nodes (default 127.0.0.1:9093)
+	address to listen on for other nodes (default 127.0.0.1:9093)
 
 *--http-listen* HOST:PORT
-	liveness, readiness, metrics (default off)
+	address for liveness, readiness and metrics (default off)
 
 *--controllers* ID@HOST:PORT,...
 	the controllers of the cluster (default this node)
 
 *--check-config*
-	check the settings and stop
+	validate the settings and exit
 
 *--print-config*
-	print each setting and where it comes from, and stop
+	print each setting with its source and exit
 
 *--dev*
-	a temporary directory, topics made on first use; data is thrown away at the end
+	use a temporary directory that is deleted on exit, and create topics on first use
 
 # EXAMPLES
 
@@ -61,10 +61,10 @@ SIGTERM or Ctrl-C answers what is pending, flushes and stops; a second one stops
 	a durable node on 127.0.0.1:9092
 
 *mq serve --dev --listen 127.0.0.1:19092*
-	a playground
+	a temporary node for experiments
 
 *mq serve --listen 0.0.0.0:9092 --advertise broker.example.org:9092*
-	reachable from elsewhere
+	a node that other machines can reach
 
 # SEE ALSO
 

@@ -2,24 +2,24 @@ mq-service(7)
 
 # NAME
 
-mq-service - a node under systemd
+mq-service - running a node under systemd
 
 # DESCRIPTION
 
-The Debian package runs mq serve as the service and the user mq. The service is ready when clients are served, and is started again when it fails or one of its loops stands still for a minute. Removing the package keeps data and settings; purging deletes them.
+The Debian package runs 'mq serve' as a systemd service. The service and its user are both named mq. The service reports ready once it accepts clients. systemd restarts it if it fails or if one of its event loops hangs for a minute. Removing the package keeps the data and the configuration; purging it deletes both.
 
-After meson install or unpacking the tarball into /usr/local: copy share/mq/mq.toml to /etc/mq, run systemd-sysusers, and enable the service.
+After meson install, or after unpacking the tarball into /usr/local: copy share/mq/mq.toml to /etc/mq, run systemd-sysusers, and enable the service.
 
 # TERMS
 
 _/etc/mq/mq.toml_
-	its settings, kept by upgrades; mq config lint checks them, a restart applies them
+	the configuration, which upgrades keep. Validate it with 'mq config lint', and restart the service to apply it
 
 _/var/lib/mq_
-	its data, and the only place where it may write; another data.dir needs ReadWritePaths= (systemctl edit mq)
+	the data directory, and the only writable path. For another data.dir, add ReadWritePaths= with systemctl edit
 
 _journalctl -u mq_
-	its log; -p warning or MQ\_EVENT=recovery narrow it. With logging.format = "json" it is JSON lines. There is no file to rotate
+	the log. Filter it with -p warning or MQ\_EVENT=recovery. With logging.format = "json" it consists of JSON lines. There is no log file to rotate
 
 # SEE ALSO
 

@@ -2,7 +2,7 @@ mq-topic-clone(1)
 
 # NAME
 
-mq-topic-clone - make a new topic with the settings and records of another
+mq-topic-clone - create a topic with the settings and records of another
 
 # SYNOPSIS
 
@@ -10,46 +10,49 @@ mq-topic-clone - make a new topic with the settings and records of another
 
 # DESCRIPTION
 
-Committed records keep their partition, order, key, headers and time; their offsets begin at 0 and have no gaps. A clone that fails is left as far as it got.
+Committed records keep their partition, order, key, headers and timestamp. Their offsets start at 0 and have no gaps. If copying fails, the incomplete topic is not deleted.
 
 # ARGUMENTS
 
 _TOPIC_
-	the topic
+	the topic to read
 
 _NAME_
-	of the new one
+	the name of the new topic
 
 # OPTIONS
 
 *-o*, *--offset* RANGE
-	only this part (mq help offsets)
+	read only this range (mq help offsets)
 
 *--no-records*
-	only partitions, replicas and settings
+	skip the records; use only the partition count, replication factor and settings
 
 *--dry-run*
-	check and say what would happen, change nothing
+	show what would happen without changing anything
 
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
-	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
+	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
 
-*--request-timeout* MS
-	for a connection and for each answer (default 10000)
+*--request-timeout* TIME
+	how long to wait for a connection or a response (default 10s; a bare number is ms)
 
 *--profile* PROFILE
-	take brokers and properties from it (mq help profiles)
+	use the brokers and properties of this profile (mq help profiles)
+
+*--command-config* FILE
+	read client properties from this file, with Java's or librdkafka's names; flags and -X override it
 
 *-X*, *--property* KEY=VALUE
-	a property of the client; -X list names them, -X dump shows what is set (may be repeated)
+	set a client property; -X list lists the properties, -X dump shows those that are set (may be repeated)
 
 *-v*, *--verbose*
-	show each request on stderr
+	log each request to stderr
 
 # EXAMPLES
 
 *mq topic clone orders orders-trial*
-	a copy to try something on
+	make a copy for experiments
 
 # SEE ALSO
 

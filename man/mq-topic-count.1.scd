@@ -10,55 +10,58 @@ mq-topic-count - count the records of a topic
 
 # DESCRIPTION
 
-It reads them, so the number is exact: what is compacted away or aborted and the markers of transactions do not count. mq topic offsets gives an upper bound at once.
+The command reads every record, so the count is exact. Records removed by compaction, aborted records and transaction markers are not counted. For a quick upper bound, use mq topic offsets.
 
 # ARGUMENTS
 
 _TOPIC_
-	the topic
+	the topic to read
 
 # OPTIONS
 
 *-o*, *--offset* RANGE
-	only this part (mq help offsets)
+	read only this range (mq help offsets)
 
 *-p*, *--partition* N,...
-	only these partitions (may be repeated)
+	read only these partitions (may be repeated)
 
 *--key* GLOB|re:RE
-	only records with such a key (may be repeated)
+	only records whose key matches (may be repeated)
 
 *--header* NAME\[=GLOB]
-	only records with such a header (may be repeated)
+	only records with this header, optionally with a matching value (may be repeated)
 
 *--grep* RE
-	only values in which this is found (RE2) (may be repeated)
+	only records whose value contains a match of this RE2 expression (may be repeated)
 
 *--jq-lite* PATH=VALUE
-	only JSON values that have this: .items\[0].id=7 (may be repeated)
+	only records whose JSON value has VALUE at PATH: .items\[0].id=7 (may be repeated)
 
 *--not*
-	only the records that the filters together leave out
+	invert the filters: only records that do not pass all of them
 
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
-	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
+	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
 
-*--request-timeout* MS
-	for a connection and for each answer (default 10000)
+*--request-timeout* TIME
+	how long to wait for a connection or a response (default 10s; a bare number is ms)
 
 *--profile* PROFILE
-	take brokers and properties from it (mq help profiles)
+	use the brokers and properties of this profile (mq help profiles)
+
+*--command-config* FILE
+	read client properties from this file, with Java's or librdkafka's names; flags and -X override it
 
 *-X*, *--property* KEY=VALUE
-	a property of the client; -X list names them, -X dump shows what is set (may be repeated)
+	set a client property; -X list lists the properties, -X dump shows those that are set (may be repeated)
 
 *-v*, *--verbose*
-	show each request on stderr
+	log each request to stderr
 
 # EXAMPLES
 
 *mq topic count orders -o @-1h*
-	those of the last hour
+	count the records of the last hour
 
 # SEE ALSO
 

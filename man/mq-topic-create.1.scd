@@ -16,39 +16,42 @@ _TOPIC_
 # OPTIONS
 
 *-p*, *--partitions* N
-	how many (default: the broker's num.partitions)
+	number of partitions (default: the broker's num.partitions)
 
-*-r*, *--replication-factor* N
-	replicas of each partition (default: the broker's)
+*-r*, *--replication-factor*, *--replicas* N
+	number of replicas per partition (default: chosen by the broker)
 
 *-c*, *--config* KEY=VALUE
-	a setting of the topic (may be repeated)
+	a topic setting; times and sizes may have a unit (7d, 1GiB) (may be repeated)
 
 *--if-not-exists*
-	a topic that is there already is no error
+	succeed if the topic already exists
 
 *--dry-run*
-	check and say what would happen, change nothing
+	show what would happen without changing anything
 
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
-	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
+	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
 
-*--request-timeout* MS
-	for a connection and for each answer (default 10000)
+*--request-timeout* TIME
+	how long to wait for a connection or a response (default 10s; a bare number is ms)
 
 *--profile* PROFILE
-	take brokers and properties from it (mq help profiles)
+	use the brokers and properties of this profile (mq help profiles)
+
+*--command-config* FILE
+	read client properties from this file, with Java's or librdkafka's names; flags and -X override it
 
 *-X*, *--property* KEY=VALUE
-	a property of the client; -X list names them, -X dump shows what is set (may be repeated)
+	set a client property; -X list lists the properties, -X dump shows those that are set (may be repeated)
 
 *-v*, *--verbose*
-	show each request on stderr
+	log each request to stderr
 
 # EXAMPLES
 
 *mq topic create invoices -p 12 -c retention.ms=86400000*
-	twelve partitions, kept for a day
+	create a topic with twelve partitions that keeps records for a day
 
 # SEE ALSO
 

@@ -10,52 +10,55 @@ mq-topic-diff - compare the settings and records of two topics
 
 # DESCRIPTION
 
-Lists each setting that differs, and for each partition the first record that does, and then ends with 6. Equal topics print nothing. Committed records are compared in their order, whatever their offsets.
+Lists each setting that differs and the first differing record of each partition, and exits with 6. Prints nothing if the topics are equal. Committed records are compared in order; their offsets may differ.
 
 # ARGUMENTS
 
 _TOPIC_
-	the topic
+	the topic to read
 
 _TOPIC_
-	the second one
+	the topic to compare it with
 
 # OPTIONS
 
 *--no-records*
-	only partitions, replicas and settings
+	skip the records; use only the partition count, replication factor and settings
 
 *--no-times*
-	timestamps may differ
+	ignore timestamps
 
 *--format* text|json|yaml|csv
-	the form of the table (default text)
+	output format (default text)
 
 *-J*, *--json*
-	JSON lines
+	print JSON lines
 
 *--no-headers*
-	leave out the names of the columns
+	omit the column headers
 
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
-	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
+	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
 
-*--request-timeout* MS
-	for a connection and for each answer (default 10000)
+*--request-timeout* TIME
+	how long to wait for a connection or a response (default 10s; a bare number is ms)
 
 *--profile* PROFILE
-	take brokers and properties from it (mq help profiles)
+	use the brokers and properties of this profile (mq help profiles)
+
+*--command-config* FILE
+	read client properties from this file, with Java's or librdkafka's names; flags and -X override it
 
 *-X*, *--property* KEY=VALUE
-	a property of the client; -X list names them, -X dump shows what is set (may be repeated)
+	set a client property; -X list lists the properties, -X dump shows those that are set (may be repeated)
 
 *-v*, *--verbose*
-	show each request on stderr
+	log each request to stderr
 
 # EXAMPLES
 
 *mq topic clone orders orders-kept && mq topic diff orders orders-kept*
-	a copy, checked
+	copy a topic and verify the copy
 
 # SEE ALSO
 

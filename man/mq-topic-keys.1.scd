@@ -10,49 +10,52 @@ mq-topic-keys - show the keys that have the most records
 
 # DESCRIPTION
 
-With the bytes of their values, and a partition that has them. The counts are exact, so every key is kept in memory; -o narrows a large topic.
+For each key, shows the number of records, the total size of their values and one partition that holds the key. The counts are exact, so all keys are kept in memory; use -o to limit the range on a large topic.
 
 # ARGUMENTS
 
 _TOPIC_
-	the topic
+	the topic to read
 
 # OPTIONS
 
 *-n*, *--number* N
-	how many (default 10)
+	number of keys to show (default 10)
 
 *-o*, *--offset* RANGE
-	only this part (mq help offsets)
+	read only this range (mq help offsets)
 
 *--format* text|json|yaml|csv
-	the form of the table (default text)
+	output format (default text)
 
 *-J*, *--json*
-	JSON lines
+	print JSON lines
 
 *--no-headers*
-	leave out the names of the columns
+	omit the column headers
 
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
-	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
+	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
 
-*--request-timeout* MS
-	for a connection and for each answer (default 10000)
+*--request-timeout* TIME
+	how long to wait for a connection or a response (default 10s; a bare number is ms)
 
 *--profile* PROFILE
-	take brokers and properties from it (mq help profiles)
+	use the brokers and properties of this profile (mq help profiles)
+
+*--command-config* FILE
+	read client properties from this file, with Java's or librdkafka's names; flags and -X override it
 
 *-X*, *--property* KEY=VALUE
-	a property of the client; -X list names them, -X dump shows what is set (may be repeated)
+	set a client property; -X list lists the properties, -X dump shows those that are set (may be repeated)
 
 *-v*, *--verbose*
-	show each request on stderr
+	log each request to stderr
 
 # EXAMPLES
 
 *mq topic keys orders -o -10000*
-	what makes a partition hot
+	find the keys that make a partition hot
 
 # SEE ALSO
 

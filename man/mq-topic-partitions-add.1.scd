@@ -2,7 +2,7 @@ mq-topic-partitions-add(1)
 
 # NAME
 
-mq-topic-partitions-add - add so many partitions
+mq-topic-partitions-add - add partitions to a topic
 
 # SYNOPSIS
 
@@ -10,40 +10,43 @@ mq-topic-partitions-add - add so many partitions
 
 # DESCRIPTION
 
-Records stay where they are, and most keys go to another partition from then on. It cannot be undone. A script that may run twice names the total: mq topic alter --partitions.
+Existing records stay in their partitions, but most keys map to a different partition afterwards. The change cannot be undone. In a script that may run twice, set the total with 'mq topic alter --partitions' instead.
 
 # ARGUMENTS
 
 _TOPIC_
-	the topic
+	the topic name
 
 _N_
-	how many more
+	the number of partitions to add
 
 # OPTIONS
 
 *--dry-run*
-	check and say what would happen, change nothing
+	show what would happen without changing anything
 
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
-	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
+	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
 
-*--request-timeout* MS
-	for a connection and for each answer (default 10000)
+*--request-timeout* TIME
+	how long to wait for a connection or a response (default 10s; a bare number is ms)
 
 *--profile* PROFILE
-	take brokers and properties from it (mq help profiles)
+	use the brokers and properties of this profile (mq help profiles)
+
+*--command-config* FILE
+	read client properties from this file, with Java's or librdkafka's names; flags and -X override it
 
 *-X*, *--property* KEY=VALUE
-	a property of the client; -X list names them, -X dump shows what is set (may be repeated)
+	set a client property; -X list lists the properties, -X dump shows those that are set (may be repeated)
 
 *-v*, *--verbose*
-	show each request on stderr
+	log each request to stderr
 
 # EXAMPLES
 
 *mq topic partitions add orders 2*
-	room for two more consumers
+	add two partitions, so that two more consumers can share the topic
 
 # SEE ALSO
 

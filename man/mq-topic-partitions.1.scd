@@ -2,12 +2,12 @@ mq-topic-partitions(1)
 
 # NAME
 
-mq-topic-partitions - give a topic more partitions
+mq-topic-partitions - change the number of partitions of a topic
 
 # COMMANDS
 
 *mq-topic-partitions-add*(1)
-	Add so many partitions.
+	Add partitions to a topic.
 
 
 # SEE ALSO

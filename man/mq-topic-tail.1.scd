@@ -10,88 +10,91 @@ mq-topic-tail - print the newest records of a topic
 
 # DESCRIPTION
 
-Of all partitions together, merged by time: mq consume --tail.
+The records of all partitions are merged by timestamp. This is the same as mq consume --tail.
 
 # ARGUMENTS
 
 _TOPIC_
-	the topic
+	the topic to read
 
 # OPTIONS
 
 *-n*, *--tail* N
-	how many (default 10)
+	number of records to print (default 10)
 
 *-F*, *--follow*
-	then wait for new ones
+	then wait for new records
 
 *-p*, *--partition* N,...
-	only these partitions (may be repeated)
+	read only these partitions (may be repeated)
 
 *--key* GLOB|re:RE
-	only records with such a key (may be repeated)
+	only records whose key matches (may be repeated)
 
 *--header* NAME\[=GLOB]
-	only records with such a header (may be repeated)
+	only records with this header, optionally with a matching value (may be repeated)
 
 *--grep* RE
-	only values in which this is found (RE2) (may be repeated)
+	only records whose value contains a match of this RE2 expression (may be repeated)
 
 *--jq-lite* PATH=VALUE
-	only JSON values that have this: .items\[0].id=7 (may be repeated)
+	only records whose JSON value has VALUE at PATH: .items\[0].id=7 (may be repeated)
 
 *--not*
-	only the records that the filters together leave out
+	invert the filters: only records that do not pass all of them
 
 *-J*, *--json*
-	JSON lines with everything a record has; mq produce -J reads them
+	print each record as a line of JSON, which mq produce -J can read
 
 *--raw*
-	value bytes, nothing between them; with another framing: no escapes on a terminal
+	print values with no delimiter; with other output flags: do not escape on a terminal
 
 *--len*
-	each value behind 4 bytes of big-endian length; FFFFFFFF is null
+	prefix each value with its length as 4 big-endian bytes; FFFFFFFF means null
 
 *-D*, *--delimiter* TEXT
-	what is printed behind a record (default \\n)
+	print this after each record (default \\n)
 
 *-0*, *--null-delimiter*
-	a NUL byte behind each record
+	print a NUL byte after each record
 
 *-K*, *--key-delimiter* TEXT
-	print the key and this in front of each value
+	print the key and this text before each value
 
 *-f*, *--format* FORMAT
-	each record by a format such as '%p %o %k %v\\n'; see mq help format
+	print each record in a format such as '%p %o %k %v\\n'; see mq help format
 
 *--dialect* rpk|kcat
-	whose meaning %T and %K have in a format
+	read the format as rpk or as kcat does; they differ in %T and %K
 
 *--fields* NAME,...
-	only these fields of -J; without -J they are printed with tabs between them
+	print only these JSON fields; without -J they are separated by tabs
 
 *--pretty*
-	JSON as of -J, indented for people
+	like -J, but indented
 
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
-	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
+	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
 
-*--request-timeout* MS
-	for a connection and for each answer (default 10000)
+*--request-timeout* TIME
+	how long to wait for a connection or a response (default 10s; a bare number is ms)
 
 *--profile* PROFILE
-	take brokers and properties from it (mq help profiles)
+	use the brokers and properties of this profile (mq help profiles)
+
+*--command-config* FILE
+	read client properties from this file, with Java's or librdkafka's names; flags and -X override it
 
 *-X*, *--property* KEY=VALUE
-	a property of the client; -X list names them, -X dump shows what is set (may be repeated)
+	set a client property; -X list lists the properties, -X dump shows those that are set (may be repeated)
 
 *-v*, *--verbose*
-	show each request on stderr
+	log each request to stderr
 
 # EXAMPLES
 
 *mq topic tail orders -n 3 -J*
-	the last three, with keys and times
+	print the last three records with keys and timestamps
 
 # SEE ALSO
 

@@ -2,7 +2,7 @@ mq-topic-trim(1)
 
 # NAME
 
-mq-topic-trim - delete the oldest records
+mq-topic-trim - delete the oldest records of a topic
 
 # SYNOPSIS
 
@@ -10,7 +10,7 @@ mq-topic-trim - delete the oldest records
 
 # DESCRIPTION
 
-The others keep their offsets. It cannot be undone. Brokers refuse it for a topic that is only compacted.
+The remaining records keep their offsets. The deletion cannot be undone. Brokers reject it for a topic whose cleanup.policy is only compact.
 
 # ARGUMENTS
 
@@ -23,42 +23,45 @@ _TOPIC_
 	the first record to keep (mq help offsets)
 
 *-y*, *--yes*
-	do not ask
+	do not ask for confirmation
 
 *--dry-run*
-	check and say what would happen, change nothing
+	show what would happen without changing anything
 
 *--format* text|json|yaml|csv
-	the form of the table (default text)
+	output format (default text)
 
 *-J*, *--json*
-	JSON lines
+	print JSON lines
 
 *--no-headers*
-	leave out the names of the columns
+	omit the column headers
 
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
-	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
+	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
 
-*--request-timeout* MS
-	for a connection and for each answer (default 10000)
+*--request-timeout* TIME
+	how long to wait for a connection or a response (default 10s; a bare number is ms)
 
 *--profile* PROFILE
-	take brokers and properties from it (mq help profiles)
+	use the brokers and properties of this profile (mq help profiles)
+
+*--command-config* FILE
+	read client properties from this file, with Java's or librdkafka's names; flags and -X override it
 
 *-X*, *--property* KEY=VALUE
-	a property of the client; -X list names them, -X dump shows what is set (may be repeated)
+	set a client property; -X list lists the properties, -X dump shows those that are set (may be repeated)
 
 *-v*, *--verbose*
-	show each request on stderr
+	log each request to stderr
 
 # EXAMPLES
 
 *mq topic trim orders --before @-7d --dry-run*
-	what keeping a week would delete
+	show what would be deleted to keep one week
 
 *mq topic trim orders:0 --before -3 --yes*
-	keep the last three of one partition
+	keep the last three records of partition 0
 
 # SEE ALSO
 

@@ -2,7 +2,7 @@ mq-topic-verify(1)
 
 # NAME
 
-mq-topic-verify - read every replica, check its checksums and compare it with the others
+mq-topic-verify - verify the checksums of all replicas and compare the replicas
 
 # SYNOPSIS
 
@@ -10,9 +10,9 @@ mq-topic-verify - read every replica, check its checksums and compare it with th
 
 # DESCRIPTION
 
-All that was committed when a partition's turn comes is compared byte by byte; of a compacted topic, which each replica cleans in its own time, checksums and leader epochs. Exits with 10 when a replica is damaged, differs, is behind or cannot be read.
+Reads the committed records of each replica from its broker and compares them byte by byte. Replicas of a compacted topic are compacted independently, so only their checksums and leader epochs are checked. Exits with 10 if a replica is corrupt, differs, lags or cannot be read.
 
-A broker at which a damaged batch is found mends it from another replica within seconds: run the command again. A replica that differs is copied anew when its directory is removed while its broker is stopped.
+A broker repairs a corrupt batch from another replica within seconds, so run the command again. To rebuild a replica that differs, stop its broker, remove the partition's directory and start the broker.
 
 # ARGUMENTS
 
@@ -22,33 +22,36 @@ _TOPIC\[:N,...]_
 # OPTIONS
 
 *--format* text|json|yaml|csv
-	the form of the table (default text)
+	output format (default text)
 
 *-J*, *--json*
-	JSON lines
+	print JSON lines
 
 *--no-headers*
-	leave out the names of the columns
+	omit the column headers
 
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
-	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
+	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
 
-*--request-timeout* MS
-	for a connection and for each answer (default 10000)
+*--request-timeout* TIME
+	how long to wait for a connection or a response (default 10s; a bare number is ms)
 
 *--profile* PROFILE
-	take brokers and properties from it (mq help profiles)
+	use the brokers and properties of this profile (mq help profiles)
+
+*--command-config* FILE
+	read client properties from this file, with Java's or librdkafka's names; flags and -X override it
 
 *-X*, *--property* KEY=VALUE
-	a property of the client; -X list names them, -X dump shows what is set (may be repeated)
+	set a client property; -X list lists the properties, -X dump shows those that are set (may be repeated)
 
 *-v*, *--verbose*
-	show each request on stderr
+	log each request to stderr
 
 # EXAMPLES
 
 *mq topic verify orders*
-	all its partitions
+	verify all partitions of a topic
 
 # SEE ALSO
 

@@ -10,7 +10,7 @@ mq-topic - create, list, describe, alter and delete topics
 	Change settings or add partitions.
 
 *mq-topic-clone*(1)
-	Make a new topic with the settings and records of another.
+	Create a topic with the settings and records of another.
 
 *mq-topic-count*(1)
 	Count the records of a topic.
@@ -37,19 +37,19 @@ mq-topic - create, list, describe, alter and delete topics
 	List topics.
 
 *mq-topic-offsets*(1)
-	Show the first and the next offset of each partition.
+	Show the start and end offset of each partition.
 
 *mq-topic-partitions*(1)
-	Give a topic more partitions.
+	Change the number of partitions of a topic.
 
 *mq-topic-tail*(1)
 	Print the newest records of a topic.
 
 *mq-topic-trim*(1)
-	Delete the oldest records.
+	Delete the oldest records of a topic.
 
 *mq-topic-verify*(1)
-	Read every replica, check its checksums and compare it with the others.
+	Verify the checksums of all replicas and compare the replicas.
 
 
 # SEE ALSO

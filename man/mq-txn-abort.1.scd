@@ -10,49 +10,54 @@ mq-txn-abort - abort an open transaction
 
 # DESCRIPTION
 
-By transactional id: the coordinator aborts it on all its partitions, and the producer is fenced. With --producer, on the named partitions only, past the coordinator: for what mq txn hanging finds.
+With a transactional id, the coordinator aborts the transaction on all its partitions and fences the producer.
+
+With --producer, the command bypasses the coordinator and writes abort markers to the given partitions only. Use this for the transactions that 'mq txn hanging' finds.
 
 # ARGUMENTS
 
 _ID|TOPIC:N_
-	transactional ids; with --producer partitions
+	transactional ids; with --producer, partitions
 
 # OPTIONS
 
 *--producer* N
-	the producer id whose transaction hangs
+	the producer id of a hanging transaction
 
 *--force*
-	\--producer: also if a coordinator knows the transaction
+	with --producer: abort even if a coordinator tracks the transaction
 
 *-y*, *--yes*
-	do not ask
+	do not ask for confirmation
 
 *--dry-run*
-	check and say what would happen, change nothing
+	show what would happen without changing anything
 
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
-	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
+	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
 
-*--request-timeout* MS
-	for a connection and for each answer (default 10000)
+*--request-timeout* TIME
+	how long to wait for a connection or a response (default 10s; a bare number is ms)
 
 *--profile* PROFILE
-	take brokers and properties from it (mq help profiles)
+	use the brokers and properties of this profile (mq help profiles)
+
+*--command-config* FILE
+	read client properties from this file, with Java's or librdkafka's names; flags and -X override it
 
 *-X*, *--property* KEY=VALUE
-	a property of the client; -X list names them, -X dump shows what is set (may be repeated)
+	set a client property; -X list lists the properties, -X dump shows those that are set (may be repeated)
 
 *-v*, *--verbose*
-	show each request on stderr
+	log each request to stderr
 
 # EXAMPLES
 
 *mq txn abort billing-1*
-	asks, then aborts and fences
+	abort the open transaction of billing-1 and fence its producer
 
 *mq txn abort --producer 1042 orders:3 --yes*
-	what hangs on one partition
+	abort a hanging transaction on one partition
 
 # SEE ALSO
 

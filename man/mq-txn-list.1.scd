@@ -2,7 +2,7 @@ mq-txn-list(1)
 
 # NAME
 
-mq-txn-list - list transactional ids and how far the transaction of each is
+mq-txn-list - list transactional ids and their states
 
 # SYNOPSIS
 
@@ -11,42 +11,45 @@ mq-txn-list - list transactional ids and how far the transaction of each is
 # OPTIONS
 
 *--state* STATE
-	only in this state: Ongoing, CompleteCommit, ... (may be repeated)
+	list only ids in this state: Ongoing, CompleteCommit, ... (may be repeated)
 
-*--older-than* SECONDS
-	only those that began longer ago
+*--older-than* TIME
+	list only transactions older than this; a bare number is seconds
 
 *--pattern* REGEX
-	only ids that it matches as a whole
+	list only ids that match this regular expression completely
 
 *--format* text|json|yaml|csv
-	the form of the table (default text)
+	output format (default text)
 
 *-J*, *--json*
-	JSON lines
+	print JSON lines
 
 *--no-headers*
-	leave out the names of the columns
+	omit the column headers
 
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
-	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
+	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
 
-*--request-timeout* MS
-	for a connection and for each answer (default 10000)
+*--request-timeout* TIME
+	how long to wait for a connection or a response (default 10s; a bare number is ms)
 
 *--profile* PROFILE
-	take brokers and properties from it (mq help profiles)
+	use the brokers and properties of this profile (mq help profiles)
+
+*--command-config* FILE
+	read client properties from this file, with Java's or librdkafka's names; flags and -X override it
 
 *-X*, *--property* KEY=VALUE
-	a property of the client; -X list names them, -X dump shows what is set (may be repeated)
+	set a client property; -X list lists the properties, -X dump shows those that are set (may be repeated)
 
 *-v*, *--verbose*
-	show each request on stderr
+	log each request to stderr
 
 # EXAMPLES
 
 *mq txn list --state Ongoing --older-than 60*
-	what has been open for more than a minute
+	list transactions that have been open for more than a minute
 
 # SEE ALSO
 

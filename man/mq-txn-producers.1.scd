@@ -2,7 +2,7 @@ mq-txn-producers(1)
 
 # NAME
 
-mq-txn-producers - show the producers that partitions know, and which of them have a transaction open there
+mq-txn-producers - show the active producers of partitions and their open transactions
 
 # SYNOPSIS
 
@@ -10,46 +10,49 @@ mq-txn-producers - show the producers that partitions know, and which of them ha
 
 # DESCRIPTION
 
-OPEN FROM is the first offset of the open transaction: readers of committed records wait in front of the lowest of a partition. LAST is how long ago the producer wrote.
+OPEN FROM is the first offset of the producer's open transaction. Consumers with read\_committed cannot read past the lowest such offset of a partition. LAST is the time since the producer's last write.
 
 # ARGUMENTS
 
 _TOPIC\[:N,...]_
-	only these topics or partitions (default: all)
+	show only these topics or partitions (default: all)
 
 # OPTIONS
 
 *--open*
-	only those with an open transaction
+	show only producers with an open transaction
 
 *--format* text|json|yaml|csv
-	the form of the table (default text)
+	output format (default text)
 
 *-J*, *--json*
-	JSON lines
+	print JSON lines
 
 *--no-headers*
-	leave out the names of the columns
+	omit the column headers
 
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
-	where to ask first (default: $MQ\_BROKERS, a profile, localhost:9092)
+	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
 
-*--request-timeout* MS
-	for a connection and for each answer (default 10000)
+*--request-timeout* TIME
+	how long to wait for a connection or a response (default 10s; a bare number is ms)
 
 *--profile* PROFILE
-	take brokers and properties from it (mq help profiles)
+	use the brokers and properties of this profile (mq help profiles)
+
+*--command-config* FILE
+	read client properties from this file, with Java's or librdkafka's names; flags and -X override it
 
 *-X*, *--property* KEY=VALUE
-	a property of the client; -X list names them, -X dump shows what is set (may be repeated)
+	set a client property; -X list lists the properties, -X dump shows those that are set (may be repeated)
 
 *-v*, *--verbose*
-	show each request on stderr
+	log each request to stderr
 
 # EXAMPLES
 
 *mq txn producers --open orders*
-	who holds up the readers of orders
+	find the producers that block read\_committed consumers of orders
 
 # SEE ALSO
 

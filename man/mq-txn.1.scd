@@ -2,7 +2,7 @@ mq-txn(1)
 
 # NAME
 
-mq-txn - show and end transactions
+mq-txn - inspect and abort transactions
 
 # COMMANDS
 
@@ -10,16 +10,16 @@ mq-txn - show and end transactions
 	Abort an open transaction.
 
 *mq-txn-describe*(1)
-	Show a transactional id: its producer, its open transaction and the partitions of it.
+	Show the producer, state and partitions of a transactional id.
 
 *mq-txn-hanging*(1)
-	Find transactions that are open on a partition and that no coordinator will end.
+	Find hanging transactions.
 
 *mq-txn-list*(1)
-	List transactional ids and how far the transaction of each is.
+	List transactional ids and their states.
 
 *mq-txn-producers*(1)
-	Show the producers that partitions know, and which of them have a transaction open there.
+	Show the active producers of partitions and their open transactions.
 
 
 # SEE ALSO

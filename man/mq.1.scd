@@ -14,52 +14,52 @@ mq - a distributed log that speaks Kafka's protocol
 	Measure produce, consume and end-to-end latency.
 
 *mq-broker*(1)
-	Show brokers, take their leaderships, let them go.
+	List, drain and decommission brokers.
 
 *mq-cluster*(1)
-	Show the cluster and change its quorum.
+	Inspect the cluster and manage its controller quorum.
 
 *mq-completion*(1)
 	Print the completion script for a shell.
 
 *mq-config*(1)
-	Show, explain and change settings of topics and brokers.
+	Show, explain and change topic and broker settings.
 
 *mq-consume*(1)
 	Print the records of a topic, alone or as a member of a group.
 
 *mq-debug*(1)
-	Collect what helps to find a fault.
+	Collect diagnostic information.
 
 *mq-disk*(1)
-	Measure a disk.
+	Measure disk performance.
 
 *mq-doctor*(1)
-	Look at a cluster from here, and say what is wrong and what to do.
+	Diagnose a cluster and suggest fixes.
 
 *mq-group*(1)
-	Show, move, save and delete consumer groups.
+	Inspect consumer groups and change their offsets.
 
 *mq-help*(1)
-	Explain a command, or what commands have in common.
+	Show help for a command or a topic.
 
 *mq-kcat*(1)
-	Stand in for kcat 1.7.1.
+	Run as a drop-in replacement for kcat 1.7.1.
 
 *mq-leader*(1)
-	Change which replica leads.
+	Elect and move partition leaders.
 
 *mq-log*(1)
-	Look into the files of a data directory.
+	Inspect the log files in a data directory.
 
 *mq-produce*(1)
 	Write records from stdin or files to a topic.
 
 *mq-profile*(1)
-	Name clusters and switch between them.
+	Save connection settings and switch between clusters.
 
 *mq-reassign*(1)
-	Change which brokers hold replicas.
+	Move partition replicas between brokers.
 
 *mq-serve*(1)
 	Run a node.
@@ -68,18 +68,38 @@ mq - a distributed log that speaks Kafka's protocol
 	Create, list, describe, alter and delete topics.
 
 *mq-txn*(1)
-	Show and end transactions.
+	Inspect and abort transactions.
 
 *mq-version*(1)
 	Print the version.
 
+# GUIDES
+
+*mq-cluster*(7)
+	Start a cluster, and add, remove and replace its nodes.
+
+*mq-concepts*(7)
+	How mq stores and replicates records, with a glossary.
+
+*mq-delivery*(7)
+	At-most-once, at-least-once and exactly-once delivery.
+
+*mq-kafka*(7)
+	Differences from Apache Kafka, and moving data between the two.
+
+*mq-recovery*(7)
+	Back up and restore a node, and rebuild a lost quorum.
+
+*mq-upgrading*(7)
+	Upgrade a cluster without downtime, and what stays compatible.
+
 # TOPICS
 
 *mq-intro*(7)
-	The first records.
+	Produce and consume your first records.
 
 *mq-offsets*(7)
-	Points and ranges in a partition.
+	Positions and ranges in a partition.
 
 *mq-format*(7)
 	Format strings of mq consume and mq produce.
@@ -88,78 +108,81 @@ mq - a distributed log that speaks Kafka's protocol
 	Records as JSON lines.
 
 *mq-tables*(7)
-	The forms of --format.
+	Output formats of --format.
 
 *mq-profiles*(7)
-	How a command finds its cluster.
+	How a command chooses its cluster.
 
 *mq-security*(7)
-	Logging in to a cluster.
+	Authenticating to a cluster.
 
 *mq-service*(7)
-	A node under systemd.
+	Running a node under systemd.
+
+*mq-health*(7)
+	The conditions that make a cluster unhealthy.
 
 *mq-exit-codes*(7)
-	What a script can branch on.
+	Exit codes of all commands.
 
 *mq-environment*(7)
-	Variables that commands read.
+	Environment variables.
 
 # EXIT CODES
 
 _0_
-	done
+	success
 
 _1_
-	failed: at least one record was not delivered, or the work could not be done
+	failure: a record was not delivered, or the operation could not be completed
 
 _2_
-	the command line is wrong
+	invalid command line
 
 _3_
-	a filter matched nothing, or a time limit passed
+	nothing matched, or a time limit expired
 
 _4_
-	denied
+	authentication failed or permission denied
 
 _5_
 	not found
 
 _6_
-	exists already, conflicts, or differs
+	already exists, conflicts, or differs
 
 _10_
-	unhealthy: something is damaged or missing
+	unhealthy: something is corrupt, missing or unavailable
 
 _130, 143_
-	ended by SIGINT, by SIGTERM
+	interrupted by SIGINT or SIGTERM
 
 _141_
-	the reader of the output went away; nothing is said
+	stdout was closed by its reader; no message is printed
 
 # ENVIRONMENT
 
 _MQ\_BROKERS_
-	HOST:PORT,... to ask first
+	the bootstrap brokers, as HOST:PORT,...
 
 _MQ\_PROFILE_
 	the profile to use
 
 _MQ\_PASSWORD_
-	for a login that has no sasl.password
+	the SASL password, if sasl.password is not set
 
 _XDG\_CONFIG\_HOME_
-	holds mq/profiles.toml (default ~/.config)
+	the directory that contains mq/profiles.toml (default ~/.config)
 
 _VISUAL, EDITOR_
-	the editor of mq profile edit
+	the editor for 'mq profile edit'
 
 _NO\_COLOR_
-	no colours
+	turns off colored output
 
 _MQ\_CFG\_NAME_
-	a setting of mq serve: MQ\_CFG\_NUM\_PARTITIONS=3
+	a setting for 'mq serve', such as MQ\_CFG\_NUM\_PARTITIONS=3
 
 # SEE ALSO
 
-*mq.toml*(5), *mq-delivery*(7)
+*mq.toml*(5)

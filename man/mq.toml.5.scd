@@ -6,141 +6,177 @@ mq.toml - configuration of mq serve
 
 # DESCRIPTION
 
-*mq serve --config FILE* reads settings from a TOML file. Names and units are Kafka's where Kafka has the option, written as dotted keys (*log.retention.ms = 3600000*), as tables or in quotes. An unknown key or a value that is not allowed stops the start.
+*mq serve --config FILE* reads settings from a TOML file or from Kafka's server.properties. The file may be UTF-8 or
+UTF-16, with any line endings. *mq config lint FILE* checks a file without starting a node.
 
-Later ones win: default, file, environment (*MQ\_CFG\_NUM\_PARTITIONS=3*), command line (*--set num.partitions=3*), then what was set while the broker ran, for the whole cluster and for one broker. Of two spellings in one layer the finer unit wins. *mq config explain* shows each value and its source.
+Names are Kafka's where Kafka has the setting. In TOML, write them as dotted keys (*log.retention.ms = 3600000*), as
+tables or in quotes. An unknown key or an invalid value stops the start.
 
-Settings marked live can be changed while the broker runs.
+Each of these sources overrides the ones before it: the default, the file, the environment
+(*MQ\_CFG\_NUM\_PARTITIONS=3*), the command line (*--set num.partitions=3*), a live value for all brokers, and a live
+value for one broker. If one source gives a setting in two units, the finer unit wins. *mq config explain* shows each
+value and its source. Settings marked live can be changed while the broker runs.
+
+# UNITS
+
+A plain number has the unit in the setting's name. In files, in the environment and on the command line, a duration
+may have the unit ms, s, m, h, d or w, and a size the unit B, k, M, G or T. Units are read in any case, and k, kB and
+KiB all mean 1024 bytes. TOML needs quotes: *log.retention.ms = "7d"*. Values are stored and shown as plain numbers.
+Admin clients must send plain numbers, as they must with Kafka.
+
+# SERVER.PROPERTIES
+
+A file is read as Java properties if it is not a valid mq.toml and its name ends in .properties. A file with another
+name, except one that ends in .toml, is recognized by Kafka's keys. It may also contain any setting of this page.
+Settings that it does not contain get mq's defaults; for example, auto.create.topics.enable is false.
+
+- process.roles is roles, and broker.id is node.id.
+- log.dirs and log.dir are data.dir. mq uses one directory, and it does not read Kafka's data.
+- controller.quorum.voters is controllers. controller.quorum.bootstrap.servers is accepted if it lists only this node.
+- The first listener in controller.listener.names is peer.listen. A node without such a listener uses port 9093 of its
+  advertised host, unless peer.listen is set. The other listeners are for clients.
+- Keys that have no meaning in mq are ignored and listed once at the start.
+- mq has no TLS, SASL or authorization. A listener that is not PLAINTEXT, or a key that configures security or an
+  access policy, stops the start.
 
 # THIS NODE
 
 *roles*
-	What this process is: broker serves clients, controller keeps the cluster's metadata. A node that is
-	only a controller has no listeners and holds no partitions.
+	Roles of this process. A broker serves clients, and a controller stores the cluster metadata. A node
+	that is only a controller has no client listeners and no partitions.
 
 	Allowed: a list of broker, controller. Default: broker,controller.
 
 *node.id*
-	Number of this node, different for each node of a cluster. A data directory belongs to one node for
-	good.
+	ID of this node, unique in the cluster. A data directory belongs to one node ID permanently.
 
 	Allowed: a whole number, at least 0. Default: 1.
 
 *broker.rack*
-	Name of the rack or zone: replicas are spread over racks, and consumers read from a replica in
-	theirs.
+	Rack or zone of this broker. Replicas are spread over racks, and consumers can fetch from a replica
+	in their own rack.
 
 	Allowed: text, at most 255 bytes. Default: empty.
 
 *data.dir*
-	Directory of the logs and metadata. Locked while in use.
+	Directory for partition logs and metadata. The node locks it while it runs.
 
 	Allowed: text that is not empty. Default: ./mq-data.
 
 *shards*
-	Threads that serve connections and partitions. 0: one per processor.
+	Number of threads that serve connections and partitions. 0: one for each CPU that the affinity mask
+	and the cgroup quota allow, or fewer under a low memory or file descriptor limit.
 
 	Allowed: a whole number from 0 to 256. Default: 0.
 
 *shutdown.timeout.ms*
-	After SIGTERM, flushing and answering may take this long; then the process ends as it is. A second
-	SIGTERM ends it at once.
+	Time allowed after SIGTERM for finishing requests and flushing logs. After it the process exits, and
+	the next start runs recovery. A second SIGTERM exits immediately.
 
-	Allowed: a whole number, at least 0. Default: 30000.
+	Allowed: a number of milliseconds, at least 0. Default: 30000.
 
 *logging.level*
-	Least severe lines that are written to standard error.
+	Lowest severity that is logged to standard error. While the node runs, change it through the logger
+	root (kafka-configs --entity-type broker-loggers).
 
 	Allowed: one of debug, info, warning, error. Default: info.
 
 *logging.format*
-	Form of those lines. auto: text on a terminal, fields in systemd's journal, JSON otherwise.
+	Format of log lines. auto: text on a terminal, structured fields in the systemd journal, JSON
+	otherwise.
 
 	Allowed: one of auto, text, json. Default: auto.
 
 # ADDRESSES
 
 *listeners*
-	Addresses for clients, as \[NAME=]HOST:PORT; an IPv6 host in brackets. Port 0 takes any free one.
+	Addresses on which the broker accepts clients, as \[NAME=]HOST:PORT. Port 0 selects any free port.
 
 	Allowed: a list of \[NAME=]HOST:PORT, an IPv6 host in brackets. Default: 127.0.0.1:9092.
 
 *advertised.listeners*
-	Addresses that clients are told to connect to, paired with listeners by NAME. Without one, clients
-	are told the address that they reached. A wildcard address is refused.
+	Addresses that clients are told to connect to, matched with listeners by NAME. A listener without
+	one advertises the address that the client connected to. Wildcard addresses are refused.
 
 	Allowed: a list of \[NAME=]HOST:PORT, an IPv6 host in brackets. Default: empty.
 
 *peer.listen*
-	Address for the other nodes of the cluster.
+	Address on which this node accepts the other nodes of the cluster.
 
 	Allowed: a list of \[NAME=]HOST:PORT, an IPv6 host in brackets. Default: 127.0.0.1:9093.
 
 *http.listen*
-	Address of /livez, /readyz and /metrics. Empty: none. There is no authentication: keep it on an
-	inside address.
+	Address that serves /livez, /readyz and /metrics. Empty: HTTP is off. There is no authentication, so
+	use an internal address.
 
 	Allowed: a list of \[NAME=]HOST:PORT, an IPv6 host in brackets. Default: empty.
 
 *controllers*
-	Nodes with the controller role, as ID@HOST:PORT of their peer.listen. Empty: this node alone.
+	Nodes with the controller role, as ID@HOST:PORT with their peer.listen addresses. Empty: this node
+	runs alone.
 
 	Allowed: a list of ID@HOST:PORT, an IPv6 host in brackets. Default: empty.
 
 # CONNECTIONS AND REQUESTS
 
 *socket.request.max.bytes*
-	The largest request that is read; a longer one closes its connection.
+	Maximum size of a request. The broker closes a connection that sends a larger one.
 
-	Allowed: a whole number, at least 1024. Default: 104857600.
+	Allowed: a number of bytes, at least 1024. Default: 104857600.
 
 *queued.max.request.bytes*
-	Memory that requests and responses of all connections may hold at a time. When it is spent,
-	connections with data are not read until some is free; a reserve keeps small requests going.
+	Memory for the requests and responses of all connections, divided among the shards (at least 256 KiB
+	each). While it is used up, the broker stops reading large requests. Requests that exceed a shard's
+	share use one extra allowance: half of this value or socket.request.max.bytes, whichever is larger.
+	The default is lowered to a quarter of a cgroup memory limit.
 
-	Allowed: a whole number, at least 1048576. Default: 268435456.
+	Allowed: a number of bytes, at least 1048576. Default: 268435456.
 
 *request.read.timeout.ms*
-	A request whose first byte has arrived must be complete after this time, or its connection is
-	closed.
+	Time in which a request must arrive completely, counted from its first byte. After it the broker
+	closes the connection.
 
-	Allowed: a whole number, at least 100. Default: 30000.
+	Allowed: a number of milliseconds, at least 100. Default: 30000.
 
 *max.connections*
-	Client connections that may be open at a time.
+	Maximum number of open client connections. 0 refuses every new connection, including one that would
+	raise the limit again.
 
-	Allowed: a whole number, at least 0. Default: 2147483647.
+	Allowed: a whole number, at least 0. Default: 2147483647. Live.
 
 *max.connections.per.ip*
-	Of these, from one address.
+	Maximum number of open client connections from one IP address. 0 refuses every new connection.
 
-	Allowed: a whole number, at least 0. Default: 2147483647.
+	Allowed: a whole number, at least 0. Default: 2147483647. Live.
 
 *connections.max.idle.ms*
-	A connection without requests for this long is closed. -1: never.
+	The broker closes a connection that has been idle for this long. -1 or any other negative value:
+	never.
 
-	Allowed: a whole number, at least -1. Default: 600000.
+	Allowed: a number of milliseconds, at least -1. Default: 600000.
 
 *fetch.max.bytes*
-	The most bytes of records in one fetch response, whatever the consumer asks for; a first batch
-	beyond it is sent all the same.
+	Maximum size of the records in one Fetch response, whatever the consumer requests. The first batch
+	is returned even if it is larger.
 
-	Allowed: a whole number, at least 1024. Default: 57671680.
+	Allowed: a number of bytes, at least 1024. Default: 57671680.
 
 *max.incremental.fetch.session.cache.slots*
-	Incremental fetch sessions kept. Consumers beyond it name all their partitions in each request.
+	Maximum number of incremental fetch sessions. A consumer without a session lists all its partitions
+	in every request.
 
 	Allowed: a whole number, at least 0. Default: 1000.
 
 *max.request.partition.size.limit*
-	The most partitions in one answer that describes topics; clients page through more.
+	Maximum number of partitions in one DescribeTopicPartitions response. Clients request the rest page
+	by page.
 
 	Allowed: a whole number, at least 1. Default: 2000.
 
 # TOPICS
 
 *auto.create.topics.enable*
-	Whether a topic is created when a client first names it.
+	Whether the broker creates a topic when a client requests its metadata.
 
 	Allowed: true or false. Default: false.
 
@@ -150,615 +186,768 @@ Settings marked live can be changed while the broker runs.
 	Allowed: true or false. Default: true.
 
 *num.partitions*
-	Partitions of a new topic that does not say.
+	Number of partitions of a topic that is created without a partition count.
 
 	Allowed: a whole number, at least 1. Default: 1.
 
 *default.replication.factor*
-	Replicas of a new topic that does not say.
+	Replication factor of a topic that is created without one. If this is not set, the factor is the
+	number of registered brokers, at most 3.
 
 	Allowed: a whole number from 1 to 32767. Default: 1.
 
 *max.partitions*
-	Replicas that this broker may hold. Creating more is refused, so that a mistake does not cost the
-	memory of all.
+	Maximum number of replicas on this broker. Requests that would create more are refused, which
+	protects the broker's memory.
 
 	Allowed: a whole number, at least 1. Default: 100000.
 
 # THE LOG
 
 *log.retention.check.interval.ms*
-	How often retention looks for segments to delete.
+	Interval at which the broker looks for segments that retention allows it to delete.
 
-	Allowed: a whole number, at least 1. Default: 300000.
+	Allowed: a number of milliseconds, at least 1. Default: 300000.
 
 *log.flush.offset.checkpoint.interval.ms*
-	How often the synced end of each log is noted. After a crash, recovery reads what lies beyond.
+	Interval at which the recovery point of each log is stored. After a crash, recovery reads the log
+	from that point.
 
-	Allowed: a whole number, at least 0. Default: 5000.
+	Allowed: a number of milliseconds, at least 0. Default: 5000.
 
 *num.recovery.threads.per.data.dir*
-	Threads that check logs after a crash, and scrub and delete them later.
+	Number of threads that recover logs after a crash, and that scrub and delete segments. Values above
+	64 count as 64.
 
 	Allowed: a whole number from 1 to 64. Default: 2.
 
 *log.sync.threads*
-	Syncs that run at a time.
+	Maximum number of disk syncs that run in parallel.
 
 	Allowed: a whole number from 1 to 64. Default: 4.
 
 *log.open.files.max*
-	Data files that are kept open. Others are opened when used.
+	Maximum number of data files that are kept open; others are opened on demand. It is lowered to a
+	quarter of the file descriptor limit.
 
 	Allowed: a whole number, at least 16. Default: 400.
 
 *disk.free.min.bytes*
-	When less is free, writes are refused; reading and deleting go on. The smaller of this and
-	disk.free.min.percent counts.
+	The broker refuses writes while less disk space is free. Reads and deletions continue. The smaller
+	of this limit and disk.free.min.percent applies.
 
-	Allowed: a whole number, at least 0. Default: 1073741824. Live.
+	Allowed: a number of bytes, at least 0. Default: 1073741824. Live.
 
 *disk.free.min.percent*
-	The same as a part of the file system.
+	The same limit as disk.free.min.bytes, as a percentage of the file system's size. The smaller of the
+	two applies.
 
 	Allowed: a whole number from 0 to 99. Default: 5. Live.
 
 *disk.reserve.bytes*
-	Space held by a file that is given up so that a broker can start on a full disk.
+	Size of a reserve file. The broker deletes the file to be able to start on a full disk.
 
-	Allowed: a whole number, at least 0. Default: 16777216.
+	Allowed: a number of bytes, at least 0. Default: 16777216.
 
 *retention.disk.trim*
-	Whether the oldest segments are deleted before their time when writes would be refused for lack of
-	space. Each is logged and counted.
+	Whether the broker deletes the oldest segments before their retention ends when it would otherwise
+	refuse writes for lack of space. Each deletion is logged and counted.
 
 	Allowed: true or false. Default: false. Live.
 
 *log.scrub.bytes.per.second*
-	How fast sealed segments are read again and checked for bit rot. 0: not at all.
+	Rate at which closed segments are reread and checked for corruption. 0: scrubbing is off.
 
-	Allowed: a whole number, at least 0. Default: 8388608. Live.
+	Allowed: a number of bytes, at least 0. Default: 8388608. Live.
 
 *io.uring.enable*
-	This version makes no use of io\_uring, whatever this says: Debian 12's libuv has none, and disks are
-	written by plain calls. Kept, like UV\_USE\_IO\_URING=0 in the environment, so that scripts that turn
-	it off work with every version.
+	No effect: mq does not use io\_uring. The setting is accepted so that existing scripts keep working.
 
 	Allowed: true or false. Default: true.
 
 *producer.id.expiration.ms*
-	The state of an idempotent producer is forgotten this long after its last record in a partition.
+	A partition removes the state of an idempotent producer this long after the producer's last write to
+	it.
 
-	Allowed: a whole number, at least 1. Default: 86400000.
+	Allowed: a number of milliseconds, at least 1. Default: 86400000. Live.
 
 *producer.id.expiration.check.interval.ms*
-	How often such states are looked for.
+	Interval at which expired producer state is removed.
 
-	Allowed: a whole number, at least 1. Default: 600000.
+	Allowed: a number of milliseconds, at least 1. Default: 600000.
 
 *metadata.log.max.record.bytes.between.snapshots*
-	A snapshot of the cluster's metadata after so many bytes of changes.
+	A controller writes a metadata snapshot after this many bytes of metadata records.
 
-	Allowed: a whole number, at least 1. Default: 20971520.
+	Allowed: a number of bytes, at least 1. Default: 20971520.
 
 # COMPACTION
 
 *log.cleaner.enable*
-	Whether topics with cleanup.policy=compact are compacted. Without it such topics only grow.
+	Whether topics with cleanup.policy=compact are compacted. If false, such topics keep growing.
 
 	Allowed: true or false. Default: true.
 
 *log.cleaner.threads*
-	Partitions that are compacted at the same time, at most one per shard. 0: none.
+	Number of partitions that are compacted in parallel, at most one per shard. 0: compaction is off.
+	Values above 64 count as 64.
 
 	Allowed: a whole number from 0 to 64. Default: 1. Live.
 
 *log.cleaner.dedupe.buffer.size*
-	Memory for the keys of what is being compacted, shared by log.cleaner.threads; a key takes 24 bytes.
-	More keys are compacted in several passes.
+	Memory for the key maps of compaction, divided among log.cleaner.threads. Each key takes 24 bytes; a
+	partition with more keys needs several passes. The default is lowered to an eighth of a cgroup
+	memory limit.
 
-	Allowed: a whole number, at least 1048576. Default: 134217728. Live.
+	Allowed: a number of bytes, at least 1048576. Default: 134217728. Live.
 
 *log.cleaner.io.buffer.load.factor*
-	How full that memory may get.
+	Maximum fill ratio of a key map (see log.cleaner.dedupe.buffer.size).
 
 	Allowed: a number from 0 to 1. Default: 0.9. Live.
 
 *log.cleaner.io.buffer.size*
-	Memory for reading and writing, shared by log.cleaner.threads. Each has at least 128 KiB, and more
-	for a larger batch.
+	Memory for the reads and writes of compaction, divided among log.cleaner.threads. Each gets at least
+	128 KiB, and more for a larger batch.
 
-	Allowed: a whole number, at least 0. Default: 524288. Live.
+	Allowed: a number of bytes, at least 0. Default: 524288. Live.
 
 *log.cleaner.io.max.bytes.per.second*
-	Bytes that compaction reads and writes in a second.
+	Maximum rate of the reads and writes of compaction together.
 
 	Allowed: a number, at least 0. Default: 1.7976931348623157E308. Live.
 
 *log.cleaner.backoff.ms*
-	Pause when there is nothing to compact.
+	Time that the cleaner waits when no partition needs compaction.
 
-	Allowed: a whole number, at least 0. Default: 15000. Live.
+	Allowed: a number of milliseconds, at least 0. Default: 15000. Live.
 
 # REPLICATION
 
 *replica.lag.time.max.ms*
-	A follower that has not held all of its leader's records for this long is no longer in sync: then
-	acks=all does not wait for it.
+	A follower that has not caught up with its leader for this long leaves the ISR. Writes with acks=all
+	then stop waiting for it.
 
-	Allowed: a whole number, at least 100. Default: 10000.
+	Allowed: a number of milliseconds, at least 100. Default: 10000.
 
 *replica.fetch.wait.max.ms*
-	The longest that a leader keeps a follower's request while there is nothing new.
+	Maximum time that a leader holds a follower's fetch while it has no new records. Values outside the
+	range count as the nearest bound.
 
-	Allowed: a whole number from 1 to 30000. Default: 500.
+	Allowed: a number of milliseconds from 1 to 30000. Default: 500.
 
 *replica.fetch.response.max.bytes*
-	The most bytes of records in one answer to a follower; a first batch beyond it is sent all the same.
+	Maximum size of the records in one response to a follower. The first batch is returned even if it is
+	larger. Values outside the range count as the nearest bound.
 
-	Allowed: a whole number from 1024 to 67108864. Default: 10485760.
+	Allowed: a number of bytes from 1024 to 67108864. Default: 10485760.
 
 *replica.fetch.backoff.ms*
-	Pause of a follower when its leader cannot be reached, or refuses a partition.
+	Time that a follower waits after its leader was unreachable or returned an error for a partition. 0
+	counts as 1.
 
-	Allowed: a whole number, at least 1. Default: 1000.
+	Allowed: a number of milliseconds, at least 1. Default: 1000.
 
 *leader.replication.throttled.rate*
-	Bytes per second that this broker sends to replicas that are not in sync and that a reassignment
-	adds, or of which leader.replication.throttled.replicas names the leader.
+	Bytes per second that this broker sends to throttled replicas. A replica is throttled while it is
+	out of sync, if a reassignment adds it or leader.replication.throttled.replicas lists its leader. 0
+	counts as 1.
 
-	Allowed: a whole number, at least 1. Default: 9223372036854775807. Live.
+	Allowed: a number of bytes, at least 1. Default: 9223372036854775807. Live.
 
 *follower.replication.throttled.rate*
-	Bytes per second that this broker fetches for replicas that are not in sync and that a reassignment
-	adds, or that follower.replication.throttled.replicas names.
+	Bytes per second that this broker fetches for throttled replicas. A replica is throttled while it is
+	out of sync, if a reassignment adds it or follower.replication.throttled.replicas lists it. 0 counts
+	as 1.
 
-	Allowed: a whole number, at least 1. Default: 9223372036854775807. Live.
+	Allowed: a number of bytes, at least 1. Default: 9223372036854775807. Live.
 
 *replica.catchup.disk.percent*
-	Share of the disk's time for replicas that catch up here, while producers wait for other replicas of
-	this broker. Without producers they get all of it, and so does one that would else fall further
-	behind.
+	Share of disk time for replicas that are catching up, while producers wait for other replicas on
+	this broker. The limit does not apply without waiting producers, nor to a replica that would fall
+	further behind.
 
 	Allowed: a whole number from 1 to 100. Default: 50. Live.
 
 # CONSUMER GROUPS
 
 *offsets.topic.num.partitions*
-	Partitions of \_\_consumer\_offsets, over which groups are spread, when it is made: at the first use of
-	a group.
+	Number of partitions of \_\_consumer\_offsets. It applies when the first use of a group creates that
+	topic.
 
 	Allowed: a whole number from 1 to 10000. Default: 50.
 
 *offsets.topic.replication.factor*
-	Replicas of it; fewer if there are fewer brokers at that time.
+	Replication factor of \_\_consumer\_offsets. A value that is set is never lowered: groups are
+	unavailable until enough brokers are registered. If this is not set, the factor is the number of
+	registered brokers, at most 3.
 
 	Allowed: a whole number from 1 to 32767. Default: 3.
 
 *offsets.topic.segment.bytes*
-	Its segment.bytes: small segments are compacted, and so read at a start, in less time.
+	segment.bytes of \_\_consumer\_offsets. Smaller segments are compacted sooner, so the coordinator loads
+	faster. Values below 1 MiB count as 1 MiB.
 
-	Allowed: a whole number, at least 1048576. Default: 104857600.
+	Allowed: a number of bytes, at least 1048576. Default: 104857600.
 
 *offsets.retention.minutes*
-	What a group has committed is forgotten so long after its last member has left; what a consumer
-	without a group has committed, so long after it did.
+	A group's committed offsets are deleted this long after its last member has left. Offsets committed
+	without group membership are deleted this long after the commit. 2147483647: never.
 
-	Allowed: a whole number, at least 1. Default: 10080.
+	Allowed: a number of minutes, at least 1. Default: 10080.
 
 *offsets.retention.check.interval.ms*
-	How often such offsets are looked for.
+	Interval at which expired offsets are deleted.
 
-	Allowed: a whole number, at least 1. Default: 600000.
+	Allowed: a number of milliseconds, at least 1. Default: 600000.
 
 *offset.metadata.max.bytes*
-	Text that a consumer may put beside an offset.
+	Maximum size of the metadata string in an offset commit.
 
-	Allowed: a whole number, at least 0. Default: 4096.
+	Allowed: a number of bytes, at least 0. Default: 4096.
 
 *offsets.commit.timeout.ms*
-	How long a change of a group may take to be committed before its client is told to try again.
+	Time that the coordinator waits for an offset commit or group change to be replicated. After it the
+	client gets a retriable error.
 
-	Allowed: a whole number, at least 1. Default: 5000.
+	Allowed: a number of milliseconds, at least 1. Default: 5000.
 
 *group.min.session.timeout.ms*
-	The shortest session.timeout.ms that a member may ask for.
+	Lowest session.timeout.ms that a member of a classic group may request.
 
-	Allowed: a whole number, at least 1. Default: 6000.
+	Allowed: a number of milliseconds, at least 0. Default: 6000.
 
 *group.max.session.timeout.ms*
-	The longest.
+	Highest session.timeout.ms that a member of a classic group may request.
 
-	Allowed: a whole number, at least 1. Default: 1800000.
+	Allowed: a number of milliseconds, at least 1. Default: 1800000.
 
 *group.initial.rebalance.delay.ms*
-	How long the first members of a group wait for more of them, so that one rebalance does for all.
+	Time that a new classic group waits for more members before its first rebalance.
 
-	Allowed: a whole number, at least 0. Default: 3000.
+	Allowed: a number of milliseconds, at least 0. Default: 3000.
 
 *group.consumer.session.timeout.ms*
-	In the consumer protocol, how long a member may be silent before it is out. A group can have a value
-	of its own (consumer.session.timeout.ms).
+	In the consumer protocol, a member that sends no heartbeat for this long is removed. The group
+	setting consumer.session.timeout.ms overrides it.
 
-	Allowed: a whole number, at least 1. Default: 45000.
+	Allowed: a number of milliseconds, at least 1. Default: 45000.
 
 *group.consumer.min.session.timeout.ms*
-	The shortest that can be set, for all groups or for one.
+	Lowest session timeout that can be configured in the consumer protocol.
 
-	Allowed: a whole number, at least 1. Default: 45000.
+	Allowed: a number of milliseconds, at least 1. Default: 45000.
 
 *group.consumer.max.session.timeout.ms*
-	The longest.
+	Highest session timeout that can be configured in the consumer protocol.
 
-	Allowed: a whole number, at least 1. Default: 60000.
+	Allowed: a number of milliseconds, at least 1. Default: 60000.
 
 *group.consumer.heartbeat.interval.ms*
-	In the consumer protocol, how often members are told to send heartbeats. A group can have a value of
-	its own (consumer.heartbeat.interval.ms).
+	Heartbeat interval of members in the consumer protocol. The group setting
+	consumer.heartbeat.interval.ms overrides it.
 
-	Allowed: a whole number, at least 1. Default: 5000.
+	Allowed: a number of milliseconds, at least 1. Default: 5000.
 
 *group.consumer.min.heartbeat.interval.ms*
-	The shortest that can be set, for all groups or for one.
+	Lowest heartbeat interval that can be configured in the consumer protocol.
 
-	Allowed: a whole number, at least 1. Default: 5000.
+	Allowed: a number of milliseconds, at least 1. Default: 5000.
 
 *group.consumer.max.heartbeat.interval.ms*
-	The longest.
+	Highest heartbeat interval that can be configured in the consumer protocol.
 
-	Allowed: a whole number, at least 1. Default: 15000.
+	Allowed: a number of milliseconds, at least 1. Default: 15000.
 
 *group.consumer.migration.policy*
-	Whether a group may change its protocol while it has members: to the consumer protocol when the
-	first member of it comes, back to the classic one when the last of it goes. Without members it
-	always may.
+	Whether a group with members may change its protocol. An upgrade happens when the first member with
+	the consumer protocol joins, a downgrade when the last one leaves. An empty group may always change.
 
 	Allowed: one of disabled, upgrade, downgrade, bidirectional. Default: bidirectional.
 
 *group.consumer.max.size*
-	Members that a group in the consumer protocol may have.
+	Maximum number of members of a group in the consumer protocol.
 
 	Allowed: a whole number, at least 1. Default: 2147483647.
 
 *group.max.size*
-	Members that a group may have.
+	Maximum number of members of a classic group.
 
 	Allowed: a whole number, at least 1. Default: 2147483647.
 
 # TRANSACTIONS
 
 *transaction.state.log.num.partitions*
-	Partitions of \_\_transaction\_state, over which transactional ids are spread, when it is made: at the
-	first use of one.
+	Number of partitions of \_\_transaction\_state. It applies when the first use of a transactional ID
+	creates that topic.
 
 	Allowed: a whole number from 1 to 10000. Default: 50.
 
 *transaction.state.log.replication.factor*
-	Replicas of it; fewer if there are fewer brokers at that time.
+	Replication factor of \_\_transaction\_state. A value that is set is never lowered: transactions are
+	unavailable until enough brokers are registered. If this is not set, the factor is the number of
+	registered brokers, at most 3.
 
 	Allowed: a whole number from 1 to 32767. Default: 3.
 
 *transaction.state.log.segment.bytes*
-	Its segment.bytes: small segments are compacted, and so read at a start, in less time.
+	segment.bytes of \_\_transaction\_state. Smaller segments are compacted sooner, so the coordinator
+	loads faster. Values below 1 MiB count as 1 MiB.
 
-	Allowed: a whole number, at least 1048576. Default: 104857600.
+	Allowed: a number of bytes, at least 1048576. Default: 104857600.
 
 *transaction.max.timeout.ms*
-	The longest transaction.timeout.ms that a producer may ask for: after that time its open transaction
-	is aborted.
+	Highest transaction.timeout.ms that a producer may request. The coordinator aborts a transaction
+	that is open longer than its timeout.
 
-	Allowed: a whole number, at least 1. Default: 900000.
+	Allowed: a number of milliseconds, at least 1. Default: 900000.
 
 *transaction.abort.timed.out.transaction.cleanup.interval.ms*
-	How often such transactions are looked for.
+	Interval at which timed-out transactions are aborted.
 
-	Allowed: a whole number, at least 1. Default: 10000.
+	Allowed: a number of milliseconds, at least 1. Default: 10000.
 
 *transactional.id.expiration.ms*
-	A transactional id is forgotten so long after its last transaction has ended.
+	A transactional ID is removed this long after its last transaction ended.
 
-	Allowed: a whole number, at least 1. Default: 604800000.
+	Allowed: a number of milliseconds, at least 1. Default: 604800000.
 
 *transaction.remove.expired.transaction.cleanup.interval.ms*
-	How often such ids are looked for.
+	Interval at which expired transactional IDs are removed.
 
-	Allowed: a whole number, at least 1. Default: 3600000.
+	Allowed: a number of milliseconds, at least 1. Default: 3600000.
 
 # THE CLUSTER
 
 *controller.quorum.election.timeout.ms*
-	A controller that hears nothing from the leading one for this long, and up to twice as long by
-	chance, wants to be elected itself. The same at all nodes.
+	A controller that hears nothing from the active controller starts an election after a random time
+	between this value and twice this value. Use the same value on all nodes.
 
-	Allowed: a whole number from 50 to 60000. Default: 400.
+	Allowed: a number of milliseconds from 50 to 60000. Default: 400.
 
 *broker.session.timeout.ms*
-	A broker of which the controller hears nothing for this long is fenced: what it led is led by
-	others. One whose process has ended is fenced at once.
+	The controller fences a broker that sends no heartbeat for this long and moves its leaderships. A
+	broker whose process has exited is fenced immediately.
 
-	Allowed: a whole number from 200 to 3600000. Default: 5000.
+	Allowed: a number of milliseconds from 200 to 3600000. Default: 5000.
 
 *broker.heartbeat.interval.ms*
-	How often a broker tells the controller that it is there.
+	Interval at which a broker sends heartbeats to the controller.
 
-	Allowed: a whole number from 20 to 3600000. Default: 500.
+	Allowed: a number of milliseconds from 20 to 3600000. Default: 500.
 
 *broker.drained*
-	Whether this broker leads no partition that another in-sync replica can lead, as before its machine
-	is taken away. Set while the cluster runs, for one broker (mq broker drain).
+	Whether this broker gives up every leadership that another in-sync replica can take, for example
+	before maintenance. It can only be set for one broker while the cluster runs (mq broker drain).
 
 	Allowed: true or false. Default: false. Live.
 
 *auto.leader.rebalance.enable*
-	Whether leadership goes back to the preferred replica, the first of a partition's list, when it is
-	in sync again.
+	Whether leadership returns to the preferred replica, the first in the partition's replica list, once
+	that replica is in sync.
 
 	Allowed: true or false. Default: true.
 
 *leader.imbalance.check.interval.seconds*
-	How often that is looked at.
+	Interval at which the controller checks whether leaderships should move.
 
-	Allowed: a whole number, at least 1. Default: 300.
+	Allowed: a number of seconds, at least 1. Default: 300.
 
 *leader.hot.bytes.per.second*
-	A broker is hot when clients write and read more than this at the partitions it leads, and half as
-	much again as at the average broker. Balancing then moves its busiest leaderships to other replicas.
+	A broker is hot if client traffic on the partitions that it leads exceeds both this rate and 1.5
+	times the average of all brokers. Balancing then moves its busiest leaderships to other replicas.
 
-	Allowed: a whole number, at least 1. Default: 10485760. Live.
+	Allowed: a number of bytes, at least 1. Default: 10485760. Live.
 
 # METRICS
 
 *metrics.series.max*
-	The most labelled sets on one page of /metrics; what is left out is counted there.
+	Maximum number of label sets in one /metrics response. The response counts those that it omits.
 
 	Allowed: a whole number, at least 100. Default: 50000.
+
+# KAFKA SETTINGS WITHOUT EFFECT
+
+*num.io.threads*
+	No effect: the setting shards determines the number of threads.
+
+	Allowed: a whole number, at least 1. Default: 8. Live.
+
+*num.network.threads*
+	No effect: the setting shards determines the number of threads.
+
+	Allowed: a whole number, at least 1. Default: 3. Live.
+
+*num.replica.fetchers*
+	No effect: the setting shards determines the number of threads.
+
+	Allowed: a whole number, at least 1. Default: 1. Live.
+
+*background.threads*
+	No effect: the setting shards determines the number of threads.
+
+	Allowed: a whole number, at least 1. Default: 10. Live.
+
+*max.connection.creation.rate*
+	No effect: mq limits the number of connections, not the rate of new ones.
+
+	Allowed: a whole number, at least 0. Default: 2147483647. Live.
+
+*replica.alter.log.dirs.io.max.bytes.per.second*
+	No effect: a node has one data directory.
+
+	Allowed: a number of bytes, at least 0. Default: 9223372036854775807. Live.
+
+*transaction.partition.verification.enable*
+	No effect: mq always verifies that a partition belongs to the producer's transaction.
+
+	Allowed: true or false. Default: true. Live.
+
+*group.consumer.assignment.interval.ms*
+	No effect: mq computes a new assignment as soon as the group changes.
+
+	Allowed: a number of milliseconds, at least 0. Default: 1000. Live.
+
+*group.coordinator.cached.buffer.max.bytes*
+	No effect: the group coordinator has no such buffer.
+
+	Allowed: a number of bytes, at least 524288. Default: 1048588. Live.
+
+*follower.fetch.last.tiered.offset.enable*
+	No effect: mq has no tiered storage.
+
+	Allowed: true or false. Default: false. Live.
+
+*remote.fetch.max.wait.ms*
+	No effect: mq has no tiered storage.
+
+	Allowed: a number of milliseconds, at least 1. Default: 500. Live.
+
+*remote.list.offsets.request.timeout.ms*
+	No effect: mq has no tiered storage.
+
+	Allowed: a number of milliseconds, at least 1. Default: 30000. Live.
+
+*remote.log.index.file.cache.total.size.bytes*
+	No effect: mq has no tiered storage.
+
+	Allowed: a number of bytes, at least 1. Default: 1073741824. Live.
+
+*remote.log.manager.copy.max.bytes.per.second*
+	No effect: mq has no tiered storage.
+
+	Allowed: a number of bytes, at least 1. Default: 9223372036854775807. Live.
+
+*remote.log.manager.fetch.max.bytes.per.second*
+	No effect: mq has no tiered storage.
+
+	Allowed: a number of bytes, at least 1. Default: 9223372036854775807. Live.
+
+*remote.log.manager.copier.thread.pool.size*
+	No effect: mq has no tiered storage.
+
+	Allowed: a whole number, at least 1. Default: 10. Live.
+
+*remote.log.manager.expiration.thread.pool.size*
+	No effect: mq has no tiered storage.
+
+	Allowed: a whole number, at least 1. Default: 10. Live.
+
+*remote.log.manager.follower.thread.pool.size*
+	No effect: mq has no tiered storage.
+
+	Allowed: a whole number, at least 1. Default: 2. Live.
+
+*remote.log.reader.threads*
+	No effect: mq has no tiered storage.
+
+	Allowed: a whole number, at least 1. Default: 10. Live.
 
 # DEFAULTS OF TOPIC SETTINGS
 
 *durability*
-	When an append counts as done. With fsync, acks=1 is answered after the leader has synced the data
-	to disk and acks=all when every in-sync replica has; appends that come together share one sync. With
-	page-cache, as in Kafka, it is answered once the operating system has the data: a power cut or a
-	crash of the machine can then lose acknowledged records on that machine.
+	When a write is acknowledged. fsync: after the leader (acks=1) or every in-sync replica (acks=all)
+	has synced it to disk; concurrent writes share one sync. page-cache: as in Kafka, once the operating
+	system has the data, so a power loss or kernel crash can lose acknowledged records on that machine.
 
 	Allowed: one of fsync, page-cache. Default: fsync. Live.
 
 *log.flush.interval.messages*
-	A sync after at most so many records; 1 syncs each append before it is acknowledged. Can only
-	strengthen durability.
+	The log is synced after at most this many records. 1 syncs every write before it is acknowledged. It
+	only adds syncs and never weakens the durability setting.
 
 	Allowed: a whole number, at least 1. Default: 9223372036854775807. Live.
 
 *log.flush.interval.ms*
-	A sync at most so long after an append. Can only strengthen durability.
+	The log is synced at most this long after a write. It only adds syncs and never weakens the
+	durability setting.
 
-	Also: log.flush.scheduler.interval.ms. Allowed: a whole number, at least 0. Default:
-	9223372036854775807. Live.
+	Other names: log.flush.scheduler.interval.ms. Allowed: a number of milliseconds, at least 0.
+	Default: 9223372036854775807. Live.
 
 *compression.type*
-	How batches are stored. auto compresses with lz4 what arrives uncompressed, is big enough and gets
-	smaller by an eighth, and leaves compressed batches as they are; clients that are not known to read
-	lz4 get them uncompressed. producer stores what the producer sent. uncompressed, gzip, snappy, lz4
-	and zstd convert every batch.
+	How batches are stored. auto: an uncompressed batch is compressed with lz4 if it is large enough and
+	shrinks by an eighth; clients that are not known to read lz4 receive it uncompressed. producer:
+	batches are stored as sent. uncompressed, gzip, snappy, lz4, zstd: every batch is converted to that
+	codec.
 
 	Allowed: one of auto, producer, uncompressed, gzip, snappy, lz4, zstd. Default: auto. Live.
 
 *compression.gzip.level*
-	Level for compression.type=gzip: 1 to 9, or -1 for zlib's default.
+	Compression level for compression.type=gzip: 1 to 9, or -1 for zlib's default. As in Kafka, a
+	request that sets 0 is refused.
 
 	Allowed: a whole number from -1 to 9. Default: -1. Live.
 
 *compression.lz4.level*
-	Level for compression.type=lz4. auto always uses the fast one.
+	Compression level for compression.type=lz4. compression.type=auto always uses the fastest level.
 
 	Allowed: a whole number from 1 to 17. Default: 9. Live.
 
 *compression.zstd.level*
-	Level for compression.type=zstd.
+	Compression level for compression.type=zstd.
 
 	Allowed: a whole number from -131072 to 22. Default: 3. Live.
 
 *message.max.bytes*
-	The largest record batch that is accepted, as the producer sent it.
+	Maximum size of a record batch, as the producer sent it.
 
-	Allowed: a whole number, at least 0. Default: 1048588. Live.
+	Allowed: a number of bytes, at least 0. Default: 1048588. Live.
+
+*max.decompressed.message.bytes*
+	Maximum size of one record in a compressed batch after decompression. A batch with a larger record
+	is refused.
+
+	Allowed: a number of bytes from 1 to 2147483639. Default: 2147483639. Live.
 
 *log.message.timestamp.type*
-	Whether a record keeps the time its producer gave it (CreateTime) or gets the time of its append
+	Whether a record keeps the producer's timestamp (CreateTime) or gets the broker's time of the append
 	(LogAppendTime).
 
 	Allowed: one of CreateTime, LogAppendTime. Default: CreateTime. Live.
 
 *log.message.timestamp.before.max.ms*
-	With CreateTime: records older than the broker's clock by more are refused.
+	With CreateTime, the broker refuses a record whose timestamp is more than this before its own clock.
 
-	Allowed: a whole number, at least 0. Default: 9223372036854775807. Live.
+	Allowed: a number of milliseconds, at least 0. Default: 9223372036854775807. Live.
 
 *log.message.timestamp.after.max.ms*
-	With CreateTime: records ahead of the broker's clock by more are refused.
+	With CreateTime, the broker refuses a record whose timestamp is more than this after its own clock.
 
-	Allowed: a whole number, at least 0. Default: 3600000. Live.
+	Allowed: a number of milliseconds, at least 0. Default: 3600000. Live.
 
 *min.insync.replicas*
-	With acks=all, an append is refused while fewer replicas than this are in sync; never more than the
-	partition has. 0: two of three or more replicas, else one.
+	A write with acks=all is refused while fewer replicas are in sync. The partition's number of
+	replicas caps the value. 0 selects 2 for a partition with three or more replicas and 1 otherwise;
+	DescribeConfigs shows the selected number.
 
 	Allowed: a whole number, at least 0. Default: 0. Live.
 
 *unclean.leader.election.enable*
-	Whether a replica that may lack acknowledged records can become leader when no other is left. Loses
-	records.
+	Whether an out-of-sync replica may become leader when no other replica is available. Such an
+	election can lose acknowledged records.
 
 	Allowed: true or false. Default: false. Live.
 
 *log.segment.bytes*
-	The active segment is sealed and a new one started when it would grow past this many bytes.
+	The log rolls to a new segment when the active one would exceed this size.
 
-	Allowed: a whole number, at least 1048576. Default: 1073741824. Live.
+	Allowed: a number of bytes, at least 1048576. Default: 1073741824. Live.
 
 *log.roll.ms*
-	The active segment is sealed when its first record is older than this, however small it is, so that
-	retention can remove it.
+	The log rolls to a new segment when the first record of the active one is older than this, so that
+	retention and compaction can process it.
 
-	Also: log.roll.hours. Allowed: a whole number, at least 1. Default: 604800000. Live.
+	Other names: log.roll.hours. Allowed: a number of milliseconds, at least 1. Default: 604800000.
+	Live.
 
 *log.roll.jitter.ms*
-	segment.ms is shortened by a random time up to this, so that not all partitions roll at once.
+	A random time up to this value is subtracted from segment.ms, so that partitions do not all roll at
+	once.
 
-	Also: log.roll.jitter.hours. Allowed: a whole number, at least 0. Default: 0. Live.
+	Other names: log.roll.jitter.hours. Allowed: a number of milliseconds, at least 0. Default: 0. Live.
 
 *log.index.size.max.bytes*
-	A segment is sealed when its offset or time index has this size.
+	The log rolls to a new segment when the offset index or time index reaches this size.
 
-	Allowed: a whole number, at least 4. Default: 10485760. Live.
+	Allowed: a number of bytes, at least 4. Default: 10485760. Live.
 
 *log.index.interval.bytes*
-	An index entry about every so many bytes of log.
+	Approximate number of log bytes between two index entries.
 
-	Allowed: a whole number, at least 0. Default: 4096. Live.
+	Allowed: a number of bytes, at least 0. Default: 4096. Live.
 
 *log.preallocate*
-	Whether space for a whole segment is reserved when it is started.
+	No effect: mq reserves disk space by itself as a segment grows.
 
 	Allowed: true or false. Default: false. Live.
 
 *log.segment.delete.delay.ms*
-	How long the files of a deleted segment stay before they are removed.
+	Time that the files of a deleted segment stay on disk.
 
-	Allowed: a whole number, at least 0. Default: 60000. Live.
+	Allowed: a number of milliseconds, at least 0. Default: 60000. Live.
 
 *log.cleanup.policy*
-	How old records go: delete removes whole segments by retention.ms and retention.bytes, compact keeps
-	the last record of each key; both can be given. Empty: nothing is ever removed.
+	How old records are removed. delete removes whole segments according to retention.ms and
+	retention.bytes. compact keeps the latest record of each key. Both can be given. Empty: nothing is
+	removed.
 
-	Allowed: a list of compact, delete; empty: nothing is ever removed. Default: delete. Live.
+	Allowed: a list of compact, delete; empty: nothing is removed. Default: delete. Live.
 
 *log.retention.ms*
-	A sealed segment is deleted when its newest record is older than this. -1: never.
+	A segment is deleted when its newest record is older than this. -1: no time limit.
 
-	Also: log.retention.minutes, log.retention.hours. Allowed: a whole number, at least -1. Default:
-	604800000. Live.
+	Other names: log.retention.minutes, log.retention.hours. Allowed: a number of milliseconds, at least
+	-1. Default: 604800000. Live.
 
 *log.retention.bytes*
-	The oldest sealed segments of a partition are deleted while it would still have this many bytes
-	without them. Counts per partition. -1: no limit.
+	The oldest segment of a partition is deleted if the partition still has this size without it. The
+	limit applies to each partition. -1 or any other negative value: no size limit.
 
-	Allowed: a whole number, at least -1. Default: -1. Live.
+	Allowed: a number of bytes, at least -1. Default: -1. Live.
 
 *log.cleaner.min.cleanable.ratio*
-	Compaction begins when this part of the log has not been compacted yet.
+	A partition is compacted when at least this fraction of its log is uncompacted.
 
 	Allowed: a number from 0 to 1. Default: 0.5. Live.
 
 *log.cleaner.min.compaction.lag.ms*
-	A record is not compacted away for at least this long.
+	Minimum age of a record before compaction may remove it.
 
-	Allowed: a whole number, at least 0. Default: 0. Live.
+	Allowed: a number of milliseconds, at least 0. Default: 0. Live.
 
 *log.cleaner.max.compaction.lag.ms*
-	A record becomes subject to compaction after at most this long.
+	Maximum time before a record becomes eligible for compaction.
 
-	Allowed: a whole number, at least 1. Default: 9223372036854775807. Live.
+	Allowed: a number of milliseconds, at least 1. Default: 9223372036854775807. Live.
 
 *log.cleaner.delete.retention.ms*
-	How long compaction keeps the tombstone of a deleted key, so that readers can see it.
+	Time that compaction keeps tombstones and transaction markers, so that consumers can read them. They
+	are also kept until every replica of the partition has compacted past them.
 
-	Allowed: a whole number, at least 0. Default: 86400000. Live.
+	Allowed: a number of milliseconds, at least 0. Default: 86400000. Live.
 
 *log.local.retention.ms*
-	With remote storage: the local part of retention.ms. -2: all of it; -1: no limit.
+	No effect without tiered storage. The local part of retention.ms. -2: all of it; -1: no limit.
 
-	Allowed: a whole number, at least -2. Default: -2. Live.
+	Allowed: a number of milliseconds, at least -2. Default: -2. Live.
 
 *log.local.retention.bytes*
-	With remote storage: the local part of retention.bytes. -2: all of it; -1: no limit.
+	No effect without tiered storage. The local part of retention.bytes. -2: all of it; -1: no limit.
 
-	Allowed: a whole number, at least -2. Default: -2. Live.
+	Allowed: a number of bytes, at least -2. Default: -2. Live.
+
+*log.remote.copy.lag.ms*
+	No effect without tiered storage. Age at which a segment is copied. -1: at the end of its local
+	retention.
+
+	Allowed: a number of milliseconds, at least -1. Default: 0. Live.
+
+*log.remote.copy.lag.bytes*
+	No effect without tiered storage. A segment is copied once this many bytes follow it. -1: the local
+	retention size.
+
+	Allowed: a number of bytes, at least -1. Default: -1. Live.
 
 # TOPIC SETTINGS
 
-Set per topic (*mq topic create -c*, *mq topic alter -c*); they always take effect at once.
+Set these with *mq topic create -c* or *mq topic alter -c*. Changes take effect immediately.
 
 *durability*
-	When an append counts as done. With fsync, acks=1 is answered after the leader has synced the data
-	to disk and acks=all when every in-sync replica has; appends that come together share one sync. With
-	page-cache, as in Kafka, it is answered once the operating system has the data: a power cut or a
-	crash of the machine can then lose acknowledged records on that machine.
+	When a write is acknowledged. fsync: after the leader (acks=1) or every in-sync replica (acks=all)
+	has synced it to disk; concurrent writes share one sync. page-cache: as in Kafka, once the operating
+	system has the data, so a power loss or kernel crash can lose acknowledged records on that machine.
 
-	Allowed: one of fsync, page-cache. Default: fsync. Default for all: durability.
+	Allowed: one of fsync, page-cache. Default: fsync. Broker setting for the default: durability.
 
 *flush.messages*
-	A sync after at most so many records; 1 syncs each append before it is acknowledged. Can only
-	strengthen durability.
+	The log is synced after at most this many records. 1 syncs every write before it is acknowledged. It
+	only adds syncs and never weakens the durability setting.
 
-	Allowed: a whole number, at least 1. Default: 9223372036854775807. Default for all:
+	Allowed: a whole number, at least 1. Default: 9223372036854775807. Broker setting for the default:
 	log.flush.interval.messages.
 
 *flush.ms*
-	A sync at most so long after an append. Can only strengthen durability.
+	The log is synced at most this long after a write. It only adds syncs and never weakens the
+	durability setting.
 
-	Allowed: a whole number, at least 0. Default: 9223372036854775807. Default for all:
-	log.flush.interval.ms.
+	Allowed: a number of milliseconds, at least 0. Default: 9223372036854775807. Broker setting for the
+	default: log.flush.interval.ms.
 
 *compression.type*
-	How batches are stored. auto compresses with lz4 what arrives uncompressed, is big enough and gets
-	smaller by an eighth, and leaves compressed batches as they are; clients that are not known to read
-	lz4 get them uncompressed. producer stores what the producer sent. uncompressed, gzip, snappy, lz4
-	and zstd convert every batch.
+	How batches are stored. auto: an uncompressed batch is compressed with lz4 if it is large enough and
+	shrinks by an eighth; clients that are not known to read lz4 receive it uncompressed. producer:
+	batches are stored as sent. uncompressed, gzip, snappy, lz4, zstd: every batch is converted to that
+	codec.
 
-	Allowed: one of auto, producer, uncompressed, gzip, snappy, lz4, zstd. Default: auto. Default for
-	all: compression.type.
+	Allowed: one of auto, producer, uncompressed, gzip, snappy, lz4, zstd. Default: auto. Broker setting
+	for the default: compression.type.
 
 *compression.gzip.level*
-	Level for compression.type=gzip: 1 to 9, or -1 for zlib's default.
+	Compression level for compression.type=gzip: 1 to 9, or -1 for zlib's default. As in Kafka, a
+	request that sets 0 is refused.
 
-	Allowed: a whole number from -1 to 9. Default: -1. Default for all: compression.gzip.level.
+	Allowed: a whole number from -1 to 9. Default: -1. Broker setting for the default:
+	compression.gzip.level.
 
 *compression.lz4.level*
-	Level for compression.type=lz4. auto always uses the fast one.
+	Compression level for compression.type=lz4. compression.type=auto always uses the fastest level.
 
-	Allowed: a whole number from 1 to 17. Default: 9. Default for all: compression.lz4.level.
+	Allowed: a whole number from 1 to 17. Default: 9. Broker setting for the default:
+	compression.lz4.level.
 
 *compression.zstd.level*
-	Level for compression.type=zstd.
+	Compression level for compression.type=zstd.
 
-	Allowed: a whole number from -131072 to 22. Default: 3. Default for all: compression.zstd.level.
+	Allowed: a whole number from -131072 to 22. Default: 3. Broker setting for the default:
+	compression.zstd.level.
 
 *max.message.bytes*
-	The largest record batch that is accepted, as the producer sent it.
+	Maximum size of a record batch, as the producer sent it.
 
-	Allowed: a whole number, at least 0. Default: 1048588. Default for all: message.max.bytes.
+	Allowed: a number of bytes, at least 0. Default: 1048588. Broker setting for the default:
+	message.max.bytes.
+
+*max.decompressed.message.bytes*
+	Maximum size of one record in a compressed batch after decompression. A batch with a larger record
+	is refused.
+
+	Allowed: a number of bytes from 1 to 2147483639. Default: 2147483639. Broker setting for the
+	default: max.decompressed.message.bytes.
 
 *message.timestamp.type*
-	Whether a record keeps the time its producer gave it (CreateTime) or gets the time of its append
+	Whether a record keeps the producer's timestamp (CreateTime) or gets the broker's time of the append
 	(LogAppendTime).
 
-	Allowed: one of CreateTime, LogAppendTime. Default: CreateTime. Default for all:
+	Allowed: one of CreateTime, LogAppendTime. Default: CreateTime. Broker setting for the default:
 	log.message.timestamp.type.
 
 *message.timestamp.before.max.ms*
-	With CreateTime: records older than the broker's clock by more are refused.
+	With CreateTime, the broker refuses a record whose timestamp is more than this before its own clock.
 
-	Allowed: a whole number, at least 0. Default: 9223372036854775807. Default for all:
-	log.message.timestamp.before.max.ms.
+	Allowed: a number of milliseconds, at least 0. Default: 9223372036854775807. Broker setting for the
+	default: log.message.timestamp.before.max.ms.
 
 *message.timestamp.after.max.ms*
-	With CreateTime: records ahead of the broker's clock by more are refused.
+	With CreateTime, the broker refuses a record whose timestamp is more than this after its own clock.
 
-	Allowed: a whole number, at least 0. Default: 3600000. Default for all:
+	Allowed: a number of milliseconds, at least 0. Default: 3600000. Broker setting for the default:
 	log.message.timestamp.after.max.ms.
 
 *min.insync.replicas*
-	With acks=all, an append is refused while fewer replicas than this are in sync; never more than the
-	partition has. 0: two of three or more replicas, else one.
+	A write with acks=all is refused while fewer replicas are in sync. The partition's number of
+	replicas caps the value. 0 selects 2 for a partition with three or more replicas and 1 otherwise;
+	DescribeConfigs shows the selected number.
 
-	Allowed: a whole number, at least 0. Default: 0. Default for all: min.insync.replicas.
+	Allowed: a whole number, at least 0. Default: 0. Broker setting for the default:
+	min.insync.replicas.
 
 *unclean.leader.election.enable*
-	Whether a replica that may lack acknowledged records can become leader when no other is left. Loses
-	records.
+	Whether an out-of-sync replica may become leader when no other replica is available. Such an
+	election can lose acknowledged records.
 
-	Allowed: true or false. Default: false. Default for all: unclean.leader.election.enable.
+	Allowed: true or false. Default: false. Broker setting for the default:
+	unclean.leader.election.enable.
 
 *leader.replication.throttled.replicas*
 	Replicas whose outgoing replication is throttled: a list of PARTITION:BROKER, or \* for all.
@@ -771,134 +960,156 @@ Set per topic (*mq topic create -c*, *mq topic alter -c*); they always take effe
 	Allowed: a list of PARTITION:BROKER, or \*. Default: empty.
 
 *segment.bytes*
-	The active segment is sealed and a new one started when it would grow past this many bytes.
+	The log rolls to a new segment when the active one would exceed this size.
 
-	Allowed: a whole number, at least 1048576. Default: 1073741824. Default for all: log.segment.bytes.
+	Allowed: a number of bytes, at least 1048576. Default: 1073741824. Broker setting for the default:
+	log.segment.bytes.
 
 *segment.ms*
-	The active segment is sealed when its first record is older than this, however small it is, so that
-	retention can remove it.
+	The log rolls to a new segment when the first record of the active one is older than this, so that
+	retention and compaction can process it.
 
-	Allowed: a whole number, at least 1. Default: 604800000. Default for all: log.roll.ms.
+	Allowed: a number of milliseconds, at least 1. Default: 604800000. Broker setting for the default:
+	log.roll.ms.
 
 *segment.jitter.ms*
-	segment.ms is shortened by a random time up to this, so that not all partitions roll at once.
+	A random time up to this value is subtracted from segment.ms, so that partitions do not all roll at
+	once.
 
-	Allowed: a whole number, at least 0. Default: 0. Default for all: log.roll.jitter.ms.
+	Allowed: a number of milliseconds, at least 0. Default: 0. Broker setting for the default:
+	log.roll.jitter.ms.
 
 *segment.index.bytes*
-	A segment is sealed when its offset or time index has this size.
+	The log rolls to a new segment when the offset index or time index reaches this size.
 
-	Allowed: a whole number, at least 4. Default: 10485760. Default for all: log.index.size.max.bytes.
+	Allowed: a number of bytes, at least 4. Default: 10485760. Broker setting for the default:
+	log.index.size.max.bytes.
 
 *index.interval.bytes*
-	An index entry about every so many bytes of log.
+	Approximate number of log bytes between two index entries.
 
-	Allowed: a whole number, at least 0. Default: 4096. Default for all: log.index.interval.bytes.
+	Allowed: a number of bytes, at least 0. Default: 4096. Broker setting for the default:
+	log.index.interval.bytes.
 
 *preallocate*
-	Whether space for a whole segment is reserved when it is started.
+	No effect: mq reserves disk space by itself as a segment grows.
 
-	Allowed: true or false. Default: false. Default for all: log.preallocate.
+	Allowed: true or false. Default: false. Broker setting for the default: log.preallocate.
 
 *file.delete.delay.ms*
-	How long the files of a deleted segment stay before they are removed.
+	Time that the files of a deleted segment stay on disk.
 
-	Allowed: a whole number, at least 0. Default: 60000. Default for all: log.segment.delete.delay.ms.
+	Allowed: a number of milliseconds, at least 0. Default: 60000. Broker setting for the default:
+	log.segment.delete.delay.ms.
 
 *cleanup.policy*
-	How old records go: delete removes whole segments by retention.ms and retention.bytes, compact keeps
-	the last record of each key; both can be given. Empty: nothing is ever removed.
+	How old records are removed. delete removes whole segments according to retention.ms and
+	retention.bytes. compact keeps the latest record of each key. Both can be given. Empty: nothing is
+	removed.
 
-	Allowed: a list of compact, delete; empty: nothing is ever removed. Default: delete. Default for
-	all: log.cleanup.policy.
+	Allowed: a list of compact, delete; empty: nothing is removed. Default: delete. Broker setting for
+	the default: log.cleanup.policy.
 
 *retention.ms*
-	A sealed segment is deleted when its newest record is older than this. -1: never.
+	A segment is deleted when its newest record is older than this. -1: no time limit.
 
-	Allowed: a whole number, at least -1. Default: 604800000. Default for all: log.retention.ms.
+	Allowed: a number of milliseconds, at least -1. Default: 604800000. Broker setting for the default:
+	log.retention.ms.
 
 *retention.bytes*
-	The oldest sealed segments of a partition are deleted while it would still have this many bytes
-	without them. Counts per partition. -1: no limit.
+	The oldest segment of a partition is deleted if the partition still has this size without it. The
+	limit applies to each partition. -1 or any other negative value: no size limit.
 
-	Allowed: a whole number, at least -1. Default: -1. Default for all: log.retention.bytes.
+	Allowed: a number of bytes, at least -1. Default: -1. Broker setting for the default:
+	log.retention.bytes.
 
 *min.cleanable.dirty.ratio*
-	Compaction begins when this part of the log has not been compacted yet.
+	A partition is compacted when at least this fraction of its log is uncompacted.
 
-	Allowed: a number from 0 to 1. Default: 0.5. Default for all: log.cleaner.min.cleanable.ratio.
+	Allowed: a number from 0 to 1. Default: 0.5. Broker setting for the default:
+	log.cleaner.min.cleanable.ratio.
 
 *min.compaction.lag.ms*
-	A record is not compacted away for at least this long.
+	Minimum age of a record before compaction may remove it.
 
-	Allowed: a whole number, at least 0. Default: 0. Default for all: log.cleaner.min.compaction.lag.ms.
+	Allowed: a number of milliseconds, at least 0. Default: 0. Broker setting for the default:
+	log.cleaner.min.compaction.lag.ms.
 
 *max.compaction.lag.ms*
-	A record becomes subject to compaction after at most this long.
+	Maximum time before a record becomes eligible for compaction.
 
-	Allowed: a whole number, at least 1. Default: 9223372036854775807. Default for all:
-	log.cleaner.max.compaction.lag.ms.
+	Allowed: a number of milliseconds, at least 1. Default: 9223372036854775807. Broker setting for the
+	default: log.cleaner.max.compaction.lag.ms.
 
 *delete.retention.ms*
-	How long compaction keeps the tombstone of a deleted key, so that readers can see it.
+	Time that compaction keeps tombstones and transaction markers, so that consumers can read them. They
+	are also kept until every replica of the partition has compacted past them.
 
-	Allowed: a whole number, at least 0. Default: 86400000. Default for all:
+	Allowed: a number of milliseconds, at least 0. Default: 86400000. Broker setting for the default:
 	log.cleaner.delete.retention.ms.
 
 *remote.storage.enable*
-	Whether sealed segments are copied to the segment store. Refused while the broker has none.
+	Whether segments are copied to tiered storage. mq has no tiered storage and refuses true.
 
 	Allowed: true or false. Default: false.
 
 *local.retention.ms*
-	With remote storage: the local part of retention.ms. -2: all of it; -1: no limit.
+	No effect without tiered storage. The local part of retention.ms. -2: all of it; -1: no limit.
 
-	Allowed: a whole number, at least -2. Default: -2. Default for all: log.local.retention.ms.
+	Allowed: a number of milliseconds, at least -2. Default: -2. Broker setting for the default:
+	log.local.retention.ms.
 
 *local.retention.bytes*
-	With remote storage: the local part of retention.bytes. -2: all of it; -1: no limit.
+	No effect without tiered storage. The local part of retention.bytes. -2: all of it; -1: no limit.
 
-	Allowed: a whole number, at least -2. Default: -2. Default for all: log.local.retention.bytes.
+	Allowed: a number of bytes, at least -2. Default: -2. Broker setting for the default:
+	log.local.retention.bytes.
 
 *remote.log.copy.disable*
-	With remote storage: copies nothing more and only reads.
+	No effect without tiered storage. Stops the copying of segments.
 
 	Allowed: true or false. Default: false.
 
 *remote.log.delete.on.disable*
-	Whether turning remote.storage.enable off deletes what was copied.
+	No effect without tiered storage. Whether disabling tiered storage deletes the copied segments.
 
 	Allowed: true or false. Default: false.
 
 *remote.copy.lag.ms*
-	With remote storage: a sealed segment is copied once it is this old. -1: at the end of its local
+	No effect without tiered storage. Age at which a segment is copied. -1: at the end of its local
 	retention.
 
-	Allowed: a whole number, at least -1. Default: 0.
+	Allowed: a number of milliseconds, at least -1. Default: 0. Broker setting for the default:
+	log.remote.copy.lag.ms.
 
 *remote.copy.lag.bytes*
-	With remote storage: a sealed segment is copied once this many bytes follow it. -1: as many as are
-	kept locally.
+	No effect without tiered storage. A segment is copied once this many bytes follow it. -1: the local
+	retention size.
 
-	Allowed: a whole number, at least -1. Default: 0.
+	Allowed: a number of bytes, at least -1. Default: -1. Broker setting for the default:
+	log.remote.copy.lag.bytes.
+
+*errors.deadletterqueue.group.enable*
+	No effect: mq has no share groups.
+
+	Allowed: true or false. Default: false.
 
 # GROUP SETTINGS
 
-Set per group in the consumer protocol (AlterConfigs of resource type GROUP); they always take effect at once.
+Set these for a group in the consumer protocol with *kafka-configs --entity-type groups*. Changes take effect immediately. Kafka's other group settings, such as those of share and streams groups, are accepted and have no effect.
 
 *consumer.heartbeat.interval.ms*
-	How often members are told to send heartbeats. Between group.consumer.min.heartbeat.interval.ms and
-	group.consumer.max.heartbeat.interval.ms.
+	Heartbeat interval of the group's members. It must be between
+	group.consumer.min.heartbeat.interval.ms and group.consumer.max.heartbeat.interval.ms.
 
-	Allowed: a whole number, at least 1. Default: 5000. Default for all:
+	Allowed: a number of milliseconds, at least 1. Default: 5000. Broker setting for the default:
 	group.consumer.heartbeat.interval.ms.
 
 *consumer.session.timeout.ms*
-	How long a member may be silent before it is out. Between group.consumer.min.session.timeout.ms and
-	group.consumer.max.session.timeout.ms.
+	A member that sends no heartbeat for this long is removed. It must be between
+	group.consumer.min.session.timeout.ms and group.consumer.max.session.timeout.ms.
 
-	Allowed: a whole number, at least 1. Default: 45000. Default for all:
+	Allowed: a number of milliseconds, at least 1. Default: 45000. Broker setting for the default:
 	group.consumer.session.timeout.ms.
 
 # SEE ALSO

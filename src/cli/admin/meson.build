@@ -1,4 +1,4 @@
-cli_admin_sources = files(
+cli_admin_sources = custom_target(kwargs: joined, input: files(
   'broker.cc',
   'cluster.cc',
   'cluster_events.cc',
@@ -24,4 +24,4 @@ cli_admin_sources = files(
   'topic_verify.cc',
   'txn.cc',
   'txn_change.cc',
-)
+))

@@ -1,0 +1,58 @@
+mq-health(7)
+
+# NAME
+
+mq-health - the conditions that make a cluster unhealthy
+
+# DESCRIPTION
+
+Each node keeps a list of its current conditions. 'mq cluster health' and 'mq doctor' collect the lists of all brokers. A node with http.listen also shows its list in /readyz?verbose and counts it in the metrics mq\_health\_problems and mq\_health\_warnings. The HTTP status of /readyz depends only on the node itself, so a cluster-wide problem does not take every broker out of a load balancer.
+
+The commands cannot ask a dedicated controller, because it has no Kafka listener; scrape its metrics instead. With Apache Kafka, the commands check only the quorum, the brokers and the partitions.
+
+# TERMS
+
+_no-quorum_
+	no controller has the support of a majority of the voters. Topics cannot be changed and no leader can be elected. Start the controllers that are down. If a majority is permanently lost, follow 'mq help recovery'
+
+_writes-refused_
+	a node rejects writes because its disk is full or nearly full. Free or add space, lower the retention, or delete topics. Writes resume automatically
+
+_log-directory-failed_
+	a write or fsync failed, and the node no longer uses the directory. Check the disk, then restart the node
+
+_replicas-offline_
+	replicas are corrupt or could not be opened. The broker's log has the reason
+
+_coordinator-not-loaded_
+	a partition of \_\_consumer\_offsets or \_\_transaction\_state failed to load, or its load has made no progress for 10 seconds. Its groups or transactional ids are unavailable
+
+_high-watermark-stalled_
+	producers are waiting, but the partition's high watermark has not advanced for 5 seconds. A follower or a disk is stuck
+
+_committed-records-set-aside_
+	a replica had to truncate records that were already committed, for example after an unclean election. It kept them in the named files. Read them with 'mq log dump', and produce them again if you need them. The condition ends when you remove the files
+
+_shard-unresponsive_
+	an event loop of the node did not report its state within 3 seconds
+
+_partitions-offline_
+	partitions have no leader. Each entry says what the controller is waiting for
+
+_partitions-under-min-isr_
+	partitions reject acks=all because fewer than min.insync.replicas replicas are in sync
+
+_broker-fenced_
+	a registered broker has no session with the controller
+
+_settings-disagree_
+	a warning: nodes are configured with different values of min.insync.replicas, durability or unclean.leader.election.enable. The cluster enforces the safest value
+
+# EXAMPLES
+
+*mq cluster health -J | jq .conditions*
+	list the current conditions
+
+# SEE ALSO
+
+*mq*(1)
