@@ -19,8 +19,8 @@ namespace {
 constexpr size_t kRecoveryNamesMax = 20;
 
 // Users' partitions come first.
-std::string somePartitionsOf(std::vector<TopicPartition> partitions) {
-  std::ranges::sort(partitions, {}, [](const TopicPartition& one) {
+std::string somePartitionsOf(std::vector<mq::TopicPartition> partitions) {
+  std::ranges::sort(partitions, {}, [](const mq::TopicPartition& one) {
     return std::tuple(one.topic.starts_with("__"), std::string_view(one.topic), one.partition);
   });
   const size_t named = std::min(partitions.size(), kRecoveryNamesMax);
