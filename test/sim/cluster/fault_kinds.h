@@ -10,7 +10,7 @@
 
 namespace mq::sim {
 
-enum class FaultKind : uint8_t { skew, rollback, reuse, expiry, crashAll, limits, scarcity, shards };
+enum class FaultKind : uint8_t { skew, rollback, reuse, expiry, crashAll, limits, scarcity, shards, damage };
 using FaultKinds = std::set<FaultKind>;
 
 struct FaultKindInfo {
@@ -34,6 +34,7 @@ inline constexpr FaultKindInfo kFaultKinds[] = {
     {FaultKind::limits, "limits", 1, 6, {"sequence-wrapped", "epoch-exhausted"}},
     {FaultKind::scarcity, "scarcity", 1, 6, {"no-descriptor", "large-request", "large-request-left"}},
     {FaultKind::shards, "shards", 1, 10, {"many-shards"}},
+    {FaultKind::damage, "damage", 3, 4, {"batch-mended", "replica-refilled", "wiped-refilled"}},
 };
 
 // Coverage counters by name: how often a run went through something.

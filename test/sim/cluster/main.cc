@@ -125,7 +125,6 @@ constexpr const char* kMarks[] = {"acknowledged",
                                   "truncated",
                                   "controller-change",
                                   "broker-fenced",
-                                  "wiped-refilled",
                                   "snapshot-installed",
                                   "below-min-in-sync",
                                   "down-together",
@@ -133,8 +132,6 @@ constexpr const char* kMarks[] = {"acknowledged",
                                   "one-way-cut",
                                   "unclean-election",
                                   "incarnation-fenced",
-                                  "batch-mended",
-                                  "replica-refilled",
                                   "replica-withdrawn",
                                   "reassigned",
                                   "broker-moved",
@@ -158,14 +155,27 @@ std::vector<const char*> wantedMarks() {
   return wanted;
 }
 
+// The kinds of which no run has reached some mark yet; nullopt: there are none.
+std::optional<FaultKinds> kindsLackingMarks(std::map<std::string, uint64_t>& sum) {
+  FaultKinds lacking;
+  for (const FaultKindInfo& info : kFaultKinds)
+    if (std::ranges::any_of(info.marks, [&](const char* mark) { return mark != nullptr && sum[mark] == 0; }))
+      lacking.insert(info.kind);
+  if (lacking.contains(FaultKind::rollback)) lacking.erase(FaultKind::damage);  // one run cannot have both
+  return lacking.empty() ? std::nullopt : std::optional(lacking);
+}
+
 int suite() {
+  const std::optional<FaultKinds> forced = kinds;
+  const std::vector<const char*> wanted = wantedMarks();
   std::map<std::string, uint64_t> sum;
   int failed = 0;
-  auto lacksMark = [&] { return std::ranges::any_of(wantedMarks(), [&](const char* mark) { return sum[mark] == 0; }); };
+  auto lacksMark = [&] { return std::ranges::any_of(wanted, [&](const char* mark) { return sum[mark] == 0; }); };
   for (uint64_t seed = 1; seed <= (lacksMark() ? kFixedSeedsMax : kFixedSeeds); ++seed) {
+    if (seed > kFixedSeeds && !forced) kinds = kindsLackingMarks(sum);
     RunResult result = runOf(seed);
     if (!report(seed, result)) ++failed;
-    if (seed % kTwiceOneIn == 0) {
+    if (seed <= kFixedSeeds && seed % kTwiceOneIn == 0) {
       RunResult again = runOf(seed);
       if (result.traceHash != again.traceHash) {
         fmt::print("seed {}: two runs of one seed differ: {:016x}, {:016x}\n", seed, result.traceHash, again.traceHash);
@@ -185,7 +195,7 @@ int suite() {
     fmt::print("power cuts without syncs went unnoticed: the checks see nothing\n");
     ++failed;
   }
-  for (const char* mark : wantedMarks()) {
+  for (const char* mark : wanted) {
     if (sum[mark] == 0) {
       fmt::print("nothing of this happened in any run: {}\n", mark);
       ++failed;

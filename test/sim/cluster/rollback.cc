@@ -133,7 +133,7 @@ Co<void> Rollback::restore() {
     isKnownStale_ = co_await outgrowCopy();
     if (!co_await fleet_.settle()) co_return;
   }
-  // The copied node is then the last member of some ISRs, and the replicas that left them are only eligible.
+  // Some ISRs then change all the time: their followers hold all that is committed, so they leave and come back.
   if (fleet_.random.chance(1, 3)) co_await strandLeaders(fleet_, *copied_);
   const int64_t committed = co_await (fleet_.random.chance(1, 2) ? takeDownOne() : takeDownAll());
   putBack();

@@ -144,7 +144,7 @@ class Cluster {
       draw("shutdown.timeout.ms", 3000, 30'000);
       if (random_.chance(1, 2)) draw("leader.hot.bytes.per.second", 1, 10'000);
       // A wiped disk and a rolled-back one could have been the two holders of a record.
-      isHarming_ = count >= 3 && random_.chance(1, 2) && !has(FaultKind::rollback);
+      isHarming_ = count >= 3 && (random_.chance(1, 2) || has(FaultKind::damage)) && !has(FaultKind::rollback);
     }
     std::string controllers;
     const uint32_t voters = count < 3 ? 1 : count < 5 || shape.chance(1, 2) ? 3 : 5;
@@ -444,6 +444,7 @@ class Cluster {
     if (has(FaultKind::crashAll)) insert(0, [this] { return crashAll(fleet_); });
     if (has(FaultKind::expiry) && !isAlone()) insert(0, [this] { return stayAway(fleet_); });
     if (has(FaultKind::scarcity)) insert(0, [this] { return exhaustDescriptors(fleet_); });
+    if (has(FaultKind::damage)) insert(0, [this] { return harm(fleet_.anyBroker()); });
     if (has(FaultKind::rollback)) {
       const size_t copiedAt = insert(0, [this] { return rollback_.takeCopy(); });
       insert(copiedAt + 1, [this] { return rollback_.restore(); });
