@@ -23,7 +23,7 @@ FAULTS = {
     "rollback: the first log wins a comparison": (COMPARISON, "if (isMoreComplete(", "if (false && isMoreComplete("),
     "rollback: a voter that has forgotten entries counts": (
         "src/raft/rollback.cc", "if (lastIndex < 0 || known", "if (true || lastIndex < 0 || known"),
-    "crash-all: two logs are enough under page-cache": (COMPARISON, "twoSuffice = rules.isSynced ||", "twoSuffice = true ||"),
+    "crash-all: two logs are enough under page-cache": (COMPARISON, "(rules.isSynced && readable", "(readable"),
     "skew: the controller follows its own file": (
         ELECTIONS, "defaults_(enforcedTopicDefaults(settings.topicDefaults, image))", "defaults_(settings.topicDefaults)"),
     "skew: a leader follows its own file": (
