@@ -49,6 +49,7 @@ config::TopicSettings oneInSyncIsEnough() {
 
 TEST_CASE("The high watermark survives a stop and a kill while too few replicas are in sync") {
   for (const bool isKilled : {false, true}) {
+    // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): withReplicas keeps the lambda to its end
     withReplicas(3, [&](ReplicaWorld& w) -> Co<void> {
       w.produce(1, 5);
       co_await w.sleep(200ms);
@@ -161,6 +162,7 @@ TEST_CASE("A replica that has missed an expired tombstone copies the log again")
 TEST_CASE("Running out of descriptors at any open takes nothing offline and loses nothing") {
   for (int first = 0; first < 120; ++first) {
     CAPTURE(first);
+    // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): withReplicas keeps the lambda to its end
     withReplicas(3, [&](ReplicaWorld& w) -> Co<void> {
       using sim::DiskOperation;
       int seen = 0;
