@@ -798,7 +798,7 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 	A segment is deleted when its newest record is older than this. -1: no time limit.
 
 	Other names: log.retention.minutes, log.retention.hours. Allowed: a number of milliseconds, at least
-	-1. Default: 604800000. Live.
+	\-1. Default: 604800000. Live.
 
 *log.retention.bytes*
 	The oldest segment of a partition is deleted if the partition still has this size without it. The

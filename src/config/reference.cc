@@ -161,17 +161,21 @@ std::string exampleToml() {
 
 std::string manualScdoc() {
   std::string page(kManualHead);
+  // scdoc takes a dash or a dot at the start of a line for a list.
+  auto indentedLine = [](const std::string& line) {
+    return (line.starts_with('-') || line.starts_with('.') ? "\t\\" : "\t") + escaped(line) + "\n";
+  };
   TopicSettings topic;
   BrokerSettings broker;
   auto printRow = [&](const Setting& row, const std::string& value, bool overrides) {
     page += fmt::format("\n*{}*\n", escaped(row.name));
-    for (const std::string& line : wrap(row.doc, 100)) page += "\t" + escaped(line) + "\n";
+    for (const std::string& line : wrap(row.doc, 100)) page += indentedLine(line);
     std::string facts = fmt::format("{}Allowed: {}. Default: {}.", overrides ? "" : aliasesOf(row),
                                     row.field->allowed(row), value.empty() ? "empty" : value);
     if (overrides && !row.broker.empty()) facts += fmt::format(" Broker setting for the default: {}.", row.broker);
     if (!overrides && row.change == Change::live) facts += " Live.";
     page += "\n";
-    for (const std::string& line : wrap(facts, 100)) page += "\t" + escaped(line) + "\n";
+    for (const std::string& line : wrap(facts, 100)) page += indentedLine(line);
   };
   auto print = [&](const Setting& row, bool ofTopic) {
     printRow(row, defaultOf(row, topic, broker, ofTopic), ofTopic);

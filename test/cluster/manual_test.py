@@ -78,7 +78,7 @@ def test_every_link_of_the_readme_leads_to_a_file():
     assert links and not missing, missing
 
 
-def test_every_hand_written_page_is_valid():
-    for page in (ROOT / "man").glob("*.7.scd"):
+def test_every_page_is_valid():
+    for page in (ROOT / "man").glob("*.scd"):
         made = subprocess.run(["scdoc"], input=page.read_text(), capture_output=True, text=True, timeout=30)
         assert made.returncode == 0, f"{page.name}: {made.stderr}"
