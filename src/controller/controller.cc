@@ -106,7 +106,7 @@ class Controller::Impl final : public StateMachine {
       }
       joining = nullptr;
       co_await quarantineLog();
-      while (performing_ > 0 || leadsIn_ != 0) co_await shard_.after(kRetryEvery);
+      while (performing_->count > 0 || leadsIn_ != 0) co_await shard_.after(kRetryEvery);
       co_await shard_.after(2 * kWatchEvery);  // a former leader's watch() ends
       driver_ = nullptr;
       committed_ = decided_ = metadata::emptyImage();
@@ -129,9 +129,9 @@ class Controller::Impl final : public StateMachine {
     if (isLeading_ && peers_) co_await handOver();
     isStopping_ = true;
     wake();
-    if (performing_ > 0) {  // who is being answered
+    if (performing_->count > 0) {  // who is being answered
       auto paf = kj::newPromiseAndFulfiller<void>();
-      idle_ = kj::mv(paf.fulfiller);
+      performing_->idle = kj::mv(paf.fulfiller);
       co_await paf.promise.exclusiveJoin(shard_.after(kAnswerWithin));
     }
     co_await driver_->stop();
@@ -618,8 +618,9 @@ class Controller::Impl final : public StateMachine {
   // --- decisions
 
   Co<Result<Answered>> perform(const Request& request) {
-    ++performing_;
-    KJ_DEFER(if (--performing_ == 0 && idle_) idle_->fulfill());
+    const std::shared_ptr<Performing> performing = performing_;
+    ++performing->count;
+    KJ_DEFER(if (--performing->count == 0 && performing->idle) performing->idle->fulfill());
     co_return co_await std::visit([this](const auto& one) { return performOne(one); }, request);
   }
 
@@ -821,8 +822,12 @@ class Controller::Impl final : public StateMachine {
   bool isLeading_ = false;   // and has taken up its office
   int64_t leadsIn_ = 0;      // term; 0: does not lead
   int64_t reviewedAt_ = -1;  // leading: the image in which leaders were last held against the settings
-  size_t performing_ = 0;
-  kj::Own<kj::PromiseFulfiller<void>> idle_;  // stop() waits for them
+  // Shared with the requests under way: a caller may drop its promise after the controller is destroyed.
+  struct Performing {
+    size_t count = 0;
+    kj::Own<kj::PromiseFulfiller<void>> idle;  // stop() waits for them
+  };
+  const std::shared_ptr<Performing> performing_ = std::make_shared<Performing>();
   std::multimap<int64_t, kj::Own<kj::PromiseFulfiller<bool>>> undecided_;
   std::multimap<int64_t, kj::Own<kj::PromiseFulfiller<void>>> awaited_;
   std::vector<kj::Own<kj::PromiseFulfiller<void>>> changed_;
