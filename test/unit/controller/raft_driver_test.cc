@@ -361,7 +361,9 @@ TEST_CASE("RaftDriver: quorums under kill, power cuts and cut networks keep what
   const char* only = std::getenv("MQ_SEED");
   size_t acknowledged = 0, installed = 0;
   const uint64_t first = only == nullptr ? 1 : std::strtoull(only, nullptr, 10);
-  for (uint64_t seed = first; seed <= (only == nullptr ? 25 : first); ++seed) {
+  // A sanitizer build is 25 times slower. The release build runs every seed.
+  const uint64_t seeds = __has_feature(address_sanitizer) ? 10 : 25;
+  for (uint64_t seed = first; seed <= (only == nullptr ? seeds : first); ++seed) {
     INFO("repeat with MQ_SEED=", seed);
     Prng random(seed);
     Quorum quorum(seed, random.chance(1, 3) ? 5 : 3, random.chance(1, 2) ? 3'000 : 1_MiB);
@@ -420,6 +422,6 @@ TEST_CASE("RaftDriver: quorums under kill, power cuts and cut networks keep what
     });
     acknowledged += quorum.acknowledged.size();
   }
-  if (only == nullptr) CHECK(acknowledged > 1000);
-  if (only == nullptr) CHECK(installed > 10);
+  if (only == nullptr) CHECK(acknowledged > 40 * seeds);
+  if (only == nullptr) CHECK(installed > seeds * 2 / 5);
 }
