@@ -70,8 +70,10 @@ struct Feature {
   int16_t levelMax = 0;
 };
 // Level 1: unverified replicas, and the nodes' safety settings in the metadata log.
+// Level 2: users, ACLs, quotas and tiered partitions in the metadata log.
 inline constexpr char kClusterVersion[] = "cluster.version";
-inline constexpr int16_t kClusterVersionMax = 1;
+inline constexpr int16_t kClusterVersionSecurityAndTiers = 2;
+inline constexpr int16_t kClusterVersionMax = 2;
 inline constexpr Feature kFeatures[] = {
     {kClusterVersion, kClusterVersionMax},
     {"group.version", 1},        // 1: the consumer protocol of KIP-848

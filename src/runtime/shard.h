@@ -37,7 +37,12 @@ enum class Pool {
   read,        // cold reads, time look-ups
   compute,     // compression and checks of more than 64 KiB
   background,  // recovery, scrubbing, compaction, deletion
+  journal,     // one thread, for the journal's synced writes
+  upload,      // writes to a segment store, and its listings and deletions
+  download,    // reads from a segment store
+  plugin,      // the other calls into plugins
 };
+inline constexpr size_t kPoolCount = static_cast<size_t>(Pool::plugin) + 1;
 
 // A turn: what a loop does between two looks at the outside world.
 struct TurnStats {

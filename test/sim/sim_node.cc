@@ -96,9 +96,13 @@ FileSystem& SimShard::files() { return *node_.process_->files; }
 
 const Latency& SimShard::latency(Pool pool) const {
   switch (pool) {
+    case Pool::journal:
     case Pool::sync: return node_.options_.sync;
     case Pool::read: return node_.options_.read;
     case Pool::compute: return node_.options_.compute;
+    case Pool::upload:
+    case Pool::download:
+    case Pool::plugin:
     case Pool::background: return node_.options_.background;
   }
   MQ_CHECK(false);

@@ -74,6 +74,10 @@ UvNode::UvNode(UvNodeOptions options, Logger& log) : options_(options), log_(log
   pool(Pool::read, "mq-read", options.readThreads);
   pool(Pool::compute, "mq-compute", options.computeThreads == 0 ? usableProcessors() : options.computeThreads);
   pool(Pool::background, "mq-background", options.backgroundThreads);
+  pool(Pool::journal, "mq-journal", 1);
+  pool(Pool::upload, "mq-upload", options.uploadThreads);
+  pool(Pool::download, "mq-download", options.downloadThreads);
+  pool(Pool::plugin, "mq-plugin", options.pluginThreads);
   resolver_ = std::make_unique<WorkerPool>("mq-resolve", kResolverThreads);
 
   Prng seeds(options.seed == 0 ? entropy() : options.seed);

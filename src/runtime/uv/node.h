@@ -32,6 +32,9 @@ struct UvNodeOptions {
   uint32_t readThreads = 4;
   uint32_t computeThreads = 0;  // 0: one per usable processor (limits.h)
   uint32_t backgroundThreads = 2;
+  uint32_t uploadThreads = 4;
+  uint32_t downloadThreads = 16;
+  uint32_t pluginThreads = 4;
   uint64_t seed = 0;  // of Shard::random(); 0: the system's entropy
   // Descriptors that accepted connections leave free, as far as the limit allows (Network::isReserved).
   uint64_t storageDescriptors = 0;
@@ -65,8 +68,8 @@ class UvNode {
   uint64_t descriptorsAtStart_ = 0;
   Logger& log_;
   std::unique_ptr<FileSystem> files_;
-  std::unique_ptr<WorkerPool> pools_[4];  // by Pool
-  std::unique_ptr<WorkerPool> resolver_;  // getaddrinfo may take many seconds: not with the others
+  std::unique_ptr<WorkerPool> pools_[kPoolCount];  // by Pool
+  std::unique_ptr<WorkerPool> resolver_;           // getaddrinfo may take many seconds: not with the others
   std::vector<std::unique_ptr<UvShard>> shards_;
 
   std::mutex mutex_;  // of what follows: the end
