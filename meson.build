@@ -1,4 +1,4 @@
-project('mq', 'cpp',
+project('mq', 'cpp', 'c',
   version: '0.1.0',
   license: 'Apache-2.0',
   meson_version: '>=1.0',
@@ -55,6 +55,12 @@ simdjson_dep = cpp.find_library('simdjson', has_headers: 'simdjson.h')
 re2_dep = dependency('re2')
 rdkafka_dep = dependency('rdkafka')
 cli11_dep = dependency('CLI11')
+ssl_dep = dependency('openssl')
+cjose_dep = [dependency('cjose'), dependency('jansson')]
+curl_dep = dependency('libcurl')  # for plugins only, like pugixml
+pugixml_dep = dependency('pugixml')
+mq_plugin_dep = subproject('mq-plugin').get_variable('mq_plugin_dep')
+plugin_install_dir = subproject('mq-plugin').get_variable('plugin_dir')
 doctest_dep = dependency('doctest')
 
 python = import('python').find_installation('python3')
@@ -69,6 +75,8 @@ joined = {'output': joined_units, 'command': [python, files('etc/unity.py'), '@I
 subdir('src')
 mq = executable('mq', 'src/main.cc', dependencies: [cli_dep], install: true,
   link_args: cpp.get_supported_link_arguments('-Wl,--gc-sections', '-Wl,-z,pack-relative-relocs'))
+subdir('plugins')
+alias_target('plugins', mq, plugin_files)
 subdir('etc')
 if get_option('tests')
   subdir('test')

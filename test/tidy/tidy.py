@@ -29,7 +29,7 @@ BANNED_EVERYWHERE = [
     (r"\bstrcpy\(|\bsprintf\(|\bgets\(", "unbounded C string call"),
     (r"\b(?:TO" r"DO|FIX" r"ME|XX" r"X)\b", "leftover: finish it or write it down in a README"),
 ]
-FREE_FOLDERS = {"runtime", "cli", "base"}  # where BANNED does not apply (base has none of it but the check hook)
+FREE_FOLDERS = {"runtime", "plugin", "cli", "base"}  # where BANNED does not apply (base has none of it but the check hook)
 
 
 def layers(root):
@@ -90,7 +90,7 @@ def check_banned(root):
 
 
 def check_size(root):
-    for path in code_files(root, "src", "test", "plugins", "perf"):
+    for path in code_files(root, "src", "test", "plugins", "subprojects", "perf"):
         lines = path.read_text().splitlines()
         if len(lines) > FILE_LINES_MAX:
             yield f"{path}: {len(lines)} lines: more than one job?"
@@ -150,7 +150,7 @@ def check_format(root):
     if not tool:
         yield "clang-format-19 is not installed"
         return
-    files = [str(p) for p in code_files(root, "src", "test", "plugins", "perf")]
+    files = [str(p) for p in code_files(root, "src", "test", "plugins", "subprojects", "perf")]
     for start in range(0, len(files), 100):
         result = subprocess.run([tool, "--dry-run", "--Werror", *files[start:start + 100]], capture_output=True, text=True)
         for found in sorted(set(re.findall(r"^(\S+?):\d+:\d+: (?:error|warning)", result.stderr, flags=re.M))):
