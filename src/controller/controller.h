@@ -132,6 +132,7 @@ class ControllerClient {
   kj::Promise<Result<RegisteredBroker>> registerBroker(BrokerRegistration registration);
   kj::Promise<Result<AlterPartitionsResponse>> alterPartitions(AlterPartitionsRequest request);
   kj::Promise<Result<AlterPartitionsResponse>> withdrawReplicas(WithdrawReplicasRequest request);
+  kj::Promise<Result<AlterPartitionsResponse>> alterTier(AlterTierRequest request);
   kj::Promise<ElectLeadersResponse> electLeaders(ElectLeadersRequest request);
   kj::Promise<AlterReassignmentsResponse> alterReassignments(AlterReassignmentsRequest request);
 

@@ -133,6 +133,10 @@ kj::Promise<Result<AlterPartitionsResponse>> ControllerClient::withdrawReplicas(
   return resulting<AlterPartitionsResponse>(ask(std::move(request)));
 }
 
+kj::Promise<Result<AlterPartitionsResponse>> ControllerClient::alterTier(AlterTierRequest request) {
+  return resulting<AlterPartitionsResponse>(ask(std::move(request)));
+}
+
 kj::Promise<void> ControllerClient::whenLeadersAreCurrent() {
   return shard_.call(0, [&there = controller_] { return there.whenLeadersAreCurrent(); });
 }

@@ -12,6 +12,7 @@
 #include "controller/dynamic_config.h"
 #include "controller/elections.h"
 #include "controller/placement.h"
+#include "controller/tier_rules.h"
 
 namespace mq::controller {
 
@@ -127,6 +128,7 @@ class TopicMaker {
     }
     if (auto ok = config::checkTopic(settings_.topicDefaults, created.configs); !ok) return ok.failure();
     config::canonicalize(config::topicTable(), created.configs);
+    if (auto ok = checkTierSettings(now_.image, settings_, topic.name, created.configs); !ok) return ok.failure();
 
     auto placed = place(topic);
     if (!placed) return placed.failure();
@@ -315,7 +317,9 @@ Plan<DeleteTopicsResponse> Planner::deleteTopics(Now now, const DeleteTopicsRequ
       answer.id = topic->id;
       if (asked[topic->id] > 1) return failure(Error::invalidRequest, "The topic was given both by name and by id.");
       if (!enabled) return failure(Error::topicDeletionDisabled, "Topic deletion is disabled (delete.topic.enable).");
-      return records.add({metadata::RemoveTopicRecord{topic->id, {}}}, false);
+      std::vector<Record> item = tierRecordsForDeletion(now.image, *topic);
+      item.emplace_back(metadata::RemoveTopicRecord{topic->id, {}});
+      return records.add(std::move(item), false);
     }();
     plan.response.topics.push_back(std::move(answer));
   }
@@ -449,8 +453,12 @@ Plan<AlterConfigsResponse> Planner::alterConfigs(Now now, const AlterConfigsRequ
                            next);
       return next;
     };
-    auto store = [&](const config::Overrides& next) {
+    auto store = [&](const config::Overrides& next) -> Result<void> {
       std::vector<Record> item;
+      if (resource.type == ResourceType::topic) {
+        if (auto ok = checkTierSettings(now.image, config.settings(), resource.name, next); !ok) return ok;
+        item = tierRecordsForSettings(now.image, resource.name, next);
+      }
       for (auto& [name, value] : present)
         if (!next.contains(name)) item.push_back(configRecord(resource, name, std::nullopt));
       for (auto& [name, value] : next) {
@@ -522,6 +530,9 @@ Plan<Result<void>> Planner::updateFeatures(Now now, const UpdateFeaturesRequest&
                       "wait until the cluster is healthy; see: mq help cluster health",
                       now.image.unverifiedCount()),
               {}};
+    auto heads = tierRecordsForLevel(now.image, wish.level);
+    if (!heads) return {heads.failure(), {}};
+    std::ranges::move(*heads, std::back_inserter(plan.records));
     std::ranges::move(clusterVersionChange(now, wish.level, nodes), std::back_inserter(plan.records));
   }
   if (!plan.records.empty() && now.space == Space::none) return {noSpace(), {}};

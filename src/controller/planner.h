@@ -80,6 +80,10 @@ class Planner {
   Plan<ElectLeadersResponse> electLeaders(Now now, const ElectLeadersRequest& request) const;
   Plan<AlterReassignmentsResponse> alterReassignments(Now now, const AlterReassignmentsRequest& request) const;
 
+  // planner_tier.cc
+  Plan<AlterPartitionsResponse> alterTier(Now now, const AlterTierRequest& request) const;
+  Plan<CreateTopicsResponse> restoreTopic(Now now, const RestoreTopicRequest& request) const;
+
   // The first records of a new cluster whose image holds its members.
   std::vector<metadata::Record> bootstrap(const Uuid& clusterId, const metadata::Image& image) const;
 

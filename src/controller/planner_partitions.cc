@@ -120,7 +120,8 @@ Plan<AlterPartitionsResponse> Planner::withdrawReplicas(Now now, const WithdrawR
 // A leader that hears of a lower minimum commits without those that were eligible, so they go with the same entry.
 std::vector<metadata::Record> Planner::withEligibleTrimmed(Now now, std::vector<metadata::Record> configs) const {
   auto isMinimum = [](const metadata::Record& record) {
-    return std::get<metadata::ConfigRecord>(record).name == "min.insync.replicas";
+    auto* config = std::get_if<metadata::ConfigRecord>(&record);
+    return config != nullptr && config->name == "min.insync.replicas";
   };
   if (std::ranges::none_of(configs, isMinimum)) return configs;
   auto next = metadata::apply(std::make_shared<const Image>(now.image), configs, now.index, now.image.epoch()).image;

@@ -232,6 +232,31 @@ struct WithdrawReplicasRequest {
   std::vector<Partition> partitions;
 };
 
+// Leaders propose the heads of tiered partitions. A proposal is accepted in the present leader epoch if its sequence
+// follows the present one. The start never decreases. Answered with an AlterPartitionsResponse.
+struct AlterTierRequest {
+  struct Partition {
+    TopicIdPartition id;
+    LeaderEpoch leaderEpoch = kNoLeaderEpoch;
+    metadata::TierHead head;
+    bool movesStartOnly = false;  // only head.start counts, whatever the sequence is
+  };
+  NodeId broker = kNoNode;
+  std::vector<Partition> partitions;
+  std::vector<TopicId> purged;  // deleted topics whose objects have all been removed
+};
+
+// Creates a topic whose records are in tiered storage, together with its heads. Answered with a CreateTopicsResponse.
+struct RestoreTopicRequest {
+  struct Partition {
+    LeaderEpoch leaderEpoch{0};  // the first one; raised above head.lastEpoch
+    metadata::TierHead head;     // sequence 0: the partition starts empty
+  };
+  NewTopic topic;
+  std::vector<Partition> partitions;  // one for each, by index
+  int64_t nextProducerId = 0;         // producer ids below it are not handed out any more
+};
+
 // ElectLeaders (KIP-460).
 struct ElectLeadersRequest {
   std::vector<TopicPartition> partitions;
@@ -307,7 +332,7 @@ using Request = std::variant<CreateTopicsRequest, DeleteTopicsRequest, CreatePar
                              UpdateFeaturesRequest, EnsureTopicsRequest, AllocateProducerIdsRequest, BrokerRegistration,
                              BrokerHeartbeat, AlterPartitionsRequest, ElectLeadersRequest, AlterReassignmentsRequest,
                              UnregisterBrokerRequest, ChangeVoterRequest, DescribeQuorumRequest,
-                             WithdrawReplicasRequest, NodeSettings>;
+                             WithdrawReplicasRequest, NodeSettings, AlterTierRequest, RestoreTopicRequest>;
 using Response =
     std::variant<CreateTopicsResponse, DeleteTopicsResponse, CreatePartitionsResponse, AlterConfigsResponse,
                  EnsureTopicsResponse, ProducerIdBlock, RegisteredBroker, BrokerState, AlterPartitionsResponse,

@@ -117,6 +117,11 @@ const Broker* Image::broker(NodeId id) const {
   return found == brokers_.end() ? nullptr : found->second.get();
 }
 
+const TierHeadRef& Image::tierHead(const TopicIdPartition& id) const {
+  auto found = tierHeads_.find(id);
+  return found ? *found : noTierHead_;
+}
+
 bool Image::wasDeleted(const TopicId& id) const {
   return std::find(deletedTopics_->begin(), deletedTopics_->end(), id) != deletedTopics_->end();
 }
@@ -181,6 +186,8 @@ class Applier {
     TopicRef topic = *found;
     for (auto& partition : topic->partitions) count(*partition, -1);
     now_->partitionCount_ -= topic->partitionCount();
+    for (int32_t i = 0; i < topic->partitionCount() && !now_->tierHeads_.empty(); ++i)
+      now_->tierHeads_.erase(TopicIdPartition{topic->id, i});
     now_->topics_.erase(topic->name);
     now_->topicsById_.erase(topic->id);
     std::string name = metricName(topic->name);
@@ -232,8 +239,31 @@ class Applier {
       now_->features_[record.name] = record.level;
   }
 
+  void operator()(const TierHeadRecord& record) {
+    const TopicIdPartition id{record.topicId, record.partition};
+    if (!now_->partition(id)) return;
+    tierHeadsTouched_.insert(id);
+    if (record.sequence < 0) {
+      now_->tierHeads_.erase(id);
+      return;
+    }
+    now_->tierHeads_.set(
+        id, std::make_shared<const TierHead>(record.sequence, record.manifest, Offset(record.start), Offset(record.end),
+                                             LeaderEpoch(record.lastEpoch), record.bytes, WallMs(record.maxTimestamp),
+                                             Offset(record.compactedEnd)));
+  }
+
+  void operator()(const TierPurgeRecord& record) {
+    if (record.isDone)
+      now_->tierPurges_.erase(record.topicId);
+    else
+      now_->tierPurges_.set(record.topicId, record.name);
+  }
+
   Applied finish() && {
     auto delta = std::make_shared<Delta>();
+    for (auto& id : tierHeadsTouched_)
+      if (now_->partition(id) && *before_->tierHead(id) != *now_->tierHead(id)) delta->tierHeads.push_back(id);
     for (auto& id : topicsTouched_) {
       TopicRef was = before_->topic(id), is = now_->topic(id);
       if (!was && is) delta->created.push_back(is);
@@ -294,6 +324,7 @@ class Applier {
   std::set<ConfigResource> configsTouched_;
   std::map<ConfigResource, std::shared_ptr<Configs>> configsMade_;
   std::set<NodeId> brokersTouched_;
+  std::set<TopicIdPartition> tierHeadsTouched_;
   std::shared_ptr<std::vector<TopicId>> deletedMade_;
 };
 
@@ -334,6 +365,11 @@ Delta difference(const Image& before, const Image& after) {
   for (auto id : brokers)
     if (!sameBroker(before, after, id)) delta.brokers.push_back(id);
   delta.features = before.features() != after.features();
+  std::set<TopicIdPartition> heads;
+  for (auto* image : {&before, &after})
+    for (auto& [id, head] : image->tierHeads())
+      if (after.partition(id) && *before.tierHead(id) != *after.tierHead(id)) heads.insert(id);
+  delta.tierHeads.assign(heads.begin(), heads.end());
   return delta;
 }
 
@@ -369,6 +405,21 @@ Record recordOf(const Broker& broker) {
   return record;
 }
 
+Record recordOf(const TopicIdPartition& id, const TierHead& head) {
+  TierHeadRecord record;
+  record.topicId = id.topic;
+  record.partition = id.partition;
+  record.sequence = head.sequence;
+  record.manifest = head.manifest;
+  record.start = head.start.value();
+  record.end = head.end.value();
+  record.lastEpoch = head.lastEpoch.value();
+  record.bytes = head.bytes;
+  record.maxTimestamp = head.maxTimestamp.value();
+  record.compactedEnd = head.compactedEnd.value();
+  return record;
+}
+
 std::vector<Record> recordsOf(const Image& image) {
   std::vector<Record> records;
   if (!image.clusterId().isZero() || !image.voters().empty()) {
@@ -396,6 +447,8 @@ std::vector<Record> recordsOf(const Image& image) {
   for (auto& [resource, configs] : image.allConfigs())
     for (auto& [name, value] : *configs)
       records.push_back(ConfigRecord{static_cast<int8_t>(resource.type), resource.name, name, value, {}});
+  for (auto& [id, head] : image.tierHeads()) records.push_back(recordOf(id, *head));
+  for (auto& [id, name] : image.tierPurges()) records.push_back(TierPurgeRecord{id, name, false, {}});
   return records;
 }
 

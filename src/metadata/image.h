@@ -20,6 +20,7 @@
 #include "base/address.h"
 #include "base/types.h"
 #include "metadata/sorted_map.h"
+#include "metadata/tier_head.h"
 
 namespace mq::metadata {
 
@@ -168,6 +169,11 @@ class Image {
   }
   int64_t nextProducerId() const { return nextProducerId_; }
 
+  const TierHeadRef& tierHead(const TopicIdPartition& id) const;  // never null; a default head if there is none
+  const SortedMap<TopicIdPartition, TierHeadRef>& tierHeads() const { return tierHeads_; }
+  // Deleted topics, with their names, whose objects have yet to be removed from tiered storage.
+  const SortedMap<TopicId, std::string>& tierPurges() const { return tierPurges_; }
+
  private:
   friend class Applier;  // image.cc
   int64_t offset_ = 0;
@@ -186,6 +192,9 @@ class Image {
   int64_t nextProducerId_ = 0;
   std::shared_ptr<const std::vector<TopicId>> deletedTopics_ = std::make_shared<const std::vector<TopicId>>();
   ConfigsRef none_ = std::make_shared<const Configs>();
+  SortedMap<TopicIdPartition, TierHeadRef> tierHeads_;
+  SortedMap<TopicId, std::string> tierPurges_;
+  TierHeadRef noTierHead_ = std::make_shared<const TierHead>();
 };
 
 // What changed between two images. A topic that was deleted and made anew under its name is in both lists, with two
@@ -201,9 +210,11 @@ struct Delta {
   std::vector<ConfigResource> configs;  // look their new overrides up in the image
   std::vector<NodeId> brokers;
   bool features = false;
+  std::vector<TopicIdPartition> tierHeads;  // new or changed ones of partitions that exist, ascending
 
   bool empty() const {
-    return created.empty() && deleted.empty() && changed.empty() && configs.empty() && brokers.empty() && !features;
+    return created.empty() && deleted.empty() && changed.empty() && configs.empty() && brokers.empty() && !features &&
+           tierHeads.empty();
   }
 };
 using DeltaRef = std::shared_ptr<const Delta>;

@@ -1,4 +1,4 @@
-# A schema file that comes or goes is noticed when meson configures: run `meson setup --reconfigure` then.
+# Meson notices a new or removed schema file when it configures: edit this file or run `meson setup --reconfigure`.
 metadata_options = ['--namespace', 'mq::metadata', '--folder', 'metadata']
 metadata_generated = custom_target('metadata_records',
   output: run_command(python, wire_generate, metadata_options, '--list', meson.current_source_dir() / 'schema',

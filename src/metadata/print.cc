@@ -62,6 +62,14 @@ std::string print(const Image& image) {
     for (int32_t i = 0; i < topic->partitionCount(); ++i)
       text += fmt::format("  {} {}\n", i, printPartition(*topic->partition(i)));
   }
+  for (auto& [id, head] : image.tierHeads()) {
+    text += fmt::format(
+        "tier-head {} {} sequence={} start={} end={} lastEpoch={} bytes={} maxTimestamp={} compactedEnd={} "
+        "manifest={}\n",
+        id.topic, id.partition, head->sequence, head->start, head->end, head->lastEpoch, head->bytes,
+        head->maxTimestamp, head->compactedEnd, head->manifest);
+  }
+  for (auto& [id, name] : image.tierPurges()) text += fmt::format("tier-purge {} {}\n", name, id);
   return text;
 }
 
@@ -75,6 +83,7 @@ std::string print(const Delta& delta) {
   for (auto& resource : delta.configs) text += fmt::format("configs {} \"{}\"\n", nameOf(resource.type), resource.name);
   for (auto id : delta.brokers) text += fmt::format("broker {}\n", id);
   if (delta.features) text += "features\n";
+  for (auto& id : delta.tierHeads) text += fmt::format("tier-head {} {}\n", id.topic, id.partition);
   return text;
 }
 

@@ -25,12 +25,15 @@
 #include "metadata/producer_ids_record.h"
 #include "metadata/remove_broker_record.h"
 #include "metadata/remove_topic_record.h"
+#include "metadata/tier_head_record.h"
+#include "metadata/tier_purge_record.h"
 #include "metadata/topic_record.h"
 
 namespace mq::metadata {
 
-using AnyRecord = std::variant<ClusterRecord, TopicRecord, PartitionsRecord, RemoveTopicRecord, ConfigRecord,
-                               BrokerRecord, ProducerIdsRecord, FeatureRecord, RemoveBrokerRecord>;
+using AnyRecord =
+    std::variant<ClusterRecord, TopicRecord, PartitionsRecord, RemoveTopicRecord, ConfigRecord, BrokerRecord,
+                 ProducerIdsRecord, FeatureRecord, RemoveBrokerRecord, TierHeadRecord, TierPurgeRecord>;
 
 struct Record : AnyRecord {
   using AnyRecord::AnyRecord;
@@ -39,9 +42,11 @@ struct Record : AnyRecord {
 
 struct Broker;  // image.h
 struct Partition;
+struct TierHead;
 // Their whole state.
 Record recordOf(const Broker& broker);
 PartitionsRecord::Partition recordOf(const Partition& partition);
+Record recordOf(const TopicIdPartition& id, const TierHead& head);
 
 Buffer encodeRecords(std::span<const Record> records);
 Result<std::vector<Record>> decodeRecords(Bytes data);  // owns all it holds; unsupportedVersion, invalidRequest

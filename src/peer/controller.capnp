@@ -29,6 +29,8 @@ struct Request {
     describeQuorum @15 :Void;
     withdrawReplicas @16 :WithdrawReplicasRequest;
     announceSettings @17 :NodeSettings;  # from cluster.version 1
+    alterTier @18 :AlterTierRequest;  # from cluster.version 2
+    restoreTopic @19 :RestoreTopicRequest;  # from cluster.version 2
   }
 }
 
@@ -298,6 +300,40 @@ struct WithdrawReplicasRequest {
   struct Partition {
     id @0 :TopicIdPartition;
     isDamaged @1 :Bool;
+  }
+}
+
+struct TierHead {
+  sequence @0 :Int64;
+  manifest @1 :Text;
+  start @2 :Int64;
+  end @3 :Int64;
+  lastEpoch @4 :Int32;
+  bytes @5 :Int64;
+  maxTimestamp @6 :Int64;
+  compactedEnd @7 :Int64;
+}
+struct AlterTierRequest {
+  broker @0 :Int32;
+  partitions @1 :List(Partition);
+  purged @2 :List(Topic);
+  struct Partition {
+    id @0 :TopicIdPartition;
+    leaderEpoch @1 :Int32;
+    head @2 :TierHead;
+    movesStartOnly @3 :Bool;
+  }
+  struct Topic {
+    id @0 :Data;
+  }
+}
+struct RestoreTopicRequest {
+  topic @0 :NewTopic;
+  partitions @1 :List(Partition);
+  nextProducerId @2 :Int64;
+  struct Partition {
+    leaderEpoch @0 :Int32;
+    head @1 :TierHead;
   }
 }
 

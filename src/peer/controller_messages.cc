@@ -527,6 +527,62 @@ WithdrawReplicasRequest read(schema::WithdrawReplicasRequest::Reader request) {
             return WithdrawReplicasRequest::Partition{read(item.getId()), item.getIsDamaged()};
           })};
 }
+void write(schema::TierHead::Builder into, const metadata::TierHead& head) {
+  into.setSequence(head.sequence);
+  into.setManifest(asText(head.manifest));
+  into.setStart(head.start.value());
+  into.setEnd(head.end.value());
+  into.setLastEpoch(head.lastEpoch.value());
+  into.setBytes(head.bytes);
+  into.setMaxTimestamp(head.maxTimestamp.value());
+  into.setCompactedEnd(head.compactedEnd.value());
+}
+metadata::TierHead read(schema::TierHead::Reader head) {
+  return {.sequence = atLeast(int64_t{0}, head.getSequence()),
+          .manifest = asString(head.getManifest()),
+          .start = Offset(atLeast(int64_t{0}, head.getStart())),
+          .end = Offset(atLeast(int64_t{0}, head.getEnd())),
+          .lastEpoch = LeaderEpoch(atLeast(-1, head.getLastEpoch())),
+          .bytes = head.getBytes(),
+          .maxTimestamp = WallMs(head.getMaxTimestamp()),
+          .compactedEnd = Offset(head.getCompactedEnd())};
+}
+void write(schema::AlterTierRequest::Builder into, const AlterTierRequest& request) {
+  into.setBroker(request.broker.value());
+  fill(into.initPartitions(countOf(request.partitions)), request.partitions, [](auto item, const auto& partition) {
+    write(item.initId(), partition.id);
+    item.setLeaderEpoch(partition.leaderEpoch.value());
+    write(item.initHead(), partition.head);
+    item.setMovesStartOnly(partition.movesStartOnly);
+  });
+  fill(into.initPurged(countOf(request.purged)), request.purged,
+       [](auto item, const TopicId& topic) { item.setId(asData(topic)); });
+}
+AlterTierRequest read(schema::AlterTierRequest::Reader request) {
+  auto readPartition = [](auto item) {
+    return AlterTierRequest::Partition{read(item.getId()), LeaderEpoch(atLeast(-1, item.getLeaderEpoch())),
+                                       read(item.getHead()), item.getMovesStartOnly()};
+  };
+  return {.broker = NodeId(atLeast(0, request.getBroker())),
+          .partitions = listOf(request.getPartitions(), readPartition),
+          .purged = listOf(request.getPurged(), [](auto item) { return asUuid(item.getId()); })};
+}
+void write(schema::RestoreTopicRequest::Builder into, const RestoreTopicRequest& request) {
+  write(into.initTopic(), request.topic);
+  fill(into.initPartitions(countOf(request.partitions)), request.partitions, [](auto item, const auto& partition) {
+    item.setLeaderEpoch(partition.leaderEpoch.value());
+    write(item.initHead(), partition.head);
+  });
+  into.setNextProducerId(request.nextProducerId);
+}
+RestoreTopicRequest read(schema::RestoreTopicRequest::Reader request) {
+  auto readPartition = [](auto item) {
+    return RestoreTopicRequest::Partition{LeaderEpoch(atLeast(0, item.getLeaderEpoch())), read(item.getHead())};
+  };
+  return {.topic = read(request.getTopic()),
+          .partitions = listOf(request.getPartitions(), readPartition),
+          .nextProducerId = request.getNextProducerId()};
+}
 void write(schema::AlterPartitionsResponse::Builder into, const AlterPartitionsResponse& response) {
   fill(into.initPartitions(countOf(response.partitions)), response.partitions,
        [](schema::AlterPartitionsResponse::Partition::Builder item,
@@ -703,6 +759,8 @@ void write(schema::Request::Builder into, const controller::Request& request) {
                  [&](const DescribeQuorumRequest&) { into.setDescribeQuorum(); },
                  [&](const WithdrawReplicasRequest& asked) { write(into.initWithdrawReplicas(), asked); },
                  [&](const NodeSettings& settings) { write(into.initAnnounceSettings(), settings); },
+                 [&](const AlterTierRequest& asked) { write(into.initAlterTier(), asked); },
+                 [&](const RestoreTopicRequest& asked) { write(into.initRestoreTopic(), asked); },
              },
              request);
 }
@@ -732,6 +790,8 @@ controller::Request read(schema::Request::Reader request) {
     case Kind::DESCRIBE_QUORUM: return DescribeQuorumRequest{};
     case Kind::WITHDRAW_REPLICAS: return read(request.getWithdrawReplicas());
     case Kind::ANNOUNCE_SETTINGS: return read(request.getAnnounceSettings());
+    case Kind::ALTER_TIER: return read(request.getAlterTier());
+    case Kind::RESTORE_TOPIC: return read(request.getRestoreTopic());
   }
   KJ_FAIL_REQUIRE("unknown kind of request");
 }

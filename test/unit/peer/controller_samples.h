@@ -104,11 +104,25 @@ class ControllerSamples {
       case 13: return ChangeVoterRequest{.id = node(), .directory = id(), .isVoter = flag()};
       case 14: return DescribeQuorumRequest{};
       case 16: return NodeSettings{node(), {flag() ? 0 : 3, flag(), flag()}};
+      case 17:
+        return AlterTierRequest{node(), some<AlterTierRequest::Partition>([&] {
+                                  return AlterTierRequest::Partition{idPartition(), LeaderEpoch(3), head(), flag()};
+                                }),
+                                some<TopicId>([&] { return id(); })};
+      case 18:
+        return RestoreTopicRequest{{.name = text(), .assignments = {}, .configs = {}},
+                                   some<RestoreTopicRequest::Partition>(
+                                       [&] { return RestoreTopicRequest::Partition{LeaderEpoch(4), head()}; }),
+                                   number()};
       default:
         return WithdrawReplicasRequest{node(), number(), some<WithdrawReplicasRequest::Partition>([&] {
                                          return WithdrawReplicasRequest::Partition{idPartition(), flag()};
                                        })};
     }
+  }
+
+  metadata::TierHead head() {
+    return {7, text(), Offset(10), Offset(20), LeaderEpoch(2), number(), WallMs(number()), Offset(15)};
   }
 
   controller::Response response(size_t kind) {

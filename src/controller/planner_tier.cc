@@ -1,0 +1,162 @@
+// Decisions about tiered storage: the heads of partitions, the settings of tiered topics, deleted and restored topics.
+#include <algorithm>
+#include <set>
+
+#include "controller/planner.h"
+#include "controller/tier_rules.h"
+
+namespace mq::controller {
+namespace {
+
+bool isTieredTopic(const metadata::Configs& overrides) { return config::resolveTopic({}, overrides).remoteStorage; }
+
+Result<void> checkTierLevel(const metadata::Image& image) {
+  const int16_t level = image.level(metadata::kClusterVersion);
+  if (level >= metadata::kClusterVersionSecurityAndTiers) return {};
+  return failure(Error::invalidConfig,
+                 "tiered storage needs {} {}, and the cluster is at {}. Upgrade every node, then raise the level; see: "
+                 "mq help tiering",
+                 metadata::kClusterVersion, metadata::kClusterVersionSecurityAndTiers, level);
+}
+
+// The head that results from a leader's proposal.
+Result<metadata::TierHead> nextTierHead(const metadata::Image& image, NodeId broker,
+                                        const AlterTierRequest::Partition& asked) {
+  const metadata::TopicRef topic = image.topic(asked.id.topic);
+  const metadata::Partition* partition = topic ? topic->partition(asked.id.partition) : nullptr;
+  if (partition == nullptr) return failure(Error::unknownTopicId, "there is no such partition");
+  if (partition->leader != broker || partition->leaderEpoch != asked.leaderEpoch) {
+    return failure(Error::fencedLeaderEpoch, "broker {} is the leader in epoch {}", partition->leader,
+                   partition->leaderEpoch);
+  }
+  if (!isTieredTopic(*image.topicConfigs(topic->name)))
+    return failure(Error::policyViolation, "remote.storage.enable is false for {}", topic->name);
+
+  const metadata::TierHead& present = *image.tierHead(asked.id);
+  metadata::TierHead next = asked.movesStartOnly ? present : asked.head;
+  next.start = std::max(present.start, asked.head.start);
+  if (asked.movesStartOnly) return next;
+  if (next.sequence != present.sequence + 1)
+    return failure(Error::invalidUpdateVersion, "the head has sequence {}", present.sequence);
+  if (next.manifest.empty() && !next.isEmpty())
+    return failure(Error::invalidRequest, "a head with the offsets [{}, {}) needs a manifest", next.start, next.end);
+  if (!next.manifest.empty() && next.end < present.end)
+    return failure(Error::invalidRequest, "the head's end cannot go back from {} to {}", present.end, next.end);
+  return next;
+}
+
+}  // namespace
+
+Result<void> checkTierSettings(const metadata::Image& image, const config::BrokerSettings& broker,
+                               std::string_view name, const metadata::Configs& next) {
+  const bool was = isTieredTopic(*image.topicConfigs(name));
+  const config::TopicSettings settings = config::resolveTopic(broker.topicDefaults, next);
+  if (settings.remoteStorage && !was) {
+    if (name == "__consumer_offsets" || name == "__transaction_state")
+      return failure(Error::invalidConfig, "remote.storage.enable cannot be true for the internal topic {}", name);
+    return checkTierLevel(image);
+  }
+  if (settings.remoteStorage || !was || settings.remoteDeleteOnDisable) return {};
+  const metadata::TopicRef topic = image.topic(name);
+  for (int32_t index = 0; index < topic->partitionCount(); ++index) {
+    if (image.tierHead({topic->id, index})->isEmpty()) continue;
+    return failure(Error::invalidConfig,
+                   "It is invalid to disable remote storage without deleting remote data. To keep the records in the "
+                   "store and stop uploads, set remote.log.copy.disable=true. To delete them, add "
+                   "remote.log.delete.on.disable=true. To copy them back to the brokers, run: mq tier recall {}",
+                   name);
+  }
+  return {};
+}
+
+std::vector<metadata::Record> tierRecordsForSettings(const metadata::Image& image, std::string_view name,
+                                                     const metadata::Configs& next) {
+  std::vector<metadata::Record> records;
+  if (!isTieredTopic(*image.topicConfigs(name)) || isTieredTopic(next)) return records;
+  // The new sequence also invalidates proposals that are under way, and lets the leader sweep their objects.
+  const metadata::TopicRef topic = image.topic(name);
+  for (int32_t index = 0; index < topic->partitionCount(); ++index) {
+    const TopicIdPartition id{topic->id, index};
+    const metadata::TierHead& head = *image.tierHead(id);
+    records.push_back(metadata::recordOf(
+        id, {.sequence = head.sequence + 1, .manifest = {}, .start = head.start, .end = head.start}));
+  }
+  return records;
+}
+
+std::vector<metadata::Record> tierRecordsForDeletion(const metadata::Image& image, const metadata::Topic& topic) {
+  const auto first = image.tierHeads().lowerBound(TopicIdPartition{topic.id, 0});
+  const bool hasHead = first != image.tierHeads().end() && first->first.topic == topic.id;
+  if (!hasHead && !isTieredTopic(*image.topicConfigs(topic.name))) return {};
+  return {metadata::TierPurgeRecord{topic.id, topic.name, false, {}}};
+}
+
+Result<std::vector<metadata::Record>> tierRecordsForLevel(const metadata::Image& image, int16_t level) {
+  std::vector<metadata::Record> records;
+  if (level >= metadata::kClusterVersionSecurityAndTiers) return records;
+  for (const auto& [resource, configs] : image.allConfigs()) {
+    if (resource.type != metadata::ResourceType::topic || !isTieredTopic(*configs)) continue;
+    return failure(Error::invalidUpdateVersion,
+                   "{} {} does not support tiered storage, and the topic {} is tiered. Run: mq tier recall {}",
+                   metadata::kClusterVersion, level, resource.name, resource.name);
+  }
+  if (!image.tierPurges().empty()) {
+    return failure(Error::invalidUpdateVersion,
+                   "the objects of the deleted topic {} are still being removed from tiered storage; try again later",
+                   image.tierPurges().begin()->second);
+  }
+  for (const auto& [id, head] : image.tierHeads())
+    records.push_back(metadata::recordOf(id, {.sequence = -1, .manifest = {}}));
+  return records;
+}
+
+Plan<AlterPartitionsResponse> Planner::alterTier(Now now, const AlterTierRequest& request) const {
+  Plan<AlterPartitionsResponse> plan;
+  std::set<TopicIdPartition> seen;
+  auto decide = [&](const AlterTierRequest::Partition& asked) -> Result<void> {
+    if (!seen.insert(asked.id).second) return failure(Error::invalidRequest, "the partition is named twice");
+    const Result<metadata::TierHead> next = nextTierHead(now.image, request.broker, asked);
+    if (!next) return next.failure();
+    if (*next == *now.image.tierHead(asked.id)) return {};
+    if (now.space == Space::none) return noSpace();
+    plan.records.push_back(metadata::recordOf(asked.id, *next));
+    return {};
+  };
+  for (const auto& asked : request.partitions) plan.response.partitions.push_back({asked.id, decide(asked)});
+  for (const TopicId& topic : request.purged) {
+    if (now.image.tierPurges().find(topic) != nullptr && now.space != Space::none)
+      plan.records.emplace_back(metadata::TierPurgeRecord{topic, {}, true, {}});
+  }
+  return plan;
+}
+
+Plan<CreateTopicsResponse> Planner::restoreTopic(Now now, const RestoreTopicRequest& request) const {
+  Plan<CreateTopicsResponse> plan = createTopics(now, {.topics = {request.topic}});
+  Result<CreatedTopic>& created = plan.response.topics.front().result;
+  if (!created) return plan;
+  const bool hasHeads =
+      std::ranges::any_of(request.partitions, [](const auto& partition) { return partition.head.sequence > 0; });
+  if (std::cmp_not_equal(request.partitions.size(), created->partitions) ||
+      (hasHeads && !isTieredTopic(created->configs))) {
+    created = failure(Error::invalidRequest, "a restored topic needs one head for each partition, and {}",
+                      "remote.storage.enable=true");
+    plan.records.clear();
+    return plan;
+  }
+  for (metadata::Record& record : plan.records) {
+    auto* made = std::get_if<metadata::PartitionsRecord>(&record);
+    for (size_t i = 0; made != nullptr && i < made->partitions.size(); ++i) {
+      const RestoreTopicRequest::Partition& restored = request.partitions[static_cast<size_t>(made->first) + i];
+      made->partitions[i].leaderEpoch = std::max(restored.leaderEpoch.value(), restored.head.lastEpoch.value() + 1);
+    }
+  }
+  for (int32_t index = 0; index < created->partitions; ++index) {
+    const metadata::TierHead& head = request.partitions[static_cast<size_t>(index)].head;
+    if (head.sequence > 0) plan.records.push_back(metadata::recordOf({created->id, index}, head));
+  }
+  if (request.nextProducerId > now.image.nextProducerId())
+    plan.records.emplace_back(metadata::ProducerIdsRecord{request.nextProducerId, {}});
+  return plan;
+}
+
+}  // namespace mq::controller

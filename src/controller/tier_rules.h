@@ -1,0 +1,23 @@
+// What tiered storage adds to the planner's decisions about topics and feature levels. Pure.
+#pragma once
+#include <string_view>
+#include <vector>
+
+#include "config/broker_settings.h"
+#include "metadata/image.h"
+#include "metadata/record.h"
+
+namespace mq::controller {
+
+// Whether the topic, which need not exist yet, may have the overrides `next`.
+Result<void> checkTierSettings(const metadata::Image& image, const config::BrokerSettings& broker,
+                               std::string_view name, const metadata::Configs& next);
+
+// Each of these returns the records that belong into the same log entry as the change.
+std::vector<metadata::Record> tierRecordsForSettings(const metadata::Image& image, std::string_view name,
+                                                     const metadata::Configs& next);
+std::vector<metadata::Record> tierRecordsForDeletion(const metadata::Image& image, const metadata::Topic& topic);
+// Refuses a level of cluster.version that is too low for the tiered topics.
+Result<std::vector<metadata::Record>> tierRecordsForLevel(const metadata::Image& image, int16_t level);
+
+}  // namespace mq::controller
