@@ -16,6 +16,6 @@ kafka_lib = static_library('kafka', custom_target(kwargs: joined, input: files(
     'handlers/elect_leaders.cc', 'handlers/list_partition_reassignments.cc', 'handlers/remove_raft_voter.cc',
     'handlers/unregister_broker.cc')),
   cpp_pch: '../runtime/precompiled.h', include_directories: src_inc,
-  dependencies: [base_dep, config_dep, metrics_dep, runtime_dep, record_dep, wire_dep, metadata_dep, controller_dep, replica_dep, coordinator_dep])
+  dependencies: [base_dep, config_dep, metrics_dep, runtime_dep, record_dep, wire_dep, metadata_dep, controller_dep, replica_dep, coordinator_dep, security_dep, admin_dep])
 kafka_dep = declare_dependency(link_with: kafka_lib,
-  dependencies: [base_dep, config_dep, metrics_dep, runtime_dep, record_dep, wire_dep, metadata_dep, controller_dep, replica_dep, coordinator_dep])
+  dependencies: [base_dep, config_dep, metrics_dep, runtime_dep, record_dep, wire_dep, metadata_dep, controller_dep, replica_dep, coordinator_dep, security_dep, admin_dep])

@@ -27,6 +27,8 @@ struct Request {
   ByteReader body;          // behind the header
   size_t decodedBytes = 0;  // what the decoded message holds, counted against the shard's budget until it is answered
   Instant received;
+  int32_t throttleMs = 0;  // what the response reports as throttleTimeMs
+  Duration waited{};       // time in a long poll, which the request quota does not count
 };
 
 // Bytes of a file that belong into a response without ever being read here. Pins the file.

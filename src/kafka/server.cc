@@ -1,20 +1,15 @@
 #include "kafka/server.h"
 
 #include <algorithm>
-#include <set>
 
 #include "base/check.h"
 #include "base/saturating.h"
-#include "controller/dynamic_config.h"
-#include "coordinator/group_coordinator.h"
-#include "coordinator/transaction_coordinator.h"
 
 namespace mq::kafka {
 
 namespace {
 
 constexpr Duration kSweepEvery = 1s;
-constexpr Duration kOpenedWithin = 1s;
 constexpr Duration kDrainAtMost = 2s;
 constexpr size_t kShardMemoryMin = 256 << 10;  // below this a shard could not hold a few ordinary requests
 
@@ -35,12 +30,9 @@ BufferPool::Options poolOptions(const config::BrokerSettings& settings, uint32_t
 Server::Server(Shard& shard, ServerOptions options, controller::MetadataFeed& feed,
                controller::ControllerClient controller, std::vector<coordinator::CoordinatorShard> shards,
                metrics::Registry& metrics)
-    : shard_(shard),
+    : Context(shard, {options.node, options.config, options.logDirectory, options.conditions, options.plugins}, feed,
+              controller, std::move(shards)),
       options_(std::move(options)),
-      feed_(feed),
-      controller_(controller),
-      shards_(std::move(shards)),
-      config_(options_.config),
       registry_(metrics),
       metrics_(metrics.shard),
       apiMetrics_(apis().size()),
@@ -52,17 +44,14 @@ Server::Server(Shard& shard, ServerOptions options, controller::MetadataFeed& fe
     apiRegistrations_.push_back(metrics.add(apiMetrics_[indexOf(api)], {.value = std::string(api.name)}));
   }
   metrics_.requestMemoryLimit.set(static_cast<int64_t>(requestMemoryOfShard(settings(), shard.count())));
-  subscription_ = feed_.subscribe(
-      [this](const metadata::ImageRef& image, const metadata::Delta& delta) { imageChanged(image, delta); });
+  subscription_ =
+      feed.subscribe([this](const metadata::ImageRef&, const metadata::Delta& delta) { imageChanged(delta); });
   tasks_.add(sweep());
 }
 
 Server::~Server() noexcept(false) {}
 
-void Server::imageChanged(const metadata::ImageRef& image, const metadata::Delta& delta) {
-  if (controller::changesConfigOf(options_.node, delta)) {
-    config_ = controller::configOf(options_.node, options_.config, *image);
-  }
+void Server::imageChanged(const metadata::Delta& delta) {
   for (const metadata::TopicRef& topic : delta.deleted) {
     fetched_.erase(fetched_.lower_bound({topic->id, 0}), fetched_.upper_bound({topic->id, INT32_MAX}));
     registry_.forgetTopic(topic->name);
@@ -106,7 +95,7 @@ kj::Promise<void> Server::drain() {
   drained_ = kj::mv(paf.fulfiller);
   // Logs are still to be flushed and sealed: a client that does not take its answers must not use up the time for that.
   Duration atMost = std::min<Duration>(kDrainAtMost, durationOfMs(settings().shutdownTimeoutMs) / 2);
-  tasks_.add(shard_.after(atMost).then([this] {
+  tasks_.add(shard().after(atMost).then([this] {
     std::vector<Connection*> left;
     for (const auto& [id, connection] : connections_) left.push_back(connection);
     for (Connection* connection : left)
@@ -117,9 +106,9 @@ kj::Promise<void> Server::drain() {
 
 Co<void> Server::sweep() {
   for (;;) {
-    co_await shard_.after(kSweepEvery);
+    co_await shard().after(kSweepEvery);
     pool_.trim();
-    Instant now = shard_.now();
+    Instant now = shard().now();
     for (const auto& [id, connection] : connections_) {
       switch (connection->overdue(now)) {
         case Connection::Overdue::no: break;
@@ -157,7 +146,7 @@ Co<Result<ProducerId>> Server::nextProducerId() {
       producerIdBlock_ = nullptr;
       paf.fulfiller->fulfill();
     });
-    auto block = co_await controller_.allocateProducerIds();
+    auto block = co_await controller().allocateProducerIds();
     // Clients know that one here, and try again; on others, of the controller, older ones give up.
     if (!block && isRetriable(block.failure().error))
       co_return Failure(Error::coordinatorLoadInProgress, block.failure().message);
@@ -166,69 +155,6 @@ Co<Result<ProducerId>> Server::nextProducerId() {
     producerIdEnd_ = block->first + block->count;
   }
   co_return ProducerId(nextProducerId_++);
-}
-
-bool Server::hasConsumerProtocol() const {
-  auto level = image().features().find("group.version");
-  return level != image().features().end() && level->second >= 1;
-}
-
-Co<Result<metadata::TopicRef>> Server::offsetsTopic() {
-  const config::BrokerSettings& wanted = settings();
-  return internalTopic(coordinator::kOffsetsTopic, wanted.offsetsTopicPartitions, "offsets.topic.replication.factor",
-                       wanted.offsetsTopicReplicationFactor, wanted.offsetsTopicSegmentBytes, "producer");
-}
-
-Co<Result<metadata::TopicRef>> Server::transactionsTopic() {
-  const config::BrokerSettings& wanted = settings();
-  return internalTopic(coordinator::kTransactionsTopic, wanted.transactionTopicPartitions,
-                       "transaction.state.log.replication.factor", wanted.transactionTopicReplicationFactor,
-                       wanted.transactionTopicSegmentBytes, "uncompressed");
-}
-
-Co<Result<metadata::TopicRef>> Server::internalTopic(std::string_view name, int32_t partitions,
-                                                     std::string_view factorSetting, int32_t replicationFactor,
-                                                     int32_t segmentBytes, std::string_view compression) {
-  if (metadata::TopicRef topic = image().topic(name)) co_return topic;
-  controller::NewTopic topic{.name = std::string(name), .partitions = partitions};
-  // An explicit factor waits for its brokers. Only a node without a cluster, which never gets any, lowers it.
-  const bool isExplicit = config_.isSet(factorSetting), isAlone = settings().controllers.empty();
-  topic.replicationFactor =
-      static_cast<int16_t>(std::clamp(replicationFactor, 1, isExplicit && !isAlone ? INT16_MAX : brokersToBe()));
-  if (isExplicit && replicationFactor > (isAlone ? 1 : std::ssize(image().brokers()))) {
-    shard_.log().warning("internal-topic-replicas", "{} is {}, but {}", factorSetting, replicationFactor,
-                         isAlone ? fmt::format("this node has no cluster, so {} gets one replica", name)
-                                 : fmt::format("fewer brokers are registered, so {} is not created yet", name));
-  }
-  topic.configs = {{"cleanup.policy", "compact"},
-                   {"compression.type", std::string(compression)},
-                   {"segment.bytes", std::to_string(segmentBytes)}};
-  auto created = co_await controller_.createTopics({.topics = {std::move(topic)}});
-  co_await whenOpened();
-  if (metadata::TopicRef made = image().topic(name)) co_return made;  // by us or by another
-  Result<controller::CreatedTopic>& outcome = created.topics.front().result;
-  co_return failure(Error::coordinatorNotAvailable, "{} cannot be created: {}", name,
-                    outcome ? "it was deleted at once" : outcome.failure().message);
-}
-
-int32_t Server::brokersToBe() const {
-  std::set<NodeId> brokers;
-  for (const auto& [id, broker] : image().brokers()) brokers.insert(id);
-  const std::vector<config::Voter>& listed = settings().controllers;
-  // As this node is, so are the others.
-  if (std::ranges::any_of(listed, [&](const config::Voter& voter) { return NodeId(voter.id) == options_.node; }))
-    for (const config::Voter& voter : listed) brokers.insert(NodeId(voter.id));
-  return std::clamp(static_cast<int32_t>(brokers.size()), 1, int32_t{INT16_MAX});
-}
-
-Co<void> Server::whenOpened() {
-  std::vector<kj::Promise<void>> shards;
-  for (uint32_t shard = 0; shard < shard_.count(); ++shard) {
-    shards.push_back(shard_.call(shard, [&partitions = partitionsOf(shard)] { return partitions.whenOpened(); }));
-  }
-  kj::Promise<void> late = shard_.after(kOpenedWithin);
-  auto deadline = late.fork();
-  for (auto& opened : shards) co_await opened.exclusiveJoin(deadline.addBranch());
 }
 
 std::optional<Server::Endpoint> Server::endpoint(const metadata::Broker& broker, const Session& session) const {

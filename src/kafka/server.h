@@ -1,5 +1,5 @@
 // Server: the Kafka side of one shard. Owns the connections of the shard and what its handlers share: request memory,
-// fetch sessions, producer ids, the effective configuration.
+// fetch sessions, producer ids. The rest of the node is reached through admin::Context.
 //
 // One per shard, built on it; ends in drain(), which answers what is pending, and destruction, which drops the rest.
 // Handlers reach partitions of other shards through partitionsOf(), whose objects are touched only by tasks posted
@@ -10,10 +10,7 @@
 #include <memory>
 #include <vector>
 
-#include "config/broker_settings.h"
-#include "controller/controller.h"
-#include "controller/metadata_feed.h"
-#include "coordinator/coordinator_shard.h"
+#include "admin/context.h"
 #include "kafka/buffer_pool.h"
 #include "kafka/connection.h"
 #include "kafka/fetch_sessions.h"
@@ -32,9 +29,10 @@ struct ServerOptions {
   std::string logDirectory;     // where the partitions lie, for DescribeLogDirs
   // What is wrong with the node or its cluster, for DescribeCluster. Called on the given shard. May be null.
   std::function<kj::Promise<std::vector<metrics::Condition>>(Shard&)> conditions = nullptr;
+  std::shared_ptr<plugin::PluginSet> plugins = std::make_shared<plugin::PluginSet>();
 };
 
-class Server {
+class Server : public admin::Context {
  public:
   Server(Shard& shard, ServerOptions options, controller::MetadataFeed& feed, controller::ControllerClient controller,
          std::vector<coordinator::CoordinatorShard> shards,  // all of the node, by index
@@ -50,24 +48,10 @@ class Server {
   size_t connectionCount() const { return connections_.size(); }
 
   // What handlers work with.
-  Shard& shard() { return shard_; }
-  NodeId node() const { return options_.node; }
   const ServerOptions& options() const { return options_; }
-  const metadata::Image& image() const { return *feed_.image(); }
-  controller::MetadataFeed& feed() { return feed_; }
-  controller::ControllerClient& controller() { return controller_; }
-  const config::BrokerConfig& config() const { return config_; }  // with the dynamic values of the present image
-  const config::BrokerSettings& settings() const { return config_.settings(); }
-  replica::Partitions& partitions() { return partitionsOf(shard_.index()); }
-  replica::Partitions& partitionsOf(uint32_t shard) { return *shards_[shard].partitions; }  // for tasks on that shard
-  coordinator::GroupCoordinator& coordinatorOf(uint32_t shard) { return *shards_[shard].groups; }  // likewise
-  coordinator::TransactionCoordinator& transactionsOf(uint32_t shard) { return *shards_[shard].transactions; }
-  coordinator::TransactionGate& gateOf(uint32_t shard) { return *shards_[shard].gate; }
-  const std::vector<coordinator::CoordinatorShard>& coordinators() const { return shards_; }  // by shard
-  uint32_t shardOf(const TopicIdPartition& id) const { return replica::shardOf(id, shard_.count()); }
   BufferPool& pool() { return pool_; }
   FetchSessions& fetchSessions() { return fetchSessions_; }
-  uint64_t nextWaitToken() { return (nextWait_++ << 10) | shard_.index(); }  // unique in the node
+  uint64_t nextWaitToken() { return (nextWait_++ << 10) | shard().index(); }  // unique in the node
   metrics::ShardMetrics& metrics() { return metrics_; }
   metrics::ApiMetrics& metrics(const Api& api) { return apiMetrics_[indexOf(api)]; }
   void countFetched(const TopicIdPartition& id, uint64_t bytes);
@@ -76,17 +60,6 @@ class Server {
 
   // An idempotent producer's id, out of the block this shard holds.
   Co<Result<ProducerId>> nextProducerId();
-
-  // Whether group.version is at 1 or above: members may take up the consumer protocol (KIP-848).
-  bool hasConsumerProtocol() const;
-  // __consumer_offsets and __transaction_state, which the first call makes. COORDINATOR_NOT_AVAILABLE while too few
-  // brokers are there for its replicas.
-  Co<Result<metadata::TopicRef>> offsetsTopic();
-  Co<Result<metadata::TopicRef>> transactionsTopic();
-
-  // Resolves when the partitions of the present image can be used, all shards of this node included; after a moment in
-  // any case. So that who was told of a new topic does not meet NOT_LEADER_OR_FOLLOWER at first.
-  Co<void> whenOpened();
 
   // A broker's address for clients of one listener: as advertised, or the one that the client reached.
   struct Endpoint {
@@ -100,20 +73,9 @@ class Server {
 
  private:
   Co<void> sweep();
-  Co<Result<metadata::TopicRef>> internalTopic(std::string_view name, int32_t partitions,
-                                               std::string_view factorSetting, int32_t replicationFactor,
-                                               int32_t segmentBytes, std::string_view compression);
-  // How many brokers the cluster has, also those that are away, or have not come yet because it has just begun: a topic
-  // that keeps groups for years gets no fewer replicas for a bad moment.
-  int32_t brokersToBe() const;
-  void imageChanged(const metadata::ImageRef& image, const metadata::Delta& delta);
+  void imageChanged(const metadata::Delta& delta);
 
-  Shard& shard_;
   ServerOptions options_;
-  controller::MetadataFeed& feed_;
-  controller::ControllerClient controller_;
-  std::vector<coordinator::CoordinatorShard> shards_;
-  config::BrokerConfig config_;
   metrics::Registry& registry_;
   metrics::ShardMetrics& metrics_;
   std::vector<metrics::ApiMetrics> apiMetrics_;  // by place in apis()

@@ -8,6 +8,7 @@
 #include "base/types.h"
 #include "kafka/batches_in_flight.h"
 #include "runtime/socket.h"
+#include "security/principal.h"
 
 namespace mq::kafka {
 
@@ -17,13 +18,15 @@ struct ListenerOptions {
   Address listen;
 };
 
+// Numeric addresses as people know them: an IPv4 address that came through an IPv6 socket loses its prefix.
+std::string plainHost(const std::string& host);
+
 struct Session {
   const ListenerOptions& listener;
   Address peer;
-  Address local;  // the address that the client reached
-  // Who asks. Handlers decide by this value alone; nobody can be anybody else yet.
-  std::string principal = "User:ANONYMOUS";
-  std::string clientId;      // of the last request
+  Address local;                                                   // the address that the client reached
+  security::Principal principal = {.host = plainHost(peer.host)};  // every access check uses it
+  std::string clientId;                                            // of the last request
   std::string softwareName;  // by ApiVersions; empty: an older client, or one that does not say
   std::string softwareVersion;
   // The connection is about to end: long polls answer with what there is.
@@ -34,8 +37,5 @@ struct Session {
   // Whether batches may be sent as lz4 that the client's producer did not choose itself (compression.type=auto).
   bool decodesLz4() const;
 };
-
-// Numeric addresses as people know them: an IPv4 address that came through an IPv6 socket loses its prefix.
-std::string plainHost(const std::string& host);
 
 }  // namespace mq::kafka

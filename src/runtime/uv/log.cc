@@ -60,6 +60,12 @@ class StderrLogger final : public Logger {
     if (limit_.admit(event, second)) print(level, event, text);
   }
 
+  void writeFields(LogLevel level, std::string_view event, std::span<const LogField> fields) override {
+    if (!enabled(level)) return;
+    std::lock_guard lock(mutex_);
+    print(level, event, printFields(fields), fields);
+  }
+
  private:
   void reportLeftOut(int64_t second) {
     while (auto leftOut = limit_.overdue(second)) {
@@ -67,10 +73,12 @@ class StderrLogger final : public Logger {
             fmt::format("the rate limit suppressed {} lines of this event", leftOut->lines));
     }
   }
-  void print(LogLevel level, std::string_view event, std::string_view text) {
+  void print(LogLevel level, std::string_view event, std::string_view text, std::span<const LogField> fields = {}) {
     if (journal_ && systemd::writeJournal(level, event, escapeText(text))) return;
     if (json_) {
-      out_->log(spdlogLevel(level), "\"event\":{},\"text\":{}", jsonString(event), jsonString(text));
+      std::string members;
+      for (const LogField& field : fields) members += fmt::format(",\"{}\":{}", field.name, jsonString(field.value));
+      out_->log(spdlogLevel(level), "\"event\":{},\"text\":{}{}", jsonString(event), jsonString(text), members);
     } else {
       out_->log(spdlogLevel(level), "{}: {}", event, escapeText(text));
     }

@@ -1,0 +1,97 @@
+#include "admin/context.h"
+
+#include <algorithm>
+#include <set>
+
+#include "controller/dynamic_config.h"
+#include "coordinator/group_coordinator.h"
+#include "coordinator/transaction_coordinator.h"
+
+namespace mq::admin {
+
+namespace {
+
+constexpr Duration kOpenedWithin = 1s;
+
+}  // namespace
+
+Context::Context(Shard& shard, ContextOptions options, controller::MetadataFeed& feed,
+                 controller::ControllerClient controller, std::vector<coordinator::CoordinatorShard> shards)
+    : shard_(shard),
+      options_(std::move(options)),
+      feed_(feed),
+      controller_(controller),
+      shards_(std::move(shards)),
+      config_(options_.config),
+      audit_(shard) {
+  subscription_ = feed_.subscribe([this](const metadata::ImageRef& image, const metadata::Delta& delta) {
+    if (controller::changesConfigOf(node(), delta)) config_ = controller::configOf(node(), options_.config, *image);
+  });
+}
+
+Context::~Context() noexcept(false) {}
+
+kj::Promise<std::vector<metrics::Condition>> Context::conditions() {
+  if (!options_.conditions) return std::vector<metrics::Condition>();
+  return options_.conditions(shard_);
+}
+
+Co<Result<metadata::TopicRef>> Context::offsetsTopic() {
+  const config::BrokerSettings& wanted = settings();
+  return internalTopic(coordinator::kOffsetsTopic, wanted.offsetsTopicPartitions, "offsets.topic.replication.factor",
+                       wanted.offsetsTopicReplicationFactor, wanted.offsetsTopicSegmentBytes, "producer");
+}
+
+Co<Result<metadata::TopicRef>> Context::transactionsTopic() {
+  const config::BrokerSettings& wanted = settings();
+  return internalTopic(coordinator::kTransactionsTopic, wanted.transactionTopicPartitions,
+                       "transaction.state.log.replication.factor", wanted.transactionTopicReplicationFactor,
+                       wanted.transactionTopicSegmentBytes, "uncompressed");
+}
+
+Co<Result<metadata::TopicRef>> Context::internalTopic(std::string_view name, int32_t partitions,
+                                                      std::string_view factorSetting, int32_t replicationFactor,
+                                                      int32_t segmentBytes, std::string_view compression) {
+  if (metadata::TopicRef topic = image().topic(name)) co_return topic;
+  controller::NewTopic topic{.name = std::string(name), .partitions = partitions};
+  // An explicit factor waits for its brokers. Only a node without a cluster, which never gets any, lowers it.
+  const bool isExplicit = config_.isSet(factorSetting), isAlone = settings().controllers.empty();
+  topic.replicationFactor =
+      static_cast<int16_t>(std::clamp(replicationFactor, 1, isExplicit && !isAlone ? INT16_MAX : brokersToBe()));
+  if (isExplicit && replicationFactor > (isAlone ? 1 : std::ssize(image().brokers()))) {
+    shard_.log().warning("internal-topic-replicas", "{} is {}, but {}", factorSetting, replicationFactor,
+                         isAlone ? fmt::format("this node has no cluster, so {} gets one replica", name)
+                                 : fmt::format("fewer brokers are registered, so {} is not created yet", name));
+  }
+  topic.configs = {{"cleanup.policy", "compact"},
+                   {"compression.type", std::string(compression)},
+                   {"segment.bytes", std::to_string(segmentBytes)}};
+  auto created = co_await controller_.createTopics({.topics = {std::move(topic)}});
+  co_await whenOpened();
+  if (metadata::TopicRef made = image().topic(name)) co_return made;  // by us or by another
+  Result<controller::CreatedTopic>& outcome = created.topics.front().result;
+  co_return failure(Error::coordinatorNotAvailable, "{} cannot be created: {}", name,
+                    outcome ? "it was deleted at once" : outcome.failure().message);
+}
+
+int32_t Context::brokersToBe() const {
+  std::set<NodeId> brokers;
+  for (const auto& [id, broker] : image().brokers()) brokers.insert(id);
+  const std::vector<config::Voter>& listed = settings().controllers;
+  // As this node is, so are the others.
+  if (std::ranges::any_of(listed, [&](const config::Voter& voter) { return NodeId(voter.id) == options_.node; }))
+    for (const config::Voter& voter : listed) brokers.insert(NodeId(voter.id));
+  return std::clamp(static_cast<int32_t>(brokers.size()), 1, int32_t{INT16_MAX});
+}
+
+Co<void> Context::whenOpened() {
+  std::vector<kj::Promise<void>> shards;
+  for (uint32_t shard = 0; shard < shard_.count(); ++shard) {
+    shards.push_back(shard_.call(shard, [&partitions = partitionsOf(shard)] { return partitions.whenOpened(); }));
+  }
+  kj::Promise<void> late = shard_.after(kOpenedWithin);
+  auto deadline = late.fork();
+  for (auto& opened : shards) co_await opened.exclusiveJoin(deadline.addBranch());
+}
+
+}  // namespace mq::admin

@@ -1,0 +1,91 @@
+// Context: the node as one shard sees it. It has the metadata, the effective settings, the way to the controller, to
+// partitions and to coordinators, and the access checks. Every operation of this folder takes one.
+//
+// One per shard, built and used on that shard.
+#pragma once
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "config/broker_settings.h"
+#include "controller/controller.h"
+#include "controller/metadata_feed.h"
+#include "coordinator/coordinator_shard.h"
+#include "metrics/condition.h"
+#include "plugin/plugin_set.h"
+#include "replica/partitions.h"
+#include "runtime/shard.h"
+#include "security/audit.h"
+
+namespace mq::admin {
+
+struct ContextOptions {
+  NodeId node{1};
+  config::BrokerConfig config;  // as the node was started
+  std::string logDirectory;
+  // What is wrong with the node or its cluster. Called on the given shard. May be null.
+  std::function<kj::Promise<std::vector<metrics::Condition>>(Shard&)> conditions = nullptr;
+  std::shared_ptr<plugin::PluginSet> plugins = std::make_shared<plugin::PluginSet>();
+};
+
+class Context {
+ public:
+  // `shards`: all shards of the node, by index.
+  Context(Shard& shard, ContextOptions options, controller::MetadataFeed& feed, controller::ControllerClient controller,
+          std::vector<coordinator::CoordinatorShard> shards);
+  ~Context() noexcept(false);
+  KJ_DISALLOW_COPY(Context);
+
+  Shard& shard() { return shard_; }
+  NodeId node() const { return options_.node; }
+  const std::string& logDirectory() const { return options_.logDirectory; }
+  const metadata::Image& image() const { return *feed_.image(); }
+  controller::MetadataFeed& feed() { return feed_; }
+  controller::ControllerClient& controller() { return controller_; }
+  const config::BrokerConfig& config() const { return config_; }  // with the dynamic values of the present image
+  const config::BrokerConfig& startConfig() const { return options_.config; }
+  const config::BrokerSettings& settings() const { return config_.settings(); }
+  plugin::PluginSet& plugins() { return *options_.plugins; }
+  security::AuditTrail& audit() { return audit_; }
+  kj::Promise<std::vector<metrics::Condition>> conditions();
+
+  uint32_t shardOf(const TopicIdPartition& id) const { return replica::shardOf(id, shard_.count()); }
+  replica::Partitions& partitions() { return partitionsOf(shard_.index()); }
+  // Only tasks that run on the given shard may use what these return.
+  replica::Partitions& partitionsOf(uint32_t shard) { return *shards_[shard].partitions; }
+  coordinator::GroupCoordinator& coordinatorOf(uint32_t shard) { return *shards_[shard].groups; }
+  coordinator::TransactionCoordinator& transactionsOf(uint32_t shard) { return *shards_[shard].transactions; }
+  coordinator::TransactionGate& gateOf(uint32_t shard) { return *shards_[shard].gate; }
+  const std::vector<coordinator::CoordinatorShard>& coordinators() const { return shards_; }  // by shard
+
+  // Whether group.version is at 1 or above, so that members may use the consumer protocol (KIP-848).
+  bool hasConsumerProtocol() const { return image().level("group.version") >= 1; }
+  // __consumer_offsets and __transaction_state, which the first call creates. COORDINATOR_NOT_AVAILABLE while there
+  // are too few brokers for the replicas.
+  Co<Result<metadata::TopicRef>> offsetsTopic();
+  Co<Result<metadata::TopicRef>> transactionsTopic();
+
+  // Resolves when all shards have opened the partitions of the present image, or after a second. A client that is told
+  // of a new topic afterwards does not meet NOT_LEADER_OR_FOLLOWER.
+  Co<void> whenOpened();
+
+ private:
+  Co<Result<metadata::TopicRef>> internalTopic(std::string_view name, int32_t partitions,
+                                               std::string_view factorSetting, int32_t replicationFactor,
+                                               int32_t segmentBytes, std::string_view compression);
+  // The number of brokers, including those that are down or have not registered yet. An internal topic lives for years,
+  // so a short outage must not lower its replication factor.
+  int32_t brokersToBe() const;
+
+  Shard& shard_;
+  const ContextOptions options_;
+  controller::MetadataFeed& feed_;
+  controller::ControllerClient controller_;
+  const std::vector<coordinator::CoordinatorShard> shards_;
+  config::BrokerConfig config_;
+  security::AuditTrail audit_;
+  kj::Own<void> subscription_;
+};
+
+}  // namespace mq::admin

@@ -1,0 +1,7 @@
+admin_uses = [base_dep, config_dep, metrics_dep, runtime_dep, plugin_dep, metadata_dep, security_dep, controller_dep, replica_dep, coordinator_dep]
+admin_lib = static_library('admin',
+  custom_target(kwargs: joined, input: files(
+    'context.cc',
+  )),
+  cpp_pch: '../runtime/precompiled.h', include_directories: src_inc, dependencies: admin_uses)
+admin_dep = declare_dependency(link_with: admin_lib, include_directories: src_inc, dependencies: admin_uses)

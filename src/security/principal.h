@@ -1,0 +1,22 @@
+// Principal: the client on whose behalf an operation runs.
+#pragma once
+#include <string>
+#include <string_view>
+
+namespace mq::security {
+
+inline constexpr std::string_view kUserPrefix = "User:";
+inline constexpr std::string_view kAnonymous = "User:ANONYMOUS";
+
+struct Principal {
+  std::string name{kAnonymous};  // TYPE:NAME, as ACLs and super.users write it
+  std::string host;              // the client's numeric address, without a port
+
+  // The name without "User:", as logins and quotas write it.
+  std::string_view user() const { return std::string_view(name).substr(name.find(':') + 1); }
+  void setUser(std::string_view user) { name = std::string(kUserPrefix).append(user); }
+
+  friend bool operator==(const Principal&, const Principal&) = default;
+};
+
+}  // namespace mq::security
