@@ -33,6 +33,8 @@ class File {
   virtual void write(uint64_t offset, std::span<const Bytes> pieces) = 0;  // all, or throws
   virtual void sync() = 0;                   // when it returns, what was written before survives power loss
   virtual void truncate(uint64_t size) = 0;  // cuts, or extends with zeros; gives back what reserve() set aside behind
+  // Starts the write-back and promises nothing. Calling it on several files first makes their sync() calls cheaper.
+  virtual void startSync() {}
   // Sets disk space aside up to `size` for appends to come, so that they cost less; size() stays, and nothing is read
   // there. A wish: false if the system cannot, and a lack of space is left for write() to tell.
   virtual bool reserve(uint64_t size) = 0;
@@ -54,7 +56,11 @@ enum class OpenMode {
   readWrite,  // must exist
   create,     // made if missing, kept if there
   createNew,  // must not exist
+  direct,     // as readWrite, without the page cache; fails where the file system cannot do that
 };
+
+// With OpenMode::direct, offsets, lengths and memory addresses are multiples of this.
+inline constexpr size_t kDirectAlignment = 4096;
 
 struct DirectoryEntry {
   std::string name;
@@ -64,8 +70,9 @@ struct DirectoryEntry {
 };
 
 struct DiskSpace {
-  uint64_t total = 0;      // bytes
-  uint64_t available = 0;  // bytes that an unprivileged process may still write
+  uint64_t total = 0;       // bytes
+  uint64_t available = 0;   // bytes that an unprivileged process may still write
+  bool isInMemory = false;  // tmpfs: a sync costs nothing and protects nothing
 };
 
 // Held: no other process can lock the same path. The system releases it when the process ends, however it ends.

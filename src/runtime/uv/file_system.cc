@@ -2,8 +2,10 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <sys/statvfs.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -53,7 +55,8 @@ Descriptor openDescriptor(const std::string& path, int flags) {
 
 class RealFile final : public File {
  public:
-  RealFile(std::string path, Descriptor descriptor) : path_(std::move(path)), descriptor_(std::move(descriptor)) {}
+  RealFile(std::string path, Descriptor descriptor, bool isDirect)
+      : path_(std::move(path)), descriptor_(std::move(descriptor)), isDirect_(isDirect) {}
 
   const std::string& path() const override { return path_; }
   int descriptor() const override { return descriptor_.get(); }
@@ -95,7 +98,7 @@ class RealFile final : public File {
       iovec vectors[kPiecesMax];
       size_t count = 0, bytes = 0;
       // Cuts fall between folios, and a batch of the usual size needs none.
-      const size_t bytesMax = 2 * kFolioBytes - offset % kFolioBytes;
+      const size_t bytesMax = isDirect_ ? SIZE_MAX : 2 * kFolioBytes - offset % kFolioBytes;
       for (size_t p = piece, skip = within; p < pieces.size() && count < kPiecesMax && bytes < bytesMax; ++p) {
         size_t length = std::min(pieces[p].size() - skip, bytesMax - bytes);
         if (length > 0) vectors[count++] = {const_cast<uint8_t*>(pieces[p].data()) + skip, length};
@@ -125,6 +128,9 @@ class RealFile final : public File {
     // Once: after a failure the kernel may report success for pages that it has dropped.
     if (::fdatasync(descriptor_.get()) != 0) throw ioError("sync", path_, errno);
   }
+
+  // sync() reports the errors of this write-back.
+  void startSync() override { ::sync_file_range(descriptor_.get(), 0, 0, SYNC_FILE_RANGE_WRITE); }
 
   void truncate(uint64_t size) override {
     while (::ftruncate(descriptor_.get(), static_cast<off_t>(size)) != 0) {
@@ -163,6 +169,7 @@ class RealFile final : public File {
  private:
   const std::string path_;
   const Descriptor descriptor_;
+  const bool isDirect_;
 };
 
 class RealLock final : public FileLock {
@@ -179,7 +186,8 @@ class RealFileSystem final : public FileSystem {
     int flags = mode == OpenMode::read ? O_RDONLY : O_RDWR;
     if (mode == OpenMode::create) flags |= O_CREAT;
     if (mode == OpenMode::createNew) flags |= O_CREAT | O_EXCL;
-    return std::make_shared<RealFile>(path, openDescriptor(path, flags));
+    if (mode == OpenMode::direct) flags |= O_DIRECT;
+    return std::make_shared<RealFile>(path, openDescriptor(path, flags), mode == OpenMode::direct);
   }
 
   std::vector<DirectoryEntry> list(const std::string& directory) override {
@@ -256,8 +264,10 @@ class RealFileSystem final : public FileSystem {
     while (::statvfs(path.c_str(), &status) != 0) {
       if (errno != EINTR) throw ioError("read the free space of", path, errno);
     }
+    struct statfs kind;
     return {.total = static_cast<uint64_t>(status.f_blocks) * status.f_frsize,
-            .available = static_cast<uint64_t>(status.f_bavail) * status.f_frsize};
+            .available = static_cast<uint64_t>(status.f_bavail) * status.f_frsize,
+            .isInMemory = ::statfs(path.c_str(), &kind) == 0 && kind.f_type == TMPFS_MAGIC};
   }
 
   std::optional<std::unique_ptr<FileLock>> lock(const std::string& path, int64_t* holder) override {
