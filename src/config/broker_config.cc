@@ -99,6 +99,17 @@ FileSettings readConfigFile(const std::string& path, std::string_view bytes) {
   return properties ? std::move(*properties) : std::move(file);
 }
 
+// Takes plugins.NAME.KEY, or plugins.NAME without a value for an empty table.
+bool addPluginSetting(const Given& given, BrokerConfig::PluginTables& tables) {
+  const std::string rest = given.name.substr(kPluginsPrefix.size());
+  const size_t dot = rest.find('.');
+  const bool hasKey = dot != std::string::npos;
+  if (rest.empty() || dot == 0 || rest.ends_with('.') || (!hasKey && !given.value.empty())) return false;
+  auto& table = tables[rest.substr(0, dot)];
+  if (hasKey) table[rest.substr(dot + 1)] = given.value;
+  return true;
+}
+
 std::string noEffectNotice(std::vector<std::string> keys) {
   constexpr size_t kKeysShown = 200;
   std::ranges::sort(keys);
@@ -122,6 +133,15 @@ std::expected<BrokerConfig, std::vector<Problem>> BrokerConfig::load(const Start
   auto take = [&](Layer layer, const std::vector<Given>& values) {
     for (Given given : values) {
       given.name = std::string(trimBlanks(given.name));
+      if (given.name.starts_with(kPluginsPrefix)) {
+        if (!addPluginSetting(given, config.pluginTables_))
+          problems.push_back({given.where,
+                              fmt::format("{} is not of the form plugins.NAME.KEY; the directory of the "
+                                          "plugins is plugin.dir",
+                                          quoted(given.name)),
+                              given.line});
+        continue;
+      }
       given.value = withoutUnit(given.name, trimBlanks(given.value));
       Meaning meaning = meaningOf(given.name);
       if (meaning.row == nullptr) {

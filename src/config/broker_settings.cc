@@ -498,6 +498,19 @@ constexpr Setting kCluster[] = {
             "the average of all brokers. Balancing then moves its busiest leaderships to other replicas."},
 };
 
+constexpr Setting kPlugins[] = {
+    {.name = "plugin.dir",
+     .field = &kField<&B::pluginDir>,
+     .doc = "Directory whose .so files are loaded as plugins at start. Empty: plugins/ beside the executable if it "
+            "exists, otherwise mq/plugins in the library directory of the installation. A table [plugins.NAME] holds "
+            "the settings of one plugin. See mq-plugin(7)."},
+    {.name = "plugin.call.timeout.ms",
+     .field = &kField<&B::pluginCallTimeoutMs>,
+     .min = 100,
+     .max = 3600000,
+     .doc = "Time allowed for loading a plugin and for each call of a retention policy."},
+};
+
 constexpr Setting kMetrics[] = {
     {.name = "metrics.series.max",
      .field = &kField<&B::metricsSeriesMax>,
@@ -558,6 +571,7 @@ Table brokerTable() {
       {"Consumer groups", kGroups},
       {"Transactions", kTransactions},
       {"The cluster", kCluster},
+      {"Plugins", kPlugins},
       {"Metrics", kMetrics},
       {"Kafka settings without effect", unusedBrokerRows()},
       {"Defaults of topic settings", topicDefaults()},

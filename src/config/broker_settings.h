@@ -158,6 +158,10 @@ struct BrokerSettings {
   int32_t leaderImbalanceCheckSeconds = 300;
   int64_t leaderHotBytesPerSecond = 10485760;
 
+  // Plugins.
+  std::string pluginDir;  // empty: the default directory of the executable
+  int32_t pluginCallTimeoutMs = 10000;
+
   // Metrics.
   int32_t metricsSeriesMax = 50000;  // of one scrape
 
@@ -208,6 +212,9 @@ class BrokerConfig {
   bool isSet(std::string_view name) const;
   // What the operator should be told once at the start, such as the keys that have no effect.
   const std::vector<std::string>& notices() const { return notices_; }
+  // The [plugins.NAME] tables, by NAME. Each plugin checks its own. They may hold secrets, so describe() omits them.
+  using PluginTables = std::map<std::string, std::map<std::string, std::string>>;
+  const PluginTables& pluginTables() const { return pluginTables_; }
 
   // By setting name, in order of name, as Kafka lists them; aliases with a value of their own come under their own
   // names.
@@ -225,6 +232,7 @@ class BrokerConfig {
 
   std::vector<Fixed> fixed_;  // each name at most once per layer
   std::vector<std::string> notices_;
+  PluginTables pluginTables_;
   Overrides clusterWide_;
   Overrides own_;
   BrokerSettings settings_;

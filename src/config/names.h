@@ -63,6 +63,8 @@ Result<void> refuseNewGzipLevelZero(const Overrides& before, const Overrides& af
 // What is wrong between settings, each of them valid. In order; empty: nothing.
 std::vector<std::string> contradictions(const BrokerSettings& settings);
 
+inline constexpr std::string_view kPluginsPrefix = "plugins.";  // of plugins.NAME and plugins.NAME.KEY
+
 // The settings of a TOML text. Values are text again, but of the type that their row wants.
 std::vector<Given> readToml(const std::string& path, const std::string& text, std::vector<Problem>& problems);
 

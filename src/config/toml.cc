@@ -56,11 +56,16 @@ class Reader {
         if (depth == kDepthMax) {
           report(line, "tables are nested too deeply");
         } else if (inner->empty()) {
+          if (prefix == "plugins") given_.push_back({name, "", fmt::format("{}:{}", path_, line), line});
           // [log] with nothing in it says nothing; but a setting is no table.
           if (meaning.row != nullptr) wrongType(line, name, meaning, node);
         } else {
           table(name, *inner, depth + 1);
         }
+        continue;
+      }
+      if (name.starts_with(kPluginsPrefix)) {
+        pluginSetting(line, name, node);
         continue;
       }
       if (meaning.row == nullptr) {
@@ -82,6 +87,28 @@ class Reader {
   }
   void wrongType(size_t line, const std::string& name, const Meaning& meaning, const toml::node& node) {
     report(line, fmt::format("{} is {}, but needs {}", name, kindOf(node), wants(meaning.row->field->type)));
+  }
+
+  // Only the plugin knows the types of its settings, so it gets them all as text.
+  void pluginSetting(size_t line, const std::string& name, const toml::node& node) {
+    const toml::array* items = node.as_array();
+    std::vector<std::string> texts;
+    for (size_t i = 0; i < (items != nullptr ? items->size() : 1); ++i) {
+      std::optional<std::string> item = scalarText(items != nullptr ? (*items)[i] : node);
+      if (!item || (items != nullptr && item->contains(','))) {
+        return report(line, fmt::format("{} needs text, a number, true or false, or an array of them without commas",
+                                        quoted(name)));
+      }
+      texts.push_back(std::move(*item));
+    }
+    given_.push_back({name, joinList(texts), fmt::format("{}:{}", path_, line), line});
+  }
+  static std::optional<std::string> scalarText(const toml::node& node) {
+    if (const auto* value = node.as_string()) return value->get();
+    if (const auto* value = node.as_boolean()) return value->get() ? "true" : "false";
+    if (const auto* value = node.as_integer()) return fmt::format_int(value->get()).str();
+    if (const auto* value = node.as_floating_point()) return fmt::format("{}", value->get());
+    return std::nullopt;
   }
 
   static std::optional<std::string> text(const Meaning& meaning, const toml::node& node) {

@@ -208,6 +208,13 @@ constexpr Setting kCleanup[] = {
      .change = kLive,
      .doc = "The oldest segment of a partition is deleted if the partition still has this size without it. The limit "
             "applies to each partition. -1 or any other negative value: no size limit."},
+    {.name = "retention.policy",
+     .field = &kField<&T::retentionPolicy>,
+     .max = 4096,
+     .change = kLive,
+     .doc = "Retention policy of a plugin, as NAME or NAME:ARGUMENT. It can delete records earlier or keep them longer "
+            "than retention.ms and retention.bytes. consumed:GROUP,GROUP deletes what all these groups have consumed. "
+            "While the policy is missing or fails, retention deletes nothing. Empty: no policy."},
     {.name = "min.cleanable.dirty.ratio",
      .broker = "log.cleaner.min.cleanable.ratio",
      .field = &kField<&T::minCleanableDirtyRatio>,

@@ -62,6 +62,7 @@ struct TopicSettings {
   CleanupPolicy cleanup;
   int64_t retentionMs = 604800000;  // -1: forever
   int64_t retentionBytes = -1;      // of one partition; negative: no limit
+  std::string retentionPolicy;      // NAME or NAME:ARGUMENT; empty: none
 
   double minCleanableDirtyRatio = 0.5;
   int64_t minCompactionLagMs = 0;

@@ -2,6 +2,7 @@
 // a marker that is there already ends nothing, a partition that is in its transaction stays in it.
 #pragma once
 #include <string>
+#include <vector>
 
 #include <kj/async.h>
 
@@ -25,6 +26,13 @@ struct EntryRequest {
   TopicPartition partition;
   bool adds = false;  // the partition; else it must have been added
 };
+
+// To the coordinator of the group: its committed offsets in a topic.
+struct GroupOffsetsRequest {
+  std::string group;
+  TopicId topic;
+};
+using GroupOffsets = std::vector<Offset>;  // by partition; -1: none is committed
 
 // One per node, on shard 0. Never rejected: what cannot be delivered, or is not answered within the limit, fails with
 // an error on which the caller tries again, and may have been done all the same. Requests to one node arrive in the

@@ -18,6 +18,7 @@ void Snapshot::merge(const Snapshot& other) {
   mergeValues(std::get<Values<ApiMetrics>>(values), std::get<Values<ApiMetrics>>(other.values));
   mergeValues(std::get<Values<PartitionMetrics>>(values), std::get<Values<PartitionMetrics>>(other.values));
   mergeValues(std::get<Values<DirectoryMetrics>>(values), std::get<Values<DirectoryMetrics>>(other.values));
+  mergeValues(std::get<Values<PluginMetrics>>(values), std::get<Values<PluginMetrics>>(other.values));
   mergeValues(std::get<Values<ProcessMetrics>>(values), std::get<Values<ProcessMetrics>>(other.values));
 }
 
@@ -73,6 +74,7 @@ Snapshot Registry::snapshot(Detail detail, Cursor& cursor, size_t partitionsMax)
   if (cursor.next == 0) {
     collect<ApiMetrics>(part);
     collect<DirectoryMetrics>(part);
+    collect<PluginMetrics>(part);
     collect<ProcessMetrics>(part);
   }
   auto& values = std::get<Values<PartitionMetrics>>(part.values);

@@ -5,6 +5,7 @@
 //   ApiMetrics         one per request type and shard; label api
 //   PartitionMetrics   one per replica; label topic, and partition on demand
 //   DirectoryMetrics   one per log directory and shard; label directory
+//   PluginMetrics      one per loaded plugin; label plugin
 //   ProcessMetrics     one per node
 #pragma once
 #include <cstdint>
@@ -87,6 +88,18 @@ struct DirectoryMetrics {
   template <class Fn>
   static void rows(Fn&& fn) {
 #define MQ_DIRECTORY_METRIC(kind, field, name, unit, help) fn(Family{name, unit, help}, &DirectoryMetrics::field);
+#include "metrics/catalog.def"
+  }
+};
+
+struct PluginMetrics {
+  static constexpr std::string_view kLabel = "plugin";
+#define MQ_PLUGIN_METRIC(kind, field, name, unit, help) kind field;
+#include "metrics/catalog.def"
+
+  template <class Fn>
+  static void rows(Fn&& fn) {
+#define MQ_PLUGIN_METRIC(kind, field, name, unit, help) fn(Family{name, unit, help}, &PluginMetrics::field);
 #include "metrics/catalog.def"
   }
 };

@@ -23,3 +23,9 @@ struct EntryRequest {
   partition @4 :Int32;
   adds @5 :Bool;
 }
+
+struct GroupOffsetsRequest {
+  group @0 :Text;
+  topicHigh @1 :UInt64;
+  topicLow @2 :UInt64;
+}

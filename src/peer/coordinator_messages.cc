@@ -64,4 +64,15 @@ coordinator::EntryRequest read(schema::EntryRequest::Reader request) {
           .adds = request.getAdds()};
 }
 
+void write(schema::GroupOffsetsRequest::Builder into, const coordinator::GroupOffsetsRequest& request) {
+  into.setGroup(asText(request.group));
+  into.setTopicHigh(loadBigEndian<uint64_t>(request.topic.bytes.data()));
+  into.setTopicLow(loadBigEndian<uint64_t>(request.topic.bytes.data() + 8));
+}
+
+coordinator::GroupOffsetsRequest read(schema::GroupOffsetsRequest::Reader request) {
+  return {.group = asString(request.getGroup()),
+          .topic = Uuid::fromHalves(request.getTopicHigh(), request.getTopicLow())};
+}
+
 }  // namespace mq::peer

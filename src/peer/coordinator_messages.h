@@ -13,4 +13,7 @@ coordinator::MarkerRequest read(schema::MarkerRequest::Reader request);
 void write(schema::EntryRequest::Builder into, const coordinator::EntryRequest& request);
 coordinator::EntryRequest read(schema::EntryRequest::Reader request);
 
+void write(schema::GroupOffsetsRequest::Builder into, const coordinator::GroupOffsetsRequest& request);
+coordinator::GroupOffsetsRequest read(schema::GroupOffsetsRequest::Reader request);
+
 }  // namespace mq::peer

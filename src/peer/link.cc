@@ -126,6 +126,21 @@ class Link::Impl {
     co_return co_await statusOf(kLost, limit, call.send());
   }
 
+  Co<Result<coordinator::GroupOffsets>> groupOffsets(const coordinator::GroupOffsetsRequest& request, Duration limit) {
+    if (!isUp()) co_return failure(Error::coordinatorNotAvailable, "{}", whyAway());
+    auto call = up_->services.groupOffsetsRequest();
+    write(call.initRequest(), request);
+    try {
+      auto answer = co_await answerOf(limit, call.send());
+      if (auto status = readStatus(answer.getStatus()); !status) co_return status.failure();
+      coordinator::GroupOffsets offsets;
+      for (int64_t offset : answer.getOffsets()) offsets.emplace_back(offset);
+      co_return offsets;
+    } catch (...) {
+      co_return Failure(Error::coordinatorNotAvailable, describe(caughtException()));
+    }
+  }
+
   Co<Result<Buffer>> copy(const replica::CopyRequest& request, Duration limit) {
     if (!isUp()) co_return failure(Error::networkException, "{}", whyAway());
     auto call = up_->services.copyRequest();
@@ -304,6 +319,11 @@ kj::Promise<Result<void>> Link::writeMarker(const coordinator::MarkerRequest& re
 }
 kj::Promise<Result<void>> Link::mayEnter(const coordinator::EntryRequest& request, Duration limit) {
   return impl_->mayEnter(request, limit);
+}
+
+kj::Promise<Result<coordinator::GroupOffsets>> Link::groupOffsets(const coordinator::GroupOffsetsRequest& request,
+                                                                  Duration limit) {
+  return impl_->groupOffsets(request, limit);
 }
 
 kj::Promise<Result<Buffer>> Link::copy(const replica::CopyRequest& request, Duration limit) {

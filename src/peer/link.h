@@ -76,6 +76,9 @@ class Link {
   // As coordinator::RemoteCoordinators has them.
   kj::Promise<Result<void>> writeMarker(const coordinator::MarkerRequest& request, Duration limit);
   kj::Promise<Result<void>> mayEnter(const coordinator::EntryRequest& request, Duration limit);
+  // Never rejected: coordinatorNotAvailable when there was no answer.
+  kj::Promise<Result<coordinator::GroupOffsets>> groupOffsets(const coordinator::GroupOffsetsRequest& request,
+                                                              Duration limit);
   // Never rejected: networkException when there was no answer.
   kj::Promise<Result<Buffer>> copy(const replica::CopyRequest& request, Duration limit);
 

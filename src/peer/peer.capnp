@@ -42,4 +42,5 @@ interface Services {
   writeMarker @5 (request :Coordinator.MarkerRequest) -> (status :Controller.Status);
   mayEnter @6 (request :Coordinator.EntryRequest) -> (status :Controller.Status);
   copy @7 (request :CopyRequest) -> (status :Controller.Status, batches :Data);
+  groupOffsets @8 (request :Coordinator.GroupOffsetsRequest) -> (status :Controller.Status, offsets :List(Int64));
 }

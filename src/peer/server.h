@@ -32,6 +32,7 @@ struct Handlers {
   // As ask(): run to their end, a rejection is an open outcome.
   std::function<kj::Promise<Result<void>>(coordinator::MarkerRequest)> writeMarker = {};
   std::function<kj::Promise<Result<void>>(coordinator::EntryRequest)> mayEnter = {};
+  std::function<kj::Promise<Result<coordinator::GroupOffsets>>(coordinator::GroupOffsetsRequest)> groupOffsets = {};
   std::function<kj::Promise<Result<Buffer>>(replica::CopyRequest)> copy = {};
   std::vector<ReplicationServer*> replication = {};  // by shard; they outlive the server. Empty: not served
 };

@@ -75,6 +75,7 @@ TEST_CASE("topic settings: the defaults are Kafka's, but for durability and comp
       {"remote.storage.enable", "false", 1, ""},
       {"retention.bytes", "-1", 5, "log.retention.bytes"},
       {"retention.ms", "604800000", 5, "log.retention.ms"},
+      {"retention.policy", "", 2, ""},
       {"segment.bytes", "1073741824", 3, "log.segment.bytes"},
       {"segment.index.bytes", "10485760", 3, "log.index.size.max.bytes"},
       {"segment.jitter.ms", "0", 5, "log.roll.jitter.ms"},
