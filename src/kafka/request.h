@@ -27,8 +27,7 @@ struct Request {
   ByteReader body;          // behind the header
   size_t decodedBytes = 0;  // what the decoded message holds, counted against the shard's budget until it is answered
   Instant received;
-  int32_t throttleMs = 0;  // what the response reports as throttleTimeMs
-  Duration waited{};       // time in a long poll, which the request quota does not count
+  Duration throttle{0};  // imposed by a quota: the response reports it, and the connection is not read for so long
 };
 
 // Bytes of a file that belong into a response without ever being read here. Pins the file.
@@ -67,8 +66,12 @@ Response respond(const Request& request, const wire::Message& descriptor, const 
 // With a header and a body of another version than the request's, which only ApiVersions needs.
 Response respondAs(const Request& request, const wire::Message& descriptor, const void* message, int16_t version);
 
+// Fills in the message's throttle time.
 template <class M>
-Response respond(const Request& request, const M& message) {
+Response respond(const Request& request, M& message) {
+  if constexpr (requires { message.throttleTimeMs = 0; }) {
+    message.throttleTimeMs = static_cast<int32_t>(request.throttle / 1ms);
+  }
   return respond(request, M::kDescriptor, &message);
 }
 

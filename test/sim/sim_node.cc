@@ -99,6 +99,7 @@ const Latency& SimShard::latency(Pool pool) const {
     case Pool::journal:
     case Pool::sync: return node_.options_.sync;
     case Pool::read: return node_.options_.read;
+    case Pool::login:
     case Pool::compute: return node_.options_.compute;
     case Pool::upload:
     case Pool::download:

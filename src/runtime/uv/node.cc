@@ -77,6 +77,7 @@ UvNode::UvNode(UvNodeOptions options, Logger& log) : options_(options), log_(log
   pool(Pool::journal, "mq-journal", 1);
   pool(Pool::upload, "mq-upload", options.uploadThreads);
   pool(Pool::download, "mq-download", options.downloadThreads);
+  pool(Pool::login, "mq-login", std::max<uint32_t>(usableProcessors() / 4, 1));
   pool(Pool::plugin, "mq-plugin", options.pluginThreads);
   resolver_ = std::make_unique<WorkerPool>("mq-resolve", kResolverThreads);
 
