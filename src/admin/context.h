@@ -18,6 +18,11 @@
 #include "runtime/shard.h"
 #include "security/audit.h"
 
+namespace mq::security {
+class CredentialChecker;
+class QuotaLedger;
+}  // namespace mq::security
+
 namespace mq::admin {
 
 struct ContextOptions {
@@ -27,6 +32,9 @@ struct ContextOptions {
   // What is wrong with the node or its cluster. Called on the given shard. May be null.
   std::function<kj::Promise<std::vector<metrics::Condition>>(Shard&)> conditions = nullptr;
   std::shared_ptr<plugin::PluginSet> plugins = std::make_shared<plugin::PluginSet>();
+  // Both belong to the node, and all shards share them.
+  security::CredentialChecker* credentials = nullptr;  // null: no client can log in
+  security::QuotaLedger* quotas = nullptr;             // null: quotas are not enforced
 };
 
 class Context {
@@ -47,6 +55,8 @@ class Context {
   const config::BrokerConfig& startConfig() const { return options_.config; }
   const config::BrokerSettings& settings() const { return config_.settings(); }
   plugin::PluginSet& plugins() { return *options_.plugins; }
+  security::CredentialChecker* credentials() { return options_.credentials; }
+  security::QuotaLedger* quotas() { return options_.quotas; }
   security::AuditTrail& audit() { return audit_; }
   kj::Promise<std::vector<metrics::Condition>> conditions();
 

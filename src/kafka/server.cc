@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/saturating.h"
+#include "kafka/connection.h"
 
 namespace mq::kafka {
 
@@ -30,8 +31,10 @@ BufferPool::Options poolOptions(const config::BrokerSettings& settings, uint32_t
 Server::Server(Shard& shard, ServerOptions options, controller::MetadataFeed& feed,
                controller::ControllerClient controller, std::vector<coordinator::CoordinatorShard> shards,
                metrics::Registry& metrics)
-    : Context(shard, {options.node, options.config, options.logDirectory, options.conditions, options.plugins}, feed,
-              controller, std::move(shards)),
+    : Context(shard,
+              {options.node, options.config, options.logDirectory, options.conditions, options.plugins,
+               options.credentials, options.quotas},
+              feed, controller, std::move(shards)),
       options_(std::move(options)),
       registry_(metrics),
       metrics_(metrics.shard),

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "admin/context.h"
+#include "kafka/apis.h"
 #include "kafka/buffer_pool.h"
-#include "kafka/connection.h"
 #include "kafka/fetch_sessions.h"
 #include "kafka/request.h"
 #include "metrics/condition.h"
@@ -23,6 +23,8 @@
 
 namespace mq::kafka {
 
+class Connection;
+
 struct ServerOptions {
   NodeId node{1};
   config::BrokerConfig config;  // as started; dynamic values are put on top of it here
@@ -30,6 +32,8 @@ struct ServerOptions {
   // What is wrong with the node or its cluster, for DescribeCluster. Called on the given shard. May be null.
   std::function<kj::Promise<std::vector<metrics::Condition>>(Shard&)> conditions = nullptr;
   std::shared_ptr<plugin::PluginSet> plugins = std::make_shared<plugin::PluginSet>();
+  security::CredentialChecker* credentials = nullptr;
+  security::QuotaLedger* quotas = nullptr;
 };
 
 class Server : public admin::Context {

@@ -10,7 +10,13 @@
 #include "runtime/socket.h"
 #include "security/principal.h"
 
+namespace mq::security {
+class ClientQuotas;
+}
+
 namespace mq::kafka {
+
+class Login;
 
 // One address clients connect to. Listeners and advertised addresses pair by name.
 struct ListenerOptions {
@@ -33,6 +39,8 @@ struct Session {
   kj::ForkedPromise<void> leaving;
   bool isLeaving = false;
   BatchesInFlight inFlight;
+  Login* login = nullptr;  // the connection owns these two
+  security::ClientQuotas* quotas = nullptr;
 
   // Whether batches may be sent as lz4 that the client's producer did not choose itself (compression.type=auto).
   bool decodesLz4() const;
