@@ -1,0 +1,115 @@
+#include "tier/keys.h"
+
+#include <charconv>
+#include <vector>
+
+#include <fmt/ranges.h>
+
+namespace mq::tier {
+namespace {
+
+std::string keyPart(const Uuid& id) { return fmt::format("{:02x}", fmt::join(id.bytes, "")); }
+std::string keyPart(const Attempt& attempt) {
+  return fmt::format("{:020}-{:010}-{:016x}", attempt.sequence, attempt.epoch.value(), attempt.random);
+}
+
+std::vector<std::string_view> splitKey(std::string_view text, char separator) {
+  std::vector<std::string_view> parts;
+  for (size_t at = text.find(separator); at != std::string_view::npos; at = text.find(separator)) {
+    parts.push_back(text.substr(0, at));
+    text.remove_prefix(at + 1);
+  }
+  parts.push_back(text);
+  return parts;
+}
+
+// The parsers return zero for bad text. parseKey() finds that out by formatting the key again.
+template <class T>
+T keyNumber(std::string_view text, int base = 10) {
+  T value = 0;
+  std::from_chars(text.data(), text.data() + text.size(), value, base);
+  return value < 0 ? 0 : value;
+}
+
+Uuid keyUuid(std::string_view text) {
+  if (text.size() != 32) return {};
+  return Uuid::fromHalves(keyNumber<uint64_t>(text.substr(0, 16), 16), keyNumber<uint64_t>(text.substr(16), 16));
+}
+
+Attempt keyAttempt(std::string_view text) {
+  const auto parts = splitKey(text, '-');
+  if (parts.size() != 3) return {};
+  return {keyNumber<int64_t>(parts[0]), LeaderEpoch(keyNumber<int32_t>(parts[1])), keyNumber<uint64_t>(parts[2], 16)};
+}
+
+std::string formatKey(const ParsedKey& key) {
+  switch (key.kind) {
+    case KeyKind::manifest: return manifestKey(key.folder, key.attempt);
+    case KeyKind::page: return pageKey(key.folder, key.attempt, key.offset);
+    case KeyKind::log: return logKey(key.folder, key.attempt, key.offset);
+    case KeyKind::meta: return metaKey(key.folder, key.attempt, key.offset);
+    case KeyKind::snapshot: return snapshotKey(key.folder, key.attempt, key.offset);
+    case KeyKind::deleted: return deletedKey(key.folder.cluster, key.folder.topic);
+    case KeyKind::clusterCopy: return clusterCopyKey(key.folder.cluster, key.attempt);
+  }
+  return {};
+}
+
+}  // namespace
+
+std::string clusterPrefix(const Uuid& cluster) { return keyPart(cluster) + "/"; }
+std::string topicPrefix(const Uuid& cluster, const TopicId& topic) {
+  return clusterPrefix(cluster) + keyPart(topic) + "/";
+}
+std::string folderPrefix(const Folder& folder) {
+  return fmt::format("{}{}/", topicPrefix(folder.cluster, folder.topic), folder.partition);
+}
+std::string clusterCopyPrefix(const Uuid& cluster) { return clusterPrefix(cluster) + "cluster/"; }
+
+std::string manifestKey(const Folder& folder, const Attempt& attempt) {
+  return fmt::format("{}manifest/{}", folderPrefix(folder), keyPart(attempt));
+}
+std::string pageKey(const Folder& folder, const Attempt& attempt, Offset base) {
+  return fmt::format("{}page/{}/{:020}", folderPrefix(folder), keyPart(attempt), base.value());
+}
+std::string logKey(const Folder& folder, const Attempt& attempt, Offset base) {
+  return fmt::format("{}data/{}/{:020}.log", folderPrefix(folder), keyPart(attempt), base.value());
+}
+std::string metaKey(const Folder& folder, const Attempt& attempt, Offset base) {
+  return fmt::format("{}data/{}/{:020}.meta", folderPrefix(folder), keyPart(attempt), base.value());
+}
+std::string snapshotKey(const Folder& folder, const Attempt& attempt, Offset end) {
+  return fmt::format("{}data/{}/{:020}.snapshot", folderPrefix(folder), keyPart(attempt), end.value());
+}
+std::string deletedKey(const Uuid& cluster, const TopicId& topic) { return topicPrefix(cluster, topic) + "deleted"; }
+std::string clusterCopyKey(const Uuid& cluster, const Attempt& attempt) {
+  return clusterCopyPrefix(cluster) + keyPart(attempt);
+}
+
+std::optional<ParsedKey> parseKey(std::string_view key) {
+  const auto parts = splitKey(key, '/');
+  if (parts.size() < 3) return std::nullopt;
+  ParsedKey parsed;
+  parsed.folder.cluster = keyUuid(parts[0]);
+  parsed.folder.topic = keyUuid(parts[1]);
+  if (parts[1] == "cluster") {
+    parsed.kind = KeyKind::clusterCopy;
+    parsed.attempt = keyAttempt(parts[2]);
+  } else if (parts.size() < 5) {
+    parsed.kind = KeyKind::deleted;
+  } else {
+    parsed.folder.partition = keyNumber<int32_t>(parts[2]);
+    parsed.attempt = keyAttempt(parts[4]);
+    if (parts.size() > 5) {
+      parsed.offset = Offset(keyNumber<int64_t>(parts[5]));
+      parsed.kind = key.ends_with(".log")        ? KeyKind::log
+                    : key.ends_with(".meta")     ? KeyKind::meta
+                    : key.ends_with(".snapshot") ? KeyKind::snapshot
+                                                 : KeyKind::page;
+    }
+  }
+  if (formatKey(parsed) != key) return std::nullopt;
+  return parsed;
+}
+
+}  // namespace mq::tier

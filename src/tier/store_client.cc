@@ -1,0 +1,145 @@
+#include "tier/store_client.h"
+
+#include <algorithm>
+
+#include <kj/debug.h>
+
+namespace mq::tier {
+namespace {
+
+constexpr uint64_t kWholeObjectBytesMax = 1_GiB;
+
+struct ObjectListing : plugin::Outcome {
+  std::vector<plugin::ObjectInfo> objects;
+};
+
+}  // namespace
+
+Duration Backoff::next(Prng& random) {
+  const Duration wait = std::exchange(next_, std::min(next_ * 2, limit_));
+  return wait / 2 + Duration(random.below(static_cast<uint64_t>(wait.count()) / 2 + 1));
+}
+
+StoreClient::StoreClient(Shard& shard, std::shared_ptr<plugin::SegmentStore> store, StoreRates& rates,
+                         metrics::ShardMetrics& metrics, Options options)
+    : shard_(shard), store_(std::move(store)), rates_(rates), metrics_(metrics), options_(options) {}
+
+template <class Reply, class Job>
+Co<Result<Reply>> StoreClient::perform(Request request, Job job) {
+  if (request.rate != nullptr) {
+    while (request.rate->delay(shard_.now()) > 0s) co_await shard_.after(request.rate->delay(shard_.now()));
+    request.rate->spend(request.bytes, shard_.now());
+  }
+  const plugin::Call call{options_.timeout + std::chrono::seconds(request.bytes / 1_MiB),
+                          std::make_shared<std::atomic<bool>>(false)};
+  KJ_DEFER(call.cancel->store(true));
+  const Instant giveUpAt = shard_.now() + options_.patience;
+  Backoff backoff(50ms, 2s);
+  for (;;) {
+    const Instant began = shard_.now();
+    auto attempt = [store = store_, call, key = request.key, job]() -> Reply { return job(*store, call, key); };
+    Reply reply = co_await shard_.run(request.pool, std::move(attempt));
+    metrics_.tierRequests.add();
+    metrics_.tierRequestTime.observe(shard_.now() - began);
+    if (reply.ok()) {
+      problem_.reset();
+      co_return reply;
+    }
+    if (reply.status == plugin::Status::notFound && request.pool == Pool::download) {
+      problem_.reset();
+      co_return failure(Error::resourceNotFound,
+                        "object {} is missing from {}; put it back from a backup, or see mq tier verify", request.key,
+                        url());
+    }
+    metrics_.tierRequestErrors.add();
+    const bool isTemporary = reply.status == plugin::Status::tryAgain;
+    problem_ = fmt::format("cannot {} {} in {}: {}; {}", request.verb, request.key, url(), reply.message,
+                           isTemporary ? "check that the store is reachable and has room"
+                                       : "check remote.log.storage.url and the store's credentials");
+    const Duration wait = backoff.next(shard_.random());
+    if (!isTemporary || shard_.now() + wait > giveUpAt) co_return Failure(Error::kafkaStorageError, *problem_);
+    shard_.log().debug("tier-request-retried", "{}", *problem_);
+    co_await shard_.after(wait);
+  }
+}
+
+Co<Result<void>> StoreClient::put(std::string key, Buffer bytes) {
+  const auto shared = std::make_shared<const Buffer>(std::move(bytes));
+  return put(std::move(key), shared->size(), [shared](uint64_t offset, MutableBytes into) {
+    std::ranges::copy(Bytes(*shared).subspan(offset, into.size()), into.begin());
+  });
+}
+
+Co<Result<void>> StoreClient::put(std::string key, FileRef file, uint64_t position, uint64_t size) {
+  return put(std::move(key), size, [file = std::move(file), position](uint64_t offset, MutableBytes into) {
+    KJ_REQUIRE(file->read(position + offset, into) == into.size(), "the file ends early", file->path().c_str());
+  });
+}
+
+Co<Result<void>> StoreClient::put(std::string key, uint64_t size, plugin::SegmentStore::Source source) {
+  auto job = [size, source = std::move(source)](auto& store, const auto& call, const auto& name) {
+    return store.put(call, name, size, source);
+  };
+  Request request{"write", std::move(key), Pool::upload, &rates_.upload, size};
+  const auto reply = co_await perform<plugin::Outcome>(std::move(request), std::move(job));
+  if (!reply) co_return reply.failure();
+  metrics_.tierUploadedBytes.add(size);
+  co_return Result<void>();
+}
+
+Co<Result<Buffer>> StoreClient::get(std::string key, uint64_t position, size_t length) {
+  auto job = [=](auto& store, const auto& call, const auto& name) { return store.get(call, name, position, length); };
+  Request request{"read", key, Pool::download, &rates_.download, length};
+  auto reply = co_await perform<plugin::ObjectRange>(std::move(request), job);
+  if (!reply) co_return reply.failure();
+  metrics_.tierDownloadedBytes.add(reply->bytes.size());
+  if (reply->bytes.size() != length) {
+    co_return damaged(key, fmt::format("it has {} bytes, not {} or more", reply->objectSize, position + length));
+  }
+  co_return std::move(reply->bytes);
+}
+
+Co<Result<Buffer>> StoreClient::getWhole(std::string key) {
+  auto job = [](auto& store, const auto& call, const auto& name) {
+    return plugin::getWhole(store, call, name, kWholeObjectBytesMax);
+  };
+  Request request{"read", std::move(key), Pool::download};
+  auto reply = co_await perform<plugin::ObjectRange>(std::move(request), job);
+  if (!reply) co_return reply.failure();
+  metrics_.tierDownloadedBytes.add(reply->bytes.size());
+  co_return std::move(reply->bytes);
+}
+
+Co<Result<void>> StoreClient::remove(std::string key) {
+  auto job = [](auto& store, const auto& call, const auto& name) { return store.remove(call, name); };
+  Request request{"delete", std::move(key)};
+  const auto reply = co_await perform<plugin::Outcome>(std::move(request), job);
+  if (!reply) co_return reply.failure();
+  metrics_.tierDeletedObjects.add();
+  co_return Result<void>();
+}
+
+Co<Result<std::vector<plugin::ObjectInfo>>> StoreClient::list(std::string prefix) {
+  auto job = [](plugin::SegmentStore& store, const plugin::Call& call, const std::string& name) {
+    std::vector<plugin::ObjectInfo> objects;
+    plugin::Outcome outcome = store.list(call, name, [&](const plugin::ObjectInfo& object) {
+      objects.push_back(object);
+      return true;
+    });
+    std::ranges::sort(objects, {}, &plugin::ObjectInfo::key);
+    return ObjectListing{std::move(outcome), std::move(objects)};
+  };
+  Request request{"list", std::move(prefix)};
+  auto reply = co_await perform<ObjectListing>(std::move(request), job);
+  if (!reply) co_return reply.failure();
+  co_return std::move(reply->objects);
+}
+
+Failure StoreClient::damaged(std::string_view key, std::string_view reason) {
+  metrics_.tierDamagedObjects.add();
+  return failure(Error::corruptMessage,
+                 "object {} in {} is damaged: {}; put it back from a backup, or see mq tier verify", key, url(),
+                 reason);
+}
+
+}  // namespace mq::tier
