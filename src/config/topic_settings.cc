@@ -247,47 +247,51 @@ constexpr Setting kRemote[] = {
     {.name = "remote.storage.enable",
      .field = &kField<&T::remoteStorage>,
      .change = kLive,
-     .doc = "Whether segments are copied to tiered storage. mq has no tiered storage and refuses true."},
+     .doc = "Whether sealed segments are copied to the store that remote.log.storage.url names. retention.ms and "
+            "retention.bytes then apply to the whole partition, local and remote."},
     {.name = "local.retention.ms",
      .broker = "log.local.retention.ms",
      .field = &kField<&T::localRetentionMs>,
      .min = -2,
      .change = kLive,
-     .unused = true,
-     .doc = "No effect without tiered storage. The local part of retention.ms. -2: all of it; -1: no limit."},
+     .doc = "In a tiered topic, the local copy of an uploaded segment is deleted when its newest record is older than "
+            "this. -2: the value of retention.ms; -1: no time limit."},
     {.name = "local.retention.bytes",
      .broker = "log.local.retention.bytes",
      .field = &kField<&T::localRetentionBytes>,
      .min = -2,
      .change = kLive,
-     .unused = true,
-     .doc = "No effect without tiered storage. The local part of retention.bytes. -2: all of it; -1: no limit."},
+     .doc = "In a tiered topic, the local copy of an uploaded segment is deleted if the replica still has this size "
+            "without it. -2: the value of retention.bytes; -1: no size limit."},
     {.name = "remote.log.copy.disable",
      .field = &kField<&T::remoteCopyDisabled>,
      .change = kLive,
-     .unused = true,
-     .doc = "No effect without tiered storage. Stops the copying of segments."},
+     .doc = "Stops the uploads of a tiered topic. Records in the store stay readable until retention deletes them."},
     {.name = "remote.log.delete.on.disable",
      .field = &kField<&T::remoteDeleteOnDisable>,
      .change = kLive,
-     .unused = true,
-     .doc = "No effect without tiered storage. Whether disabling tiered storage deletes the copied segments."},
+     .doc = "Permits remote.storage.enable=false while the store holds records of the topic. Those that are not on a "
+            "local disk are then lost."},
+    {.name = "remote.log.recall",
+     .field = &kField<&T::remoteRecall>,
+     .change = kLive,
+     .doc = "Stops the uploads of a tiered topic, copies its records back to every replica, and then deletes them from "
+            "the store. mq tier recall sets it."},
     {.name = "remote.copy.lag.ms",
      .broker = "log.remote.copy.lag.ms",
      .field = &kField<&T::remoteCopyLagMs>,
      .min = -1,
      .change = kLive,
-     .unused = true,
      .doc =
-         "No effect without tiered storage. Age at which a segment is copied. -1: at the end of its local retention."},
+         "A sealed segment is uploaded when its newest record is this old, or when remote.copy.lag.bytes is reached. "
+         "0: at once; -1: the local retention time."},
     {.name = "remote.copy.lag.bytes",
      .broker = "log.remote.copy.lag.bytes",
      .field = &kField<&T::remoteCopyLagBytes>,
      .min = -1,
      .change = kLive,
-     .unused = true,
-     .doc = "No effect without tiered storage. A segment is copied once this many bytes follow it. -1: the local "
-            "retention size."},
+     .doc = "A sealed segment is uploaded when this many bytes follow it, or when remote.copy.lag.ms is reached. 0: at "
+            "once; -1: the local retention size."},
 };
 
 constexpr Setting kTopicShareGroups[] = {
@@ -316,16 +320,31 @@ Failure unknownTopicSetting(std::string_view name) {
                  near.empty() ? "" : fmt::format("; did you mean {}?", near));
 }
 
+// `unit` is "ms" or "bytes". A negative limit is no limit, and a local one of -2 follows the total one.
+Result<void> checkLocalRetention(const TopicSettings& settings, std::string_view unit, int64_t local, int64_t total) {
+  if (local == -2 || local == total) return {};
+  if (total >= 0 && (local < 0 || local > total)) {
+    return failure(Error::invalidConfig, "local.retention.{} ({}) must not be more than retention.{} ({})", unit, local,
+                   unit, total);
+  }
+  if (settings.remoteCopyDisabled) {
+    return failure(Error::invalidConfig,
+                   "with remote.log.copy.disable=true, local.retention.{} ({}) must be -2 or equal to retention.{} "
+                   "({}), because new segments stay on the local disk",
+                   unit, local, unit, total);
+  }
+  return {};
+}
+
 // What single values cannot show.
 Result<void> checkRelations(const TopicSettings& settings) {
   if (settings.minCompactionLagMs > settings.maxCompactionLagMs) {
     return failure(Error::invalidConfig, "min.compaction.lag.ms ({}) is above max.compaction.lag.ms ({})",
                    settings.minCompactionLagMs, settings.maxCompactionLagMs);
   }
-  if (settings.remoteStorage) {
-    return failure(Error::invalidConfig, "remote.storage.enable cannot be true: mq has no tiered storage");
-  }
-  return {};
+  if (!settings.remoteStorage) return {};
+  if (auto ok = checkLocalRetention(settings, "ms", settings.localRetentionMs, settings.retentionMs); !ok) return ok;
+  return checkLocalRetention(settings, "bytes", settings.localRetentionBytes, settings.retentionBytes);
 }
 
 Result<void> checkTopicValues(const TopicSettings& defaults, const Overrides& overrides) {

@@ -77,6 +77,7 @@ struct TopicSettings {
   int64_t localRetentionBytes = -2;  // -2: as retentionBytes
   bool remoteCopyDisabled = false;
   bool remoteDeleteOnDisable = false;
+  bool remoteRecall = false;
   int64_t remoteCopyLagMs = 0;  // -1: as the local retention
   int64_t remoteCopyLagBytes = -1;
 

@@ -21,7 +21,7 @@ constexpr Setting unusedRow(std::string_view name, int64_t min, std::string_view
 }
 
 constexpr std::string_view kNoThreadPools = "No effect: the setting shards determines the number of threads.";
-constexpr std::string_view kNoTiering = "No effect: mq has no tiered storage.";
+constexpr std::string_view kNoTierPools = "No effect: tiered storage has fixed pools for uploads and downloads.";
 constexpr std::string_view kNoAssignmentDelay = "No effect: mq computes a new assignment as soon as the group changes.";
 constexpr std::string_view kNoSuchGroups = "No effect: mq has no share groups and no streams groups.";
 
@@ -30,8 +30,6 @@ constexpr Setting kUnusedBrokerRows[] = {
     unusedRow<int32_t, 3>("num.network.threads", 1, kNoThreadPools),
     unusedRow<int32_t, 1>("num.replica.fetchers", 1, kNoThreadPools),
     unusedRow<int32_t, 10>("background.threads", 1, kNoThreadPools),
-    unusedRow<int32_t, INT32_MAX>("max.connection.creation.rate", 0,
-                                  "No effect: mq limits the number of connections, not the rate of new ones."),
     unusedRow<int64_t, INT64_MAX>("replica.alter.log.dirs.io.max.bytes.per.second", 0,
                                   "No effect: a node has one data directory."),
     unusedRow<bool, 1>("transaction.partition.verification.enable", kAnyValue,
@@ -39,16 +37,18 @@ constexpr Setting kUnusedBrokerRows[] = {
     unusedRow<int32_t, 1000>("group.consumer.assignment.interval.ms", 0, kNoAssignmentDelay),
     unusedRow<int32_t, 1048588>("group.coordinator.cached.buffer.max.bytes", 524288,
                                 "No effect: the group coordinator has no such buffer."),
-    unusedRow<bool, 0>("follower.fetch.last.tiered.offset.enable", kAnyValue, kNoTiering),
-    unusedRow<int32_t, 500>("remote.fetch.max.wait.ms", 1, kNoTiering),
-    unusedRow<int64_t, 30000>("remote.list.offsets.request.timeout.ms", 1, kNoTiering),
-    unusedRow<int64_t, 1073741824>("remote.log.index.file.cache.total.size.bytes", 1, kNoTiering),
-    unusedRow<int64_t, INT64_MAX>("remote.log.manager.copy.max.bytes.per.second", 1, kNoTiering),
-    unusedRow<int64_t, INT64_MAX>("remote.log.manager.fetch.max.bytes.per.second", 1, kNoTiering),
-    unusedRow<int32_t, 10>("remote.log.manager.copier.thread.pool.size", 1, kNoTiering),
-    unusedRow<int32_t, 10>("remote.log.manager.expiration.thread.pool.size", 1, kNoTiering),
-    unusedRow<int32_t, 2>("remote.log.manager.follower.thread.pool.size", 1, kNoTiering),
-    unusedRow<int32_t, 10>("remote.log.reader.threads", 1, kNoTiering),
+    unusedRow<bool, 0>("follower.fetch.last.tiered.offset.enable", kAnyValue,
+                       "No effect: a new replica of a tiered partition always starts after the last tiered offset."),
+    unusedRow<int32_t, 500>("remote.fetch.max.wait.ms", 1,
+                            "No effect: a download continues when the fetch that started it times out."),
+    unusedRow<int64_t, 1073741824>("remote.log.index.file.cache.total.size.bytes", 1,
+                                   "No effect: remote.log.cache.bytes limits the cache of tiered storage."),
+    unusedRow<int32_t, 10>("remote.log.manager.copier.thread.pool.size", 1, kNoTierPools),
+    unusedRow<int32_t, 10>("remote.log.manager.expiration.thread.pool.size", 1, kNoTierPools),
+    unusedRow<int32_t, 2>("remote.log.manager.follower.thread.pool.size", 1, kNoTierPools),
+    unusedRow<bool, 0>("remote.log.storage.system.enable", kAnyValue,
+                       "No effect: remote.log.storage.url turns tiered storage on."),
+    unusedRow<int32_t, 10>("remote.log.reader.threads", 1, kNoTierPools),
 };
 
 // A group lists these only if they are set on it.

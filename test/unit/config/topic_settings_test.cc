@@ -72,6 +72,7 @@ TEST_CASE("topic settings: the defaults are Kafka's, but for durability and comp
       {"remote.copy.lag.ms", "0", 5, "log.remote.copy.lag.ms"},
       {"remote.log.copy.disable", "false", 1, ""},
       {"remote.log.delete.on.disable", "false", 1, ""},
+      {"remote.log.recall", "false", 1, ""},
       {"remote.storage.enable", "false", 1, ""},
       {"retention.bytes", "-1", 5, "log.retention.bytes"},
       {"retention.ms", "604800000", 5, "log.retention.ms"},
@@ -140,8 +141,17 @@ TEST_CASE("topic settings: values that contradict each other are refused") {
   TopicSettings defaults;
   defaults.maxCompactionLagMs = 5;
   CHECK_FALSE(checkTopic(defaults, {{"min.compaction.lag.ms", "10"}}).has_value());
-  CHECK_FALSE(checkTopic({}, {{"remote.storage.enable", "true"}}).has_value());
-  CHECK(checkTopic({}, {{"remote.storage.enable", "false"}}).has_value());
+
+  Overrides tiered{{"remote.storage.enable", "true"}, {"retention.ms", "10"}, {"local.retention.ms", "11"}};
+  CHECK(checkTopic({}, tiered).failure().message == "local.retention.ms (11) must not be more than retention.ms (10)");
+  tiered["local.retention.ms"] = "-1";
+  CHECK_FALSE(checkTopic({}, tiered).has_value());
+  tiered["local.retention.ms"] = "9";
+  CHECK(checkTopic({}, tiered).has_value());
+  tiered["remote.log.copy.disable"] = "true";
+  CHECK_FALSE(checkTopic({}, tiered).has_value());
+  tiered["remote.storage.enable"] = "false";
+  CHECK(checkTopic({}, tiered).has_value());
 }
 
 TEST_CASE("topic settings: set and remove change overrides; what is refused changes nothing") {
