@@ -6,6 +6,7 @@
 #include "base/text_file.h"
 #include "config/broker_settings.h"
 #include "config/names.h"
+#include "config/security_names.h"
 
 namespace mq::config {
 namespace {
@@ -58,6 +59,10 @@ std::vector<Given> readEnvironment(const std::vector<std::pair<std::string, std:
     auto found = names.find(rest);
     if (found != names.end()) {
       given.push_back({std::string(found->second), value, variable});
+      continue;
+    }
+    if (std::optional<std::string> name = prefixedNameOfVariable(rest)) {
+      given.push_back({std::move(*name), value, variable});
       continue;
     }
     std::vector<std::string_view> known;
@@ -155,6 +160,10 @@ std::expected<BrokerConfig, std::vector<Problem>> BrokerConfig::load(const Start
         problems.push_back({given.where, assigned.failure().message, given.line});
         continue;
       }
+      if (std::optional<PrefixedName> split = splitPrefix(given.name)) {
+        config.prefixed_.push_back({split->whole(), *normalised(*split->row, given.value), given.where});
+        continue;
+      }
       std::erase_if(config.fixed_,
                     [&](const Fixed& fixed) { return fixed.layer == layer && fixed.given.name == given.name; });
       if (meaning.row->unused) file.ignored.push_back(given.name);
@@ -170,6 +179,9 @@ std::expected<BrokerConfig, std::vector<Problem>> BrokerConfig::load(const Start
   if (problems.empty()) {
     config.settings_ = config.resolve();
     for (std::string& text : contradictions(config.settings_)) problems.push_back({"", std::move(text)});
+    SecurityReview review = reviewSecurity(config.settings_);
+    for (std::string& text : review.problems) problems.push_back({"", std::move(text)});
+    file.notices.insert(file.notices.end(), review.notices.begin(), review.notices.end());
     if (config.settings_.drained)  // the controller reads what was set for the broker, and nothing of its start
       problems.push_back({"", "broker.drained can only be set while the cluster runs; see: mq help broker drain"});
   }
@@ -224,8 +236,23 @@ std::vector<Synonym> BrokerConfig::synonyms(const Setting& row) const {
   return found;
 }
 
+std::map<std::string, std::vector<Synonym>> BrokerConfig::prefixedLayers() const {
+  std::map<std::string, std::vector<Synonym>> layers;
+  for (auto [overrides, source] :
+       {std::pair{&own_, Source::dynamicBroker}, {&clusterWide_, Source::dynamicDefaultBroker}}) {
+    for (const auto& [name, value] : *overrides) {
+      if (std::optional<PrefixedName> split = splitPrefix(name); split && split->isLive())
+        layers[split->whole()].push_back({name, value, source, {}});
+    }
+  }
+  for (auto given = prefixed_.rbegin(); given != prefixed_.rend(); ++given)
+    layers[given->name].push_back({given->name, given->value, Source::staticBroker, given->where});
+  return layers;
+}
+
 BrokerSettings BrokerConfig::resolve() const {
   BrokerSettings settings;
+  for (const auto& [name, layers] : prefixedLayers()) settings.security.prefixed.emplace(name, layers.front().value);
   // Weakest first: layer by layer, and within one the coarser aliases before the name itself.
   std::vector<std::pair<const Fixed*, Meaning>> fixed;
   for (const Fixed& candidate : fixed_) fixed.emplace_back(&candidate, meaningOf(candidate.given.name));
@@ -266,6 +293,21 @@ std::vector<Entry> BrokerConfig::describe() const {
       if (row.secret) entry.value.clear();
       entries.push_back(std::move(entry));
     }
+  }
+  for (auto& [name, layers] : prefixedLayers()) {
+    const Setting& row = *splitPrefix(name)->row;
+    if (row.secret) {
+      for (Synonym& layer : layers) layer.value.clear();
+    }
+    entries.push_back({.name = name,
+                       .value = layers.front().value,
+                       .type = row.field->type,
+                       .source = layers.front().source,
+                       .where = layers.front().where,
+                       .readOnly = !splitPrefix(name)->isLive(),
+                       .secret = row.secret,
+                       .synonyms = layers,
+                       .doc = row.doc});
   }
   std::sort(entries.begin(), entries.end(), [](const Entry& a, const Entry& b) { return a.name < b.name; });
   return entries;

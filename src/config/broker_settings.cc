@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "config/names.h"
+#include "config/security_names.h"
 #include "config/text.h"
 
 namespace mq::config {
@@ -564,6 +565,10 @@ Table brokerTable() {
       {"This node", kNode},
       {"Addresses", kAddresses},
       {"Connections and requests", kRequests},
+      {"Security of ports", portRows()},
+      {"TLS", tlsRows()},
+      {"SASL", saslRows()},
+      {"Users, ACLs and quotas", accessRows()},
       {"Topics", kTopics},
       {"The log", kLog},
       {"Compaction", kCleaner},
@@ -597,6 +602,7 @@ Meaning meaningOf(std::string_view name) {
       }
     }
   }
+  if (std::optional<PrefixedName> split = splitPrefix(name)) return {split->row, 1, 0};
   return {};
 }
 
@@ -623,14 +629,18 @@ Failure unknownBrokerSetting(std::string_view name) {
 
 namespace {
 
-const Setting* findBrokerRow(std::string_view name) { return find(brokerTable(), name); }
+const Setting* findBrokerRow(std::string_view name) {
+  const std::optional<PrefixedName> split = splitPrefix(name);
+  return split ? split->row : find(brokerTable(), name);
+}
 
 Result<void> checkBrokerValues(const Overrides& overrides) {
   BrokerSettings settings;
   for (const auto& [name, value] : overrides) {
     const Setting* row = findBrokerRow(name);
     if (row == nullptr) return unknownBrokerSetting(name);
-    if (row->change != Change::live) {
+    if (const std::optional<PrefixedName> split = splitPrefix(name);
+        split ? !split->isLive() : row->change != Change::live) {
       return failure(Error::invalidRequest,
                      "Cannot update {} while the broker runs; change mq.toml or the command line and restart it", name);
     }

@@ -17,6 +17,7 @@
 
 #include "base/address.h"
 #include "base/types.h"
+#include "config/security_settings.h"
 #include "config/topic_settings.h"
 
 namespace mq::config {
@@ -68,6 +69,8 @@ struct BrokerSettings {
   std::vector<Endpoint> peerListen = {{"", {"127.0.0.1", 9093}}};  // exactly one
   std::vector<Endpoint> httpListen;                                // none: off; otherwise exactly one
   std::vector<Voter> controllers;                                  // none: this node alone
+
+  SecuritySettings security;
 
   // Connections and requests.
   int32_t requestBytesMax = 104857600;     // of one frame
@@ -229,8 +232,11 @@ class BrokerConfig {
     Layer layer;
   };
   BrokerSettings resolve() const;
+  // The layers of each TLS or SASL setting that is given with the prefix of a port, strongest first.
+  std::map<std::string, std::vector<Synonym>> prefixedLayers() const;
 
-  std::vector<Fixed> fixed_;  // each name at most once per layer
+  std::vector<Fixed> fixed_;     // each name at most once per layer
+  std::vector<Given> prefixed_;  // weakest first
   std::vector<std::string> notices_;
   PluginTables pluginTables_;
   Overrides clusterWide_;

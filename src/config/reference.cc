@@ -55,8 +55,9 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 - The first listener in controller.listener.names is peer.listen. A node without such a listener uses port 9093 of its
   advertised host, unless peer.listen is set. The other listeners are for clients.
 - Keys that have no meaning in mq are ignored and listed once at the start.
-- mq has no TLS, SASL or authorization. A listener that is not PLAINTEXT, or a key that configures security or an
-  access policy, stops the start.
+- A controller listener with SSL means peer.tls=require, and its TLS settings apply to peer.listen.
+- A key that configures security or an access policy that mq does not have stops the start. Keys and certificates must
+  be PEM. See *mq-security*(7).
 )scd";
 
 // Words in lines that fit `width`.

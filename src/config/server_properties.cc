@@ -6,6 +6,7 @@
 #include "base/java_properties.h"
 #include "base/text_file.h"
 #include "config/names.h"
+#include "config/security_names.h"
 
 namespace mq::config {
 namespace {
@@ -19,7 +20,8 @@ constexpr std::pair<std::string_view, std::string_view> kKafkaEquivalents[] = {
     {"controller.quorum.voters", "controllers"},
 };
 
-// Keys that configure encryption, authentication, authorization or an access policy.
+// Keys that configure encryption, authentication, authorization or an access policy. One that mq does not have stops
+// the start.
 constexpr std::string_view kSecurityPrefixes[] = {"ssl.",
                                                   "sasl.",
                                                   "security.",
@@ -35,16 +37,30 @@ constexpr std::string_view kSecurityPrefixes[] = {"ssl.",
                                                   "config.providers"};
 // Values of such keys, in lower case, that ask for nothing.
 constexpr std::pair<std::string_view, std::string_view> kSecurityOff[] = {
-    {"security.inter.broker.protocol", "plaintext"}, {"security.protocol", "plaintext"}, {"ssl.client.auth", "none"},
-    {"allow.everyone.if.no.acl.found", "true"},      {"connections.max.reauth.ms", "0"},
+    {"security.inter.broker.protocol", "plaintext"},
+    {"security.protocol", "plaintext"},
+    {"ssl.client.auth", "none"},
+    {"connections.max.reauth.ms", "0"},
+    {"ssl.endpoint.identification.algorithm", "https"},
+    {"ssl.protocol", "tlsv1.3"},
 };
 
+// Whether a key only selects a Java class for something that mq has built in, or says how brokers log in to each other.
+bool isJavaLoginDetail(std::string_view key, std::string_view value) {
+  if (key.ends_with("sasl.jaas.config")) {
+    return value.contains(".ScramLoginModule") ||
+           (value.contains(".OAuthBearerLoginModule") && !value.contains("unsecured"));
+  }
+  return key == "sasl.mechanism.inter.broker.protocol" || key == "sasl.mechanism.controller.protocol" ||
+         (key.ends_with("sasl.server.callback.handler.class") && value.starts_with("org.apache.kafka.") &&
+          value.ends_with(".OAuthBearerValidatorCallbackHandler"));
+}
+
 bool asksForSecurity(std::string_view key, std::string_view value) {
-  constexpr std::string_view kPerListener = "listener.name.";
-  if (value.empty()) return false;
-  if (key.starts_with(kPerListener)) {  // listener.name.NAME.KEY, or listener.name.NAME.MECHANISM.sasl.KEY
+  if (value.empty() || isJavaLoginDetail(key, value)) return false;
+  if (key.starts_with(kListenerPrefix)) {  // listener.name.NAME.KEY, or listener.name.NAME.MECHANISM.sasl.KEY
     if (key.contains(".sasl.")) return true;
-    key.remove_prefix(key.find('.', kPerListener.size()) + 1);
+    key.remove_prefix(key.find('.', kListenerPrefix.size()) + 1);
   }
   for (auto [name, off] : kSecurityOff) {
     if (key == name && lowerCase(value) == off) return false;
@@ -160,7 +176,8 @@ class ServerProperties {
       controllerNames.push_back(upperListenerName(name));
       protocols.emplace(controllerNames.back(), "PLAINTEXT");
     }
-    for (const std::string& item : listItems(take("listener.security.protocol.map").value)) {
+    const JavaProperty mapKey = take("listener.security.protocol.map");
+    for (const std::string& item : listItems(mapKey.value)) {
       size_t colon = item.rfind(':');
       protocols[upperListenerName(item.substr(0, colon))] = upperListenerName(item.substr(colon + 1));
     }
@@ -181,18 +198,39 @@ class ServerProperties {
         }
       }
     }
+    std::vector<std::string> clientProtocols;
+    bool isSecured = false;
     for (const auto& [name, key] : used) {
       auto protocol = protocols.find(name);
       if (protocol == protocols.end()) {
         refuse(*key, fmt::format("listener {} has no security protocol; add {}:PLAINTEXT to "
                                  "listener.security.protocol.map",
                                  quoted(name), quoted(name)));
-      } else if (protocol->second != "PLAINTEXT") {
-        refuse(*key, fmt::format("listener {} uses {}, but mq supports only PLAINTEXT listeners and does not start "
-                                 "without the requested security",
-                                 quoted(name), quoted(protocol->second)));
+      } else if (std::ranges::find(controllerNames, name) != controllerNames.end()) {
+        readControllerProtocol(name, protocol->second, *key);
+      } else {
+        clientProtocols.push_back(name + ":" + protocol->second);
+        isSecured |= protocol->second != "PLAINTEXT" || name.contains("SSL") || name.contains("SASL");
       }
     }
+    if (isSecured) give(mapKey.key, joinList(clientProtocols), mapKey.line != 0 ? mapKey : listenersKey_);
+  }
+
+  // The controller listener becomes the peer port, and its TLS settings get that port's prefix.
+  void readControllerProtocol(const std::string& name, const std::string& protocol, const JavaProperty& from) {
+    if (protocol == "PLAINTEXT") return;
+    if (protocol != "SSL") {
+      refuse(from, fmt::format("listener {} uses {}, but mq nodes authenticate each other with certificates; use SSL",
+                               quoted(name), quoted(protocol)));
+      return;
+    }
+    give("peer.tls", "require", from);
+    std::erase_if(left_, [&](const auto& entry) {
+      std::optional<PrefixedName> split = splitPrefix(entry.first);
+      if (!split || !isSameListener(split->listener, name) || !split->row->name.starts_with("ssl.")) return false;
+      give(fmt::format("{}{}", kPeerPrefix, split->row->name), entry.second.value, entry.second);
+      return true;
+    });
   }
 
   // Whether HOST:PORT is this node's controller listener.
@@ -264,12 +302,24 @@ class ServerProperties {
 
   // These come last, so a setting under mq's own name overrides its translated equivalent.
   void readOtherKeys() {
+    const bool hasPeerTls =
+        left_.contains("peer.tls") || std::ranges::find(file_.given, "peer.tls", &Given::name) != file_.given.end();
     for (const auto& [key, property] : left_) {
       bool isUnlimitedQueue = key == "queued.max.request.bytes" && (property.value == "-1" || property.value == "0");
+      // Kafka's files leave a security key empty to turn it off, and mq's peers do not use a client listener.
+      bool isOff = property.value.empty() && asksForSecurity(key, "any");
+      isOff |= key == "security.inter.broker.protocol" && hasPeerTls;
       if (!property.hasSeparator || key.empty()) {
         refuse(property, "the line is not KEY=VALUE");  // not quoted: it may be the rest of a password
+      } else if (isOff) {
+        file_.ignored.push_back(quoted(key));
       } else if (meaningOf(key).row != nullptr && !isUnlimitedQueue) {
         give(key, property.value, property);
+      } else if (key.ends_with("sasl.jaas.config") && property.value.contains(".PlainLoginModule")) {
+        refuse(property,
+               fmt::format("{}: mq does not read passwords from its configuration; remove the key, and create "
+                           "the users with `mq user`",
+                           quoted(key)));
       } else if (asksForSecurity(key, property.value)) {
         refuse(property, fmt::format("{} is a security setting that mq cannot enforce; remove it to run without that "
                                      "protection",

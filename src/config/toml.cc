@@ -188,9 +188,13 @@ std::vector<Given> readToml(const std::string& path, const std::string& text, st
     } else if (at.contains('=') && !at.contains('"') && !at.contains('\'')) {
       hint = "; in TOML, text and values with a unit need quotes, as in log.retention.ms = \"7d\"";
     }
+    // A secret can span lines, so no line of a file that may contain one is shown.
+    const bool mayHaveSecret =
+        std::ranges::any_of(std::array{"password", "secret", "private key", "keystore.key"},
+                            [lower = lowerCase(text)](const char* word) { return lower.contains(word); });
     problems.push_back({fmt::format("{}:{}", path, line),
-                        fmt::format("{} (column {}: {}){}", escapeText(error.description().substr(0, 300)),
-                                    error.source().begin.column, quoted(at), hint)});
+                        fmt::format("{} (column {}{}){}", escapeText(error.description().substr(0, 300)),
+                                    error.source().begin.column, mayHaveSecret ? "" : ": " + quoted(at), hint)});
     return {};
   }
 }

@@ -140,6 +140,8 @@ std::string openMetricsText(const Snapshot& snapshot, const TextOptions& options
   printer.print(std::get<Values<ShardMetrics>>(snapshot.values));
   printer.print(std::get<Values<DirectoryMetrics>>(snapshot.values));
   printer.print(std::get<Values<PluginMetrics>>(snapshot.values));
+  printer.print(std::get<Values<ListenerMetrics>>(snapshot.values));
+  printer.print(std::get<Values<TlsMetrics>>(snapshot.values));
   printer.print(std::get<Values<ApiMetrics>>(snapshot.values));
   printer.print(std::get<Values<PartitionMetrics>>(snapshot.values));
   return printer.finish();

@@ -19,6 +19,8 @@ void Snapshot::merge(const Snapshot& other) {
   mergeValues(std::get<Values<PartitionMetrics>>(values), std::get<Values<PartitionMetrics>>(other.values));
   mergeValues(std::get<Values<DirectoryMetrics>>(values), std::get<Values<DirectoryMetrics>>(other.values));
   mergeValues(std::get<Values<PluginMetrics>>(values), std::get<Values<PluginMetrics>>(other.values));
+  mergeValues(std::get<Values<ListenerMetrics>>(values), std::get<Values<ListenerMetrics>>(other.values));
+  mergeValues(std::get<Values<TlsMetrics>>(values), std::get<Values<TlsMetrics>>(other.values));
   mergeValues(std::get<Values<ProcessMetrics>>(values), std::get<Values<ProcessMetrics>>(other.values));
 }
 
@@ -75,6 +77,8 @@ Snapshot Registry::snapshot(Detail detail, Cursor& cursor, size_t partitionsMax)
     collect<ApiMetrics>(part);
     collect<DirectoryMetrics>(part);
     collect<PluginMetrics>(part);
+    collect<ListenerMetrics>(part);
+    collect<TlsMetrics>(part);
     collect<ProcessMetrics>(part);
   }
   auto& values = std::get<Values<PartitionMetrics>>(part.values);

@@ -29,7 +29,7 @@ template <class Set>
 using Values = std::map<Labels, Set>;
 struct Snapshot {
   std::tuple<Values<ShardMetrics>, Values<ApiMetrics>, Values<PartitionMetrics>, Values<DirectoryMetrics>,
-             Values<PluginMetrics>, Values<ProcessMetrics>>
+             Values<PluginMetrics>, Values<ListenerMetrics>, Values<TlsMetrics>, Values<ProcessMetrics>>
       values;
   void merge(const Snapshot& other);
 };
@@ -116,7 +116,9 @@ class Registry {
   };
   void retire(uint64_t key);
 
-  std::tuple<Slots<ApiMetrics>, Slots<DirectoryMetrics>, Slots<PluginMetrics>, Slots<ProcessMetrics>> slots_;
+  std::tuple<Slots<ApiMetrics>, Slots<DirectoryMetrics>, Slots<PluginMetrics>, Slots<ListenerMetrics>,
+             Slots<TlsMetrics>, Slots<ProcessMetrics>>
+      slots_;
   std::map<uint64_t, PartitionSlot> partitions_;
   std::multimap<Labels, uint64_t> retired_;  // keys of partitions_
   uint64_t next_ = 0;

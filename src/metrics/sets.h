@@ -6,6 +6,8 @@
 //   PartitionMetrics   one per replica; label topic, and partition on demand
 //   DirectoryMetrics   one per log directory and shard; label directory
 //   PluginMetrics      one per loaded plugin; label plugin
+//   ListenerMetrics    one per client listener; label listener
+//   TlsMetrics         one per port with TLS; label listener
 //   ProcessMetrics     one per node
 #pragma once
 #include <cstdint>
@@ -100,6 +102,30 @@ struct PluginMetrics {
   template <class Fn>
   static void rows(Fn&& fn) {
 #define MQ_PLUGIN_METRIC(kind, field, name, unit, help) fn(Family{name, unit, help}, &PluginMetrics::field);
+#include "metrics/catalog.def"
+  }
+};
+
+struct ListenerMetrics {
+  static constexpr std::string_view kLabel = "listener";
+#define MQ_LISTENER_METRIC(kind, field, name, unit, help) kind field;
+#include "metrics/catalog.def"
+
+  template <class Fn>
+  static void rows(Fn&& fn) {
+#define MQ_LISTENER_METRIC(kind, field, name, unit, help) fn(Family{name, unit, help}, &ListenerMetrics::field);
+#include "metrics/catalog.def"
+  }
+};
+
+struct TlsMetrics {
+  static constexpr std::string_view kLabel = "listener";
+#define MQ_TLS_METRIC(kind, field, name, unit, help) kind field;
+#include "metrics/catalog.def"
+
+  template <class Fn>
+  static void rows(Fn&& fn) {
+#define MQ_TLS_METRIC(kind, field, name, unit, help) fn(Family{name, unit, help}, &TlsMetrics::field);
 #include "metrics/catalog.def"
   }
 };

@@ -40,7 +40,7 @@ enum class Pool {
   journal,     // one thread, for the journal's synced writes
   upload,      // writes to a segment store, and its listings and deletions
   download,    // reads from a segment store
-  login,       // password hashes and token signatures; few threads, so that logins leave processors to the rest
+  login,       // TLS handshakes, password hashes and token signatures; few threads, to leave processors free
   plugin,      // the other calls into plugins
 };
 inline constexpr size_t kPoolCount = static_cast<size_t>(Pool::plugin) + 1;

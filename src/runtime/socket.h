@@ -13,6 +13,12 @@
 
 namespace mq {
 
+// What the TLS handshake of a stream established.
+struct TlsFacts {
+  std::string peerName;  // from the other side's verified certificate; empty: it presented none
+  Instant began;         // when the handshake started
+};
+
 class Stream : public kj::AsyncIoStream {
  public:
   // Sends bytes [offset, offset + length) of the file without copying them through user space. Rejects as DISCONNECTED
@@ -25,9 +31,10 @@ class Stream : public kj::AsyncIoStream {
   // Resolves when the peer has closed its side, even if bytes that it sent are still unread. One promise at a time. A
   // stream that cannot tell never resolves it; a read then finds the end.
   virtual kj::Promise<void> whenPeerClosed();
-  virtual const Address& peer() const = 0;   // numeric
-  virtual const Address& local() const = 0;  // the address the peer reached: numeric
-  virtual void cork(bool on) = 0;            // hold small writes back until uncorked (TCP_CORK)
+  virtual const Address& peer() const = 0;                 // numeric
+  virtual const Address& local() const = 0;                // the address the peer reached: numeric
+  virtual void cork(bool on) = 0;                          // hold small writes back until uncorked (TCP_CORK)
+  virtual const TlsFacts* tls() const { return nullptr; }  // null: plaintext
   // Gives the connection away, for Network::adopt on another shard: no read or write is under way. What is left of the
   // stream may only be destroyed.
   virtual int release() = 0;

@@ -1,0 +1,166 @@
+// Checks between the security settings. Incomplete security stops the start, so that a node is never more open than its
+// operator intended.
+#include <algorithm>
+
+#include "config/names.h"
+#include "config/security_names.h"
+
+namespace mq::config {
+namespace {
+
+class SecurityChecks {
+ public:
+  explicit SecurityChecks(const BrokerSettings& settings) : settings_(settings), security_(settings.security) {
+    if (!settings.roles.broker) return;
+    for (const Endpoint& endpoint : settings.listeners)
+      listeners_.push_back(security_.listener(endpoint.listenerName()));
+  }
+
+  SecurityReview run() && {
+    for (const ListenerSecurity& listener : listeners_) checkListener(listener);
+    checkPeers();
+    if (security_.httpTls) checkTls("http.tls is true", kHttpPrefix, security_.http());
+    checkAuthorizer();
+    if (settings_.roles.broker) checkUnused();
+    return std::move(review_);
+  }
+
+ private:
+  template <class... Args>
+  void refuse(fmt::format_string<Args...> format, Args&&... args) {
+    review_.problems.push_back(fmt::format(format, std::forward<Args>(args)...));
+  }
+  bool anyListener(bool (ListenerSecurity::*has)() const) const { return std::ranges::any_of(listeners_, has); }
+  bool hasSecureListener() const {
+    return anyListener(&ListenerSecurity::usesTls) || anyListener(&ListenerSecurity::usesSasl);
+  }
+
+  void checkListener(const ListenerSecurity& listener) {
+    const bool isListed = std::ranges::any_of(
+        security_.protocols, [&](const auto& entry) { return lowerCase(entry.first) == lowerCase(listener.name); });
+    const std::optional<SecurityProtocol> named = protocolNamed(listener.name);
+    if (!isListed && !named && !security_.protocols.empty()) {
+      refuse(
+          "listener {0} has no security protocol; add {0}:SASL_SSL, {0}:PLAINTEXT or another protocol to "
+          "listener.security.protocol.map",
+          listener.name);
+    } else if (!isListed && named && *named != listener.protocol) {
+      review_.notices.push_back(fmt::format(
+          "listener {} is PLAINTEXT despite its name, because no security setting is given; see: mq help security",
+          listener.name));
+    }
+    const std::string why = fmt::format("listener {} uses {}", listener.name, nameOf(listener.protocol));
+    const std::string prefix = fmt::format("{}{}.", kListenerPrefix, lowerCase(listener.name));
+    if (listener.usesTls()) checkTls(why, prefix, listener.tls);
+    if (listener.usesSasl()) checkSasl(why, listener.sasl);
+    if (listener.usesTls() && listener.tls.clientAuth == ClientAuth::none &&
+        security_.tls.clientAuth != ClientAuth::none && !security_.prefixed.contains(prefix + "ssl.client.auth")) {
+      review_.notices.push_back(
+          fmt::format("{}, so ssl.client.auth does not apply to it; set {}ssl.client.auth to check certificates there",
+                      why, prefix));
+    }
+  }
+
+  void checkTls(std::string_view why, std::string_view prefix, const TlsSettings& tls) {
+    const bool hasKey = !tls.keystoreKey.text.empty(), hasChain = !tls.keystoreChain.text.empty();
+    if (!tls.keystoreLocation.empty() && (hasKey || hasChain)) {
+      refuse("{}, but has both ssl.keystore.location and an inline key or chain; remove one of them", why);
+    } else if (hasKey != hasChain) {
+      refuse("{}, but has only one of ssl.keystore.key and ssl.keystore.certificate.chain; set both", why);
+    } else if (!tls.hasKeystore()) {
+      refuse(
+          "{}, but has no certificate; set ssl.keystore.location or {}ssl.keystore.location (`mq security init` "
+          "creates the files)",
+          why, prefix);
+    }
+    if (!tls.truststoreLocation.empty() && !tls.truststoreCertificates.text.empty()) {
+      refuse("{}, but has both ssl.truststore.location and ssl.truststore.certificates; remove one of them", why);
+    } else if (tls.clientAuth != ClientAuth::none && !tls.hasTruststore()) {
+      refuse("{} and checks certificates, but trusts no authority; set {}ssl.truststore.location", why, prefix);
+    }
+    if (tls.versions.empty()) refuse("{}, but ssl.enabled.protocols is empty", why);
+  }
+
+  void checkSasl(std::string_view why, const SaslSettings& sasl) {
+    if (sasl.mechanisms.empty()) refuse("{}, but sasl.enabled.mechanisms is empty", why);
+    if (!sasl.enables(SaslMechanism::oauthBearer) || (sasl.jwksUrl.empty() && !sasl.plugin.empty())) return;
+    for (auto [isMissing, name] : {std::pair{sasl.jwksUrl.empty(), "jwks.endpoint.url"},
+                                   {sasl.expectedIssuer.empty(), "expected.issuer"},
+                                   {sasl.expectedAudience.items.empty(), "expected.audience"}}) {
+      if (isMissing) refuse("{} with OAUTHBEARER, but cannot verify tokens; set sasl.oauthbearer.{}", why, name);
+    }
+    auto hasScheme = [&](const char* scheme) { return sasl.jwksUrl.starts_with(scheme); };
+    if (!sasl.jwksUrl.empty() && !hasScheme("https://") && !hasScheme("http://") && !hasScheme("file:"))
+      refuse("sasl.oauthbearer.jwks.endpoint.url must begin with https://, http:// or file:");
+  }
+
+  void checkPeers() {
+    if (settings_.controllers.empty()) return;  // a node that runs alone opens no peer port
+    if (security_.peerTls != PeerTls::off) {
+      checkTls(fmt::format("peer.tls is {}", nameOf(security_.peerTls)), kPeerPrefix, security_.peer());
+    } else if (hasSecureListener() || hasPrefix(kPeerPrefix)) {
+      refuse(
+          "security is configured, but peer.tls is off, so anyone who reaches peer.listen could read and change "
+          "all data; set peer.tls=require, or peer.tls=accept as the first step of a rolling migration; see: mq "
+          "help security");
+    }
+  }
+
+  void checkAuthorizer() {
+    const std::string& name = security_.authorizer;
+    if (!name.empty() && name != "StandardAuthorizer" &&
+        name != "org.apache.kafka.metadata.authorizer.StandardAuthorizer")
+      refuse("authorizer.class.name: mq does not have {}; use StandardAuthorizer", quoted(name));
+  }
+
+  bool hasPrefix(std::string_view prefix) const {
+    return std::ranges::any_of(security_.prefixed, [&](const auto& entry) { return entry.first.starts_with(prefix); });
+  }
+
+  // A setting that protects nothing is an error if every listener is open, and a notice otherwise.
+  void reportUnused(std::string text) {
+    (hasSecureListener() ? review_.notices : review_.problems).push_back(std::move(text));
+  }
+
+  void checkUnused() {
+    const bool usesTls = anyListener(&ListenerSecurity::usesTls), usesSasl = anyListener(&ListenerSecurity::usesSasl);
+    const bool isOtherPortTls = security_.httpTls || security_.peerTls != PeerTls::off;
+    const BrokerSettings defaults;
+    auto reportGiven = [&](std::span<const Setting> rows, std::string_view protocols) {
+      for (const Setting& row : rows) {
+        if (row.field->print(&settings_) != row.field->print(&defaults))
+          reportUnused(fmt::format("{} is set, but no listener uses {}; see listener.security.protocol.map", row.name,
+                                   protocols));
+      }
+    };
+    if (!usesTls && !isOtherPortTls) reportGiven(tlsRows(), "SSL or SASL_SSL");
+    if (!usesSasl) reportGiven(saslRows(), "SASL_SSL or SASL_PLAINTEXT");
+    if (!security_.hasAuthorizer() && !security_.superUsers.items.empty())
+      reportUnused("super.users is set, but ACLs are off; set authorizer.class.name=StandardAuthorizer");
+    if (!security_.httpTls && hasPrefix(kHttpPrefix) && !settings_.httpListen.empty())
+      refuse("http.ssl settings are given, but http.tls is false; set http.tls=true");
+    for (const auto& [name, value] : security_.prefixed) {
+      const PrefixedName split = *splitPrefix(name);
+      if (split.listener.empty() || value == split.row->field->print(&defaults)) continue;
+      auto listener = std::ranges::find_if(
+          listeners_, [&](const ListenerSecurity& each) { return isSameListener(each.name, split.listener); });
+      if (listener == listeners_.end()) {
+        refuse("{} is set, but there is no listener with the name {}", quoted(name), quoted(split.listener));
+      } else if (split.row->name.starts_with("ssl.") ? !listener->usesTls() : !listener->usesSasl()) {
+        refuse("{} is set, but listener {} uses {}; see listener.security.protocol.map", quoted(name), listener->name,
+               nameOf(listener->protocol));
+      }
+    }
+  }
+
+  const BrokerSettings& settings_;
+  const SecuritySettings& security_;
+  std::vector<ListenerSecurity> listeners_;
+  SecurityReview review_;
+};
+
+}  // namespace
+
+SecurityReview reviewSecurity(const BrokerSettings& settings) { return SecurityChecks(settings).run(); }
+
+}  // namespace mq::config

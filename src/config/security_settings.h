@@ -1,0 +1,134 @@
+// The security part of BrokerSettings, and the values that apply to one port.
+//
+// A TLS or SASL setting applies to every port unless it has a prefix: listener.name.NAME. for one client listener,
+// peer. for peer.listen and http. for http.listen. The last two take TLS settings only.
+#pragma once
+#include <cstdint>
+#include <limits>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "config/setting.h"
+
+namespace mq::config {
+
+enum class SecurityProtocol : uint8_t { plaintext, ssl, saslPlaintext, saslSsl };
+enum class ClientAuth : uint8_t { none, requested, required };
+enum class StoreType : uint8_t { pem };
+enum class TlsVersion : uint8_t { tls12, tls13 };
+enum class SaslMechanism : uint8_t { plain, scramSha256, scramSha512, oauthBearer };
+// The steps from a plaintext peer port to mutual TLS. Nodes on neighbouring steps can talk to each other.
+enum class PeerTls : uint8_t {
+  off,
+  accept,   // connects in plaintext, accepts both
+  call,     // connects with TLS, accepts both
+  require,  // TLS only
+};
+std::string_view nameOf(SecurityProtocol protocol);  // "SASL_SSL"
+std::string_view nameOf(SaslMechanism mechanism);    // "SCRAM-SHA-256"
+std::string_view nameOf(PeerTls step);
+
+// A password or PEM text. It may span lines.
+struct Secret {
+  std::string text;
+  friend bool operator==(const Secret&, const Secret&) = default;
+};
+
+// A comma-separated list of any words.
+struct Words {
+  std::vector<std::string> items;
+  friend bool operator==(const Words&, const Words&) = default;
+};
+
+// A semicolon-separated list of TYPE:NAME. A name may contain commas and spaces, as a certificate's subject does.
+struct Principals {
+  std::vector<std::string> items;
+  friend bool operator==(const Principals&, const Principals&) = default;
+};
+
+using ProtocolMap = std::map<std::string, SecurityProtocol, std::less<>>;  // by listener name in upper case
+
+struct TlsSettings {
+  StoreType keystoreType = StoreType::pem;
+  std::string keystoreLocation;  // private key and certificate chain in one file
+  Secret keystoreKey;
+  Secret keystoreChain;
+  Secret keyPassword;
+  StoreType truststoreType = StoreType::pem;
+  std::string truststoreLocation;
+  Secret truststoreCertificates;
+  std::vector<TlsVersion> versions = {TlsVersion::tls12, TlsVersion::tls13};
+  Words cipherSuites;  // IANA names; none: AEAD suites with forward secrecy
+  ClientAuth clientAuth = ClientAuth::none;
+  std::string principalMappingRules = "DEFAULT";
+
+  bool hasKeystore() const { return !keystoreLocation.empty() || !keystoreKey.text.empty(); }
+  bool hasTruststore() const { return !truststoreLocation.empty() || !truststoreCertificates.text.empty(); }
+  friend bool operator==(const TlsSettings&, const TlsSettings&) = default;
+};
+
+struct SaslSettings {
+  std::vector<SaslMechanism> mechanisms = {SaslMechanism::scramSha256, SaslMechanism::scramSha512};
+  int32_t receiveBytesMax = 65536;  // of one request before the login
+  int64_t reauthMaxMs = 0;          // 0: a login lasts as long as its connection
+  std::string plugin;               // checks PLAIN passwords and OAUTHBEARER tokens; empty: mq checks them
+  std::string jwksUrl;
+  std::string jwksCaLocation;  // empty: the system's authorities
+  int64_t jwksRefreshMs = 3600000;
+  std::string expectedIssuer;
+  Words expectedAudience;
+  std::string subjectClaim = "sub";
+  int32_t clockSkewSeconds = 30;
+
+  bool enables(SaslMechanism mechanism) const;
+  friend bool operator==(const SaslSettings&, const SaslSettings&) = default;
+};
+
+// Everything that applies to one client listener.
+struct ListenerSecurity {
+  std::string name;  // Endpoint::listenerName()
+  SecurityProtocol protocol = SecurityProtocol::plaintext;
+  TlsSettings tls;
+  SaslSettings sasl;
+
+  bool usesTls() const { return protocol == SecurityProtocol::ssl || protocol == SecurityProtocol::saslSsl; }
+  bool usesSasl() const { return protocol == SecurityProtocol::saslPlaintext || protocol == SecurityProtocol::saslSsl; }
+};
+
+struct SecuritySettings {
+  ProtocolMap protocols;
+  TlsSettings tls;     // as given without a prefix; read it through listener(), peer() or http()
+  SaslSettings sasl;   // likewise
+  Overrides prefixed;  // the settings with a prefix, by their whole name in lower case
+  PeerTls peerTls = PeerTls::off;
+  bool httpTls = false;
+  int32_t tlsReloadMs = 2000;
+
+  // Logins.
+  int32_t loginTimeoutMs = 10000;  // for the TLS handshake and the SASL login together
+  int32_t failedLoginDelayMs = 100;
+  std::string bootstrapAdminFile;
+
+  // Authorization.
+  std::string authorizer;
+  Principals superUsers;
+  bool allowEveryoneIfNoAcl = false;
+
+  // Quotas.
+  int32_t quotaWindows = 11;
+  int32_t quotaWindowSeconds = 1;
+  int32_t controllerQuotaWindows = 11;
+  int32_t controllerQuotaWindowSeconds = 1;
+  int32_t connectionRateMax = std::numeric_limits<int32_t>::max();  // per second, of the whole broker
+
+  bool hasAuthorizer() const { return !authorizer.empty(); }
+  // These resolve the prefixes on each call, so callers keep the result.
+  ListenerSecurity listener(std::string_view name) const;
+  TlsSettings peer() const;
+  TlsSettings http() const;
+  friend bool operator==(const SecuritySettings&, const SecuritySettings&) = default;
+};
+
+}  // namespace mq::config
