@@ -6,6 +6,7 @@
 #include <kj/async.h>
 
 #include "base/types.h"
+#include "config/security_settings.h"
 #include "kafka/batches_in_flight.h"
 #include "runtime/socket.h"
 #include "security/principal.h"
@@ -22,6 +23,7 @@ class Login;
 struct ListenerOptions {
   std::string name = "PLAINTEXT";
   Address listen;
+  config::ListenerSecurity security;
 };
 
 // Numeric addresses as people know them: an IPv4 address that came through an IPv6 socket loses its prefix.

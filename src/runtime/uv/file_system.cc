@@ -45,9 +45,9 @@ class Descriptor {
   int fd_;
 };
 
-Descriptor openDescriptor(const std::string& path, int flags) {
+Descriptor openDescriptor(const std::string& path, int flags, mode_t mode = 0644) {
   for (;;) {
-    int fd = ::open(path.c_str(), flags | O_CLOEXEC, 0644);
+    int fd = ::open(path.c_str(), flags | O_CLOEXEC, mode);
     if (fd >= 0) return Descriptor(fd);
     if (errno != EINTR) throw ioError("open", path, errno);
   }
@@ -188,6 +188,10 @@ class RealFileSystem final : public FileSystem {
     if (mode == OpenMode::createNew) flags |= O_CREAT | O_EXCL;
     if (mode == OpenMode::direct) flags |= O_DIRECT;
     return std::make_shared<RealFile>(path, openDescriptor(path, flags), mode == OpenMode::direct);
+  }
+
+  FileRef createPrivate(const std::string& path) override {
+    return std::make_shared<RealFile>(path, openDescriptor(path, O_RDWR | O_CREAT | O_EXCL, 0600));
   }
 
   std::vector<DirectoryEntry> list(const std::string& directory) override {

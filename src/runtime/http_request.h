@@ -1,0 +1,27 @@
+// One blocking HTTP request through libcurl, for a pool job or a command. libcurl is loaded by the first call, because
+// linking it and its thirty libraries would slow the start of every command.
+#pragma once
+#include <atomic>
+#include <memory>
+#include <string>
+
+#include "base/error.h"
+#include "base/types.h"
+
+namespace mq {
+
+struct HttpRequest {
+  std::string url;     // http or https; redirects are not followed
+  std::string caFile;  // empty: the system's authorities
+  std::string form;    // if not empty, the body of a POST
+  std::string user;    // if not empty, sent with the password by Basic authentication
+  std::string password;
+  Duration timeout = 10s;
+  size_t responseBytesMax = 1 << 20;
+  std::shared_ptr<std::atomic<bool>> cancel;  // may be null; setting it ends the request within a second
+};
+
+// The body of a response with status 200.
+Result<std::string> perform(const HttpRequest& request);
+
+}  // namespace mq
