@@ -658,6 +658,7 @@ class Controller::Impl final : public StateMachine {
   kj::Promise<Result<Answered>> performOne(const WithdrawReplicasRequest& r) {
     return plan(&Planner::withdrawReplicas, r);
   }
+  kj::Promise<Result<Answered>> performOne(const AlterSecurityRequest& r) { return plan(&Planner::alterSecurity, r); }
   kj::Promise<Result<Answered>> performOne(const AlterTierRequest& r) { return plan(&Planner::alterTier, r); }
   kj::Promise<Result<Answered>> performOne(const RestoreTopicRequest& r) { return plan(&Planner::restoreTopic, r); }
   kj::Promise<Result<Answered>> performOne(const ElectLeadersRequest& r) { return plan(&Planner::electLeaders, r); }

@@ -93,6 +93,10 @@ kj::Promise<EnsureTopicsResponse> ControllerClient::ensureTopics(EnsureTopicsReq
   });
 }
 
+kj::Promise<Result<AlterSecurityResponse>> ControllerClient::alterSecurity(AlterSecurityRequest request) {
+  return resulting<AlterSecurityResponse>(ask(std::move(request)));
+}
+
 kj::Promise<ElectLeadersResponse> ControllerClient::electLeaders(ElectLeadersRequest request) {
   std::vector<TopicPartition> partitions = request.partitions;
   return expecting<ElectLeadersResponse>(ask(std::move(request)),

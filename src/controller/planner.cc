@@ -530,6 +530,7 @@ Plan<Result<void>> Planner::updateFeatures(Now now, const UpdateFeaturesRequest&
                       "wait until the cluster is healthy; see: mq help cluster health",
                       now.image.unverifiedCount()),
               {}};
+    if (auto fits = checkLevelForSecurityState(now.image, wish.level); !fits) return {fits.failure(), {}};
     auto heads = tierRecordsForLevel(now.image, wish.level);
     if (!heads) return {heads.failure(), {}};
     std::ranges::move(*heads, std::back_inserter(plan.records));

@@ -80,6 +80,9 @@ class Planner {
   Plan<ElectLeadersResponse> electLeaders(Now now, const ElectLeadersRequest& request) const;
   Plan<AlterReassignmentsResponse> alterReassignments(Now now, const AlterReassignmentsRequest& request) const;
 
+  // planner_security.cc
+  Plan<Result<AlterSecurityResponse>> alterSecurity(Now now, const AlterSecurityRequest& request) const;
+
   // planner_tier.cc
   Plan<AlterPartitionsResponse> alterTier(Now now, const AlterTierRequest& request) const;
   Plan<CreateTopicsResponse> restoreTopic(Now now, const RestoreTopicRequest& request) const;
@@ -99,6 +102,11 @@ class Planner {
 };
 
 Failure noSpace();
+
+// Refuses while cluster.version is too low for ACLs, users and quotas.
+Result<void> checkSecurityLevel(const metadata::Image& image);
+// Refuses a level of cluster.version that is too low for those that exist.
+Result<void> checkLevelForSecurityState(const metadata::Image& image, int16_t level);
 
 // Kafka's rules; the message says which one is broken.
 Result<void> checkTopicName(std::string_view name);

@@ -326,17 +326,43 @@ struct EnsureTopicsResponse {
   std::vector<Topic> topics;
 };
 
+// Changes of ACLs, SCRAM users and quotas, as one log entry: all of them or none. The caller has validated the values.
+struct AlterSecurityRequest {
+  struct User {
+    std::string name;
+    int8_t mechanism = 0;
+    std::optional<metadata::ScramCredential> credential;  // none: removes it
+  };
+  struct Quota {
+    metadata::QuotaEntity entity;
+    std::string key;
+    std::optional<double> value;  // none: removes it
+  };
+  std::vector<metadata::AclFilter> deleteAcls = {};  // applied before createAcls
+  std::vector<metadata::Acl> createAcls = {};
+  std::vector<User> users = {};
+  std::vector<Quota> quotas = {};
+  std::string firstAdmin = {};   // not empty: the request does nothing if the cluster has had a first admin
+  std::string loginSecret = {};  // stored if the cluster has none
+  bool validateOnly = false;
+};
+struct AlterSecurityResponse {
+  std::vector<std::vector<metadata::Acl>> deletedAcls = {};  // by filter
+  bool hadFirstAdmin = false;                                // nothing was done
+};
+
 // All of them as one, for the way to the controller of another node.
 struct AllocateProducerIdsRequest {};
-using Request = std::variant<CreateTopicsRequest, DeleteTopicsRequest, CreatePartitionsRequest, AlterConfigsRequest,
-                             UpdateFeaturesRequest, EnsureTopicsRequest, AllocateProducerIdsRequest, BrokerRegistration,
-                             BrokerHeartbeat, AlterPartitionsRequest, ElectLeadersRequest, AlterReassignmentsRequest,
-                             UnregisterBrokerRequest, ChangeVoterRequest, DescribeQuorumRequest,
-                             WithdrawReplicasRequest, NodeSettings, AlterTierRequest, RestoreTopicRequest>;
+using Request =
+    std::variant<CreateTopicsRequest, DeleteTopicsRequest, CreatePartitionsRequest, AlterConfigsRequest,
+                 UpdateFeaturesRequest, EnsureTopicsRequest, AllocateProducerIdsRequest, BrokerRegistration,
+                 BrokerHeartbeat, AlterPartitionsRequest, ElectLeadersRequest, AlterReassignmentsRequest,
+                 UnregisterBrokerRequest, ChangeVoterRequest, DescribeQuorumRequest, WithdrawReplicasRequest,
+                 NodeSettings, AlterTierRequest, RestoreTopicRequest, AlterSecurityRequest>;
 using Response =
     std::variant<CreateTopicsResponse, DeleteTopicsResponse, CreatePartitionsResponse, AlterConfigsResponse,
                  EnsureTopicsResponse, ProducerIdBlock, RegisteredBroker, BrokerState, AlterPartitionsResponse,
-                 ElectLeadersResponse, AlterReassignmentsResponse, QuorumState,
+                 ElectLeadersResponse, AlterReassignmentsResponse, QuorumState, AlterSecurityResponse,
                  std::monostate>;  // done, there is nothing more to say
 
 // A response, and the entry of the metadata log whose image shows it. Refused as a whole: notController (nothing was

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "metadata/record.h"
+#include "metadata/security_records.h"
 
 namespace mq::metadata {
 namespace {
@@ -260,6 +261,12 @@ class Applier {
       now_->tierPurges_.set(record.topicId, record.name);
   }
 
+  template <class Kind>
+    requires std::invocable<SecurityApplier&, const Kind&>
+  void operator()(const Kind& record) {
+    security_(record);
+  }
+
   Applied finish() && {
     auto delta = std::make_shared<Delta>();
     for (auto& id : tierHeadsTouched_)
@@ -282,6 +289,7 @@ class Applier {
     for (auto id : brokersTouched_)
       if (!sameBroker(*before_, *now_, id)) delta->brokers.push_back(id);
     delta->features = before_->features_ != now_->features_;
+    delta->security = before_->security_ != now_->security_;
     return {std::move(now_), std::move(delta)};
   }
 
@@ -319,6 +327,7 @@ class Applier {
 
   ImageRef before_;
   std::shared_ptr<Image> now_;
+  SecurityApplier security_{now_->security_};
   std::set<TopicId> topicsTouched_;
   std::map<TopicId, Topic*> topicsMade_;  // owned by now_
   std::set<ConfigResource> configsTouched_;
@@ -370,6 +379,7 @@ Delta difference(const Image& before, const Image& after) {
     for (auto& [id, head] : image->tierHeads())
       if (after.partition(id) && *before.tierHead(id) != *after.tierHead(id)) heads.insert(id);
   delta.tierHeads.assign(heads.begin(), heads.end());
+  delta.security = before.security() != after.security() && recordsOf(before.security()) != recordsOf(after.security());
   return delta;
 }
 
@@ -447,6 +457,7 @@ std::vector<Record> recordsOf(const Image& image) {
   for (auto& [resource, configs] : image.allConfigs())
     for (auto& [name, value] : *configs)
       records.push_back(ConfigRecord{static_cast<int8_t>(resource.type), resource.name, name, value, {}});
+  std::ranges::move(recordsOf(image.security()), std::back_inserter(records));
   for (auto& [id, head] : image.tierHeads()) records.push_back(recordOf(id, *head));
   for (auto& [id, name] : image.tierPurges()) records.push_back(TierPurgeRecord{id, name, false, {}});
   return records;

@@ -2,6 +2,8 @@
 
 #include <fmt/ranges.h>
 
+#include "base/escape.h"
+#include "metadata/security_records.h"
 #include "wire/codec.h"
 
 namespace mq::metadata {
@@ -62,6 +64,7 @@ std::string print(const Image& image) {
     for (int32_t i = 0; i < topic->partitionCount(); ++i)
       text += fmt::format("  {} {}\n", i, printPartition(*topic->partition(i)));
   }
+  for (const Record& record : recordsOf(image.security())) text += print(record) + '\n';
   for (auto& [id, head] : image.tierHeads()) {
     text += fmt::format(
         "tier-head {} {} sequence={} start={} end={} lastEpoch={} bytes={} maxTimestamp={} compactedEnd={} "
@@ -83,11 +86,17 @@ std::string print(const Delta& delta) {
   for (auto& resource : delta.configs) text += fmt::format("configs {} \"{}\"\n", nameOf(resource.type), resource.name);
   for (auto id : delta.brokers) text += fmt::format("broker {}\n", id);
   if (delta.features) text += "features\n";
+  if (delta.security) text += "security\n";
   for (auto& id : delta.tierHeads) text += fmt::format("tier-head {} {}\n", id.topic, id.partition);
   return text;
 }
 
 std::string print(const Record& record) {
+  if (const auto* user = std::get_if<ScramCredentialRecord>(&record)) {
+    return fmt::format("ScramCredentialRecord name={} mechanism={} {}", quoteShort(user->name), user->mechanism,
+                       user->isRemoved ? "removed" : fmt::format("iterations={} (keys not shown)", user->iterations));
+  }
+  if (std::holds_alternative<LoginSecretRecord>(record)) return "LoginSecretRecord (secret not shown)";
   return std::visit(
       []<class Kind>(const Kind& kind) {
         return fmt::format("{} {}", Kind::kDescriptor.name, wire::describe(kind, Kind::kVersionMax));

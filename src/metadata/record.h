@@ -17,14 +17,20 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/types.h"
+#include "metadata/acl_record.h"
 #include "metadata/broker_record.h"
 #include "metadata/cluster_record.h"
 #include "metadata/config_record.h"
 #include "metadata/feature_record.h"
+#include "metadata/first_admin_record.h"
+#include "metadata/login_secret_record.h"
 #include "metadata/partitions_record.h"
 #include "metadata/producer_ids_record.h"
+#include "metadata/quota_record.h"
 #include "metadata/remove_broker_record.h"
 #include "metadata/remove_topic_record.h"
+#include "metadata/scram_credential_record.h"
 #include "metadata/tier_head_record.h"
 #include "metadata/tier_purge_record.h"
 #include "metadata/topic_record.h"
@@ -33,7 +39,8 @@ namespace mq::metadata {
 
 using AnyRecord =
     std::variant<ClusterRecord, TopicRecord, PartitionsRecord, RemoveTopicRecord, ConfigRecord, BrokerRecord,
-                 ProducerIdsRecord, FeatureRecord, RemoveBrokerRecord, TierHeadRecord, TierPurgeRecord>;
+                 ProducerIdsRecord, FeatureRecord, RemoveBrokerRecord, TierHeadRecord, TierPurgeRecord, AclRecord,
+                 ScramCredentialRecord, QuotaRecord, FirstAdminRecord, LoginSecretRecord>;
 
 struct Record : AnyRecord {
   using AnyRecord::AnyRecord;

@@ -31,6 +31,7 @@ struct Request {
     announceSettings @17 :NodeSettings;  # from cluster.version 1
     alterTier @18 :AlterTierRequest;  # from cluster.version 2
     restoreTopic @19 :RestoreTopicRequest;  # from cluster.version 2
+    alterSecurity @20 :AlterSecurityRequest;  # from cluster.version 2
   }
 }
 
@@ -57,6 +58,7 @@ struct Answered {
     electLeaders @11 :PartitionStatuses;
     alterReassignments @12 :PartitionStatuses;
     quorum @13 :QuorumState;
+    alterSecurity @14 :AlterSecurityResponse;
   }
 }
 
@@ -352,6 +354,48 @@ struct AlterReassignmentsRequest {
 }
 struct UnregisterBrokerRequest {
   id @0 :Int32;
+}
+
+# --- ACLs, users and quotas
+
+struct Acl {  # also a filter, whose texts are optional
+  resource @0 :Int8;
+  pattern @1 :Int8;
+  name @2 :Text;
+  principal @3 :Text;
+  host @4 :Text;
+  operation @5 :Int8;
+  permission @6 :Int8;
+}
+struct AlterSecurityRequest {
+  deleteAcls @0 :List(Acl);
+  createAcls @1 :List(Acl);
+  users @2 :List(User);
+  quotas @3 :List(Quota);
+  firstAdmin @4 :Text;
+  loginSecret @5 :Data;
+  validateOnly @6 :Bool;
+  struct User {
+    name @0 :Text;
+    mechanism @1 :Int8;
+    credential @2 :Credential;  # optional
+  }
+  struct Credential {
+    salt @0 :Data;
+    storedKey @1 :Data;
+    serverKey @2 :Data;
+    iterations @3 :Int32;
+  }
+  struct Quota {
+    entity @0 :List(ConfigEntry);  # type and optional name
+    key @1 :Text;
+    value @2 :Float64;
+    isRemoved @3 :Bool;
+  }
+}
+struct AlterSecurityResponse {
+  deletedAcls @0 :List(List(Acl));
+  hadFirstAdmin @1 :Bool;
 }
 
 # --- the quorum

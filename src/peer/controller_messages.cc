@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "peer/raft_messages.h"
+#include "peer/security_messages.h"
 
 namespace mq::peer {
 namespace {
@@ -702,6 +703,7 @@ void write(schema::Answered::Builder into, const Answered& answered) {
           [&](const AlterReassignmentsResponse& answer) {
             writeStatuses(response.initAlterReassignments(), answer.partitions);
           },
+          [&](const AlterSecurityResponse& answer) { writeSecurity(response.initAlterSecurity(), answer); },
           [&](const QuorumState& state) { write(response.initQuorum(), state); },
       },
       answered.response);
@@ -728,6 +730,7 @@ controller::Response readResponse(schema::Answered::Response::Reader response) {
     case Kind::ALTER_REASSIGNMENTS:
       return AlterReassignmentsResponse{
           readStatuses<AlterReassignmentsResponse::Partition>(response.getAlterReassignments())};
+    case Kind::ALTER_SECURITY: return readSecurity(response.getAlterSecurity());
     case Kind::QUORUM: return read(response.getQuorum());
   }
   KJ_FAIL_REQUIRE("an answer of a kind that is not known");
@@ -758,6 +761,7 @@ void write(schema::Request::Builder into, const controller::Request& request) {
                  },
                  [&](const DescribeQuorumRequest&) { into.setDescribeQuorum(); },
                  [&](const WithdrawReplicasRequest& asked) { write(into.initWithdrawReplicas(), asked); },
+                 [&](const AlterSecurityRequest& asked) { writeSecurity(into.initAlterSecurity(), asked); },
                  [&](const NodeSettings& settings) { write(into.initAnnounceSettings(), settings); },
                  [&](const AlterTierRequest& asked) { write(into.initAlterTier(), asked); },
                  [&](const RestoreTopicRequest& asked) { write(into.initRestoreTopic(), asked); },
@@ -790,6 +794,7 @@ controller::Request read(schema::Request::Reader request) {
     case Kind::DESCRIBE_QUORUM: return DescribeQuorumRequest{};
     case Kind::WITHDRAW_REPLICAS: return read(request.getWithdrawReplicas());
     case Kind::ANNOUNCE_SETTINGS: return read(request.getAnnounceSettings());
+    case Kind::ALTER_SECURITY: return readSecurity(request.getAlterSecurity());
     case Kind::ALTER_TIER: return read(request.getAlterTier());
     case Kind::RESTORE_TOPIC: return read(request.getRestoreTopic());
   }

@@ -104,6 +104,14 @@ class ControllerSamples {
       case 13: return ChangeVoterRequest{.id = node(), .directory = id(), .isVoter = flag()};
       case 14: return DescribeQuorumRequest{};
       case 16: return NodeSettings{node(), {flag() ? 0 : 3, flag(), flag()}};
+      case 19:
+        return AlterSecurityRequest{.deleteAcls = {{.name = maybe(), .principal = maybe(), .host = maybe()}},
+                                    .createAcls = some<metadata::Acl>([&] { return acl(); }),
+                                    .users = {{text(), 1, {{text(), text(), text(), small()}}}, {text(), 2, {}}},
+                                    .quotas = {{{{text(), maybe()}}, text(), small() / 4.0}, {{}, text(), {}}},
+                                    .firstAdmin = text(),
+                                    .loginSecret = text(),
+                                    .validateOnly = flag()};
       case 17:
         return AlterTierRequest{node(), some<AlterTierRequest::Partition>([&] {
                                   return AlterTierRequest::Partition{idPartition(), LeaderEpoch(3), head(), flag()};
@@ -177,6 +185,7 @@ class ControllerSamples {
                            .voters = some<QuorumState::Replica>(replica),
                            .observers = some<QuorumState::Replica>(replica)};
       }
+      case 12: return AlterSecurityResponse{{some<metadata::Acl>([&] { return acl(); }), {}}, flag()};
       default: return std::monostate{};
     }
   }
@@ -208,6 +217,7 @@ class ControllerSamples {
   int32_t small() { return static_cast<int32_t>(random_.below(1000)); }
   int64_t number() { return static_cast<int64_t>(random_.next() >> random_.between(2, 63)); }
   uint16_t port() { return static_cast<uint16_t>(random_.next()); }
+  metadata::Acl acl() { return {.name = text(), .principal = text(), .host = text()}; }
   NodeId node() { return NodeId(small()); }
   Uuid id() { return Uuid::random(random_.next(), random_.next()); }
   std::string text() {
