@@ -5,46 +5,60 @@
 // Nothing is stored. Each call derives the list from the current state of the modules, without I/O, so a condition
 // ends when its cause does. `mq help health` documents the names.
 #pragma once
+#include <array>
+#include <functional>
+#include <string>
 #include <vector>
 
-#include <kj/async.h>
+#include <fmt/format.h>
 
 #include "base/types.h"
-#include "controller/controller.h"
-#include "coordinator/group_coordinator.h"
-#include "coordinator/transaction_coordinator.h"
 #include "metrics/condition.h"
 #include "metrics/sets.h"
-#include "replica/partitions.h"
 #include "runtime/coro.h"
 #include "runtime/shard.h"
-#include "storage/log_directory.h"
 
 namespace mq::broker {
 
-// What one shard contributes. Used only on that shard.
+// The most serious first. conditions.cc has a row for each.
+enum class ConditionId : uint8_t {
+  noQuorum,
+  directoryFailed,
+  writesRefused,
+  shardUnresponsive,
+  setAside,
+  replicasOffline,
+  coordinatorNotLoaded,
+  stalled,
+  partitionsOffline,
+  underMinInSync,
+  brokerFenced,
+  settingsDisagree,
+  count,
+};
+
+struct ConditionReport {
+  std::array<std::vector<std::string>, static_cast<size_t>(ConditionId::count)> items;
+
+  template <class... Args>
+  void add(ConditionId id, fmt::format_string<Args...> format, Args&&... args) {
+    items[static_cast<size_t>(id)].push_back(fmt::format(format, std::forward<Args>(args)...));
+  }
+  int64_t count(ConditionId id) const { return std::ssize(items[static_cast<size_t>(id)]); }
+};
+
+// What the modules on one shard contribute. Used only on that shard.
 class ShardConditions {
  public:
-  // All arguments outlive this object. `directory` is null except on shard 0, which reports for the whole node.
-  ShardConditions(const storage::LogDirectory* directory, replica::Partitions& partitions,
-                  const coordinator::GroupCoordinator& groups, const coordinator::TransactionCoordinator& transactions)
-      : directory_(directory), partitions_(partitions), groups_(groups), transactions_(transactions) {}
-  void watch(const controller::Controller& controller) { controller_ = &controller; }  // on shard 0
+  using Reporter = std::function<void(ConditionReport&)>;
+  // What the reporter uses must live as long as the shard's event loop runs.
+  void add(Reporter reporter) { reporters_.push_back(std::move(reporter)); }
 
-  struct Report;
-  Report report() const;
+  ConditionReport report() const;
   void setGauges(metrics::ShardMetrics& gauges) const;
 
  private:
-  void reportReplicas(Report& report) const;
-  void reportNode(Report& report) const;
-  void reportCluster(Report& report) const;
-
-  const storage::LogDirectory* directory_;
-  replica::Partitions& partitions_;
-  const coordinator::GroupCoordinator& groups_;
-  const coordinator::TransactionCoordinator& transactions_;
-  const controller::Controller* controller_ = nullptr;
+  std::vector<Reporter> reporters_;
 };
 
 // The conditions of the whole node, most serious first. `shards` is by shard index; `from` is the calling shard.

@@ -2,50 +2,44 @@
 // Lives on its shard; shard 0's also tells of what there is once in a node.
 #pragma once
 #include <functional>
+#include <vector>
 
 #include "broker/conditions.h"
-#include "controller/controller.h"
-#include "coordinator/group_coordinator.h"
-#include "coordinator/transaction_coordinator.h"
 #include "metrics/registry.h"
-#include "replica/partitions.h"
 #include "runtime/process.h"
 #include "runtime/shard.h"
-#include "storage/log_directory.h"
+
+namespace mq::storage {
+class LogDirectory;
+}
 
 namespace mq::broker {
 
 using ProcessProbe = std::function<ProcessUsage()>;  // null: there is no process (in simulation)
 
+inline int64_t gaugeValue(uint64_t value) { return static_cast<int64_t>(value); }
+
 class ShardGauges {
  public:
   // All outlive it. `process` is used on shard 0 only.
   ShardGauges(Shard& shard, metrics::Registry& registry, const storage::LogDirectory& directory,
-              const storage::LogShard& logs, replica::Partitions& partitions, coordinator::GroupCoordinator& groups,
-              const coordinator::TransactionCoordinator& transactions, ProcessProbe process);
+              ShardConditions& conditions, ProcessProbe process);
   KJ_DISALLOW_COPY(ShardGauges);
-  // On shard 0; the controller outlives this object.
-  void watch(const controller::Controller& controller) {
-    controller_ = &controller;
-    conditions_.watch(controller);
-  }
-  const ShardConditions& conditions() const { return conditions_; }
+
+  // Called at each scrape. What it uses must live as long as the shard's event loop runs.
+  using Source = std::function<void(metrics::ShardMetrics&, metrics::DirectoryMetrics&)>;
+  void add(Source source) { sources_.push_back(std::move(source)); }
 
  private:
   void refresh();
   void refreshNode();
-  void refreshCluster();
   void refreshProcess(const ProcessUsage& usage);
 
   Shard& shard_;
   metrics::ShardMetrics& metrics_;
   const storage::LogDirectory& directory_;
-  const storage::LogShard& logs_;
-  const replica::Partitions& partitions_;
-  coordinator::GroupCoordinator& groups_;
-  const coordinator::TransactionCoordinator& transactions_;
-  const controller::Controller* controller_ = nullptr;
-  ShardConditions conditions_;
+  const ShardConditions& conditions_;
+  std::vector<Source> sources_;
   ProcessProbe probe_;
   metrics::DirectoryMetrics directoryMetrics_;
   metrics::ProcessMetrics processMetrics_;

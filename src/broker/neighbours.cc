@@ -2,43 +2,22 @@
 
 #include <kj/debug.h>
 
-#include "coordinator/marker_writer.h"
-#include "coordinator/transaction_coordinator.h"
-
 namespace mq::broker {
 
-Neighbours::Neighbours(Shard& first, peer::Identity self, std::vector<OnShard> shards)
-    : first_(first),
-      self_(std::move(self)),
-      shards_(std::move(shards)),
-      links_(first, self_, {}),
-      tasks_(first.log(), "neighbours") {
+Neighbours::Neighbours(Shard& first, peer::Identity self)
+    : first_(first), self_(std::move(self)), links_(first, self_, {}), tasks_(first.log(), "neighbours") {
   links_.onChange([this](NodeId node) { changed(node); });
 }
 
-void Neighbours::serve(kj::Own<Listener> socket, controller::Controller& controller,
-                       std::vector<coordinator::CoordinatorShard> coordinators) {
+void Neighbours::serve(kj::Own<Listener> socket, controller::Controller& controller, peer::Handlers handlers) {
   controller_ = &controller;
   self_.directory = controller.directoryId();
   tellShards();
-  peer::Handlers handlers;
   handlers.greeted = [&controller](const peer::Identity& caller) { controller.greeted(caller.node, caller.address); };
   handlers.raft = [&controller](raft::Message message) { controller.receive(std::move(message)); };
   handlers.status = [&controller] { return controller.status(); };
   handlers.join = [&controller](const controller::JoinRequest& request) { controller.join(request); };
   handlers.ask = [&controller](NodeId, controller::Request request) { return controller.askHere(std::move(request)); };
-  handlers.writeMarker = [&shard = first_, coordinators](const coordinator::MarkerRequest& request) {
-    return coordinator::writeMarkerHere(shard, coordinators, request);
-  };
-  handlers.mayEnter = [&shard = first_, coordinators, &controller](const coordinator::EntryRequest& request) {
-    return coordinator::mayEnterHere(shard, coordinators, *controller.image(), request);
-  };
-  handlers.copy = [&shard = first_, coordinators](const replica::CopyRequest& request) {
-    const uint32_t owner = replica::shardOf(request.id, shard.count());
-    return shard.call(owner,
-                      [partitions = coordinators[owner].partitions, request] { return partitions->copy(request); });
-  };
-  for (const OnShard& shard : shards_) handlers.replication.push_back(shard.server);
   server_ = std::make_unique<peer::Server>(first_, kj::mv(socket), self_, std::move(handlers), peer::ServerOptions());
 }
 
@@ -56,13 +35,13 @@ void Neighbours::stop() {
 
 void Neighbours::tellShards() {
   for (uint32_t i = 0; i < shards_.size(); ++i)
-    first_.post(i, [links = shards_[i].links, self = self_]() mutable { links->setIdentity(std::move(self)); });
+    first_.post(i, [links = shards_[i], self = self_]() mutable { links->setIdentity(std::move(self)); });
 }
 
 void Neighbours::setPeers(const std::map<NodeId, Address>& peers) {
   links_.setPeers(peers);
   for (uint32_t i = 0; i < shards_.size(); ++i)
-    first_.post(i, [links = shards_[i].links, peers]() mutable { links->setPeers(std::move(peers)); });
+    first_.post(i, [links = shards_[i], peers]() mutable { links->setPeers(std::move(peers)); });
 }
 
 peer::Link& Neighbours::reach(NodeId node) {

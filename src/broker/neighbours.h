@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "controller/controller.h"
-#include "coordinator/coordinator_shard.h"
 #include "coordinator/remote.h"
 #include "peer/raft_links.h"
 #include "peer/replication_links.h"
@@ -19,18 +18,13 @@ namespace mq::broker {
 
 class Neighbours final : public controller::Peers, public coordinator::RemoteCoordinators {
  public:
-  // What lies on one shard; all outlive this.
-  struct OnShard {
-    peer::ReplicationLinks* links;
-    peer::ReplicationServer* server;
-  };
+  Neighbours(Shard& first, peer::Identity self);
+  // For each shard in turn, before serve(). The links outlive this object.
+  void addShard(peer::ReplicationLinks& links) { shards_.push_back(&links); }
 
-  Neighbours(Shard& first, peer::Identity self, std::vector<OnShard> shards);
-
-  // Once the controller is there; it outlives this->stop(), as the coordinators of the shards do. Whose log this is
-  // becomes known with it.
-  void serve(kj::Own<Listener> socket, controller::Controller& controller,
-             std::vector<coordinator::CoordinatorShard> coordinators);
+  // Once the controller is there; it outlives this->stop(). Whose log this is becomes known with it. `handlers` has
+  // those of the other modules.
+  void serve(kj::Own<Listener> socket, controller::Controller& controller, peer::Handlers handlers);
   void setCluster(const Uuid& cluster);
   void stop();  // answers nobody any more
 
@@ -56,7 +50,7 @@ class Neighbours final : public controller::Peers, public coordinator::RemoteCoo
 
   Shard& first_;
   peer::Identity self_;
-  std::vector<OnShard> shards_;
+  std::vector<peer::ReplicationLinks*> shards_;
   mutable peer::RaftLinks links_;
   std::map<NodeId, Instant> refused_, lost_;
   controller::Controller* controller_ = nullptr;

@@ -1,14 +1,5 @@
-// Node: one mq process, whole. Builds the modules its roles need in the order of their dependencies, and so ends them
-// in reverse; there is no registry of globals, and no decision of theirs is taken here.
-//
-//   addresses reserved, http → log directory → metadata feeds, logs and partitions of each shard → controller →
-//   recovery → registration
-//     → Kafka servers → (serving) → sockets closed, long polls answered → controller → logs flushed and sealed → http
-//
-// Without the role broker it has no listeners, is never registered, and so never holds a partition: it serves its peers
-// and http only.
-//
-// Lives on shard 0; what belongs to another shard is built, used and destroyed there.
+// Node: one mq process. It builds the modules that its roles select (module.h) and takes them through their start and
+// stop. It lives on shard 0; what belongs to another shard is built, used and destroyed there.
 #pragma once
 #include <functional>
 #include <memory>
@@ -17,7 +8,7 @@
 
 #include "broker/gauges.h"
 #include "config/broker_settings.h"
-#include "kafka/listener.h"
+#include "controller/metadata_feed.h"
 #include "runtime/shard.h"
 
 namespace mq::broker {
@@ -33,6 +24,7 @@ struct NodeOptions {
 struct Serving {
   Uuid clusterId;
   NodeId node;
+  std::vector<std::string> modules;
   bool newDirectory = false;
   bool wasClean = true;
   size_t topics = 0;

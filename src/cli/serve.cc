@@ -212,7 +212,7 @@ class Announcement {
   }
 
   std::string asLines(const broker::Serving& serving, int64_t milliseconds) const {
-    std::string out = fmt::format("mq {}\n", MQ_VERSION);
+    std::string out = fmt::format("mq {} with the modules {}\n", MQ_VERSION, joined(serving.modules));
     const bool isBroker = settings_.roles.broker;
     out +=
         fmt::format("cluster    {}, node {}{}\n", serving.clusterId, serving.node, isBroker ? "" : ", controller only");
@@ -254,6 +254,8 @@ class Announcement {
     list(serving.listening);
     out += "],\"advertised\":[";
     list(serving.advertised);
+    out += "],\"modules\":[";
+    list(serving.modules);
     out += "],\"http\":";
     serving.http.empty() ? void(out += "null") : appendJsonBytes(out, asBytes(serving.http));
     out += ",\"peers\":";

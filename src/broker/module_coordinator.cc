@@ -1,0 +1,102 @@
+// The module "coordinator": consumer groups and transactions.
+#include "broker/module.h"
+#include "broker/options.h"
+#include "coordinator/group_coordinator.h"
+#include "coordinator/marker_writer.h"
+#include "coordinator/transaction_coordinator.h"
+#include "coordinator/transaction_gate.h"
+
+namespace mq::broker {
+namespace {
+
+void showGroups(coordinator::GroupCoordinator& source, metrics::ShardMetrics& shown) {
+  const coordinator::GroupCoordinator::Figures groups = source.figures();
+  shown.groups.set(gaugeValue(groups.groups));
+  shown.committedOffsets.set(gaugeValue(groups.offsets));
+  shown.groupPartitionsLoading.set(gaugeValue(groups.loading));
+  shown.groupAnswersWaiting.set(gaugeValue(groups.waiting));
+  const coordinator::Groups::Counters& counted = source.counters();
+  shown.groupRebalances.value = counted.rebalances;
+  shown.offsetCommits.value = counted.commits;
+  shown.offsetsExpired.value = counted.expired;
+  shown.groupRecordsSkipped.value = counted.unknown;
+  shown.pendingOffsets.set(gaugeValue(groups.pending));
+}
+
+void showTransactions(const coordinator::TransactionCoordinator& source, metrics::ShardMetrics& shown) {
+  const coordinator::TransactionCoordinator::Figures transactions = source.figures();
+  shown.transactionalIds.set(gaugeValue(transactions.ids));
+  shown.transactionsOpen.set(gaugeValue(transactions.ongoing));
+  shown.transactionsEnding.set(gaugeValue(transactions.ending));
+  shown.transactionPartitionsLoading.set(gaugeValue(transactions.loading));
+  const coordinator::Transactions::Counters& ended = source.counters();
+  shown.transactionsCommitted.value = ended.committed;
+  shown.transactionsAborted.value = ended.aborted;
+  shown.transactionsTimedOut.value = ended.timedOut;
+  shown.transactionalIdsExpired.value = ended.expired;
+  shown.transactionRecordsSkipped.value = ended.unknown;
+}
+
+struct ShardCoordinators {
+  ShardCoordinators(Shard& shard, ShardBase& base, replica::Partitions& partitions,
+                    const config::BrokerSettings& settings)
+      : groups(shard, partitions, base.feed, coordinatorOptions(settings)),
+        transactions(shard, partitions, base.feed, transactionOptions(settings)),
+        gate(shard, partitions, base.feed) {
+    base.conditions.add([this](ConditionReport& report) {
+      for (const auto& problems : {groups.loadProblems(), transactions.loadProblems()})
+        for (const coordinator::LoadProblem& problem : problems)
+          report.add(ConditionId::coordinatorNotLoaded, "{}: {}", problem.partition, problem.reason);
+    });
+    base.gauges.add([this](metrics::ShardMetrics& shown, auto&) {
+      showGroups(groups, shown);
+      showTransactions(transactions, shown);
+    });
+  }
+
+  coordinator::GroupCoordinator groups;
+  coordinator::TransactionCoordinator transactions;
+  coordinator::TransactionGate gate;
+};
+
+class CoordinatorModule final : public Module {
+ public:
+  using Module::Module;
+
+  Co<void> build() override {
+    co_await node_.buildOnShards(shards_, [this](Shard& shard, ShardBase& base) {
+      return std::make_unique<ShardCoordinators>(shard, base, *node_.partitions[shard.index()], node_.settings);
+    });
+    for (size_t i = 0; i < shards_.size(); ++i)
+      node_.coordinators.push_back(
+          {node_.partitions[i], &shards_[i]->groups, &shards_[i]->transactions, &shards_[i]->gate});
+    const coordinator::CoordinatorNode self{node_.id, node_.coordinators, node_.neighbours.get()};
+    co_await node_.onShards(shards_, [self](ShardCoordinators& shard) {
+      shard.transactions.connect(self);
+      shard.gate.connect(self);
+    });
+    node_.peerHandlers.writeMarker = [this](const coordinator::MarkerRequest& request) {
+      return coordinator::writeMarkerHere(node_.first, node_.coordinators, request);
+    };
+    node_.peerHandlers.mayEnter = [this](const coordinator::EntryRequest& request) {
+      return coordinator::mayEnterHere(node_.first, node_.coordinators, *node_.controller->image(), request);
+    };
+  }
+
+  Co<void> interrupt() override {
+    co_await node_.onShards(shards_, [](ShardCoordinators& shard) {
+      shard.gate.stop();
+      shard.transactions.stop();
+      shard.groups.stop();
+    });
+  }
+
+ private:
+  std::vector<ShardCoordinators*> shards_;
+};
+
+}  // namespace
+
+std::unique_ptr<Module> makeCoordinatorModule(NodeParts& node) { return std::make_unique<CoordinatorModule>(node); }
+
+}  // namespace mq::broker

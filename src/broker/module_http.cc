@@ -1,0 +1,60 @@
+// The module "http": liveness, readiness and metrics.
+#include "broker/module.h"
+#include "http/server.h"
+
+namespace mq::broker {
+namespace {
+
+class HttpModule final : public Module {
+ public:
+  explicit HttpModule(NodeParts& node) : Module(node) {
+    http::Options options{.listen = node.settings.httpListen.front().address,
+                          .version = node.options.version,
+                          .seriesMax = static_cast<size_t>(node.settings.metricsSeriesMax)};
+    http::Providers providers;
+    providers.readiness = [this] { return readiness(); };
+    providers.conditions = [this] { return node_.conditions(node_.first); };
+    providers.registries = [this] {
+      std::vector<metrics::Registry*> registries;
+      registries.reserve(node_.shards.size());
+      for (ShardBase* base : node_.shards) registries.push_back(&base->metrics);
+      return registries;
+    };
+    server_ = std::make_unique<http::Server>(node.first, std::move(options), std::move(providers));
+  }
+
+  Co<void> describe(Serving& serving) override {
+    serving.http = server_->local().toString();
+    co_return;
+  }
+
+  Co<void> close() override {
+    server_ = nullptr;
+    co_return;
+  }
+
+ private:
+  std::vector<http::Check> readiness() const {
+    std::string reason;
+    switch (node_.phase) {
+      case Phase::starting: reason = "opening the metadata"; break;
+      case Phase::joining: reason = "waiting for a controller of the cluster"; break;
+      case Phase::recovering:
+        reason = fmt::format("recovering: {} of {} partitions are open", node_.recovered.opened, node_.recovered.total);
+        break;
+      case Phase::serving: break;
+      case Phase::stopping: reason = "stopping"; break;
+    }
+    const std::optional<std::string>& offline = node_.directory().offlineReason();
+    return {{.name = "serving", .ready = node_.phase == Phase::serving, .reason = std::move(reason)},
+            {.name = "log directory", .ready = !offline, .reason = offline.value_or("")}};
+  }
+
+  std::unique_ptr<http::Server> server_;  // it handles no request before the node's constructor has ended
+};
+
+}  // namespace
+
+std::unique_ptr<Module> makeHttpModule(NodeParts& node) { return std::make_unique<HttpModule>(node); }
+
+}  // namespace mq::broker

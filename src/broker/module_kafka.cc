@@ -1,0 +1,152 @@
+// The module "kafka": the listeners and request handlers, and the registration that makes the node a broker.
+#include "base/saturating.h"
+#include "broker/incarnation_file.h"
+#include "broker/module.h"
+#include "broker/options.h"
+#include "broker/registration.h"
+#include "broker/replica_logs.h"
+#include "kafka/listener.h"
+#include "kafka/server.h"
+
+namespace mq::broker {
+namespace {
+
+class KafkaModule final : public Module {
+ public:
+  explicit KafkaModule(NodeParts& node) : Module(node) {
+    for (const config::Endpoint& endpoint : node.settings.listeners)
+      listeners_.push_back({.name = endpoint.listenerName(), .listen = endpoint.address});
+    sockets_ = kafka::reserveListeners(node.first, listeners_);
+  }
+
+  Co<void> join() override {
+    std::optional<Duration> heartbeat;
+    if (node_.isClustered()) heartbeat = std::chrono::milliseconds(node_.settings.brokerHeartbeatMs);
+    registration_ = std::make_unique<Registration>(node_.first, *node_.controller, brokerRegistration(), heartbeat);
+    node_.followMetadata([this](const auto&, const auto&) { registration_->metadataChanged(); });
+    co_await registration_->begin();
+    if (node_.isClustered()) storeIncarnation(false);
+  }
+
+  Co<void> serve() override {
+    co_await node_.buildOnShards(node_.servers, [this](Shard& shard, ShardBase& base) {
+      kafka::ServerOptions options{node_.id, node_.options.config, node_.options.dataDirectory};
+      options.conditions = [this](Shard& from) { return node_.conditions(from); };
+      return std::make_unique<kafka::Server>(shard, std::move(options), base.feed,
+                                             controller::ControllerClient(shard, *node_.controller), node_.coordinators,
+                                             base.metrics);
+    });
+    acceptor_ = std::make_unique<kafka::Acceptor>(node_.first, std::exchange(sockets_, {}), listeners_, node_.servers);
+    acceptor_->start();
+    co_await registration_->serve(
+        [this]() -> kj::Promise<controller::BrokerLoad> { return load(); },
+        [this]() -> kj::Promise<std::vector<controller::ReplicaLog>> { return logsToCompare(); });
+  }
+
+  Co<void> describe(Serving& serving) override {
+    for (const kafka::ListenerOptions& listener : listeners_) {
+      const std::string address = listener.listen.toString();
+      serving.listening.push_back(listener.name == config::kDefaultListenerName ? address
+                                                                                : listener.name + "=" + address);
+      serving.advertised.push_back(advertisedOf(listener.name));
+    }
+    co_return;
+  }
+
+  Co<void> leave() override {
+    // After a disk failure the node does not wait: its connections close, and other brokers take over.
+    if (node_.hasServed && !node_.directory().offlineReason())
+      co_await registration_->leave(durationOfMs(node_.settings.shutdownTimeoutMs) / 3);
+    sockets_.clear();
+    if (acceptor_) acceptor_->stop();
+  }
+
+  Co<void> drain() override {
+    co_await node_.onShards(node_.servers, [](kafka::Server& server) { return server.drain(); });
+    if (registration_) registration_->stop();
+  }
+
+  Co<void> close() override {
+    // It counts only together with the clean-shutdown file, which the directory writes last.
+    if (node_.hasServed && node_.isClustered() && !node_.directory().offlineReason()) storeIncarnation(true);
+    co_return;
+  }
+
+ private:
+  void storeIncarnation(bool isStopped) {
+    writeIncarnation(node_.first.files(), node_.options.dataDirectory, node_.incarnation, isStopped);
+  }
+
+  Co<controller::BrokerLoad> load() {
+    controller::BrokerLoad sum;
+    for (uint32_t i = 0; i < node_.first.count(); ++i) {
+      auto part = co_await node_.first.call(i, [partitions = node_.partitions[i]] { return partitions->load(); });
+      sum.bytesPerSecond += part.bytesPerSecond;
+      std::ranges::move(part.hottest, std::back_inserter(sum.hottest));
+    }
+    co_return sum;
+  }
+
+  Co<std::vector<controller::ReplicaLog>> logsToCompare() {
+    const metadata::ImageRef image = node_.controller->image();
+    std::map<uint32_t, std::vector<TopicIdPartition>> byShard;
+    for (const TopicIdPartition& id : awaitingComparison(*image, node_.id))
+      byShard[replica::shardOf(id, node_.first.count())].push_back(id);
+    std::vector<controller::ReplicaLog> logs;
+    for (auto& entry : byShard) {
+      auto part = co_await node_.first.call(
+          entry.first, [partitions = node_.partitions[entry.first], image, ids = std::move(entry.second)] {
+            return describeLogs(*partitions, *image, ids);
+          });
+      logs.insert(logs.end(), part.begin(), part.end());
+    }
+    co_return logs;
+  }
+
+  std::string advertisedOf(const std::string& listener) const {
+    for (const config::Endpoint& endpoint : node_.settings.advertised) {
+      if (endpoint.listenerName() == listener) return endpoint.address.toString();
+    }
+    return "";
+  }
+
+  controller::BrokerRegistration brokerRegistration() {
+    controller::BrokerRegistration registration;
+    registration.id = node_.id;
+    registration.clusterId = node_.directory().clusterId();
+    registration.incarnation = node_.incarnation;
+    if (!node_.settings.rack.empty()) registration.rack = node_.settings.rack;
+    registration.directories = {node_.directory().directoryId()};
+    registration.mayLack = !node_.directory().isNew() && !node_.directory().wasClean();
+    if (node_.isClustered() && node_.directory().wasClean() &&
+        node_.controller->image()->level(metadata::kClusterVersion) >= 1)
+      registration.stoppedIncarnation = readStoppedIncarnation(node_.first.files(), node_.options.dataDirectory);
+    for (const kafka::ListenerOptions& listener : listeners_) {
+      metadata::Listener row;
+      row.name = listener.name;
+      row.port = listener.listen.port;
+      // Alone, it is where the client has found it; another node of a cluster can only tell what is registered.
+      if (node_.isClustered()) row.host = listener.listen.host;
+      for (const config::Endpoint& endpoint : node_.settings.advertised) {
+        if (endpoint.listenerName() != listener.name) continue;
+        row.host = endpoint.address.host;
+        row.port = endpoint.address.port;
+      }
+      registration.listeners.push_back(std::move(row));
+    }
+    registration.isAlone = !node_.isClustered();
+    if (node_.isClustered()) registration.peer = peerAddress(node_.settings);
+    return registration;
+  }
+
+  std::vector<kafka::ListenerOptions> listeners_;
+  std::vector<kj::Own<Listener>> sockets_;  // reserved until the acceptor takes them
+  std::unique_ptr<Registration> registration_;
+  std::unique_ptr<kafka::Acceptor> acceptor_;
+};
+
+}  // namespace
+
+std::unique_ptr<Module> makeKafkaModule(NodeParts& node) { return std::make_unique<KafkaModule>(node); }
+
+}  // namespace mq::broker

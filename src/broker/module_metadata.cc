@@ -1,0 +1,101 @@
+// The modules "controller" and "metadata": this node's replica of the metadata log, and its connections to peers.
+#include "broker/module.h"
+#include "broker/options.h"
+#include "controller/elections.h"
+
+namespace mq::broker {
+namespace {
+
+void reportCluster(const controller::Controller& replica, ConditionReport& report) {
+  const controller::ControllerHealth health = replica.health();
+  if (health.noQuorum) report.add(ConditionId::noQuorum, "{}", *health.noQuorum);
+  if (health.isOutOfSpace) report.add(ConditionId::writesRefused, "metadata log");
+  for (const std::string& line : health.settingsDisagree) report.add(ConditionId::settingsDisagree, "{}", line);
+  const metadata::Image& image = *replica.image();
+  for (const auto& [id, broker] : image.brokers())
+    if (broker->fenced) report.add(ConditionId::brokerFenced, "broker {}", id);
+  for (const auto& [name, topic] : image.topics()) {
+    for (int32_t index = 0; index < std::ssize(topic->partitions); ++index) {
+      if (topic->partition(index)->leader == kNoNode)
+        report.add(ConditionId::partitionsOffline, "{}-{}: {}", name, index,
+                   controller::whyLeaderless(image, *topic->partition(index)));
+    }
+  }
+}
+
+void showCluster(const controller::Controller& replica, metrics::ShardMetrics& shown) {
+  const metadata::Image& image = *replica.image();
+  int64_t leaderless = 0;
+  for (const auto& [name, topic] : image.topics())
+    for (const auto& partition : topic->partitions) leaderless += partition->leader == kNoNode;
+  shown.leaderless.set(leaderless);
+  shown.brokersFenced.set(std::ranges::count_if(image.brokers(), [](const auto& row) { return row.second->fenced; }));
+  shown.controllerActive.set(replica.isActive());
+  shown.uncleanElections.value = replica.uncleanElections();
+}
+
+class MetadataModule final : public Module {
+ public:
+  explicit MetadataModule(NodeParts& node) : Module(node) {
+    if (node.isClustered()) socket_ = node.first.network().reserve(node.settings.peerListen.front().address);
+  }
+
+  Co<void> build() override {
+    if (node_.isClustered()) node_.neighbours = std::make_unique<Neighbours>(node_.first, identity());
+    co_return;
+  }
+
+  Co<void> join() override {
+    std::vector<controller::MetadataFeed*> feeds;
+    feeds.reserve(node_.shards.size());
+    for (ShardBase* base : node_.shards) feeds.push_back(&base->feed);
+    // Partitions without the metadata that names them mean an incomplete restore. The directory's age does not tell,
+    // because the very first start may have been killed before it created the metadata log.
+    const bool hasPartitions = !node_.directory().partitions().empty();
+    node_.controller =
+        kj::heap<controller::Controller>(node_.first,
+                                         controllerOptions(node_.options.config, node_.options.dataDirectory,
+                                                           node_.directory().clusterId(), hasPartitions),
+                                         std::move(feeds), node_.neighbours.get());
+    controller::Controller& replica = *node_.controller;
+    node_.shards[0]->conditions.add([&replica](ConditionReport& report) { reportCluster(replica, report); });
+    node_.shards[0]->gauges.add([&replica](metrics::ShardMetrics& shown, auto&) { showCluster(replica, shown); });
+    if (node_.neighbours) node_.neighbours->serve(kj::mv(socket_), replica, std::move(node_.peerHandlers));
+    co_await replica.start();
+  }
+
+  // The shards see the metadata only now, because a broker must register before it takes up any partition.
+  Co<void> recover() override {
+    if (node_.neighbours) node_.neighbours->setCluster(node_.controller->image()->clusterId());
+    co_await node_.controller->publish();
+  }
+
+  Co<void> describe(Serving& serving) override {
+    serving.topics = node_.controller->image()->topics().size();
+    if (node_.isClustered()) serving.peers = node_.settings.peerListen.front().address.toString();
+    co_return;
+  }
+
+  Co<void> drain() override {
+    if (node_.controller.get() != nullptr) co_await node_.controller->stop();
+    if (node_.neighbours) node_.neighbours->stop();
+  }
+
+ private:
+  peer::Identity identity() {
+    peer::Identity self{.node = node_.id,
+                        .incarnation = node_.incarnation,
+                        .version = node_.options.version,
+                        .address = peerAddress(node_.settings)};
+    if (!node_.directory().clusterId().isZero()) self.cluster = node_.directory().clusterId();
+    return self;
+  }
+
+  kj::Own<Listener> socket_;  // reserved until the neighbours take it
+};
+
+}  // namespace
+
+std::unique_ptr<Module> makeMetadataModule(NodeParts& node) { return std::make_unique<MetadataModule>(node); }
+
+}  // namespace mq::broker

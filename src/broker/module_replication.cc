@@ -1,0 +1,134 @@
+// The module "replication": the replicas of each shard, their fetchers, and the server for their followers.
+#include "broker/module.h"
+#include "replica/partitions.h"
+
+namespace mq::broker {
+namespace {
+
+void reportReplicas(replica::Partitions& partitions, ConditionReport& report) {
+  const replica::Partitions::Troubles troubles = partitions.troubles();
+  if (troubles.refusesWrites) report.add(ConditionId::writesRefused, "log directory");
+  for (const std::string& line : troubles.stalled) report.add(ConditionId::stalled, "{}", line);
+  for (const std::string& line : troubles.setAside) report.add(ConditionId::setAside, "{}", line);
+  for (const std::string& line : troubles.offline) report.add(ConditionId::replicasOffline, "{}", line);
+  if (partitions.counts().underMinInSync == 0) return;
+  for (const replica::Partitions::Usage& held : partitions.usage()) {
+    const replica::Partition* partition = partitions.find(held.id);
+    if (partition == nullptr || !partition->isLeader()) continue;
+    if (size_t inSync = partition->followers().inSync().size(); inSync < partition->inSyncNeeded())
+      report.add(ConditionId::underMinInSync, "{}: {} in sync, {} needed", held.name, inSync,
+                 partition->inSyncNeeded());
+  }
+}
+
+void showReplicas(const replica::Partitions& partitions, metrics::ShardMetrics& shown,
+                  metrics::DirectoryMetrics& directory) {
+  const replica::Partitions::Counts counts = partitions.counts();
+  shown.partitions.set(gaugeValue(counts.held));
+  shown.partitionsLed.set(gaugeValue(counts.led));
+  shown.underReplicated.set(gaugeValue(counts.underReplicated));
+  shown.underMinInSync.set(gaugeValue(counts.underMinInSync));
+  shown.replicasRefilled.value = counts.refills;
+  shown.partitionsOffline.set(gaugeValue(counts.offline));
+  directory.used.set(gaugeValue(counts.bytes));
+}
+
+struct ShardReplication {
+  ShardReplication(Shard& shard, ShardBase& base, const NodeParts& node)
+      : links(shard, {}, {}),
+        partitions(shard, node.id, node.options.config, *node.logs[shard.index()], base.feed, base.metrics),
+        server(shard, [this](replica::Follower who) { return partitions.serveFollower(who); }, {}) {
+    base.conditions.add([this](ConditionReport& report) { reportReplicas(partitions, report); });
+    base.gauges.add([this, isFirst = shard.index() == 0](metrics::ShardMetrics& shown, auto& directory) {
+      showReplicas(partitions, shown, directory);
+      if (!isFirst) return;  // the throttles belong to the whole node
+      shown.throttledSent.value = partitions.throttles().leader.spent();
+      shown.throttledFetched.value = partitions.throttles().follower.spent();
+    });
+  }
+
+  peer::ReplicationLinks links;
+  replica::Partitions partitions;
+  peer::ReplicationServer server;
+};
+
+class ReplicationModule final : public Module {
+ public:
+  using Module::Module;
+
+  Co<void> build() override {
+    co_await node_.buildOnShards(shards_, [this](Shard& shard, ShardBase& base) {
+      return std::make_unique<ShardReplication>(shard, base, node_);
+    });
+    for (ShardReplication* shard : shards_) {
+      node_.partitions.push_back(&shard->partitions);
+      node_.peerHandlers.replication.push_back(&shard->server);
+      if (node_.neighbours) node_.neighbours->addShard(shard->links);
+    }
+    node_.peerHandlers.copy = [this](const replica::CopyRequest& request) {
+      const uint32_t owner = replica::shardOf(request.id, node_.first.count());
+      return node_.first.call(owner, [shard = shards_[owner], request] { return shard->partitions.copy(request); });
+    };
+  }
+
+  Co<void> join() override {
+    if (!node_.neighbours) co_return;
+    auto throttles = std::make_shared<replica::Throttles>();
+    for (uint32_t i = 0; i < shards_.size(); ++i) {
+      co_await node_.first.call(i, [this, parts = shards_[i], throttles](Shard& shard) {
+        controller::ControllerClient client(shard, *node_.controller);
+        replica::Peers peers{.leaders = &parts->links, .throttles = throttles};
+        peers.propose = [client](auto request) mutable { return client.alterPartitions(std::move(request)); };
+        peers.withdraw = [client](auto request) mutable { return client.withdrawReplicas(std::move(request)); };
+        peers.copy = [this, &shard](NodeId node, replica::CopyRequest request) {
+          return shard.call(0, [this, node, request] { return node_.neighbours->copy(node, request); });
+        };
+        parts->partitions.connect(std::move(peers));
+      });
+    }
+  }
+
+  Co<void> recover() override {
+    bool done = false;
+    auto all = node_.onShards(shards_, [](ShardReplication& shard) { return shard.partitions.whenOpened(); })
+                   .then([&done] { done = true; })
+                   .fork();
+    bool isLong = false;
+    while (!done) {
+      RecoveryProgress sum;
+      for (uint32_t i = 0; i < shards_.size(); ++i) {
+        auto part = co_await node_.first.call(i, [shard = shards_[i]] { return shard->partitions.progress(); });
+        sum.opened += part.opened;
+        sum.total += part.total;
+      }
+      node_.recovered = sum;
+      if (std::exchange(isLong, true)) node_.onProgress(sum);
+      co_await all.addBranch().exclusiveJoin(node_.first.after(500ms));
+    }
+  }
+
+  Co<void> describe(Serving& serving) override {
+    for (uint32_t i = 0; i < shards_.size(); ++i) {
+      auto counts = co_await node_.first.call(i, [shard = shards_[i]] { return shard->partitions.counts(); });
+      serving.bytes += counts.bytes;
+      serving.offlinePartitions += counts.offline;
+    }
+  }
+
+  Co<void> interrupt() override {
+    co_await node_.onShards(shards_, [](ShardReplication& shard) { shard.partitions.stopWaiting(); });
+  }
+
+  Co<void> close() override {
+    co_await node_.onShards(shards_, [](ShardReplication& shard) { shard.partitions.close(); });
+  }
+
+ private:
+  std::vector<ShardReplication*> shards_;
+};
+
+}  // namespace
+
+std::unique_ptr<Module> makeReplicationModule(NodeParts& node) { return std::make_unique<ReplicationModule>(node); }
+
+}  // namespace mq::broker

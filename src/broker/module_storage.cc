@@ -1,0 +1,61 @@
+// The module "storage": the partition logs of each shard.
+#include "broker/module.h"
+#include "broker/options.h"
+#include "controller/dynamic_config.h"
+
+namespace mq::broker {
+namespace {
+
+void showLogs(const storage::LogShard& logs, metrics::ShardMetrics& shown, metrics::DirectoryMetrics& directory) {
+  const storage::LogShard::Figures figures = logs.figures();
+  shown.filesOpen.set(gaugeValue(figures.openFiles));
+  shown.filesOpened.value = figures.openedFiles;
+  shown.recoveryPartitions.value = figures.recoveredLogs;
+  shown.recoveryScanned.value = figures.scannedBytes;
+  shown.recoveryCut.value = figures.cutBytes;
+  shown.scrubbed.value = figures.scrubbedBytes;
+  shown.scrubFailures.value = figures.damagedBatches;
+  shown.batchesMended.value = figures.mendedBatches;
+  shown.diskTrimmed.value = figures.trimmedBytes;
+  shown.compactions.value = figures.cleans;
+  shown.compactionRead.value = figures.cleanReadBytes;
+  shown.compactionWritten.value = figures.cleanWrittenBytes;
+  shown.compactionDropped.value = figures.cleanRecordsDropped;
+  shown.compactionKeyless.value = figures.cleanKeyless;
+  shown.uncleanable.set(gaugeValue(figures.uncleanable));
+  directory.syncRounds.value = figures.syncRounds;
+  directory.syncs.value = figures.syncedFiles;
+  directory.sync = figures.syncTime;
+}
+
+class StorageModule final : public Module {
+ public:
+  using Module::Module;
+
+  Co<void> build() override {
+    co_await node_.buildOnShards(node_.logs, [&directory = node_.directory()](Shard& shard, ShardBase& base) {
+      auto logs = std::make_unique<storage::LogShard>(shard, directory);
+      base.gauges.add([&logs = *logs](auto& shown, auto& ofDirectory) { showLogs(logs, shown, ofDirectory); });
+      return logs;
+    });
+  }
+
+  Co<void> join() override {
+    node_.followMetadata([this](const metadata::ImageRef& image, const metadata::Delta& delta) {
+      if (!controller::changesConfigOf(node_.id, delta)) return;
+      const config::BrokerConfig config = controller::configOf(node_.id, node_.options.config, *image);
+      node_.directory().tune(storageTuning(config.settings(), node_.first.count()));
+    });
+    co_return;
+  }
+
+  Co<void> close() override {
+    co_await node_.onShards(node_.logs, [](storage::LogShard& logs) { return logs.close(); });
+  }
+};
+
+}  // namespace
+
+std::unique_ptr<Module> makeStorageModule(NodeParts& node) { return std::make_unique<StorageModule>(node); }
+
+}  // namespace mq::broker

@@ -1,0 +1,108 @@
+// What the modules of one node share. Each module fills in its own entries and reads those of the modules that it
+// needs.
+//
+// It lives on shard 0. A vector has one entry for each shard, and only that shard may use the entry. The vector of a
+// module that the node does not have stays empty.
+#pragma once
+#include <functional>
+#include <memory>
+#include <optional>
+#include <type_traits>
+#include <vector>
+
+#include "broker/conditions.h"
+#include "broker/gauges.h"
+#include "broker/neighbours.h"
+#include "broker/node.h"
+#include "controller/controller.h"
+#include "controller/metadata_feed.h"
+#include "coordinator/coordinator_shard.h"
+#include "runtime/coro.h"
+#include "storage/log_directory.h"
+
+namespace mq::kafka {
+class Server;
+}
+
+namespace mq::broker {
+
+// What every shard of every node has. It outlives the modules' objects on that shard.
+struct ShardBase {
+  ShardBase(Shard& shard, const storage::LogDirectory& directory, ProcessProbe process)
+      : gauges(shard, metrics, directory, conditions, std::move(process)) {}
+
+  metrics::Registry metrics;
+  controller::MetadataFeed feed;
+  ShardConditions conditions;
+  ShardGauges gauges;
+};
+
+enum class Phase : uint8_t { starting, joining, recovering, serving, stopping };
+
+struct NodeParts {
+  NodeParts(Shard& shard0, NodeOptions given)
+      : first(shard0),
+        options(std::move(given)),
+        settings(options.config.settings()),
+        id(settings.nodeId),
+        incarnation(first.random().uuid()) {}
+
+  bool isClustered() const { return !settings.controllers.empty(); }
+
+  // The node's conditions. Other shards may call it once the node serves.
+  kj::Promise<std::vector<metrics::Condition>> conditions(Shard& from) const;
+
+  // Calls `subscriber` on shard 0 with each image, until the node ends.
+  void followMetadata(controller::MetadataFeed::Subscriber subscriber) {
+    first.atEnd([subscription = shards[0]->feed.subscribe(std::move(subscriber))] {});
+  }
+
+  // Calls make(shard, base) on each shard and appends the objects to `into`. A shard owns its object, and destroys it
+  // after all event loops have stopped, the newest first.
+  template <class T, class Make>
+  Co<void> buildOnShards(std::vector<T*>& into, Make make) {
+    for (uint32_t i = 0; i < first.count(); ++i) {
+      T* built = co_await first.call(i, [make, base = shards[i]](Shard& shard) mutable {
+        std::unique_ptr<T> object = make(shard, *base);
+        T* pointer = object.get();
+        shard.atEnd([object = std::move(object)] {});
+        return pointer;
+      });
+      into.push_back(built);
+    }
+  }
+
+  // Calls work(object) for each object on its shard, all at the same time. A failure is reported when all have ended.
+  template <class T, class Work>
+  kj::Promise<void> onShards(const std::vector<T*>& objects, Work work) {
+    auto working = kj::heapArrayBuilder<kj::Promise<void>>(objects.size());
+    for (uint32_t i = 0; i < objects.size(); ++i)
+      working.add(first.call(i, [object = objects[i], work]() mutable { return work(*object); }));
+    return kj::joinPromises(working.finish());
+  }
+
+  Shard& first;
+  const NodeOptions options;
+  const config::BrokerSettings& settings;
+  const NodeId id;
+  const Uuid incarnation;
+  Phase phase = Phase::starting;
+  bool hasServed = false;
+  RecoveryProgress recovered;
+  std::function<void(RecoveryProgress)> onProgress;
+
+  std::optional<storage::LogDirectory> openDirectory;  // set before build()
+  storage::LogDirectory& directory() { return *openDirectory; }
+  std::vector<ShardBase*> shards;
+
+  peer::Handlers peerHandlers;             // what other nodes may request; modules add theirs in build()
+  std::unique_ptr<Neighbours> neighbours;  // null without a cluster
+  kj::Own<controller::Controller> controller;
+
+  std::vector<storage::LogShard*> logs;
+  std::vector<replica::Partitions*> partitions;
+  std::vector<coordinator::CoordinatorShard> coordinators;
+  std::vector<kafka::Server*> servers;
+};
+
+}  // namespace mq::broker
