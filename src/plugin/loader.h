@@ -18,10 +18,13 @@ using LogFunction = std::function<void(Severity, std::string_view plugin, std::s
 struct LoadOptions {
   std::string directory;                     // plugin.dir; if empty, the default directory of this executable
   std::map<std::string, Settings> settings;  // the [plugins.NAME] tables, by NAME
+  Duration timeout = 10s;                    // for loading and for opening each plugin
   LogFunction log;                           // any thread calls it, until PluginSet::stop(); may be null
 };
 
 // A failure's message is one line that names the file, the problem and the remedy.
 Result<std::shared_ptr<PluginSet>> loadPlugins(const LoadOptions& options);
+// One file, wherever it is and whoever may write it. For `mq plugin check`; `options.directory` is not used.
+Result<std::shared_ptr<PluginSet>> loadPluginFile(const std::string& path, const LoadOptions& options);
 
 }  // namespace mq::plugin

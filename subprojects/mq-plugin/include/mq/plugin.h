@@ -160,7 +160,7 @@ typedef struct mq_login {
 typedef struct mq_identity {
   uint32_t size;
   int64_t expires_ms; /* when the client must log in again, counted from 1970; mq sets -1, which means never */
-  char user[256];     /* the name for ACLs and quotas, without "User:"; if it stays empty, mq uses the login's user */
+  char user[256];     /* for ACLs and quotas, without "User:"; required for a token, by default the login's user */
 } mq_identity;
 
 /* Checks a login. MQ_OK accepts it, MQ_REFUSED rejects it, and MQ_NOT_FOUND leaves it to the next plugin. MQ_TRY_AGAIN

@@ -1,0 +1,73 @@
+#include <algorithm>
+#include <cstring>
+
+#include "plugin/adapters.h"
+
+namespace mq::plugin {
+namespace {
+
+auto checkFunctionOf(const Instance& instance, Credential credential) {
+  const mq_authenticator& table = instance.library().authenticator;
+  return credential == Credential::password ? table.check_password : table.check_token;
+}
+
+Identity checkWithPlugin(const std::shared_ptr<Instance>& instance, const Call& call, const Login& login) {
+  const auto identity = std::make_shared<mq_identity>(mq_identity{.size = sizeof(mq_identity), .expires_ms = -1});
+  const Operation operation{.name = login.credential == Credential::password ? "check_password" : "check_token",
+                            .mayRefuse = true,
+                            .mayBeNotFound = true};
+  Outcome outcome = instance->caller().run(operation, "", call, [instance, login, identity](Invocation& running) {
+    const mq_login given{.size = sizeof(mq_login),
+                         .user = login.user.c_str(),
+                         .secret = login.secret.c_str(),
+                         .client_address = login.clientAddress.c_str(),
+                         .listener = login.listener.c_str()};
+    const mq_status status =
+        checkFunctionOf(*instance, login.credential)(instance->state(), &running, &given, identity.get());
+    if (status != MQ_OK) return status;
+    if (std::memchr(identity->user, 0, sizeof identity->user) == nullptr)
+      return running.reject(MQ_TRY_AGAIN, "the plugin returned a user name without a terminating zero");
+    if (identity->user[0] == 0 && login.credential == Credential::token)
+      return running.reject(MQ_TRY_AGAIN, "the plugin accepted a token, but did not name its user");
+    return status;
+  });
+  if (!outcome.ok()) return {std::move(outcome)};
+  return {{},
+          identity->user[0] != 0 ? std::string(identity->user) : login.user,
+          identity->expires_ms < 0 ? kNoTimestamp : WallMs(identity->expires_ms)};
+}
+
+class PluginAuthenticator final : public Authenticator {
+ public:
+  explicit PluginAuthenticator(std::vector<InstanceRef> plugins) : plugins_(std::move(plugins)) {}
+
+  bool checks(Credential credential) const override {
+    return std::ranges::any_of(
+        plugins_, [&](const InstanceRef& plugin) { return checkFunctionOf(*plugin.instance, credential) != nullptr; });
+  }
+
+  Identity check(const Call& call, Login login) override {
+    // A plugin would see only the text before the zero byte.
+    if (login.user.contains('\0') || login.secret.contains('\0'))
+      return {{Status::refused, "the user name or the secret contains a zero byte"}};
+    if (login.credential == Credential::password && login.user.empty())
+      return {{Status::refused, "the user name is empty"}};
+    for (const InstanceRef& plugin : plugins_) {
+      if (checkFunctionOf(*plugin.instance, login.credential) == nullptr) continue;
+      Identity identity = checkWithPlugin(plugin.instance, call, login);
+      if (identity.status != Status::notFound) return identity;
+    }
+    return {{Status::notFound, "no plugin knows this login"}};
+  }
+
+ private:
+  const std::vector<InstanceRef> plugins_;
+};
+
+}  // namespace
+
+std::shared_ptr<Authenticator> pluginAuthenticator(std::vector<InstanceRef> plugins) {
+  return std::make_shared<PluginAuthenticator>(std::move(plugins));
+}
+
+}  // namespace mq::plugin

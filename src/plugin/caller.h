@@ -1,0 +1,103 @@
+// Caller: makes the calls into one plugin, and keeps their statistics.
+//
+// Each call runs on a thread of its own, and the calling thread waits for it. A thread cannot be stopped from outside,
+// so the caller abandons a call that hangs or is cancelled. That is why a call's body must own all that the plugin
+// sees, and reaches the caller's data only through Invocation::callBack().
+#pragma once
+#include <mq/plugin.h>
+
+#include <chrono>
+#include <condition_variable>
+#include <functional>
+#include <map>
+#include <mutex>
+#include <optional>
+#include <set>
+
+#include "plugin/loader.h"
+
+namespace mq::plugin {
+
+struct Operation {
+  std::string_view name;       // a literal, such as "put"
+  bool mayRefuse = false;      // `refused` is an answer, and no failure of the plugin
+  bool mayBeNotFound = false;  // otherwise `notFound` is a failure, and becomes `refused`
+  bool isAtStart = false;      // the caller reports a failure itself, and a crash ends the process with code 1
+};
+
+// One running call.
+class Invocation : public mq_call {
+ public:
+  using Clock = std::chrono::steady_clock;
+
+  Invocation(Operation operation, const Call& call);
+
+  // Runs `function`, which may use the caller's data, unless the call is abandoned. Callbacks exclude each other. An
+  // exception fails the call, whatever the plugin returns.
+  mq_status callBack(const std::function<mq_status()>& function) noexcept;
+  // Fails the call with the host's reason. For a body that finds the plugin's output invalid.
+  mq_status reject(mq_status status, const std::string& message) { return fail(this, status, message.c_str()); }
+
+ private:
+  friend class Caller;
+
+  const Operation operation_;
+  const Call call_;
+  const Clock::time_point deadline_;
+  std::atomic<bool> isAbandoned_ = false;
+
+  std::mutex callbackMutex_;
+  std::optional<std::string> callbackError_;
+  std::mutex messageMutex_;
+  std::string message_;
+
+  std::optional<mq_status> result_;  // guarded by the Caller's mutex
+  std::condition_variable ended_;
+};
+
+class Caller : public std::enable_shared_from_this<Caller> {
+ public:
+  using Body = std::move_only_function<mq_status(Invocation&)>;
+
+  // `name` stands for the plugin in messages.
+  Caller(std::string name, LogFunction log) : name_(std::move(name)), log_(std::move(log)) {}
+
+  // Runs the body under the rules of plugin/call.h. `subject`, such as a key, is for the log.
+  Outcome run(Operation operation, std::string_view subject, const Call& call, Body body);
+  // Starts the body and does not wait for it. It also works after stop().
+  void runDetached(Operation operation, Body body);
+
+  void log(Severity severity, std::string_view message);
+  CallStats stats() const;
+  // Cancels the running calls, fails later ones, and ends logging.
+  void stop();
+  // Waits briefly for the running calls. Returns whether they have all ended.
+  bool drain();
+
+ private:
+  using Clock = Invocation::Clock;
+  struct LastFailure {
+    Clock::time_point time, logged;
+  };
+
+  std::optional<std::string> start(const std::shared_ptr<Invocation>& invocation, Body body);
+  Outcome outcomeOf(Invocation& invocation, mq_status result) const;
+  void record(Operation operation, std::string_view subject, const Outcome& outcome);
+  size_t countHung(std::optional<std::string_view> operation) const;  // needs the mutex
+
+  const std::string name_;
+  std::mutex logMutex_;
+  LogFunction log_;
+
+  mutable std::mutex mutex_;
+  std::condition_variable idle_;
+  std::set<Invocation*> running_;
+  std::map<std::string_view, LastFailure> failing_;  // the operations whose latest call failed
+  CallStats stats_;
+  bool isStopped_ = false;
+};
+
+// Text from a plugin as one line of bounded length. Null gives an empty string.
+std::string lineFromPlugin(const char* text);
+
+}  // namespace mq::plugin

@@ -1,0 +1,22 @@
+// Tries the rules of <mq/plugin.h> on a plugin's extension points, for `mq plugin check`.
+#pragma once
+#include <functional>
+
+#include "plugin/plugin_set.h"
+
+namespace mq::plugin {
+
+struct ContractOptions {
+  Duration timeout = 10s;  // of each call
+  // Receives each rule as soon as it is tried. An empty problem means that the plugin keeps the rule.
+  std::function<void(std::string_view rule, const std::string& problem)> report;
+};
+
+// Writes only below `folder`, which must not exist, and removes what it has written.
+void checkStoreContract(SegmentStore& store, const std::string& folder, const ContractOptions& options);
+void checkPolicyContract(RetentionPolicy& policy, const std::string& argument, const ContractOptions& options);
+// `random` is text that no real user name, password or token equals.
+void checkAuthenticatorContract(Authenticator& authenticator, const std::string& random,
+                                const ContractOptions& options);
+
+}  // namespace mq::plugin
