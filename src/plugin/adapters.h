@@ -12,6 +12,6 @@ struct InstanceRef {
 
 OpenedStore openPluginStore(const InstanceRef& plugin, const Call& call, std::string_view url);
 std::shared_ptr<RetentionPolicy> pluginPolicy(InstanceRef plugin);
-std::shared_ptr<Authenticator> pluginAuthenticator(std::vector<InstanceRef> plugins);
+std::shared_ptr<Authenticator> pluginAuthenticator(InstanceRef plugin);
 
 }  // namespace mq::plugin

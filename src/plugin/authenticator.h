@@ -14,7 +14,7 @@ struct Login {
   std::string listener;
 };
 
-// `ok`: accepted. `refused`: rejected. `notFound`: no plugin knows the user or token. `tryAgain`: the check failed.
+// `ok`: accepted. `refused`: rejected. `notFound`: the plugin does not know the login. `tryAgain`: the check failed.
 // The message is for the broker's log, not for the client.
 struct Identity : Outcome {
   std::string user;  // without "User:"; never empty when accepted

@@ -1,4 +1,3 @@
-#include <algorithm>
 #include <cstring>
 
 #include "plugin/adapters.h"
@@ -39,11 +38,10 @@ Identity checkWithPlugin(const std::shared_ptr<Instance>& instance, const Call& 
 
 class PluginAuthenticator final : public Authenticator {
  public:
-  explicit PluginAuthenticator(std::vector<InstanceRef> plugins) : plugins_(std::move(plugins)) {}
+  explicit PluginAuthenticator(InstanceRef plugin) : plugin_(std::move(plugin)) {}
 
   bool checks(Credential credential) const override {
-    return std::ranges::any_of(
-        plugins_, [&](const InstanceRef& plugin) { return checkFunctionOf(*plugin.instance, credential) != nullptr; });
+    return checkFunctionOf(*plugin_.instance, credential) != nullptr;
   }
 
   Identity check(const Call& call, Login login) override {
@@ -52,22 +50,18 @@ class PluginAuthenticator final : public Authenticator {
       return {{Status::refused, "the user name or the secret contains a zero byte"}};
     if (login.credential == Credential::password && login.user.empty())
       return {{Status::refused, "the user name is empty"}};
-    for (const InstanceRef& plugin : plugins_) {
-      if (checkFunctionOf(*plugin.instance, login.credential) == nullptr) continue;
-      Identity identity = checkWithPlugin(plugin.instance, call, login);
-      if (identity.status != Status::notFound) return identity;
-    }
-    return {{Status::notFound, "no plugin knows this login"}};
+    if (!checks(login.credential)) return {{Status::notFound, "the plugin does not check this kind of login"}};
+    return checkWithPlugin(plugin_.instance, call, login);
   }
 
  private:
-  const std::vector<InstanceRef> plugins_;
+  const InstanceRef plugin_;
 };
 
 }  // namespace
 
-std::shared_ptr<Authenticator> pluginAuthenticator(std::vector<InstanceRef> plugins) {
-  return std::make_shared<PluginAuthenticator>(std::move(plugins));
+std::shared_ptr<Authenticator> pluginAuthenticator(InstanceRef plugin) {
+  return std::make_shared<PluginAuthenticator>(std::move(plugin));
 }
 
 }  // namespace mq::plugin

@@ -48,13 +48,13 @@ class LoadedPlugins final : public PluginSet, public std::enable_shared_from_thi
     return nullptr;
   }
 
-  std::shared_ptr<Authenticator> authenticator() override {
-    std::vector<InstanceRef> plugins;
+  std::shared_ptr<Authenticator> authenticator(std::string_view plugin) override {
     for (const auto& instance : instances_) {
       const PluginInfo& info = instance->library().info;
-      if (info.checksPasswords || info.checksTokens) plugins.push_back({shared_from_this(), instance});
+      if (info.name == plugin && (info.checksPasswords || info.checksTokens))
+        return pluginAuthenticator({shared_from_this(), instance});
     }
-    return plugins.empty() ? nullptr : pluginAuthenticator(std::move(plugins));
+    return nullptr;
   }
 
   std::vector<PluginInfo> describe() const override {

@@ -21,7 +21,7 @@ struct CallStats {
   uint64_t calls = 0;
   uint64_t failures = 0;  // includes the hung calls; excludes cancelled calls, missing keys and rejected logins
   uint64_t hung = 0;      // calls that are past their deadline and have not returned
-  bool failing = false;   // the latest call of some operation failed
+  bool failing = false;   // the latest call of some operation failed, within the last minute
   std::string lastError;
 };
 
@@ -56,8 +56,8 @@ class PluginSet {
 
   // The policy with this name, or of the plugin with this name. Null if there is none.
   virtual std::shared_ptr<RetentionPolicy> retentionPolicy(std::string_view name) { return nullptr; }
-  // Asks the plugins in the order of their names, until one knows the login. Null if no plugin checks logins.
-  virtual std::shared_ptr<Authenticator> authenticator() { return nullptr; }
+  // The login check of the plugin with this name. Null if there is none.
+  virtual std::shared_ptr<Authenticator> authenticator(std::string_view plugin) { return nullptr; }
   virtual std::vector<PluginInfo> describe() const { return {}; }
   // Makes running and later calls return `tryAgain` at once, so that the pools can end.
   virtual void stop() {}
