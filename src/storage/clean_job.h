@@ -1,5 +1,5 @@
 // CleanJob: one clean of one log, as blocking steps over its files, for a pool. It reads sealed segments and writes new
-// ones beside them; putting those in place is the Log's (Log::replaceSegments).
+// ones beside them; putting those in place is the Log's (log_clean.h).
 //
 //   mapping     KeyPass over the dirty part
 //   filtering   FilterPass over all segments up to what was mapped, in groups of neighbours that fit into one segment.

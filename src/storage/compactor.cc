@@ -32,7 +32,7 @@ kj::Promise<void> Compactor::stop() {
 
 size_t Compactor::uncleanable() const {
   return static_cast<size_t>(std::ranges::count_if(
-      logs_.compactedLogs, [&](const auto& name) { return logs_.logs.at(name)->uncleanable_.has_value(); }));
+      logs_.compactedLogs, [&](const auto& name) { return logs_.logs.at(name)->parts().cleaning.isUncleanable(); }));
 }
 
 bool Compactor::enabled() const { return logs_.tuning.cleansMax > 0 && !logs_.offline && !stopping_; }
@@ -60,10 +60,10 @@ Co<void> Compactor::run() {
 
 // True: there may be more to do.
 Co<bool> Compactor::cleanDirtiest() {
-  Log* log = enabled() ? dirtiest() : nullptr;
+  LogParts* log = enabled() ? dirtiest() : nullptr;
   if (log == nullptr) co_return false;
-  const TopicPartition name = log->name_;
-  const uint64_t epoch = log->cleanEpoch_;
+  const TopicPartition name = log->name;
+  const uint64_t epoch = log->cleaning.epoch();
   if (!co_await logs_.takeClean()) {
     co_await pause(kBusyPause);
     co_return true;
@@ -80,22 +80,22 @@ Co<bool> Compactor::cleanDirtiest() {
   co_return cleaned;
 }
 
-Log* Compactor::find(const TopicPartition& name, uint64_t epoch) {
+LogParts* Compactor::find(const TopicPartition& name, uint64_t epoch) {
   auto at = logs_.logs.find(name);
-  return at != logs_.logs.end() && at->second->cleanEpoch_ == epoch ? at->second.get() : nullptr;
+  return at != logs_.logs.end() && at->second->parts().cleaning.epoch() == epoch ? &at->second->parts() : nullptr;
 }
 
 // Kafka's choice: among those over their min.cleanable.dirty.ratio or late by max.compaction.lag.ms.
-Log* Compactor::dirtiest() {
-  Log* found = nullptr;
+LogParts* Compactor::dirtiest() {
+  LogParts* found = nullptr;
   double ratio = 0, ratioMax = 0;
   for (const TopicPartition& name : logs_.compactedLogs) {
-    Log* log = logs_.logs.at(name).get();
-    log->rollForCompaction();
-    auto range = log->cleanRange();
+    LogParts* log = &logs_.logs.at(name)->parts();
+    log->cleaning.rollForCompaction();
+    auto range = log->cleaning.cleanRange();
     if (!range) continue;
     ratioMax = std::max(ratioMax, range->ratio());
-    bool isDue = range->isLate || range->ratio() > log->settings_.minCleanableDirtyRatio;
+    bool isDue = range->isLate || range->ratio() > log->settings().minCleanableDirtyRatio;
     if (!isDue || (found != nullptr && range->ratio() <= ratio)) continue;
     ratio = range->ratio();
     found = log;
@@ -105,16 +105,16 @@ Log* Compactor::dirtiest() {
 }
 
 Co<bool> Compactor::clean(TopicPartition name, uint64_t epoch) {
-  Log* log = find(name, epoch);
-  auto range = log == nullptr ? std::nullopt : log->cleanRange();
-  auto plan = range ? log->planClean(*range) : std::nullopt;
+  LogParts* log = find(name, epoch);
+  auto range = log == nullptr ? std::nullopt : log->cleaning.cleanRange();
+  auto plan = range ? log->cleaning.planClean(*range) : std::nullopt;
   if (!plan) co_return false;
   plan->mapBytes = logs_.tuning.cleanMapBytes;
   plan->loadFactor = std::max(logs_.tuning.cleanLoadFactor, kLoadFactorMin);
   plan->ioBytes = logs_.tuning.cleanIoBytes;
   plan->seed = logs_.shard.random().next();
   // A leader that has dropped tombstones must still know that after a crash, to tell a returning follower.
-  if (log->limitsExpiry_) co_await logs_.storeOffsets(*log);
+  if (log->offsets.limitsExpiry()) co_await logs_.storeOffsets(*log);
   const std::string directory = plan->directory;
   const Offset first = plan->segments.front().base;
   auto job = std::make_shared<CleanJob>(logs_.shard.files(), std::move(*plan));
@@ -155,34 +155,31 @@ Co<bool> Compactor::clean(TopicPartition name, uint64_t epoch) {
 // False: the log has moved on, cannot be cleaned, or we are stopping.
 Co<bool> Compactor::work(TopicPartition name, uint64_t epoch, std::shared_ptr<CleanJob> job, Offset first) {
   while (true) {
-    Log* log = find(name, epoch);
+    LogParts* log = find(name, epoch);
     if (log == nullptr || log->unusable() || !enabled()) co_return false;
     const Instant began = logs_.shard.now();
     const CleanJob::Figures before = job->figures();
-    ++log->jobs_;  // the log, and with it the directory, stays until the step is over
+    log->beginJob();  // the log, and with it the directory, stays until the step is over
     std::optional<Result<CleanJob::State>> stepped;
     {
-      KJ_DEFER({
-        --log->jobs_;
-        log->checkIdle();
-      });
+      KJ_DEFER(log->endJob());
       stepped = co_await logs_.shard.run(Pool::background, [job] { return job->step(kPieceBytes); });
     }
     if (!*stepped) {
       log = find(name, epoch);
-      if (log == nullptr || log->unusable() || log->segments_.begin()->first != first)
+      if (log == nullptr || log->unusable() || log->segments.begin()->first != first)
         co_return false;  // deleted under our hands
-      log->uncleanable_ = stepped->failure().message;
-      logs_.shard.log().error("uncleanable", "compaction of {} has stopped: {}", name, *log->uncleanable_);
+      log->cleaning.setUncleanable(true);
+      logs_.shard.log().error("uncleanable", "compaction of {} has stopped: {}", name, stepped->failure().message);
       co_return false;
     }
     if (**stepped == CleanJob::State::group) {
       log = find(name, epoch);
-      if (log == nullptr || !co_await log->replaceSegments(job->group(), epoch)) co_return false;
+      if (log == nullptr || !co_await log->cleaning.replaceSegments(job->group(), epoch)) co_return false;
     } else if (**stepped == CleanJob::State::done) {
       log = find(name, epoch);
       if (log == nullptr) co_return false;
-      co_await log->cleanedTo(job->end());
+      co_await log->cleaning.finishClean(job->end());
       co_return true;
     }
     const CleanJob::Figures after = job->figures();
@@ -195,13 +192,10 @@ Co<bool> Compactor::work(TopicPartition name, uint64_t epoch, std::shared_ptr<Cl
 }
 
 Co<void> Compactor::discard(TopicPartition name, uint64_t epoch, std::string directory) {
-  Log* log = find(name, epoch);
+  LogParts* log = find(name, epoch);
   if (log == nullptr || log->unusable()) co_return;
-  ++log->jobs_;
-  KJ_DEFER({
-    --log->jobs_;
-    log->checkIdle();
-  });
+  log->beginJob();
+  KJ_DEFER(log->endJob());
   co_await logs_.shard.run(Pool::background,
                            [&files = logs_.shard.files(), directory] { discardCleaned(files, directory); });
 }

@@ -17,7 +17,7 @@
 
 namespace mq::storage {
 
-class Log;
+class LogParts;
 class ShardLogs;
 
 class Compactor {
@@ -32,10 +32,10 @@ class Compactor {
   Co<bool> cleanDirtiest();
   Co<void> pause(Duration wait);
   bool enabled() const;
-  Log* dirtiest();
+  LogParts* dirtiest();
   Co<bool> clean(TopicPartition name, uint64_t epoch);
   Co<bool> work(TopicPartition name, uint64_t epoch, std::shared_ptr<CleanJob> job, Offset first);
-  Log* find(const TopicPartition& name, uint64_t epoch);
+  LogParts* find(const TopicPartition& name, uint64_t epoch);
   Co<void> discard(TopicPartition name, uint64_t epoch, std::string directory);
 
   ShardLogs& logs_;

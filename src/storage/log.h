@@ -18,13 +18,10 @@
 // the log directory offline. A failed sync does so too and is never retried.
 //
 // Files appear at the first append; a Log without any has no directory either. Every Log belongs to one shard and is
-// touched only there; LogShard owns it.
+// touched only there; LogShard owns it. This class is the interface, and log_parts.h lists the parts behind it.
 #pragma once
-#include <deque>
-#include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -37,20 +34,14 @@
 #include "metrics/sets.h"
 #include "record/validate.h"
 #include "runtime/file.h"
-#include "runtime/tasks.h"
-#include "storage/clean_job.h"
-#include "storage/damage.h"
+#include "storage/cold_range.h"
 #include "storage/leader_epochs.h"
 #include "storage/producer_state.h"
-#include "storage/recovery.h"
-#include "storage/segment.h"
-#include "storage/sequence_gaps.h"
-#include "storage/sync_rounds.h"
+#include "storage/retention.h"
 
 namespace mq::storage {
 
-class ShardLogs;
-class LogShard;
+class LogParts;
 
 enum class Origin : uint8_t {
   client,       // a producer: fully validated; offsets, epoch, times are ours to give
@@ -127,6 +118,7 @@ class LogObserver {
   virtual void wentOffline(const std::string& reason) = 0;  // every call answers KAFKA_STORAGE_ERROR from now on
   virtual void foundDamage(OffsetRange batch) = 0;          // by scrubbing: the batch is not served any more
   virtual void compacted() {}                               // compactedEnd() moved
+  virtual void sealed(Offset /*end*/) {}                    // the log has rolled at this offset
 };
 
 // What a truncation does with the records that it removes.
@@ -135,27 +127,44 @@ enum class Removed : uint8_t {
   setAside,  // some of them were committed: see set_aside.h
 };
 
-class Log final : private Syncable {
+// What an emptied log knows of the records before its start.
+struct RestartState {
+  Buffer producerSnapshot;         // as of the start; empty: no producers
+  std::vector<EpochStart> epochs;  // those that begin at or above the start are ignored
+};
+
+// Modules that may limit retention.
+enum class RetentionOwner : uint8_t { tier, policy };
+
+struct RetentionLimits {
+  Offset keepFrom{INT64_MAX};    // neither retention nor a full disk deletes a segment that reaches above this offset
+  std::optional<int64_t> ms;     // instead of retention.ms; -1: unlimited
+  std::optional<int64_t> bytes;  // instead of retention.bytes
+};
+
+class Log final {
  public:
+  explicit Log(std::unique_ptr<LogParts> parts);
   ~Log() noexcept(false);
   KJ_DISALLOW_COPY(Log);
 
-  const TopicPartition& name() const { return name_; }
-  const TopicId& topic() const { return topic_; }
-  void observe(LogObserver* observer) {
-    observer_ = observer;
-  }  // null: nobody. The observer outlives the log or calls observe(nullptr).
+  const TopicPartition& name() const;
+  const TopicId& topic() const;
+  void observe(LogObserver* observer);  // null: nobody. The observer outlives the log or calls observe(nullptr).
 
-  Offset start() const { return start_; }
-  Offset end() const { return end_; }  // written
-  Offset durableEnd() const { return durableEnd_; }
+  Offset start() const;
+  Offset end() const;  // written
+  Offset durableEnd() const;
   uint64_t sizeBytes() const;
-  size_t segmentCount() const { return segments_.size(); }
-  LeaderEpoch lastEpoch() const;                                                // of the last batch; -1: none
-  const std::optional<std::string>& offlineReason() const { return offline_; }  // set: unusable, and why
+  size_t segmentCount() const;
+  std::vector<SegmentInfo> segments() const;  // oldest first
+  Offset sealedEnd() const;                   // the base of the active segment; without one, end()
+  const std::vector<EpochStart>& epochs() const;
+  LeaderEpoch lastEpoch() const;                            // of the last batch; -1: none
+  const std::optional<std::string>& offlineReason() const;  // set: unusable, and why
 
   // The first offset of lastEpoch(); the log start if there is no epoch.
-  Offset lastEpochStart() const { return epochs_.entries().empty() ? start_ : epochs_.entries().back().start; }
+  Offset lastEpochStart() const;
   bool hasSpace() const;  // false at the free-disk floor
 
   void setSettings(const config::TopicSettings& settings);  // takes effect with the next append
@@ -163,15 +172,15 @@ class Log final : private Syncable {
   // below it still hold the last stable offset.
   void setHighWatermark(Offset highWatermark);
   // As last set. It is stored every few seconds and at a clean stop; after a restart it is at most end().
-  Offset highWatermark() const { return highWatermark_; }
+  Offset highWatermark() const;
   void storeOffsetsSoon();  // without waiting for those seconds
 
   // Below this offset the log has been compacted: it holds no aborted record, and no record that a later one there
   // supersedes.
-  Offset compactedEnd() const { return std::max(cleanedTo_, start_); }
+  Offset compactedEnd() const;
   // Below this offset every replica has been compacted. Only there may tombstones and transaction markers expire,
   // because no replica still needs them. The limit applies from the first call of the setter on. It is stored.
-  Offset compactedEverywhere() const { return compactedEverywhere_; }
+  Offset compactedEverywhere() const;
   void setCompactedEverywhere(Offset offset);
 
   // Resolves when written. The caller keeps the bytes alive and untouched until then, also if it stops waiting:
@@ -201,6 +210,8 @@ class Log final : private Syncable {
   // The largest epoch at or below `epoch` and where it ends here; {-1, -1}: nothing is known of it.
   EpochBoundary epochEnd(LeaderEpoch epoch) const;
   std::vector<ProducerView> producers() const;
+  // The content of a .snapshot file for `end`, which is a batch boundary. KAFKA_STORAGE_ERROR may be retried.
+  kj::Promise<Result<Buffer>> producerSnapshotAt(Offset end);
 
   // A transaction begins in a log only when its coordinator has been asked, or nobody would ever end it (KIP-890). Who
   // is about to ask takes a guard first and drops it after the append. It is good until the producer's next marker or
@@ -223,8 +234,14 @@ class Log final : private Syncable {
   // Throws everything away and begins anew at `offset` (a follower that is wholly behind its leader's start).
   // Resolves once the new start is durable, which on a full disk is when there is space again.
   kj::Promise<Result<void>> restartAt(Offset offset, Removed removed = Removed::discard);
+  // The same, for a log that continues records kept elsewhere. The state is durable before the new start is.
+  kj::Promise<Result<void>> restartAt(Offset offset, RestartState state, Removed removed = Removed::discard);
   // Seals the active segment if it holds anything.
   Result<void> roll();
+  Result<void> rollIfOlderThan(int64_t ms);  // counted from the segment's first append
+  // Replaces the owner's limits, which are not stored. The lowest keepFrom applies. For time and size, the tier's
+  // limits take precedence over the policy's.
+  void limitRetention(RetentionOwner owner, RetentionLimits limits);
   // Deletes what retention.ms and retention.bytes allow now. The directory calls it regularly.
   void enforceRetention();
 
@@ -236,261 +253,13 @@ class Log final : private Syncable {
   kj::Promise<Mended> mend(Offset first, Buffer copy);
 
   // What happened to it since it was opened; the gauges are as of the last refreshMetrics().
-  metrics::PartitionMetrics& metrics() { return metrics_; }
+  metrics::PartitionMetrics& metrics();
   void refreshMetrics();
 
+  LogParts& parts() { return *parts_; }  // for storage/ only
+
  private:
-  friend class ShardLogs;
-  friend class LogShard;
-  friend class Scrubber;
-  friend class Compactor;
-
-  // An append on its way from accepted to written.
-  struct Pending {
-    AppendRequest request;
-    kj::Own<kj::PromiseFulfiller<Result<Appended>>> answer;
-    bool checked = false;
-    std::optional<Failure> refused;
-    std::optional<Failure> withdrawn;
-    MutableBytes stored;  // what is written: the request's bytes, or `rewritten`
-    Buffer rewritten;
-    record::BatchFacts facts;
-    std::vector<MutableBytes> batches;  // of a replica's request
-    Offset copiedEnd{0};                // behind the last of them
-    WallMs now = kNoTimestamp;          // by this broker's clock
-  };
-  struct Queued {
-    Bytes bytes;  // none: a duplicate of something queued
-    BatchMark mark;
-    int64_t records = 0;
-    std::optional<ProducerState::Undo> undo;
-    std::optional<AbortedTransaction> aborted;
-    std::unique_ptr<Pending> pending;  // the append this was the last batch of
-    Appended answer;
-  };
-  struct Held {
-    std::unique_ptr<Segment> segment;
-    WallMs firstAppend = kNoTimestamp;  // by this broker's clock
-    WallMs lastAppend = kNoTimestamp;
-    int64_t rollAfterMs = 0;
-    WallMs firstTimestamp = kNoTimestamp;  // of its first batch, once it was asked for
-    uint64_t replacement = 0;              // by which clean or mend it was last changed; 0: none
-  };
-  using Segments = std::map<Offset, Held>;
-
-  Log(ShardLogs& home, TopicPartition name, TopicId topic, config::TopicSettings settings, RecoveredLog recovered);
-
-  std::optional<Failure> unusable() const;
-
-  // append
-  void check(Pending& pending);
-  void checkCopied(Pending& pending);
-  void pump();
-  void sequence(std::unique_ptr<Pending> pending);
-  Result<void> queueBatch(std::unique_ptr<Pending>& pending, MutableBytes batch, bool last);
-  bool mayHaveOvertaken(const ProducerBatch& batch, Error verdict, const AppendRequest& request);
-  std::optional<Failure> makeRoom(uint64_t bytes, OffsetRange batch);
-  Offset gapsEnd();  // from there on no offset is missing; may read a file, and throw
-  std::optional<Failure> noteGaps(Offset below);
-  bool mustRoll(const Held& active, uint64_t bytes, Offset last);
-  void makeDirectory();
-  void openSegment(Offset base);
-  void sealActive();
-  void refuse(std::unique_ptr<Pending> pending, Failure failure);
-  void flush();
-  void takeBack(std::vector<Queued>& writes, Offset end, uint64_t size, const kj::Exception& reason);
-  void endTurn();
-
-  // sync
-  Unsynced takeUnsynced() override;
-  void synced() override;
-  void syncFailed(const kj::Exception& reason) override;
-  bool hasUnsynced() const;
-  std::vector<FileRef> unsyncedFiles();
-  void listAgainLater();
-  void advanceDurable();
-  void dropWaiters(Offset from, const kj::Exception& reason);
-  void armFlushTimer();
-  std::optional<Offset> durableMark() const;  // nullopt: the directory does not list it yet
-  std::optional<StoredOffsets> offsetsToStore() const;
-  // For a failed file operation: takes the directory offline, unless space or descriptors ran out.
-  Failure ioFailed(const std::string& what, const kj::Exception& reason);
-  void noteSettings();
-
-  // files beside the segments
-  void startSideWork();
-  Co<void> sideWork();
-  std::string path(std::string_view file) const { return context_.directory + "/" + std::string(file); }
-
-  // segments
-  Segments::iterator segmentOf(Offset offset);
-  void ensureIndexes(Segment& segment);
-  bool indexesReady(Segment& segment);
-  void advanceStart(Offset start, kj::Own<kj::PromiseFulfiller<Result<Offset>>> answer);
-  void storeStart(kj::Own<kj::PromiseFulfiller<Result<Offset>>> answer);  // answer may be null: nobody waits
-  void dropSegmentsBelowStart();
-  void unlinkLater(std::vector<std::string> paths);
-
-  // room on a full disk
-  struct Trimmable {
-    WallMs lastAppend;
-    uint64_t bytes;
-    Offset end;
-  };
-  std::optional<Trimmable> trimmable() const;  // the oldest segment, if it may go before its time
-  kj::Promise<bool> trimTo(Offset start);      // its files are unlinked at once; false: it could not be
-  void expireProducers();
-
-  // scrubbing
-  struct ScrubTarget {
-    std::pair<uint64_t, uint64_t> version;  // another one after a cut, a compaction or a mend
-    std::string path;
-    std::string directory;
-    SegmentFacts facts;
-    uint32_t indexInterval = 0;
-    bool checksIndexes = false;
-  };
-  std::optional<Offset> segmentAfter(Offset base, bool orActive) const;
-  std::optional<ScrubTarget> scrubTarget(Offset offset);  // the segment that holds it; nullopt: not now
-  bool isUnchanged(const ScrubTarget& target);            // but for appends
-  void indexesScrubbed(const SegmentFacts& facts, const IndexCounts& counts);
-  void damageFound(const ScrubTarget& target, const Damage& damage);
-  void unreadableFound(const ScrubTarget& target, const std::string& why);
-  Co<Mended> mendNow(Offset first, std::shared_ptr<const Buffer> copy);
-
-  // compaction
-  struct CleanRange {
-    Offset dirty;        // from here on nothing has been cleaned
-    Offset uncleanable;  // the base of the first segment that may not be
-    uint64_t cleanBytes = 0;
-    uint64_t dirtyBytes = 0;  // of [dirty, uncleanable)
-    bool isLate = false;      // max.compaction.lag.ms is over for some of it
-    double ratio() const {
-      return static_cast<double>(dirtyBytes) / static_cast<double>(std::max<uint64_t>(cleanBytes + dirtyBytes, 1));
-    }
-  };
-  Offset endOf(Segments::const_iterator segment) const;  // of what it stands for, gaps included
-  WallMs ageOf(const Held& held) const;
-  std::optional<WallMs> firstTimestamp(Held& held);
-  void rollForCompaction();
-  std::optional<CleanRange> cleanRange();                // nullopt: there is nothing to clean
-  std::optional<CleanPlan> planClean(CleanRange range);  // nullopt: not now
-  // Puts a group of a clean that was planned at `epoch` in place. False: the log has moved on, nothing was done.
-  Co<bool> replaceSegments(const CleanedGroup& group, uint64_t epoch);
-  bool isReplaceable(const CleanedGroup& group) const;
-  bool isBusy(const CleanedGroup& group);
-  void placeSegments(const CleanedGroup& group);
-  Co<void> cleanedTo(Offset end);  // once all groups are in place
-
-  // one at a time, appends wait
-  Co<void> truncateNow(Offset offset, Removed removed, kj::Own<kj::PromiseFulfiller<Result<void>>> answer);
-  Co<std::optional<Failure>> storeNewStart();
-  Co<void> restartNow(Offset offset, Removed removed, kj::Own<kj::PromiseFulfiller<Result<void>>> answer);
-  Co<Result<std::string>> prepareSetAside(Offset from, std::optional<Offset> partOf);
-  Co<void> removeSegmentsFrom(Offset base, std::string aside);
-  void truncateLastSegment();
-  Co<std::optional<Failure>> storeLoweredOffsets();
-  Co<std::optional<Failure>> lowerMark(Offset mark);
-  void finishCut(std::optional<Failure> failed, kj::PromiseFulfiller<Result<void>>& answer);
-  Co<Result<TimestampedOffset>> timeLookUp(int64_t timestamp);
-
-  // the end
-  kj::Promise<void> whenIdle();
-  void checkIdle();
-  void goOffline(const std::string& reason);
-  Co<void> close();    // to a clean stop
-  Co<void> abandon();  // the partition is being removed: fails what waits, returns when nothing is in flight
-
-  ShardLogs& home_;
-  TopicPartition name_;
-  TopicId topic_;
-  config::TopicSettings settings_;
-  SegmentContext context_;
-  LogObserver* observer_ = nullptr;
-
-  Segments segments_;  // the last one is active
-  Offset start_{0};
-  Offset storedStart_{0};   // what a crash would find
-  size_t startStores_ = 0;  // under way
-  Offset end_{0};
-  Offset next_{0};
-  Offset highWatermark_{0};
-  Offset compactedEverywhere_{0};
-  bool limitsExpiry_ = false;     // to offsets below compactedEverywhere_
-  StoredOffsets sent_;            // to the directory
-  bool isTouched_ = false;        // see ShardLogs::touch()
-  std::set<Offset> withAborted_;  // bases of the segments that have, or had, aborted transactions
-  uint64_t sealedBytes_ = 0;      // of all segments but the last
-  ProducerState producers_;
-  SequenceGaps sequenceGaps_;
-  struct Guard {
-    uint64_t number;
-    uint32_t holders;
-  };
-  std::map<ProducerId, Guard> guards_;
-  uint64_t lastGuard_ = 0;
-  LeaderEpochs epochs_;
-  metrics::PartitionMetrics metrics_;
-  std::set<Offset> checking_;         // segments whose indexes a job looks at
-  std::set<Offset> checkFailed_;      // and those where it failed
-  std::map<Offset, Damage> damaged_;  // what scrubbing found, by first offset
-  std::optional<Offset> unreadable_;  // base of a segment that it could not read
-
-  std::deque<std::unique_ptr<Pending>> pending_;
-  std::vector<Queued> writes_;
-  uint64_t queuedBytes_ = 0;
-  bool endsTurn_ = false;  // endTurn() will be called
-  Offset announced_{0};    // the end that the observer knows
-
-  Offset syncedEnd_{0};
-  Offset durableEnd_{0};
-  std::optional<OffsetRange> held_;  // page-cache: not durable before its sync, by flush.messages
-  int64_t unsyncedRecords_ = 0;
-  struct Taken {
-    Offset base;
-    uint64_t size;
-  };
-  std::vector<Taken> taken_;  // by the sync that is running
-  Offset takenEnd_{0};
-  bool syncing_ = false;  // a round has what takeUnsynced() gave
-  bool isCold_ = false;   // as the last append was
-  std::vector<FileRef> newFiles_;
-  bool hasDirectory_ = false;
-  bool newDirectory_ = false;
-  bool newNames_ = false;
-  bool listed_ = false;
-  bool listing_ = false;
-  bool flushTimerArmed_ = false;
-  std::multimap<Offset, kj::Own<kj::PromiseFulfiller<void>>> waiters_;
-
-  bool sideWorking_ = false;
-  bool epochsDirty_ = false;  // saved with the next side work: recovery reads those of the active segment from it
-  std::vector<std::pair<Offset, Buffer>> snapshots_;  // to be written
-  std::vector<Offset> sealed_;                        // segments whose derived files are to be synced
-  bool sideFull_ = false;                             // the last try to do so found no space
-
-  Offset takenStable_{0};  // the last stable offset when the sync that is running began
-  Offset syncedStable_{0};
-  Offset cleanedTo_{0};              // everything below has been compacted once
-  uint64_t cleanEpoch_;              // changes with every cut; unlike that of any other log of the shard
-  uint64_t replacements_ = 0;        // cleans' groups put in place, and mends
-  std::optional<Offset> gapsBelow_;  // what the file `compacted` says, once it was asked for
-  // Segments with these bases are about to be replaced: nobody else may touch them.
-  std::optional<OffsetRange> replacing_;
-  std::optional<std::string> uncleanable_;                                  // why compaction leaves it alone
-  std::shared_ptr<const bool> scrubbing_ = std::make_shared<const bool>();  // shared by jobs that read segments by name
-
-  bool trimming_ = false;
-  bool exclusive_ = false;
-  std::optional<Offset> cutTo_;  // the durable mark stays at or below it until the cut is done
-  bool changed_ = false;         // since the state on disk was last sealed by a clean stop
-  bool closing_ = false;
-  bool stopping_ = false;  // closing, and all but the last state beside the log is safe
-  bool removed_ = false;
-  size_t jobs_ = 0;  // on pools, using what is ours
-  std::optional<std::string> offline_;
-  std::vector<kj::Own<kj::PromiseFulfiller<void>>> idleWaiters_;
-  Tasks tasks_;  // last: goes first
+  std::unique_ptr<LogParts> parts_;
 };
 
 }  // namespace mq::storage

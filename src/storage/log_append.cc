@@ -1,4 +1,5 @@
-// Log: from an append that is accepted to one that is written.
+#include "storage/log_append.h"
+
 #include <algorithm>
 
 #include "base/check.h"
@@ -98,21 +99,23 @@ std::optional<ProducerBatch> producerBatch(const record::BatchView& batch, WallM
 
 }  // namespace
 
-std::optional<Failure> Log::unusable() const {
-  if (removed_) return Failure(Error::unknownTopicOrPartition, "the partition is being deleted");
-  if (offline_) return Failure(Error::kafkaStorageError, *offline_);
-  if (closing_) return Failure(Error::notLeaderOrFollower, "the broker is stopping");
-  return std::nullopt;
-}
+LogAppender::LogAppender(LogParts& log, RecoveredLog& recovered)
+    : log_(log),
+      end_(recovered.end),
+      next_(recovered.end),
+      announced_(recovered.end),
+      producers_(std::move(recovered.producers)),
+      epochs_(std::move(recovered.epochs)),
+      hasDirectory_(recovered.exists) {}
 
-kj::Promise<Result<Appended>> Log::append(AppendRequest request) {
-  if (auto failure = unusable()) return Result<Appended>(std::move(*failure));
+kj::Promise<Result<Appended>> LogAppender::append(AppendRequest request) {
+  if (auto failure = log_.unusable()) return Result<Appended>(std::move(*failure));
   auto paf = kj::newPromiseAndFulfiller<Result<Appended>>();
   auto pending = std::make_unique<Pending>();
   pending->request = request;
   isCold_ = request.isCold;
   pending->answer = kj::mv(paf.fulfiller);
-  pending->now = home_.shard.wallNow();
+  pending->now = log_.home.shard.wallNow();
   Pending& accepted = *pending;
   pending_.push_back(std::move(pending));
   check(accepted);
@@ -120,14 +123,14 @@ kj::Promise<Result<Appended>> Log::append(AppendRequest request) {
   return kj::mv(paf.promise);
 }
 
-void Log::check(Pending& pending) {
+void LogAppender::check(Pending& pending) {
   if (pending.request.origin == Origin::replica) return checkCopied(pending);
-  CheckRules rules = rulesOf(settings_, pending.request.origin, pending.now);
+  CheckRules rules = rulesOf(log_.settings(), pending.request.origin, pending.now);
   if (!isHeavy(pending.request.bytes, rules.store.compression)) {
     // A small batch may still grow large when it is opened: then it is taken off the loop like a large one.
     CheckRules bounded = rules;
     bounded.validation.plainBytesMax = 4 * kInlineBytesMax;
-    Checked checked = checkBatch(pending.request, bounded, home_.workspace);
+    Checked checked = checkBatch(pending.request, bounded, log_.home.workspace);
     bool compressed = pending.request.bytes.size() >= record::Layout::kHeaderBytes &&
                       record::BatchView(pending.request.bytes).isCompressed();
     if (!checked.refused || checked.refused->error != Error::messageTooLarge || !compressed) {
@@ -146,9 +149,9 @@ void Log::check(Pending& pending) {
     Checked checked;
     std::optional<kj::Exception> failure;
   };
-  auto job = std::make_shared<Job>(Job{pending.request, rules, home_.takeWorkspace(), {}, std::nullopt});
-  ++jobs_;
-  home_.shard.offload(
+  auto job = std::make_shared<Job>(Job{pending.request, rules, log_.home.takeWorkspace(), {}, std::nullopt});
+  log_.beginJob();
+  log_.home.shard.offload(
       Pool::compute,
       [job] {
         try {
@@ -160,8 +163,7 @@ void Log::check(Pending& pending) {
       // The log waits for its jobs before it goes away (whenIdle), and a pending append stays queued until it is
       // checked.
       [this, &pending, job] {
-        --jobs_;
-        home_.giveBack(std::move(job->workspace));
+        log_.home.giveBack(std::move(job->workspace));
         if (job->failure) {
           pending.refused = Failure(Error::unknownServerError, describe(*job->failure));
         } else {
@@ -172,12 +174,12 @@ void Log::check(Pending& pending) {
         }
         pending.checked = true;
         pump();
-        checkIdle();
+        log_.endJob();
       });
 }
 
 // From the leader, who validated: whole batches, good checksums, offsets that go on from ours.
-void Log::checkCopied(Pending& pending) {
+void LogAppender::checkCopied(Pending& pending) {
   pending.checked = true;
   MutableBytes left = pending.request.bytes;
   while (true) {
@@ -185,7 +187,7 @@ void Log::checkCopied(Pending& pending) {
     if (next.kind == record::NextBatch::Kind::end) break;
     if (next.kind != record::NextBatch::Kind::whole || !record::BatchView(next.batch).crcOk()) {
       pending.refused = failure(Error::corruptMessage, "batch {} of {} from the leader is damaged at byte {}",
-                                pending.batches.size(), name_, left.data() - pending.request.bytes.data());
+                                pending.batches.size(), log_.name, left.data() - pending.request.bytes.data());
       return;
     }
     // The base offset lies outside the checksum, and a good checksum says nothing about the sender.
@@ -193,7 +195,7 @@ void Log::checkCopied(Pending& pending) {
     if (batch.lastOffsetDelta() < 0 || batch.recordCount() < 0 || batch.baseOffset().value() < 0 ||
         batch.baseOffset().value() > INT64_MAX - 2 * int64_t{INT32_MAX}) {
       pending.refused = failure(Error::corruptMessage, "batch {} of {} from the leader has invalid offsets",
-                                pending.batches.size(), name_);
+                                pending.batches.size(), log_.name);
       return;
     }
     pending.batches.push_back(left.first(next.sizeBytes));
@@ -206,25 +208,25 @@ void Log::checkCopied(Pending& pending) {
   }
 }
 
-void Log::pump() {
-  while (!exclusive_ && !pending_.empty() && pending_.front()->checked) {
+void LogAppender::pump() {
+  while (!log_.truncation.isRunning() && !pending_.empty() && pending_.front()->checked) {
     auto pending = std::move(pending_.front());
     pending_.pop_front();
     sequence(std::move(pending));
   }
 }
 
-void Log::refuse(std::unique_ptr<Pending> pending, Failure failure) {
-  metrics_.refusedBatches.add();
+void LogAppender::refuse(std::unique_ptr<Pending> pending, Failure failure) {
+  log_.metrics.refusedBatches.add();
   pending->answer->fulfill(Result<Appended>(std::move(failure)));
 }
 
-void Log::withdrawPending(const Failure& why) {
+void LogAppender::withdrawPending(const Failure& why) {
   flush();
   for (auto& pending : pending_) pending->withdrawn = why;  // a job may still be looking at them
 }
 
-void Log::sequence(std::unique_ptr<Pending> pending) {
+void LogAppender::sequence(std::unique_ptr<Pending> pending) {
   if (pending->withdrawn) {
     Failure why = std::move(*pending->withdrawn);
     return refuse(std::move(pending), std::move(why));
@@ -233,14 +235,14 @@ void Log::sequence(std::unique_ptr<Pending> pending) {
     Failure why = std::move(*pending->refused);
     return refuse(std::move(pending), std::move(why));
   }
-  if (auto failure = unusable()) return refuse(std::move(pending), std::move(*failure));
-  if (!home_.writable) {
-    home_.refusedForSpace(1);
+  if (auto failure = log_.unusable()) return refuse(std::move(pending), std::move(*failure));
+  if (!log_.home.writable) {
+    log_.home.refusedForSpace(1);
     return refuse(std::move(pending),
                   Failure(Error::kafkaStorageError,
                           "the disk is full: free space is below the configured minimum (disk.free.min.bytes)"));
   }
-  if (!std::exchange(endsTurn_, true)) home_.flushAtEndOfTurn(*this);
+  if (!std::exchange(endsTurn_, true)) log_.home.flushAtEndOfTurn(log_);
   if (pending->request.origin != Origin::replica) {
     MutableBytes batch = pending->stored;
     if (auto queued = queueBatch(pending, batch, true); !queued) refuse(std::move(pending), queued.failure());
@@ -256,33 +258,33 @@ void Log::sequence(std::unique_ptr<Pending> pending) {
 }
 
 // Takes `pending` when the batch is its last one and is queued.
-Result<void> Log::queueBatch(std::unique_ptr<Pending>& pending, MutableBytes bytes, bool last) {
+Result<void> LogAppender::queueBatch(std::unique_ptr<Pending>& pending, MutableBytes bytes, bool last) {
   const Origin origin = pending->request.origin;
   record::BatchView batch(bytes);
   // A follower takes what its leader took, when segments may have been larger.
-  if (origin != Origin::replica && bytes.size() > static_cast<uint64_t>(settings_.segmentBytes)) {
+  if (origin != Origin::replica && bytes.size() > static_cast<uint64_t>(log_.settings().segmentBytes)) {
     return failure(Error::recordListTooLarge, "a batch of {} bytes does not fit into a segment of {}", bytes.size(),
-                   settings_.segmentBytes);
+                   log_.settings().segmentBytes);
   }
   // First, since a roll writes what is queued, and if that fails producer state and offsets go back.
   // A log without segments may start within the first batch that its leader has: then it holds the whole of it.
-  const bool isFirst = origin == Origin::replica && segments_.empty() && batch.baseOffset().value() >= 0 &&
+  const bool isFirst = origin == Origin::replica && log_.segments.empty() && batch.baseOffset().value() >= 0 &&
                        batch.baseOffset() < next_ && next_ < batch.nextOffset();
   const Offset first = isFirst ? batch.baseOffset() : std::max(next_, batch.baseOffset());
   const Offset before = next_;
   if (auto full = makeRoom(bytes.size(), {isFirst ? first : next_, first + batch.lastOffsetDelta()})) return *full;
   // A copy keeps its offsets: behind batches that were taken back it would leave a hole, which passes for compaction's.
   if (origin == Origin::replica && next_ != before) {
-    return failure(Error::kafkaStorageError, "no space for offsets [{}, {}) of {}", next_, before, name_);
+    return failure(Error::kafkaStorageError, "no space for offsets [{}, {}) of {}", next_, before, log_.name);
   }
   Queued queued;
-  std::optional<ProducerMarker> marker = markerOf(batch, home_.workspace);
+  std::optional<ProducerMarker> marker = markerOf(batch, log_.home.workspace);
   if (marker) marker->timestamp = pending->now;
 
   if (origin == Origin::replica) {
     if (batch.baseOffset() < next_ && !isFirst) {
-      return failure(Error::offsetOutOfRange, "{} continues at offset {}, but the leader sent offset {}", name_, next_,
-                     batch.baseOffset());
+      return failure(Error::offsetOutOfRange, "{} continues at offset {}, but the leader sent offset {}", log_.name,
+                     next_, batch.baseOffset());
     }
     // Compaction has left a gap at the leader, perhaps when its topic had another policy.
     if (batch.baseOffset() > next_) {
@@ -304,7 +306,7 @@ Result<void> Log::queueBatch(std::unique_ptr<Pending>& pending, MutableBytes byt
     if (!isDuplicate && !isFenced && data->transactional &&
         !admitsTransaction(data->producer, data->epoch, pending->request.guard)) {
       return failure(Error::invalidTxnState, "producer {} epoch {} has no transaction open on {}", data->producer,
-                     data->epoch, name_);
+                     data->epoch, log_.name);
     }
     if (origin == Origin::client && mayHaveOvertaken(*data, duplicate.errorCode(), pending->request)) {
       return failure(Error::notEnoughReplicas,
@@ -314,11 +316,11 @@ Result<void> Log::queueBatch(std::unique_ptr<Pending>& pending, MutableBytes byt
     if (!duplicate) return duplicate.failure();
     if (isDuplicate) {
       Appended first{.offsets = {(*duplicate)->firstOffset, (*duplicate)->lastOffset + 1}, .duplicate = true};
-      if (settings_.timestampType == config::TimestampType::logAppendTime)
+      if (log_.settings().timestampType == config::TimestampType::logAppendTime)
         first.logAppendTime = (*duplicate)->timestamp;
       queued.answer = first;
       queued.pending = std::move(pending);
-      metrics_.duplicateBatches.add();
+      log_.metrics.duplicateBatches.add();
       // Behind what it repeats, which may itself be queued still: both succeed or fail together.
       writes_.push_back(std::move(queued));
       return {};
@@ -332,9 +334,9 @@ Result<void> Log::queueBatch(std::unique_ptr<Pending>& pending, MutableBytes byt
     record::setLeaderEpoch(bytes, pending->request.leaderEpoch);
   }
 
-  Held& active = segments_.rbegin()->second;
-  if (active.firstAppend == kNoTimestamp) active.firstAppend = home_.wall.now();
-  if (epochs_.assign(batch.leaderEpoch(), std::max(base, start_))) epochsDirty_ = true;
+  HeldSegment& active = log_.segments.active();
+  if (active.firstAppend == kNoTimestamp) active.firstAppend = log_.home.wall.now();
+  if (epochs_.assign(batch.leaderEpoch(), std::max(base, log_.start.offset()))) log_.derived.noteEpochsChanged();
   if (batch.hasProducerId()) guards_.erase(batch.producerId());
   if (marker) {
     marker->offset = base;
@@ -346,22 +348,19 @@ Result<void> Log::queueBatch(std::unique_ptr<Pending>& pending, MutableBytes byt
   queued.mark = {.last = lastOffset, .maxTimestamp = batch.maxTimestamp(), .size = static_cast<uint32_t>(bytes.size())};
   queued.records = batch.recordCount();
   queued.answer.offsets = {base, lastOffset + 1};
-  if (origin == Origin::client && settings_.timestampType == config::TimestampType::logAppendTime) {
+  if (origin == Origin::client && log_.settings().timestampType == config::TimestampType::logAppendTime) {
     queued.answer.logAppendTime = batch.maxTimestamp();
   }
   next_ = lastOffset + 1;
   queuedBytes_ += bytes.size();
   if (last) queued.pending = std::move(pending);
   writes_.push_back(std::move(queued));
-  if (isFirst) {  // the files alone do not tell the start any more
-    storedStart_ = base;
-    storeStart({});
-  }
+  if (isFirst) log_.start.storeInsideBatch(base);
   return {};
 }
 
 // `verdict`: of the producer state.
-bool Log::mayHaveOvertaken(const ProducerBatch& batch, Error verdict, const AppendRequest& request) {
+bool LogAppender::mayHaveOvertaken(const ProducerBatch& batch, Error verdict, const AppendRequest& request) {
   const bool isUnknown = !producers_.producers().contains(batch.producer);
   const bool leavesGap = isUnknown ? batch.firstSequence != 0 : verdict == Error::outOfOrderSequenceNumber;
   if (request.hasPredecessor && (isUnknown || leavesGap)) return true;
@@ -370,12 +369,12 @@ bool Log::mayHaveOvertaken(const ProducerBatch& batch, Error verdict, const Appe
   return false;
 }
 
-bool Log::isInTransaction(ProducerId producer, int16_t epoch) const {
+bool LogAppender::isInTransaction(ProducerId producer, int16_t epoch) const {
   auto found = producers_.producers().find(producer);
   return found != producers_.producers().end() && found->second.epoch == epoch && found->second.inTransaction();
 }
 
-uint64_t Log::guardTransaction(ProducerId producer, int16_t epoch) {
+uint64_t LogAppender::guardTransaction(ProducerId producer, int16_t epoch) {
   if (isInTransaction(producer, epoch)) return 0;
   auto [place, isNew] = guards_.try_emplace(producer, Guard{lastGuard_ + 1, 0});
   if (isNew) ++lastGuard_;
@@ -383,17 +382,17 @@ uint64_t Log::guardTransaction(ProducerId producer, int16_t epoch) {
   return place->second.number;
 }
 
-void Log::dropGuard(ProducerId producer, uint64_t guard) {
+void LogAppender::dropGuard(ProducerId producer, uint64_t guard) {
   auto found = guards_.find(producer);
   if (found != guards_.end() && found->second.number == guard && --found->second.holders == 0) guards_.erase(found);
 }
 
-bool Log::admitsTransaction(ProducerId producer, int16_t epoch, uint64_t guard) const {
+bool LogAppender::admitsTransaction(ProducerId producer, int16_t epoch, uint64_t guard) const {
   auto found = guards_.find(producer);
   return (found != guards_.end() && found->second.number == guard) || isInTransaction(producer, epoch);
 }
 
-Result<void> Log::mayEnd(const ProducerMarker& marker, bool strict) const {
+Result<void> LogAppender::mayEnd(const ProducerMarker& marker, bool strict) const {
   if (auto allowed = producers_.check(marker); !allowed) return allowed;
   if (strict && isInTransaction(marker.producer, marker.epoch)) {
     return failure(Error::invalidProducerEpoch, "producer {} has begun another transaction with epoch {}",
@@ -404,19 +403,20 @@ Result<void> Log::mayEnd(const ProducerMarker& marker, bool strict) const {
 
 // A start takes a gap for loss unless the file `compacted` says otherwise. That is synced in the round that makes what
 // is behind the gap durable, and written over in place: half of it says that there may be gaps everywhere.
-std::optional<Failure> Log::noteGaps(Offset below) {
-  if (replacing_) return Failure(Error::kafkaStorageError, "a compaction is replacing segments: try again");
+std::optional<Failure> LogAppender::noteGaps(Offset below) {
+  if (log_.cleaning.isReplacing())
+    return Failure(Error::kafkaStorageError, "a compaction is replacing segments: try again");
   try {
-    FileSystem& system = home_.shard.files();
-    if (below <= gapsEnd()) return std::nullopt;
-    const bool isNew = !system.exists(path(kCompactedFile));
-    FileRef file = system.open(path(kCompactedFile), OpenMode::create);
+    FileSystem& system = log_.home.shard.files();
+    if (below <= log_.segments.gapsEnd()) return std::nullopt;
+    const bool isNew = !system.exists(log_.path(kCompactedFile));
+    FileRef file = system.open(log_.path(kCompactedFile), OpenMode::create);
     file->write(0, asBytes(fmt::format("{}\n", below)));
-    newFiles_.push_back(std::move(file));
-    newNames_ |= isNew;
-    gapsBelow_ = below;
+    log_.durability.noteFile(std::move(file));
+    if (isNew) log_.durability.noteName();
+    log_.segments.setGapsEnd(below);
   } catch (...) {
-    return ioFailed("recording offset gaps in " + context_.directory, caughtException());
+    return log_.ioFailed("recording offset gaps in " + log_.directory, caughtException());
   }
   return std::nullopt;
 }
@@ -424,93 +424,131 @@ std::optional<Failure> Log::noteGaps(Offset below) {
 // Afterwards the active segment exists and has room. What was queued may have been written for that; producer state,
 // offsets and epochs are then those of the log's end.
 // `batch`: from the base that a new segment would have to its last offset.
-std::optional<Failure> Log::makeRoom(uint64_t bytes, OffsetRange batch) {
+std::optional<Failure> LogAppender::makeRoom(uint64_t bytes, OffsetRange batch) {
   try {
-    if (!segments_.empty()) ensureIndexes(*segments_.rbegin()->second.segment);
-    if (!segments_.empty() && !mustRoll(segments_.rbegin()->second, bytes, batch.end)) return std::nullopt;
+    if (!log_.segments.empty()) log_.reads.ensureIndexes(*log_.segments.active().segment);
+    if (!log_.segments.empty() && !mustRoll(log_.segments.active(), bytes, batch.end)) return std::nullopt;
     flush();
-    if (auto failure = unusable()) return failure;
-    if (segments_.empty()) {
+    if (auto failure = log_.unusable()) return failure;
+    if (log_.segments.empty()) {
       openSegment(batch.first);
     } else {
-      Segment& active = *segments_.rbegin()->second.segment;
+      Segment& active = *log_.segments.active().segment;
       if (active.size() == 0 && active.base() == next_) return std::nullopt;  // the flush failed: still empty
       sealActive();
       openSegment(next_);
     }
   } catch (...) {
-    return ioFailed("opening a segment of " + context_.directory, caughtException());
+    return log_.ioFailed("opening a segment of " + log_.directory, caughtException());
   }
   return std::nullopt;
 }
 
-bool Log::mustRoll(const Held& active, uint64_t bytes, Offset last) {
+bool LogAppender::mustRoll(const HeldSegment& active, uint64_t bytes, Offset last) {
   Segment& segment = *active.segment;
   uint64_t size = segment.size() + queuedBytes_;
   if (size == 0) return !segment.fits(bytes, last);
-  if (size + bytes > static_cast<uint64_t>(settings_.segmentBytes)) return true;
+  if (size + bytes > static_cast<uint64_t>(log_.settings().segmentBytes)) return true;
   if (!segment.fits(queuedBytes_ + bytes, last)) return true;
   // Entries of the larger index, at most one per interval and per batch.
-  uint64_t entries = size / std::max<uint64_t>(static_cast<uint64_t>(settings_.indexIntervalBytes), 61);
-  if (entries * TimeIndexEntry::kBytes >= static_cast<uint64_t>(settings_.segmentIndexBytes)) return true;
-  int64_t ageMax = settings_.segmentMs;
-  if (settings_.cleanup.compacts) ageMax = std::min(ageMax, settings_.maxCompactionLagMs);
-  return active.firstAppend != kNoTimestamp && home_.wall.now() - active.firstAppend > ageMax - active.rollAfterMs;
+  uint64_t entries = size / std::max<uint64_t>(static_cast<uint64_t>(log_.settings().indexIntervalBytes), 61);
+  if (entries * TimeIndexEntry::kBytes >= static_cast<uint64_t>(log_.settings().segmentIndexBytes)) return true;
+  int64_t ageMax = log_.settings().segmentMs;
+  if (log_.settings().cleanup.compacts) ageMax = std::min(ageMax, log_.settings().maxCompactionLagMs);
+  return active.firstAppend != kNoTimestamp && log_.home.wall.now() - active.firstAppend > ageMax - active.rollAfterMs;
 }
 
-void Log::makeDirectory() {
+void LogAppender::makeDirectory() {
   if (hasDirectory_) return;
-  FileSystem& system = home_.shard.files();
-  system.makeDirectory(context_.directory);
-  FileRef metadata = system.open(path(kPartitionMetadataFile), OpenMode::create);
-  metadata->write(0, asBytes(encodePartitionMetadata(topic_)));
-  newFiles_.push_back(std::move(metadata));
+  FileSystem& system = log_.home.shard.files();
+  system.makeDirectory(log_.directory);
+  FileRef metadata = system.open(log_.path(kPartitionMetadataFile), OpenMode::create);
+  metadata->write(0, asBytes(encodePartitionMetadata(log_.topic)));
+  log_.durability.noteFile(std::move(metadata));
   hasDirectory_ = true;
-  newDirectory_ = true;
-  newNames_ = true;
-  home_.touch(*this);
+  log_.durability.noteDirectory();
+  log_.home.touch(log_);
 }
 
-void Log::openSegment(Offset base) {
+void LogAppender::openSegment(Offset base) {
   makeDirectory();
-  Held held;
-  held.segment = Segment::create(context_, base);
-  if (settings_.segmentJitterMs > 0) {
+  HeldSegment held;
+  held.segment = Segment::create(log_.segments.context(), base);
+  if (log_.settings().segmentJitterMs > 0) {
     held.rollAfterMs =
-        static_cast<int64_t>(home_.shard.random().below(static_cast<uint64_t>(settings_.segmentJitterMs)));
+        static_cast<int64_t>(log_.home.shard.random().below(static_cast<uint64_t>(log_.settings().segmentJitterMs)));
   }
-  if (!segments_.empty()) sealedBytes_ += segments_.rbegin()->second.segment->size();
-  segments_.emplace(base, std::move(held));
-  if (segments_.size() == 2) home_.rolledLogs.insert(name_);
-  newNames_ = true;
-  home_.touch(*this);
+  log_.segments.insert(std::move(held));
+  if (log_.segments.size() == 2) log_.home.rolledLogs.insert(log_.name);
+  log_.durability.noteName();
+  log_.home.touch(log_);
 }
 
 // At a roll: everything queued is written, so the producer state is that at the new segment's base.
-void Log::sealActive() {
-  Segment& active = *segments_.rbegin()->second.segment;
+void LogAppender::sealActive() {
+  Segment& active = *log_.segments.active().segment;
   active.seal();
-  sealed_.push_back(active.base());
-  snapshots_.emplace_back(end_, producers_.encodeSnapshot());
-  home_.syncs.request(*this);
-  startSideWork();
+  log_.derived.noteSealed(active.base());
+  log_.durability.requestSync();
+  log_.derived.startWork();
+  log_.tasks.add(kj::evalLater([this, end = end_] {
+    if (log_.observer != nullptr) log_.observer->sealed(end);
+  }));
 }
 
-void Log::endTurn() {
+Result<void> LogAppender::roll() {
+  flush();
+  if (auto failure = log_.unusable()) return std::move(*failure);
+  if (log_.segments.empty() || log_.segments.active().segment->size() == 0) return {};
+  try {
+    log_.reads.ensureIndexes(*log_.segments.active().segment);
+    sealActive();
+    openSegment(next_);
+  } catch (...) {
+    return log_.ioFailed("rolling " + log_.directory, caughtException());
+  }
+  return {};
+}
+
+Result<void> LogAppender::rollIfOlderThan(int64_t ms) {
+  if (log_.truncation.isRunning() || log_.segments.empty()) return {};
+  const HeldSegment& active = log_.segments.active();
+  if (active.segment->size() == 0 || active.firstAppend == kNoTimestamp) return {};
+  if (log_.home.wall.now() - active.firstAppend <= ms) return {};
+  return roll();
+}
+
+void LogAppender::truncateTo(Offset end) {
+  end_ = next_ = end;
+  announced_ = std::min(announced_, end);
+}
+
+void LogAppender::restartAt(Offset offset, ProducerState producers, LeaderEpochs epochs) {
+  end_ = next_ = announced_ = offset;
+  producers_ = std::move(producers);
+  epochs_ = std::move(epochs);
+  if (hasDirectory_) log_.derived.noteEpochsChanged();
+}
+
+bool LogAppender::announce() {
+  if (end_ == announced_) return false;
+  announced_ = end_;
+  if (log_.observer != nullptr) log_.observer->written(end_);
+  return true;
+}
+
+void LogAppender::endTurn() {
   endsTurn_ = false;
   flush();
-  if (end_ == announced_ || offline_) return;
-  announced_ = end_;
-  if (observer_ != nullptr) observer_->written(end_);
-  advanceDurable();
+  if (!log_.offline() && announce()) log_.durability.advanceDurable();
 }
 
-void Log::flush() {
+void LogAppender::flush() {
   if (writes_.empty()) return;
   std::vector<Queued> writes = std::exchange(writes_, {});
   queuedBytes_ = 0;
-  if (removed_ || offline_) {
-    auto failure = unusable();
+  if (log_.isRemoved() || log_.offline()) {
+    auto failure = log_.unusable();
     for (Queued& queued : writes) {
       if (queued.pending) refuse(std::move(queued.pending), *failure);
     }
@@ -518,7 +556,7 @@ void Log::flush() {
     return;
   }
   const Offset end = end_;
-  Held* active = segments_.empty() ? nullptr : &segments_.rbegin()->second;
+  HeldSegment* active = log_.segments.empty() ? nullptr : &log_.segments.active();
   const uint64_t size = active == nullptr ? 0 : active->segment->size();
   int64_t records = 0;
   try {
@@ -529,8 +567,8 @@ void Log::flush() {
       pieces.push_back(queued.bytes);
       marks.push_back(queued.mark);
       records += queued.records;
-      ++home_.figures.appendedBatches;
-      home_.figures.appendedBytes += queued.bytes.size();
+      ++log_.home.figures.appendedBatches;
+      log_.home.figures.appendedBytes += queued.bytes.size();
     }
     if (!pieces.empty()) active->segment->append(pieces, marks);
   } catch (...) {
@@ -539,31 +577,17 @@ void Log::flush() {
 
   end_ = next_;
   if (active != nullptr && end_ > end) {
-    changed_ = true;
-    home_.touch(*this);
-    active->lastAppend = home_.wall.now();
-    unsyncedRecords_ += records;
-    metrics_.appendedRecords.add(static_cast<uint64_t>(records));
+    log_.derived.noteLogChanged();
+    log_.home.touch(log_);
+    active->lastAppend = log_.home.wall.now();
+    log_.metrics.appendedRecords.add(static_cast<uint64_t>(records));
     for (Queued& queued : writes) {
-      if (queued.aborted) {
-        active->segment->noteAborted(*queued.aborted);
-        withAborted_.insert(active->segment->base());
-      }
-      metrics_.appendedBatches.add(!queued.bytes.empty());
-      metrics_.appendedBytes.add(queued.bytes.size());
-      home_.wrote(queued.bytes.size());
+      if (queued.aborted) log_.segments.noteAborted(*queued.aborted);
+      log_.metrics.appendedBatches.add(!queued.bytes.empty());
+      log_.metrics.appendedBytes.add(queued.bytes.size());
+      log_.home.wrote(queued.bytes.size());
     }
-    // One sync gets a log listed; more of them would keep the disk from the list.
-    bool sync = settings_.durability == config::Durability::fsync || !(listed_ || listing_ || syncing_);
-    if (unsyncedRecords_ >= settings_.flushMessages) {
-      held_ = OffsetRange{held_ ? held_->first : end, end_};
-      sync = true;
-    }
-    if (sync) {
-      home_.syncs.request(*this);
-    } else {
-      armFlushTimer();
-    }
+    log_.durability.wrote({end, end_}, records);
   }
   for (Queued& queued : writes) {
     if (queued.pending) queued.pending->answer->fulfill(Result<Appended>(queued.answer));
@@ -571,13 +595,13 @@ void Log::flush() {
 }
 
 // The write failed: newest first, everything becomes as it was at `end`, where the active segment had `size` bytes.
-void Log::takeBack(std::vector<Queued>& writes, Offset end, uint64_t size, const kj::Exception& reason) {
+void LogAppender::takeBack(std::vector<Queued>& writes, Offset end, uint64_t size, const kj::Exception& reason) {
   for (size_t i = writes.size(); i-- > 0;) {
     if (writes[i].undo) producers_.undo(std::move(*writes[i].undo));
   }
-  if (epochs_.truncateFromEnd(end)) epochsDirty_ = true;
+  if (epochs_.truncateFromEnd(end)) log_.derived.noteEpochsChanged();
   next_ = end;
-  Segment& active = *segments_.rbegin()->second.segment;
+  Segment& active = *log_.segments.active().segment;
   bool full = isNoSpace(reason) && !isShortage(reason);
   if (full) {
     try {
@@ -585,16 +609,16 @@ void Log::takeBack(std::vector<Queued>& writes, Offset end, uint64_t size, const
     } catch (...) {
       kj::Exception second = caughtException();
       full = isShortage(second);  // Segment::append has removed its partial write already
-      if (!full) home_.diskFailed("truncating " + active.path(), second);
+      if (!full) log_.home.diskFailed("truncating " + active.path(), second);
     }
   } else {
-    ioFailed("appending to " + active.path(), reason);  // after a shortage nothing was written
+    log_.ioFailed("appending to " + active.path(), reason);  // after a shortage nothing was written
   }
   if (full) {
-    home_.refusedForSpace(writes.size());
-    home_.shard.log().warning("disk-full",
-                              "the disk is full: {} appends to {} were refused. No acknowledged record is lost ({})",
-                              writes.size(), active.path(), describe(reason));
+    log_.home.refusedForSpace(writes.size());
+    log_.home.shard.log().warning(
+        "disk-full", "the disk is full: {} appends to {} were refused. No acknowledged record is lost ({})",
+        writes.size(), active.path(), describe(reason));
   }
   Failure answer(Error::kafkaStorageError, describe(reason));
   for (Queued& queued : writes) {

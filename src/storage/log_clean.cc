@@ -1,4 +1,5 @@
-// Log: its part of compaction: what may be cleaned, and how cleaned segments take the place of the old ones.
+#include "storage/log_clean.h"
+
 #include <algorithm>
 
 #include "base/check.h"
@@ -6,19 +7,9 @@
 #include "storage/shard_logs.h"
 
 namespace mq::storage {
+namespace {
 
-Offset Log::endOf(Segments::const_iterator segment) const {
-  auto next = std::next(segment);
-  return next == segments_.end() ? segment->second.segment->end() : next->first;
-}
-
-// Age by the records' own time, but never younger than the broker's: a time in the future pins nothing.
-WallMs Log::ageOf(const Held& held) const {
-  WallMs largest = held.segment->maxTimestamp();
-  return largest >= WallMs(0) ? std::min(held.lastAppend, largest) : held.lastAppend;
-}
-
-std::optional<WallMs> Log::firstTimestamp(Held& held) {
+std::optional<WallMs> firstTimestampOf(HeldSegment& held) {
   if (held.firstTimestamp != kNoTimestamp) return held.firstTimestamp;
   auto first = held.segment->read({.offset = held.segment->base(), .upper = held.segment->end(), .bytesMax = 1});
   if (!first || first->file == nullptr) return std::nullopt;
@@ -29,57 +20,64 @@ std::optional<WallMs> Log::firstTimestamp(Held& held) {
   return held.firstTimestamp;
 }
 
+}  // namespace
+
+LogCleaning::LogCleaning(LogParts& log, const RecoveredLog& recovered)
+    : log_(log),
+      cleanedTo_(recovered.cleanedTo <= recovered.end ? recovered.cleanedTo : recovered.start),
+      cleanEpoch_(++log.home.cleanEpochs) {}
+
 // The active segment is never cleaned, and a quiet one would never be sealed.
-void Log::rollForCompaction() {
-  if (unusable() || exclusive_ || segments_.empty() || !settings_.cleanup.compacts) return;
-  const Held& active = segments_.rbegin()->second;
-  if (active.segment->size() == 0 || active.firstAppend == kNoTimestamp) return;
-  if (home_.wall.now() - active.firstAppend <= settings_.maxCompactionLagMs) return;
-  if (auto rolled = roll(); !rolled) {
-    home_.shard.log().warning("roll-failed", "{}: {}", name_, rolled.failure().message);
+void LogCleaning::rollForCompaction() {
+  if (log_.unusable() || !log_.settings().cleanup.compacts) return;
+  if (auto rolled = log_.appender.rollIfOlderThan(log_.settings().maxCompactionLagMs); !rolled) {
+    log_.home.shard.log().warning("roll-failed", "{}: {}", log_.name, rolled.failure().message);
   }
 }
 
-std::optional<Log::CleanRange> Log::cleanRange() {
-  if (unusable() || exclusive_ || uncleanable_ || !listed_ || !settings_.cleanup.compacts || segments_.size() < 2)
+std::optional<CleanRange> LogCleaning::cleanRange() {
+  if (log_.unusable() || log_.truncation.isRunning() || uncleanable_ || !log_.durability.isListed() ||
+      !log_.settings().cleanup.compacts || log_.segments.size() < 2)
     return std::nullopt;
-  CleanRange range{.dirty = std::max(cleanedTo_, start_), .uncleanable = Offset(0)};
-  if (range.dirty > end_) range.dirty = start_;
+  CleanRange range{.dirty = std::max(cleanedTo_, log_.start.offset()), .uncleanable = Offset(0)};
+  if (range.dirty > log_.appender.end()) range.dirty = log_.start.offset();
   // What a record is dropped for has to be safe itself: committed, stable, and on the disk with the marker that says
   // so.
-  Offset bound = lastStableOffset(highWatermark_);
-  if (syncedEnd_ < end_) bound = std::min(bound, syncedStable_);
-  const WallMs now = home_.wall.now();
-  range.uncleanable = segments_.begin()->first;
+  Offset bound = log_.offsets.lastStable(log_.offsets.highWatermark());
+  if (log_.durability.syncedEnd() < log_.appender.end()) bound = std::min(bound, log_.durability.syncedStable());
+  const WallMs now = log_.home.wall.now();
+  range.uncleanable = log_.segments.begin()->first;
   WallMs earliest(INT64_MAX);
-  for (auto at = segments_.begin(); std::next(at) != segments_.end(); ++at) {
-    const Offset end = endOf(at);
+  for (auto at = log_.segments.begin(); std::next(at) != log_.segments.end(); ++at) {
+    const Offset end = log_.segments.endOf(at);
     if (end > bound) break;
     const bool isDirty = end > range.dirty;
-    if (isDirty && settings_.minCompactionLagMs > 0 && now - ageOf(at->second) < settings_.minCompactionLagMs) break;
+    if (isDirty && log_.settings().minCompactionLagMs > 0 &&
+        now - at->second.ageFrom() < log_.settings().minCompactionLagMs)
+      break;
     range.uncleanable = end;
     (isDirty ? range.dirtyBytes : range.cleanBytes) += at->second.segment->size();
-    if (isDirty && settings_.maxCompactionLagMs != config::TopicSettings::kUnlimited) {
-      earliest = std::min(earliest, firstTimestamp(at->second).value_or(earliest));
+    if (isDirty && log_.settings().maxCompactionLagMs != config::TopicSettings::kUnlimited) {
+      earliest = std::min(earliest, firstTimestampOf(at->second).value_or(earliest));
     }
   }
   if (range.dirtyBytes == 0 || range.uncleanable <= range.dirty) return std::nullopt;
-  range.isLate = earliest.value() != INT64_MAX && now - earliest > settings_.maxCompactionLagMs;
+  range.isLate = earliest.value() != INT64_MAX && now - earliest > log_.settings().maxCompactionLagMs;
   return range;
 }
 
-std::optional<CleanPlan> Log::planClean(CleanRange range) {
+std::optional<CleanPlan> LogCleaning::planClean(CleanRange range) {
   CleanPlan plan;
-  plan.directory = context_.directory;
+  plan.directory = log_.directory;
   plan.dirty = range.dirty;
   plan.uncleanable = range.uncleanable;
-  plan.now = home_.wall.now();
-  if (limitsExpiry_) plan.expiresBelow = compactedEverywhere_;
-  plan.deleteRetentionMs = settings_.deleteRetentionMs;
-  plan.segmentBytesMax = static_cast<uint64_t>(settings_.segmentBytes);
-  plan.indexBytesMax = static_cast<uint64_t>(settings_.segmentIndexBytes);
-  plan.indexIntervalBytes = context_.indexIntervalBytes;
-  for (auto& [base, held] : segments_) {
+  plan.now = log_.home.wall.now();
+  if (log_.offsets.limitsExpiry()) plan.expiresBelow = log_.offsets.compactedEverywhere();
+  plan.deleteRetentionMs = log_.settings().deleteRetentionMs;
+  plan.segmentBytesMax = static_cast<uint64_t>(log_.settings().segmentBytes);
+  plan.indexBytesMax = static_cast<uint64_t>(log_.settings().segmentIndexBytes);
+  plan.indexIntervalBytes = log_.segments.context().indexIntervalBytes;
+  for (auto& [base, held] : log_.segments) {
     Segment& segment = *held.segment;
     if (!segment.transactionsChecked()) return std::nullopt;
     if (base < range.uncleanable) plan.segments.push_back(segment.facts());
@@ -87,11 +85,12 @@ std::optional<CleanPlan> Log::planClean(CleanRange range) {
     segment.flushIndexes();
     plan.aborted.push_back({base, segment.abortedCount()});
   }
-  for (const auto& [id, producer] : producers_.producers()) {
+  for (const auto& [id, producer] : log_.appender.producers().producers()) {
     LastOfProducer last{.epoch = producer.epoch};
     for (size_t i = 0; i < producer.batchCount; ++i) {
       // What is not on the disk yet may be lost, and then an earlier batch is the last.
-      if (producer.batches[i].lastOffset < syncedEnd_) last.lastOffset = producer.batches[i].lastOffset;
+      if (producer.batches[i].lastOffset < log_.durability.syncedEnd())
+        last.lastOffset = producer.batches[i].lastOffset;
     }
     if (producer.batchCount == 0 || (last.lastOffset.value() >= 0 && last.lastOffset < range.uncleanable)) {
       plan.producers.emplace(id, last);
@@ -100,11 +99,11 @@ std::optional<CleanPlan> Log::planClean(CleanRange range) {
   return plan;
 }
 
-bool Log::isReplaceable(const CleanedGroup& group) const {
-  if (unusable() || exclusive_ || replacing_) return false;
-  auto at = segments_.find(group.replaced.front().base);
+bool LogCleaning::isReplaceable(const CleanedGroup& group) const {
+  if (log_.unusable() || log_.truncation.isRunning() || replacing_) return false;
+  auto at = log_.segments.find(group.replaced.front().base);
   for (const SegmentFacts& facts : group.replaced) {
-    if (at == segments_.end() || std::next(at) == segments_.end()) return false;
+    if (at == log_.segments.end() || std::next(at) == log_.segments.end()) return false;
     if (at->first != facts.base || at->second.segment->size() != facts.size) return false;
     ++at;
   }
@@ -112,111 +111,107 @@ bool Log::isReplaceable(const CleanedGroup& group) const {
 }
 
 // Somebody uses the files by their names, or is about to.
-bool Log::isBusy(const CleanedGroup& group) {
-  if (sideWorking_ || scrubbing_.use_count() > 1) return true;
+bool LogCleaning::isBusy(const CleanedGroup& group) {
+  if (log_.derived.isWorking() || log_.repair.areNamesHeld()) return true;
   for (const SegmentFacts& facts : group.replaced) {
-    Segment& segment = *segments_.at(facts.base).segment;
-    if (checking_.contains(facts.base) || std::ranges::find(sealed_, facts.base) != sealed_.end()) return true;
+    Segment& segment = *log_.segments.at(facts.base).segment;
+    if (log_.reads.isChecking(facts.base) || log_.derived.isPending(facts.base)) return true;
     // Else a reader might have them mended while they are replaced.
     if (!segment.indexesChecked()) {
-      if (!indexesReady(segment)) return true;
+      if (!log_.reads.indexesReady(segment)) return true;
       if (!segment.indexesChecked()) return true;  // no space to mend them
     }
   }
   return false;
 }
 
-Co<bool> Log::replaceSegments(const CleanedGroup& group, uint64_t epoch) {
-  ++jobs_;  // keeps the log here
-  KJ_DEFER({
-    --jobs_;
-    checkIdle();
-  });
+Co<bool> LogCleaning::replaceSegments(const CleanedGroup& group, uint64_t epoch) {
+  log_.beginJob();  // keeps the log here
+  KJ_DEFER(log_.endJob());
   while (true) {
-    if (cleanEpoch_ != epoch || !isReplaceable(group) || sideFull_) co_return false;
+    if (cleanEpoch_ != epoch || !isReplaceable(group) || log_.derived.isDiskFull()) co_return false;
     if (!isBusy(group)) break;
-    co_await home_.shard.after(5ms);
+    co_await log_.home.shard.after(5ms);
   }
   replacing_ = OffsetRange{group.replaced.front().base, group.replaced.back().base + 1};
   std::optional<kj::Exception> failed;
   bool isCommitted = false;
   try {
-    co_await home_.shard.run(Pool::background, [&system = home_.shard.files(), directory = context_.directory, group] {
-      commitGroup(system, directory, group);
-    });
+    co_await log_.home.shard.run(Pool::background, [&system = log_.home.shard.files(), directory = log_.directory,
+                                                    group] { commitGroup(system, directory, group); });
     isCommitted = true;  // from here on there is no way back
-    co_await home_.runRetrying(Pool::background, [&system = home_.shard.files(), directory = context_.directory] {
+    co_await log_.home.runRetrying(Pool::background, [&system = log_.home.shard.files(), directory = log_.directory] {
       system.syncDirectory(directory);
     });
   } catch (...) {
     failed.emplace(caughtException());
   }
   replacing_.reset();
-  gapsBelow_.reset();
+  log_.segments.setGapsEnd(std::nullopt);
   if (failed && isNoSpace(*failed) && !isCommitted) {
-    home_.shard.log().warning(isShortage(*failed) ? "compaction-failed" : "disk-full",
-                              "compaction of {} is postponed: {}", name_, describe(*failed));
+    log_.home.shard.log().warning(isShortage(*failed) ? "compaction-failed" : "disk-full",
+                                  "compaction of {} is postponed: {}", log_.name, describe(*failed));
   } else if (failed) {
-    home_.diskFailed("compacting " + context_.directory, *failed);
-  } else if (!removed_ && !offline_) {  // else a start finishes it
+    log_.home.diskFailed("compacting " + log_.directory, *failed);
+  } else if (!log_.isRemoved() && !log_.offline()) {  // else a start finishes it
     try {
       placeSegments(group);
     } catch (...) {
-      home_.diskFailed("compacting " + context_.directory, caughtException());
+      log_.home.diskFailed("compacting " + log_.directory, caughtException());
     }
   }
-  if (observer_ != nullptr) observer_->readable();
-  dropSegmentsBelowStart();
-  co_return !failed && !removed_ && !offline_;
+  if (log_.observer != nullptr) log_.observer->readable();
+  log_.start.dropSegmentsBelowStart();
+  co_return !failed && !log_.isRemoved() && !log_.offline();
 }
 
-void Log::placeSegments(const CleanedGroup& group) {
+void LogCleaning::placeSegments(const CleanedGroup& group) {
   std::vector<std::string> paths;
-  Held joined;
-  joined.firstAppend = segments_.at(group.replaced.front().base).firstAppend;
+  HeldSegment joined;
+  joined.firstAppend = log_.segments.at(group.replaced.front().base).firstAppend;
   for (const SegmentFacts& facts : group.replaced) {
-    auto at = segments_.find(facts.base);
+    auto at = log_.segments.find(facts.base);
     joined.lastAppend = std::max(joined.lastAppend, at->second.lastAppend);
     at->second.segment->close();
     for (std::string_view suffix : {kLogSuffix, kOffsetIndexSuffix, kTimeIndexSuffix, kTransactionIndexSuffix}) {
-      paths.push_back(filePath(context_.directory, facts.base, suffix) + std::string(kDeletedSuffix));
+      paths.push_back(filePath(log_.directory, facts.base, suffix) + std::string(kDeletedSuffix));
     }
-    sealedBytes_ -= facts.size;
-    checkFailed_.erase(facts.base);
-    withAborted_.erase(facts.base);
-    segments_.erase(at);
+    log_.reads.forget(facts.base);
+    log_.segments.erase(facts.base);
   }
-  placeGroup(home_.shard.files(), context_.directory, group);
-  ++replacements_;
+  placeGroup(log_.home.shard.files(), log_.directory, group);
+  const uint64_t replacement = log_.segments.nextReplacement();
   for (const CleanedSegment& cleaned : group.segments) {
-    Held held;
-    held.segment = std::make_unique<Segment>(context_, cleaned.facts);
+    HeldSegment held;
+    held.segment = std::make_unique<Segment>(log_.segments.context(), cleaned.facts);
     held.segment->adoptIndexes(cleaned.indexes);
     held.segment->adoptTransactions(cleaned.aborted);
-    if (cleaned.aborted > 0) withAborted_.insert(cleaned.facts.base);
     held.firstAppend = joined.firstAppend;
     held.lastAppend = joined.lastAppend;
-    held.replacement = replacements_;
-    sealedBytes_ += cleaned.facts.size;
-    segments_.emplace(cleaned.facts.base, std::move(held));
+    held.replacement = replacement;
+    log_.segments.insert(std::move(held));
   }
-  unlinkLater(std::move(paths));
+  log_.start.unlinkLater(std::move(paths));
 }
 
 // The names are made durable first: with a replaced segment back, what is said to be clean would not be.
-Co<void> Log::cleanedTo(Offset end) {
-  ++jobs_;
-  KJ_DEFER({
-    --jobs_;
-    checkIdle();
-  });
+Co<void> LogCleaning::finishClean(Offset end) {
+  log_.beginJob();
+  KJ_DEFER(log_.endJob());
   const uint64_t epoch = cleanEpoch_;
-  co_await home_.runRetrying(
-      Pool::sync, [&system = home_.shard.files(), directory = context_.directory] { system.syncDirectory(directory); });
-  if (cleanEpoch_ != epoch || unusable()) co_return;
+  co_await log_.home.runRetrying(
+      Pool::sync, [&system = log_.home.shard.files(), directory = log_.directory] { system.syncDirectory(directory); });
+  if (cleanEpoch_ != epoch || log_.unusable()) co_return;
   cleanedTo_ = end;
-  co_await home_.storeCleaned(name_, end);
-  if (observer_ != nullptr) observer_->compacted();
+  co_await log_.home.storeCleaned(log_.name, end);
+  if (log_.observer != nullptr) log_.observer->compacted();
+}
+
+void LogCleaning::cancelCleans() { cleanEpoch_ = ++log_.home.cleanEpochs; }
+
+void LogCleaning::truncateTo(Offset end) {
+  cleanedTo_ = std::min(cleanedTo_, end);
+  uncleanable_ = false;
 }
 
 }  // namespace mq::storage

@@ -1,110 +1,111 @@
-// Log: what the scrubber looks at, what it finds, and mending that with another replica's bytes.
+#include "storage/log_damage.h"
+
 #include <algorithm>
 
 #include "storage/shard_logs.h"
 
 namespace mq::storage {
 
-std::optional<Offset> Log::segmentAfter(Offset base, bool orActive) const {
-  auto at = segments_.upper_bound(base);
-  if (at == segments_.end() || (!orActive && std::next(at) == segments_.end())) return std::nullopt;
-  return at->first;
-}
-
-std::optional<Log::ScrubTarget> Log::scrubTarget(Offset offset) {
-  if (unusable() || exclusive_ || replacing_ || segments_.empty()) return std::nullopt;
-  auto at = segmentOf(offset);
+std::optional<ScrubTarget> LogRepair::scrubTarget(Offset offset) {
+  if (log_.unusable() || log_.truncation.isRunning() || log_.cleaning.isReplacing() || log_.segments.empty())
+    return std::nullopt;
+  auto at = log_.segments.holding(offset);
   const Segment& segment = *at->second.segment;
-  return ScrubTarget{.version = {cleanEpoch_, at->second.replacement},
+  return ScrubTarget{.version = {log_.cleaning.epoch(), at->second.replacement},
                      .path = segment.path(),
-                     .directory = context_.directory,
+                     .directory = log_.directory,
                      .facts = segment.facts(),
-                     .indexInterval = context_.indexIntervalBytes,
+                     .indexInterval = log_.segments.context().indexIntervalBytes,
                      // Those of the active segment are being written.
-                     .checksIndexes = !segment.indexesChecked() && std::next(at) != segments_.end()};
+                     .checksIndexes = !segment.indexesChecked() && std::next(at) != log_.segments.end()};
 }
 
-bool Log::isUnchanged(const ScrubTarget& target) {
+bool LogRepair::isUnchanged(const ScrubTarget& target) {
   auto now = scrubTarget(target.facts.base);
   return now && now->facts.base == target.facts.base && now->version == target.version;
 }
 
-void Log::indexesScrubbed(const SegmentFacts& facts, const IndexCounts& counts) {
-  auto at = segments_.find(facts.base);
-  if (at == segments_.end() || at->second.segment->indexesChecked() || at->second.segment->size() != facts.size) return;
-  if (!counts.mended.empty()) {
-    home_.shard.log().warning("index-mended", "the indexes of {} were rebuilt: {}", at->second.segment->path(),
-                              counts.mended);
-  }
-  at->second.segment->adoptIndexes(counts);
+void LogRepair::damageFound(const ScrubTarget& target, const Damage& damage) {
+  if (damage.offsets.end <= log_.start.offset() || !damaged_.emplace(damage.offsets.first, damage).second) return;
+  ++log_.home.figures.damagedBatches;
+  log_.home.shard.log().error("batch-damaged", "{} {}: offsets [{}, {}) are no longer served", target.path,
+                              damage.problem, damage.offsets.first, damage.offsets.end);
+  if (log_.observer != nullptr) log_.observer->foundDamage(damage.offsets);
 }
 
-void Log::damageFound(const ScrubTarget& target, const Damage& damage) {
-  if (damage.offsets.end <= start_ || !damaged_.emplace(damage.offsets.first, damage).second) return;
-  ++home_.figures.damagedBatches;
-  home_.shard.log().error("batch-damaged", "{} {}: offsets [{}, {}) are no longer served", target.path, damage.problem,
-                          damage.offsets.first, damage.offsets.end);
-  if (observer_ != nullptr) observer_->foundDamage(damage.offsets);
-}
-
-void Log::unreadableFound(const ScrubTarget& target, const std::string& why) {
+void LogRepair::unreadableFound(const ScrubTarget& target, const std::string& why) {
   if (isUnreadable()) return;
   unreadable_ = target.facts.base;
-  home_.shard.log().error("segment-unreadable",
-                          "{}. Check the disk. If the partition has other replicas, this one is copied again from them",
-                          why);
-  if (observer_ != nullptr) observer_->foundDamage({target.facts.base, target.facts.end});
+  log_.home.shard.log().error(
+      "segment-unreadable",
+      "{}. Check the disk. If the partition has other replicas, this one is copied again from them", why);
+  if (log_.observer != nullptr) log_.observer->foundDamage({target.facts.base, target.facts.end});
 }
 
-bool Log::isUnreadable() const { return unreadable_ && segments_.contains(*unreadable_); }
+bool LogRepair::isUnreadable() const { return unreadable_ && log_.segments.contains(*unreadable_); }
 
-void Log::suspect(Offset offset) { home_.suspect(name_, offset); }
-
-std::vector<OffsetRange> Log::damage() const {
+std::vector<OffsetRange> LogRepair::damage() const {
   std::vector<OffsetRange> ranges;
   for (const auto& [first, damage] : damaged_) ranges.push_back(damage.offsets);
   return ranges;
 }
 
-kj::Promise<Mended> Log::mend(Offset first, Buffer copy) {
+std::optional<OffsetRange> LogRepair::damageFrom(Offset offset) const {
+  auto next = damaged_.upper_bound(offset);
+  if (next != damaged_.begin() && std::prev(next)->second.offsets.end > offset) --next;
+  return next == damaged_.end() ? std::nullopt : std::optional(next->second.offsets);
+}
+
+void LogRepair::forgetBelow(Offset start) {
+  while (!damaged_.empty() && damaged_.begin()->second.offsets.end <= start) damaged_.erase(damaged_.begin());
+}
+
+void LogRepair::forgetFrom(Offset end) {
+  damaged_.erase(damaged_.lower_bound(end), damaged_.end());
+  for (auto& [first, damage] : damaged_) damage.offsets.end = std::min(damage.offsets.end, end);
+}
+
+void LogRepair::forgetSegmentsFrom(Offset base) {
+  if (unreadable_ >= base) unreadable_.reset();
+}
+
+kj::Promise<Mended> LogRepair::mend(Offset first, Buffer copy) {
   auto paf = kj::newPromiseAndFulfiller<Mended>();
-  tasks_.add(mendNow(first, std::make_shared<const Buffer>(std::move(copy)))
-                 .then([answer = kj::mv(paf.fulfiller)](Mended outcome) mutable { answer->fulfill(kj::mv(outcome)); }));
+  log_.tasks.add(
+      mendNow(first, std::make_shared<const Buffer>(std::move(copy)))
+          .then([answer = kj::mv(paf.fulfiller)](Mended outcome) mutable { answer->fulfill(kj::mv(outcome)); }));
   return kj::mv(paf.promise);
 }
 
 // The bytes are those that were there before, so a crash half-way leaves no more damage than there was.
-Co<Mended> Log::mendNow(Offset first, std::shared_ptr<const Buffer> copy) {
+Co<Mended> LogRepair::mendNow(Offset first, std::shared_ptr<const Buffer> copy) {
   const auto target = scrubTarget(first);
   if (!target || !damaged_.contains(first)) co_return Mended::later;
   const Damage damage = damaged_.at(first);
-  ++jobs_;
-  KJ_DEFER({
-    --jobs_;
-    checkIdle();
-  });
+  log_.beginJob();
+  KJ_DEFER(log_.endJob());
   try {
-    FileRef file = home_.shard.files().open(target->path, OpenMode::readWrite);
-    const auto patch = co_await home_.shard.run(
+    FileRef file = log_.home.shard.files().open(target->path, OpenMode::readWrite);
+    const auto patch = co_await log_.home.shard.run(
         Pool::read, [file, facts = target->facts, damage, copy] { return fitPatch(*file, facts, damage, *copy); });
     if (!isUnchanged(*target)) co_return Mended::later;
     if (!patch) co_return Mended::unfit;
-    if (patch->end > highWatermark_) co_return Mended::later;  // above it replicas may differ
+    if (patch->end > log_.offsets.highWatermark()) co_return Mended::later;  // above it replicas may differ
     file->write(damage.position, Bytes(*copy).first(patch->bytes));
-    Held& held = segments_.at(target->facts.base);
-    held.replacement = ++replacements_;
+    HeldSegment& held = log_.segments.at(target->facts.base);
+    held.replacement = log_.segments.nextReplacement();
     held.segment->forgetReaders();
     damaged_.erase(damaged_.lower_bound(first), damaged_.lower_bound(patch->end));
-    uncleanable_.reset();
-    co_await home_.shard.run(Pool::sync, [file] { file->sync(); });
-    ++home_.figures.mendedBatches;
-    home_.shard.log().info("batch-mended", "{}: offsets [{}, {}) at byte {} were copied from another replica",
-                           target->path, first, patch->end, damage.position);
+    log_.cleaning.setUncleanable(false);
+    co_await log_.home.shard.run(Pool::sync, [file] { file->sync(); });
+    ++log_.home.figures.mendedBatches;
+    log_.home.shard.log().info("batch-mended", "{}: offsets [{}, {}) at byte {} were copied from another replica",
+                               target->path, first, patch->end, damage.position);
   } catch (...) {
-    ioFailed("repairing " + target->path, caughtException());
+    log_.ioFailed("repairing " + target->path, caughtException());
     co_return Mended::later;
   }
-  if (observer_ != nullptr) observer_->readable();
+  if (log_.observer != nullptr) log_.observer->readable();
   co_return Mended::done;
 }
 

@@ -11,6 +11,7 @@
 #include "runtime/tasks.h"
 #include "storage/catalog.h"
 #include "storage/log_directory.h"
+#include "storage/recovery.h"
 #include "storage/retry.h"
 
 namespace mq::storage {

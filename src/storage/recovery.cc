@@ -104,6 +104,8 @@ class Recovery {
       removeFile(name);
     }
     checkTransactions();
+    // A log that began anew may have been given the producers of the records before its start.
+    if (found.bases.empty()) log_.producers = rebuildProducers(files_, directory_, {}, log_.end, settings_.now);
     for (Offset snapshot : found.snapshots) {
       if (snapshot > log_.end) removeFile(fileName(snapshot, kSnapshotSuffix));
     }

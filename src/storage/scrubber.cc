@@ -68,7 +68,7 @@ Co<void> Scrubber::run() {
     // Logs and segments come and go while this goes on: always the next by name.
     for (auto next = logAfter({"", -1}, active); next; next = logAfter(*next, active)) {
       const TopicPartition name = *next;
-      for (auto base = find(name)->segmentAfter(Offset(-1), active); base;) {
+      for (auto base = find(name)->parts().segments.after(Offset(-1), active); base;) {
         const Instant due = logs_.shard.now() + kSegmentPause;
         try {
           co_await scrub(name, *base, Pace::bounded);
@@ -77,7 +77,7 @@ Co<void> Scrubber::run() {
           if (isShortage(reason)) {
             logs_.noteShortage(reason);
           } else if (Log* log = find(name);
-                     log && log->segmentAfter(*base - 1, true) == base) {  // not deleted meanwhile
+                     log && log->parts().segments.after(*base - 1, true) == base) {  // not deleted meanwhile
             logs_.shard.log().warning("scrub-failed", "{} at {}: {}", name, *base, describe(reason));
             suspect(name, *base);
           }
@@ -85,7 +85,7 @@ Co<void> Scrubber::run() {
         if (++scrubbed > kSegmentsUnpaced && logs_.shard.now() < due)
           co_await logs_.shard.after(due - logs_.shard.now());
         Log* log = find(name);
-        base = log ? log->segmentAfter(*base, active) : std::nullopt;
+        base = log ? log->parts().segments.after(*base, active) : std::nullopt;
       }
     }
     co_await logs_.shard.after(std::max<Duration>(logs_.options.scrubPassMin - (logs_.shard.now() - began), 100ms));
@@ -95,12 +95,12 @@ Co<void> Scrubber::run() {
 // The segment that holds the offset, as long as it is now.
 Co<void> Scrubber::scrub(TopicPartition name, Offset offset, Pace pace) {
   Log* log = find(name);
-  auto target = log ? log->scrubTarget(offset) : std::nullopt;
+  auto target = log ? log->parts().repair.scrubTarget(offset) : std::nullopt;
   if (!target) co_return;
-  auto isUnchanged = [&] { return (log = find(name)) != nullptr && log->isUnchanged(*target); };
+  auto isUnchanged = [&] { return (log = find(name)) != nullptr && log->parts().repair.isUnchanged(*target); };
   for (SegmentPlace at{0, target->facts.base}; at.position < target->facts.size && isUnchanged();) {
     const Instant began = logs_.shard.now();
-    auto busy = log->scrubbing_;
+    auto busy = log->parts().repair.holdNames();
     const bool indexes = pace == Pace::bounded && at.position == 0 && target->checksIndexes;
     auto [counts, piece] =
         co_await logs_.shard.run(Pool::background, [&system = logs_.shard.files(), target = *target, at, indexes] {
@@ -111,9 +111,9 @@ Co<void> Scrubber::scrub(TopicPartition name, Offset offset, Pace pace) {
         });
     busy = nullptr;
     if (!isUnchanged()) co_return;
-    if (counts) log->indexesScrubbed(target->facts, *counts);
-    if (!piece) co_return log->unreadableFound(*target, piece.failure().message);
-    for (const Damage& damage : piece->damage) log->damageFound(*target, damage);
+    if (counts) log->parts().reads.adoptIndexes(target->facts, *counts);
+    if (!piece) co_return log->parts().repair.unreadableFound(*target, piece.failure().message);
+    for (const Damage& damage : piece->damage) log->parts().repair.damageFound(*target, damage);
     const uint64_t bytes = piece->next.position - at.position;
     logs_.figures.scrubbedBytes += bytes;
     at = piece->next;
@@ -150,8 +150,8 @@ Co<void> Scrubber::lookAtSuspects() {
 Offset Scrubber::behindGap(const TopicPartition& name, Offset offset) {
   Log* log = find(name);
   while (log != nullptr) {
-    const auto target = log->scrubTarget(offset);
-    const auto next = log->segmentAfter(offset, true);
+    const auto target = log->parts().repair.scrubTarget(offset);
+    const auto next = log->parts().segments.after(offset, true);
     if (!target || !next || (offset < target->facts.end && target->facts.size > 0)) break;
     offset = *next;
   }
@@ -162,7 +162,8 @@ Offset Scrubber::behindGap(const TopicPartition& name, Offset offset) {
 Co<bool> Scrubber::looksGood(TopicPartition name, Offset offset) {
   Log* log = find(name);
   auto holdsIt = [&](OffsetRange known) { return known.first <= offset && offset < known.end; };
-  if (!log || !log->scrubTarget(offset) || log->isUnreadable() || std::ranges::any_of(log->damage(), holdsIt))
+  if (!log || !log->parts().repair.scrubTarget(offset) || log->isUnreadable() ||
+      std::ranges::any_of(log->damage(), holdsIt))
     co_return true;
   auto slice = log->read(offset, kPieceBytes, log->end(), true);
   if (!slice || !slice->file) co_return slice || slice.errorCode() == Error::offsetOutOfRange;

@@ -137,8 +137,9 @@ Co<void> ShardLogs::openNow(TopicPartition name, TopicId topic, config::TopicSet
       co_await shard.call(0, [&directory = directory_, lowered] { return directory.storeOffsets(lowered); });
     }
   }
-  std::unique_ptr<Log> log(new Log(*this, name, topic, std::move(settings), std::move(recovered)));
-  if (offline) log->goOffline(*offline);
+  auto log =
+      std::make_unique<Log>(std::make_unique<LogParts>(*this, name, topic, std::move(settings), std::move(recovered)));
+  if (offline) log->parts().goOffline(*offline);
   Log* opened = log.get();
   logs[std::move(name)] = std::move(log);
   answer.fulfill(Result<Log*>(opened));
@@ -156,7 +157,7 @@ Co<void> ShardLogs::removeNow(TopicPartition name, TopicId topic, Removal how) {
     touched_.erase(name);
     compactedLogs.erase(name);
     rolledLogs.erase(name);
-    co_await log->abandon();
+    co_await log->parts().abandon();
   }
   co_await shard.call(
       0, [&directory = directory_, name, topic, how] { return directory.removePartition(name, topic, how); });
@@ -169,10 +170,10 @@ Co<void> ShardLogs::closeNow() {
   scrubber_->stop();
   co_await compactor_->stop();
   auto closing = kj::heapArrayBuilder<kj::Promise<void>>(logs.size());
-  for (auto& [name, log] : logs) closing.add(log->close());
+  for (auto& [name, log] : logs) closing.add(log->parts().close());
   co_await kj::joinPromises(closing.finish());
   tasks_.cancelAll();
-  for (auto& [name, log] : logs) touch(*log);
+  for (auto& [name, log] : logs) touch(log->parts());
   auto moved = takeMovedOffsets();
   if (!offline && !moved.empty()) {
     co_await shard.call(0, [&directory = directory_, moved = std::move(moved)] { directory.noteOffsets(moved); });
@@ -195,11 +196,10 @@ kj::Promise<void> ShardLogs::storeStart(TopicPartition name, Offset start) {
   return shard.call(0, [&directory = directory_, name, start] { return directory.storeStart(name, start); });
 }
 
-kj::Promise<void> ShardLogs::storeOffsets(Log& log) {
-  const std::optional<StoredOffsets> offsets = log.offsetsToStore();
+kj::Promise<void> ShardLogs::storeOffsets(LogParts& log) {
+  const std::optional<StoredOffsets> offsets = log.offsets.take();
   if (!offsets) return kj::READY_NOW;
-  log.sent_ = *offsets;
-  return shard.call(0, [&directory = directory_, moved = MovedOffsets{log.name_, log.topic_, *offsets}] {
+  return shard.call(0, [&directory = directory_, moved = MovedOffsets{log.name, log.topic, *offsets}] {
     return directory.storeOffsets({moved});
   });
 }
@@ -226,28 +226,25 @@ void ShardLogs::giveClean(bool cleaned) {
   shard.post(0, [&directory = directory_, cleaned] { directory.giveClean(cleaned); });
 }
 
-void ShardLogs::touch(Log& log) {
-  if (!log.removed_ && !std::exchange(log.isTouched_, true)) touched_[log.name_] = &log;
+void ShardLogs::touch(LogParts& log) {
+  if (!log.isRemoved() && !std::exchange(log.isTouched, true)) touched_[log.name] = &log;
 }
 
 // A log stays touched while it has unsynced data, for syncTouched().
 std::vector<MovedOffsets> ShardLogs::takeMovedOffsets() {
   std::vector<MovedOffsets> moved;
   for (auto at = touched_.begin(); at != touched_.end();) {
-    Log& log = *at->second;
-    if (auto offsets = log.offsetsToStore(); offsets && *offsets != log.sent_) {
-      log.sent_ = *offsets;
-      moved.push_back({log.name_, log.topic_, *offsets});
-    }
-    log.isTouched_ = log.hasUnsynced();
-    at = log.isTouched_ ? std::next(at) : touched_.erase(at);
+    LogParts& log = *at->second;
+    if (auto offsets = log.offsets.takeMoved()) moved.push_back({log.name, log.topic, *offsets});
+    log.isTouched = log.durability.hasUnsynced();
+    at = log.isTouched ? std::next(at) : touched_.erase(at);
   }
   return moved;
 }
 
 void ShardLogs::syncTouched() {
   for (auto& [name, log] : touched_) {
-    if (log->hasUnsynced() && !log->unusable()) syncs.request(*log);
+    if (log->durability.hasUnsynced() && !log->unusable()) log->durability.requestSync();
   }
 }
 
@@ -325,7 +322,11 @@ Co<void> ShardLogs::enforceRetentionRegularly() {
 Co<void> ShardLogs::expireProducersRegularly() {
   while (true) {
     co_await shard.after(std::max(options.producerCheckInterval, kIntervalMin));
-    for (auto& [name, log] : logs) log->expireProducers();
+    for (auto& [name, log] : logs) {
+      LogParts& parts = log->parts();
+      if (parts.unusable() || parts.truncation.isRunning()) continue;
+      parts.appender.producers().expire(wall.now(), tuning.producerExpiration / 1ms);
+    }
   }
 }
 
@@ -343,9 +344,9 @@ Co<void> ShardLogs::trimNow(uint64_t wanted) {
   while (freed < wanted) {
     // The least recently written first, whatever partition it is of.
     Log* oldest = nullptr;
-    std::optional<Log::Trimmable> found;
+    std::optional<LogStart::Trimmable> found;
     for (auto& [name, log] : logs) {
-      auto candidate = log->trimmable();
+      auto candidate = log->parts().start.trimmable();
       if (candidate && (!found || candidate->lastAppend < found->lastAppend)) {
         found = candidate;
         oldest = log.get();
@@ -355,7 +356,7 @@ Co<void> ShardLogs::trimNow(uint64_t wanted) {
     shard.log().warning(
         "disk-trim", "{}: the disk is full, so {} bytes up to offset {} are deleted before their retention time ends",
         oldest->name(), found->bytes, found->end);
-    if (!co_await oldest->trimTo(found->end)) break;
+    if (!co_await oldest->parts().start.trimTo(found->end)) break;
     freed += found->bytes;
     figures.trimmedBytes += found->bytes;
   }
@@ -373,13 +374,13 @@ void ShardLogs::diskFailed(const std::string& what, const kj::Exception& reason)
 void ShardLogs::goOffline(const std::string& reason) {
   if (offline) return;
   offline = reason;
-  for (auto& [name, log] : logs) log->goOffline(reason);
+  for (auto& [name, log] : logs) log->parts().goOffline(reason);
   for (auto& call : offlineCalls) call(reason);
 }
 
 // --- end of turn
 
-void ShardLogs::flushAtEndOfTurn(Log& log) {
+void ShardLogs::flushAtEndOfTurn(LogParts& log) {
   toFlush_.push_back(&log);
   if (std::exchange(turnEnds_, true)) return;
   tasks_.add(kj::evalLast([this] { endTurn(); }));
@@ -387,12 +388,12 @@ void ShardLogs::flushAtEndOfTurn(Log& log) {
 
 void ShardLogs::endTurn() {
   turnEnds_ = false;
-  for (Log* log : std::exchange(toFlush_, {})) log->endTurn();
+  for (LogParts* log : std::exchange(toFlush_, {})) log->appender.endTurn();
 }
 
-void ShardLogs::forget(Log& log) {
+void ShardLogs::forget(LogParts& log) {
   std::erase(toFlush_, &log);
-  if (auto at = touched_.find(log.name_); at != touched_.end() && at->second == &log) touched_.erase(at);
+  if (auto at = touched_.find(log.name); at != touched_.end() && at->second == &log) touched_.erase(at);
 }
 
 std::unique_ptr<record::Workspace> ShardLogs::takeWorkspace() {

@@ -17,6 +17,7 @@
 #include "storage/log.h"
 #include "storage/log_directory.h"
 #include "storage/log_directory_state.h"
+#include "storage/log_parts.h"
 #include "storage/options.h"
 #include "storage/steady_wall.h"
 #include "storage/sync_rounds.h"
@@ -51,7 +52,7 @@ class ShardLogs {
   // --- for Log: what the directory on shard 0 keeps. Each resolves when it is durable.
   kj::Promise<void> list(TopicPartition name, TopicId topic);
   kj::Promise<void> storeStart(TopicPartition name, Offset start);
-  kj::Promise<void> storeOffsets(Log& log);  // Log::offsetsToStore(), if it has any
+  kj::Promise<void> storeOffsets(LogParts& log);  // if it has any to store
   kj::Promise<void> storeCleaned(TopicPartition name, Offset cleanedTo);
   void markMoved();            // a durable mark has moved by a whole segment: it is stored soon
   void wrote(uint64_t bytes);  // marks are stored every so many, which bounds what a start after a crash has to read
@@ -59,7 +60,7 @@ class ShardLogs {
   void diskFailed(const std::string& what, const kj::Exception& reason);
   void goOffline(const std::string& reason);
 
-  void touch(Log& log);  // its stored offsets may have moved, or it may need a sync
+  void touch(LogParts& log);  // its stored offsets may have moved, or it may need a sync
   void refusedForSpace(uint64_t appends);
 
   // Reports a shortage of descriptors and frees those that the logs can spare.
@@ -79,8 +80,8 @@ class ShardLogs {
   void tellDirty(uint32_t percent);  // the dirty part of the dirtiest log
 
   void suspect(const TopicPartition& name, Offset offset);
-  void flushAtEndOfTurn(Log& log);
-  void forget(Log& log);
+  void flushAtEndOfTurn(LogParts& log);
+  void forget(LogParts& log);
 
   // A workspace for a job on a pool; give it back for the next.
   std::unique_ptr<record::Workspace> takeWorkspace();
@@ -119,12 +120,12 @@ class ShardLogs {
   void endTurn();
 
   LogDirectory::State& directory_;
-  std::map<TopicPartition, Log*> touched_;
+  std::map<TopicPartition, LogParts*> touched_;
   std::optional<Instant> closingSince_;
   std::optional<Instant> lastRefusal_;  // of a write, for lack of space
   Instant nextShortageWarning_;
   Instant nextShortageRelief_;
-  std::vector<Log*> toFlush_;
+  std::vector<LogParts*> toFlush_;
   std::vector<std::unique_ptr<record::Workspace>> idle_;
   bool turnEnds_ = false;
   uint64_t bytesSinceMarks_ = 0;

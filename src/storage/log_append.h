@@ -1,0 +1,107 @@
+// LogAppender: the append path of one log, and the state that follows from its batches: the log end, producers and
+// leader epochs. log.h describes the path of a batch.
+#pragma once
+#include <deque>
+#include <map>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "storage/log.h"
+#include "storage/recovery.h"
+#include "storage/segment_list.h"
+#include "storage/sequence_gaps.h"
+
+namespace mq::storage {
+
+class LogAppender {
+ public:
+  LogAppender(LogParts& log, RecoveredLog& recovered);  // takes its producers and epochs
+
+  Offset end() const { return end_; }  // written
+  bool isIdle() const { return pending_.empty() && writes_.empty(); }
+  bool isCold() const { return isCold_; }  // as the last append was
+  ProducerState& producers() { return producers_; }
+  LeaderEpochs& epochs() { return epochs_; }
+
+  // As in Log.
+  kj::Promise<Result<Appended>> append(AppendRequest request);
+  void withdrawPending(const Failure& why);
+  uint64_t guardTransaction(ProducerId producer, int16_t epoch);
+  void dropGuard(ProducerId producer, uint64_t guard);
+  bool isInTransaction(ProducerId producer, int16_t epoch) const;
+  bool admitsTransaction(ProducerId producer, int16_t epoch, uint64_t guard) const;
+  Result<void> mayEnd(const ProducerMarker& marker, bool strict) const;
+  Result<void> roll();
+  Result<void> rollIfOlderThan(int64_t ms);
+
+  void pump();      // queues the checked appends, unless a truncation is under way
+  void flush();     // writes what is queued
+  bool announce();  // tells the observer of a new log end; false: there is none
+  void endTurn();
+  void makeDirectory();
+
+  // For a truncation. Nothing is queued.
+  void truncateTo(Offset end);
+  void restartAt(Offset offset, ProducerState producers, LeaderEpochs epochs);
+
+ private:
+  // An append on its way from accepted to written.
+  struct Pending {
+    AppendRequest request;
+    kj::Own<kj::PromiseFulfiller<Result<Appended>>> answer;
+    bool checked = false;
+    std::optional<Failure> refused;
+    std::optional<Failure> withdrawn;
+    MutableBytes stored;  // what is written: the request's bytes, or `rewritten`
+    Buffer rewritten;
+    record::BatchFacts facts;
+    std::vector<MutableBytes> batches;  // of a replica's request
+    Offset copiedEnd{0};                // behind the last of them
+    WallMs now = kNoTimestamp;          // by this broker's clock
+  };
+  struct Queued {
+    Bytes bytes;  // none: a duplicate of something queued
+    BatchMark mark;
+    int64_t records = 0;
+    std::optional<ProducerState::Undo> undo;
+    std::optional<AbortedTransaction> aborted;
+    std::unique_ptr<Pending> pending;  // the append this was the last batch of
+    Appended answer;
+  };
+  struct Guard {
+    uint64_t number;
+    uint32_t holders;
+  };
+
+  void check(Pending& pending);
+  void checkCopied(Pending& pending);
+  void sequence(std::unique_ptr<Pending> pending);
+  Result<void> queueBatch(std::unique_ptr<Pending>& pending, MutableBytes batch, bool last);
+  bool mayHaveOvertaken(const ProducerBatch& batch, Error verdict, const AppendRequest& request);
+  std::optional<Failure> makeRoom(uint64_t bytes, OffsetRange batch);
+  std::optional<Failure> noteGaps(Offset below);
+  bool mustRoll(const HeldSegment& active, uint64_t bytes, Offset last);
+  void openSegment(Offset base);
+  void sealActive();
+  void refuse(std::unique_ptr<Pending> pending, Failure failure);
+  void takeBack(std::vector<Queued>& writes, Offset end, uint64_t size, const kj::Exception& reason);
+
+  LogParts& log_;
+  Offset end_;
+  Offset next_;       // end_ plus what is queued
+  Offset announced_;  // the end that the observer knows
+  ProducerState producers_;
+  LeaderEpochs epochs_;
+  SequenceGaps sequenceGaps_;
+  std::map<ProducerId, Guard> guards_;
+  uint64_t lastGuard_ = 0;
+  std::deque<std::unique_ptr<Pending>> pending_;
+  std::vector<Queued> writes_;
+  uint64_t queuedBytes_ = 0;
+  bool endsTurn_ = false;  // endTurn() will be called
+  bool isCold_ = false;
+  bool hasDirectory_;
+};
+
+}  // namespace mq::storage

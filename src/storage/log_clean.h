@@ -1,0 +1,61 @@
+// LogCleaning: one log's side of compaction: what may be cleaned, and how cleaned segments replace the old ones.
+// The Compactor drives it.
+#pragma once
+#include <algorithm>
+#include <optional>
+#include <string>
+
+#include "runtime/coro.h"
+#include "storage/clean_job.h"
+#include "storage/log.h"
+#include "storage/segment_list.h"
+
+namespace mq::storage {
+
+struct CleanRange {
+  Offset dirty;        // from here on nothing has been cleaned
+  Offset uncleanable;  // the base of the first segment that may not be
+  uint64_t cleanBytes = 0;
+  uint64_t dirtyBytes = 0;  // of [dirty, uncleanable)
+  bool isLate = false;      // max.compaction.lag.ms is over for some of it
+  double ratio() const {
+    return static_cast<double>(dirtyBytes) / static_cast<double>(std::max<uint64_t>(cleanBytes + dirtyBytes, 1));
+  }
+};
+
+class LogCleaning {
+ public:
+  LogCleaning(LogParts& log, const RecoveredLog& recovered);
+
+  Offset cleanedTo() const { return cleanedTo_; }  // everything below has been compacted once
+  // Changes with every truncation. No other log of the shard has the same.
+  uint64_t epoch() const { return cleanEpoch_; }
+  // While segments are being replaced, nobody else may touch them.
+  bool isReplacing() const { return replacing_.has_value(); }
+  bool isReplacing(Offset base) const { return replacing_ && base >= replacing_->first && base < replacing_->end; }
+  bool isUncleanable() const { return uncleanable_; }
+  void setUncleanable(bool is) { uncleanable_ = is; }
+
+  void rollForCompaction();
+  std::optional<CleanRange> cleanRange();                // nullopt: there is nothing to clean
+  std::optional<CleanPlan> planClean(CleanRange range);  // nullopt: not now
+  // Puts a group of a clean that was planned at `epoch` in place. False: the log has moved on, nothing was done.
+  Co<bool> replaceSegments(const CleanedGroup& group, uint64_t epoch);
+  Co<void> finishClean(Offset end);  // once all groups are in place
+
+  void cancelCleans();          // before a truncation
+  void truncateTo(Offset end);  // once the lower cleaner offset is stored
+
+ private:
+  bool isReplaceable(const CleanedGroup& group) const;
+  bool isBusy(const CleanedGroup& group);
+  void placeSegments(const CleanedGroup& group);
+
+  LogParts& log_;
+  Offset cleanedTo_;
+  uint64_t cleanEpoch_;
+  std::optional<OffsetRange> replacing_;  // the bases of those segments
+  bool uncleanable_ = false;
+};
+
+}  // namespace mq::storage

@@ -1,0 +1,56 @@
+// LogRepair: the damage that the Scrubber has found in one log, and its repair with another replica's bytes.
+#pragma once
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "runtime/coro.h"
+#include "storage/damage.h"
+#include "storage/log.h"
+
+namespace mq::storage {
+
+struct ScrubTarget {
+  std::pair<uint64_t, uint64_t> version;  // another one after a cut, a compaction or a mend
+  std::string path;
+  std::string directory;
+  SegmentFacts facts;
+  uint32_t indexInterval = 0;
+  bool checksIndexes = false;
+};
+
+class LogRepair {
+ public:
+  explicit LogRepair(LogParts& log) : log_(log) {}
+
+  // As in Log.
+  std::vector<OffsetRange> damage() const;
+  bool isUnreadable() const;
+  kj::Promise<Mended> mend(Offset first, Buffer copy);
+  // The damaged batch that holds the offset, or else the next one.
+  std::optional<OffsetRange> damageFrom(Offset offset) const;
+
+  std::optional<ScrubTarget> scrubTarget(Offset offset);  // the segment that holds it; nullopt: not now
+  bool isUnchanged(const ScrubTarget& target);            // but for appends
+  void damageFound(const ScrubTarget& target, const Damage& damage);
+  void unreadableFound(const ScrubTarget& target, const std::string& why);
+  // A job that opens segments by name holds this token, and compaction waits for it. It may outlive the log.
+  std::shared_ptr<const bool> holdNames() const { return scrubbing_; }
+  bool areNamesHeld() const { return scrubbing_.use_count() > 1; }
+
+  void forgetBelow(Offset start);
+  void forgetFrom(Offset end);
+  void forgetSegmentsFrom(Offset base);
+
+ private:
+  Co<Mended> mendNow(Offset first, std::shared_ptr<const Buffer> copy);
+
+  LogParts& log_;
+  std::map<Offset, Damage> damaged_;  // by first offset
+  std::optional<Offset> unreadable_;  // base of a segment that could not be read
+  std::shared_ptr<const bool> scrubbing_ = std::make_shared<const bool>();
+};
+
+}  // namespace mq::storage

@@ -1,0 +1,198 @@
+#include "storage/log_durability.h"
+
+#include <algorithm>
+
+#include "base/saturating.h"
+#include "storage/shard_logs.h"
+
+namespace mq::storage {
+namespace {
+constexpr Duration kListAgainAfter = 1s;
+}
+
+LogDurability::LogDurability(LogParts& log, const RecoveredLog& recovered)
+    : log_(log),
+      syncedEnd_(recovered.end),
+      durableEnd_(recovered.start),
+      newDirectory_(recovered.exists && !recovered.listed),
+      newNames_(newDirectory_),
+      listed_(recovered.listed) {}
+
+bool LogDurability::hasUnsynced() const { return syncedEnd_ < log_.appender.end() || newNames_ || !newFiles_.empty(); }
+
+void LogDurability::noteDirectory() { newDirectory_ = newNames_ = true; }
+
+void LogDurability::wrote(OffsetRange offsets, int64_t records) {
+  unsyncedRecords_ += records;
+  // One sync gets a log listed; more of them would keep the disk from the list.
+  bool sync = log_.settings().durability == config::Durability::fsync || !(listed_ || listing_ || syncing_);
+  if (unsyncedRecords_ >= log_.settings().flushMessages) {
+    held_ = OffsetRange{held_ ? held_->first : offsets.first, offsets.end};
+    sync = true;
+  }
+  sync ? requestSync() : armFlushTimer();
+}
+
+void LogDurability::requestSync() { log_.home.syncs.request(*this); }
+
+void LogDurability::stopSyncs() { log_.home.syncs.forget(*this); }
+
+// Of the segments, and in taken_ how far.
+std::vector<FileRef> LogDurability::unsyncedFiles() {
+  std::vector<FileRef> files;
+  taken_.clear();
+  for (auto at = log_.segments.end(); at != log_.segments.begin();) {
+    Segment& segment = *(--at)->second.segment;
+    FileRef file = segment.syncFile();
+    if (file == nullptr && segment.size() > 0) break;  // so the older ones are synced as well
+    if (file == nullptr) continue;
+    files.push_back(std::move(file));
+    taken_.push_back({segment.base(), segment.size()});
+  }
+  return files;
+}
+
+Unsynced LogDurability::takeUnsynced() {
+  Unsynced unsynced;
+  syncing_ = true;
+  unsynced.files = unsyncedFiles();
+  unsynced.isCold = log_.appender.isCold();
+  for (FileRef& file : std::exchange(newFiles_, {})) unsynced.files.push_back(std::move(file));
+  if (std::exchange(newNames_, false)) unsynced.directories.push_back(log_.directory);
+  if (std::exchange(newDirectory_, false)) unsynced.directories.push_back(log_.home.options.path);
+  takenEnd_ = log_.appender.end();
+  takenStable_ = log_.offsets.lastStable(log_.offsets.highWatermark());
+  unsyncedRecords_ = 0;
+  return unsynced;
+}
+
+void LogDurability::unpinTaken() {
+  for (const Taken& taken : taken_) {
+    if (auto at = log_.segments.find(taken.base); at != log_.segments.end()) at->second.segment->synced(taken.size);
+  }
+  taken_.clear();
+}
+
+void LogDurability::synced() {
+  syncing_ = false;
+  log_.home.touch(log_);
+  unpinTaken();
+  syncedEnd_ = std::max(syncedEnd_, std::min(takenEnd_, log_.appender.end()));  // the log may have been cut meanwhile
+  syncedStable_ = std::min(takenStable_, syncedEnd_);
+  if (held_ && syncedEnd_ >= held_->end) held_.reset();
+  if (listed_) {
+    advanceDurable();
+    if (log_.derived.firstPending()) log_.derived.startWork();
+    return;
+  }
+  if (std::exchange(listing_, true)) return;
+  // A log that began anew before it was listed has no file that begins at 0: without its start it would look damaged.
+  auto started =
+      !log_.start.isStored() ? log_.home.storeStart(log_.name, log_.start.offset()) : kj::Promise<void>(kj::READY_NOW);
+  // Only now: what the list names has files.
+  log_.tasks.add(started.then([this] { return log_.home.list(log_.name, log_.topic); })
+                     .then(
+                         [this] {
+                           listed_ = true;
+                           log_.home.touch(log_);
+                           listing_ = false;
+                           advanceDurable();
+                           log_.checkIdle();
+                         },
+                         [this](kj::Exception&& reason) {
+                           listing_ = false;
+                           dropWaiters(Offset(0), reason);
+                           log_.checkIdle();
+                           listAgainLater();
+                         }));
+}
+
+// There was no space for the list. What was appended stays, and its producer may send nothing but the same again, which
+// is no reason for another sync.
+void LogDurability::listAgainLater() {
+  if (log_.offline()) return;
+  log_.tasks.add(log_.home.shard.after(kListAgainAfter).then([this] {
+    if (!listed_ && !log_.isRemoved() && !log_.offline() && !log_.isClosing()) requestSync();
+  }));
+}
+
+void LogDurability::syncFailed(const kj::Exception& reason) {
+  syncing_ = false;
+  if (!isShortage(reason)) return log_.home.diskFailed("syncing " + log_.directory, reason);
+  // The files are synced, but a directory could not be opened. No sync has failed, so this may be tried again.
+  newNames_ = newDirectory_ = true;
+  log_.home.touch(log_);
+  log_.tasks.add(log_.home.shard.after(kShortagePause).then([this, reason] {
+    if (log_.isRemoved() || log_.offline()) return;
+    if (!log_.home.mayRetry(reason)) return log_.goOffline(describe(reason));  // ends the stop that waits for this sync
+    requestSync();
+  }));
+}
+
+void LogDurability::advanceDurable() {
+  Offset reached = listed_ ? syncedEnd_ : Offset(0);
+  if (log_.settings().durability == config::Durability::pageCache) {
+    reached = std::max(reached, held_ ? held_->first : log_.appender.end());
+  }
+  if (reached <= durableEnd_) return;
+  durableEnd_ = reached;
+  while (!waiters_.empty() && waiters_.begin()->first <= durableEnd_) {
+    waiters_.begin()->second->fulfill();
+    waiters_.erase(waiters_.begin());
+  }
+  if (log_.observer != nullptr) log_.observer->durable(durableEnd_);
+}
+
+kj::Promise<void> LogDurability::whenDurable(Offset end) {
+  if (end <= durableEnd_) return kj::READY_NOW;
+  if (auto failure = log_.unusable(); failure && !log_.isClosing()) {
+    return kj::Exception(kj::Exception::Type::FAILED, __FILE__, __LINE__, kj::str(failure->message.c_str()));
+  }
+  auto paf = kj::newPromiseAndFulfiller<void>();
+  waiters_.emplace(end, kj::mv(paf.fulfiller));
+  return kj::mv(paf.promise);
+}
+
+// Those that wait for an end above `from`.
+void LogDurability::dropWaiters(Offset from, const kj::Exception& reason) {
+  for (auto at = waiters_.upper_bound(from); at != waiters_.end(); at = waiters_.erase(at)) {
+    at->second->reject(kj::cp(reason));
+  }
+}
+
+void LogDurability::armFlushTimer() {
+  if (log_.settings().flushMs == config::TopicSettings::kUnlimited || std::exchange(flushTimerArmed_, true)) return;
+  log_.tasks.add(log_.home.shard.after(durationOfMs(log_.settings().flushMs)).then([this] {
+    flushTimerArmed_ = false;
+    if (hasUnsynced()) requestSync();
+  }));
+}
+
+Co<void> LogDurability::syncAll() {
+  while (hasUnsynced() && !log_.offline()) {
+    if (!log_.segments.empty()) requestSync();
+    co_await (log_.appender.end() > durableEnd_ ? whenDurable(log_.appender.end()).catch_([](kj::Exception&&) {})
+                                                : kj::Promise<void>(kj::READY_NOW));
+    if (log_.segments.empty() || syncedEnd_ >= log_.appender.end()) break;
+    co_await log_.home.shard.after(1ms);  // page-cache: durable is not synced
+  }
+}
+
+void LogDurability::truncateTo(Offset end) {
+  syncedEnd_ = std::min(syncedEnd_, end);
+  durableEnd_ = std::min(durableEnd_, end);
+  held_.reset();
+}
+
+void LogDurability::restartAt(Offset offset) {
+  syncedEnd_ = durableEnd_ = offset;
+  held_.reset();
+}
+
+void LogDurability::syncedByTruncation() {
+  unpinTaken();
+  syncedEnd_ = log_.appender.end();
+  durableEnd_ = std::min(durableEnd_, syncedEnd_);
+}
+
+}  // namespace mq::storage

@@ -1,0 +1,127 @@
+#include "storage/log_parts.h"
+
+#include "storage/shard_logs.h"
+
+namespace mq::storage {
+
+LogParts::LogParts(ShardLogs& logs, TopicPartition partition, TopicId id, config::TopicSettings settings,
+                   RecoveredLog recovered)
+    : home(logs),
+      name(std::move(partition)),
+      topic(id),
+      directory(fmt::format("{}/{}", logs.options.path, name)),
+      segments({.files = logs.files,
+                .directory = directory,
+                .indexIntervalBytes = static_cast<uint32_t>(settings.indexIntervalBytes)},
+               recovered.segments),
+      appender(*this, recovered),
+      durability(*this, recovered),
+      offsets(*this, recovered),
+      derived(*this, recovered),
+      start(*this, recovered.start),
+      reads(*this),
+      cleaning(*this, recovered),
+      repair(*this),
+      truncation(*this),
+      tasks(logs.shard.log(), "log-task-failed"),
+      settings_(std::move(settings)),
+      offline_(std::move(recovered.damage)) {
+  if (segments.size() > 1) home.rolledLogs.insert(name);
+  noteSettings();
+  if (recovered.exists) home.touch(*this);
+  // The files of a log that is not listed yet may go with the name of their directory.
+  if (durability.hasUnsynced()) durability.requestSync();
+  durability.advanceDurable();
+}
+
+LogParts::~LogParts() noexcept(false) {
+  durability.stopSyncs();
+  home.forget(*this);
+  tasks.cancelAll();
+}
+
+void LogParts::setSettings(const config::TopicSettings& settings) {
+  settings_ = settings;
+  noteSettings();
+  segments.context().indexIntervalBytes = static_cast<uint32_t>(settings.indexIntervalBytes);
+  if (settings_.durability == config::Durability::fsync && durability.hasUnsynced()) durability.requestSync();
+  durability.advanceDurable();
+}
+
+void LogParts::noteSettings() {
+  if (settings_.cleanup.compacts && !removed_) {
+    home.compactedLogs.insert(name);
+  } else {
+    home.compactedLogs.erase(name);
+  }
+}
+
+std::optional<Failure> LogParts::unusable() const {
+  if (removed_) return Failure(Error::unknownTopicOrPartition, "the partition is being deleted");
+  if (offline_) return Failure(Error::kafkaStorageError, *offline_);
+  if (closing_) return Failure(Error::notLeaderOrFollower, "the broker is stopping");
+  return std::nullopt;
+}
+
+Failure LogParts::ioFailed(const std::string& what, const kj::Exception& reason) {
+  if (isShortage(reason)) {
+    home.noteShortage(reason);
+  } else if (isNoSpace(reason)) {
+    home.refusedForSpace(1);
+  } else {
+    home.diskFailed(what, reason);
+  }
+  return Failure(Error::kafkaStorageError, describe(reason));
+}
+
+void LogParts::goOffline(const std::string& reason) {
+  if (offline_) return;
+  offline_ = reason;
+  appender.flush();  // refuses
+  durability.dropWaiters(Offset(-1),
+                         kj::Exception(kj::Exception::Type::FAILED, __FILE__, __LINE__, kj::str(reason.c_str())));
+  if (observer != nullptr) {
+    tasks.add(kj::evalLater([this] {
+      if (observer != nullptr) observer->wentOffline(*offline_);
+    }));
+  }
+}
+
+void LogParts::endJob() {
+  --jobs_;
+  checkIdle();
+}
+
+kj::Promise<void> LogParts::whenIdle() {
+  auto paf = kj::newPromiseAndFulfiller<void>();
+  idleWaiters_.push_back(kj::mv(paf.fulfiller));
+  checkIdle();
+  return kj::mv(paf.promise);
+}
+
+void LogParts::checkIdle() {
+  if (jobs_ > 0 || derived.isWorking() || truncation.isRunning() || durability.isListing() || !appender.isIdle())
+    return;
+  for (auto& waiter : std::exchange(idleWaiters_, {})) waiter->fulfill();
+}
+
+Co<void> LogParts::close() {
+  closing_ = true;
+  appender.flush();
+  appender.announce();
+  co_await durability.syncAll();
+  co_await whenIdle();
+  co_await derived.writeFinalState();
+}
+
+Co<void> LogParts::abandon() {
+  removed_ = true;
+  appender.flush();  // refuses
+  durability.stopSyncs();
+  durability.dropWaiters(Offset(-1), kj::Exception(kj::Exception::Type::FAILED, __FILE__, __LINE__,
+                                                   kj::str("the partition is being deleted")));
+  co_await whenIdle();
+  for (auto& [base, held] : segments) held.segment->close();
+}
+
+}  // namespace mq::storage

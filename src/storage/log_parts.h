@@ -1,0 +1,83 @@
+// LogParts: the inside of a Log, for storage/ only. Each part owns its state and reaches the others through their
+// methods. This class holds what all of them share: the log's identity, its settings, and whether it may still be used.
+#pragma once
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "runtime/tasks.h"
+#include "storage/derived_files.h"
+#include "storage/log.h"
+#include "storage/log_append.h"
+#include "storage/log_clean.h"
+#include "storage/log_damage.h"
+#include "storage/log_durability.h"
+#include "storage/log_offsets.h"
+#include "storage/log_read.h"
+#include "storage/log_start.h"
+#include "storage/log_truncate.h"
+#include "storage/segment_list.h"
+
+namespace mq::storage {
+
+class ShardLogs;
+
+class LogParts {
+ public:
+  LogParts(ShardLogs& home, TopicPartition name, TopicId topic, config::TopicSettings settings, RecoveredLog recovered);
+  ~LogParts() noexcept(false);
+  KJ_DISALLOW_COPY(LogParts);
+
+  const config::TopicSettings& settings() const { return settings_; }
+  void setSettings(const config::TopicSettings& settings);
+  std::string path(std::string_view file) const { return directory + "/" + std::string(file); }
+
+  std::optional<Failure> unusable() const;
+  const std::optional<std::string>& offline() const { return offline_; }
+  bool isClosing() const { return closing_; }
+  bool isRemoved() const { return removed_; }
+  // For a failed file operation: takes the directory offline, unless space or descriptors ran out.
+  Failure ioFailed(const std::string& what, const kj::Exception& reason);
+  void goOffline(const std::string& reason);
+
+  // Around work on a pool that uses the log or its files. The log is not closed or removed in between.
+  void beginJob() { ++jobs_; }
+  void endJob();
+  kj::Promise<void> whenIdle();
+  void checkIdle();
+
+  Co<void> close();    // to a clean stop
+  Co<void> abandon();  // the partition is being removed: fails what waits, returns when nothing is in flight
+
+  ShardLogs& home;
+  const TopicPartition name;
+  const TopicId topic;
+  const std::string directory;
+  LogObserver* observer = nullptr;
+  metrics::PartitionMetrics metrics;
+  bool isTouched = false;  // see ShardLogs::touch()
+
+  SegmentList segments;
+  LogAppender appender;
+  LogDurability durability;
+  LogOffsets offsets;
+  DerivedFiles derived;
+  LogStart start;
+  LogReads reads;
+  LogCleaning cleaning;
+  LogRepair repair;
+  LogTruncation truncation;
+  Tasks tasks;  // of all parts; the destructor cancels them first
+
+ private:
+  void noteSettings();
+
+  config::TopicSettings settings_;
+  std::optional<std::string> offline_;
+  bool closing_ = false;
+  bool removed_ = false;
+  size_t jobs_ = 0;
+  std::vector<kj::Own<kj::PromiseFulfiller<void>>> idleWaiters_;
+};
+
+}  // namespace mq::storage

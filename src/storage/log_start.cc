@@ -1,0 +1,203 @@
+#include "storage/log_start.h"
+
+#include <algorithm>
+
+#include "base/check.h"
+#include "base/saturating.h"
+#include "storage/file_names.h"
+#include "storage/shard_logs.h"
+
+namespace mq::storage {
+
+kj::Promise<Result<Offset>> LogStart::deleteRecordsTo(Offset offset) {
+  log_.appender.flush();
+  if (auto failure = log_.unusable()) return Result<Offset>(std::move(*failure));
+  if (offset > log_.appender.end() || offset.value() < 0) {
+    return Result<Offset>(failure(Error::offsetOutOfRange, "{} is not in [{}, {}] of {}", offset, start_,
+                                  log_.appender.end(), log_.name));
+  }
+  if (offset <= storedStart_) return Result<Offset>(storedStart_);  // a crash may still undo a later one
+  auto paf = kj::newPromiseAndFulfiller<Result<Offset>>();
+  if (offset > start_) {
+    advanceStart(offset, kj::mv(paf.fulfiller));
+  } else {  // asked again: the first time is not stored yet, or could not be
+    storeStart(kj::mv(paf.fulfiller));
+  }
+  return kj::mv(paf.promise);
+}
+
+// The new start is durable before any file goes: a start that a crash forgets would leave a hole where files are gone.
+void LogStart::advanceStart(Offset start, Answer answer) {
+  MQ_CHECK(start > start_ && start <= log_.appender.end(), start, start_, log_.appender.end());
+  start_ = start;
+  if (log_.appender.epochs().truncateFromStart(start_)) {
+    log_.derived.noteEpochsChanged();
+    log_.derived.startWork();
+  }
+  log_.repair.forgetBelow(start_);
+  if (log_.observer != nullptr) {
+    log_.tasks.add(kj::evalLater([this, start] {
+      if (log_.observer != nullptr) log_.observer->startMoved(start);
+    }));
+  }
+  storeStart(kj::mv(answer));
+}
+
+void LogStart::storeStart(Answer answer) {
+  if (!log_.durability.isListed()) {  // the directory knows nothing of this log yet: first its files, then its start
+    log_.durability.requestSync();
+  }
+  log_.beginJob();
+  ++startStores_;
+  const Offset start = start_;
+  kj::Promise<void> ready =
+      log_.durability.isListed() ? kj::Promise<void>(kj::READY_NOW) : log_.durability.whenDurable(log_.appender.end());
+  auto* waiting = answer.get();  // null: nobody waits
+  log_.tasks.add(ready.then([this, start] { return log_.home.storeStart(log_.name, start); })
+                     .then(
+                         [this, start, waiting] {
+                           --startStores_;
+                           storedStart_ = std::max(storedStart_, start);
+                           dropSegmentsBelowStart();
+                           trimming_ = false;
+                           if (waiting != nullptr) waiting->fulfill(Result<Offset>(start));
+                           log_.endJob();
+                         },
+                         [this, waiting](kj::Exception&& reason) {
+                           --startStores_;
+                           trimming_ = false;
+                           if (waiting != nullptr)
+                             waiting->fulfill(Result<Offset>(Failure(Error::kafkaStorageError, describe(reason))));
+                           log_.endJob();
+                         })
+                     .attach(kj::mv(answer)));
+}
+
+// The files alone do not tell the start any more.
+void LogStart::storeInsideBatch(Offset base) {
+  storedStart_ = base;
+  storeStart({});
+}
+
+// An empty log is nothing but its start. Were that forgotten, a replica that counts as in sync would come back at an
+// earlier offset and, as leader, give offsets out twice. So it is listed even without a record, and lack of space is
+// waited out: the wait ends with the log.
+Co<std::optional<Failure>> LogStart::storeNewStart() {
+  constexpr Duration kPauseMax = 250ms;
+  storedStart_ = Offset(0);
+  for (Duration pause = 1ms; !log_.unusable(); pause = std::min(2 * pause, kPauseMax)) {
+    try {
+      if (log_.durability.isListed()) {
+        co_await log_.home.storeStart(log_.name, start_);
+        storedStart_ = start_;
+        co_return std::nullopt;
+      }
+      log_.appender.makeDirectory();
+      if (log_.durability.hasUnsynced()) log_.durability.requestSync();  // the first sync lists it
+    } catch (...) {
+      kj::Exception reason = caughtException();
+      if (!isNoSpace(reason)) throw reason;
+      if (!isShortage(reason)) {
+        log_.home.shard.log().warning("disk-full", "{} waits for disk space to restart its log at offset {}", log_.name,
+                                      start_);
+      }
+    }
+    co_await log_.home.shard.after(pause);
+  }
+  co_return log_.unusable();
+}
+
+// Not before the producer snapshot behind them is safe, else what only they tell of producers would be forgotten;
+// unless there is no space for it, since deleting must work on a full disk.
+void LogStart::dropSegmentsBelowStart() {
+  if (log_.offline() || log_.isRemoved() || log_.truncation.isRunning() || log_.cleaning.isReplacing()) return;
+  std::vector<std::string> paths;
+  while (log_.segments.size() > 1 && std::next(log_.segments.begin())->first <= storedStart_) {
+    Segment& segment = *log_.segments.begin()->second.segment;
+    if (!log_.derived.isDiskFull() && log_.derived.isPending(segment.base())) break;
+    const uint64_t bytes = segment.size();
+    Offset base = segment.base();
+    log_.derived.forget(base);
+    log_.home.touch(log_);
+    try {
+      segment.markDeleted();
+    } catch (...) {
+      log_.home.diskFailed("deleting " + segment.path(), caughtException());
+      return;
+    }
+    for (std::string_view suffix : {kLogSuffix, kOffsetIndexSuffix, kTimeIndexSuffix, kTransactionIndexSuffix}) {
+      paths.push_back(filePath(log_.directory, base, suffix) + std::string(kDeletedSuffix));
+    }
+    if (base.value() > 0) paths.push_back(filePath(log_.directory, base, kSnapshotSuffix));
+    log_.segments.erase(base);
+    ++log_.home.figures.deletedSegments;
+    log_.metrics.deletedBytes.add(bytes);
+  }
+  if (!paths.empty()) unlinkLater(std::move(paths));
+}
+
+// After file.delete.delay.ms, or at once where the space is needed. What a stop leaves over, recovery removes.
+void LogStart::unlinkLater(std::vector<std::string> paths) {
+  const bool now = trimming_ || !log_.home.writable;
+  log_.home.unlinking += now;
+  log_.tasks.add(log_.home.shard.after(durationOfMs(now ? 0 : log_.settings().fileDeleteDelayMs))
+                     .then([this, paths = std::move(paths)]() mutable {
+                       return log_.home.shard.run(Pool::background,
+                                                  [&system = log_.home.shard.files(), paths = std::move(paths)] {
+                                                    for (const std::string& path : paths) {
+                                                      if (system.exists(path)) system.remove(path);
+                                                    }
+                                                  });
+                     })
+                     .then([] {},
+                           [this](kj::Exception&& reason) {
+                             if (!log_.isRemoved())
+                               log_.home.shard.log().warning("unlink-failed", "{}", describe(reason));
+                           })
+                     .attach(kj::defer([&home = log_.home, now] { home.unlinking -= now; })));
+}
+
+// Neither retention nor a full disk deletes a segment that reaches above this offset.
+Offset LogStart::keepFrom() const {
+  Offset offset = std::min(log_.offsets.highWatermark(), log_.durability.durableEnd());
+  for (const RetentionLimits& limits : limits_) offset = std::min(offset, limits.keepFrom);
+  return offset;
+}
+
+void LogStart::enforceRetention() {
+  if (log_.unusable() || log_.truncation.isRunning() || log_.segments.empty()) return;
+  if (!log_.settings().cleanup.deletes) return;
+  const auto& [tier, policy] = limits_;
+  const auto [start, rollActive] = decideRetention(
+      log_.segments.describe(), {.ms = tier.ms.value_or(policy.ms.value_or(log_.settings().retentionMs)),
+                                 .bytes = tier.bytes.value_or(policy.bytes.value_or(log_.settings().retentionBytes)),
+                                 .now = log_.home.wall.now(),
+                                 .start = start_,
+                                 .keepFrom = keepFrom()});
+  if (start <= start_) {
+    // What could not be stored before (the disk was full) still holds up the files below it.
+    if (storedStart_ < start_ && startStores_ == 0) storeStart({});
+    return;
+  }
+  if (rollActive && !log_.appender.roll()) return;
+  log_.home.shard.log().info("retention", "{}: log start moves from {} to {}", log_.name, start_, start);
+  advanceStart(start, {});
+}
+
+std::optional<LogStart::Trimmable> LogStart::trimmable() const {
+  if (log_.unusable() || log_.truncation.isRunning() || trimming_ || log_.segments.size() < 2 ||
+      !log_.settings().cleanup.deletes)
+    return std::nullopt;
+  const HeldSegment& oldest = log_.segments.begin()->second;
+  Offset end = log_.segments.endOf(log_.segments.begin());
+  if (end <= start_ || end > keepFrom()) return std::nullopt;
+  return Trimmable{oldest.lastAppend, oldest.segment->size(), end};
+}
+
+kj::Promise<bool> LogStart::trimTo(Offset start) {
+  trimming_ = true;
+  return deleteRecordsTo(start).then([](Result<Offset>&& moved) { return moved.has_value(); },
+                                     [](kj::Exception&&) { return false; });  // removed meanwhile
+}
+
+}  // namespace mq::storage

@@ -1,0 +1,56 @@
+// LogStart: the start offset of one log, and the deletion of segments below it. DeleteRecords, retention (retention.h)
+// and a full disk move the start. It is stored before any file is deleted.
+#pragma once
+#include <array>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "runtime/coro.h"
+#include "storage/log.h"
+
+namespace mq::storage {
+
+class LogStart {
+ public:
+  using Answer = kj::Own<kj::PromiseFulfiller<Result<Offset>>>;  // null: nobody waits
+  struct Trimmable {
+    WallMs lastAppend;
+    uint64_t bytes;
+    Offset end;
+  };
+
+  LogStart(LogParts& log, Offset start) : log_(log), start_(start), storedStart_(start) {}
+
+  Offset offset() const { return start_; }
+  bool isStored() const { return storedStart_ >= start_; }
+
+  // As in Log.
+  kj::Promise<Result<Offset>> deleteRecordsTo(Offset offset);
+  void limitRetention(RetentionOwner owner, RetentionLimits limits) { limits_[static_cast<size_t>(owner)] = limits; }
+  void enforceRetention();
+
+  std::optional<Trimmable> trimmable() const;  // the oldest segment, if a full disk may delete it early
+  kj::Promise<bool> trimTo(Offset start);      // its files are unlinked at once; false: it could not be
+
+  void storeInsideBatch(Offset base);  // the first segment begins at `base`, below the start
+  void restartAt(Offset offset) { start_ = offset; }
+  Co<std::optional<Failure>> storeNewStart();  // after restartAt(), once the segments are gone
+
+  void dropSegmentsBelowStart();
+  void unlinkLater(std::vector<std::string> paths);
+
+ private:
+  void advanceStart(Offset start, Answer answer);
+  void storeStart(Answer answer);
+  Offset keepFrom() const;
+
+  LogParts& log_;
+  Offset start_;
+  Offset storedStart_;      // what a crash would find
+  size_t startStores_ = 0;  // under way
+  bool trimming_ = false;
+  std::array<RetentionLimits, 2> limits_;  // by RetentionOwner
+};
+
+}  // namespace mq::storage

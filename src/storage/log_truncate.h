@@ -1,0 +1,39 @@
+// LogTruncation: removes the end of one log, or all of it. One truncation runs at a time. Meanwhile reads below the new
+// end go on, and appends wait.
+#pragma once
+#include <optional>
+#include <string>
+
+#include "runtime/coro.h"
+#include "storage/log.h"
+
+namespace mq::storage {
+
+class LogTruncation {
+ public:
+  explicit LogTruncation(LogParts& log) : log_(log) {}
+
+  bool isRunning() const { return exclusive_; }
+
+  // As in Log.
+  kj::Promise<Result<void>> truncateTo(Offset offset, Removed removed);
+  kj::Promise<Result<void>> restartAt(Offset offset, RestartState state, Removed removed);
+
+ private:
+  using Answer = kj::Own<kj::PromiseFulfiller<Result<void>>>;
+
+  Co<void> truncateNow(Offset offset, Removed removed, Answer answer);
+  Co<void> restartNow(Offset offset, RestartState state, Removed removed, Answer answer);
+  Co<std::optional<Failure>> storeRestartState(Offset offset, Buffer producerSnapshot);
+  Co<Result<std::string>> prepareSetAside(Offset from, std::optional<Offset> partOf);
+  Co<void> removeSegmentsFrom(Offset base, std::string aside);
+  void truncateLastSegment();
+  Co<std::optional<Failure>> storeLoweredOffsets();
+  Co<std::optional<Failure>> lowerMark(Offset mark);
+  void finishCut(std::optional<Failure> failed, kj::PromiseFulfiller<Result<void>>& answer);
+
+  LogParts& log_;
+  bool exclusive_ = false;
+};
+
+}  // namespace mq::storage

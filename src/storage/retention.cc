@@ -1,0 +1,22 @@
+#include "storage/retention.h"
+
+namespace mq::storage {
+
+RetentionDecision decideRetention(std::span<const SegmentInfo> segments, const RetentionRules& rules) {
+  uint64_t left = 0;
+  for (const SegmentInfo& segment : segments) left += segment.bytes;
+  RetentionDecision decision{.start = rules.start};
+  for (const SegmentInfo& segment : segments) {
+    if (segment.end > rules.keepFrom) break;
+    // Compaction may leave a segment empty. It is deleted together with the next segment that has records.
+    if (segment.bytes == 0) continue;
+    left -= segment.bytes;
+    const bool isTooOld = rules.ms >= 0 && rules.now - segment.ageFrom > rules.ms;
+    const bool isTooLarge = rules.bytes >= 0 && left >= static_cast<uint64_t>(rules.bytes) && !segment.isActive;
+    if (!isTooOld && !isTooLarge) break;
+    if (segment.end > rules.start) decision = {.start = segment.end, .rollsActive = segment.isActive};
+  }
+  return decision;
+}
+
+}  // namespace mq::storage

@@ -1,0 +1,36 @@
+// The retention decision: which leading segments of a log may be deleted. Pure.
+#pragma once
+#include <cstdint>
+#include <span>
+
+#include "base/types.h"
+
+namespace mq::storage {
+
+struct SegmentInfo {
+  Offset base;
+  Offset end;  // the base of the next segment, so it includes gaps that compaction left
+  uint64_t bytes = 0;
+  WallMs maxTimestamp = kNoTimestamp;
+  WallMs ageFrom = kNoTimestamp;      // the earlier of maxTimestamp and the time of the last append
+  WallMs firstAppend = kNoTimestamp;  // by this broker's clock
+  bool isActive = false;
+};
+
+struct RetentionRules {
+  int64_t ms = -1;  // negative: unlimited
+  int64_t bytes = -1;
+  WallMs now;
+  Offset start;                // of the log
+  Offset keepFrom{INT64_MAX};  // a segment that reaches above this offset stays
+};
+
+struct RetentionDecision {
+  Offset start;              // never below RetentionRules::start
+  bool rollsActive = false;  // the active segment has expired too, so the log needs a new one first
+};
+
+// `segments` are all segments of the log, oldest first.
+RetentionDecision decideRetention(std::span<const SegmentInfo> segments, const RetentionRules& rules);
+
+}  // namespace mq::storage
