@@ -168,6 +168,12 @@ constexpr Setting kLog[] = {
      .min = 1,
      .max = 64,
      .doc = "Maximum number of disk syncs that run in parallel."},
+    {.name = "log.journal.bytes",
+     .field = &kField<&B::journalBytes>,
+     .min = 0,
+     .doc = "Maximum size of the journal, which makes the appends of all partitions durable with one synced write. It "
+            "grows on demand, to at most 5% of the file system. Values below 65536 count as 65536. 0 turns the "
+            "journal off, so that each acknowledgement waits for a sync of its own partition."},
     {.name = "log.open.files.max",
      .field = &kField<&B::openFilesMax>,
      .min = 16,

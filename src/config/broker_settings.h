@@ -95,6 +95,7 @@ struct BrokerSettings {
   int32_t durableMarkMs = 5000;  // log.flush.offset.checkpoint.interval.ms
   int32_t recoveryThreads = 2;
   int32_t syncThreads = 4;
+  int64_t journalBytes = 1073741824;    // 0: no journal
   int32_t openFilesMax = 400;           // data files that may be open at a time
   int64_t diskFloorBytes = 1073741824;  // writes stop below the smaller of the two floors
   int32_t diskFloorPercent = 5;

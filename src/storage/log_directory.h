@@ -64,6 +64,15 @@ struct DirectoryUsage {
   uint64_t availableBytes = 0;
 };
 
+struct JournalFigures {
+  uint64_t fileBytes = 0;  // now
+  uint64_t liveBytes = 0;  // now: not yet covered by a checkpoint
+  uint64_t frames = 0;
+  uint64_t writtenBytes = 0;
+  uint64_t checkpoints = 0;
+  uint64_t replayedBytes = 0;  // by this start
+};
+
 enum class Removal : uint8_t { unlink, quarantine };  // what becomes of the files
 
 // Whether the metadata log has committed the deletion of the topic. Called on shard 0.
@@ -91,6 +100,7 @@ class LogDirectory {
   const std::optional<std::string>& offlineReason() const;
   bool writable() const;  // false at the free-disk floor
   DirectoryUsage usage() const;
+  JournalFigures journalFigures() const;
   WallMs lastClean() const;          // when compaction last finished a log; kNoTimestamp: not since the start
   uint32_t dirtyPercentMax() const;  // of the compacted log of which most is not compacted
 
@@ -124,8 +134,9 @@ class LogShard {
     uint64_t scrubbedBytes = 0;
     uint64_t deletedSegments = 0;
     uint64_t refusedForSpace = 0;
-    uint64_t scannedBytes = 0;  // by recovery
-    uint64_t trimmedBytes = 0;  // deleted before their time (Tuning::trim)
+    uint64_t scannedBytes = 0;   // by recovery
+    uint64_t trimmedBytes = 0;   // deleted before their time (Tuning::trim)
+    uint64_t bypassedBytes = 0;  // that could have gone through the journal, and did not
     uint64_t syncRounds = 0;
     uint64_t syncedFiles = 0;
     metrics::Histogram syncTime;  // of rounds

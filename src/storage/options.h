@@ -42,6 +42,11 @@ struct Options {
   Duration producerCheckInterval = 600s;
   uint32_t openFilesMax = 512;  // of one shard's logs
 
+  // The journal (journal.h).
+  uint64_t journalBytes = 0;         // at most; 0: there is none
+  Duration checkpointAge = 30s;      // of its oldest entry
+  size_t journaledLogsMax = 16'384;  // of one shard; each keeps a file open until its checkpoint
+
   size_t journalFromPartitions = 256;  // see catalog.h
 
   // The indexes of a larger segment are looked at on a pool before its first read.
