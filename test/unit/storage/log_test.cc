@@ -1,5 +1,6 @@
 // Log on real files: append, read, sync, roll, recover.
 #include "storage/log.h"
+#include "storage/sync_rounds.h"
 
 #include <doctest/doctest.h>
 
