@@ -143,8 +143,16 @@ Plan<CreateTopicsResponse> Planner::restoreTopic(Now now, const RestoreTopicRequ
     plan.records.clear();
     return plan;
   }
+  if (now.image.topic(request.id) || now.image.wasDeleted(request.id)) {
+    created = failure(Error::invalidRequest, "the topic id {} has been used before", request.id);
+    plan.records.clear();
+    return plan;
+  }
+  if (!request.id.isZero()) created->id = request.id;
   for (metadata::Record& record : plan.records) {
+    if (auto* topic = std::get_if<metadata::TopicRecord>(&record)) topic->topicId = created->id;
     auto* made = std::get_if<metadata::PartitionsRecord>(&record);
+    if (made != nullptr) made->topicId = created->id;
     for (size_t i = 0; made != nullptr && i < made->partitions.size(); ++i) {
       const RestoreTopicRequest::Partition& restored = request.partitions[static_cast<size_t>(made->first) + i];
       made->partitions[i].leaderEpoch = std::max(restored.leaderEpoch.value(), restored.head.lastEpoch.value() + 1);

@@ -255,6 +255,7 @@ struct RestoreTopicRequest {
   NewTopic topic;
   std::vector<Partition> partitions;  // one for each, by index
   int64_t nextProducerId = 0;         // producer ids below it are not handed out any more
+  TopicId id = {};                    // of the new topic; zero: the controller chooses it
 };
 
 // ElectLeaders (KIP-460).

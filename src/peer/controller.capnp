@@ -333,6 +333,7 @@ struct RestoreTopicRequest {
   topic @0 :NewTopic;
   partitions @1 :List(Partition);
   nextProducerId @2 :Int64;
+  id @3 :Data;
   struct Partition {
     leaderEpoch @0 :Int32;
     head @1 :TierHead;

@@ -575,6 +575,7 @@ void write(schema::RestoreTopicRequest::Builder into, const RestoreTopicRequest&
     write(item.initHead(), partition.head);
   });
   into.setNextProducerId(request.nextProducerId);
+  into.setId(asData(request.id));
 }
 RestoreTopicRequest read(schema::RestoreTopicRequest::Reader request) {
   auto readPartition = [](auto item) {
@@ -582,7 +583,8 @@ RestoreTopicRequest read(schema::RestoreTopicRequest::Reader request) {
   };
   return {.topic = read(request.getTopic()),
           .partitions = listOf(request.getPartitions(), readPartition),
-          .nextProducerId = request.getNextProducerId()};
+          .nextProducerId = request.getNextProducerId(),
+          .id = asUuid(request.getId())};
 }
 void write(schema::AlterPartitionsResponse::Builder into, const AlterPartitionsResponse& response) {
   fill(into.initPartitions(countOf(response.partitions)), response.partitions,
