@@ -579,6 +579,7 @@ Table brokerTable() {
       {"The log", kLog},
       {"Compaction", kCleaner},
       {"Replication", kReplication},
+      {"Tiered storage", tierRows()},
       {"Consumer groups", kGroups},
       {"Transactions", kTransactions},
       {"The cluster", kCluster},

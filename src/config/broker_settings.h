@@ -123,6 +123,22 @@ struct BrokerSettings {
   int64_t followerThrottledRate = INT64_MAX;
   int32_t catchUpDiskPercent = 50;
 
+  // Tiered storage.
+  std::string remoteUrl;                 // empty: off
+  int64_t remoteUploadRate = INT64_MAX;  // bytes per second
+  int64_t remoteDownloadRate = INT64_MAX;
+  int64_t remoteCacheBytes = 1073741824;
+  int64_t remoteRequestTimeoutMs = 30000;
+  int64_t remoteListOffsetsTimeoutMs = 30000;
+  int64_t remoteTaskMs = 1000;
+  int64_t remoteBackoffMs = 500;
+  int64_t remoteBackoffMaxMs = 10000;
+  int64_t remoteSweepMs = 3600000;
+  int64_t remoteClusterCopyMs = 10000;
+  int32_t remoteObjectBytes = 134217728;
+  int32_t remoteChunkBytes = 4194304;
+  int32_t remotePageObjects = 256;
+
   // Consumer groups.
   int32_t offsetsTopicPartitions = 50;
   int32_t offsetsTopicReplicationFactor = 3;  // at most: as many as there are brokers

@@ -52,6 +52,7 @@ std::span<const std::string_view> brokerNames();  // with aliases
 
 // Settings that Kafka lets an admin client change and that have no counterpart in mq.
 std::span<const Setting> unusedBrokerRows();
+std::span<const Setting> tierRows();
 std::span<const Setting> unusedGroupRows();
 
 size_t editDistance(std::string_view a, std::string_view b);

@@ -52,6 +52,11 @@ Result<void> checkTierSettings(const metadata::Image& image, const config::Broke
   const bool was = isTieredTopic(*image.topicConfigs(name));
   const config::TopicSettings settings = config::resolveTopic(broker.topicDefaults, next);
   if (settings.remoteStorage && !was) {
+    if (broker.remoteUrl.empty()) {
+      return failure(Error::invalidConfig,
+                     "remote.storage.enable cannot be true: tiered storage is off. Start every node with "
+                     "remote.log.storage.url=s3://BUCKET/PREFIX or file:///DIR; see: mq help tiering");
+    }
     if (name == "__consumer_offsets" || name == "__transaction_state")
       return failure(Error::invalidConfig, "remote.storage.enable cannot be true for the internal topic {}", name);
     return checkTierLevel(image);
