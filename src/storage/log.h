@@ -34,6 +34,7 @@
 #include "metrics/sets.h"
 #include "record/validate.h"
 #include "runtime/file.h"
+#include "runtime/tasks.h"
 #include "storage/cold_range.h"
 #include "storage/leader_epochs.h"
 #include "storage/producer_state.h"
