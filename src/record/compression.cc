@@ -11,6 +11,7 @@
 #include <zstd_errors.h>
 
 #include "base/check.h"
+#include "record/lz4_speeds.h"
 
 namespace mq::record {
 namespace {
@@ -185,6 +186,8 @@ struct Compressor::Contexts {
   int gzipLevel = 0;
   std::unique_ptr<LZ4F_cctx, Releaser<LZ4F_freeCompressionContext>> lz4;
   std::unique_ptr<ZSTD_CCtx, Releaser<ZSTD_freeCCtx>> zstd;
+  Scratch lz4Frame;
+  std::unique_ptr<Lz4Speeds> lz4Speeds;
 
   void compressGzip(int level, Bytes plain, Buffer& out) {
     if (gzip && gzipLevel != level) gzip.reset();
@@ -209,7 +212,8 @@ struct Compressor::Contexts {
     out.resize(out.size() - gzip->avail_out);
   }
 
-  void compressLz4(int level, Bytes plain, Buffer& out) {
+  // `level` is the frame library's. The result is valid until the next call.
+  Bytes compressLz4(int level, Bytes plain) {
     if (!lz4) {
       LZ4F_cctx* made = nullptr;
       if (LZ4F_isError(LZ4F_createCompressionContext(&made, LZ4F_VERSION))) throw std::bad_alloc();
@@ -220,11 +224,11 @@ struct Compressor::Contexts {
     preferences.frameInfo.blockMode = LZ4F_blockIndependent;
     // Java and librdkafka leave the size out. Fetch takes it as the sign that the broker, not the producer, chose lz4.
     preferences.frameInfo.contentSize = plain.size();
-    preferences.compressionLevel = level == levelsOf(Codec::lz4).standard ? 0 : level;
+    preferences.compressionLevel = level;
     preferences.autoFlush = 1;
-    size_t at = out.size();
-    out.resize(at + LZ4F_compressFrameBound(plain.size(), &preferences));
-    size_t end = at;
+    lz4Frame.releaseAbove(kScratchKeptBytesMax);
+    const MutableBytes out = lz4Frame.room(LZ4F_compressFrameBound(plain.size(), &preferences));
+    size_t end = 0;
     auto append = [&](size_t count) {
       if (LZ4F_isError(count)) throw std::bad_alloc();  // the output has room, so only an allocation can fail
       end += count;
@@ -232,7 +236,7 @@ struct Compressor::Contexts {
     append(LZ4F_compressBegin(lz4.get(), out.data() + end, out.size() - end, &preferences));
     append(LZ4F_compressUpdate(lz4.get(), out.data() + end, out.size() - end, plain.data(), plain.size(), nullptr));
     append(LZ4F_compressEnd(lz4.get(), out.data() + end, out.size() - end, nullptr));
-    out.resize(end);
+    return out.first(end);
   }
 
   void compressZstd(int level, Bytes plain, Buffer& out) {
@@ -257,10 +261,24 @@ void Compressor::compress(Codec codec, Level wanted, Bytes plain, Buffer& out) {
     case Codec::none: out.insert(out.end(), plain.begin(), plain.end()); return;
     case Codec::gzip: contexts_->compressGzip(level, plain, out); return;
     case Codec::snappy: compressSnappy(plain, out); return;
-    case Codec::lz4: contexts_->compressLz4(level, plain, out); return;
+    case Codec::lz4: {
+      const Bytes frame = contexts_->compressLz4(level == levelsOf(Codec::lz4).standard ? 0 : level, plain);
+      out.insert(out.end(), frame.begin(), frame.end());
+      return;
+    }
     case Codec::zstd: contexts_->compressZstd(level, plain, out); return;
   }
   MQ_CHECK(isKnown(codec), static_cast<int>(codec));
+}
+
+void Compressor::compressLz4Quickly(uint64_t source, Bytes plain, Buffer& out) {
+  std::unique_ptr<Lz4Speeds>& speeds = contexts_->lz4Speeds;
+  if (!speeds) speeds = std::make_unique<Lz4Speeds>();
+  const int acceleration = speeds->choose(source, plain);
+  Bytes frame = contexts_->compressLz4(1 - acceleration, plain);  // the frame library's levels below 0 accelerate
+  if (acceleration > 1 && !speeds->confirm(source, plain.size(), frame.size()))
+    frame = contexts_->compressLz4(0, plain);
+  out.insert(out.end(), frame.begin(), frame.end());
 }
 
 struct Decompressor::Contexts {

@@ -13,13 +13,12 @@ void setCodec(MutableBytes batch, Codec codec) {
   storeBigEndian(batch.data() + Layout::kAttributes, static_cast<int16_t>(attributes));
 }
 
-// Header copied, codec set, records compressed, nothing sealed yet.
-void rebuildUnsealed(BatchView batch, Bytes plain, Codec codec, Level level, Workspace& workspace, Buffer& out) {
+// Header copied, codec set, nothing sealed yet.
+void appendHeaderWith(BatchView batch, Codec codec, Buffer& out) {
   size_t start = out.size();
   Bytes header = batch.whole().first(Layout::kHeaderBytes);
   out.insert(out.end(), header.begin(), header.end());
   setCodec(MutableBytes(out).subspan(start), codec);
-  workspace.compressor.compress(codec, level, plain, out);
 }
 
 Failure tooLargeToStore(size_t sizeBytes, Codec codec, const StoreRules& rules) {
@@ -51,7 +50,11 @@ Result<MutableBytes> storedForm(MutableBytes batch, const BatchFacts& facts, con
     size_t plainSize = Layout::kHeaderBytes + facts.plainRecords.size();
     if (codec == Codec::none && plainSize > rules.batchBytesMax) return tooLargeToStore(plainSize, codec, rules);
     rewritten.clear();
-    rebuildUnsealed(view, facts.plainRecords, codec, tryLz4 ? Level() : wanted.level, workspace, rewritten);
+    appendHeaderWith(view, codec, rewritten);
+    if (tryLz4)
+      workspace.compressor.compressLz4Quickly(rules.source, facts.plainRecords, rewritten);
+    else
+      workspace.compressor.compress(codec, wanted.level, facts.plainRecords, rewritten);
     if (change && rewritten.size() > rules.batchBytesMax) return tooLargeToStore(rewritten.size(), codec, rules);
     if (change || rewritten.size() <= batch.size() - facts.plainRecords.size() / kAutoGain) {
       setTimestampsUnsealed(rewritten, rules.timestampType, facts.maxTimestamp);
@@ -65,7 +68,8 @@ Result<MutableBytes> storedForm(MutableBytes batch, const BatchFacts& facts, con
 
 void rebuild(BatchView batch, Bytes plain, Codec codec, Level level, Workspace& workspace, Buffer& out) {
   size_t start = out.size();
-  rebuildUnsealed(batch, plain, codec, level, workspace, out);
+  appendHeaderWith(batch, codec, out);
+  workspace.compressor.compress(codec, level, plain, out);
   setLengthAndCrc(MutableBytes(out).subspan(start));
 }
 

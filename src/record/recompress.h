@@ -32,6 +32,7 @@ struct StoreRules {
   Compression compression;
   TimestampType timestampType = TimestampType::createTime;
   size_t batchBytesMax = 1'048'588;  // max.message.bytes, of the batch as stored
+  uint64_t source = 0;               // any number that stands for the topic; automatic compression adapts to each
 };
 
 // The validated batch as the topic stores it, but for base offset and leader epoch, which are the caller's to set in

@@ -176,3 +176,39 @@ TEST_CASE("compression.type has Kafka's values and auto") {
   CHECK_FALSE(Compression::named("none").has_value());
   CHECK_FALSE(Compression::named("brotli").has_value());
 }
+
+TEST_CASE("auto: accelerated lz4 stays within a tenth of the default's size, also when a topic's data changes") {
+  uint64_t state = 1;
+  auto random = [&state] { return (state = state * 6364136223846793005u + 1442695040888963407u) >> 33; };
+  auto structured = [&] {
+    Buffer plain;
+    while (plain.size() < 16384) {
+      for (char c : std::string_view("{sensor: boiler-room, reading:  ")) plain.push_back(static_cast<uint8_t>(c));
+      for (int i = 0; i < 32; ++i) plain.push_back(static_cast<uint8_t>(random()));
+    }
+    return plain;
+  };
+  auto prose = [&] {
+    Buffer plain;
+    while (plain.size() < 16384) {
+      const uint64_t word = random() % 200;
+      for (uint64_t i = 0; i < 3 + word % 6; ++i)
+        plain.push_back(static_cast<uint8_t>('a' + (word * (i + 7) + word / 26 * i * i) % 26));
+      plain.push_back(' ');
+    }
+    return plain;
+  };
+  Workspace workspace;
+  int accelerated = 0;
+  for (int i = 0; i < 200; ++i) {
+    const Buffer plain = i < 100 ? structured() : prose();
+    Buffer quick, standard;
+    workspace.compressor.compressLz4Quickly(7, plain, quick);
+    workspace.compressor.compress(Codec::lz4, {}, plain, standard);
+    REQUIRE(quick.size() * 10 <= standard.size() * 11);
+    accelerated += quick != standard;
+    REQUIRE(workspace.decompressor.decompress(Codec::lz4, quick, plain.size(), workspace.plain).has_value());
+    REQUIRE(std::ranges::equal(workspace.plain.bytes(), plain));
+  }
+  CHECK(accelerated > 50);
+}
