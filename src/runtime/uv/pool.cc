@@ -8,9 +8,10 @@ void WorkerPool::submit(Home& home, Task job, Task done) {
   std::unique_lock lock(mutex_);
   queue_.push_back({&home, std::move(job), std::move(done)});
   if (stopping_) return;
-  if (idle_ >= queue_.size()) {
+  if (idle_ > 0) {
+    --idle_;
     lock.unlock();  // else who is woken goes to sleep on it
-    wake_.notify_one();
+    ::sem_post(&wake_);
   } else if (threads_.size() < threadsMax_) {
     threads_.emplace_back([this] { serve(); });
   }
@@ -20,10 +21,15 @@ void WorkerPool::serve() {
   pthread_setname_np(pthread_self(), name_.c_str());
   std::unique_lock lock(mutex_);
   for (;;) {
-    ++idle_;
-    wake_.wait(lock, [this] { return stopping_ || !queue_.empty(); });
-    --idle_;
     if (stopping_) return;
+    if (queue_.empty()) {
+      ++idle_;
+      lock.unlock();
+      while (::sem_wait(&wake_) != 0) {  // interrupted by a signal
+      }
+      lock.lock();
+      continue;
+    }
     Work work = std::move(queue_.front());
     queue_.pop_front();
     lock.unlock();
@@ -41,7 +47,7 @@ void WorkerPool::stop() {
     stopping_ = true;
     threads.swap(threads_);
   }
-  wake_.notify_all();
+  for (size_t i = 0; i < threads.size(); ++i) ::sem_post(&wake_);
   for (auto& thread : threads) thread.join();
   for (auto& work : queue_) work.home->deliver(std::move(work.done));
   queue_.clear();

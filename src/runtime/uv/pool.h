@@ -1,7 +1,8 @@
 // WorkerPool: threads for jobs that must not run on a loop. A thread starts when a job finds none idle, up to the
 // bound, and then stays; an idle pool costs nothing. Shared by the shards of a node.
 #pragma once
-#include <condition_variable>
+#include <semaphore.h>
+
 #include <deque>
 #include <functional>
 #include <mutex>
@@ -24,8 +25,13 @@ class WorkerPool {
     ~Home() = default;
   };
 
-  WorkerPool(std::string name, uint32_t threadsMax) : name_(std::move(name)), threadsMax_(threadsMax) {}
-  ~WorkerPool() { stop(); }
+  WorkerPool(std::string name, uint32_t threadsMax) : name_(std::move(name)), threadsMax_(threadsMax) {
+    ::sem_init(&wake_, 0, 0);
+  }
+  ~WorkerPool() {
+    stop();
+    ::sem_destroy(&wake_);
+  }
 
   void submit(Home& home, Task job, Task done);  // any thread
   // Lets running jobs end and joins the threads. Jobs that did not start never will: their `done` is delivered unrun,
@@ -43,10 +49,10 @@ class WorkerPool {
   const std::string name_;
   const uint32_t threadsMax_;
   std::mutex mutex_;
-  std::condition_variable wake_;
+  sem_t wake_;  // a condition variable would cost one more system call for each job
   std::deque<Work> queue_;
   std::vector<std::thread> threads_;
-  uint32_t idle_ = 0;
+  uint32_t idle_ = 0;  // threads that wait, and that nobody has woken yet
   bool stopping_ = false;
 };
 

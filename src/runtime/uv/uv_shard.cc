@@ -1,5 +1,6 @@
 #include "runtime/uv/uv_shard.h"
 
+#include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
@@ -28,8 +29,13 @@ UvShard::UvShard(UvNode& node, uint32_t index, uint64_t seed)
   uv_poll_start(wakeUpPoll_, UV_READABLE, [](uv_poll_t* handle, int, int) {
     auto& self = *static_cast<UvShard*>(handle->data);
     self.port_.noteWork();
+    if (self.isEdgeTriggered_) return;
     uint64_t count;
     [[maybe_unused]] ssize_t got = ::read(self.wakeUp_, &count, sizeof count);  // only to clear it
+    // Edge-triggered, every write wakes the loop and no read is needed. libuv cannot ask for that, but it leaves the
+    // registration alone once it has made it.
+    epoll_event event{.events = EPOLLIN | EPOLLET, .data = {.fd = self.wakeUp_}};
+    self.isEdgeTriggered_ = ::epoll_ctl(uv_backend_fd(handle->loop), EPOLL_CTL_MOD, self.wakeUp_, &event) == 0;
   });
   port_.setMail(this);
 }

@@ -79,6 +79,7 @@ class UvShard final : public Shard, private WorkerPool::Home, private EventPort:
   Drain drain_;
   const int wakeUp_;  // eventfd
   uv_poll_t* const wakeUpPoll_;
+  bool isEdgeTriggered_ = false;
   Prng random_;
   UvNetwork network_;
 
