@@ -23,9 +23,11 @@ Context::Context(Shard& shard, ContextOptions options, controller::MetadataFeed&
       controller_(controller),
       shards_(std::move(shards)),
       config_(options_.config),
-      audit_(shard) {
+      audit_(shard),
+      authorizer_(security::AccessPolicy::of(settings().security), audit_) {
   subscription_ = feed_.subscribe([this](const metadata::ImageRef& image, const metadata::Delta& delta) {
     if (controller::changesConfigOf(node(), delta)) config_ = controller::configOf(node(), options_.config, *image);
+    authorizer_.setAcls(image->security().acls);
   });
 }
 

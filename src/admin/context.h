@@ -16,7 +16,7 @@
 #include "plugin/plugin_set.h"
 #include "replica/partitions.h"
 #include "runtime/shard.h"
-#include "security/audit.h"
+#include "security/authorizer.h"
 
 namespace mq::security {
 class CredentialChecker;
@@ -24,6 +24,9 @@ class QuotaLedger;
 }  // namespace mq::security
 
 namespace mq::admin {
+
+using security::Operation;
+using security::Principal;
 
 struct ContextOptions {
   NodeId node{1};
@@ -60,6 +63,14 @@ class Context {
   security::AuditTrail& audit() { return audit_; }
   kj::Promise<std::vector<metrics::Condition>> conditions();
 
+  security::Authorizer& authorizer() { return authorizer_; }
+  Result<void> authorize(const Principal& principal, const security::Access& access) {
+    return authorizer_.authorize(principal, access);
+  }
+  bool allows(const Principal& principal, const security::Access& access) {
+    return authorizer_.allows(principal, access);
+  }
+
   uint32_t shardOf(const TopicIdPartition& id) const { return replica::shardOf(id, shard_.count()); }
   replica::Partitions& partitions() { return partitionsOf(shard_.index()); }
   // Only tasks that run on the given shard may use what these return.
@@ -95,6 +106,7 @@ class Context {
   const std::vector<coordinator::CoordinatorShard> shards_;
   config::BrokerConfig config_;
   security::AuditTrail audit_;
+  security::Authorizer authorizer_;
   kj::Own<void> subscription_;
 };
 

@@ -23,6 +23,7 @@
 
 #include "config/group_settings.h"
 #include "coordinator/state_machine.h"
+#include "security/access.h"
 #include "wire/describe_groups_response.h"
 #include "wire/group_metadata_value.h"
 #include "wire/join_group_request.h"
@@ -39,6 +40,7 @@ struct Caller {
   std::string clientId;
   std::string host;  // as Kafka prints it: "/127.0.0.1"
   int16_t version = 0;
+  std::string principal = {};  // empty while ACLs are off
 };
 
 struct GroupSettings {
@@ -56,6 +58,7 @@ struct GroupSettings {
   // back.
   bool upgrades = true;
   bool downgrades = true;
+  security::AccessPolicy access;  // a regular expression matches only topics that its member may describe
 };
 
 inline constexpr size_t kHistoryMax = 32;  // rebalances that a group remembers

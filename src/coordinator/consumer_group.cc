@@ -54,6 +54,12 @@ Assignment without(const Assignment& from, const Assignment& what) {
   return rest;
 }
 
+// The principal is stored with a regular expression, so that the next coordinator resolves it to the same topics.
+std::string_view regexPrincipalOf(const wire::ConsumerGroupMemberMetadataValue& wants, const Caller& caller) {
+  const bool hasRegex = wants.subscribedTopicRegex && !wants.subscribedTopicRegex->empty();
+  return hasRegex ? std::string_view(caller.principal).substr(0, INT16_MAX) : std::string_view();
+}
+
 }  // namespace
 
 Result<void> ConsumerGroup::check(const wire::ConsumerGroupHeartbeatRequest& asked, int16_t version) {
@@ -255,7 +261,8 @@ Result<bool> ConsumerGroup::updateMember(const Caller& caller, const wire::Consu
   const bool isPlain = !asked.subscribedTopicNames && !asked.subscribedTopicRegex && !asked.serverAssignor &&
                        !asked.rackId && asked.rebalanceTimeoutMs == -1;
   if (!isNew && isPlain && !isClassic(found->second) && found->second.wants.clientId == caller.clientId &&
-      found->second.wants.clientHost == caller.host) {
+      found->second.wants.clientHost == caller.host &&
+      found->second.wants.regexPrincipal == regexPrincipalOf(found->second.wants, caller)) {
     return false;  // the usual heartbeat, which must not pay for a copy of the subscription
   }
   wire::ConsumerGroupMemberMetadataValue wants = isNew ? noWishes() : found->second.wants;
@@ -271,7 +278,9 @@ Result<bool> ConsumerGroup::updateMember(const Caller& caller, const wire::Consu
   if (asked.subscribedTopicRegex) wants.subscribedTopicRegex = asked.subscribedTopicRegex;
   wants.clientId = caller.clientId;
   wants.clientHost = caller.host;
-  bool changed = isNew || wants.subscribedTopicNames != found->second.wants.subscribedTopicNames ||
+  wants.regexPrincipal = regexPrincipalOf(wants, caller);
+  bool changed = isNew || wants.regexPrincipal != found->second.wants.regexPrincipal ||
+                 wants.subscribedTopicNames != found->second.wants.subscribedTopicNames ||
                  wants.subscribedTopicRegex != found->second.wants.subscribedTopicRegex;
   if (!isNew && wants == found->second.wants) return false;
   LogRecord record = memberRecord(id_, asked.memberId, wants);

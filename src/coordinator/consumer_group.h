@@ -44,7 +44,7 @@ class ConsumerGroup {
   enum class State : uint8_t { empty, assigning, reconciling, stable };
 
   ConsumerGroup(std::string id, const GroupSettings& settings, TopicMatcher& matcher)
-      : id_(std::move(id)), settings_(settings), matcher_(matcher), subscriptions_(matcher) {}
+      : id_(std::move(id)), settings_(settings), matcher_(matcher), subscriptions_(matcher, settings.access) {}
   void restart(const Now& now);
 
   State state() const;

@@ -114,8 +114,11 @@ void ConsumerGroup::applyMember(const std::string& id, const wire::ConsumerGroup
   }
   Member& member = members_[id];
   auto& wants = member.wants = *value;
-  const auto before = std::exchange(
-      member.subscription, subscriptions_.add(wants.subscribedTopicNames, wants.subscribedTopicRegex.value_or("")));
+  security::Principal principal{.host = wants.clientHost.substr(wants.clientHost.starts_with('/') ? 1 : 0)};
+  if (!wants.regexPrincipal.empty()) principal.name = wants.regexPrincipal;
+  const auto before =
+      std::exchange(member.subscription,
+                    subscriptions_.add(wants.subscribedTopicNames, wants.subscribedTopicRegex.value_or(""), principal));
   if (before) subscriptions_.remove(*before);
   if (wants.classicMemberMetadata && wants.classicMemberMetadata->supportedProtocols.empty())
     wants.classicMemberMetadata.reset();

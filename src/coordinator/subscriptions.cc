@@ -41,13 +41,25 @@ void TopicMatcher::follow(int64_t before, const metadata::Image& image, const me
   }
 }
 
-Subscriptions::Handle Subscriptions::add(const std::vector<std::string>& names, const std::string& expression) {
-  auto [handle, isNew] = entries_.try_emplace(Key(names, expression));
+Subscriptions::Handle Subscriptions::add(const std::vector<std::string>& names, const std::string& expression,
+                                         const security::Principal& member) {
+  const bool isLimited = access_ != nullptr && access_->isOn && !expression.empty();
+  auto [handle, isNew] =
+      entries_.try_emplace(Key{names, expression, isLimited ? member.name : "", isLimited ? member.host : ""});
   ++handle->second.members;
   if (!isNew) return handle;
   hashedAt_.reset();
   if (!expression.empty()) handle->second.expression = matcher_.use(expression).value_or(nullptr);
+  if (isLimited) handle->second.access = access_;
   return handle;
+}
+
+bool Subscriptions::isVisible(const Key& key, const Entry& entry, const std::string& topic,
+                              const metadata::Image& image) {
+  if (entry.access == nullptr) return true;
+  const security::Operations allowed = security::allowedOperations(
+      *entry.access, *image.security().acls, {key.principal, key.host}, security::Resource::topic(topic));
+  return (allowed & security::bitOf(security::Operation::describe)) != 0;
 }
 
 void Subscriptions::remove(Handle handle) {
@@ -60,13 +72,14 @@ const TopicSet& Subscriptions::topicsOf(Handle handle, const metadata::Image& im
   Entry& entry = handle->second;
   if (entry.imageOffset == image.offset()) return entry.topics;
   std::set<TopicId> ids;
-  auto add = [&](const auto& names) {
-    for (const std::string& name : names) {
-      if (auto topic = image.topic(name)) ids.insert(topic->id);
-    }
+  auto add = [&](const std::string& name) {
+    if (auto topic = image.topic(name)) ids.insert(topic->id);
   };
-  add(handle->first.first);
-  if (entry.expression) add(entry.expression->matchesIn(image));
+  for (const std::string& name : handle->first.names) add(name);
+  if (entry.expression) {
+    for (const std::string& name : entry.expression->matchesIn(image))
+      if (isVisible(handle->first, entry, name, image)) add(name);
+  }
   entry.topics = TopicSet(std::move(ids));
   entry.imageOffset = image.offset();
   return entry.topics;
@@ -74,12 +87,12 @@ const TopicSet& Subscriptions::topicsOf(Handle handle, const metadata::Image& im
 
 std::vector<metadata::TopicRef> Subscriptions::topics(const metadata::Image& image) const {
   std::set<std::string_view> names;
-  std::set<std::string_view> expressions;
+  std::set<std::tuple<std::string_view, std::string_view, std::string_view>> resolved;
   for (const auto& [key, entry] : entries_) {
-    names.insert(key.first.begin(), key.first.end());
-    if (!entry.expression || !expressions.insert(key.second).second) continue;
-    const std::set<std::string>& matches = entry.expression->matchesIn(image);
-    names.insert(matches.begin(), matches.end());
+    names.insert(key.names.begin(), key.names.end());
+    if (!entry.expression || !resolved.emplace(key.expression, key.principal, key.host).second) continue;
+    for (const std::string& name : entry.expression->matchesIn(image))
+      if (isVisible(key, entry, name, image)) names.insert(name);
   }
   std::vector<metadata::TopicRef> existing;
   for (std::string_view name : names) {
@@ -91,8 +104,9 @@ std::vector<metadata::TopicRef> Subscriptions::topics(const metadata::Image& ima
 bool Subscriptions::includes(const std::string& topic, const metadata::Image& image) const {
   return std::ranges::any_of(entries_, [&](const auto& subscription) {
     const auto& [key, entry] = subscription;
-    return std::ranges::count(key.first, topic) > 0 ||
-           (entry.expression && entry.expression->matchesIn(image).contains(topic));
+    return std::ranges::count(key.names, topic) > 0 ||
+           (entry.expression && entry.expression->matchesIn(image).contains(topic) &&
+            isVisible(key, entry, topic, image));
   });
 }
 

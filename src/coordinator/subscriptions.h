@@ -11,6 +11,7 @@
 #include "coordinator/assignors.h"
 #include "coordinator/topic_pattern.h"
 #include "metadata/image.h"
+#include "security/access.h"
 
 namespace mq::coordinator {
 
@@ -45,10 +46,16 @@ class TopicMatcher {
 
 // The distinct subscriptions of one group.
 class Subscriptions {
-  using Key = std::pair<std::vector<std::string>, std::string>;  // topic names, regular expression
+  struct Key {
+    std::vector<std::string> names;
+    std::string expression;
+    std::string principal, host;  // of the member, if ACLs limit what the expression matches
+    friend auto operator<=>(const Key&, const Key&) = default;
+  };
   struct Entry {
     size_t members = 0;
     std::shared_ptr<TopicMatcher::Expression> expression;  // null: none
+    const security::AccessPolicy* access = nullptr;        // null: every match counts
     TopicSet topics;
     std::optional<int64_t> imageOffset;  // of the image that `topics` is true for
   };
@@ -57,9 +64,11 @@ class Subscriptions {
   using Handle = std::map<Key, Entry>::iterator;
 
   explicit Subscriptions(TopicMatcher& matcher) : matcher_(matcher) {}
+  Subscriptions(TopicMatcher& matcher, const security::AccessPolicy& access) : matcher_(matcher), access_(&access) {}
 
   // One more member has this subscription. An empty or invalid expression matches nothing.
-  Handle add(const std::vector<std::string>& names, const std::string& expression);
+  Handle add(const std::vector<std::string>& names, const std::string& expression,
+             const security::Principal& member = {});
   void remove(Handle handle);
 
   // The existing topics of one subscription.
@@ -71,7 +80,10 @@ class Subscriptions {
   int64_t hash(const metadata::Image& image);
 
  private:
+  static bool isVisible(const Key& key, const Entry& entry, const std::string& topic, const metadata::Image& image);
+
   TopicMatcher& matcher_;
+  const security::AccessPolicy* access_ = nullptr;
   std::map<Key, Entry> entries_;
   int64_t hash_ = 0;
   std::optional<int64_t> hashedAt_;  // the image offset; none: the subscriptions have changed

@@ -1,6 +1,9 @@
 security_lib = static_library('security',
   custom_target(kwargs: joined, input: files(
+    'access.cc',
     'audit.cc',
+    'authorizer.cc',
+    'host_range.cc',
   )),
   cpp_pch: '../runtime/precompiled.h', include_directories: src_inc,
   dependencies: [base_dep, config_dep, metrics_dep, runtime_dep, metadata_dep])
