@@ -191,7 +191,7 @@ class RealFileSystem final : public FileSystem {
   }
 
   FileRef createPrivate(const std::string& path) override {
-    return std::make_shared<RealFile>(path, openDescriptor(path, O_RDWR | O_CREAT | O_EXCL, 0600));
+    return std::make_shared<RealFile>(path, openDescriptor(path, O_RDWR | O_CREAT | O_EXCL, 0600), false);
   }
 
   std::vector<DirectoryEntry> list(const std::string& directory) override {
