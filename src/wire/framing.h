@@ -46,7 +46,7 @@ template <class M>
 Result<M> decodeVersioned(Bytes bytes) {
   ByteReader from(bytes);
   int16_t version = from.int16();
-  if (!from.ok()) return failure(Error::invalidRequest, "{}: no version in front", M::kDescriptor.name);
+  if (!from.ok()) return failure(Error::invalidRequest, "{}: the version prefix is missing", M::kDescriptor.name);
   return decode<M>(from.rest(), version);
 }
 
