@@ -45,6 +45,15 @@ _partitions-under-min-isr_
 _broker-fenced_
 	a registered broker has no session with the controller
 
+_plugin-hung_
+	calls into a plugin have passed their deadline and have not returned. The node goes on without their results. Repair or remove the plugin, then restart the node
+
+_retention-policy-failed_
+	a topic's retention.policy is not loaded on the leader, has failed, or lacks the offsets of a group. Retention deletes nothing from the topic, so its disk usage grows
+
+_plugin-failing_
+	a warning: the latest call of some operation of a plugin failed within the last minute. The entry has the plugin's reason
+
 _settings-disagree_
 	a warning: nodes are configured with different values of min.insync.replicas, durability or unclean.leader.election.enable. The cluster enforces the safest value
 

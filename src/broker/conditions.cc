@@ -29,6 +29,9 @@ constexpr std::array<ConditionRow, static_cast<size_t>(ConditionId::count)> kCon
     {"partitions-offline", "partitions have no leader", true},
     {"partitions-under-min-isr", "partitions reject acks=all because too few replicas are in sync"},
     {"broker-fenced", "registered brokers are fenced", true},
+    {"plugin-hung", "calls into a plugin do not return"},
+    {"retention-policy-failed", "retention deletes nothing from topics whose retention.policy is missing or fails"},
+    {"plugin-failing", "calls into a plugin fail", false, false},
     {"settings-disagree", "nodes are configured with different safety settings", true, false},
 }};
 

@@ -33,6 +33,9 @@ enum class ConditionId : uint8_t {
   partitionsOffline,
   underMinInSync,
   brokerFenced,
+  pluginHung,
+  retentionPolicyFailed,
+  pluginFailing,
   settingsDisagree,
   count,
 };

@@ -1,8 +1,11 @@
-// The module "coordinator": consumer groups and transactions.
+// The module "coordinator": consumer groups, transactions, and the retention policies that read groups' offsets.
+#include "base/saturating.h"
 #include "broker/module.h"
 #include "broker/options.h"
 #include "coordinator/group_coordinator.h"
+#include "coordinator/group_offsets.h"
 #include "coordinator/marker_writer.h"
+#include "coordinator/policy_retention.h"
 #include "coordinator/transaction_coordinator.h"
 #include "coordinator/transaction_gate.h"
 
@@ -39,14 +42,19 @@ void showTransactions(const coordinator::TransactionCoordinator& source, metrics
 
 struct ShardCoordinators {
   ShardCoordinators(Shard& shard, ShardBase& base, replica::Partitions& partitions,
-                    const config::BrokerSettings& settings)
+                    const config::BrokerSettings& settings, std::shared_ptr<plugin::PluginSet> plugins)
       : groups(shard, partitions, base.feed, coordinatorOptions(settings)),
         transactions(shard, partitions, base.feed, transactionOptions(settings)),
-        gate(shard, partitions, base.feed) {
+        gate(shard, partitions, base.feed),
+        retention(shard, partitions, base.feed,
+                  {.plugins = std::move(plugins),
+                   .interval = std::clamp<Duration>(durationOfMs(settings.retentionCheckMs), 10ms, 30s),
+                   .callTimeout = durationOfMs(settings.pluginCallTimeoutMs)}) {
     base.conditions.add([this](ConditionReport& report) {
       for (const auto& problems : {groups.loadProblems(), transactions.loadProblems()})
         for (const coordinator::LoadProblem& problem : problems)
           report.add(ConditionId::coordinatorNotLoaded, "{}: {}", problem.partition, problem.reason);
+      for (const std::string& line : retention.problems()) report.add(ConditionId::retentionPolicyFailed, "{}", line);
     });
     base.gauges.add([this](metrics::ShardMetrics& shown, auto&) {
       showGroups(groups, shown);
@@ -57,6 +65,7 @@ struct ShardCoordinators {
   coordinator::GroupCoordinator groups;
   coordinator::TransactionCoordinator transactions;
   coordinator::TransactionGate gate;
+  coordinator::PolicyRetention retention;
 };
 
 class CoordinatorModule final : public Module {
@@ -65,7 +74,8 @@ class CoordinatorModule final : public Module {
 
   Co<void> build() override {
     co_await node_.buildOnShards(shards_, [this](Shard& shard, ShardBase& base) {
-      return std::make_unique<ShardCoordinators>(shard, base, *node_.partitions[shard.index()], node_.settings);
+      return std::make_unique<ShardCoordinators>(shard, base, *node_.partitions[shard.index()], node_.settings,
+                                                 node_.options.plugins);
     });
     for (size_t i = 0; i < shards_.size(); ++i)
       node_.coordinators.push_back(
@@ -81,10 +91,19 @@ class CoordinatorModule final : public Module {
     node_.peerHandlers.mayEnter = [this](const coordinator::EntryRequest& request) {
       return coordinator::mayEnterHere(node_.first, node_.coordinators, *node_.controller->image(), request);
     };
+    node_.peerHandlers.groupOffsets = [this](const coordinator::GroupOffsetsRequest& request) {
+      return coordinator::groupOffsetsHere(node_.first, node_.coordinators, *node_.controller->image(), request);
+    };
+  }
+
+  Co<void> serve() override {
+    const coordinator::CoordinatorNode self{node_.id, node_.coordinators, node_.neighbours.get()};
+    co_await node_.onShards(shards_, [self](ShardCoordinators& shard) { shard.retention.start(self); });
   }
 
   Co<void> interrupt() override {
     co_await node_.onShards(shards_, [](ShardCoordinators& shard) {
+      shard.retention.stop();
       shard.gate.stop();
       shard.transactions.stop();
       shard.groups.stop();

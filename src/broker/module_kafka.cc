@@ -32,6 +32,7 @@ class KafkaModule final : public Module {
     co_await node_.buildOnShards(node_.servers, [this](Shard& shard, ShardBase& base) {
       kafka::ServerOptions options{node_.id, node_.options.config, node_.options.dataDirectory};
       options.conditions = [this](Shard& from) { return node_.conditions(from); };
+      options.plugins = node_.options.plugins;
       return std::make_unique<kafka::Server>(shard, std::move(options), base.feed,
                                              controller::ControllerClient(shard, *node_.controller), node_.coordinators,
                                              base.metrics);

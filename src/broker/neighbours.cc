@@ -79,6 +79,17 @@ kj::Promise<Result<void>> Neighbours::mayEnter(NodeId node, coordinator::EntryRe
   return link->mayEnter(request, limit);
 }
 
+kj::Promise<Result<coordinator::GroupOffsets>> Neighbours::groupOffsets(NodeId node,
+                                                                        coordinator::GroupOffsetsRequest request,
+                                                                        Duration limit) {
+  peer::Link* link = links_.control(node);
+  if (link == nullptr) {
+    return Result<coordinator::GroupOffsets>(
+        failure(Error::coordinatorNotAvailable, "the address of node {} is unknown", node));
+  }
+  return link->groupOffsets(request, limit);
+}
+
 kj::Promise<Result<Buffer>> Neighbours::copy(NodeId node, const replica::CopyRequest& request) {
   constexpr Duration kCopyWithin = 10s;
   peer::Link* link = links_.bulk(node);

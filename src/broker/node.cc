@@ -7,6 +7,7 @@
 #include "base/saturating.h"
 #include "broker/module.h"
 #include "broker/options.h"
+#include "broker/plugin_status.h"
 
 namespace mq::broker {
 
@@ -33,6 +34,7 @@ class Node::Impl {
     Serving serving;
     serving.node = node_.id;
     serving.modules = names_;
+    for (const plugin::PluginInfo& info : node_.options.plugins->describe()) serving.plugins.push_back(info.name);
     serving.wasClean = directory.wasClean();
     serving.newDirectory = directory.isNew();
     node_.onProgress = std::move(progress);
@@ -47,6 +49,8 @@ class Node::Impl {
       });
       node_.shards.push_back(built);
     }
+    ShardBase& base = *node_.shards[0];
+    shard().atEnd([status = std::make_unique<PluginStatus>(node_.options.plugins, base.metrics, base.conditions)] {});
     co_await inOrder(&Module::build);
     node_.phase = Phase::joining;
     co_await inOrder(&Module::join);
@@ -73,6 +77,7 @@ class Node::Impl {
     co_await inOrder(&Module::leave);
     node_.phase = Phase::stopping;
     co_await inOrder(&Module::interrupt);
+    node_.options.plugins->stop();
     co_await inReverse(&Module::drain);
     co_await inReverse(&Module::close);
     co_await node_.directory().close();

@@ -9,6 +9,7 @@
 #include "broker/gauges.h"
 #include "config/broker_settings.h"
 #include "controller/metadata_feed.h"
+#include "plugin/plugin_set.h"
 #include "runtime/shard.h"
 
 namespace mq::broker {
@@ -18,6 +19,7 @@ struct NodeOptions {
   std::string dataDirectory;  // absolute
   std::string version;        // shown in the metrics
   ProcessProbe process;       // for the metrics
+  std::shared_ptr<plugin::PluginSet> plugins = std::make_shared<plugin::PluginSet>();
 };
 
 // What a person wants to know once it serves.
@@ -25,6 +27,7 @@ struct Serving {
   Uuid clusterId;
   NodeId node;
   std::vector<std::string> modules;
+  std::vector<std::string> plugins;
   bool newDirectory = false;
   bool wasClean = true;
   size_t topics = 0;

@@ -21,6 +21,7 @@
 #include "cli/output.h"
 #include "cli/small_files.h"
 #include "config/broker_settings.h"
+#include "plugin/loader.h"
 #include "runtime/process.h"
 #include "runtime/tasks.h"
 #include "runtime/uv/limits.h"
@@ -212,7 +213,8 @@ class Announcement {
   }
 
   std::string asLines(const broker::Serving& serving, int64_t milliseconds) const {
-    std::string out = fmt::format("mq {} with the modules {}\n", MQ_VERSION, joined(serving.modules));
+    std::string out = fmt::format("mq {} with the modules {}{}{}\n", MQ_VERSION, joined(serving.modules),
+                                  serving.plugins.empty() ? "" : "; plugins: ", joined(serving.plugins));
     const bool isBroker = settings_.roles.broker;
     out +=
         fmt::format("cluster    {}, node {}{}\n", serving.clusterId, serving.node, isBroker ? "" : ", controller only");
@@ -256,6 +258,8 @@ class Announcement {
     list(serving.advertised);
     out += "],\"modules\":[";
     list(serving.modules);
+    out += "],\"plugins\":[";
+    list(serving.plugins);
     out += "],\"http\":";
     serving.http.empty() ? void(out += "null") : appendJsonBytes(out, asBytes(serving.http));
     out += ",\"peers\":";
@@ -272,6 +276,22 @@ class Announcement {
   std::string directory_;
   bool isThrownAway_;
 };
+
+std::shared_ptr<plugin::PluginSet> loadNodePlugins(const config::BrokerConfig& config, Logger& log) {
+  auto write = [&log](plugin::Severity severity, std::string_view name, std::string_view message) {
+    constexpr LogLevel kLevels[] = {LogLevel::debug, LogLevel::info, LogLevel::warning, LogLevel::error};
+    const LogLevel level = kLevels[static_cast<size_t>(severity)];
+    if (log.enabled(level)) log.write(level, "plugin", fmt::format("plugin {}: {}", name, message));
+  };
+  auto plugins = plugin::loadPlugins({.directory = config.settings().pluginDir,
+                                      .settings = config.pluginTables(),
+                                      .timeout = durationOfMs(config.settings().pluginCallTimeoutMs),
+                                      .log = write});
+  if (!plugins) fail(exitFailed, "{}", plugins.failure().message);
+  for (const plugin::PluginInfo& info : (*plugins)->describe())
+    log.debug("plugin-loaded", "{} {} from {}", info.name, info.version, info.path);
+  return *plugins;
+}
 
 int runServe(const Arguments& arguments) {
   auto begin = std::chrono::steady_clock::now();
@@ -311,11 +331,14 @@ int runServe(const Arguments& arguments) {
   if (!open.empty())
     log->warning("open-listener", "{}: reachable from other machines, without authentication", joined(open));
 
+  const std::shared_ptr<plugin::PluginSet> plugins = loadNodePlugins(loaded, *log);
+
   int exitCode = exitDone;
   UvNode world(nodeOptionsFor(settings), *log);
   world.run([&](Shard& first) -> Co<void> {
-    std::string stopped;  // why it ends, when it is not a signal
-    broker::Node node(first, {loaded, directory, MQ_VERSION, processUsage});
+    std::string stopped;        // why it ends, when it is not a signal
+    KJ_DEFER(plugins->stop());  // also after a stop that timed out: the pools end only when their calls have
+    broker::Node node(first, {loaded, directory, MQ_VERSION, processUsage, plugins});
     first.spawn(systemd::feedWatchdog(first));
     systemd::notify(settings.controllers.empty() ? "STATUS=starting" : "STATUS=waiting for a quorum of controllers");
     kj::Promise<void> extending = extendStartTimeout(first).eagerlyEvaluate(nullptr);

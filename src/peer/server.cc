@@ -110,6 +110,18 @@ class ServicesOf final : public schema::Services::Server {
     return performed(context, handlers_.mayEnter);
   }
 
+  kj::Promise<void> groupOffsets(GroupOffsetsContext context) override {
+    heard_ = shard_.now();
+    if (!handlers_.groupOffsets) return Server::groupOffsets(context);
+    auto found = kj::newPromiseAndFulfiller<Result<coordinator::GroupOffsets>>();
+    tasks_.add(settle(handlers_.groupOffsets(read(context.getParams().getRequest())), kj::mv(found.fulfiller)));
+    return found.promise.then([context](Result<coordinator::GroupOffsets>&& offsets) mutable {
+      if (!offsets) return writeStatus(context.initResults().initStatus(), offsets.failure());
+      auto list = context.initResults().initOffsets(offsets->size());
+      for (uint32_t i = 0; i < list.size(); ++i) list.set(i, (*offsets)[i].value());
+    });
+  }
+
   kj::Promise<void> copy(CopyContext context) override {
     heard_ = shard_.now();
     if (!handlers_.copy) return Server::copy(context);

@@ -52,6 +52,7 @@ void Partition::setAssignment(const metadata::Partition& assignment) {
   const bool wasLeader = isLeader();
   // What came to the old role must not land in the new one.
   if (isNews) log_->withdrawPending(failure(Error::notLeaderOrFollower, "{} has a new leader epoch", name_));
+  if (isNews) setPolicyKeepFrom(Offset(0));
   const bool hasOthers = replicas_ != assignment.replicas;
   leader_ = assignment.leader;
   leaderEpoch_ = assignment.leaderEpoch;
@@ -89,7 +90,9 @@ void Partition::setAssignment(const metadata::Partition& assignment) {
 }
 
 void Partition::setSettings(const config::TopicSettings& settings) {
+  const bool hasNewPolicy = settings_.retentionPolicy != settings.retentionPolicy;
   settings_ = settings;
+  setPolicyKeepFrom(hasNewPolicy ? Offset(0) : policyKeepFrom_);
   if (log_) log_->setSettings(settings);
   releaseDeletions();
   advanceHighWatermark();

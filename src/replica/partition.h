@@ -214,6 +214,14 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
 
   Result<std::vector<ActiveProducer>> producers();
 
+  // --- retention.policy
+
+  std::vector<storage::SegmentInfo> segments() const;  // on this node's disk
+  // Retention may delete nothing from this offset on. It is INT64_MAX without a policy, and 0 until the policy has
+  // decided in this leader epoch.
+  Offset retentionKeepFrom() const;
+  void setPolicyKeepFrom(Offset offset);
+
   // --- a leader and its followers (sessions of Partitions)
 
   // What the follower hears of the partition, from the place that it named: an error, a divergence, bytes up to the log
@@ -351,6 +359,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   bool isWatched_ = false;
   bool isReadElsewhere_ = false;
   Instant proposeAfter_;
+  Offset policyKeepFrom_{0};
 
   // As follower.
   Offset leaderHighWatermark_{-1};

@@ -175,6 +175,15 @@ void Partitions::take(const metadata::Topic& topic, int32_t index) {
   tasks_.add(open(id, {topic.name, index}));
 }
 
+std::vector<TopicIdPartition> Partitions::ledWithRetentionPolicy() const {
+  std::vector<TopicIdPartition> ids;
+  for (const auto& [id, partition] : partitions_) {
+    const config::TopicSettings& settings = partition->settings();
+    if (partition->isLeader() && settings.cleanup.deletes && !settings.retentionPolicy.empty()) ids.push_back(id);
+  }
+  return ids;
+}
+
 kj::Promise<void> Partitions::open(TopicIdPartition id, TopicPartition name) {
   auto run = [](Partitions& self, TopicIdPartition id, TopicPartition name) -> Co<void> {
     const storage::WasDeleted wasDeleted = [image = self.image_](const TopicId& topic) {

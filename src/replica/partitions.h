@@ -92,6 +92,8 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
   // Lets go of every log: before LogShard::close().
   void close();
 
+  std::vector<TopicIdPartition> ledWithRetentionPolicy() const;
+
   // For DescribeLogDirs.
   struct Usage {
     TopicPartition name;

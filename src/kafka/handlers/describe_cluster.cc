@@ -1,5 +1,6 @@
 #include "kafka/handlers/handlers.h"
 #include "kafka/handlers/lookup.h"
+#include "plugin/names.h"
 #include "wire/describe_cluster_request.h"
 #include "wire/describe_cluster_response.h"
 
@@ -45,6 +46,19 @@ Co<wire::DescribeClusterResponse> describeCluster(Request& request, wire::Descri
                                      .isProblem = condition.isProblem,
                                      .summary = std::move(condition.summary),
                                      .items = std::move(condition.items)});
+  }
+  if (asked.includePlugins) {
+    for (const plugin::PluginInfo& info : server.plugins().describe())
+      response.plugins.push_back({.name = info.name,
+                                  .version = info.version,
+                                  .description = info.description,
+                                  .path = info.path,
+                                  .provides = plugin::providedBy(info),
+                                  .calls = static_cast<int64_t>(info.stats.calls),
+                                  .failures = static_cast<int64_t>(info.stats.failures),
+                                  .hungCalls = static_cast<int64_t>(info.stats.hung),
+                                  .isFailing = info.stats.failing,
+                                  .lastError = info.stats.lastError});
   }
   co_return response;
 }

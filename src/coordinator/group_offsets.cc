@@ -1,0 +1,55 @@
+#include "coordinator/group_offsets.h"
+
+#include <numeric>
+
+#include "coordinator/group_coordinator.h"
+
+namespace mq::coordinator {
+
+kj::Promise<Result<GroupOffsets>> groupOffsetsHere(Shard& from, const std::vector<CoordinatorShard>& shards,
+                                                   const metadata::Image& image, const GroupOffsetsRequest& request) {
+  const metadata::TopicRef offsetsTopic = image.topic(kOffsetsTopic), topic = image.topic(request.topic);
+  if (offsetsTopic == nullptr) return Result<GroupOffsets>(Error::notCoordinator);
+  if (topic == nullptr) return Result<GroupOffsets>(Error::unknownTopicId);
+
+  std::vector<int32_t> partitions(topic->partitionCount());
+  std::iota(partitions.begin(), partitions.end(), 0);
+  Groups::FetchGroup fetch;
+  fetch.groupId = request.group;
+  fetch.topics.emplace().push_back({.name = topic->name, .partitionIndexes = std::move(partitions)});
+  auto step = [fetch = std::move(fetch), id = request.topic](Groups& groups, const Now& now,
+                                                             Answer<Groups::FetchedGroup> answer, Effects& effects) {
+    // Offsets are stored by topic name, and the coordinator's shard may know another topic of that name.
+    if (now.image.topic(id) == nullptr) {
+      Groups::FetchedGroup unknown;
+      unknown.errorCode = Error::unknownTopicId;
+      return effects.answer(std::move(answer), std::move(unknown));
+    }
+    groups.fetch(fetch, false, now, std::move(answer), effects);
+  };
+
+  const int32_t index = partitionOf(request.group, offsetsTopic->partitionCount());
+  const uint32_t owner = replica::shardOf({offsetsTopic->id, index}, from.count());
+  auto fetched = from.call(owner, [there = shards[owner].groups, index, step = std::move(step)]() mutable {
+    return there->ask<Groups::FetchedGroup>(index, std::move(step));
+  });
+  return fetched.then([](Result<Groups::FetchedGroup>&& group) -> Result<GroupOffsets> {
+    if (!group) return group.failure();
+    if (group->errorCode != Error::none) return group->errorCode;
+    GroupOffsets offsets;
+    for (const auto& partition : group->topics.front().partitions) offsets.emplace_back(partition.committedOffset);
+    return offsets;
+  });
+}
+
+kj::Promise<Result<GroupOffsets>> groupOffsets(Shard& from, const CoordinatorNode& node, const metadata::Image& image,
+                                               const GroupOffsetsRequest& request) {
+  const metadata::TopicRef offsetsTopic = image.topic(kOffsetsTopic);
+  if (offsetsTopic == nullptr) return Result<GroupOffsets>(GroupOffsets());  // no group has committed yet
+  const NodeId leader = offsetsTopic->partition(partitionOf(request.group, offsetsTopic->partitionCount()))->leader;
+  if (leader == kNoNode) return Result<GroupOffsets>(Error::coordinatorNotAvailable);
+  if (leader == node.id || node.others == nullptr) return groupOffsetsHere(from, node.shards, image, request);
+  return from.call(0, [others = node.others, leader, request] { return others->groupOffsets(leader, request, 10s); });
+}
+
+}  // namespace mq::coordinator
