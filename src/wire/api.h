@@ -9,6 +9,7 @@
 namespace mq::wire {
 
 inline constexpr int16_t kApiVersionsKey = 18;
+inline constexpr int16_t kOwnApiKeysFrom = 23000;  // mq's own requests; ApiVersions lists them only to mq's client
 
 struct Api {
   int16_t key;

@@ -1,4 +1,4 @@
-# A schema file that comes or goes is noticed when meson configures: run `meson setup --reconfigure` then.
+# Meson notices an added or removed schema file only when it configures: run `meson setup --reconfigure` then.
 wire_generate = files('generate.py')
 wire_options = ['--apis', '--sources', '4']
 wire_generated = custom_target('wire_messages',

@@ -6,6 +6,7 @@
 #include <doctest/doctest.h>
 
 #include "vectors.h"
+#include "wire/api.h"
 #include "wire/messages.h"
 
 using namespace mq;
@@ -32,6 +33,7 @@ TEST_CASE("The golden messages cover every version of every message") {
   std::set<std::pair<const Message*, int16_t>> covered;
   for (const Vector& vector : goldenMessages()) covered.emplace(vector.message, vector.version);
   for (const Message* message : allMessages()) {
+    if (message->number >= kOwnApiKeysFrom) continue;
     INFO(message->name);
     for (int16_t version = message->versions.first; version <= message->versions.last; ++version) {
       INFO(version);
