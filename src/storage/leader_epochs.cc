@@ -1,10 +1,16 @@
 #include "storage/leader_epochs.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "storage/text_lines.h"
 
 namespace mq::storage {
+
+LeaderEpoch epochAt(const std::vector<EpochStart>& entries, Offset offset) {
+  auto behind = std::ranges::upper_bound(entries, offset, {}, &EpochStart::start);
+  return behind == entries.begin() ? kNoLeaderEpoch : (behind - 1)->epoch;
+}
 
 bool LeaderEpochs::assign(LeaderEpoch epoch, Offset start) {
   if (!entries_.empty() && epoch <= entries_.back().epoch) return false;
@@ -19,9 +25,8 @@ std::optional<LeaderEpoch> LeaderEpochs::latest() const {
 }
 
 std::optional<LeaderEpoch> LeaderEpochs::epochOf(Offset offset) const {
-  auto behind = std::ranges::upper_bound(entries_, offset, {}, &EpochStart::start);
-  if (behind == entries_.begin()) return std::nullopt;
-  return (behind - 1)->epoch;
+  const LeaderEpoch epoch = epochAt(entries_, offset);
+  return epoch == kNoLeaderEpoch ? std::nullopt : std::optional(epoch);
 }
 
 std::optional<EpochBoundary> LeaderEpochs::endOffsetFor(LeaderEpoch epoch, Offset logEnd) const {
@@ -46,6 +51,15 @@ bool LeaderEpochs::truncateFromStart(Offset start) {
   covering->start = start;
   entries_.erase(entries_.begin(), covering);
   return true;
+}
+
+void LeaderEpochs::extendBackwards(const std::vector<EpochStart>& older, Offset start) {
+  const std::vector<EpochStart> newer = std::exchange(entries_, {});
+  for (const EpochStart& entry : older) {
+    if (newer.empty() || entry.start < newer.front().start) assign(entry.epoch, entry.start);
+  }
+  for (const EpochStart& entry : newer) assign(entry.epoch, entry.start);
+  truncateFromStart(start);
 }
 
 std::string LeaderEpochs::encode() const {

@@ -26,6 +26,9 @@ struct EpochBoundary {
   friend bool operator==(const EpochBoundary&, const EpochBoundary&) = default;
 };
 
+// The epoch that wrote the offset; -1 if it lies below the first entry.
+LeaderEpoch epochAt(const std::vector<EpochStart>& entries, Offset offset);
+
 class LeaderEpochs {
  public:
   // A batch of `epoch` was or will be appended at `start`. True: a new entry (write the file). An epoch at or below the
@@ -40,6 +43,8 @@ class LeaderEpochs {
   bool truncateFromEnd(Offset end);
   // The log now starts at `start`: entries wholly below it go, the one that covers it starts there. True: changed.
   bool truncateFromStart(Offset start);
+  // The log now starts at the lower offset `start`; `older` are the epochs of the added records.
+  void extendBackwards(const std::vector<EpochStart>& older, Offset start);
   void clear() { entries_.clear(); }
 
   const std::vector<EpochStart>& entries() const { return entries_; }

@@ -79,6 +79,9 @@ kj::Promise<Result<void>> Log::restartAt(Offset offset, RestartState state, Remo
   return parts_->truncation.restartAt(offset, std::move(state), removed);
 }
 
+kj::Promise<Result<void>> Log::prepend(OlderSegment segment) { return parts_->truncation.prepend(std::move(segment)); }
+const std::string& Log::directory() const { return parts_->directory; }
+
 void Log::suspect(Offset offset) { parts_->home.suspect(name(), offset); }
 std::vector<OffsetRange> Log::damage() const { return parts_->repair.damage(); }
 bool Log::isUnreadable() const { return parts_->repair.isUnreadable(); }

@@ -134,6 +134,16 @@ struct RestartState {
   std::vector<EpochStart> epochs;  // those that begin at or above the start are ignored
 };
 
+// Committed records that precede a log's first segment. The file olderSegmentPath() holds their batches.
+struct OlderSegment {
+  OffsetRange offsets;  // they end at the base of the first segment; empty: no file, only the start moves
+  Offset start;         // the new log start
+  WallMs lastAppend = kNoTimestamp;
+  std::vector<AbortedTransaction> aborted;  // those whose marker is in the segment, in the order of the markers
+  std::vector<EpochStart> epochs;
+};
+std::string olderSegmentPath(const std::string& directory, Offset base);  // recovery removes such a file
+
 // Modules that may limit retention.
 enum class RetentionOwner : uint8_t { tier, policy };
 
@@ -237,6 +247,9 @@ class Log final {
   kj::Promise<Result<void>> restartAt(Offset offset, Removed removed = Removed::discard);
   // The same, for a log that continues records kept elsewhere. The state is durable before the new start is.
   kj::Promise<Result<void>> restartAt(Offset offset, RestartState state, Removed removed = Removed::discard);
+  // Puts the segment in front of the log and lowers the start. Resolves when both are durable. Appends wait for it.
+  kj::Promise<Result<void>> prepend(OlderSegment segment);
+  const std::string& directory() const;
   // Seals the active segment if it holds anything.
   Result<void> roll();
   Result<void> rollIfOlderThan(int64_t ms);  // counted from the segment's first append

@@ -40,6 +40,7 @@ class LogAppender {
   bool announce();  // tells the observer of a new log end; false: there is none
   void endTurn();
   void makeDirectory();
+  void openSegment(Offset base);
 
   // For a truncation. Nothing is queued.
   void truncateTo(Offset end);
@@ -82,7 +83,6 @@ class LogAppender {
   std::optional<Failure> makeRoom(uint64_t bytes, OffsetRange batch);
   std::optional<Failure> noteGaps(Offset below);
   bool mustRoll(const HeldSegment& active, uint64_t bytes, Offset last);
-  void openSegment(Offset base);
   void sealActive();
   void refuse(std::unique_ptr<Pending> pending, Failure failure);
   void takeBack(std::vector<Queued>& writes, Offset end, uint64_t size, const kj::Exception& reason);

@@ -36,6 +36,7 @@ void LogCleaning::rollForCompaction() {
 }
 
 std::optional<CleanRange> LogCleaning::cleanRange() {
+  if (log_.settings().remoteStorage) return std::nullopt;  // the leader compacts its objects in the store instead
   if (log_.unusable() || log_.truncation.isRunning() || uncleanable_ || !log_.durability.isListed() ||
       !log_.settings().cleanup.compacts || log_.segments.size() < 2)
     return std::nullopt;
@@ -100,7 +101,7 @@ std::optional<CleanPlan> LogCleaning::planClean(CleanRange range) {
 }
 
 bool LogCleaning::isReplaceable(const CleanedGroup& group) const {
-  if (log_.unusable() || log_.truncation.isRunning() || replacing_) return false;
+  if (log_.unusable() || log_.truncation.isRunning() || replacing_ || log_.settings().remoteStorage) return false;
   auto at = log_.segments.find(group.replaced.front().base);
   for (const SegmentFacts& facts : group.replaced) {
     if (at == log_.segments.end() || std::next(at) == log_.segments.end()) return false;

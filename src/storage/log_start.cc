@@ -107,6 +107,17 @@ Co<std::optional<Failure>> LogStart::storeNewStart() {
   co_return log_.unusable();
 }
 
+Co<std::optional<Failure>> LogStart::lowerTo(Offset start) {
+  const Offset before = start_;
+  co_await log_.home.storeStart(log_.name, start);
+  if (start_ == before) {
+    start_ = storedStart_ = start;
+    co_return std::nullopt;
+  }
+  co_await log_.home.storeStart(log_.name, start_);
+  co_return failure(Error::invalidRequest, "records of {} were deleted in the meantime", log_.name);
+}
+
 // Not before the producer snapshot behind them is safe, else what only they tell of producers would be forgotten;
 // unless there is no space for it, since deleting must work on a full disk.
 void LogStart::dropSegmentsBelowStart() {
@@ -160,6 +171,9 @@ void LogStart::unlinkLater(std::vector<std::string> paths) {
 // Neither retention nor a full disk deletes a segment that reaches above this offset.
 Offset LogStart::keepFrom() const {
   Offset offset = std::min(log_.offsets.highWatermark(), log_.durability.durableEnd());
+  // A tiered log keeps everything until its replica has said what is uploaded.
+  const bool hasTierLimit = limits_[static_cast<size_t>(RetentionOwner::tier)].ms.has_value();
+  if (log_.settings().remoteStorage && !hasTierLimit) return Offset(0);
   for (const RetentionLimits& limits : limits_) offset = std::min(offset, limits.keepFrom);
   return offset;
 }

@@ -35,7 +35,8 @@ class LogStart {
 
   void storeInsideBatch(Offset base);  // the first segment begins at `base`, below the start
   void restartAt(Offset offset) { start_ = offset; }
-  Co<std::optional<Failure>> storeNewStart();  // after restartAt(), once the segments are gone
+  Co<std::optional<Failure>> storeNewStart();        // after restartAt(), once the segments are gone
+  Co<std::optional<Failure>> lowerTo(Offset start);  // the segments reach back to it; throws I/O errors
 
   void dropSegmentsBelowStart();
   void unlinkLater(std::vector<std::string> paths);

@@ -18,6 +18,7 @@ class LogTruncation {
   // As in Log.
   kj::Promise<Result<void>> truncateTo(Offset offset, Removed removed);
   kj::Promise<Result<void>> restartAt(Offset offset, RestartState state, Removed removed);
+  kj::Promise<Result<void>> prepend(OlderSegment older);  // log_prepend.cc
 
  private:
   using Answer = kj::Own<kj::PromiseFulfiller<Result<void>>>;
@@ -30,6 +31,8 @@ class LogTruncation {
   void truncateLastSegment();
   Co<std::optional<Failure>> storeLoweredOffsets();
   Co<std::optional<Failure>> lowerMark(Offset mark);
+  Co<void> prependNow(OlderSegment older, Answer answer);
+  Co<std::optional<Failure>> insertOlder(const OlderSegment& older);
   void finishCut(std::optional<Failure> failed, kj::PromiseFulfiller<Result<void>>& answer);
 
   LogParts& log_;
