@@ -30,7 +30,7 @@ std::vector<controller::ReplicaLog> describeLogs(replica::Partitions& partitions
                       .leaderEpoch = partition->leaderEpoch(),
                       .lastEpoch = partition->lastEpoch(),
                       .lastEpochStart = partition->lastEpochStart(),
-                      .start = partition->logStart(),
+                      .start = partition->localStart(),
                       .highWatermark = partition->highWatermark(),
                       .end = partition->logEnd()});
     }

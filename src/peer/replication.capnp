@@ -22,6 +22,7 @@ struct Place {
   durable @6 :Int64;
   logStart @7 :Int64;
   compacted @8 :Int64;  # 0 from an older node
+  isRecalled @9 :Bool;
 }
 
 struct Dropped {

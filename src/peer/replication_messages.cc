@@ -50,6 +50,7 @@ void write(schema::FollowRequest::Builder into, const replica::FollowRequest& re
     places[i].setDurable(place.durable.value());
     places[i].setLogStart(place.logStart.value());
     places[i].setCompacted(place.compacted.value());
+    places[i].setIsRecalled(place.isRecalled);
   }
   auto dropped = into.initDropped(checkedSize(request.dropped));
   for (unsigned i = 0; i < dropped.size(); ++i) writeId(dropped[i], request.dropped[i]);
@@ -67,7 +68,8 @@ replica::FollowRequest read(schema::FollowRequest::Reader request) {
                              .lastEpoch = epochOf(place.getLastEpoch()),
                              .durable = offsetAtLeast(0, place.getDurable()),
                              .logStart = offsetAtLeast(0, place.getLogStart()),
-                             .compacted = offsetAtLeast(0, place.getCompacted())});
+                             .compacted = offsetAtLeast(0, place.getCompacted()),
+                             .isRecalled = place.getIsRecalled()});
   }
   result.dropped.reserve(checkedSize(request.getDropped()));
   for (auto dropped : request.getDropped()) result.dropped.push_back(readId(dropped));

@@ -84,6 +84,7 @@ void Followers::gone(const FollowerId& who, Instant now) {
   if (found == others_.end() || who.session != found->second.session) return;
   if (isCurrent(found->second)) found->second.caughtUp = now;
   found->second.isLive = false;
+  found->second.isRecalled = false;
 }
 
 void Followers::grown(Offset end, Instant now) {
@@ -120,6 +121,17 @@ void Followers::setCompacted(NodeId node, Offset end) {
 Offset Followers::compactedEnd(Offset own) const {
   for (const auto& [node, other] : others_) own = std::min(own, other.compacted);
   return own;
+}
+
+void Followers::setRecalled(NodeId node, bool is) {
+  if (auto found = others_.find(node); found != others_.end()) found->second.isRecalled = is;
+}
+
+std::vector<NodeId> Followers::notRecalled() const {
+  std::vector<NodeId> nodes;
+  for (const auto& [node, other] : others_)
+    if (!other.isRecalled) nodes.push_back(node);
+  return nodes;
 }
 
 bool Followers::beginAt(Offset start) const {

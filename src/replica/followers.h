@@ -44,6 +44,7 @@ class Followers {
   bool placed(const FollowerId& who, Offset position, OffsetRange durable, Instant now);
   bool reported(const FollowerId& who, OffsetRange durable, Instant now);
   void setCompacted(NodeId node, Offset end);     // after placed() or reported() has accepted the sender
+  void setRecalled(NodeId node, bool is);         // likewise
   void gone(const FollowerId& who, Instant now);  // its session has ended
   void grown(Offset end, Instant now);            // the log has
 
@@ -57,6 +58,8 @@ class Followers {
   Offset durableEnd(Offset own) const;
   // The lowest compacted offset over all replicas, in sync or not. A replica that has not reported counts as 0.
   Offset compactedEnd(Offset own) const;
+  // The replicas, in sync or not, that have not reported that their log holds all tiered records.
+  std::vector<NodeId> notRecalled() const;
   // Whether all of them would begin there, or later, if they led.
   bool beginAt(Offset start) const;
 
@@ -105,6 +108,7 @@ class Followers {
     Offset durable{-1};
     Offset start{-1};
     Offset compacted{0};
+    bool isRecalled = false;
     Instant caughtUp;  // the last moment of which it holds all that was here then
     // Of this moment it will, once it is durable up to here.
     Offset nextEnd{0};

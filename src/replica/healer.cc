@@ -92,7 +92,8 @@ Co<void> Healer::mend(Case& ailing) {
 Co<Result<Mended>> Healer::mendFrom(NodeId node, Partition& partition, OffsetRange damage) {
   Buffer copy;
   // The log may start within the batch.
-  for (Offset from = std::max(damage.first, partition.logStart()); from < damage.end && copy.size() < kPatchBytesMax;) {
+  for (Offset from = std::max(damage.first, partition.localStart());
+       from < damage.end && copy.size() < kPatchBytesMax;) {
     Result<Buffer> more = co_await copy_(node, {partition.id(), from});
     if (!more) co_return more.failure();
     const Offset end = endOf(*more);

@@ -32,7 +32,6 @@ Partition::~Partition() {
   if (log_) log_->observe(nullptr);
 }
 
-Offset Partition::logStart() const { return log_ ? log_->start() : Offset{-1}; }
 Offset Partition::logEnd() const { return log_ ? log_->end() : Offset{-1}; }
 Offset Partition::lastStableOffset() const { return log_ ? log_->lastStableOffset(highWatermark_) : Offset{-1}; }
 uint64_t Partition::sizeBytes() const { return log_ ? log_->sizeBytes() : 0; }
@@ -62,16 +61,14 @@ void Partition::setAssignment(const metadata::Partition& assignment) {
   isInSync_ = std::ranges::count(assignment.isr, self_) > 0;
   callHealer();
   if (isLeader()) {
-    const Instant now = shard_.now();
     if (isNews) {
-      epochStart_ = log_->end();
-      log_->setCompactedEverywhere(std::min(log_->compactedEverywhere(), epochStart_));
-      followers_.begin(assignment.replicas, assignment.isr, assignment.partitionEpoch, epochStart_, now);
-      proposeAfter_ = now;
+      beginLeading(assignment.isr, assignment.partitionEpoch);
     } else {
+      const Instant now = shard_.now();
       if (assignment.partitionEpoch > followers_.partitionEpoch()) proposeAfter_ = now;
       followers_.commit(assignment.replicas, assignment.isr, assignment.partitionEpoch, now);
     }
+    if (isNews) compareWithTier();
     releaseDeletions();
     advanceHighWatermark();
     lookAtFollowers(true);
@@ -84,16 +81,28 @@ void Partition::setAssignment(const metadata::Partition& assignment) {
       endWaits();
     }
     if (isNews) leaderHighWatermark_ = leaderStart_ = Offset(-1);
+    if (isNews) compareWithTier();
   }
+  if (isNews) tierChanged();
   // A new replica that heard of it before us has named its place already, and waits for us.
   if (isNews || wasInSync != isInSync_ || (hasOthers && isLeader())) watcher_.changed(*this);
 }
 
+void Partition::beginLeading(std::vector<NodeId> isr, int32_t partitionEpoch) {
+  epochStart_ = log_->end();
+  log_->setCompactedEverywhere(std::min(log_->compactedEverywhere(), epochStart_));
+  proposeAfter_ = shard_.now();
+  followers_.begin(replicas_, isr, partitionEpoch, epochStart_, proposeAfter_);
+}
+
 void Partition::setSettings(const config::TopicSettings& settings) {
   const bool hasNewPolicy = settings_.retentionPolicy != settings.retentionPolicy;
+  const bool changesRecall = settings.remoteRecall != settings_.remoteRecall;
   settings_ = settings;
   setPolicyKeepFrom(hasNewPolicy ? Offset(0) : policyKeepFrom_);
   if (log_) log_->setSettings(settings);
+  tierChanged();
+  if (changesRecall && isFollower()) watcher_.followAnew(*this);
   releaseDeletions();
   advanceHighWatermark();
 }
@@ -111,6 +120,7 @@ void Partition::stop(const Failure& why) {
   log_ = nullptr;
   nextAssignment_.reset();
   endWaits();
+  tierChanged();
   watcher_.changed(*this);
 }
 
@@ -133,7 +143,7 @@ Error Partition::epochProblem(LeaderEpoch currentLeaderEpoch) const {
 
 Error Partition::unserved(LeaderEpoch currentLeaderEpoch) const {
   if (Error error = epochProblem(currentLeaderEpoch); error != Error::none) return error;
-  if (leader_ != self_) return Error::notLeaderOrFollower;
+  if (leader_ != self_ || needsTierSeed_) return Error::notLeaderOrFollower;
   if (log_->offlineReason()) return Error::kafkaStorageError;
   return Error::none;
 }
@@ -271,7 +281,7 @@ bool Partition::isStillActive() {
 
 void Partition::advanceHighWatermark() {
   // While fewer are in sync than min.insync.replicas asks for, the high watermark stands still (KIP-966).
-  if (!log_ || !isLeader() || followers_.inSync().size() < inSyncNeeded()) return;
+  if (!log_ || !isLeader() || needsTierSeed_ || followers_.inSync().size() < inSyncNeeded()) return;
   Offset next = followers_.durableEnd(log_->durableEnd());
   if (next > highWatermark_) setHighWatermark(next);
 }
@@ -334,6 +344,7 @@ Fetched Partition::fetch(const Fetch& request) {
       request.followerMayServe && isFollower() && !isCutting_ && (isInSync_ || request.rack.empty());
   fetched.error = epochProblem(request.currentLeaderEpoch);
   if (fetched.error == Error::none && leader_ != self_ && !asFollower) fetched.error = Error::notLeaderOrFollower;
+  if (fetched.error == Error::none && needsTierSeed_) fetched.error = Error::notLeaderOrFollower;
   if (fetched.error == Error::none && log_->offlineReason()) fetched.error = Error::kafkaStorageError;
   if (fetched.error != Error::none) return fetched;
 
@@ -483,9 +494,12 @@ kj::Promise<Result<Offset>> Partition::deleteRecords(Offset before) {
   }
   auto run = [](std::shared_ptr<Partition> self, Offset target) -> Co<Result<Offset>> {
     const uint64_t reign = self->reign_;
-    Result<Offset> moved = co_await self->log_->deleteRecordsTo(target);
+    const bool isTiered = self->settings_.remoteStorage;
+    kj::Promise<Result<Offset>> moving =
+        isTiered ? kj::Promise<Result<Offset>>(self->deleteTieredRecords(target)) : self->log_->deleteRecordsTo(target);
+    Result<Offset> moved = co_await moving;
     if (!moved) co_return moved;
-    self->durableStart_ = std::max(self->durableStart_, *moved);
+    if (!isTiered) self->durableStart_ = std::max(self->durableStart_, *moved);
     co_await self->whenAllBeginAt(*moved);
     if (auto why = self->lost(reign)) co_return *why;
     co_return moved;

@@ -32,11 +32,14 @@
 #include "replica/followers.h"
 #include "replica/rate.h"
 #include "replica/replication.h"
+#include "replica/tier.h"
 #include "runtime/file.h"
 #include "runtime/shard.h"
 #include "storage/log.h"
 
 namespace mq::replica {
+
+class RemoteReader;
 
 enum class Acks : int16_t { none = 0, leader = 1, all = -1 };
 enum class Isolation : int8_t { readUncommitted = 0, readCommitted = 1 };
@@ -97,6 +100,7 @@ struct Fetched {
   NodeId readFrom = kNoNode;  // instead of bytes: a replica in the consumer's rack
   storage::ColdRange cold;    // instead of bytes, with Disk::avoid: to be loaded before it is asked again
   bool hasMore = false;       // readable records follow that a size limit or the end of the segment left out
+  uint32_t downloads = 0;    // Partition::downloads() at the time of the fetch
 
   uint64_t cost() const { return length + cold.length; }  // against a request's limit
 
@@ -166,7 +170,8 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   size_t inSyncNeeded() const { return config::inSyncNeeded(settings_, replicationFactor()); }
   const config::TopicSettings& settings() const { return settings_; }
   bool hasSpace() const { return log_ != nullptr && log_->hasSpace(); }  // false at the free-disk floor
-  Offset logStart() const;
+  Offset logStart() const;    // what clients see; in a tiered partition it may be below the local start
+  Offset localStart() const;  // of the log on this node
   Offset logEnd() const;
   LeaderEpoch lastEpoch() const { return log_ ? log_->lastEpoch() : kNoLeaderEpoch; }  // of the last batch
   Offset lastEpochStart() const { return log_ ? log_->lastEpochStart() : Offset(-1); }
@@ -276,7 +281,33 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   void holdBack(bool held);
   bool takeLackOfSpace() { return std::exchange(lacksSpace_, false); }
 
+  // --- tiered storage (tier/)
+
+  const metadata::TierHeadRef& tierHead() const { return tierHead_; }  // never null
+  bool isStopped() const { return stopped_.has_value(); }
+  // The log, for this turn. Null while it is offline, is being truncated or needs a seed.
+  storage::Log* tieredLog();
+  // The local records below this offset are in the store or deleted, so the local log does not need them.
+  Offset tieredEnd() const;
+  void limitLocalRetention();  // to tieredEnd(), which grows while a follower catches up
+  // The log cannot continue the head. Until seedFromTier(), a leader serves nothing and a follower fetches nothing.
+  bool needsTierSeed() const { return needsTierSeed_; }
+  // Restarts the log at the seed's end if necessary. A leader also writes the markers that the log has lost.
+  kj::Promise<Result<void>> seedFromTier(TierSeed seed);
+  void followWithoutTierSeed();  // the store fails, but the leader's local log may be enough
+  bool isRecalled() const;       // remote.log.recall is set, and the local log holds all tiered records
+  void localStartLowered();      // by a recall
+  void downloaded() {
+    ++downloads_;
+    if (!stopped_) watcher_.changed(*this);
+  }
+  uint32_t downloads() const { return downloads_; }
+  kj::Promise<Result<EpochEnd>> findEpochEnd(LeaderEpoch epoch, LeaderEpoch currentLeaderEpoch);
+
   // --- the owner's side (Partitions)
+  void setTier(Tier* tier);
+  void setRemoteReader(RemoteReader* remote) { remote_ = remote; }
+  void setTierHead(metadata::TierHeadRef head);  // before the assignment of the same image
   // A cut that is under way comes to its end first: until then the partition stays what it was, a follower.
   void setAssignment(const metadata::Partition& assignment);
   void setSettings(const config::TopicSettings& settings);
@@ -308,6 +339,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   // Where the records of an epoch end here, of our leader epoch or an earlier one; -1: nothing is known of it.
   EpochEnd boundaryOf(LeaderEpoch epoch) const;
   bool isFollower() const { return !stopped_ && leader_ != self_ && leader_ != kNoNode; }
+  void beginLeading(std::vector<NodeId> isr, int32_t partitionEpoch);
   void endWaits();
   void callHealer();
   void noteRead(Offset from);
@@ -329,6 +361,19 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   Offset readableEnd(Isolation isolation) const;
   Result<std::vector<AbortedTransaction>> abortedIn(const storage::LogSlice& slice, Offset upTo);
 
+  void tierChanged();
+  bool agreesWithTier() const;  // the log has the head's last record, or starts after it
+  void compareWithTier();
+  bool awaitsTierSeed(Offset start);
+  bool lacksTierHead(const Followed& news) const;
+  std::vector<storage::ProducerView> unfinishedTieredTransactions() const;
+  storage::Removed fateBefore(const TierSeed& seed) const;
+  Co<Result<void>> applyTierSeed(TierSeed seed);
+  Co<Result<Offset>> deleteTieredRecords(Offset before);
+  bool fetchRemote(const Fetch& request, Offset upTo, Fetched& fetched);
+  Result<std::optional<EpochEnd>> tieredBoundaryOf(LeaderEpoch epoch);
+  kj::Promise<Result<storage::TimestampedOffset>> offsetForTime(int64_t timestamp);
+
   const TopicIdPartition id_;
   const TopicPartition name_;
   Shard& shard_;
@@ -343,6 +388,13 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   std::vector<NodeId> adding_;
   bool isInSync_ = false;
   config::TopicSettings settings_;
+
+  // Tiered storage.
+  Tier* tier_ = nullptr;
+  RemoteReader* remote_ = nullptr;
+  metadata::TierHeadRef tierHead_ = std::make_shared<const metadata::TierHead>();
+  bool needsTierSeed_ = false;
+  uint32_t downloads_ = 0;
 
   // Health.
   bool isHeldBack_ = false;

@@ -22,18 +22,19 @@ bool hasLaterEpoch(Bytes batches, LeaderEpoch epoch) {
 }  // namespace
 
 std::optional<FollowPlace> Partition::followPlace() const {
-  if (!isFollower() || isCutting_ || isHeldBack_ || log_->offlineReason()) return std::nullopt;
+  if (!isFollower() || isCutting_ || isHeldBack_ || needsTierSeed_ || log_->offlineReason()) return std::nullopt;
   return FollowPlace{.id = id_,
                      .leaderEpoch = leaderEpoch_,
                      .from = log_->end(),
                      .lastEpoch = log_->lastEpoch(),
                      .durable = log_->durableEnd(),
                      .logStart = std::min(durableStart_, log_->start()),
-                     .compacted = log_->compactedEnd()};
+                     .compacted = log_->compactedEnd(),
+                     .isRecalled = isRecalled()};
 }
 
 kj::Promise<Partition::Next> Partition::replicate(Followed news, std::shared_ptr<void> buffer) {
-  if (!isFollower() || isCutting_) return Next::stay;
+  if (!isFollower() || isCutting_ || needsTierSeed_) return Next::stay;
   switch (news.error) {
     case Error::none:
     case Error::offsetOutOfRange: break;
@@ -43,7 +44,8 @@ kj::Promise<Partition::Next> Partition::replicate(Followed news, std::shared_ptr
   if (news.leaderEpoch != leaderEpoch_) return Next::stay;
   if (news.error == Error::offsetOutOfRange) {
     leaderStart_ = news.logStart;
-    beginAt(news.logStart, fateOf(news.logStart));
+    if (lacksTierHead(news)) return Next::later;
+    if (!awaitsTierSeed(news.logStart)) beginAt(news.logStart, fateOf(news.logStart));
     return Next::stay;
   }
   if (news.diverging.end.value() >= 0) {
@@ -164,6 +166,7 @@ void Partition::cutTo(Offset end) {
 }
 
 void Partition::beginAt(Offset start, storage::Removed removed) {
+  if (awaitsTierSeed(start)) return;
   shard_.log().info("log-begins-anew",
                     "{}: restarting the log at offset {} in place of [{}, {}), to follow node {} in epoch {}", name_,
                     start, log_->start(), log_->end(), leader_, leaderEpoch_);

@@ -13,11 +13,13 @@ Followed Partition::follow(const FollowerId& who, const FollowPlace& place, bool
     return news;
   }
   news.highWatermark = highWatermark_;
-  news.logStart = log_->start();
+  news.logStart = logStart();
   // Where the follower's last epoch ended earlier here, or never was, it has records that are not ours (KIP-101,
   // KIP-279). Only then is an end behind ours out of range: both say so together.
   bool isForeign = false;
-  if (place.lastEpoch != kNoLeaderEpoch) {
+  const bool continuesTier =
+      !tierHead_->isEmpty() && place.from == tierHead_->end && place.lastEpoch == tierHead_->lastEpoch;
+  if (place.lastEpoch != kNoLeaderEpoch && !continuesTier) {
     EpochEnd end = boundaryOf(place.lastEpoch);
     if (end.end.value() >= 0 && (end.epoch < place.lastEpoch || end.end < place.from)) {
       news.diverging = {end.epoch, end.end};
@@ -34,6 +36,7 @@ Followed Partition::follow(const FollowerId& who, const FollowPlace& place, bool
   }
   if (isNew && followers_.placed(who, place.from, {place.logStart, place.durable}, shard_.now())) {
     followers_.setCompacted(who.node, place.compacted);
+    followers_.setRecalled(who.node, place.isRecalled);
     advanceCompacted();
     advanceHighWatermark();
     releaseDeletions();
@@ -129,7 +132,7 @@ void Partition::lookAtFollowers(bool mayEnter) {
 }
 
 // All that was committed, all that an earlier leader may have shown, and nothing that was deleted.
-OffsetRange Partition::wantedOfFollowers() const { return {log_->start(), std::max(highWatermark_, epochStart_)}; }
+OffsetRange Partition::wantedOfFollowers() const { return {logStart(), std::max(highWatermark_, epochStart_)}; }
 
 bool Partition::isInSyncWatched() {
   isWatched_ =
@@ -143,6 +146,7 @@ std::optional<std::vector<NodeId>> Partition::wantedInSync(
   const Instant now = shard_.now();
   if (stopped_ || !isLeader() || !followers_.mayPropose() || now < proposeAfter_) return std::nullopt;
   if (offlineReason()) return std::nullopt;  // they seem to lag since we serve nothing, and one of them is to take over
+  if (needsTierSeed_) return std::nullopt;
   auto wanted = followers_.wanted(now, lagMax, wantedOfFollowers(), mayEnter);
   // With a proposal of which nobody knows, any other one brings the partition epoch that settles it.
   if (wanted == followers_.inSync() && !followers_.isUndecided()) return std::nullopt;

@@ -78,6 +78,16 @@ void Partitions::connect(Peers peers) {
   tasks_.add(endSilentSessions());
 }
 
+void Partitions::setTier(Tier* tier) {
+  tier_ = tier;
+  for (auto& [id, partition] : partitions_) partition->setTier(tier);
+}
+
+void Partitions::setRemoteReader(RemoteReader* remote) {
+  remote_ = remote;
+  for (auto& [id, partition] : partitions_) partition->setRemoteReader(remote);
+}
+
 Partition* Partitions::find(const TopicIdPartition& id) {
   auto found = partitions_.find(id);
   return found == partitions_.end() ? nullptr : found->second.get();
@@ -96,6 +106,9 @@ Failure Partitions::whyMissing(const TopicIdPartition& id) const {
 void Partitions::follow(const metadata::ImageRef& image, const metadata::Delta& delta) {
   image_ = image;
   if (inSync_) inSync_->setImage(image);
+  for (const TopicIdPartition& id : delta.tierHeads) {
+    if (Partition* partition = find(id)) partition->setTierHead(image->tierHead(id));
+  }
   if (controller::changesConfigOf(self_, delta) || controller::changesSafetySettings(delta)) {
     config_ = controller::configOf(self_, started_, *image);
     tuneThrottles();
@@ -212,6 +225,9 @@ kj::Promise<void> Partitions::open(TopicIdPartition id, TopicPartition name) {
         self.shard_.log().error("partition-offline", "{}: {}", name, *reason);
       if (partition->offlineReason()) self.offline_.insert(id);
       self.partitions_.emplace(id, partition);
+      partition->setTier(self.tier_);
+      partition->setRemoteReader(self.remote_);
+      partition->setTierHead(self.image_->tierHead(id));
       partition->setSettings(self.settingsOf(name.topic));
       partition->setAssignment(*assignment);
       partition->show(self.metrics_);

@@ -32,6 +32,7 @@ struct WaitOn {
   // stable offset. If they end elsewhere by now the wait is over at once.
   Offset end;
   Isolation isolation = Isolation::readUncommitted;
+  uint32_t downloads = 0;  // Fetched::downloads
 };
 
 // How a node of a cluster reaches the others; each shard has its own.
@@ -53,6 +54,9 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
   // Once, at any time before close(): until then nothing is followed or proposed. What `peers` points at outlives
   // close().
   void connect(Peers peers);
+  // Null detaches them. They must be detached before they are destroyed.
+  void setTier(Tier* tier);
+  void setRemoteReader(RemoteReader* remote);
   // A session of a follower on this shard. The session may outlive this object, and is over then.
   kj::Own<FollowerSession> serveFollower(Follower who);
   kj::Promise<Result<Buffer>> copy(const CopyRequest& request);
@@ -208,6 +212,8 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
   bool stopping_ = false;
 
   Peers peers_;
+  Tier* tier_ = nullptr;
+  RemoteReader* remote_ = nullptr;
   std::unique_ptr<InSync> inSync_;
   std::unique_ptr<Following> following_;
   std::unique_ptr<Healer> healer_;

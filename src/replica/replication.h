@@ -32,8 +32,9 @@ struct FollowPlace {
   Offset from;                               // its log end
   LeaderEpoch lastEpoch = kNoLeaderEpoch;    // of its last batch; -1: it holds nothing
   Offset durable;
-  Offset logStart;      // durable
-  Offset compacted{0};  // storage::Log::compactedEnd()
+  Offset logStart;          // durable
+  Offset compacted{0};      // storage::Log::compactedEnd()
+  bool isRecalled = false;  // Partition::isRecalled()
 };
 
 struct FollowRequest {

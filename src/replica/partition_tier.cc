@@ -1,0 +1,213 @@
+// Partition: how the local log relates to the partition's head in tiered storage.
+#include <algorithm>
+
+#include "record/builder.h"
+#include "replica/partition.h"
+#include "runtime/coro.h"
+
+namespace mq::replica {
+
+Offset Partition::localStart() const { return log_ ? log_->start() : Offset{-1}; }
+
+Offset Partition::logStart() const {
+  if (!log_) return Offset{-1};
+  // Retention may have moved the local start beyond the head's end before the topic became tiered.
+  const bool continuesHead = !tierHead_->isEmpty() && log_->start() <= tierHead_->end;
+  return continuesHead ? tierHead_->start : std::max(tierHead_->start, log_->start());
+}
+
+void Partition::setTier(Tier* tier) {
+  tier_ = tier;
+  tierChanged();
+}
+
+void Partition::setTierHead(metadata::TierHeadRef head) {
+  const Offset before = logStart();
+  tierHead_ = std::move(head);
+  if (stopped_) return;
+  tierChanged();
+  if (logStart() != before) watcher_.startMoved(*this);
+}
+
+void Partition::tierChanged() {
+  limitLocalRetention();
+  if (tier_ != nullptr && (settings_.remoteStorage || tierHead_->sequence > 0)) tier_->changed(*this);
+}
+
+storage::Log* Partition::tieredLog() {
+  return log_ == nullptr || isCutting_ || needsTierSeed_ || log_->offlineReason() ? nullptr : log_;
+}
+
+bool Partition::agreesWithTier() const {
+  const metadata::TierHead& head = *tierHead_;
+  if (log_->end() < std::max(head.start, head.end)) return false;
+  // A log starts at or after the head's end only because it agreed with the head before.
+  if (head.isEmpty() || log_->start() >= head.end) return true;
+  const LeaderEpoch epoch = storage::epochAt(log_->epochs(), head.end - 1);
+  if (epoch == head.lastEpoch) return true;
+  // The copy of a compacted log lacks the epochs whose records were all removed.
+  return settings_.cleanup.compacts && epoch < head.lastEpoch && log_->lastEpoch() >= head.lastEpoch;
+}
+
+Offset Partition::tieredEnd() const {
+  if (log_ == nullptr || isCutting_ || !agreesWithTier()) return Offset(0);
+  return settings_.remoteRecall ? tierHead_->start : std::max(tierHead_->start, tierHead_->end);
+}
+
+// tier/ applies retention to a tiered log. The log itself may only delete uploaded segments when its disk is full.
+void Partition::limitLocalRetention() {
+  if (log_ == nullptr) return;
+  log_->limitRetention(storage::RetentionOwner::tier,
+                       settings_.remoteStorage
+                           ? storage::RetentionLimits{.keepFrom = tieredEnd(), .ms = -1, .bytes = -1}
+                           : storage::RetentionLimits{});
+}
+
+// --- a log that has to start again at the head's end
+
+// Every transaction below the head's end was complete when it was uploaded. One that is still open here lost its marker
+// in an unclean election or a restore.
+std::vector<storage::ProducerView> Partition::unfinishedTieredTransactions() const {
+  if (tierHead_->isEmpty()) return {};
+  std::vector<storage::ProducerView> open = log_->producers();
+  std::erase_if(open, [this](const storage::ProducerView& producer) {
+    return producer.transactionStart.value() < 0 || producer.transactionStart >= tierHead_->end;
+  });
+  return open;
+}
+
+// At the start of a leader epoch. Only a leader changes the head, so a leader that agrees with it now always will.
+void Partition::compareWithTier() {
+  const metadata::TierHead& head = *tierHead_;
+  if (log_->offlineReason()) {
+    needsTierSeed_ = false;
+  } else if (!isLeader()) {
+    const bool isNew = log_->start() == log_->end() && log_->end() < head.end;
+    needsTierSeed_ = tier_ != nullptr && isNew && !head.isEmpty() && !settings_.remoteRecall;
+  } else {
+    needsTierSeed_ = !agreesWithTier() || !unfinishedTieredTransactions().empty();
+    const Offset committed = std::min(std::max(head.start, head.end), log_->durableEnd());
+    if (!needsTierSeed_ && committed > highWatermark_) setHighWatermark(committed);
+  }
+  // An empty head needs nothing from the store, so this also works on a node without one.
+  if (needsTierSeed_ && head.isEmpty() && tier_ == nullptr)
+    shard_.spawn(seedFromTier({.end = head.start, .producers = {}, .epochs = {}, .aborted = {}}).ignoreResult());
+}
+
+// The leader's local log does not reach back to this one's end, and `start` is the partition's log start.
+bool Partition::awaitsTierSeed(Offset start) {
+  if (tierHead_->isEmpty() || start > tierHead_->end) return false;
+  needsTierSeed_ = true;
+  tierChanged();
+  return true;
+}
+
+// Whether an OFFSET_OUT_OF_RANGE can only be explained by a head that this node has not received yet.
+bool Partition::lacksTierHead(const Followed& news) const {
+  const Offset end = log_->end();
+  if (end < news.logStart || end >= news.highWatermark) return false;
+  if (tierHead_->isEmpty() || news.logStart > tierHead_->end)
+    return end > news.logStart || log_->lastEpoch() == kNoLeaderEpoch;
+  return end >= tierHead_->end && agreesWithTier();
+}
+
+void Partition::followWithoutTierSeed() {
+  if (!isFollower() || !std::exchange(needsTierSeed_, false)) return;
+  watcher_.followAnew(*this);
+}
+
+kj::Promise<Result<void>> Partition::seedFromTier(TierSeed seed) {
+  if (stopped_ || isCutting_ || !needsTierSeed_) return Result<void>();
+  isCutting_ = true;
+  auto outcome = kj::newPromiseAndFulfiller<Result<void>>();
+  auto finish = [self = shared_from_this(), to = kj::mv(outcome.fulfiller)](Result<void>&& seeded) mutable {
+    if (!self->stopped_) {
+      self->needsTierSeed_ = !seeded;
+      if (seeded && self->isLeader()) self->beginLeading(self->followers_.inSync(), self->partitionEpoch());
+      self->cutDone(seeded);
+      self->advanceHighWatermark();
+      self->tierChanged();
+      self->watcher_.changed(*self);
+    }
+    to->fulfill(std::move(seeded));
+  };
+  kj::Promise<Result<void>> seeding = applyTierSeed(std::move(seed));
+  shard_.spawn(seeding
+                   .catch_([](kj::Exception&& exception) -> Result<void> {
+                     return Failure(Error::kafkaStorageError, describe(exception));
+                   })
+                   .then(kj::mv(finish)));
+  return kj::mv(outcome.promise);
+}
+
+// Committed records of this log that the store has in another version are kept aside.
+storage::Removed Partition::fateBefore(const TierSeed& seed) const {
+  const Offset last = highWatermark_ - 1;
+  if (seed.epochs.empty() || last < std::max(tierHead_->start, log_->start())) return storage::Removed::discard;
+  if (storage::epochAt(seed.epochs, last) == storage::epochAt(log_->epochs(), last)) return storage::Removed::discard;
+  if (last >= seed.end && agreesWithTier()) return storage::Removed::discard;
+  shard_.log().error(
+      "committed-records-lost",
+      "{}: after an unclean election, this replica's records below offset {} differ from those in tiered "
+      "storage. It keeps them aside and restarts its log",
+      name_, highWatermark_);
+  return storage::Removed::setAside;
+}
+
+Co<Result<void>> Partition::applyTierSeed(TierSeed seed) {
+  const std::shared_ptr<Partition> self = shared_from_this();
+  if (!isLeader() || !agreesWithTier()) {
+    shard_.log().info("log-begins-anew",
+                      "{}: restarting the log at offset {} in place of [{}, {}), after the tiered records", name_,
+                      seed.end, log_->start(), log_->end());
+    const storage::Removed removed = fateBefore(seed);
+    storage::RestartState state{std::move(seed.producers), std::move(seed.epochs)};
+    if (Result<void> done = co_await log_->restartAt(seed.end, std::move(state), removed); !done) co_return done;
+    if (stopped_) co_return *stopped_;
+    highWatermark_ = durableStart_ = seed.end;
+  }
+  if (!isLeader()) co_return Result<void>();
+  for (const storage::ProducerView& producer : unfinishedTieredTransactions()) {
+    const bool isAborted = std::ranges::count(seed.aborted, producer.id) > 0;
+    shard_.log().warning(
+        "transaction-completed",
+        "{}: the transaction of producer {} from offset {} lost its marker; tiered storage has it as {}", name_,
+        producer.id, producer.transactionStart, isAborted ? "aborted" : "committed");
+    Buffer marker =
+        record::endTxnMarker(isAborted ? record::ControlType::abort : record::ControlType::commit, producer.id,
+                             producer.epoch, std::max(producer.coordinatorEpoch, 0), shard_.wallNow());
+    const Result<storage::Appended> appended =
+        co_await log_->append({.bytes = marker, .origin = storage::Origin::coordinator, .leaderEpoch = leaderEpoch_});
+    if (stopped_) co_return *stopped_;
+    if (!appended) co_return appended.failure();
+  }
+  co_return Result<void>();
+}
+
+// --- DeleteRecords and recall
+
+Co<Result<Offset>> Partition::deleteTieredRecords(Offset before) {
+  if (before <= tierHead_->start) co_return logStart();
+  if (tier_ == nullptr) {
+    co_return failure(Error::kafkaStorageError, "{} is tiered, but node {} has no remote.log.storage.url", name_,
+                      self_);
+  }
+  const std::shared_ptr<Partition> self = shared_from_this();
+  if (Result<void> moved = co_await tier_->moveStart(*this, std::max(before, logStart())); !moved)
+    co_return moved.failure();
+  if (stopped_) co_return *stopped_;
+  co_return logStart();
+}
+
+bool Partition::isRecalled() const {
+  return settings_.remoteRecall && log_ != nullptr && !isCutting_ && log_->start() <= logStart() && agreesWithTier();
+}
+
+void Partition::localStartLowered() {
+  if (stopped_) return;
+  durableStart_ = std::min(durableStart_, log_->start());
+  readableBytes_ = log_->sizeBytes();
+  if (isFollower()) watcher_.followAnew(*this);
+}
+
+}  // namespace mq::replica

@@ -1,0 +1,34 @@
+// Tier: the part of tiered storage that a partition calls to change it. tier/ implements it, once for each shard.
+#pragma once
+#include <vector>
+
+#include <kj/async.h>
+
+#include "base/bytes.h"
+#include "base/error.h"
+#include "storage/leader_epochs.h"
+
+namespace mq::replica {
+
+class Partition;
+
+// The state of a partition at the end of its tiered records. A log can continue from there without those records.
+struct TierSeed {
+  Offset end;
+  Buffer producers;  // a snapshot of storage::ProducerState; empty: none
+  std::vector<storage::EpochStart> epochs;
+  std::vector<ProducerId> aborted;  // of the transactions that are open at `end`; the others were committed
+};
+
+class Tier {
+ public:
+  virtual ~Tier() noexcept(false) {}
+
+  // The role, settings or head of a partition that is or was tiered have changed, or it has stopped, or it needs a
+  // TierSeed. The tier must not call back within this call.
+  virtual void changed(Partition& partition) = 0;
+  // Commits a new start in the partition's head. It needs the controller but not the store.
+  virtual kj::Promise<Result<void>> moveStart(Partition& partition, Offset start) = 0;
+};
+
+}  // namespace mq::replica
