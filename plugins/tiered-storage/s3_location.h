@@ -1,0 +1,24 @@
+// Turns s3://BUCKET/PREFIX and the configuration into the address of the bucket.
+#pragma once
+#include "aws_config.h"
+#include "http.h"
+
+namespace mq::stores {
+
+struct S3Location {
+  std::string bucket;
+  std::string prefix;  // empty, or with a slash at the end
+  std::string region;
+  Url base;  // its host or its path names the bucket
+
+  // Throws if the URL or the configuration is invalid.
+  static S3Location resolve(std::string_view url, const AwsConfig& config);
+
+  std::string bucketPath() const { return base.path.empty() ? "/" : base.path; }
+  std::string objectPath(const std::string& key) const { return base.path + "/" + percentEncode(prefix + key, "/"); }
+};
+
+// Such as s3.eu-west-1.amazonaws.com.
+std::string awsHost(std::string_view service, std::string_view region);
+
+}  // namespace mq::stores
