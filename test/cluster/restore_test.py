@@ -1,4 +1,5 @@
 """Nodes that return with an older copy of their disk, nodes whose settings differ, and a quorum that is rebuilt."""
+import re
 import shutil
 import signal
 import time
@@ -208,6 +209,40 @@ def test_former_voters_join_a_rebuilt_quorum_instead_of_forming_their_own():
         assert all(eventually(lambda node=node: knows(node), 30) for node in former), cluster.logs()
         cluster.wait_in_sync("t")
         assert_has(cluster, 300)
+
+
+def test_a_rebuilt_quorum_does_not_trust_its_outdated_isr():
+    with Quorum(1, brokers=2) as cluster:
+        cluster.mq("topic", "create", "t", "-p", "2", "-r", "2", "-c", "min.insync.replicas=1")
+        cluster.wait_in_sync("t", replicas=2)
+        produce(cluster, 0, 100)
+        backup = snapshot(cluster[1])
+        assert cluster[2].stop() == 0
+        produce(cluster, 100, 300)
+        assert cluster[3].stop() == 0
+        cluster[1].kill()
+        restore(cluster[1], backup)  # its ISR still has broker 2, which stopped cleanly and lacks 200 records
+        cluster[1].mq("cluster", "recover", str(cluster[1].data), "--yes")
+        cluster[1].start()
+        cluster[2].start()
+        assert not eventually(lambda: any(row["leader"] == 2 for row in cluster.describe("t").values()), 2), cluster.logs()
+        cluster.start()
+        cluster.wait_in_sync("t", replicas=2)
+        assert_has(cluster, 300)
+
+
+def test_a_restored_sole_voter_does_not_use_a_term_twice():
+    with Quorum(1, brokers=1) as cluster:
+        cluster[1].stop()
+        backup = shutil.copytree(cluster[1].data, cluster[1].base / "backup")
+        cluster[1].start()
+        cluster.mq("topic", "create", "lost", "-r", "1")
+        cluster[2].stop()
+        cluster[1].stop()
+        restore(cluster[1], backup)
+        cluster[1].start()
+        terms = re.findall(r"active controller in term (\d+)", cluster[1].log())
+        assert len(terms) == len(set(terms)) == 3, terms
 
 
 def test_the_commands_of_the_recovery_page():
