@@ -57,6 +57,21 @@ _plugin-failing_
 _settings-disagree_
 	a warning: nodes are configured with different values of min.insync.replicas, durability or unclean.leader.election.enable. The cluster enforces the safest value
 
+_certificate-expired_
+	the certificate of a port has expired or is not valid yet, so new connections fail. Renew it as 'mq help security' describes
+
+_certificate-expiring_
+	a warning: a certificate or a trusted authority expires within 30 days
+
+_certificate-reload-failed_
+	a warning: the key or certificate files of a port have changed and cannot be used. The port keeps the previous ones, but the node would not start with these files
+
+_peer-port-open_
+	a warning: peer.tls is accept or call, which are steps of a migration. Anyone who reaches peer.listen can still act as a node
+
+_security-incomplete_
+	a warning: a secured node also has a plaintext listener, has no authorizer, has User:ANONYMOUS as a super user, or allows everyone where no ACL exists
+
 # EXAMPLES
 
 *mq cluster health -J | jq .conditions*

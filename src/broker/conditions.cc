@@ -29,10 +29,15 @@ constexpr std::array<ConditionRow, static_cast<size_t>(ConditionId::count)> kCon
     {"partitions-offline", "partitions have no leader", true},
     {"partitions-under-min-isr", "partitions reject acks=all because too few replicas are in sync"},
     {"broker-fenced", "registered brokers are fenced", true},
+    {"certificate-expired", "certificates have expired or are not valid yet"},
     {"plugin-hung", "calls into a plugin do not return"},
     {"retention-policy-failed", "retention deletes nothing from topics whose retention.policy is missing or fails"},
     {"plugin-failing", "calls into a plugin fail", false, false},
     {"settings-disagree", "nodes are configured with different safety settings", true, false},
+    {"certificate-reload-failed", "new key or certificate files cannot be used", false, false},
+    {"certificate-expiring", "certificates expire within 30 days", false, false},
+    {"peer-port-open", "peer ports still accept plaintext, so anyone who reaches them has full access", false, false},
+    {"security-incomplete", "security is only partly enforced", false, false},
 }};
 
 constexpr Duration kShardReportsWithin = 3s;

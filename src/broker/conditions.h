@@ -33,10 +33,15 @@ enum class ConditionId : uint8_t {
   partitionsOffline,
   underMinInSync,
   brokerFenced,
+  certificateExpired,
   pluginHung,
   retentionPolicyFailed,
   pluginFailing,
   settingsDisagree,
+  certificateReloadFailed,
+  certificateExpiring,
+  peerPortOpen,
+  securityIncomplete,
   count,
 };
 

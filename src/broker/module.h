@@ -44,6 +44,8 @@ struct ModuleRow {
 // The modules of a node with these settings, in the order of their construction.
 std::vector<ModuleRow> modulesFor(const config::BrokerSettings& settings);
 
+bool needsTlsModule(const config::BrokerSettings& settings);
+std::unique_ptr<Module> makeTlsModule(NodeParts& node);
 std::unique_ptr<Module> makeHttpModule(NodeParts& node);
 std::unique_ptr<Module> makeMetadataModule(NodeParts& node);
 std::unique_ptr<Module> makeStorageModule(NodeParts& node);

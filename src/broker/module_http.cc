@@ -1,6 +1,7 @@
 // The module "http": liveness, readiness and metrics.
 #include "broker/module.h"
 #include "http/server.h"
+#include "security/tls_ports.h"
 
 namespace mq::broker {
 namespace {
@@ -11,6 +12,7 @@ class HttpModule final : public Module {
     http::Options options{.listen = node.settings.httpListen.front().address,
                           .version = node.options.version,
                           .seriesMax = static_cast<size_t>(node.settings.metricsSeriesMax)};
+    if (node.settings.security.httpTls) options.tls = node.tlsPorts.at(std::string(security::kHttpPort));
     http::Providers providers;
     providers.readiness = [this] { return readiness(); };
     providers.conditions = [this] { return node_.conditions(node_.first); };

@@ -15,7 +15,9 @@ class KafkaModule final : public Module {
  public:
   explicit KafkaModule(NodeParts& node) : Module(node) {
     for (const config::Endpoint& endpoint : node.settings.listeners)
-      listeners_.push_back({.name = endpoint.listenerName(), .listen = endpoint.address});
+      listeners_.push_back({.name = endpoint.listenerName(),
+                            .listen = endpoint.address,
+                            .security = node.settings.security.listener(endpoint.listenerName())});
     sockets_ = kafka::reserveListeners(node.first, listeners_);
   }
 
@@ -37,7 +39,9 @@ class KafkaModule final : public Module {
                                              controller::ControllerClient(shard, *node_.controller), node_.coordinators,
                                              base.metrics);
     });
-    acceptor_ = std::make_unique<kafka::Acceptor>(node_.first, std::exchange(sockets_, {}), listeners_, node_.servers);
+    acceptor_ = std::make_unique<kafka::Acceptor>(node_.first, std::exchange(sockets_, {}), listeners_, node_.servers,
+                                                  node_.tlsPorts);
+    node_.first.atEnd([shown = acceptor_->showMetrics(node_.shards[0]->metrics)] {});
     acceptor_->start();
     co_await registration_->serve(
         [this]() -> kj::Promise<controller::BrokerLoad> { return load(); },

@@ -2,6 +2,7 @@
 #include "broker/module.h"
 #include "broker/options.h"
 #include "controller/elections.h"
+#include "security/tls_ports.h"
 
 namespace mq::broker {
 namespace {
@@ -88,6 +89,11 @@ class MetadataModule final : public Module {
                         .version = node_.options.version,
                         .address = peerAddress(node_.settings)};
     if (!node_.directory().clusterId().isZero()) self.cluster = node_.directory().clusterId();
+    if (const config::PeerTls step = node_.settings.security.peerTls; step != config::PeerTls::off) {
+      self.transport = {.tls = node_.tlsPorts.at(std::string(security::kPeerPort)),
+                        .callsWithTls = step != config::PeerTls::accept,
+                        .requiresTls = step == config::PeerTls::require};
+    }
     return self;
   }
 

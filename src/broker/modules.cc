@@ -11,7 +11,9 @@ std::vector<ModuleRow> modulesFor(const config::BrokerSettings& settings) {
   constexpr auto controller = [](Settings s) { return s.roles.controller; };
 
   std::vector<ModuleRow> rows = {
-      // First, so that /readyz reports on the whole start and /livez responds during the whole stop.
+      // Before every module that opens a port.
+      {"tls", needsTlsModule, {}, makeTlsModule},
+      // Early, so that /readyz reports on the whole start and /livez responds during the whole stop.
       {"http", [](Settings s) { return !s.httpListen.empty(); }, {}, makeHttpModule},
       // A voter of the quorum, which plans all changes while it leads.
       {"controller", controller, {}, makeMetadataModule},

@@ -18,6 +18,7 @@
 #include "controller/metadata_feed.h"
 #include "coordinator/coordinator_shard.h"
 #include "runtime/coro.h"
+#include "runtime/tls_context.h"
 #include "storage/log_directory.h"
 
 namespace mq::kafka {
@@ -94,6 +95,8 @@ struct NodeParts {
   std::optional<storage::LogDirectory> openDirectory;  // set before build()
   storage::LogDirectory& directory() { return *openDirectory; }
   std::vector<ShardBase*> shards;
+
+  TlsPortsByName tlsPorts;  // by listener name, or security::kPeerPort or kHttpPort
 
   peer::Handlers peerHandlers;             // what other nodes may request; modules add theirs in build()
   std::unique_ptr<Neighbours> neighbours;  // null without a cluster

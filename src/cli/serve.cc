@@ -24,10 +24,12 @@
 #include "plugin/loader.h"
 #include "runtime/process.h"
 #include "runtime/tasks.h"
+#include "runtime/uv/file_system.h"
 #include "runtime/uv/limits.h"
 #include "runtime/uv/log.h"
 #include "runtime/uv/node.h"
 #include "runtime/uv/systemd.h"
+#include "security/tls_ports.h"
 #include "version.h"
 
 extern char** environ;
@@ -311,6 +313,9 @@ int runServe(const Arguments& arguments) {
       table.row({entry.name, entry.secret ? "(secret)" : entry.value, entry.where.empty() ? "default" : entry.where});
     return printTable(table, arguments);
   }
+  // Unusable key files are a mistake in the configuration, and are reported like one.
+  if (const auto ports = security::TlsPorts::load(settings, *realFileSystem()); !ports)
+    fail(exitUsage, "{}", ports.failure().message);
   if (arguments.has("check-config")) {
     fmt::print("the configuration is good\n");
     return exitDone;
@@ -324,7 +329,10 @@ int runServe(const Arguments& arguments) {
   std::vector<std::string> open;
   for (const auto* listeners : {&settings.listeners, &settings.httpListen}) {
     for (const config::Endpoint& listener : *listeners) {
-      if (listeners == &settings.listeners && !settings.roles.broker) continue;
+      const bool isForClients = listeners == &settings.listeners;
+      const config::ListenerSecurity own = settings.security.listener(listener.listenerName());
+      const bool checksCertificates = own.usesTls() && own.tls.clientAuth == config::ClientAuth::required;
+      if (isForClients && (!settings.roles.broker || own.usesSasl() || checksCertificates)) continue;
       if (!isLoopback(listener.address.host)) open.push_back(listener.toString());
     }
   }

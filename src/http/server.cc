@@ -14,6 +14,7 @@
 
 #include "metrics/openmetrics.h"
 #include "runtime/tasks.h"
+#include "runtime/tls_stream.h"
 
 namespace mq::http {
 namespace {
@@ -181,6 +182,16 @@ class Server::Impl {
     ++open_;
     KJ_DEFER(--open_);
     std::string peer = stream->peer().toString();
+    try {
+      if (options_.tls != nullptr) {
+        kj::Promise<kj::Own<Stream>> secured = acceptTls(shard_, Pool::compute, kj::mv(stream), options_.tls);
+        stream = co_await shard_.within(options_.headTimeout, kj::mv(secured));
+      }
+    } catch (const kj::Exception& exception) {
+      if (exception.getType() != kj::Exception::Type::DISCONNECTED)
+        shard_.log().warning("http-tls-failed", "TLS handshake with {}: {}", peer, describe(exception));
+      co_return;
+    }
     try {
       Connection connection(*this);
       co_await shard_.within(options_.connectionTimeout, connection.run(kj::mv(stream)));

@@ -20,17 +20,19 @@
 #include "metrics/condition.h"
 #include "metrics/registry.h"
 #include "runtime/shard.h"
+#include "runtime/tls_context.h"
 
 namespace mq::http {
 
 struct Options {
   Address listen;
-  std::string version;               // shown in mq_build_info
-  size_t connectionsMax = 64;        // one more is closed at once
-  size_t seriesMax = 50000;          // metrics.series.max
-  Duration headTimeout = 10s;        // for the head of a request, from the connection or its first byte
-  Duration idleTimeout = 5s;         // between requests
-  Duration connectionTimeout = 60s;  // then it is cut; from half of it on, answers end it
+  std::string version;                     // shown in mq_build_info
+  size_t connectionsMax = 64;              // one more is closed at once
+  size_t seriesMax = 50000;                // metrics.series.max
+  Duration headTimeout = 10s;              // for the head of a request, from the connection or its first byte
+  Duration idleTimeout = 5s;               // between requests
+  Duration connectionTimeout = 60s;        // then it is cut; from half of it on, answers end it
+  std::shared_ptr<TlsPort> tls = nullptr;  // null: plaintext
 };
 
 // Something that must be so before clients should come.

@@ -2,20 +2,50 @@
 
 #include <algorithm>
 
+#include "base/check.h"
+#include "base/saturating.h"
+#include "runtime/tls_stream.h"
+
 namespace mq::kafka {
+namespace {
+
+Co<void> serveWithTls(Server& server, kj::Own<Stream> stream, const ListenerOptions& options,
+                      std::shared_ptr<TlsPort> tls, kj::Own<void> ticket) {
+  const security::Principal stranger{.host = plainHost(stream->peer().host)};
+  const int32_t timeoutMs = server.settings().security.loginTimeoutMs;
+  try {
+    kj::Promise<kj::Own<Stream>> secured = acceptTls(server.shard(), Pool::login, kj::mv(stream), std::move(tls));
+    stream = co_await server.shard().within(durationOfMs(timeoutMs), kj::mv(secured));
+  } catch (const kj::Exception& reason) {
+    if (reason.getType() == kj::Exception::Type::DISCONNECTED) {  // port probes do that all day
+      server.shard().log().debug("connection-failed", "{}: {}", stranger.host, describe(reason));
+    } else {
+      server.audit().loginFailed(stranger, options.name, "TLS",
+                                 reason.getType() == kj::Exception::Type::OVERLOADED
+                                     ? fmt::format("the TLS handshake took more than {} ms", timeoutMs)
+                                     : describe(reason));
+    }
+    co_return;
+  }
+  server.serve(kj::mv(stream), options, kj::mv(ticket));
+}
+
+}  // namespace
 
 class Acceptor::Ticket {
  public:
-  Ticket(Shard& here, Acceptor& acceptor, std::string host)
-      : here_(here), acceptor_(acceptor), host_(std::move(host)) {}
+  Ticket(Shard& here, Acceptor& acceptor, Bound& bound, std::string host)
+      : here_(here), acceptor_(acceptor), bound_(bound), host_(std::move(host)) {}
   ~Ticket() {
-    here_.post(acceptor_.shard_.index(), [&acceptor = acceptor_, host = std::move(host_)] { acceptor.release(host); });
+    here_.post(acceptor_.shard_.index(),
+               [&acceptor = acceptor_, &bound = bound_, host = std::move(host_)] { acceptor.release(bound, host); });
   }
   KJ_DISALLOW_COPY(Ticket);
 
  private:
   Shard& here_;
   Acceptor& acceptor_;
+  Bound& bound_;
   std::string host_;
 };
 
@@ -29,13 +59,24 @@ std::vector<kj::Own<Listener>> reserveListeners(Shard& shard, std::vector<Listen
 }
 
 Acceptor::Acceptor(Shard& shard, std::vector<kj::Own<Listener>> sockets, const std::vector<ListenerOptions>& listeners,
-                   std::vector<Server*> servers)
+                   std::vector<Server*> servers, const TlsPortsByName& tls)
     : shard_(shard),
       servers_(std::move(servers)),
       largeRequests_(
           static_cast<size_t>(std::max<int64_t>(settings().requestBytesMax, settings().requestMemoryBytes / 2))),
       tasks_(shard.log(), "accept-failed") {
-  for (size_t i = 0; i < listeners.size(); ++i) bound_.push_back({kj::mv(sockets[i]), &listeners[i]});
+  for (size_t i = 0; i < listeners.size(); ++i) {
+    const auto port = tls.find(listeners[i].name);
+    MQ_CHECK(port != tls.end() || !listeners[i].security.usesTls(), listeners[i].name);
+    bound_.push_back({kj::mv(sockets[i]), &listeners[i], port == tls.end() ? nullptr : port->second});
+  }
+}
+
+std::vector<metrics::Registration> Acceptor::showMetrics(metrics::Registry& registry) {
+  std::vector<metrics::Registration> shown;
+  shown.reserve(bound_.size());
+  for (Bound& bound : bound_) shown.push_back(registry.add(bound.metrics, {.value = bound.options->name}));
+  return shown;
 }
 
 void Acceptor::start() {
@@ -49,16 +90,16 @@ void Acceptor::start() {
       shard_.post(server->shard().index(), connectBudget);  // arrives before the shard's first connection
     }
   }
-  for (Bound& bound : bound_) tasks_.add(accept(*bound.listener, *bound.options));
+  for (Bound& bound : bound_) tasks_.add(accept(bound));
 }
 
 void Acceptor::stop() {
   tasks_.cancelAll();
-  bound_.clear();
+  for (Bound& bound : bound_) bound.listener = nullptr;
 }
 
-Co<void> Acceptor::accept(Listener& listener, const ListenerOptions& options) {
-  for (;;) handOver(co_await listener.acceptDescriptor(), options);
+Co<void> Acceptor::accept(Bound& bound) {
+  for (;;) handOver(co_await bound.listener->acceptDescriptor(), bound);
 }
 
 std::optional<std::string> Acceptor::refusal(int descriptor, const std::string& host) const {
@@ -78,7 +119,7 @@ std::optional<std::string> Acceptor::refusal(int descriptor, const std::string& 
   return std::nullopt;
 }
 
-void Acceptor::handOver(int descriptor, const ListenerOptions& options) {
+void Acceptor::handOver(int descriptor, Bound& bound) {
   std::string host;
   auto failed = kj::runCatchingExceptions([&] {
     kj::Own<Stream> stream = shard_.network().adopt(descriptor);
@@ -94,11 +135,12 @@ void Acceptor::handOver(int descriptor, const ListenerOptions& options) {
   KJ_IF_MAYBE (e, failed) return shard_.log().debug("connection-failed", "on accept: {}", describe(*e));
   if (descriptor < 0) return;
   ++count_;
+  bound.metrics.connections.add();
   ++perAddress_[host];
   const uint32_t target = nextShard_;
   nextShard_ = (nextShard_ + 1) % static_cast<uint32_t>(servers_.size());
-  auto adopt = [this, &server = *servers_[target], &options, descriptor, host] {
-    greet(server, descriptor, options, host);
+  auto adopt = [this, &server = *servers_[target], &bound, descriptor, host] {
+    greet(server, descriptor, bound, host);
   };
   if (target == shard_.index()) {
     adopt();
@@ -107,16 +149,20 @@ void Acceptor::handOver(int descriptor, const ListenerOptions& options) {
   }
 }
 
-void Acceptor::greet(Server& server, int descriptor, const ListenerOptions& options, const std::string& host) {
+void Acceptor::greet(Server& server, int descriptor, Bound& bound, const std::string& host) {
   Shard& here = server.shard();
-  auto ticket = kj::heap<Ticket>(here, *this, host);
-  auto failed =
-      kj::runCatchingExceptions([&] { server.serve(here.network().adopt(descriptor), options, kj::mv(ticket)); });
+  auto ticket = kj::heap<Ticket>(here, *this, bound, host);
+  auto failed = kj::runCatchingExceptions([&] {
+    kj::Own<Stream> stream = here.network().adopt(descriptor);
+    if (bound.tls == nullptr) return server.serve(kj::mv(stream), *bound.options, kj::mv(ticket));
+    server.tasks().add(serveWithTls(server, kj::mv(stream), *bound.options, bound.tls, kj::mv(ticket)));
+  });
   KJ_IF_MAYBE (e, failed) here.log().debug("connection-failed", "on accept: {}", describe(*e));
 }
 
-void Acceptor::release(const std::string& host) {
+void Acceptor::release(Bound& bound, const std::string& host) {
   --count_;
+  bound.metrics.connections.subtract();
   auto found = perAddress_.find(host);
   if (--found->second == 0) perAddress_.erase(found);
 }

@@ -2,7 +2,7 @@
 // limits, politely (closed at once, one rate-limited line, a metric) and without touching the ones that are there.
 // The limits are max.connections and max.connections.per.ip as they are at that moment, and the reserved descriptors.
 //
-//   accept on shard 0 -> count -> adopt on shard n -> Server::serve -> (ends) -> count down on shard 0
+//   accept on shard 0 -> count -> adopt on shard n -> TLS handshake -> Server::serve -> (ends) -> count down on shard 0
 #pragma once
 #include <map>
 #include <memory>
@@ -14,6 +14,7 @@
 #include "kafka/server.h"
 #include "runtime/socket.h"
 #include "runtime/tasks.h"
+#include "runtime/tls_context.h"
 
 namespace mq::kafka {
 
@@ -24,9 +25,9 @@ std::vector<kj::Own<Listener>> reserveListeners(Shard& shard, std::vector<Listen
 class Acceptor {
  public:
   // `sockets` are those of reserveListeners(). Nobody is served before start(). `listeners` outlive the acceptor and
-  // the servers' connections.
+  // the servers' connections. `tls` has the port of each listener that uses TLS.
   Acceptor(Shard& shard, std::vector<kj::Own<Listener>> sockets, const std::vector<ListenerOptions>& listeners,
-           std::vector<Server*> servers);
+           std::vector<Server*> servers, const TlsPortsByName& tls = {});
   KJ_DISALLOW_COPY(Acceptor);
 
   void start();
@@ -34,24 +35,28 @@ class Acceptor {
   void stop();
 
   size_t connectionCount() const { return count_; }
+  // Shows the connections of each listener until the result is dropped, which must happen before the registry ends.
+  std::vector<metrics::Registration> showMetrics(metrics::Registry& registry);
 
  private:
   // One accepted connection; counts down on shard 0 when it goes, wherever that is.
   class Ticket;
-  Co<void> accept(Listener& listener, const ListenerOptions& options);
-  void handOver(int descriptor, const ListenerOptions& options);
-  void greet(Server& server, int descriptor, const ListenerOptions& options, const std::string& host);  // on its shard
+  struct Bound {
+    kj::Own<Listener> listener;  // null after stop()
+    const ListenerOptions* options;
+    std::shared_ptr<TlsPort> tls;  // null: plaintext
+    metrics::ListenerMetrics metrics = {};
+  };
+  Co<void> accept(Bound& bound);
+  void handOver(int descriptor, Bound& bound);
+  void greet(Server& server, int descriptor, Bound& bound, const std::string& host);  // on the server's shard
   const config::BrokerSettings& settings() const { return servers_[shard_.index()]->settings(); }
   std::optional<std::string> refusal(int descriptor, const std::string& host) const;
-  void release(const std::string& host);
+  void release(Bound& bound, const std::string& host);
 
   Shard& shard_;
   std::vector<Server*> servers_;
   LargeRequestBudget largeRequests_;
-  struct Bound {
-    kj::Own<Listener> listener;
-    const ListenerOptions* options;
-  };
   std::vector<Bound> bound_;
   size_t count_ = 0;
   std::map<std::string, size_t> perAddress_;  // always kept, since a limit may be set later

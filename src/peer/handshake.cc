@@ -79,7 +79,7 @@ Greeting read(schema::Hello::Reader hello) {
   return greeting;
 }
 
-kj::Promise<kj::Own<capnp::MessageReader>> receive(kj::AsyncIoStream& stream) {
+kj::Promise<kj::Own<capnp::MessageReader>> receive(kj::AsyncInputStream& stream) {
   return capnp::readMessage(stream, {.traversalLimitInWords = kWordsMax, .nestingLimit = 8});
 }
 
@@ -100,7 +100,7 @@ Co<Greeting> greet(kj::AsyncIoStream& stream, Greeting greeting) {
   KJ_FAIL_REQUIRE("the response to the handshake is of an unknown type");
 }
 
-Co<Greeting> hear(kj::AsyncIoStream& stream) {
+Co<Greeting> hear(kj::AsyncInputStream& stream) {
   auto message = co_await receive(stream);
   co_return read(message->getRoot<schema::Hello>());
 }

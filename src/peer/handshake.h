@@ -11,7 +11,7 @@ namespace mq::peer {
 // Calls. What the answering side says of itself, or its refusal as a rejection. The stream outlives the promise.
 Co<Greeting> greet(kj::AsyncIoStream& stream, Greeting greeting);
 // Answers a call: what the caller said. Nothing is sent yet.
-Co<Greeting> hear(kj::AsyncIoStream& stream);
+Co<Greeting> hear(kj::AsyncInputStream& stream);
 Co<void> accept(kj::AsyncIoStream& stream, Identity self, uint32_t shards);
 Co<void> refuse(kj::AsyncIoStream& stream, std::string reason);
 

@@ -1,12 +1,24 @@
 // Who a node is to the other nodes, and whether two of them may talk.
 #pragma once
+#include <memory>
 #include <optional>
 #include <string>
 
 #include "base/address.h"
 #include "base/types.h"
 
+namespace mq {
+class TlsPort;
+}
+
 namespace mq::peer {
+
+// How this node's connections are protected (peer.tls).
+struct Transport {
+  std::shared_ptr<TlsPort> tls = nullptr;  // null: plaintext only
+  bool callsWithTls = false;
+  bool requiresTls = false;
+};
 
 struct Identity {
   std::optional<Uuid> cluster;  // nullopt: not of a cluster yet
@@ -14,7 +26,8 @@ struct Identity {
   Uuid directory;    // of its data: another one under the same node id is another replica
   Uuid incarnation;  // drawn at each start
   std::string version;
-  Address address = {};  // where its peers find it; no host: it has not said
+  Address address = {};      // where its peers find it; no host: it has not said
+  Transport transport = {};  // only of this node itself; a greeting does not carry it
 };
 
 // What a connection carries. Apart, so that what keeps a leader in office never queues behind data.

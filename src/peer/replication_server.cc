@@ -141,9 +141,9 @@ class ReplicationServer::Impl {
   size_t connectionCount() const { return connections_; }
   const Figures& figures() const { return figures_; }
 
-  void serve(int descriptor, Greeting caller, Identity self) {
+  void serve(MovedStream moved, Greeting caller, Identity self) {
     kj::Own<Stream> stream;
-    auto gone = kj::runCatchingExceptions([&] { stream = shard_.network().adopt(descriptor); });
+    auto gone = kj::runCatchingExceptions([&] { stream = adoptStream(shard_, std::move(moved)); });
     KJ_IF_MAYBE (why, gone) {
       shard_.log().debug("replication-ended", "node {}: {}", caller.identity.node, describe(*why));
       return;
@@ -250,8 +250,8 @@ ReplicationServer::ReplicationServer(Shard& shard, Sessions sessions, ServerOpti
     : impl_(std::make_unique<Impl>(shard, std::move(sessions), options)) {}
 ReplicationServer::~ReplicationServer() noexcept(false) {}
 
-void ReplicationServer::serve(int descriptor, Greeting caller, Identity self) {
-  impl_->serve(descriptor, std::move(caller), std::move(self));
+void ReplicationServer::serve(MovedStream moved, Greeting caller, Identity self) {
+  impl_->serve(std::move(moved), std::move(caller), std::move(self));
 }
 size_t ReplicationServer::connectionCount() const { return impl_->connectionCount(); }
 const ReplicationServer::Figures& ReplicationServer::figures() const { return impl_->figures(); }

@@ -13,6 +13,7 @@
 #include "peer/server_options.h"
 #include "replica/replication.h"
 #include "runtime/shard.h"
+#include "runtime/tls_stream.h"
 
 namespace mq::peer {
 
@@ -30,7 +31,7 @@ class ReplicationServer {
   KJ_DISALLOW_COPY(ReplicationServer);
 
   // Takes over a connection whose greeting was heard and found right. `self` is who welcomes.
-  void serve(int descriptor, Greeting caller, Identity self);
+  void serve(MovedStream moved, Greeting caller, Identity self);
 
   size_t connectionCount() const;
   const Figures& figures() const;

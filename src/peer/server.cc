@@ -13,6 +13,7 @@
 #include "peer/peer.capnp.h"
 #include "peer/raft_messages.h"
 #include "peer/replication_messages.h"
+#include "peer/transport.h"
 #include "runtime/tasks.h"
 
 namespace mq::peer {
@@ -238,19 +239,23 @@ class Server::Impl {
   }
 
   Co<void> serve(kj::Own<Stream> stream, std::string address) {
-    std::optional<Greeting> heard;
-    std::string problem;
+    Call call;
     try {
-      heard = co_await shard_.within(options_.greetingTimeout, hear(*stream));
+      kj::Promise<Call> answered = answerCall(shard_, self_.transport, kj::mv(stream));
+      call = co_await shard_.within(options_.greetingTimeout, kj::mv(answered));
     } catch (...) {
-      problem = describe(caughtException());
-    }
-    if (!heard) {
       ++figures_.broken;
-      shard_.log().warning("peer-no-greeting", "{} did not send a valid mq handshake: {}", address, problem);
+      shard_.log().warning("peer-no-greeting", "{} did not send a valid mq handshake: {}", address,
+                           describe(caughtException()));
       co_return;
     }
-    auto refusal = refusalOf(self_, *heard);
+    std::optional<Greeting>& heard = call.greeting;
+    if (!heard) {
+      ++figures_.refused;
+      co_return tell(address, *call.refusal);
+    }
+    stream = kj::mv(call.stream);
+    auto refusal = call.refusal ? call.refusal : refusalOf(self_, *heard);
     if (!refusal) refusal = collision(heard->identity, stream->peer().host);
     bool isReplication = heard->channel == Channel::replication;
     if (!refusal && isReplication && heard->shard != kNoShard && handlers_.replication.empty())
@@ -273,8 +278,8 @@ class Server::Impl {
     ++figures_.ended;  // here
     auto shard = static_cast<uint32_t>(greeting.shard) % static_cast<uint32_t>(handlers_.replication.size());
     shard_.post(shard,
-                [&server = *handlers_.replication[shard], descriptor = stream.release(), greeting = std::move(greeting),
-                 self = self_]() mutable { server.serve(descriptor, std::move(greeting), std::move(self)); });
+                [&server = *handlers_.replication[shard], moved = releaseStream(stream), greeting = std::move(greeting),
+                 self = self_]() mutable { server.serve(std::move(moved), std::move(greeting), std::move(self)); });
   }
 
   Co<void> serve(kj::Own<Stream> stream, Greeting greeting) {

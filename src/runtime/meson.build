@@ -1,7 +1,12 @@
-# Two libraries: the seam, which is all that folders above may see, and the real world behind it.
+# The interfaces, which are all that folders above may see; TLS; and the real implementation behind the interfaces.
 runtime_lib = static_library('runtime', files('coro.cc', 'file.cc', 'http_request.cc', 'logger.cc', 'shard.cc', 'socket.cc', 'tasks.cc'),
   include_directories: src_inc, dependencies: [curl_dep.partial_dependency(compile_args: true), base_dep, metrics_dep, kj_dep])
 runtime_dep = declare_dependency(link_with: runtime_lib, dependencies: [base_dep, metrics_dep, kj_dep])
+
+# TLS is apart, so that only its users link OpenSSL.
+tls_lib = static_library('tls', files('certificates.cc', 'tls_context.cc', 'tls_session.cc', 'tls_stream.cc'),
+  include_directories: src_inc, dependencies: [runtime_dep, ssl_dep])
+tls_dep = declare_dependency(link_with: tls_lib, dependencies: [runtime_dep, ssl_dep])
 
 runtime_uv_lib = static_library('runtime_uv',
   custom_target(kwargs: joined, input: files('uv/event_port.cc', 'uv/file_system.cc', 'uv/limits.cc', 'uv/log.cc', 'uv/network.cc', 'uv/node.cc', 'uv/pool.cc', 'uv/process.cc', 'uv/stream.cc',

@@ -117,7 +117,7 @@ def test_credentials_are_never_ignored():
         user = "-X sasl.username=u -X sasl.password=p"
         sh("mq topic create t")
         for words in "topic list", "topic count t", "cluster health -e", "consume t -e", "consume t -e -g g", "produce t --create":
-            for flags in (user, "-X ssl.key.password=p", "-X security.protocol=SSL", PLAIN, f"{PLAIN} -X sasl.username=u",
+            for flags in (user, "-X ssl.key.password=p", "-X security.protocol=SSL -X ssl.key.location=/dev/null", PLAIN, f"{PLAIN} -X sasl.username=u",
                           f"-X security.protocol=sasl_plaintext {user}", f"{PLAIN} {user} -X sasl.mechanisms=SCRAM-SHA-256"):
                 sh.refuses(f"mq {words} {flags}", 2, "nothing was sent")
             sh.refuses(f"mq {words} {PLAIN} {user}", 4, "does not support SASL")

@@ -11,6 +11,7 @@
 #include "cli/flag_values.h"
 #include "cli/output.h"
 #include "cli/small_files.h"
+#include "runtime/certificates.h"
 
 namespace mq::cli {
 namespace {
@@ -32,20 +33,6 @@ std::vector<JavaProperty> parseLibrdkafkaProperties(std::string_view text) {
                        .hasSeparator = equals != line.npos});
   }
   return entries;
-}
-
-// Continued lines of a properties file lose their line breaks, which OpenSSL needs.
-std::string rewrappedPem(const std::string& text) {
-  static const RE2 block("-----BEGIN ([A-Z0-9 ]+)-----([^-]*)-----END [A-Z0-9 ]+-----");
-  constexpr size_t kPemLineBytes = 64;
-  std::string pem, label, body;
-  for (re2::StringPiece left(text); RE2::FindAndConsume(&left, block, &label, &body);) {
-    std::erase_if(body, [](unsigned char c) { return std::isspace(c); });
-    pem += fmt::format("-----BEGIN {}-----\n", label);
-    for (size_t at = 0; at < body.size(); at += kPemLineBytes) pem += body.substr(at, kPemLineBytes) + '\n';
-    pem += fmt::format("-----END {}-----\n", label);
-  }
-  return pem.empty() ? text : pem;
 }
 
 class JavaTranslation {

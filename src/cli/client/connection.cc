@@ -11,7 +11,9 @@
 #include <cstring>
 
 #include "base/address.h"
+#include "cli/client/tls_properties.h"
 #include "cli/output.h"
+#include "runtime/tls_session.h"
 #include "version.h"
 #include "wire/api.h"
 #include "wire/api_versions_request.h"
@@ -27,6 +29,7 @@ namespace {
 using Clock = std::chrono::steady_clock;
 using Handshake = wire::SaslHandshakeRequest;
 constexpr std::string_view kForeign = "the server does not speak Kafka's protocol";
+constexpr uint8_t kTlsAlertByte = 0x15;           // Kafka answers plaintext on a TLS listener with an alert
 constexpr uint32_t kAnswerBytesMax = 512u << 20;  // of metadata: a broken peer must not make us allocate more
 
 int millisecondsLeft(Clock::time_point deadline) {
@@ -44,12 +47,14 @@ Buffer bodyOf(const Request& request, int16_t version) {
 
 Connection::Connection(std::string address, const ClientOptions& options)
     : address_(std::move(address)), options_(options) {
-  if (const Security& security = options.security; security.needsLibrary())
-    fail(exitUsage, "this command does not support {}; nothing was sent; see: mq help security",
-         security.protocol.ends_with("ssl") ? "TLS" : "sasl.mechanism=" + security.mechanism);
+  if (const Security& security = options.security; security.logsIn() && security.mechanism != "PLAIN")
+    fail(exitUsage, "this command does not support sasl.mechanism={}; nothing was sent; see: mq help security",
+         security.mechanism);
   open();
   if (options.security.logsIn()) logIn();
 }
+
+Connection::~Connection() = default;
 
 void Connection::broken(std::string_view doing, std::string_view reason) const {
   fail(exitFailed, "{}: {} (while {}); is the broker running at this address?", address_, reason, doing);
@@ -70,6 +75,10 @@ void Connection::wait(short events, Clock::time_point deadline, std::string_view
 void Connection::open() {
   Result<Address> parsed = Address::parse(address_);
   if (!parsed) fail(exitUsage, "--brokers: {}", parsed.failure().message);
+  auto newSession = [&] {
+    return options_.security.usesTls() ? makeTlsSession(options_.security, parsed->host) : nullptr;
+  };
+  tls_ = newSession();  // an unusable property is reported even if no broker is reachable
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
   addrinfo* found = nullptr;
@@ -84,6 +93,8 @@ void Connection::open() {
   int error = 0;
   while (!candidates.empty() && (error = connectToAny(candidates)) == 0) {
     try {
+      if (firstFailure) tls_ = newSession();
+      if (tls_) shakeHands();
       return learnVersions();
     } catch (const CommandError& failure) {
       if (!firstFailure) firstFailure = failure;
@@ -137,31 +148,85 @@ int Connection::connectToAny(std::vector<const addrinfo*>& candidates) {
   }
 }
 
-void Connection::sendAll(Bytes bytes, Clock::time_point deadline) {
+void Connection::sendRaw(Bytes bytes, Clock::time_point deadline) {
   while (!bytes.empty()) {
     ssize_t sent = ::send(socket_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
     if (sent > 0)
       bytes = bytes.subspan(static_cast<size_t>(sent));
     else if (sent < 0 && errno == EAGAIN)
       wait(POLLOUT, deadline, "sending a request");
+    else if (sent < 0 && tls_ && (errno == EPIPE || errno == ECONNRESET))
+      return;  // the next read finds the broker's TLS alert, if it sent one
     else if (sent < 0 && errno != EINTR)
       broken("sending a request", strerror(errno));
   }
 }
 
-void Connection::receiveAll(MutableBytes into, Clock::time_point deadline) {
-  while (!into.empty()) {
+size_t Connection::receiveRaw(MutableBytes into, Clock::time_point deadline) {
+  for (;;) {
     ssize_t got = ::recv(socket_, into.data(), into.size(), 0);
-    if (got == 0 || (got < 0 && errno == ECONNRESET)) {
-      failIfLoginIsWanted();
-      broken("waiting for the response", "the connection was closed by the broker");
-    }
-    if (got > 0)
-      into = into.subspan(static_cast<size_t>(got));
-    else if (errno == EAGAIN)
+    if (got >= 0) return static_cast<size_t>(got);
+    if (errno == ECONNRESET) return 0;
+    if (errno == EAGAIN)
       wait(POLLIN, deadline, "waiting for the response");
     else if (errno != EINTR)
       broken("waiting for the response", strerror(errno));
+  }
+}
+
+void Connection::refusedByTls(std::string_view reason) const {
+  fail(exitDenied, "{}: the TLS handshake failed: {}; see: mq help security", address_, reason);
+}
+
+void Connection::shakeHands() {
+  const Clock::time_point deadline = Clock::now() + options_.timeout;
+  for (;;) {
+    const Result<bool> isComplete = tls_->handshake();
+    sendRaw(tls_->takeOutput().bytes(), deadline);
+    if (!isComplete) refusedByTls(isComplete.failure().message);
+    if (*isComplete) return;
+    const MutableBytes space = tls_->inputSpace(0);
+    const size_t count = receiveRaw(space, deadline);
+    if (count == 0) {
+      fail(
+          exitFailed,
+          "{} closed the connection during the TLS handshake; check that this listener uses TLS (security.protocol={})",
+          address_, options_.security.protocol);
+    }
+    tls_->received(space.first(count));
+  }
+}
+
+void Connection::sendAll(Bytes bytes, Clock::time_point deadline) {
+  if (!tls_) return sendRaw(bytes, deadline);
+  if (Result<void> written = tls_->write({&bytes, 1}); !written) broken("sending a request", written.failure().message);
+  sendRaw(tls_->takeOutput().bytes(), deadline);
+}
+
+size_t Connection::receiveSome(MutableBytes into, Clock::time_point deadline) {
+  if (!tls_) return receiveRaw(into, deadline);
+  for (;;) {
+    const Result<size_t> count = tls_->read(into);
+    // In TLS 1.3, a client learns from its first read that its certificate was refused.
+    if (!count && versions_.empty()) refusedByTls(count.failure().message);
+    if (!count) broken("waiting for the response", count.failure().message);
+    if (*count > 0 || tls_->isClosed()) return *count;
+    const MutableBytes space = tls_->inputSpace(into.size());
+    const size_t received = receiveRaw(space, deadline);
+    if (received == 0) return 0;
+    tls_->received(space.first(received));
+  }
+}
+
+void Connection::receiveAll(MutableBytes into, Clock::time_point deadline) {
+  while (!into.empty()) {
+    const size_t count = receiveSome(into, deadline);
+    if (count == 0) {
+      failIfTlsIsWanted();
+      failIfLoginIsWanted();
+      broken("waiting for the response", "the connection was closed by the broker");
+    }
+    into = into.subspan(count);
   }
 }
 
@@ -185,6 +250,7 @@ Bytes Connection::exchange(int16_t key, int16_t version, Bytes body) {
   uint8_t length[4];
   receiveAll(length, deadline);
   uint32_t size = loadBigEndian<uint32_t>(length);
+  if (length[0] == kTlsAlertByte) failIfTlsIsWanted();
   if (size < 4 || size > kAnswerBytesMax) broken("reading the response", kForeign);
   // Grown as bytes arrive: the length alone is only a claim.
   answer_.clear();
@@ -243,6 +309,21 @@ void Connection::logIn() {
   const std::string token = '\0' + security.user + '\0' + security.password.value_or("");  // RFC 4616
   const auto verdict = call(wire::SaslAuthenticateRequest{.authBytes = asBytes(token)}, 0);
   if (verdict.errorCode != Error::none) refuse(verdict.errorCode, verdict.errorMessage);
+}
+
+// A TLS listener closes a plaintext connection without a readable reason. So this tries a TLS handshake: if it
+// succeeds or gets as far as a certificate, the listener speaks TLS.
+void Connection::failIfTlsIsWanted() const {
+  if (tls_ || !versions_.empty()) return;
+  ClientOptions probe{.timeout = std::min<std::chrono::milliseconds>(options_.timeout, std::chrono::seconds(2))};
+  probe.security.take("security.protocol", "ssl");
+  probe.security.take(kVerifyProperty, "false");  // it sends no secret
+  try {
+    const Connection accepted(address_, probe);
+  } catch (const CommandError& error) {
+    if (error.exitCode != exitDenied || !error.message.contains("certificate")) return;
+  }
+  fail(exitDenied, "{} requires TLS; set security.protocol to ssl or sasl_ssl; see: mq help security", address_);
 }
 
 // Kafka hangs up without a word on who has not logged in. Only a listener that wants it names mechanisms.

@@ -8,12 +8,17 @@
 
 #include "cli/client/client.h"
 
+namespace mq {
+class TlsSession;
+}
+
 namespace mq::cli {
 
 class Connection {
  public:
-  // Connects, asks for the versions and logs in. The options outlive it.
+  // Connects, completes the TLS handshake, asks for the versions and logs in. The options outlive it.
   Connection(std::string address, const ClientOptions& options);
+  ~Connection();
 
   const std::string& address() const { return address_; }
   const std::map<int16_t, wire::VersionRange>& versions() const { return versions_; }  // by API key
@@ -24,6 +29,9 @@ class Connection {
   void open();
   // Takes the candidate that it connects to out of the list. Returns errno, or 0.
   int connectToAny(std::vector<const addrinfo*>& candidates);
+  void shakeHands();
+  [[noreturn]] void refusedByTls(std::string_view reason) const;
+  void failIfTlsIsWanted() const;
   void learnVersions();
   void logIn();
   void failIfLoginIsWanted() const;
@@ -31,12 +39,17 @@ class Connection {
   typename Request::Response call(const Request& request, int16_t version);
   void sendAll(Bytes bytes, Clock::time_point deadline);
   void receiveAll(MutableBytes into, Clock::time_point deadline);
+  size_t receiveSome(MutableBytes into, Clock::time_point deadline);  // 0: the broker has closed the connection
+  // On the socket itself, below TLS.
+  void sendRaw(Bytes bytes, Clock::time_point deadline);
+  size_t receiveRaw(MutableBytes into, Clock::time_point deadline);
   void wait(short events, Clock::time_point deadline, std::string_view doing) const;
   [[noreturn]] void broken(std::string_view doing, std::string_view reason) const;
 
   std::string address_;
   const ClientOptions& options_;
   kj::AutoCloseFd socket_;
+  std::unique_ptr<TlsSession> tls_;  // null: plaintext
   int32_t correlation_ = 0;
   bool mayLackLogin_ = false;  // the request under way is the first that would need one
   bool hasAsked_ = false;      // for more than versions

@@ -8,8 +8,10 @@
 #include "base/escape.h"
 #include "cli/client/admin.h"
 #include "cli/client/client_properties.h"
+#include "cli/client/tls_properties.h"
 #include "cli/output.h"
 #include "cli/profiles.h"
+#include "cli/secrets.h"
 
 namespace mq::cli {
 namespace {
@@ -26,10 +28,16 @@ void Security::take(std::string_view key, std::string_view value) {
   if (key == "sasl.mechanism" || key == "sasl.mechanisms") mechanism = value;
   if (key == "sasl.username") user = value;
   if (key == "sasl.password") password = value;
+  if (key.starts_with("ssl.") || key == kVerifyProperty) tls.insert_or_assign(std::string(key), value);
+}
+
+bool Security::needsLibrary() const {
+  return (usesTls() && !libraryOnlyTlsProperty(*this).empty()) || (logsIn() && mechanism != "PLAIN");
 }
 
 bool isSecurityProperty(std::string_view text) {
-  return text.starts_with("security.") || text.starts_with("sasl.") || text.starts_with("ssl.");
+  return text.starts_with("security.") || text.starts_with("sasl.") || text.starts_with("ssl.") ||
+         text.starts_with(kVerifyProperty);
 }
 
 bool isThinClientProperty(std::string_view assignment) {
@@ -53,8 +61,7 @@ void settleSecurity(Arguments& arguments, bool mayAsk) {
                        fmt::join(kProtocols, ", ")));
   std::vector<std::string> properties = arguments.all("property");
   for (const std::string& text : properties) {
-    if ((text.starts_with("sasl.") && !security.logsIn()) ||
-        (text.starts_with("ssl.") && !security.protocol.ends_with("ssl")))
+    if ((text.starts_with("sasl.") && !security.logsIn()) || (text.starts_with("ssl.") && !security.usesTls()))
       refuse(fmt::format("{} has no effect with security.protocol={}", keyValue(text, "-X").first, security.protocol));
   }
   if (security.mechanism != "PLAIN" && !security.mechanism.starts_with("SCRAM-")) {
@@ -75,7 +82,7 @@ void settleSecurity(Arguments& arguments, bool mayAsk) {
 
 std::string loginFlags(const Arguments& arguments) {
   const Security security = securityOf(arguments);
-  if (!security.logsIn()) return "";
+  if (!security.logsIn() && !security.usesTls()) return "";
   if (auto path = arguments.text(kCommandConfig.name); path && std::filesystem::is_regular_file(*path)) {
     Security saved{.password = security.password};
     for (const ClientProperties file = readClientProperties(*path); const JavaProperty& entry : file.entries)
@@ -87,8 +94,15 @@ std::string loginFlags(const Arguments& arguments) {
     for (const auto& [key, value] : profileNamed(*name).properties) saved.take(key, value);
     if (saved == security) return " --profile " + shellWord(*name);
   }
-  return fmt::format(" -X security.protocol={} -X sasl.mechanism={} -X sasl.username={}", security.protocol,
-                     shellWord(security.mechanism), shellWord(security.user));
+  std::string flags = " -X security.protocol=" + security.protocol;
+  if (security.logsIn())
+    flags += fmt::format(" -X sasl.mechanism={} -X sasl.username={}", shellWord(security.mechanism),
+                         shellWord(security.user));
+  for (const auto& [key, value] : security.tls) {
+    const bool isShown = key.ends_with(".location") || !(isSecretName(key) || key.ends_with(".pem"));
+    if (isShown) flags += fmt::format(" -X {}={}", key, shellWord(value));
+  }
+  return flags;
 }
 
 }  // namespace mq::cli

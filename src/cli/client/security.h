@@ -1,6 +1,7 @@
 // What the properties of a command say about logging in and TLS (`mq help security`). Nothing of it is ever ignored: a
 // command uses it, or ends with 2 before it has sent a byte.
 #pragma once
+#include <map>
 #include <optional>
 #include <string>
 
@@ -9,17 +10,19 @@
 namespace mq::cli {
 
 inline constexpr const char* kPasswordVariable = "MQ_PASSWORD";
+inline constexpr std::string_view kVerifyProperty = "enable.ssl.certificate.verification";
 
 struct Security {
   std::string protocol = "plaintext";  // in lower case
   std::string mechanism = "GSSAPI";    // librdkafka's default
   std::string user;
   std::optional<std::string> password;
+  std::map<std::string, std::string, std::less<>> tls = {};  // the ssl.* properties and kVerifyProperty
 
   void take(std::string_view key, std::string_view value);  // any property; others change nothing
   bool logsIn() const { return protocol.starts_with("sasl_"); }
-  // The thin client speaks plaintext, with SASL/PLAIN or without.
-  bool needsLibrary() const { return protocol.ends_with("ssl") || (logsIn() && mechanism != "PLAIN"); }
+  bool usesTls() const { return protocol.ends_with("ssl"); }
+  bool needsLibrary() const;  // the thin client cannot honor some property
   bool operator==(const Security&) const = default;
 };
 
