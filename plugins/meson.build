@@ -1,11 +1,10 @@
-# Builds every folder here that has a meson.build, and puts the results into build/plugins/, where build/mq finds them.
-# A folder adds its module to the list `plugins`:
-#
-#   plugins += shared_module('NAME', 'NAME.c', name_prefix: '', dependencies: dependency('mq-plugin'))
+# Builds every folder here that has a meson.build. README.md describes the two forms of that file.
 plugins = []
-foreach folder : run_command('find', meson.current_source_dir(), '-mindepth', '2', '-maxdepth', '2', '-name', 'meson.build', '-printf', '%P ',
-                             check: true).stdout().split()
-  subdir(folder.split('/')[0])
+foreach file : run_command('find', '-L', meson.current_source_dir(), '-mindepth', '2', '-maxdepth', '2', '-name', 'meson.build',
+    '!', '-exec', 'grep', '-qE', '^\\s*project\\s*\\(', '{}', ';', '-printf', '%P\\n', check: true).stdout().split('\n')
+  if file != ''
+    subdir(file.split('/')[0])
+  endif
 endforeach
 
 plugin_files = []

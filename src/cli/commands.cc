@@ -14,7 +14,7 @@ const std::vector<Command>& allCommands() {
     for (auto group : {benchCommands(), brokerCommands(), clusterCommands(), configCommands(), featureCommands(),
                        groupCommands(), groupChangeCommands(), leaderCommands(), logCommands(), reassignCommands(),
                        topicCommands(), topicRecordCommands(), txnChangeCommands(), txnCommands(), debugCommands(),
-                       diskCommands(), profileCommands(), trimCommands()})
+                       diskCommands(), pluginCommands(), profileCommands(), trimCommands()})
       all.insert(all.end(), group.begin(), group.end());
     std::sort(all.begin(), all.end(), [](const Command& a, const Command& b) { return a.path < b.path; });
     return all;

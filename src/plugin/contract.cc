@@ -150,8 +150,13 @@ void checkStoreContract(SegmentStore& store, const std::string& folder, const Co
   options.report("store: remove deletes objects and accepts missing keys", contract.removal());
 }
 
-void checkPolicyContract(RetentionPolicy& policy, const std::string& argument, const ContractOptions& options) {
+void checkPolicyContract(RetentionPolicy& policy, const std::optional<std::string>& given,
+                         const ContractOptions& options) {
   const Call call{options.timeout};
+  const bool needsArgument =
+      !given && (policy.groups(call, "mq-plugin-check", "").status == Status::refused ||
+                 policy.decide(call, samplePartition("", {}, 3, Offset(-1))).status == Status::refused);
+  const std::string argument = given.value_or(needsArgument ? "1" : "");
   const GroupNames groups = policy.groups(call, "mq-plugin-check", argument);
   options.report("policy: it accepts the argument and names its groups", groups.message);
   if (!groups.ok()) return;

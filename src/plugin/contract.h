@@ -14,7 +14,9 @@ struct ContractOptions {
 
 // Writes only below `folder`, which must not exist, and removes what it has written.
 void checkStoreContract(SegmentStore& store, const std::string& folder, const ContractOptions& options);
-void checkPolicyContract(RetentionPolicy& policy, const std::string& argument, const ContractOptions& options);
+// Without an argument, a policy that requires one gets "1", which is both a number and a name.
+void checkPolicyContract(RetentionPolicy& policy, const std::optional<std::string>& given,
+                         const ContractOptions& options);
 // `random` is text that no real user name, password or token equals.
 void checkAuthenticatorContract(Authenticator& authenticator, const std::string& random,
                                 const ContractOptions& options);

@@ -135,4 +135,12 @@ Result<std::shared_ptr<PluginSet>> loadPluginFile(const std::string& path, const
   return openLibraries(path, {std::move(*library)}, options);
 }
 
+Result<PluginInfo> inspectPlugin(const std::string& path, Duration timeout) {
+  Result<Library> library = loadLibrary(path, timeout);
+  if (!library) return library.failure();
+  return std::move(library->info);
+}
+
+uint32_t pluginAbi() { return MQ_PLUGIN_ABI; }
+
 }  // namespace mq::plugin

@@ -26,5 +26,9 @@ struct LoadOptions {
 Result<std::shared_ptr<PluginSet>> loadPlugins(const LoadOptions& options);
 // One file, wherever it is and whoever may write it. For `mq plugin check`; `options.directory` is not used.
 Result<std::shared_ptr<PluginSet>> loadPluginFile(const std::string& path, const LoadOptions& options);
+// Loads the file as above, but does not open the plugin.
+Result<PluginInfo> inspectPlugin(const std::string& path, Duration timeout);
+
+uint32_t pluginAbi();  // the only one that this mq loads
 
 }  // namespace mq::plugin

@@ -16,6 +16,10 @@ cli_admin_sources = custom_target(kwargs: joined, input: files(
   'log.cc',
   'log_print.cc',
   'offsets_file.cc',
+  'plugin.cc',
+  'plugin_check.cc',
+  'plugin_files.cc',
+  'plugin_new.cc',
   'profile.cc',
   'reassign.cc',
   'survey.cc',
@@ -25,3 +29,10 @@ cli_admin_sources = custom_target(kwargs: joined, input: files(
   'txn.cc',
   'txn_change.cc',
 ))
+
+plugin_templates = {}
+foreach name, path : {'header': 'include/mq/plugin.h', 'policy': 'examples/policy.c', 'store': 'examples/store.c',
+                      'build_file': 'examples/meson.build.in'}
+  plugin_templates += {name: import('fs').read('../../../subprojects/mq-plugin' / path)}
+endforeach
+configure_file(input: 'plugin_templates.h.in', output: 'plugin_templates.h', configuration: plugin_templates)

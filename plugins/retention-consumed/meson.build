@@ -1,0 +1,3 @@
+plugins += shared_module('retention-consumed', 'retention_consumed.c', name_prefix: '', dependencies: mq_plugin_dep,
+  c_args: '-DVERSION="@0@"'.format(meson.project_version()), gnu_symbol_visibility: 'hidden',
+  install: true, install_dir: plugin_install_dir)

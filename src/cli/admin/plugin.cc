@@ -1,0 +1,184 @@
+// `mq plugin list` and `mq plugin info`: the plugins of a cluster's brokers, or of this machine.
+#include <algorithm>
+
+#include "cli/admin/plugin_files.h"
+#include "cli/client/admin.h"
+#include "cli/commands.h"
+#include "cli/output.h"
+#include "plugin/directory.h"
+#include "plugin/names.h"
+#include "wire/describe_cluster_request.h"
+#include "wire/describe_cluster_response.h"
+
+namespace mq::cli {
+namespace {
+
+using LoadedPlugin = wire::DescribeClusterResponse::Plugin;
+
+struct ClusterPlugins {
+  std::vector<std::pair<int32_t, LoadedPlugin>> plugins;  // with the broker's id
+  int exitCode = exitDone;
+};
+
+ClusterPlugins pluginsOfCluster(const Arguments& arguments) {
+  Client client(clientOptions(arguments));
+  ClusterPlugins found;
+  auto brokers = client.brokers().brokers;
+  std::ranges::sort(brokers, {}, [](const auto& broker) { return broker.nodeId; });
+  for (const auto& broker : brokers) {
+    try {
+      auto answer = client.call(wire::DescribeClusterRequest{.includePlugins = true}, broker.nodeId);
+      failOnError(client.where(), answer.errorCode, answer.errorMessage);
+      for (LoadedPlugin& loaded : answer.plugins) found.plugins.emplace_back(broker.nodeId, std::move(loaded));
+    } catch (const CommandError& error) {
+      printNote("the plugins of broker {} are missing: {}", broker.nodeId, error.message);
+      found.exitCode = error.exitCode;
+    }
+  }
+  return found;
+}
+
+std::string pluginState(const LoadedPlugin& loaded) {
+  return loaded.hungCalls > 0 ? "hung" : loaded.isFailing ? "failing" : "ok";
+}
+
+std::string providesCell(const std::vector<std::string>& words) { return fmt::format("{}", fmt::join(words, ",")); }
+
+bool isLocalPluginCommand(const Arguments& arguments) {
+  const bool isLocal = arguments.has("local") || arguments.has("dir") || arguments.has("config");
+  if (isLocal && arguments.has("brokers"))
+    fail(exitUsage, "--local, --dir and --config cannot be combined with --brokers");
+  return isLocal;
+}
+
+int listLocalPlugins(const Arguments& arguments) {
+  const plugin::LoadOptions options = pluginOptions(arguments);
+  const Result<plugin::PluginDirectory> directory = plugin::findPluginDirectory(options.directory);
+  if (!directory) fail(exitFailed, "{}", directory.failure().message);
+  Table table({"NAME", "VERSION", "PROVIDES", "PATH"});
+  int exitCode = exitDone;
+  for (const std::string& path : directory->files) {
+    const Result<void> safe = plugin::checkPermissions(path);
+    const Result<plugin::PluginInfo> inspected = safe ? plugin::inspectPlugin(path, options.timeout) : safe.failure();
+    if (inspected) {
+      table.row({inspected->name, inspected->version, providesCell(plugin::providedBy(*inspected)), path});
+    } else {
+      complain(inspected.failure().message);
+      exitCode = exitFailed;
+    }
+  }
+  printTable(table, arguments);
+  if (directory->files.empty()) printNote("there are no plugins in {}", directory->path);
+  return exitCode;
+}
+
+int runPluginList(const Arguments& arguments) {
+  if (isLocalPluginCommand(arguments)) return listLocalPlugins(arguments);
+  const ClusterPlugins found = pluginsOfCluster(arguments);
+  Table table({"BROKER", "NAME", "VERSION", "PROVIDES", "STATE", "CALLS", "FAILURES"},
+              {true, false, false, false, false, true, true});
+  for (const auto& [broker, loaded] : found.plugins) {
+    table.row({std::to_string(broker), loaded.name, loaded.version, providesCell(loaded.provides), pluginState(loaded),
+               std::to_string(loaded.calls), std::to_string(loaded.failures)});
+  }
+  printTable(table, arguments);
+  if (found.plugins.empty() && found.exitCode == exitDone) complain("no broker reports a plugin");
+  return found.exitCode;
+}
+
+int showClusterPlugin(const Arguments& arguments, const std::string& name) {
+  const ClusterPlugins found = pluginsOfCluster(arguments);
+  Output out;
+  size_t shown = 0;
+  for (const auto& [broker, loaded] : found.plugins) {
+    if (loaded.name != name) continue;
+    if (arguments.has("json")) {
+      out.write(fmt::format(
+          R"({{"broker":{},"name":{},"version":{},"description":{},"path":{},"provides":{},"state":"{}",)"
+          R"("calls":{},"failures":{},"hung_calls":{},"last_error":{}}})"
+          "\n",
+          broker, jsonText(loaded.name), jsonText(loaded.version), jsonText(loaded.description), jsonText(loaded.path),
+          jsonTextList(loaded.provides), pluginState(loaded), loaded.calls, loaded.failures, loaded.hungCalls,
+          loaded.lastError.empty() ? "null" : jsonText(loaded.lastError)));
+    } else {
+      if (shown > 0) out.write("\n");
+      out.line("broker       {}", broker);
+      out.line("plugin       {} {}: {}", loaded.name, loaded.version, loaded.description);
+      out.line("path         {}", loaded.path);
+      out.line("provides     {}", fmt::join(loaded.provides, ", "));
+      out.line("state        {} ({} calls, {} failed, {} hung)", pluginState(loaded), loaded.calls, loaded.failures,
+               loaded.hungCalls);
+      if (!loaded.lastError.empty()) out.line("last error   {}", loaded.lastError);
+    }
+    ++shown;
+  }
+  out.flush();
+  if (shown == 0 && found.exitCode == exitDone) fail(exitNotFound, "no broker has a plugin {}", quoteShort(name));
+  return found.exitCode;
+}
+
+int runPluginInfo(const Arguments& arguments) {
+  const std::string& wanted = arguments.positionals()[0];
+  if (!isLocalPluginCommand(arguments) && (arguments.has("brokers") || arguments.has("profile")))
+    return showClusterPlugin(arguments, wanted);
+  const plugin::LoadOptions options = pluginOptions(arguments);
+  const Result<plugin::PluginInfo> inspected = plugin::inspectPlugin(findPluginFile(wanted, options), options.timeout);
+  if (!inspected) fail(exitFailed, "{}", inspected.failure().message);
+  const plugin::PluginInfo& info = *inspected;
+
+  Output out;
+  if (arguments.has("json")) {
+    std::vector<std::string> settings;
+    settings.reserve(info.settings.size());
+    for (const plugin::SettingInfo& setting : info.settings)
+      settings.push_back(fmt::format(R"({{"name":{},"help":{}}})", jsonText(setting.name), jsonText(setting.help)));
+    out.write(
+        fmt::format(R"({{"name":{},"version":{},"description":{},"path":{},"abi":{},"provides":{},"settings":[{}]}})"
+                    "\n",
+                    jsonText(info.name), jsonText(info.version), jsonText(info.description), jsonText(info.path),
+                    plugin::pluginAbi(), jsonTextList(plugin::providedBy(info)), fmt::join(settings, ",")));
+  } else {
+    out.line("plugin       {} {}: {}", info.name, info.version, info.description);
+    out.line("path         {}", info.path);
+    out.line("ABI          {}", plugin::pluginAbi());
+    out.line("provides     {}", fmt::join(plugin::providedBy(info), ", "));
+    if (!info.settings.empty()) out.line("settings     in [plugins.{}] of mq.toml", info.name);
+    size_t width = 0;
+    for (const plugin::SettingInfo& setting : info.settings) width = std::max(width, setting.name.size());
+    for (const plugin::SettingInfo& setting : info.settings) out.line("  {:{}}  {}", setting.name, width, setting.help);
+  }
+  out.flush();
+  return exitDone;
+}
+
+}  // namespace
+
+std::vector<Command> pluginCommands() {
+  constexpr Flag kLocal = {.name = "local",
+                           .help = "read the plugin directory of this machine instead of asking a cluster"};
+  return {
+      {.path = "plugin", .summary = "List, check and create plugins"},
+      {.path = "plugin list",
+       .summary = "List the plugins of each broker, or of this machine",
+       .details =
+           "STATE is failing while the latest call of some operation has failed, and hung while a call is past its "
+           "deadline. With --local, a file that would stop a node's start is reported, and the exit code is 1.",
+       .flags = withBrokerFlags(withPluginFlags(withTableFlags({kLocal}))),
+       .examples = {{"mq plugin list", "show what each broker has loaded"},
+                    {"mq plugin list --local", "show what a node on this machine would load"}},
+       .run = runPluginList,
+       .aliases = "ls"},
+      {.path = "plugin info",
+       .summary = "Describe a plugin and its settings",
+       .details = "The command loads the plugin's file on this machine, which runs the plugin's constructors. With "
+                  "--brokers or --profile, it shows the plugin's state and last error on each broker instead.",
+       .positionals = {{.name = "PLUGIN", .help = "the name of a plugin, or the path of a .so file"}},
+       .flags = withBrokerFlags(withPluginFlags({kLocal, kJson})),
+       .examples = {{"mq plugin info retention-consumed", "show what the plugin provides and which settings it has"}},
+       .run = runPluginInfo},
+      pluginCheckCommand(),
+      pluginNewCommand(),
+  };
+}
+
+}  // namespace mq::cli
