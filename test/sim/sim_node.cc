@@ -102,7 +102,7 @@ const Latency& SimShard::latency(Pool pool) const {
     case Pool::login:
     case Pool::compute: return node_.options_.compute;
     case Pool::upload:
-    case Pool::download:
+    case Pool::download: return node_.options_.store;
     case Pool::plugin:
     case Pool::background: return node_.options_.background;
   }
