@@ -30,6 +30,8 @@ constexpr std::array<ConditionRow, static_cast<size_t>(ConditionId::count)> kCon
     {"partitions-under-min-isr", "partitions reject acks=all because too few replicas are in sync"},
     {"broker-fenced", "registered brokers are fenced", true},
     {"certificate-expired", "certificates have expired or are not valid yet"},
+    {"tier-unreadable", "records in tiered storage cannot be read"},
+    {"tier-failing", "tiered partitions cannot use their store, so local disks keep their records"},
     {"plugin-hung", "calls into a plugin do not return"},
     {"retention-policy-failed", "retention deletes nothing from topics whose retention.policy is missing or fails"},
     {"plugin-failing", "calls into a plugin fail", false, false},

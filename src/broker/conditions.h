@@ -34,6 +34,8 @@ enum class ConditionId : uint8_t {
   underMinInSync,
   brokerFenced,
   certificateExpired,
+  tierUnreadable,
+  tierFailing,
   pluginHung,
   retentionPolicyFailed,
   pluginFailing,

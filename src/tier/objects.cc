@@ -47,8 +47,8 @@ Co<Result<ManifestRef>> loadManifest(StoreClient& store, std::string key, Manife
   co_return std::make_shared<const Manifest>(std::move(*manifest));
 }
 
-Co<Result<ManifestRef>> putManifest(StoreClient& store, Manifest manifest) {
-  std::vector<NewPage> pages = repage(manifest);
+Co<Result<ManifestRef>> putManifest(StoreClient& store, Manifest manifest, size_t pageObjects) {
+  std::vector<NewPage> pages = repage(manifest, pageObjects);
   for (NewPage& page : pages) {
     const Result<void> stored = co_await store.put(page.key, std::move(page.bytes));
     if (!stored) co_return stored.failure();
