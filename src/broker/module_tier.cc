@@ -1,0 +1,74 @@
+// The module "tiered-storage": opens the store, and attaches tier/ to the replicas of each shard.
+#include "base/saturating.h"
+#include "broker/module.h"
+#include "tier/tiering.h"
+
+namespace mq::broker {
+namespace {
+
+void reportTiering(tier::Tiering& tiering, ConditionReport& report) {
+  for (const tier::PartitionStatus& status : tiering.status())
+    if (status.isFailing) report.add(ConditionId::tierFailing, "{}: {}", status.name, status.problem);
+  if (tiering.purgeProblem()) report.add(ConditionId::tierFailing, "{}", *tiering.purgeProblem());
+  for (const auto& [name, problem] : tiering.reader().problems())
+    report.add(ConditionId::tierUnreadable, "{}: {}", name, problem);
+}
+
+void showTiering(const tier::Tiering& tiering, metrics::ShardMetrics& shown) {
+  uint64_t lag = 0, tiered = 0, failing = 0;
+  for (const tier::PartitionStatus& status : tiering.status()) {
+    lag += status.lagBytes;
+    tiered += status.isLeader ? status.tieredBytes : 0;
+    failing += status.isFailing ? 1 : 0;
+  }
+  shown.tierLagBytes.set(gaugeValue(lag));
+  shown.tierRemoteBytes.set(gaugeValue(tiered));
+  shown.tierFailingPartitions.set(gaugeValue(failing));
+}
+
+class TierModule final : public Module {
+ public:
+  using Module::Module;
+
+  // Opening needs no network, so a node starts while its store is away.
+  Co<void> build() override {
+    const plugin::Call call{durationOfMs(node_.settings.remoteRequestTimeoutMs), nullptr};
+    auto open = [plugins = node_.options.plugins, url = node_.settings.remoteUrl, call] {
+      return plugins->openStore(call, url);
+    };
+    const plugin::OpenedStore opened = co_await node_.first.run(Pool::plugin, std::move(open));
+    if (!opened.ok()) {
+      const std::string line = fmt::format("cannot open remote.log.storage.url: {}", opened.message);
+      throw kj::Exception(kj::Exception::Type::FAILED, __FILE__, __LINE__, kj::str(line.c_str()));
+    }
+    store_ = opened.store;
+  }
+
+  Co<void> join() override {
+    auto make = [this, rates = std::make_shared<tier::StoreRates>()](Shard& shard, ShardBase& base) {
+      tier::TieringOptions options{node_.id, node_.options.config, node_.options.dataDirectory, store_, rates, {}};
+      options.alter = [client = controller::ControllerClient(shard, *node_.controller)](auto request) mutable {
+        return client.alterTier(std::move(request));
+      };
+      auto tiering = std::make_unique<tier::Tiering>(shard, std::move(options), *node_.partitions[shard.index()],
+                                                     base.feed, base.metrics.shard);
+      base.conditions.add([&it = *tiering](ConditionReport& report) { reportTiering(it, report); });
+      base.gauges.add([&it = *tiering](metrics::ShardMetrics& shown, auto&) { showTiering(it, shown); });
+      return tiering;
+    };
+    co_await node_.buildOnShards(node_.tiering, std::move(make));
+  }
+
+  Co<void> interrupt() override {
+    co_await node_.onShards(node_.tiering, [](tier::Tiering& tiering) { tiering.stop(); });
+  }
+
+ private:
+  std::shared_ptr<plugin::SegmentStore> store_;
+};
+
+}  // namespace
+
+std::unique_ptr<Module> makeTierModule(NodeParts& node) { return std::make_unique<TierModule>(node); }
+
+}  // namespace mq::broker

@@ -1,0 +1,42 @@
+// HeadProposer: sends one shard's changes of heads to the controller. One request is under way at a time, and it
+// carries all changes that have waited for it.
+#pragma once
+#include <deque>
+#include <functional>
+
+#include "controller/requests.h"
+#include "runtime/shard.h"
+#include "runtime/tasks.h"
+
+namespace mq::tier {
+
+// Resolves when this node's image shows the outcome, as ControllerClient::alterTier() does.
+using AlterTier = std::function<kj::Promise<Result<controller::AlterPartitionsResponse>>(controller::AlterTierRequest)>;
+
+class HeadProposer {
+ public:
+  using Change = controller::AlterTierRequest::Partition;
+
+  HeadProposer(Shard& shard, NodeId self, AlterTier alter);
+
+  // requestTimedOut: the change may still be committed. Any other failure: it never will be.
+  kj::Promise<Result<void>> propose(Change change);
+  Co<Result<void>> reportPurged(TopicId topic);
+  void close();  // later and waiting proposals fail
+
+ private:
+  struct Waiting {
+    Change change;
+    kj::Own<kj::PromiseFulfiller<Result<void>>> outcome;
+  };
+  Co<void> sendAll();
+
+  const NodeId self_;
+  AlterTier alter_;  // null once closed
+  std::deque<Waiting> waiting_;
+  std::vector<Waiting> sent_;
+  bool isSending_ = false;
+  Tasks tasks_;
+};
+
+}  // namespace mq::tier

@@ -1,0 +1,69 @@
+// Tiering: tiered storage on one shard. It owns the store client, the reader, and a TieredPartition for each local
+// replica that is or was tiered. On shard 0 of one broker it also removes the objects of deleted topics.
+#pragma once
+#include <map>
+#include <memory>
+#include <set>
+#include <vector>
+
+#include "controller/metadata_feed.h"
+#include "replica/partitions.h"
+#include "tier/tier_reader.h"
+#include "tier/tiered_partition.h"
+
+namespace mq::tier {
+
+struct TieringOptions {
+  NodeId node = kNoNode;
+  config::BrokerConfig config;  // as the node was started
+  std::string dataDirectory;
+  std::shared_ptr<plugin::SegmentStore> store;
+  std::shared_ptr<StoreRates> rates;  // the same for all shards
+  AlterTier alter;
+};
+
+class Tiering final : private replica::Tier {
+ public:
+  Tiering(Shard& shard, TieringOptions options, replica::Partitions& partitions, controller::MetadataFeed& feed,
+          metrics::ShardMetrics& metrics);
+  ~Tiering() noexcept(false) override;
+  KJ_DISALLOW_COPY(Tiering);
+
+  StoreClient& store() { return store_; }
+  TierReader& reader() { return reader_; }
+  std::vector<PartitionStatus> status() const;
+  // Why the objects of deleted topics cannot be removed; nullopt if nothing has failed.
+  const std::optional<std::string>& purgeProblem() const { return purgeProblem_; }
+
+  // Cancels all writing. The next leader finishes or sweeps what was under way.
+  void stop();
+
+ private:
+  void changed(replica::Partition& partition) override;
+  kj::Promise<Result<void>> moveStart(replica::Partition& partition, Offset start) override;
+
+  void follow(const metadata::ImageRef& image, const metadata::Delta& delta);
+  void applySettings();
+  void takeChanges();
+  Co<void> tickAll();
+  bool isPurger() const;
+  Co<void> purgeDeletedTopics();
+
+  Shard& shard_;
+  const TieringOptions options_;
+  replica::Partitions& partitions_;
+  StoreClient store_;
+  TierReader reader_;
+  HeadProposer proposer_;
+  WorkContext context_;
+  std::map<TopicIdPartition, std::unique_ptr<TieredPartition>> tiered_;
+  std::set<TopicIdPartition> changed_;
+  bool isTicking_ = false;
+  bool isPurging_ = false;
+  bool isStopped_ = false;
+  std::optional<std::string> purgeProblem_;
+  Tasks tasks_;
+  kj::Own<void> subscription_;
+};
+
+}  // namespace mq::tier

@@ -1,0 +1,144 @@
+#include "tier/upload.h"
+
+#include <algorithm>
+
+#include "storage/segment_scan.h"
+
+namespace mq::tier {
+namespace {
+
+// One change of the head commits at most this much, unless a single segment is larger.
+constexpr size_t kSegmentsPerUpload = 8;
+constexpr uint64_t kBytesPerUpload = 128_MiB;
+
+struct CutSegment {
+  struct Object {
+    ObjectMeta meta;
+    uint64_t position = 0;  // in the segment's file
+  };
+  std::vector<Object> objects;
+  std::string problem;  // empty: all batches are valid
+  Offset validEnd;
+};
+
+// Reads the whole slice, so it runs on a pool.
+CutSegment cutIntoObjects(const PinnedSegments::Segment& segment, ObjectSizes sizes) {
+  const storage::LogSlice& slice = segment.slice;
+  CutSegment cut;
+  cut.objects.push_back({{.offsets = segment.offsets, .chunks = {}, .aborted = {}}, slice.position});
+  if (!slice.file) return cut;
+  auto add = [&](const record::BatchView& batch, uint64_t position) {
+    ObjectMeta& last = cut.objects.back().meta;
+    if (last.bytes() > 0 && last.bytes() + batch.sizeBytes() > sizes.object) {
+      last.offsets.end = last.chunks.back().end;
+      const OffsetRange rest{last.offsets.end, segment.offsets.end};
+      cut.objects.push_back({{.offsets = rest, .chunks = {}, .aborted = {}}, position});
+    }
+    cut.objects.back().meta.addBatch(batch.whole(), sizes.chunk);
+  };
+  const storage::ScanResult scan = storage::scanSegment(
+      *slice.file, slice.base,
+      {.from = slice.position, .nextOffset = slice.base, .sizeMax = slice.position + slice.length}, add);
+  cut.validEnd = scan.nextOffset;
+  cut.problem = scan.nextOffset > segment.offsets.end ? "a batch reaches beyond its segment" : scan.problem;
+  return cut;
+}
+
+// All batches of the segment from `from` on. nullopt: the segment cannot be read yet.
+Result<std::optional<storage::LogSlice>> sliceOf(storage::Log& log, const storage::SegmentInfo& segment, Offset from) {
+  if (segment.bytes == 0) return std::optional(storage::LogSlice{.base = from, .end = from});
+  // Up to the log end, because only a batch of a later segment proves that compaction has removed the rest of this one.
+  Result<storage::LogSlice> slice = log.read(from, INT32_MAX, log.end(), true);
+  if (!slice) return slice.failure();
+  if (!slice->file) return std::optional<storage::LogSlice>();
+  if (slice->base >= segment.end) return std::optional(storage::LogSlice{.base = from, .end = from});
+  if (slice->position + slice->length != segment.bytes) {
+    return failure(Error::corruptMessage, "the local segment {} is damaged after offset {}; see: mq help recovery",
+                   segment.base, slice->end);
+  }
+  return std::optional(std::move(*slice));
+}
+
+std::vector<storage::AbortedTransaction> overlapping(std::vector<storage::AbortedTransaction> aborted,
+                                                     OffsetRange offsets) {
+  std::erase_if(aborted, [&](const auto& transaction) { return !transaction.overlaps(offsets.first, offsets.end); });
+  return aborted;
+}
+
+void appendEpochs(Manifest& manifest, const std::vector<storage::EpochStart>& local, OffsetRange added) {
+  storage::LeaderEpochs epochs;
+  for (const storage::EpochStart& entry : manifest.epochs) epochs.assign(entry.epoch, entry.start);
+  for (const storage::EpochStart& entry : local)
+    if (entry.start < added.end) epochs.assign(entry.epoch, std::max(entry.start, added.first));
+  manifest.epochs = epochs.entries();
+}
+
+}  // namespace
+
+Result<PinnedSegments> pinSegments(storage::Log& log, Segments segments, Offset from) {
+  PinnedSegments pinned;
+  uint64_t bytes = 0;
+  for (const storage::SegmentInfo& segment : segments.first(std::min(segments.size(), kSegmentsPerUpload))) {
+    bytes += segment.bytes;
+    if (bytes > kBytesPerUpload && !pinned.segments.empty()) break;
+    const Offset first = std::max(from, segment.base);
+    Result<std::optional<storage::LogSlice>> slice = sliceOf(log, segment, first);
+    if (!slice && pinned.segments.empty()) return slice.failure();
+    if (!slice || !*slice) break;
+    // DeleteRecords may have put the log start inside a batch.
+    const OffsetRange offsets{std::min(first, (*slice)->base), segment.end};
+    pinned.segments.push_back({offsets, segment.ageFrom, std::move(**slice)});
+  }
+  if (pinned.segments.empty()) return pinned;
+  const Offset end = pinned.segments.back().offsets.end;
+  Result<std::vector<storage::AbortedTransaction>> aborted = log.abortedTransactions(from, end);
+  if (!aborted) return aborted.failure();
+  pinned.aborted = std::move(*aborted);
+  pinned.epochs = log.epochs();
+  pinned.producers = log.producerSnapshotAt(end);
+  return pinned;
+}
+
+Co<Result<Manifest>> uploadSegments(StoreClient& store, replica::Partition& partition, PinnedSegments pinned,
+                                    Manifest manifest, ObjectSizes sizes) {
+  const OffsetRange added{pinned.segments.front().offsets.first, pinned.segments.back().offsets.end};
+  if (!manifest.objects.empty() && manifest.end() != added.first) {
+    co_return failure(Error::corruptMessage, "the store ends at offset {}, but the next local batch starts at {}",
+                      manifest.end(), added.first);
+  }
+  if (manifest.objects.empty()) manifest.epochs.clear();
+  Result<Buffer> producers = co_await pinned.producers;
+  if (!producers) co_return producers.failure();
+
+  std::vector<kj::Promise<Result<void>>> puts;
+  for (const PinnedSegments::Segment& segment : pinned.segments) {
+    auto validate = [segment, sizes] { return cutIntoObjects(segment, sizes); };
+    CutSegment cut = co_await store.shard().run(Pool::upload, std::move(validate));
+    if (!cut.problem.empty()) {
+      partition.suspect(cut.validEnd);
+      co_return failure(Error::corruptMessage,
+                        "{} is damaged at offset {} and is not uploaded: {}; see: mq help recovery",
+                        segment.slice.file->path(), cut.validEnd, cut.problem);
+    }
+    for (auto& [meta, position] : cut.objects) {
+      meta.aborted = overlapping(pinned.aborted, meta.offsets);
+      const ObjectEntry& object = manifest.objects.emplace_back(manifest.folder, manifest.attempt, meta.offsets,
+                                                                meta.bytes(), meta.maxTimestamp(), segment.ageFrom);
+      if (object.bytes > 0) puts.push_back(store.put(object.logKey(), segment.slice.file, position, object.bytes));
+      puts.push_back(store.put(object.metaKey(), encodeMeta(meta)));
+    }
+  }
+  appendEpochs(manifest, pinned.epochs, added);
+  manifest.snapshotFolder = manifest.folder;
+  manifest.snapshotAttempt = manifest.attempt;
+  const Snapshot snapshot{added.end, std::move(*producers), overlapping(pinned.aborted, {added.end, added.end})};
+  puts.push_back(store.put(manifest.snapshotKey(), encodeSnapshot(snapshot)));
+
+  for (kj::Promise<Result<void>>& put : puts) {
+    const Result<void> stored = co_await put;
+    if (!stored) co_return stored.failure();
+  }
+  co_return manifest;
+}
+
+}  // namespace mq::tier
