@@ -14,7 +14,8 @@ mq nodes and Kafka brokers cannot be in one cluster, and mq does not start on a 
 
 - Share groups and streams groups. Kafka Streams works with group.protocol=classic.
 - TLS, SASL, ACLs, quotas and delegation tokens in the broker.
-- Several log directories on one node, and tiered storage.
+- Several log directories on one node.
+- Kafka's Java plugins for tiered storage, and the objects that they have written. See *mq-tiering*(7).
 - Client metrics subscriptions (KIP-714) and JMX. Metrics are served at /metrics.
 
 # DIFFERENT DEFAULTS

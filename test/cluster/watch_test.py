@@ -178,6 +178,7 @@ QUIET = {
     "mq_transaction_partitions_loading": "once a node is up it is 0",
     "mq_transaction_records_skipped": "records of another version: coordinator/transaction_records_test",
     "mq_transactions_ending": "until the markers are written: scenario/transactions",
+    **{name: "needs a store: tier_test" for name in catalog() if name.startswith("mq_tier_")},
 }
 
 

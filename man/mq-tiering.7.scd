@@ -1,0 +1,74 @@
+mq-tiering(7)
+
+# NAME
+
+mq-tiering - keep old records in S3 or in a directory
+
+# DESCRIPTION
+
+The leader of a tiered partition copies its sealed segments to a store. The brokers then keep only recent records on their disks. Clients read all records as before, and a new replica copies only the records that are not in the store yet.
+
+Start every node, also a dedicated controller, with the same *remote.log.storage.url*. Then enable tiering for each topic:
+
+```
+mq serve --set remote.log.storage.url=s3://BUCKET/PREFIX
+mq topic create orders -c remote.storage.enable=true -c local.retention.ms=1h -c retention.ms=365d
+mq tier status
+```
+
+The URL _file:///DIR_ names a directory, which all brokers of a cluster must share. The plugin tiered-storage serves both kinds of URL; *mq plugin info tiered-storage* lists its settings, such as the endpoint and the region. Several clusters can use one URL, because each writes under its own cluster id. An upgraded cluster needs *cluster.version* 2; see *mq-upgrading*(7). Internal topics cannot be tiered.
+
+# RETENTION
+
+*retention.ms*, *retention.bytes*
+	apply to the whole partition, local and remote. DeleteRecords does too. The objects are deleted shortly afterwards.
+
+*local.retention.ms*, *local.retention.bytes*
+	apply to each replica's disk. A segment is deleted there only after its upload is committed. The default, -2, keeps a local copy of everything.
+
+*segment.bytes*, *segment.ms*
+	decide when a segment is sealed, and so how many records are on the brokers only. A quiet segment is also sealed when *local.retention.ms* has passed. An open transaction holds back the upload of its segments.
+
+A topic with *cleanup.policy=compact* is compacted in the store, by the usual settings. The replicas then delete their uncompacted copies, whatever the local retention is.
+
+Deleting a topic deletes its objects. Only an empty object with the name _deleted_ stays.
+
+# LIMITS AND METRICS
+
+*remote.log.manager.copy.max.bytes.per.second* and *remote.log.manager.fetch.max.bytes.per.second* limit each broker's uploads and downloads. *remote.log.cache.bytes* limits the disk space for downloaded records. All three can be changed while the brokers run.
+
+Watch *mq_tier_upload_lag_bytes*, which grows when uploads do not keep up, and *mq_tier_failing_partitions*. The names of all metrics of tiered storage begin with mq_tier.
+
+# WHEN THE STORE FAILS
+
+Nodes start, producers write and consumers read local records without the store. Uploads are retried without end, and the local disks keep their records meanwhile. A consumer that needs the store gets KAFKA_STORAGE_ERROR and retries; its offset is not reset. *mq cluster health* and *mq tier status* show the reason.
+
+After an unclean election, a leader whose log lacks tiered records continues after them. The partition is offline until that leader has reached the store.
+
+A leader that finds objects which are newer than the cluster's metadata neither uploads nor deletes anything. Either a copy of this cluster with the same cluster id uses the store, or all controllers were restored from an old backup. Give a copy its own URL and a copy of the objects. After a rollback, restore the topic from the store under another name.
+
+# TURNING IT OFF
+
+To stop uploads and keep the tiered records readable:
+
+```
+mq config set -t orders remote.log.copy.disable=true local.retention.ms=-2 local.retention.bytes=-2
+```
+
+To copy all records back to every replica, and then delete them from the store:
+
+```
+mq tier recall orders
+```
+
+The brokers need disk space for the whole topic, and every replica must be running.
+
+To delete the tiered records and keep only those on the local disks:
+
+```
+mq config set -t orders remote.storage.enable=false remote.log.delete.on.disable=true
+```
+
+# SEE ALSO
+
+*mq-tier*(1), *mq-plugin*(7), *mq-health*(7), *mq.toml*(5)
