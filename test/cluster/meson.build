@@ -1,6 +1,6 @@
 # Tests with real processes, files and sockets. Every SUBJECT_test.py of this folder is a test; MQ_BIN is the binary just built.
 cluster_env = environment({'MQ_BIN': mq.full_path(), 'MQ_EOS_WORKER': eos_worker.full_path(), 'MQ_POWERLOSS': powerloss_dir})
-cluster_depends = [mq, eos_worker, powerloss_library]
+cluster_depends = [mq, eos_worker, powerloss_library, plugin_files]
 cluster_files = run_command(python, '-c', 'import glob, sys; print(*sorted(glob.glob("*_test.py", root_dir=sys.argv[1])))',
   meson.current_source_dir(), check: true).stdout().split()
 

@@ -55,6 +55,15 @@ def check_service(machine):
     assert "ready in" in machine("mq debug bundle -o - | tar xzO mq-bundle/log.txt")
 
 
+def check_plugins(machine, prefix):
+    """The service has loaded the shipped plugins, the S3 store finds libcurl, and the interface is installed."""
+    assert [json.loads(line)["name"] for line in machine("mq plugin list -J").splitlines()] == ["retention-consumed", "tiered-storage"]
+    assert f"{prefix}/lib/mq/plugins/tiered-storage.so" in machine("mq plugin list --local; mq plugin check tiered-storage")
+    assert "libcurl.so.4" in machine("/sbin/ldconfig -p")
+    flags = run("pkg-config", "--cflags", f"{machine.root}{prefix}/lib/pkgconfig/mq-plugin.pc")
+    assert (pathlib.Path(flags.strip().removeprefix("-I")) / "mq/plugin.h").exists()
+
+
 def check_watchdog(machine):
     machine(r"mkdir /run/systemd/system/mq.service.d; printf '[Service]\nWatchdogSec=4\nLimitCORE=0\n' > $_/short.conf;"
             "systemctl daemon-reload; systemctl restart mq")
@@ -87,6 +96,7 @@ def test_the_deb_and_then_the_tarball():
     with Machine(scratch / "root") as machine:
         install_as_the_readme_says(machine)
         check_service(machine)
+        check_plugins(machine, "/usr")
         check_watchdog(machine)
         upgrade_remove_purge(machine)
         shutil.copy(tarball, machine.root)
@@ -95,6 +105,7 @@ def test_the_deb_and_then_the_tarball():
                     install -Dm644 -t /etc/mq /usr/local/share/mq/mq.toml; systemd-sysusers; systemctl enable --now mq
                     echo anew | mq produce greetings --create""")
         assert machine("mq consume greetings -e") == "anew\n"
+        check_plugins(machine, "/usr/local")
 
 
 def test_the_image():

@@ -1,0 +1,126 @@
+mq-plugin(7)
+
+# NAME
+
+mq-plugin - writing, installing and configuring plugins
+
+# DESCRIPTION
+
+A plugin is a shared object that a node loads at start. It can provide a segment store for tiered storage, a retention policy, and a check of passwords or tokens. The interface is one C11 header, <mq/plugin.h>, whose comments are the reference. Any language that can export a C function can implement it.
+
+A plugin runs inside the broker with the broker's permissions. If it crashes, the broker crashes.
+
+mq ships two plugins. tiered-storage has the stores for s3:// and file://. retention-consumed has the policy consumed.
+
+# A FIRST PLUGIN
+
+This retention policy keeps the newest 100 records of each partition. Save it as newest.c:
+
+```
+#include <mq/plugin.h>
+
+static mq_status decide(void* state, mq_call* call,
+    const mq_partition* partition, mq_retention* retention) {
+  if (partition->end_offset > 100)
+    retention->delete_before = partition->end_offset - 100;
+  return MQ_OK;
+}
+
+static const mq_retention_policy policy = {
+    .size = sizeof policy, .name = "newest", .decide = decide};
+
+static const mq_plugin plugin = {
+    .size = sizeof plugin, .name = "newest", .version = "1.0",
+    .retention_policy = &policy};
+MQ_PLUGIN(plugin);
+```
+
+Build it, check it, and start a node with it:
+
+```
+mkdir -m 755 plugins
+cc -shared -fPIC $(pkg-config --cflags mq-plugin) newest.c -o plugins/newest.so
+mq plugin check plugins/newest.so
+mq serve --dev --set plugin.dir=$PWD/plugins
+```
+
+In a second terminal:
+
+```
+mq topic create events -c retention.policy=newest
+seq 1000 | mq produce events
+mq plugin list
+```
+
+Within 30 seconds the topic begins at record 901. 'mq plugin new' writes a longer policy, or a segment store, with a Meson build file. In a checkout of mq, ./dev build builds every folder of plugins/ that has a meson.build, and also takes a prebuilt .so from there.
+
+# INSTALLING AND CONFIGURING
+
+A node loads every .so file of one directory: plugin.dir if it is set, otherwise plugins/ beside the executable if that exists, otherwise ../lib/mq/plugins from the executable. For the Debian package that is /usr/lib/mq/plugins. To use a shipped plugin with your own plugin.dir, link it there. Install a plugin on every broker, and restart the brokers one by one.
+
+The directory and the files must belong to root, to the user who runs mq, or to the owner of the mq executable. No other user may be able to write or replace them. Group write permission is accepted for the owner's private group, and for a group that may write the executable.
+
+A table [plugins.NAME] in mq.toml holds a plugin's settings; so does --set plugins.NAME.KEY=VALUE. 'mq plugin info NAME' lists them. mq never prints their values.
+
+The start stops with exit code 1 and one line if a file is not a plugin, is built for another ABI, lacks a symbol, or fails to open. The same goes for an unknown setting, and for a table whose plugin is missing. So an empty table makes a plugin mandatory.
+
+# CALLS
+
+mq calls a plugin from several threads at once, and never from an event loop, so a call may block. Each call returns one of four results:
+
+_MQ\_OK_
+	the call succeeded
+
+_MQ\_NOT\_FOUND_
+	the key or the user does not exist
+
+_MQ\_TRY\_AGAIN_
+	a temporary failure; mq retries
+
+_MQ\_REFUSED_
+	a failure that lasts until a person changes something
+
+Explain a failure with call->fail(). A call that waits must ask call->remaining\_ms() several times a second, and return MQ\_TRY\_AGAIN at 0. One second after the deadline, mq counts the call as hung and goes on without it. While 8 calls of one operation are hung, further calls of it fail at once.
+
+A failing or hung plugin affects only its own feature. It never makes mq delete data, and it delays a stop by two seconds at most. It is named in the log, in 'mq plugin list', in the metrics mq\_plugin\_\*, and in the conditions plugin-failing, plugin-hung and retention-policy-failed of 'mq cluster health'.
+
+# RETENTION POLICIES
+
+A topic selects a policy with retention.policy=NAME or NAME:ARGUMENT. Its cleanup.policy must include delete. The leader of each partition asks the policy every 30 seconds, or every log.retention.check.interval.ms if that is shorter. The deadline is plugin.call.timeout.ms. Followers take their log start from the leader.
+
+The policy gets the partition's offsets and segments, and the committed offsets of the groups that it names. It can return two offsets. mq deletes the records below delete\_before, up to the last stable offset. It keeps the records from keep\_from on, whatever retention.ms, retention.bytes or a full disk ask for. Otherwise those settings apply as usual. Disk space is freed in whole segments.
+
+While a policy is missing or fails, or a group's coordinator cannot be reached, retention deletes nothing from the partition.
+
+retention.policy=consumed:billing,audit deletes the records that both groups have committed. A group without an offset in a partition has consumed nothing there. The plugin has two settings in [plugins.retention-consumed]:
+
+_groups_
+	the groups for topics that have retention.policy=consumed without an argument
+
+_keep.unconsumed_
+	true keeps unconsumed records beyond retention.ms and retention.bytes. The default is false
+
+# SEGMENT STORES
+
+A store serves the URL schemes that it names, for remote.log.storage.url. It sees only keys and bytes, through put, get, remove and list. mq does the retries, checksums, caching and rate limits.
+
+- A successful put means that the whole object is durable, because mq may then delete its local copy. Write under a temporary name, sync, and rename.
+- A failed put leaves the whole object or nothing. A repeated put succeeds.
+- get returns exactly the requested range, unless the object ends earlier. mq treats a short read as a failure.
+- open must not need the network, so that a node starts while the store is unreachable.
+
+'mq plugin check FILE --url URL' tries these rules, except durability.
+
+# PASSWORD AND TOKEN CHECKS
+
+A listener with sasl.authenticator.plugin=NAME asks that plugin once per login: check\_password for PLAIN, check\_token for OAUTHBEARER. MQ\_OK accepts the login, and MQ\_NOT\_FOUND leaves it to mq's own users and keys. Any other result, and a hung call, rejects it. The plugin can set the user name for ACLs, and the time at which the client must log in again.
+
+# OTHER LANGUAGES AND COMPATIBILITY
+
+MQ\_PLUGIN() defines two things, which a plugin in another language must provide itself. One is the exported function mq\_plugin\_entry, which returns the mq\_plugin. The other is an ELF note with the ABI number, laid out as mq\_abi\_note, in a section named .note.mq.plugin. test/plugin/plugin.rs in mq's source is an example in Rust. No exception or panic may leave a call.
+
+mq reads the note before any code of the plugin runs. The ABI number is 1. Structs only gain fields at their end, and carry their size, so a plugin keeps working with later releases of mq without being rebuilt.
+
+# SEE ALSO
+
+*mq-plugin*(1), *mq-health*(7), *mq.toml*(5)

@@ -1,0 +1,150 @@
+"""retention.policy on real nodes: the shipped policy, and policies that fail or hang."""
+import json
+import time
+
+import openmetrics
+from health_test import by_name, get, health, with_http
+from node import Node
+from plugins import FAULTY, compiled, loading
+from quorum import Quorum
+from transactional import Producer
+from wire import eventually
+
+QUICK = ("--set", "log.retention.check.interval.ms=100", "--set", "offsets.topic.num.partitions=3", "--set", "shards=2",
+         "--set", "log.segment.delete.delay.ms=0", "--set", "durability=page-cache")
+
+
+def fill(node, topic, *settings, partitions=1, replicas=1):
+    """100 records in each partition, in batches of ten that are a segment each."""
+    flags = [word for setting in ("internal.segment.bytes=200", *settings) for word in ("-c", setting)]
+    node.mq("topic", "create", topic, "-p", str(partitions), "-r", str(replicas), *flags)
+    for partition in range(partitions):
+        node.mq("produce", topic, "-p", str(partition), "-X", "batch.num.messages=10", "-X", "linger.ms=200",
+                input="".join(f"{i}\n" for i in range(100)))
+
+
+def starts(node, topic):
+    return [json.loads(line)["start"] for line in node.mq("topic", "offsets", topic, "-J").stdout.splitlines()]
+
+
+def wait_for_starts(node, topic, expected):
+    assert eventually(lambda: starts(node, topic) == expected, 60, 0.1), (starts(node, topic), node.log())
+
+
+def commit(node, group, topic, offset, partition=0):
+    node.mq("group", "seek", group, f"{topic}:{partition}={offset}")
+
+
+def items(node, condition):
+    return "\n".join(by_name(health(node)["conditions"]).get(condition, []))
+
+
+def plugin_state(node, name):
+    return json.loads(node.mq("plugin", "info", name, "-J", "-b", node.address).stdout)
+
+
+def wait_for_more_calls(node, name):
+    before = plugin_state(node, name)["calls"]
+    assert eventually(lambda: plugin_state(node, name)["calls"] > before + 20, 60, 0.1)
+
+
+def test_consumed_deletes_what_every_group_has_committed():
+    with Node(*QUICK, "--set", "plugins.retention-consumed.groups=audit") as node:
+        fill(node, "t", "retention.policy=consumed:billing, audit", partitions=2)
+        fill(node, "default", "retention.policy=retention-consumed")
+        commit(node, "billing", "t", 70)
+        commit(node, "other", "t", 90)
+        wait_for_more_calls(node, "retention-consumed")
+        assert starts(node, "t") == [0, 0]
+
+        commit(node, "audit", "t", 35)
+        commit(node, "audit", "default", 100)
+        wait_for_starts(node, "t", [35, 0])
+        wait_for_starts(node, "default", [100])
+        assert eventually(lambda: len(list((node.data / "t-0").glob("*.log"))) == 7)
+        assert node.mq("consume", "t", "-p", "0", "-e").stdout.split() == [str(i) for i in range(35, 100)]
+
+        node.mq("topic", "delete", "default", "--yes")  # the offsets of the old topic say nothing about the new one
+        fill(node, "default", "retention.policy=consumed")
+        wait_for_more_calls(node, "retention-consumed")
+        assert starts(node, "default") == [0] and health(node)["healthy"]
+
+
+def test_keep_unconsumed_overrides_retention_ms_also_across_a_restart():
+    with Node(*QUICK, "--set", "plugins.retention-consumed.keep.unconsumed=true") as node:
+        fill(node, "t", "retention.policy=consumed:g", "retention.ms=1")
+        commit(node, "g", "t", 25)
+        wait_for_starts(node, "t", [25])
+        node.kill()
+        node.start()
+        wait_for_more_calls(node, "retention-consumed")
+        assert starts(node, "t") == [25]
+        node.mq("config", "unset", "--topic", "t", "retention.policy")
+        wait_for_starts(node, "t", [100])
+
+
+def test_the_host_bounds_what_a_policy_deletes():
+    with Node(*QUICK, *loading(compiled(FAULTY)), "--set", "transaction.state.log.num.partitions=1") as node:
+        fill(node, "kept", "retention.policy=faulty:keeps-40", "retention.ms=1")
+        fill(node, "aged", "retention.policy=faulty:no-opinion", "retention.ms=1")
+        fill(node, "open")
+        producer = Producer(node, "p")
+        producer.init()
+        assert producer.add("open", [0]) == 0 and producer.write("open", 0, [b"a", b"b"]) == 0
+        node.mq("config", "set", "--topic", "open", "retention.policy=faulty")
+        for topic, start in ("kept", 40), ("aged", 100), ("open", 100):
+            wait_for_starts(node, topic, [start])
+        wait_for_more_calls(node, "faulty")
+        assert starts(node, "kept") + starts(node, "open") == [40, 100]
+
+
+def test_a_policy_that_fails_or_hangs_deletes_nothing_and_is_named():
+    with with_http(1, Node(*QUICK, *loading(compiled(FAULTY)), "--set", "plugin.call.timeout.ms=500", start=False)).start() as node:
+        faults = {"fails": "the database is gone", "bad-status": "not an mq_status", "bad-offset": "below -1", "hangs": "hung"}
+        for fault in faults:
+            fill(node, fault, f"retention.policy=faulty:{fault}", "retention.ms=1")
+        assert eventually(lambda: all(reason in items(node, "retention-policy-failed") for reason in faults.values()), 60, 0.2), node.log()
+        assert "faulty" in items(node, "plugin-hung") and "faulty" in items(node, "plugin-failing")
+        assert plugin_state(node, "faulty")["state"] == "hung"
+        assert "plugin faulty: decide of fails-0 failed: the database is gone" in node.log_path.read_text()
+        families = openmetrics.parse(get(node, "/metrics"))
+        for name in "mq_plugin_call_failures", "mq_plugin_calls_hung":
+            (_, labels, value), = families[name]["samples"]
+            assert labels == {"plugin": "faulty"} and value > 0
+        for fault in faults:
+            assert len(node.mq("consume", fault, "-e").stdout.split()) == 100
+
+        for fault in "hangs", "bad-status", "bad-offset":
+            node.mq("topic", "delete", fault, "--yes")
+        assert node.stop() == 0 and '"text":"clean"' in node.log()
+
+        node.arguments = [*QUICK]  # without the plugin
+        node.start()
+        assert eventually(lambda: "no plugin of this node has that policy" in items(node, "retention-policy-failed"), 60, 0.2)
+        time.sleep(0.3)
+        assert starts(node, "fails") == [0]
+        node.mq("config", "unset", "--topic", "fails", "retention.policy")
+        wait_for_starts(node, "fails", [100])
+        assert eventually(lambda: health(node)["healthy"], 30, 0.2)
+
+
+def test_a_cluster_reads_offsets_from_any_coordinator_and_followers_follow():
+    with Quorum(3, *QUICK, "--set", "plugins.retention-consumed.keep.unconsumed=true") as cluster:
+        node = cluster[1]
+        assert eventually(lambda: len(node.mq("plugin", "list").stdout.split("retention-policy:consumed")) == 4, 30)
+        fill(node, "t", "retention.policy=consumed:g", "retention.ms=1", partitions=3, replicas=3)
+        assert len({row["leader"] for row in cluster.describe("t").values()}) == 3  # so two of them are not the coordinator
+        for partition in range(3):
+            commit(node, "g", "t", 20 + partition, partition)
+        wait_for_starts(node, "t", [20, 21, 22])
+
+        def first_segments():
+            return {min(int(path.stem) for path in (each.data / f"t-{p}").glob("*.log")) for each in cluster.nodes.values() for p in range(3)}
+
+        assert eventually(lambda: first_segments() == {20}, 30), first_segments()
+        cluster[2].kill()
+        assert eventually(lambda: all(row["leader"] in (1, 3) for row in cluster.describe("t").values()), 60)
+        assert starts(node, "t") == [20, 21, 22]
+        for partition in range(3):
+            commit(node, "g", "t", 60, partition)
+        wait_for_starts(node, "t", [60, 60, 60])
