@@ -32,6 +32,15 @@ constexpr size_t kReplicasByDefault = 3;
 constexpr size_t kConfigValueMax = 32767;
 constexpr size_t kPlanBytesMax = 8 << 20;  // a decision is one log entry, which has a limit
 
+// A node that knows only a lower level ignores retention.policy, and would delete what the policy keeps.
+Result<void> checkPolicyLevel(int16_t level, const metadata::Configs& topicOverrides) {
+  const auto policy = topicOverrides.find("retention.policy");
+  if (policy == topicOverrides.end() || policy->second.empty() || level >= metadata::kClusterVersionSecurityAndTiers)
+    return {};
+  return failure(Error::invalidConfig, "retention.policy needs {} {}; see: mq help upgrading",
+                 metadata::kClusterVersion, metadata::kClusterVersionSecurityAndTiers);
+}
+
 // The records of one decision. What one item brings goes in as a whole or not at all.
 class Records {
  public:
@@ -128,6 +137,8 @@ class TopicMaker {
     }
     if (auto ok = config::checkTopic(settings_.topicDefaults, created.configs); !ok) return ok.failure();
     config::canonicalize(config::topicTable(), created.configs);
+    if (auto ok = checkPolicyLevel(now_.image.level(metadata::kClusterVersion), created.configs); !ok)
+      return ok.failure();
     if (auto ok = checkTierSettings(now_.image, settings_, topic.name, created.configs); !ok) return ok.failure();
 
     auto placed = place(topic);
@@ -456,6 +467,7 @@ Plan<AlterConfigsResponse> Planner::alterConfigs(Now now, const AlterConfigsRequ
     auto store = [&](const config::Overrides& next) -> Result<void> {
       std::vector<Record> item;
       if (resource.type == ResourceType::topic) {
+        if (auto ok = checkPolicyLevel(now.image.level(metadata::kClusterVersion), next); !ok) return ok;
         if (auto ok = checkTierSettings(now.image, config.settings(), resource.name, next); !ok) return ok;
         item = tierRecordsForSettings(now.image, resource.name, next);
       }
@@ -531,6 +543,13 @@ Plan<Result<void>> Planner::updateFeatures(Now now, const UpdateFeaturesRequest&
                       now.image.unverifiedCount()),
               {}};
     if (auto fits = checkLevelForSecurityState(now.image, wish.level); !fits) return {fits.failure(), {}};
+    for (const auto& [resource, configs] : now.image.allConfigs()) {
+      if (resource.type == ResourceType::topic && !checkPolicyLevel(wish.level, *configs))
+        return {
+            failure(Error::invalidUpdateVersion, "{} {} does not support retention.policy; unset it on the topic {}",
+                    wish.name, wish.level, resource.name),
+            {}};
+    }
     auto heads = tierRecordsForLevel(now.image, wish.level);
     if (!heads) return {heads.failure(), {}};
     std::ranges::move(*heads, std::back_inserter(plan.records));

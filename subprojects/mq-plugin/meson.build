@@ -6,5 +6,7 @@ mq_plugin_dep = declare_dependency(include_directories: include_directories('inc
   variables: {'plugindir': get_option('prefix') / plugin_dir})
 meson.override_dependency('mq-plugin', mq_plugin_dep)
 
+examples = {'policy': files('examples/policy.c'), 'store': files('examples/store.c')}
+
 install_headers('include/mq/plugin.h', subdir: 'mq')
 install_data('mq-plugin.pc', install_dir: 'lib/pkgconfig')

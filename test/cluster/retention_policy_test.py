@@ -148,3 +148,14 @@ def test_a_cluster_reads_offsets_from_any_coordinator_and_followers_follow():
         for partition in range(3):
             commit(node, "g", "t", 60, partition)
         wait_for_starts(node, "t", [60, 60, 60])
+
+
+def test_a_policy_needs_the_feature_level():
+    with Node() as node:
+        node.mq("topic", "create", "t", "-c", "retention.policy=consumed:g")
+        lower = ("cluster", "finalize", "cluster.version=1", "--downgrade", "--yes")
+        assert "unset it on the topic t" in node.mq(*lower, check=False).stderr
+        node.mq("config", "unset", "--topic", "t", "retention.policy")
+        node.mq(*lower)
+        for words in ("topic", "create", "u", "-c"), ("config", "set", "--topic", "t"):
+            assert "needs cluster.version 2" in node.mq(*words, "retention.policy=consumed:g", check=False).stderr
