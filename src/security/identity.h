@@ -1,0 +1,26 @@
+// The result of a login.
+#pragma once
+#include <expected>
+#include <string>
+
+#include "base/types.h"
+
+namespace mq::security {
+
+struct Identity {
+  std::string user;               // without "User:"
+  WallMs expires = kNoTimestamp;  // when the client must log in again
+};
+
+struct Refusal {
+  std::string reason;        // the client may see it
+  std::string detail;        // for the audit trail only; if it is empty, the reason says all
+  bool isUnchecked = false;  // the broker had no time to check the credentials, and the client should retry
+};
+
+using Verdict = std::expected<Identity, Refusal>;
+
+// The one reason that a client gets for an unknown user and for a wrong password.
+inline constexpr const char* kInvalidCredentials = "invalid user name or password";
+
+}  // namespace mq::security
