@@ -48,6 +48,7 @@ bool needsTlsModule(const config::BrokerSettings& settings);
 std::unique_ptr<Module> makeTlsModule(NodeParts& node);
 std::unique_ptr<Module> makeHttpModule(NodeParts& node);
 std::unique_ptr<Module> makeMetadataModule(NodeParts& node);
+std::unique_ptr<Module> makeLoginsModule(NodeParts& node);
 std::unique_ptr<Module> makeStorageModule(NodeParts& node);
 std::unique_ptr<Module> makeReplicationModule(NodeParts& node);
 std::unique_ptr<Module> makeCoordinatorModule(NodeParts& node);

@@ -35,6 +35,8 @@ class KafkaModule final : public Module {
       kafka::ServerOptions options{node_.id, node_.options.config, node_.options.dataDirectory};
       options.conditions = [this](Shard& from) { return node_.conditions(from); };
       options.plugins = node_.options.plugins;
+      options.credentials = node_.credentials;
+      options.quotas = node_.quotas;
       return std::make_unique<kafka::Server>(shard, std::move(options), base.feed,
                                              controller::ControllerClient(shard, *node_.controller), node_.coordinators,
                                              base.metrics);

@@ -19,10 +19,11 @@ std::vector<ModuleRow> modulesFor(const config::BrokerSettings& settings) {
       {"controller", controller, {}, makeMetadataModule},
       // The same replica of the metadata log as an observer, which only follows.
       {"metadata", [](Settings s) { return !s.roles.controller; }, {}, makeMetadataModule},
+      {"logins", [](Settings) { return true; }, {}, makeLoginsModule},
       {"storage", broker, {}, makeStorageModule},
       {"replication", broker, {"storage"}, makeReplicationModule},
       {"coordinator", broker, {"replication"}, makeCoordinatorModule},
-      {"kafka", broker, {"replication", "coordinator"}, makeKafkaModule},
+      {"kafka", broker, {"logins", "replication", "coordinator"}, makeKafkaModule},
   };
 
   std::erase_if(rows, [&](const ModuleRow& row) { return !row.isSelected(settings); });

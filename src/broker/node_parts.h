@@ -25,6 +25,11 @@ namespace mq::kafka {
 class Server;
 }
 
+namespace mq::security {
+class CredentialChecker;
+class QuotaLedger;
+}  // namespace mq::security
+
 namespace mq::broker {
 
 // What every shard of every node has. It outlives the modules' objects on that shard.
@@ -101,6 +106,9 @@ struct NodeParts {
   peer::Handlers peerHandlers;             // what other nodes may request; modules add theirs in build()
   std::unique_ptr<Neighbours> neighbours;  // null without a cluster
   kj::Own<controller::Controller> controller;
+
+  security::CredentialChecker* credentials = nullptr;  // any shard may use these two
+  security::QuotaLedger* quotas = nullptr;
 
   std::vector<storage::LogShard*> logs;
   std::vector<replica::Partitions*> partitions;

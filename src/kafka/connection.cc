@@ -7,8 +7,11 @@
 #include "base/check.h"
 #include "base/escape.h"
 #include "base/saturating.h"
+#include "kafka/handlers/sasl.h"
 #include "kafka/server.h"
 #include "wire/produce_request.h"
+#include "wire/sasl_authenticate_request.h"
+#include "wire/sasl_handshake_request.h"
 
 namespace mq::kafka {
 
@@ -22,6 +25,7 @@ constexpr size_t kCopiedSliceBytesMax = 16 << 10;  // less is cheaper to read an
 constexpr uint64_t kSlowestBytesPerSecond = 64 << 10;  // a frame may take longer than its time-out at this pace
 // While other clients wait for the memory that a response holds, its client has this long, plus a second per MiB.
 constexpr Duration kReadUnderPressureWithin = 5s;
+constexpr Duration kThrottleCheckEvery = 1s;  // a throttled client resumes this soon after its quota has changed
 
 // The answer with its slices read into it.
 Buffer withSlicesRead(const Response& response) {
@@ -57,14 +61,70 @@ Connection::Connection(Server& server, kj::Own<Stream> stream, const ListenerOpt
                      auto paf = kj::newPromiseAndFulfiller<void>();
                      leave_ = kj::mv(paf.fulfiller);
                      return paf.promise.fork();
-                   }()},
-      reader_(server.pool(),
-              {.frameBytesMax = static_cast<size_t>(server.settings().requestBytesMax), .served = isServed}),
+                   }(),
+               .login = &login_,
+               .quotas = &quotas_},
+      login_(server, session_),
+      reader_(server.pool(), {}),
       aborted_(nullptr),
       lastActive_(server.shard().now()) {
   auto paf = kj::newPromiseAndFulfiller<void>();
   abort_ = kj::mv(paf.fulfiller);
   aborted_ = kj::mv(paf.promise);
+  const auto* tls = stream_->tls();
+  if (tls != nullptr && login_.isOpen() && !tls->peerName.empty()) session_.principal.setUser(tls->peerName);
+  followLogin(tls != nullptr ? tls->began : lastActive_);
+}
+
+// Applies the limits of the login's present state. A login that has just begun gets its deadline from `began`.
+void Connection::followLogin(Instant began) {
+  isLoggingIn_ = !login_.isOpen();
+  if (!isLoggingIn_) {
+    loginDeadline_.reset();
+    reader_.setLimits({.frameBytesMax = static_cast<size_t>(server_.settings().requestBytesMax), .served = isServed});
+    return;
+  }
+  reader_.setLimits({.frameBytesMax = static_cast<size_t>(session_.listener.security.sasl.receiveBytesMax),
+                     .served = isServed,
+                     .limitSource = "sasl.server.max.receive.size, because the client has not logged in",
+                     .isBare = login_.expectsBareMessage()});
+  if (loginDeadline_) return;
+  const int32_t limitMs = server_.settings().security.loginTimeoutMs;
+  auto expire = [this, limitMs] {
+    login_.fail(fmt::format("the login did not finish within {} ms (connection.authentication.timeout.ms)", limitMs));
+    abort_->fulfill();
+  };
+  Shard& shard = server_.shard();
+  loginDeadline_ = shard.after(began + durationOfMs(limitMs) - shard.now()).then(expire).eagerlyEvaluate(nullptr);
+}
+
+bool Connection::updateQuotas() {
+  const auto& quotas = server_.image().security().quotas;
+  if (quotas_.isCurrent(quotas) || server_.quotas() == nullptr) return false;
+  return quotas_.update(*server_.quotas(), quotas, session_.principal.user(), session_.clientId, server_.shard().now());
+}
+
+Co<void> Connection::whenUnthrottled() {
+  frameSince_.reset();
+  watchPeer();
+  for (;;) {
+    const Duration left = *throttledUntil_ - server_.shard().now();
+    if (left <= 0s || session_.isLeaving || updateQuotas()) break;
+    co_await server_.shard().after(std::min(left, kThrottleCheckEvery)).exclusiveJoin(session_.leaving.addBranch());
+    lastActive_ = server_.shard().now();
+  }
+  throttledUntil_.reset();
+}
+
+// Counts the time of work(), up to its first wait, against request_percentage.
+template <class Work>
+auto Connection::chargingTime(Work work) {
+  if (!quotas_.limitsRequestTime()) return work();
+  const Instant began = server_.shard().now();
+  auto promise = work();
+  const Instant now = server_.shard().now();
+  quotas_.chargeRequestTime(now - began, now);
+  return promise;
 }
 
 void Connection::Pending::count(size_t bytes) {
@@ -129,7 +189,8 @@ Connection::Overdue Connection::overdue(Instant now) const {
     if (now - *writingSince_ > (blocksOthers ? std::min(idle, limit) : idle)) return Overdue::notReading;
   }
   if (session_.isLeaving && unanswered_ > 0 && now - lastActive_ > readWithin) return Overdue::abandoned;
-  if (pending_.empty() && !isWaitingForMemory_ && now - lastActive_ > idle) return Overdue::idle;
+  const Instant idleSince = std::max(lastActive_, throttledUntil_.value_or(lastActive_));
+  if (pending_.empty() && !isWaitingForMemory_ && now - idleSince > idle) return Overdue::idle;
   return Overdue::no;
 }
 
@@ -142,8 +203,16 @@ Co<void> Connection::receive() {
   size_t readThisTurn = 0;
   bool isAdmitted = false;  // the next frame may start as soon as it is whole
   for (;;) {
+    if (isLoggingIn_) {  // the last step decides how the next frame is read
+      while (!mayStart(wire::SaslAuthenticateRequest::kApiKey)) {
+        co_await whenMayStart(wire::SaslAuthenticateRequest::kApiKey);
+      }
+      if (login_.hasFailed()) break;
+      followLogin(server_.shard().now());
+    }
     if (auto key = isAdmitted ? std::nullopt : reader_.nextKey()) {
       while (!mayStart(*key)) co_await whenMayStart(*key);
+      if (throttledUntil_) co_await whenUnthrottled();
       isAdmitted = true;
     }
     Frame frame;
@@ -152,7 +221,12 @@ Co<void> Connection::receive() {
       frameSince_.reset();
       isAdmitted = false;
       if (isStopping_) break;
-      if (!start(std::move(frame))) co_return;
+      if (login_.expectsBareMessage()) {
+        startBareLoginStep(std::move(frame));
+      } else if (!start(std::move(frame))) {
+        co_return;
+      }
+      isLoggingIn_ |= !login_.isOpen();
       continue;
     }
     if (next == FrameReader::Next::mistake) {
@@ -204,16 +278,20 @@ Co<void> Connection::receive() {
 }
 
 bool Connection::mayStart(int16_t key) const {
+  if (isLoggingIn_) return unanswered_ == 0 && unsentBytes_ == 0;
   const bool isBehind = pending_.size() >= kInFlightMax || unsentBytes_ >= kUnsentBytesMax ||
                         (unsentBytes_ > 0 && server_.pool().spent());
   return !isBehind && (unanswered_ == 0 || (isProducing_ && key == wire::ProduceRequest::kApiKey));
 }
 
+void Connection::watchPeer() {
+  if (watchingPeer_) return;
+  watchingPeer_.emplace(stream_->whenPeerClosed().then([this] { endLongPolls(); }).eagerlyEvaluate(nullptr));
+}
+
 kj::Promise<void> Connection::whenMayStart(int16_t key) {
   frameSince_.reset();
-  if (!watchingPeer_) {
-    watchingPeer_.emplace(stream_->whenPeerClosed().then([this] { endLongPolls(); }).eagerlyEvaluate(nullptr));
-  }
+  watchPeer();
   auto paf = kj::newPromiseAndFulfiller<void>();
   wakeReceive_ = kj::mv(paf.fulfiller);
   waitingKey_ = key;
@@ -247,24 +325,59 @@ bool Connection::start(Frame frame) {
       reject(fmt::format("sent a {} version {} with a malformed header", api->name, version));
       return false;
     }
-    if (session_.clientId != clientId) session_.clientId = clientId;
+    if (session_.clientId != clientId) {
+      session_.clientId = clientId;
+      quotas_.invalidate();
+    }
   }
-  pending_.push_back(std::make_unique<Pending>(Request{.server = server_,
-                                                       .session = session_,
-                                                       .api = *api,
-                                                       .frame = std::move(frame),
-                                                       .version = version,
-                                                       .correlationId = correlationId,
-                                                       .body = reader,
-                                                       .received = server_.shard().now()}));
+  const Instant now = server_.shard().now();
+  if (!login_.permits(*api, now)) {
+    login_.refuse(*api);
+    return true;
+  }
+  Duration throttle{0};
+  updateQuotas();
+  if (quotas_.any() && login_.isOpen() && key != wire::SaslHandshakeRequest::kApiKey) {
+    throttle = quotas_.requestDelay(now);
+    if (key == wire::ProduceRequest::kApiKey)
+      throttle = std::max(throttle, quotas_.chargeProduce(frame.bytes.size(), now));
+    if (throttle > 0s) throttledUntil_ = now + throttle;
+  }
+  serve({.server = server_,
+         .session = session_,
+         .api = *api,
+         .frame = std::move(frame),
+         .version = version,
+         .correlationId = correlationId,
+         .body = reader,
+         .received = now,
+         .throttle = throttle},
+        api->serve);
+  return true;
+}
+
+void Connection::startBareLoginStep(Frame frame) {
+  const ByteReader body(frame.bytes);
+  serve({.server = server_,
+         .session = session_,
+         .api = *findApi(wire::SaslAuthenticateRequest::kApiKey),
+         .frame = std::move(frame),
+         .body = body,
+         .received = server_.shard().now()},
+        bareSaslMessage);
+}
+
+void Connection::serve(Request request, Serve handler) {
+  pending_.push_back(std::make_unique<Pending>(std::move(request)));
   Pending& pending = *pending_.back();
   ++unanswered_;
   isProducing_ = pending.isProduce();
-  pending.work = api->serve(pending.request)
-                     .then([this, &pending](Response&& response) { finished(pending, std::move(response)); })
-                     .eagerlyEvaluate([this](kj::Exception&& e) { abort_->reject(kj::mv(e)); });
+  pending.work = chargingTime([&] {
+                   return handler(pending.request);
+                 }).then([this, &pending](Response&& response) {
+                     finished(pending, std::move(response));
+                   }).eagerlyEvaluate([this](kj::Exception&& e) { abort_->reject(kj::mv(e)); });
   pending.count(pending.request.decodedBytes);
-  return true;
 }
 
 void Connection::finished(Pending& pending, Response&& response) {
@@ -274,6 +387,11 @@ void Connection::finished(Pending& pending, Response&& response) {
   pending.count(pending.response.bytes.capacity());
   unsentBytes_ += pending.response.bytes.size();
   --unanswered_;
+  if (const Request& request = pending.request; request.throttle > 0s) {  // the handler may have raised it
+    throttledUntil_ = std::max(throttledUntil_.value_or(request.received), request.received + request.throttle);
+    server_.metrics().quotaThrottled.add();
+    server_.metrics().quotaThrottleTime.add(static_cast<uint64_t>(request.throttle.count()));
+  }
   wakeReceiveIfDue();
   if (pending_.front().get() == &pending && wakeTransmit_) {
     wakeTransmit_->fulfill();
@@ -302,7 +420,7 @@ Co<void> Connection::transmit() {
       if (!response.slices.empty() || !response.closeBecause.empty()) break;
     }
     writingSince_ = server_.shard().now();
-    co_await send(answers);
+    co_await chargingTime([&] { return send(answers); });
     writingSince_.reset();
     if (!answers.back()->response.closeBecause.empty()) {
       reject(answers.back()->response.closeBecause);

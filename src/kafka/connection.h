@@ -8,6 +8,9 @@
 // beside other Produce requests, because appends keep their order anyway. A request gets its memory when it may start,
 // so one that waits for its turn holds none that others need.
 //
+// Until the client has logged in (login.h), it is served one small request at a time, within a deadline. A client that
+// exceeds a quota gets its response at once, and then its next request waits for the throttle time (KIP-219).
+//
 // What a client can make us hold is bounded: frames by the shard's BufferPool, requests by kInFlightMax, answers that
 // it does not take by 256 KiB or, once the BufferPool is spent, by any at all; then the socket is not read. Half a
 // frame, a reader that takes nothing and silence all have a deadline (overdue()), checked by the Server's sweep.
@@ -21,7 +24,9 @@
 
 #include "kafka/apis.h"
 #include "kafka/frame_reader.h"
+#include "kafka/login.h"
 #include "kafka/session.h"
+#include "security/client_quotas.h"
 
 namespace mq::kafka {
 
@@ -62,12 +67,20 @@ class Connection {
 
   Co<void> receive();
   Co<void> transmit();
-  // False: the connection must end.
+  // False: the connection must end at once.
   bool start(Frame frame);
+  void startBareLoginStep(Frame frame);
+  void serve(Request request, Serve handler);
   void finished(Pending& pending, Response&& response);
   bool mayStart(int16_t key) const;
   kj::Promise<void> whenMayStart(int16_t key);
   void wakeReceiveIfDue();
+  void followLogin(Instant began);
+  bool updateQuotas();  // returns whether the client's quotas have changed
+  Co<void> whenUnthrottled();
+  template <class Work>
+  auto chargingTime(Work work);
+  void watchPeer();
   void endLongPolls();
   void reject(const std::string& mistake);
   Co<void> send(std::vector<std::unique_ptr<Pending>>& answers);
@@ -78,6 +91,8 @@ class Connection {
   kj::Own<Stream> stream_;
   kj::Own<kj::PromiseFulfiller<void>> leave_;  // before session_, whose promise it makes
   Session session_;
+  security::ClientQuotas quotas_;
+  Login login_;
   FrameReader reader_;
 
   kj::Own<kj::PromiseFulfiller<void>> abort_;
@@ -89,7 +104,9 @@ class Connection {
   int16_t waitingKey_ = 0;
   bool isStopping_ = false;          // leave() was called
   bool isWaitingForMemory_ = false;  // the client is not idle meanwhile
+  bool isLoggingIn_ = false;         // the login was not open when the last request started, or has been since
   Instant lastActive_;
+  std::optional<Instant> throttledUntil_;
   std::optional<Instant> frameSince_;    // half a frame is here, and the peer owes the rest since then
   std::optional<Instant> writingSince_;  // the peer owes us room in its window since then
 
@@ -98,6 +115,7 @@ class Connection {
   bool isProducing_ = false;                       // the unanswered ones are Produce requests
   size_t unsentBytes_ = 0;                         // encoded, and not yet taken by the socket
   std::optional<kj::Promise<void>> watchingPeer_;  // notices a close while the socket is not read
+  std::optional<kj::Promise<void>> loginDeadline_;
   kj::Promise<void> transmitting_ = nullptr;
 };
 

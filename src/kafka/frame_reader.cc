@@ -127,14 +127,14 @@ bool FrameReader::checkHead() {
     if (framesRead_ == 0) {
       if (auto foreign = foreignProtocol(at); !foreign.empty()) return fail(fmt::format("sent {}", foreign));
     }
-    if (length < static_cast<int32_t>(kHeadBytes - kLengthBytes) ||
-        static_cast<size_t>(length) > limits_.frameBytesMax) {
-      return fail(
-          fmt::format("sent a request of {} bytes; the size must be between 8 and {} (socket.request.max.bytes)",
-                      length, limits_.frameBytesMax));
+    const int32_t least = limits_.isBare ? 1 : static_cast<int32_t>(kHeadBytes - kLengthBytes);
+    if (length < least || static_cast<size_t>(length) > limits_.frameBytesMax) {
+      return fail(fmt::format("sent a request of {} bytes; the size must be between {} and {} ({})", length, least,
+                              limits_.frameBytesMax, limits_.limitSource));
     }
     total_ = kLengthBytes + static_cast<size_t>(length);
   }
+  if (limits_.isBare) return headChecked_ = true;
   if (end_ - begin_ < kLengthBytes + 4) return true;
   auto key = loadBigEndian<int16_t>(at + 4);
   auto version = loadBigEndian<int16_t>(at + 6);

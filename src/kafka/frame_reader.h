@@ -33,8 +33,12 @@ class FrameReader {
     size_t frameBytesMax = 100 << 20;
     // Whether a request with this key and version is served. Null: any is.
     bool (*served)(int16_t key, int16_t version) = nullptr;
+    std::string_view limitSource = "socket.request.max.bytes";  // for the message about a frame that is too large
+    bool isBare = false;                                        // frames are SASL messages without a request header
   };
   FrameReader(BufferPool& pool, const Limits& limits) : pool_(pool), limits_(limits) {}
+  // Call it between two frames, before next() has seen the length of the second.
+  void setLimits(const Limits& limits) { limits_ = limits; }
 
   // At least one byte to read into; empty: the pool is spent, wait for room().
   MutableBytes space();

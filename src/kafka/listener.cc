@@ -64,6 +64,7 @@ Acceptor::Acceptor(Shard& shard, std::vector<kj::Own<Listener>> sockets, const s
       servers_(std::move(servers)),
       largeRequests_(
           static_cast<size_t>(std::max<int64_t>(settings().requestBytesMax, settings().requestMemoryBytes / 2))),
+      rates_(*servers_[shard.index()]),
       tasks_(shard.log(), "accept-failed") {
   for (size_t i = 0; i < listeners.size(); ++i) {
     const auto port = tls.find(listeners[i].name);
@@ -99,7 +100,10 @@ void Acceptor::stop() {
 }
 
 Co<void> Acceptor::accept(Bound& bound) {
-  for (;;) handOver(co_await bound.listener->acceptDescriptor(), bound);
+  for (;;) {
+    handOver(co_await bound.listener->acceptDescriptor(), bound);
+    if (const Duration pause = rates_.accepted(); pause > 0s) co_await shard_.after(pause);
+  }
 }
 
 std::optional<std::string> Acceptor::refusal(int descriptor, const std::string& host) const {
@@ -139,8 +143,8 @@ void Acceptor::handOver(int descriptor, Bound& bound) {
   ++perAddress_[host];
   const uint32_t target = nextShard_;
   nextShard_ = (nextShard_ + 1) % static_cast<uint32_t>(servers_.size());
-  auto adopt = [this, &server = *servers_[target], &bound, descriptor, host] {
-    greet(server, descriptor, bound, host);
+  auto adopt = [this, &server = *servers_[target], &bound, descriptor, host, admission = rates_.admit(host)] {
+    greet(server, descriptor, bound, host, admission);
   };
   if (target == shard_.index()) {
     adopt();
@@ -149,13 +153,19 @@ void Acceptor::handOver(int descriptor, Bound& bound) {
   }
 }
 
-void Acceptor::greet(Server& server, int descriptor, Bound& bound, const std::string& host) {
+void Acceptor::greet(Server& server, int descriptor, Bound& bound, const std::string& host,
+                     ConnectionRates::Admission admission) {
   Shard& here = server.shard();
   auto ticket = kj::heap<Ticket>(here, *this, bound, host);
   auto failed = kj::runCatchingExceptions([&] {
-    kj::Own<Stream> stream = here.network().adopt(descriptor);
-    if (bound.tls == nullptr) return server.serve(kj::mv(stream), *bound.options, kj::mv(ticket));
-    server.tasks().add(serveWithTls(server, kj::mv(stream), *bound.options, bound.tls, kj::mv(ticket)));
+    auto serve = [&server, &options = *bound.options, tls = bound.tls, isRefused = admission.isRefused,
+                  stream = here.network().adopt(descriptor), ticket = kj::mv(ticket)]() mutable {
+      if (isRefused) return;
+      if (tls == nullptr) return server.serve(kj::mv(stream), options, kj::mv(ticket));
+      server.tasks().add(serveWithTls(server, kj::mv(stream), options, tls, kj::mv(ticket)));
+    };
+    if (admission.hold == 0s) return serve();
+    server.tasks().add(here.after(admission.hold).then(kj::mv(serve)));
   });
   KJ_IF_MAYBE (e, failed) here.log().debug("connection-failed", "on accept: {}", describe(*e));
 }

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "kafka/connection_rates.h"
 #include "kafka/large_request_budget.h"
 #include "kafka/server.h"
 #include "runtime/socket.h"
@@ -49,7 +50,8 @@ class Acceptor {
   };
   Co<void> accept(Bound& bound);
   void handOver(int descriptor, Bound& bound);
-  void greet(Server& server, int descriptor, Bound& bound, const std::string& host);  // on the server's shard
+  void greet(Server& server, int descriptor, Bound& bound, const std::string& host,
+             ConnectionRates::Admission admission);  // on the server's shard
   const config::BrokerSettings& settings() const { return servers_[shard_.index()]->settings(); }
   std::optional<std::string> refusal(int descriptor, const std::string& host) const;
   void release(Bound& bound, const std::string& host);
@@ -57,6 +59,7 @@ class Acceptor {
   Shard& shard_;
   std::vector<Server*> servers_;
   LargeRequestBudget largeRequests_;
+  ConnectionRates rates_;
   std::vector<Bound> bound_;
   size_t count_ = 0;
   std::map<std::string, size_t> perAddress_;  // always kept, since a limit may be set later
