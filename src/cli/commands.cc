@@ -11,10 +11,12 @@ const std::vector<Command>& allCommands() {
         completionCommand(), consumeCommand(), doctorCommand(), helpCommand(),   kcatCommand(),    produceCommand(),
         serveCommand(),      versionCommand(), eventsCommand(), verifyCommand(), recoverCommand(),
     };
-    for (auto group : {benchCommands(), brokerCommands(), clusterCommands(), configCommands(), featureCommands(),
-                       groupCommands(), groupChangeCommands(), leaderCommands(), logCommands(), reassignCommands(),
-                       topicCommands(), topicRecordCommands(), txnChangeCommands(), txnCommands(), debugCommands(),
-                       diskCommands(), pluginCommands(), profileCommands(), trimCommands()})
+    for (auto group :
+         {benchCommands(), brokerCommands(),      clusterCommands(),   configCommands(), featureCommands(),
+          groupCommands(), groupChangeCommands(), leaderCommands(),    logCommands(),    reassignCommands(),
+          topicCommands(), topicRecordCommands(), txnChangeCommands(), txnCommands(),    debugCommands(),
+          diskCommands(),  pluginCommands(),      profileCommands(),   trimCommands(),   quotaCommands(),
+          userCommands()})
       all.insert(all.end(), group.begin(), group.end());
     std::sort(all.begin(), all.end(), [](const Command& a, const Command& b) { return a.path < b.path; });
     return all;

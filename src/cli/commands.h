@@ -29,11 +29,13 @@ std::vector<Command> leaderCommands();
 std::vector<Command> logCommands();
 std::vector<Command> pluginCommands();
 std::vector<Command> profileCommands();
+std::vector<Command> quotaCommands();
 std::vector<Command> reassignCommands();
 std::vector<Command> topicRecordCommands();
 std::vector<Command> topicCommands();
 std::vector<Command> trimCommands();
 std::vector<Command> txnChangeCommands();
 std::vector<Command> txnCommands();
+std::vector<Command> userCommands();
 
 }  // namespace mq::cli

@@ -6,7 +6,7 @@ cli_sources = files(
   'client/cluster_admin.cc', 'client/config_admin.cc', 'client/connection.cc',
   'client/group_admin.cc', 'client/group_lag.cc', 'client/kafka_client.cc', 'client/offset_range.cc',
   'client/partition_admin.cc', 'client/reassign_plan.cc', 'client/security.cc', 'client/tls_properties.cc', 'client/topic_layout.cc',
-  'client/txn_admin.cc',
+  'client/txn_admin.cc', 'client/sasl_client.cc', 'client/token_source.cc',
   'formats/base64.cc', 'formats/decode.cc', 'formats/format.cc', 'formats/format_print.cc', 'formats/format_scan.cc',
   'formats/input.cc', 'formats/input_warnings.cc',
   'formats/json_record.cc', 'formats/json_value.cc', 'formats/record_text.cc',

@@ -4,6 +4,7 @@
 #include <toml++/toml.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <sstream>
 
@@ -119,7 +120,8 @@ Destination byProject(const std::string& path) {
 void listProperties(bool withLibrary) {
   for (auto [property, flag] : kFlagProperties) std::printf("%-22s same as --%s\n", property, flag);
   std::printf("%-22s the client id that is sent to brokers (default mq)\n", "client.id");
-  for (const char* key : {"security.protocol", "sasl.mechanism", "sasl.username", "sasl.password"})
+  for (const char* key :
+       {"security.protocol", "sasl.mechanism", "sasl.username", "sasl.password", "sasl.oauthbearer.*"})
     std::printf("%-22s for authentication (mq help security)\n", key);
   if (withLibrary) rd_kafka_conf_properties_show(stdout);
 }
@@ -210,7 +212,7 @@ std::string destinationText(const Destination& destination) {
 }
 
 void checkProperty(const std::string& key, const std::string& value) {
-  if (flagOf(key)) return;
+  if (flagOf(key) || isTokenProperty(key)) return;
   rd_kafka_conf_t* conf = rd_kafka_conf_new();
   KJ_DEFER(rd_kafka_conf_destroy(conf));
   char error[512];

@@ -21,6 +21,7 @@ cli_admin_sources = custom_target(kwargs: joined, input: files(
   'plugin_files.cc',
   'plugin_new.cc',
   'profile.cc',
+  'quota.cc',
   'reassign.cc',
   'survey.cc',
   'topic.cc',
@@ -28,6 +29,7 @@ cli_admin_sources = custom_target(kwargs: joined, input: files(
   'topic_verify.cc',
   'txn.cc',
   'txn_change.cc',
+  'user.cc',
 ))
 
 plugin_templates = {}

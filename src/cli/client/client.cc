@@ -149,6 +149,8 @@ Bytes Client::exchange(int16_t apiKey, int16_t version, const Buffer& body) try 
   throw;
 }
 
+void Client::throttled(int32_t milliseconds) { current_->throttled(std::chrono::milliseconds(milliseconds)); }
+
 wire::MetadataResponse Client::metadata(const std::vector<std::string>* topics) {
   wire::MetadataRequest request;
   request.allowAutoTopicCreation = false;

@@ -62,6 +62,9 @@ class Client {
     if (!decoded)
       fail(exitFailed, "{} sent a response that is not valid in Kafka's protocol: {}", where(),
            decoded.failure().message);
+    if constexpr (requires { response.throttleTimeMs; }) {
+      if (response.throttleTimeMs > 0) throttled(response.throttleTimeMs);
+    }
     return response;
   }
   // The version that call() would use; -1: the broker does not serve the request at all.
@@ -104,6 +107,7 @@ class Client {
   // is forgotten.
   bool movesOn(const Coordinated& key, Error error, std::chrono::steady_clock::time_point deadline);
   Bytes exchange(int16_t apiKey, int16_t version, const Buffer& body);  // valid until the next exchange
+  void throttled(int32_t milliseconds);
 
   ClientOptions options_;
   std::map<std::string, std::unique_ptr<Connection>> connections_;  // by address

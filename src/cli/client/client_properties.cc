@@ -119,6 +119,11 @@ class JavaTranslation {
   bool translateSecurity(const std::string& key, const std::string& value) {
     if (key == "sasl.jaas.config") {
       addLogin(value);
+    } else if (key == "sasl.login.callback.handler.class" && value.starts_with("org.apache.kafka.") &&
+               value.ends_with(".OAuthBearerLoginCallbackHandler")) {
+      return true;  // Kafka's handler asks the token endpoint, as mq does
+    } else if (constexpr std::string_view kGrant = "sasl.oauthbearer.client.credentials."; key.starts_with(kGrant)) {
+      add("sasl.oauthbearer." + key.substr(kGrant.size()), value);
     } else if (key == "ssl.endpoint.identification.algorithm") {
       add(key, value.empty() ? "none" : value);
     } else if (key == "ssl.truststore.certificates") {
@@ -163,16 +168,23 @@ class JavaTranslation {
     static const RE2 escape(R"(\\(.))", RE2::Latin1);
     re2::StringPiece left(jaas);
     std::string module, name, doubleQuoted, singleQuoted, bare;
-    if (!RE2::Consume(&left, head, &module) ||
-        !(module.ends_with("PlainLoginModule") || module.ends_with("ScramLoginModule")))
-      refuse("only PlainLoginModule and ScramLoginModule are supported");
-    bool hasUser = false;
+    if (!RE2::Consume(&left, head, &module) || !RE2::PartialMatch(module, "(Plain|Scram|OAuthBearer)LoginModule$"))
+      refuse("only PlainLoginModule, ScramLoginModule and OAuthBearerLoginModule are supported");
+    using Names = std::map<std::string, std::string>;
+    const bool isBearer = module.ends_with("OAuthBearerLoginModule");
+    const Names properties = isBearer ? Names{{"clientId", "sasl.oauthbearer.client.id"},
+                                              {"clientSecret", "sasl.oauthbearer.client.secret"},
+                                              {"scope", "sasl.oauthbearer.scope"}}
+                                      : Names{{"username", "sasl.username"}, {"password", "sasl.password"}};
+    bool hasUser = isBearer;
     while (RE2::Consume(&left, option, &name, &doubleQuoted, &singleQuoted, &bare)) {
       if (name == "serviceName") continue;  // Kerberos alone reads it
-      if (name != "username" && name != "password") refuse("only the options username and password are supported");
+      if (!properties.contains(name))
+        refuse(fmt::format("only the options {} are supported",
+                           isBearer ? "clientId, clientSecret and scope" : "username and password"));
       std::string value = doubleQuoted + singleQuoted;
       RE2::GlobalReplace(&value, escape, R"(\1)");
-      add("sasl." + name, value + bare);
+      add(properties.at(name), value + bare);
       hasUser |= name == "username";
     }
     if (!hasUser || !RE2::FullMatch(left, R"(\s*;?\s*)"))
@@ -241,7 +253,7 @@ Properties applyCommandConfig(Arguments& arguments) {
     const std::string& key = entry.key;
     if (setsFlag(arguments, key, entry.value)) continue;
     char error[512];
-    const auto verdict = key == "group.protocol"  // newer than librdkafka 2.0
+    const auto verdict = key == "group.protocol" || isTokenProperty(key)  // newer than librdkafka 2.0
                              ? RD_KAFKA_CONF_OK
                              : rd_kafka_conf_set(trial.get(), key.c_str(), entry.value.c_str(), error, sizeof error);
     if (verdict == RD_KAFKA_CONF_UNKNOWN)

@@ -11,6 +11,7 @@
 #include <cstring>
 
 #include "base/address.h"
+#include "cli/client/sasl_client.h"
 #include "cli/client/tls_properties.h"
 #include "cli/output.h"
 #include "runtime/tls_session.h"
@@ -47,9 +48,13 @@ Buffer bodyOf(const Request& request, int16_t version) {
 
 Connection::Connection(std::string address, const ClientOptions& options)
     : address_(std::move(address)), options_(options) {
-  if (const Security& security = options.security; security.logsIn() && security.mechanism != "PLAIN")
-    fail(exitUsage, "this command does not support sasl.mechanism={}; nothing was sent; see: mq help security",
-         security.mechanism);
+  if (const Security& security = options.security;
+      security.logsIn() && !security.usesPassword() && !security.usesToken()) {
+    fail(exitUsage, "{}; nothing was sent; see: mq help security",
+         security.mechanism == "OAUTHBEARER"
+             ? fmt::format("the token is missing (set sasl.oauthbearer.token.file or {})", kTokenVariable)
+             : "this command does not support sasl.mechanism=" + security.mechanism);
+  }
   open();
   if (options.security.logsIn()) logIn();
 }
@@ -230,8 +235,14 @@ void Connection::receiveAll(MutableBytes into, Clock::time_point deadline) {
   }
 }
 
+void Connection::throttled(std::chrono::milliseconds time) {
+  throttledUntil_ = Clock::now() + time;
+  if (options_.showsRequests) complain(fmt::format("{}: throttled by a quota for {} ms", address_, time.count()));
+}
+
 Bytes Connection::exchange(int16_t key, int16_t version, Bytes body) {
-  Clock::time_point deadline = Clock::now() + options_.timeout;
+  if (std::max(Clock::now(), throttledUntil_) >= logInAgainAt_) logIn();
+  Clock::time_point deadline = std::max(Clock::now(), throttledUntil_) + options_.timeout;
   mayLackLogin_ = key != wire::kApiVersionsKey && !std::exchange(hasAsked_, true) && key != Handshake::kApiKey;
   wire::RequestHeader header;
   header.requestApiKey = key;
@@ -296,19 +307,32 @@ typename Request::Response Connection::call(const Request& request, int16_t vers
 
 void Connection::logIn() {
   const Security& security = options_.security;
+  logInAgainAt_ = Clock::time_point::max();
   auto refuse = [&](Error error, const std::optional<std::string>& why) {
-    fail(exitDenied, "{} refused the login of '{}': {}; see: mq help security", address_, security.user,
-         describeError(error, why));
+    fail(exitDenied, "{} refused the login{}: {}; see: mq help security", address_,
+         security.user.empty() ? "" : fmt::format(" of '{}'", security.user), describeError(error, why));
   };
+  SaslClient client(security);
   wire::SaslHandshakeResponse offer{.errorCode = Error::illegalSaslState};
   if (versions_.contains(Handshake::kApiKey)) offer = call(Handshake{.mechanism = security.mechanism}, 1);
   if (offer.errorCode != Error::none)
     refuse(offer.errorCode, offer.mechanisms.empty()
                                 ? "this listener does not support SASL"
                                 : fmt::format("it supports only {}", fmt::join(offer.mechanisms, ", ")));
-  const std::string token = '\0' + security.user + '\0' + security.password.value_or("");  // RFC 4616
-  const auto verdict = call(wire::SaslAuthenticateRequest{.authBytes = asBytes(token)}, 0);
-  if (verdict.errorCode != Error::none) refuse(verdict.errorCode, verdict.errorMessage);
+
+  using Authenticate = wire::SaslAuthenticateRequest;
+  const auto served = versions_.find(Authenticate::kApiKey);
+  const int16_t version = served != versions_.end() && served->second.contains(1) ? 1 : 0;
+  for (std::optional<std::string> message = client.first(); message;) {
+    const auto reply = call(Authenticate{.authBytes = asBytes(*message)}, version);
+    if (reply.errorCode != Error::none) refuse(reply.errorCode, reply.errorMessage);
+    auto next = client.next(asText(reply.authBytes));
+    if (!next) fail(exitDenied, "{}: the login failed: {}; see: mq help security", address_, next.failure().message);
+    message = std::move(*next);
+    if (message || reply.sessionLifetimeMs <= 0) continue;
+    logInAgainAt_ =
+        Clock::now() + std::chrono::milliseconds(std::min<int64_t>(reply.sessionLifetimeMs, INT32_MAX)) * 3 / 4;
+  }
 }
 
 // A TLS listener closes a plaintext connection without a readable reason. So this tries a TLS handshake: if it

@@ -23,6 +23,8 @@ class Connection {
   const std::string& address() const { return address_; }
   const std::map<int16_t, wire::VersionRange>& versions() const { return versions_; }  // by API key
   Bytes exchange(int16_t key, int16_t version, Bytes body);  // the answer's body, valid until the next
+  // The broker will not read the next request for so long, which does not count against the timeout (KIP-219).
+  void throttled(std::chrono::milliseconds time);
 
  private:
   using Clock = std::chrono::steady_clock;
@@ -51,8 +53,10 @@ class Connection {
   kj::AutoCloseFd socket_;
   std::unique_ptr<TlsSession> tls_;  // null: plaintext
   int32_t correlation_ = 0;
-  bool mayLackLogin_ = false;  // the request under way is the first that would need one
-  bool hasAsked_ = false;      // for more than versions
+  Clock::time_point throttledUntil_;
+  Clock::time_point logInAgainAt_ = Clock::time_point::max();  // shortly before the login expires (KIP-368)
+  bool mayLackLogin_ = false;                                  // the request under way is the first that would need one
+  bool hasAsked_ = false;                                      // for more than versions
   std::map<int16_t, wire::VersionRange> versions_;
   Buffer answer_;
 };

@@ -9,6 +9,7 @@
 
 #include "base/escape.h"
 #include "cli/client/admin.h"
+#include "cli/output.h"
 #include "cli/secrets.h"
 
 namespace mq::cli {
@@ -19,6 +20,35 @@ std::atomic<int> firstSignal{0};
 void onSignal(int number) {
   int none = 0;
   if (!firstSignal.compare_exchange_strong(none, number)) _exit(128 + number);
+}
+
+// librdkafka hands this property to the token callback, so it carries the TokenSource.
+constexpr const char* kTokenConfig = "sasl.oauthbearer.config";
+
+// librdkafka calls it again after 80 % of the token's lifetime.
+void refreshToken(rd_kafka_t* handle, const char* config, void*) try {
+  const std::string token = TokenSource::parse(config ? config : "").token();
+  // An expired token is sent too, so that the broker names the cause.
+  const int64_t now = wallClockMs(), expiry = std::max(expiryOfToken(token).value_or(now + 60'000), now + 5'000);
+  char error[512];
+  if (rd_kafka_oauthbearer_set_token(handle, token.c_str(), expiry, "mq", nullptr, 0, error, sizeof error))
+    rd_kafka_oauthbearer_set_token_failure(handle, error);
+} catch (const CommandError& error) {
+  complain(error.message);
+  rd_kafka_oauthbearer_set_token_failure(handle, error.message.c_str());
+}
+
+// False: the token is librdkafka's business, or there is none.
+bool suppliesToken(rd_kafka_conf_t* conf) {
+  const std::string config = propertyOf(conf, kTokenConfig).value_or("");
+  const TokenSource source = TokenSource::parse(config);
+  if (propertyOf(conf, "sasl.mechanisms") != "OAUTHBEARER" || !source.isGiven() ||
+      (!config.empty() && source.properties.empty()))
+    return false;
+  source.check();
+  rd_kafka_conf_set_oauthbearer_token_refresh_cb(conf, refreshToken);
+  rd_kafka_conf_enable_sasl_queue(conf, 1);
+  return true;
 }
 }  // namespace
 
@@ -45,6 +75,11 @@ std::string brokerList(const Arguments& arguments) {
 }
 
 void setProperty(rd_kafka_conf_t* conf, const std::string& key, const std::string& value) {
+  if (isTokenProperty(key)) {
+    TokenSource source = TokenSource::parse(propertyOf(conf, kTokenConfig).value_or(""));
+    source.properties[key] = value;
+    return setProperty(conf, kTokenConfig, source.encode());
+  }
   char error[512];
   if (rd_kafka_conf_set(conf, key.c_str(), value.c_str(), error, sizeof error) != RD_KAFKA_CONF_OK)
     fail(exitUsage, "-X {}: {}", quoteShort(key + "=" + (isSecretName(key) ? std::string(kHidden) : value)), error);
@@ -80,9 +115,12 @@ Conf makeConf(const Arguments& arguments, const Properties& own) {
 
 Handle openHandle(rd_kafka_type_t type, Conf conf) {
   char error[512];
+  const bool hasTokenCallback = suppliesToken(conf.get());
   Handle handle(rd_kafka_new(type, conf.get(), error, sizeof error));
   if (!handle) fail(exitUsage, "{}", error);
   conf.release();  // the handle has it now
+  // On librdkafka's own thread, because not every command polls while it waits for a broker.
+  if (hasTokenCallback) rd_kafka_error_destroy(rd_kafka_sasl_background_callbacks_enable(handle.get()));
   return handle;
 }
 

@@ -28,11 +28,12 @@ void Security::take(std::string_view key, std::string_view value) {
   if (key == "sasl.mechanism" || key == "sasl.mechanisms") mechanism = value;
   if (key == "sasl.username") user = value;
   if (key == "sasl.password") password = value;
+  if (isTokenProperty(key)) token.properties.insert_or_assign(std::string(key), value);
   if (key.starts_with("ssl.") || key == kVerifyProperty) tls.insert_or_assign(std::string(key), value);
 }
 
 bool Security::needsLibrary() const {
-  return (usesTls() && !libraryOnlyTlsProperty(*this).empty()) || (logsIn() && mechanism != "PLAIN");
+  return (usesTls() && !libraryOnlyTlsProperty(*this).empty()) || (logsIn() && !usesPassword() && !usesToken());
 }
 
 bool isSecurityProperty(std::string_view text) {
@@ -64,7 +65,10 @@ void settleSecurity(Arguments& arguments, bool mayAsk) {
     if ((text.starts_with("sasl.") && !security.logsIn()) || (text.starts_with("ssl.") && !security.usesTls()))
       refuse(fmt::format("{} has no effect with security.protocol={}", keyValue(text, "-X").first, security.protocol));
   }
-  if (security.mechanism != "PLAIN" && !security.mechanism.starts_with("SCRAM-")) {
+  if (!security.token.properties.empty() && security.mechanism != "OAUTHBEARER")
+    refuse(fmt::format("{} needs sasl.mechanism=OAUTHBEARER", security.token.properties.begin()->first));
+  security.token.check();
+  if (!security.usesPassword()) {
     if (security.password || !security.user.empty())
       refuse("sasl.username and sasl.password need sasl.mechanism PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512");
     return;
@@ -95,9 +99,12 @@ std::string loginFlags(const Arguments& arguments) {
     if (saved == security) return " --profile " + shellWord(*name);
   }
   std::string flags = " -X security.protocol=" + security.protocol;
-  if (security.logsIn())
-    flags += fmt::format(" -X sasl.mechanism={} -X sasl.username={}", shellWord(security.mechanism),
-                         shellWord(security.user));
+  if (security.logsIn()) flags += " -X sasl.mechanism=" + shellWord(security.mechanism);
+  if (!security.user.empty()) flags += " -X sasl.username=" + shellWord(security.user);
+  for (const auto& [key, value] : security.token.properties) {
+    if (!key.ends_with(".token") && !key.ends_with(".secret"))
+      flags += fmt::format(" -X {}={}", key, shellWord(scrubbed(value)));
+  }
   for (const auto& [key, value] : security.tls) {
     const bool isShown = key.ends_with(".location") || !(isSecretName(key) || key.ends_with(".pem"));
     if (isShown) flags += fmt::format(" -X {}={}", key, shellWord(value));

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "cli/client/token_source.h"
 #include "cli/command.h"
 
 namespace mq::cli {
@@ -18,10 +19,15 @@ struct Security {
   std::string user;
   std::optional<std::string> password;
   std::map<std::string, std::string, std::less<>> tls = {};  // the ssl.* properties and kVerifyProperty
+  TokenSource token = {};
 
   void take(std::string_view key, std::string_view value);  // any property; others change nothing
   bool logsIn() const { return protocol.starts_with("sasl_"); }
   bool usesTls() const { return protocol.ends_with("ssl"); }
+  bool usesPassword() const {
+    return mechanism == "PLAIN" || mechanism == "SCRAM-SHA-256" || mechanism == "SCRAM-SHA-512";
+  }
+  bool usesToken() const { return mechanism == "OAUTHBEARER" && token.isGiven(); }
   bool needsLibrary() const;  // the thin client cannot honor some property
   bool operator==(const Security&) const = default;
 };
