@@ -1,7 +1,15 @@
 admin_uses = [base_dep, config_dep, metrics_dep, runtime_dep, plugin_dep, metadata_dep, security_dep, controller_dep, replica_dep, coordinator_dep]
 admin_lib = static_library('admin',
   custom_target(kwargs: joined, input: files(
+    'acls.cc',
+    'cluster.cc',
     'context.cc',
+    'groups.cc',
+    'partitions.cc',
+    'reassignments.cc',
+    'settings.cc',
+    'topics.cc',
+    'transactions.cc',
   )),
-  cpp_pch: '../runtime/precompiled.h', include_directories: src_inc, dependencies: admin_uses)
+  cpp_pch: '../runtime/precompiled.h', include_directories: src_inc, dependencies: [admin_uses, re2_dep])
 admin_dep = declare_dependency(link_with: admin_lib, include_directories: src_inc, dependencies: admin_uses)

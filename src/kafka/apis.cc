@@ -4,6 +4,7 @@
 #include <array>
 
 #include "kafka/handlers/handlers.h"
+#include "kafka/handlers/sasl.h"
 #include "kafka/server.h"
 #include "wire/add_offsets_to_txn_request.h"
 #include "wire/add_offsets_to_txn_response.h"
@@ -23,16 +24,22 @@
 #include "wire/consumer_group_describe_response.h"
 #include "wire/consumer_group_heartbeat_request.h"
 #include "wire/consumer_group_heartbeat_response.h"
+#include "wire/create_acls_request.h"
+#include "wire/create_acls_response.h"
 #include "wire/create_partitions_request.h"
 #include "wire/create_partitions_response.h"
 #include "wire/create_topics_request.h"
 #include "wire/create_topics_response.h"
+#include "wire/delete_acls_request.h"
+#include "wire/delete_acls_response.h"
 #include "wire/delete_groups_request.h"
 #include "wire/delete_groups_response.h"
 #include "wire/delete_records_request.h"
 #include "wire/delete_records_response.h"
 #include "wire/delete_topics_request.h"
 #include "wire/delete_topics_response.h"
+#include "wire/describe_acls_request.h"
+#include "wire/describe_acls_response.h"
 #include "wire/describe_cluster_request.h"
 #include "wire/describe_cluster_response.h"
 #include "wire/describe_configs_request.h"
@@ -89,6 +96,10 @@
 #include "wire/produce_request.h"
 #include "wire/remove_raft_voter_request.h"
 #include "wire/remove_raft_voter_response.h"
+#include "wire/sasl_authenticate_request.h"
+#include "wire/sasl_authenticate_response.h"
+#include "wire/sasl_handshake_request.h"
+#include "wire/sasl_handshake_response.h"
 #include "wire/sync_group_request.h"
 #include "wire/sync_group_response.h"
 #include "wire/txn_offset_commit_request.h"
@@ -128,7 +139,7 @@ bool carriesError(const wire::Structure& structure, const void* object) {
 }
 
 template <class M>
-Response finish(Request& request, const M& answer) {
+Response finish(Request& request, M answer) {
   if (carriesError(M::kDescriptor.body, &answer)) request.server.metrics(request.api).errors.add();
   return respond(request, answer);
 }
@@ -146,7 +157,7 @@ kj::Promise<Response> serve(Request& request) {
     // A request that waits, such as a JoinGroup, holds no frame. Decoded strings are copies; a handler copies a bytes
     // field (own()) before its first co_await.
     request.frame = {};
-    return later.then([&request](auto&& answer) { return finish(request, answer); });
+    return later.then([&request](auto&& answer) { return finish(request, std::move(answer)); });
   }
 }
 
@@ -159,16 +170,19 @@ kj::Promise<Response> serveFrame(Request& request) {
 }
 
 template <class M>
-constexpr Api row(std::string_view name, Serve serve, int16_t first = M::kVersionMin, int16_t last = M::kVersionMax) {
+constexpr Api row(std::string_view name, Needs needs, Serve serve, int16_t first = M::kVersionMin,
+                  int16_t last = M::kVersionMax) {
   return {.key = M::kApiKey,
           .name = name,
           .versions = {first, last},
           .listedFrom = first,
           .request = M::kDescriptor,
+          .needs = needs,
           .serve = serve};
 }
 
 using namespace wire;
+using Op = security::Operation;
 
 constexpr Api listedFrom(int16_t first, Api api) {
   api.listedFrom = first;
@@ -177,62 +191,104 @@ constexpr Api listedFrom(int16_t first, Api api) {
 
 constexpr std::array kServed = {
     // Listed from 0, though 0-2 are refused: librdkafka turns features off that it derives from Produce 1 and 2.
-    listedFrom(0, row<ProduceRequest>("Produce", serveFrame<ProduceRequest, produce>)),
-    row<FetchRequest>("Fetch", serveFrame<FetchRequest, fetch>),
-    row<ListOffsetsRequest>("ListOffsets", serve<ListOffsetsRequest, listOffsets>),
-    row<MetadataRequest>("Metadata", serve<MetadataRequest, metadata>),
-    row<OffsetCommitRequest>("OffsetCommit", serve<OffsetCommitRequest, offsetCommit>),
-    row<OffsetFetchRequest>("OffsetFetch", serve<OffsetFetchRequest, offsetFetch>),
-    row<FindCoordinatorRequest>("FindCoordinator", serve<FindCoordinatorRequest, findCoordinator>),
-    row<JoinGroupRequest>("JoinGroup", serve<JoinGroupRequest, joinGroup>),
-    row<HeartbeatRequest>("Heartbeat", serve<HeartbeatRequest, heartbeat>),
-    row<LeaveGroupRequest>("LeaveGroup", serve<LeaveGroupRequest, leaveGroup>),
-    row<SyncGroupRequest>("SyncGroup", serve<SyncGroupRequest, syncGroup>),
-    row<DescribeGroupsRequest>("DescribeGroups", serve<DescribeGroupsRequest, describeGroups>),
-    row<ListGroupsRequest>("ListGroups", serve<ListGroupsRequest, listGroups>),
-    row<ApiVersionsRequest>("ApiVersions", apiVersions),
-    row<CreateTopicsRequest>("CreateTopics", serve<CreateTopicsRequest, createTopics>),
-    row<DeleteTopicsRequest>("DeleteTopics", serve<DeleteTopicsRequest, deleteTopics>),
-    row<DeleteRecordsRequest>("DeleteRecords", serve<DeleteRecordsRequest, deleteRecords>),
+    listedFrom(0, row<ProduceRequest>("Produce", {.topic = Op::write, .transaction = Op::write},
+                                      serveFrame<ProduceRequest, produce>)),
+    // ClusterAction is needed only by a request that claims to come from a follower.
+    row<FetchRequest>("Fetch", {.topic = Op::read, .cluster = Op::clusterAction}, serveFrame<FetchRequest, fetch>),
+    row<ListOffsetsRequest>("ListOffsets", {.topic = Op::describe}, serve<ListOffsetsRequest, listOffsets>),
+    row<MetadataRequest>("Metadata", {.topic = Op::describe}, serve<MetadataRequest, metadata>),
+    row<OffsetCommitRequest>("OffsetCommit", {.topic = Op::read, .group = Op::read},
+                             serve<OffsetCommitRequest, offsetCommit>),
+    row<OffsetFetchRequest>("OffsetFetch", {.topic = Op::describe, .group = Op::describe},
+                            serve<OffsetFetchRequest, offsetFetch>),
+    row<FindCoordinatorRequest>("FindCoordinator", {.group = Op::describe, .transaction = Op::describe},
+                                serve<FindCoordinatorRequest, findCoordinator>),
+    row<JoinGroupRequest>("JoinGroup", {.group = Op::read}, serve<JoinGroupRequest, joinGroup>),
+    row<HeartbeatRequest>("Heartbeat", {.group = Op::read}, serve<HeartbeatRequest, heartbeat>),
+    row<LeaveGroupRequest>("LeaveGroup", {.group = Op::read}, serve<LeaveGroupRequest, leaveGroup>),
+    row<SyncGroupRequest>("SyncGroup", {.group = Op::read}, serve<SyncGroupRequest, syncGroup>),
+    row<DescribeGroupsRequest>("DescribeGroups", {.group = Op::describe}, serve<DescribeGroupsRequest, describeGroups>),
+    row<ListGroupsRequest>("ListGroups", {.group = Op::describe, .isFiltered = true},
+                           serve<ListGroupsRequest, listGroups>),
+    row<SaslHandshakeRequest>("SaslHandshake", {.isOpen = true}, serve<SaslHandshakeRequest, saslHandshake>),
+    row<ApiVersionsRequest>("ApiVersions", {.isOpen = true}, apiVersions),
+    row<CreateTopicsRequest>("CreateTopics", {.topic = Op::create}, serve<CreateTopicsRequest, createTopics>),
+    row<DeleteTopicsRequest>("DeleteTopics", {.topic = Op::delete_}, serve<DeleteTopicsRequest, deleteTopics>),
+    row<DeleteRecordsRequest>("DeleteRecords", {.topic = Op::delete_}, serve<DeleteRecordsRequest, deleteRecords>),
     // Version 6 is not stable in Kafka 4.4.
-    row<InitProducerIdRequest>("InitProducerId", serve<InitProducerIdRequest, initProducerId>, 0, 5),
-    row<OffsetForLeaderEpochRequest>("OffsetForLeaderEpoch", serve<OffsetForLeaderEpochRequest, offsetForLeaderEpoch>),
-    row<AddPartitionsToTxnRequest>("AddPartitionsToTxn", serve<AddPartitionsToTxnRequest, addPartitionsToTxn>),
-    row<AddOffsetsToTxnRequest>("AddOffsetsToTxn", serve<AddOffsetsToTxnRequest, addOffsetsToTxn>),
-    row<EndTxnRequest>("EndTxn", serve<EndTxnRequest, endTxn>),
-    row<WriteTxnMarkersRequest>("WriteTxnMarkers", serve<WriteTxnMarkersRequest, writeTxnMarkers>),
-    row<TxnOffsetCommitRequest>("TxnOffsetCommit", serve<TxnOffsetCommitRequest, txnOffsetCommit>),
-    row<DescribeConfigsRequest>("DescribeConfigs", serve<DescribeConfigsRequest, describeConfigs>),
-    row<AlterConfigsRequest>("AlterConfigs", serve<AlterConfigsRequest, alterConfigs>),
-    row<AlterReplicaLogDirsRequest>("AlterReplicaLogDirs", serve<AlterReplicaLogDirsRequest, alterReplicaLogDirs>),
-    row<DescribeLogDirsRequest>("DescribeLogDirs", serve<DescribeLogDirsRequest, describeLogDirs>),
-    row<CreatePartitionsRequest>("CreatePartitions", serve<CreatePartitionsRequest, createPartitions>),
-    row<DeleteGroupsRequest>("DeleteGroups", serve<DeleteGroupsRequest, deleteGroups>),
-    row<ElectLeadersRequest>("ElectLeaders", serve<ElectLeadersRequest, electLeaders>),
-    row<IncrementalAlterConfigsRequest>("IncrementalAlterConfigs",
-                                        serve<IncrementalAlterConfigsRequest, incrementalAlterConfigs>),
-    row<AlterPartitionReassignmentsRequest>("AlterPartitionReassignments",
+    row<InitProducerIdRequest>("InitProducerId", {.transaction = Op::write, .cluster = Op::idempotentWrite},
+                               serve<InitProducerIdRequest, initProducerId>, 0, 5),
+    // Either permission is enough.
+    row<OffsetForLeaderEpochRequest>("OffsetForLeaderEpoch", {.topic = Op::describe, .cluster = Op::clusterAction},
+                                     serve<OffsetForLeaderEpochRequest, offsetForLeaderEpoch>),
+    // From version 4 on it needs ClusterAction in place of the other two.
+    row<AddPartitionsToTxnRequest>("AddPartitionsToTxn",
+                                   {.topic = Op::write, .transaction = Op::write, .cluster = Op::clusterAction},
+                                   serve<AddPartitionsToTxnRequest, addPartitionsToTxn>),
+    row<AddOffsetsToTxnRequest>("AddOffsetsToTxn", {.group = Op::read, .transaction = Op::write},
+                                serve<AddOffsetsToTxnRequest, addOffsetsToTxn>),
+    row<EndTxnRequest>("EndTxn", {.transaction = Op::write}, serve<EndTxnRequest, endTxn>),
+    row<WriteTxnMarkersRequest>("WriteTxnMarkers", {.cluster = Op::alter},
+                                serve<WriteTxnMarkersRequest, writeTxnMarkers>),
+    row<TxnOffsetCommitRequest>("TxnOffsetCommit", {.topic = Op::read, .group = Op::read, .transaction = Op::write},
+                                serve<TxnOffsetCommitRequest, txnOffsetCommit>),
+    row<DescribeAclsRequest>("DescribeAcls", {.cluster = Op::describe}, serve<DescribeAclsRequest, describeAcls>),
+    row<CreateAclsRequest>("CreateAcls", {.cluster = Op::alter}, serve<CreateAclsRequest, createAcls>),
+    row<DeleteAclsRequest>("DeleteAcls", {.cluster = Op::alter}, serve<DeleteAclsRequest, deleteAcls>),
+    row<DescribeConfigsRequest>(
+        "DescribeConfigs", {.topic = Op::describeConfigs, .group = Op::describeConfigs, .cluster = Op::describeConfigs},
+        serve<DescribeConfigsRequest, describeConfigs>),
+    row<AlterConfigsRequest>("AlterConfigs",
+                             {.topic = Op::alterConfigs, .group = Op::alterConfigs, .cluster = Op::alterConfigs},
+                             serve<AlterConfigsRequest, alterConfigs>),
+    row<AlterReplicaLogDirsRequest>("AlterReplicaLogDirs", {.cluster = Op::alter},
+                                    serve<AlterReplicaLogDirsRequest, alterReplicaLogDirs>),
+    row<DescribeLogDirsRequest>("DescribeLogDirs", {.cluster = Op::describe},
+                                serve<DescribeLogDirsRequest, describeLogDirs>),
+    row<SaslAuthenticateRequest>("SaslAuthenticate", {.isOpen = true},
+                                 serveFrame<SaslAuthenticateRequest, saslAuthenticate>),
+    row<CreatePartitionsRequest>("CreatePartitions", {.topic = Op::alter},
+                                 serve<CreatePartitionsRequest, createPartitions>),
+    row<DeleteGroupsRequest>("DeleteGroups", {.group = Op::delete_}, serve<DeleteGroupsRequest, deleteGroups>),
+    row<ElectLeadersRequest>("ElectLeaders", {.cluster = Op::alter}, serve<ElectLeadersRequest, electLeaders>),
+    row<IncrementalAlterConfigsRequest>(
+        "IncrementalAlterConfigs", {.topic = Op::alterConfigs, .group = Op::alterConfigs, .cluster = Op::alterConfigs},
+        serve<IncrementalAlterConfigsRequest, incrementalAlterConfigs>),
+    row<AlterPartitionReassignmentsRequest>("AlterPartitionReassignments", {.cluster = Op::alter},
                                             serve<AlterPartitionReassignmentsRequest, alterPartitionReassignments>),
-    row<ListPartitionReassignmentsRequest>("ListPartitionReassignments",
+    row<ListPartitionReassignmentsRequest>("ListPartitionReassignments", {.cluster = Op::describe},
                                            serve<ListPartitionReassignmentsRequest, listPartitionReassignments>),
-    row<OffsetDeleteRequest>("OffsetDelete", serve<OffsetDeleteRequest, offsetDelete>),
-    row<DescribeQuorumRequest>("DescribeQuorum", serve<DescribeQuorumRequest, describeQuorum>),
-    row<UpdateFeaturesRequest>("UpdateFeatures", serve<UpdateFeaturesRequest, updateFeatures>),
-    row<DescribeClusterRequest>("DescribeCluster", serve<DescribeClusterRequest, describeCluster>),
-    row<DescribeProducersRequest>("DescribeProducers", serve<DescribeProducersRequest, describeProducers>),
-    row<UnregisterBrokerRequest>("UnregisterBroker", serve<UnregisterBrokerRequest, unregisterBroker>),
-    row<ConsumerGroupHeartbeatRequest>("ConsumerGroupHeartbeat",
+    row<OffsetDeleteRequest>("OffsetDelete", {.topic = Op::read, .group = Op::delete_},
+                             serve<OffsetDeleteRequest, offsetDelete>),
+    row<DescribeQuorumRequest>("DescribeQuorum", {.cluster = Op::describe},
+                               serve<DescribeQuorumRequest, describeQuorum>),
+    row<UpdateFeaturesRequest>("UpdateFeatures", {.cluster = Op::alter}, serve<UpdateFeaturesRequest, updateFeatures>),
+    // Only mq's own fields need the permission.
+    row<DescribeClusterRequest>("DescribeCluster", {.cluster = Op::describe},
+                                serve<DescribeClusterRequest, describeCluster>),
+    row<DescribeProducersRequest>("DescribeProducers", {.topic = Op::read},
+                                  serve<DescribeProducersRequest, describeProducers>),
+    row<UnregisterBrokerRequest>("UnregisterBroker", {.cluster = Op::alter},
+                                 serve<UnregisterBrokerRequest, unregisterBroker>),
+    row<ConsumerGroupHeartbeatRequest>("ConsumerGroupHeartbeat", {.topic = Op::describe, .group = Op::read},
                                        serve<ConsumerGroupHeartbeatRequest, consumerGroupHeartbeat>),
-    row<ConsumerGroupDescribeRequest>("ConsumerGroupDescribe",
+    row<ConsumerGroupDescribeRequest>("ConsumerGroupDescribe", {.topic = Op::describe, .group = Op::describe},
                                       serve<ConsumerGroupDescribeRequest, consumerGroupDescribe>),
-    row<DescribeTransactionsRequest>("DescribeTransactions", serve<DescribeTransactionsRequest, describeTransactions>),
-    row<ListTransactionsRequest>("ListTransactions", serve<ListTransactionsRequest, listTransactions>),
-    row<ListConfigResourcesRequest>("ListConfigResources", serve<ListConfigResourcesRequest, listConfigResources>),
-    row<DescribeTopicPartitionsRequest>("DescribeTopicPartitions",
+    row<DescribeTransactionsRequest>("DescribeTransactions", {.topic = Op::describe, .transaction = Op::describe},
+                                     serve<DescribeTransactionsRequest, describeTransactions>),
+    row<ListTransactionsRequest>("ListTransactions", {.transaction = Op::describe, .isFiltered = true},
+                                 serve<ListTransactionsRequest, listTransactions>),
+    row<ListConfigResourcesRequest>("ListConfigResources", {.cluster = Op::describeConfigs},
+                                    serve<ListConfigResourcesRequest, listConfigResources>),
+    row<DescribeTopicPartitionsRequest>("DescribeTopicPartitions", {.topic = Op::describe},
                                         serve<DescribeTopicPartitionsRequest, describeTopicPartitions>),
-    row<AddRaftVoterRequest>("AddRaftVoter", serve<AddRaftVoterRequest, addRaftVoter>),
-    row<RemoveRaftVoterRequest>("RemoveRaftVoter", serve<RemoveRaftVoterRequest, removeRaftVoter>),
+    row<AddRaftVoterRequest>("AddRaftVoter", {.cluster = Op::alter}, serve<AddRaftVoterRequest, addRaftVoter>),
+    row<RemoveRaftVoterRequest>("RemoveRaftVoter", {.cluster = Op::alter},
+                                serve<RemoveRaftVoterRequest, removeRaftVoter>),
 };
+
+static_assert(std::ranges::all_of(kServed, &Needs::isStated, &Api::needs),
+              "every API must state the access that it needs");
 
 constexpr int16_t kKeysEnd = 128;
 

@@ -6,8 +6,23 @@
 #include <string_view>
 
 #include "kafka/request.h"
+#include "security/access.h"
 
 namespace mq::kafka {
+
+// The permissions that an API needs, by resource type. Handlers that decide access themselves take the operation from
+// here (handlers/lookup.h); the others call an operation of admin/. test/unit/kafka/access_test.cc sends every API with
+// no ACLs and with exactly these.
+struct Needs {
+  security::Operation topic{}, group{}, transaction{}, cluster{};  // zero: the API names no such resource
+  bool isFiltered = false;  // a listing: it leaves out what the client may not see, and is never refused
+  bool isOpen = false;      // every client may send it
+
+  constexpr bool isStated() const {
+    constexpr security::Operation kNone{};
+    return isOpen || topic != kNone || group != kNone || transaction != kNone || cluster != kNone;
+  }
+};
 
 struct Api {
   int16_t key;
@@ -15,6 +30,7 @@ struct Api {
   wire::VersionRange versions;  // served
   int16_t listedFrom;           // what ApiVersions says instead of versions.first
   const wire::Message& request;
+  Needs needs;
   Serve serve;
 };
 

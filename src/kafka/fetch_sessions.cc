@@ -72,6 +72,11 @@ Result<FetchSessionUse> FetchSessions::resume(int32_t id, int32_t epoch, bool by
   return FetchSessionUse(slot.session);
 }
 
+bool FetchSessions::isOfAnother(int32_t id, const security::Principal& principal) const {
+  auto found = sessions_.find(id);
+  return found != sessions_.end() && found->second.session->principal != principal;
+}
+
 void FetchSessions::close(int32_t id) {
   auto found = sessions_.find(id);
   if (found == sessions_.end()) return;

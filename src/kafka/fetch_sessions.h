@@ -29,6 +29,7 @@
 #include "base/random.h"
 #include "base/types.h"
 #include "replica/partition.h"
+#include "security/principal.h"
 
 namespace mq::kafka {
 
@@ -74,7 +75,9 @@ class FetchSession {
   uint64_t token = 0;
   std::set<uint32_t> owners;
   replica::Isolation isolation = replica::Isolation::readUncommitted;
-  bool isAnswered = true;  // the last request came to its end, so the client knows what was meant for it
+  bool isAnswered = true;         // the last request came to its end, so the client knows what was meant for it
+  security::Principal principal;  // who created it
+  uint64_t aclVersion = 0;        // of the ACLs that its partitions were checked against
   std::function<void()> onEnd;
 
   int32_t id() const { return id_; }
@@ -148,6 +151,7 @@ class FetchSessions {
   // invalidFetchSessionEpoch (also while another request of it is served), fetchSessionTopicIdError.
   Result<FetchSessionUse> resume(int32_t id, int32_t epoch, bool byTopicId, Instant now);
   void close(int32_t id);
+  bool isOfAnother(int32_t id, const security::Principal& principal) const;
   size_t size() const { return sessions_.size(); }
 
  private:

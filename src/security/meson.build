@@ -1,6 +1,7 @@
 security_lib = static_library('security',
   custom_target(kwargs: joined, input: files(
     'access.cc',
+    'acl_checks.cc',
     'audit.cc',
     'authorizer.cc',
     'client_quotas.cc',

@@ -15,6 +15,9 @@ constexpr int16_t kFencedFrom = 2;
 
 Co<wire::AddOffsetsToTxnResponse> addOffsetsToTxn(Request& request, wire::AddOffsetsToTxnRequest asked) {
   wire::AddOffsetsToTxnResponse response;
+  response.errorCode = authorizeTransaction(request, asked.transactionalId).errorCode();
+  if (response.errorCode == Error::none) response.errorCode = authorizeGroup(request, asked.groupId).errorCode();
+  if (response.errorCode != Error::none) co_return response;
   if (asked.transactionalId.empty()) {
     response.errorCode = Error::invalidRequest;
     co_return response;

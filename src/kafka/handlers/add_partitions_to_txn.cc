@@ -17,24 +17,35 @@ using Answered = wire::AddPartitionsToTxnResponse;
 using TopicResult = Answered::AddPartitionsToTxnTopicResult;
 using Errors = std::vector<Error>;
 
+Result<metadata::TopicRef> topicToAdd(const Request& request, const std::string& name) {
+  if (request.version < kManyFrom) {
+    // As in Kafka, only brokers may add an internal topic. Clients use AddOffsetsToTxn.
+    if (isInternal(name)) return Error::topicAuthorizationFailed;
+    return findTopic(request, name);
+  }
+  if (metadata::TopicRef topic = request.server.image().topic(name)) return topic;
+  return Error::unknownTopicOrPartition;
+}
+
 // One error for each partition, in their order.
 Co<Errors> addTo(Request& request, coordinator::Transactions::Add add, bool verifyOnly) {
   size_t count = add.partitions.size();
+  // From version 4 on, ClusterAction has been checked in place of the id and the topics.
+  const bool isFromClient = request.version < kManyFrom;
+  if (isFromClient && !authorizeTransaction(request, add.id))
+    co_return Errors(count, Error::transactionalIdAuthorizationFailed);
   if (add.id.empty()) co_return Errors(count, Error::invalidRequest);
   // All or none: what does not exist keeps the others out.
   Errors errors;
-  bool exist = true;
-  for (const auto& [name, partition] : add.partitions) {
-    auto topic = request.server.image().topic(name);
-    bool exists = topic != nullptr && topic->partition(partition) != nullptr;
-    // As in Kafka, only brokers may add an internal topic. Clients use AddOffsetsToTxn.
-    const bool isForbidden = request.version < kManyFrom && isInternal(name);
-    exist = exist && exists && !isForbidden;
-    errors.push_back(isForbidden ? Error::topicAuthorizationFailed
-                     : exists    ? Error::operationNotAttempted
-                                 : Error::unknownTopicOrPartition);
+  Result<metadata::TopicRef> topic;
+  for (size_t i = 0; i < count; ++i) {
+    const auto& [name, partition] = add.partitions[i];
+    if (i == 0 || name != add.partitions[i - 1].topic) topic = topicToAdd(request, name);
+    const Error error = locate(topic, partition).error;
+    errors.push_back(error == Error::none ? Error::operationNotAttempted : error);
   }
-  if (!exist) co_return errors;
+  if (std::ranges::count(errors, Error::operationNotAttempted) != std::ssize(errors)) co_return errors;
+
   std::string id = add.id;
   Error all = Error::none;
   if (verifyOnly) {
@@ -90,6 +101,8 @@ Co<Answered> addPartitionsToTxn(Request& request, Asked asked) {
     response.resultsByTopicV3AndBelow = told(topics, errors);
     co_return response;
   }
+  response.errorCode = authorizeCluster(request).errorCode();
+  if (response.errorCode != Error::none) co_return response;
   std::vector<Co<Errors>> all;
   for (const auto& transaction : asked.transactions) {
     coordinator::Transactions::Add add{.id = transaction.transactionalId,

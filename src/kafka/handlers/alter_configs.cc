@@ -1,4 +1,5 @@
 // AlterConfigs, the old form: the list replaces all overrides of the resource.
+#include "admin/settings.h"
 #include "kafka/handlers/config_resource.h"
 #include "kafka/handlers/handlers.h"
 #include "kafka/server.h"
@@ -18,7 +19,7 @@ Co<wire::AlterConfigsResponse> alterConfigs(Request& request, wire::AlterConfigs
     }
   }
   co_return toldPerResource<wire::AlterConfigsResponse>(
-      co_await request.server.controller().alterConfigs(std::move(wish)));
+      co_await admin::alterConfigs(request.server, request.session.principal, std::move(wish)));
 }
 
 }  // namespace mq::kafka

@@ -1,4 +1,5 @@
 // AlterPartitionReassignments (KIP-455, KIP-860): begins, changes and cancels moves of replicas.
+#include "admin/reassignments.h"
 #include "kafka/handlers/handlers.h"
 #include "kafka/handlers/partition_results.h"
 #include "kafka/server.h"
@@ -20,7 +21,8 @@ Co<wire::AlterPartitionReassignmentsResponse> alterPartitionReassignments(
       for (int32_t node : *partition.replicas) into.replicas->push_back(NodeId(node));
     }
   }
-  auto answered = co_await request.server.controller().within(asked.timeoutMs).ask(std::move(wish));
+  auto answered =
+      co_await admin::alterReassignments(request.server, request.session.principal, std::move(wish), asked.timeoutMs);
   wire::AlterPartitionReassignmentsResponse response;
   response.allowReplicationFactorChange = asked.allowReplicationFactorChange;
   response.errorCode = answered.errorCode();

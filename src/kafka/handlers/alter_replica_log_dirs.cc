@@ -20,12 +20,15 @@ Error outcomeOf(Server& server, const std::string& directory, const std::string&
 
 wire::AlterReplicaLogDirsResponse alterReplicaLogDirs(Request& request, wire::AlterReplicaLogDirsRequest asked) {
   wire::AlterReplicaLogDirsResponse response;
+  const Error denial = authorizeCluster(request).errorCode();
   for (const auto& directory : asked.dirs) {
     for (const auto& topic : directory.topics) {
       response.results.push_back({.topicName = topic.name});
       for (int32_t index : topic.partitions)
         response.results.back().partitions.push_back(
-            {.partitionIndex = index, .errorCode = outcomeOf(request.server, directory.path, topic.name, index)});
+            {.partitionIndex = index,
+             .errorCode =
+                 denial != Error::none ? denial : outcomeOf(request.server, directory.path, topic.name, index)});
     }
   }
   return response;

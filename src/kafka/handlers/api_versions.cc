@@ -2,7 +2,7 @@
 // client from the future learns from a version 0 answer how to ask again.
 #include <algorithm>
 
-#include "kafka/handlers/features.h"
+#include "admin/metadata_version.h"
 #include "kafka/handlers/handlers.h"
 #include "kafka/server.h"
 #include "wire/api_versions_request.h"
@@ -57,10 +57,12 @@ kj::Promise<Response> apiVersions(Request& request) {
   }
   const metadata::Image& image = request.server.image();
   response.finalizedFeaturesEpoch = image.offset();
-  response.finalizedFeatures.push_back(
-      {.name = std::string(kMetadataVersion), .maxVersionLevel = kMetadataLevel, .minVersionLevel = kMetadataLevel});
-  response.supportedFeatures.push_back(
-      {.name = std::string(kMetadataVersion), .minVersion = kMetadataLevelMin, .maxVersion = kMetadataLevel});
+  response.finalizedFeatures.push_back({.name = std::string(admin::kMetadataVersion),
+                                        .maxVersionLevel = admin::kMetadataLevel,
+                                        .minVersionLevel = admin::kMetadataLevel});
+  response.supportedFeatures.push_back({.name = std::string(admin::kMetadataVersion),
+                                        .minVersion = admin::kMetadataLevelMin,
+                                        .maxVersion = admin::kMetadataLevel});
   for (const auto& [name, level] : image.features()) {
     response.finalizedFeatures.push_back({.name = name, .maxVersionLevel = level, .minVersionLevel = level});
   }

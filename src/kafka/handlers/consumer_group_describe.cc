@@ -1,3 +1,4 @@
+#include "admin/groups.h"
 #include "kafka/handlers/group.h"
 #include "kafka/handlers/handlers.h"
 #include "wire/consumer_group_describe_request.h"
@@ -12,10 +13,7 @@ using Described = wire::ConsumerGroupDescribeResponse::DescribedGroup;
 Co<Described> describeGroup(Request& request, std::string id, bool operations, bool history) {
   Described described;
   described.groupId = id;
-  auto found = co_await atCoordinator<Described>(
-      request.server, id, [id, history](auto& groups, const auto& now, auto answer, auto& effects) {
-        groups.describeConsumer(id, history, now, std::move(answer), effects);
-      });
+  auto found = co_await admin::describeConsumerGroup(request.server, request.session.principal, id, history);
   if (found) {
     described = std::move(*found);
   } else {
@@ -23,7 +21,8 @@ Co<Described> describeGroup(Request& request, std::string id, bool operations, b
     described.errorCode = isInvalid ? Error::invalidGroupId : found.failure().error;
     if (!found.failure().message.empty()) described.errorMessage = found.failure().message;
   }
-  if (operations) described.authorizedOperations = kGroupOperations;
+  if (operations && found)
+    described.authorizedOperations = authorizedOperations(request, security::Resource::group(id));
   co_return described;
 }
 

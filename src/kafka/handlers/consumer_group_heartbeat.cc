@@ -5,10 +5,29 @@
 
 namespace mq::kafka {
 
+namespace {
+
+// The coordinator checks the topics that a regular expression matches.
+Result<void> authorizeSubscription(const Request& request, const wire::ConsumerGroupHeartbeatRequest& asked) {
+  if (auto allowed = authorizeGroup(request, asked.groupId); !allowed || !asked.subscribedTopicNames) return allowed;
+  for (const std::string& name : *asked.subscribedTopicNames) {
+    if (auto topic = findTopic(request, name); topic.errorCode() == Error::topicAuthorizationFailed)
+      return topic.failure();
+  }
+  return {};
+}
+
+}  // namespace
+
 Co<wire::ConsumerGroupHeartbeatResponse> consumerGroupHeartbeat(Request& request,
                                                                 wire::ConsumerGroupHeartbeatRequest asked) {
   wire::ConsumerGroupHeartbeatResponse response;
   response.assignment.reset();
+  if (auto allowed = authorizeSubscription(request, asked); !allowed) {
+    response.errorCode = allowed.errorCode();
+    response.errorMessage = allowed.failure().message;
+    co_return response;
+  }
   if (!request.server.hasConsumerProtocol()) {
     response.errorCode = Error::unsupportedVersion;
     response.errorMessage = "The consumer protocol is disabled because the feature group.version is at level 0.";

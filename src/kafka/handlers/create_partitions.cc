@@ -1,3 +1,4 @@
+#include "admin/topics.h"
 #include "kafka/handlers/handlers.h"
 #include "kafka/handlers/lookup.h"
 #include "kafka/server.h"
@@ -10,16 +11,6 @@ Co<wire::CreatePartitionsResponse> createPartitions(Request& request, wire::Crea
   controller::CreatePartitionsRequest wish{.validateOnly = asked.validateOnly};
   wire::CreatePartitionsResponse response;
   for (auto& topic : asked.topics) {
-    if (isInternal(topic.name)) {
-      // Kafka does it, and every group whose partition is another one then has lost what it committed.
-      auto& into = response.results.emplace_back();
-      into.errorCode = Error::invalidRequest;
-      into.errorMessage = fmt::format(
-          "{} cannot get more partitions: groups and transactions are mapped to its partitions by their count",
-          topic.name);
-      into.name = std::move(topic.name);
-      continue;
-    }
     auto& into = wish.topics.emplace_back();
     into.topic = std::move(topic.name);
     into.count = topic.count;
@@ -30,9 +21,8 @@ Co<wire::CreatePartitionsResponse> createPartitions(Request& request, wire::Crea
       for (int32_t broker : assignment.brokerIds) replicas.push_back(NodeId(broker));
     }
   }
-  auto created = co_await request.server.controller().within(asked.timeoutMs).createPartitions(std::move(wish));
-  if (!asked.validateOnly) co_await request.server.whenOpened();
-
+  auto created = co_await admin::createPartitions(request.server, request.session.principal, std::move(wish),
+                                                  {.timeoutMs = asked.timeoutMs});
   for (const auto& topic : created.topics) {
     auto& into = response.results.emplace_back();
     into.name = topic.name;

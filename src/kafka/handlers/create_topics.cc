@@ -1,4 +1,5 @@
-#include "kafka/handlers/enforced_configs.h"
+#include "admin/enforced_configs.h"
+#include "admin/topics.h"
 #include "kafka/handlers/handlers.h"
 #include "kafka/server.h"
 #include "wire/create_topics_request.h"
@@ -20,13 +21,19 @@ controller::NewTopic wanted(wire::CreateTopicsRequest::CreatableTopic&& asked) {
   return topic;
 }
 
-void describe(Server& server, const controller::CreatedTopic& created,
+void describe(const Request& request, const controller::CreatedTopic& created,
               wire::CreateTopicsResponse::CreatableTopicResult& into) {
   into.topicId = created.id;
   into.errorMessage.reset();
+  if (!request.server.allows(request.session.principal,
+                             security::onTopic(security::Operation::describeConfigs, into.name))) {
+    into.topicConfigErrorCode = Error::topicAuthorizationFailed;
+    return;
+  }
   into.numPartitions = created.partitions;
   into.replicationFactor = created.replicationFactor;
-  for (auto& entry : enforcedTopicConfigs(server, created.configs, static_cast<size_t>(created.replicationFactor))) {
+  for (auto& entry :
+       admin::enforcedTopicConfigs(request.server, created.configs, static_cast<size_t>(created.replicationFactor))) {
     into.configs->push_back({.name = std::move(entry.name),
                              .value = std::move(entry.value),
                              .readOnly = entry.readOnly,
@@ -40,15 +47,15 @@ void describe(Server& server, const controller::CreatedTopic& created,
 Co<wire::CreateTopicsResponse> createTopics(Request& request, wire::CreateTopicsRequest asked) {
   controller::CreateTopicsRequest wish{.validateOnly = asked.validateOnly};
   for (auto& topic : asked.topics) wish.topics.push_back(wanted(std::move(topic)));
-  auto created = co_await request.server.controller().within(asked.timeoutMs).createTopics(std::move(wish));
-  if (!asked.validateOnly) co_await request.server.whenOpened();
+  auto created = co_await admin::createTopics(request.server, request.session.principal, std::move(wish),
+                                              {.timeoutMs = asked.timeoutMs});
 
   wire::CreateTopicsResponse response;
   for (const auto& topic : created.topics) {
     auto& into = response.topics.emplace_back();
     into.name = topic.name;
     if (topic.result) {
-      describe(request.server, *topic.result, into);
+      describe(request, *topic.result, into);
     } else {
       into.errorCode = topic.result.failure().error;
       into.errorMessage = topic.result.failure().message;

@@ -1,3 +1,4 @@
+#include "admin/cluster.h"
 #include "kafka/handlers/handlers.h"
 #include "kafka/handlers/lookup.h"
 #include "plugin/names.h"
@@ -22,6 +23,14 @@ Co<wire::DescribeClusterResponse> describeCluster(Request& request, wire::Descri
                                         asked.endpointType, kBrokers);
     co_return response;
   }
+  // As in Kafka, every client may see the brokers. mq's own fields need a permission.
+  if (asked.includeEvents || asked.includeConditions || asked.includePlugins) {
+    if (auto allowed = authorizeCluster(request); !allowed) {
+      response.errorCode = allowed.errorCode();
+      response.errorMessage = allowed.failure().message;
+      co_return response;
+    }
+  }
   response.clusterId = server.image().clusterId().toString();
   for (const auto& [id, broker] : server.image().brokers()) {
     if (broker->fenced && !asked.includeFencedBrokers) continue;
@@ -34,14 +43,17 @@ Co<wire::DescribeClusterResponse> describeCluster(Request& request, wire::Descri
                                 .isFenced = broker->fenced});
     if (response.controllerId == -1 && !broker->fenced) response.controllerId = id.value();
   }
-  if (asked.includeClusterAuthorizedOperations) response.clusterAuthorizedOperations = kClusterOperations;
+  if (asked.includeClusterAuthorizedOperations)
+    response.clusterAuthorizedOperations = authorizedOperations(request, security::Resource::cluster());
   if (asked.includeEvents) {
-    for (const controller::Event& event : co_await server.controller().events())
+    auto events = co_await admin::listEvents(server, request.session.principal);
+    for (const controller::Event& event : std::move(events).value_or(std::vector<controller::Event>()))
       response.events.push_back(
           {.offset = event.offset, .timeMs = event.time.value(), .kind = event.kind, .text = event.text});
   }
-  if (asked.includeConditions && server.options().conditions) {
-    for (metrics::Condition& condition : co_await server.options().conditions(server.shard()))
+  if (asked.includeConditions) {
+    auto conditions = co_await admin::listConditions(server, request.session.principal);
+    for (metrics::Condition& condition : std::move(conditions).value_or(std::vector<metrics::Condition>()))
       response.conditions.push_back({.name = std::move(condition.name),
                                      .isProblem = condition.isProblem,
                                      .summary = std::move(condition.summary),

@@ -1,5 +1,7 @@
+#include "admin/groups.h"
 #include "kafka/handlers/group.h"
 #include "kafka/handlers/handlers.h"
+#include "kafka/handlers/partition_results.h"
 #include "wire/describe_groups_request.h"
 #include "wire/describe_groups_response.h"
 
@@ -15,10 +17,7 @@ constexpr std::string_view kDead = "Dead";
 Co<Described> describeGroup(Request& request, std::string id, bool operations, bool history) {
   Described described;
   described.groupId = id;
-  auto found = co_await atCoordinator<Described>(request.server, id,
-                                                 [id, history](auto& groups, const auto&, auto answer, auto& effects) {
-                                                   groups.describe(id, history, std::move(answer), effects);
-                                                 });
+  auto found = co_await admin::describeClassicGroup(request.server, request.session.principal, id, history);
   if (found) {
     described = std::move(*found);
   } else if (found.failure().error == Error::groupIdNotFound) {
@@ -29,8 +28,10 @@ Co<Described> describeGroup(Request& request, std::string id, bool operations, b
     }
   } else {
     described.errorCode = found.failure().error;
+    if (request.version >= kNotFoundFrom) described.errorMessage = messageOf(found);
   }
-  if (operations) described.authorizedOperations = kGroupOperations;
+  if (operations && described.errorCode == Error::none)
+    described.authorizedOperations = authorizedOperations(request, security::Resource::group(id));
   co_return described;
 }
 

@@ -1,5 +1,6 @@
 // DescribeQuorum (KIP-595, KIP-836, KIP-853): who votes on the metadata and how far everybody has come. The metadata
 // log goes by the name that it has in Kafka. Offsets are indexes of its entries.
+#include "admin/cluster.h"
 #include "kafka/handlers/handlers.h"
 #include "kafka/server.h"
 #include "wire/describe_quorum_request.h"
@@ -54,16 +55,16 @@ std::vector<Answered::ReplicaState> statesOf(const std::vector<controller::Quoru
 
 Co<Answered> describeQuorum(Request& request, Asked asked) {
   Server& server = request.server;
-  if (!isMetadataAlone(asked))
+  auto answered = co_await admin::describeQuorum(server, request.session.principal);
+  if (answered.errorCode() != Error::clusterAuthorizationFailed && !isMetadataAlone(asked))
     co_return refused(asked, failure(Error::unknownTopicOrPartition, "Only {}-0 has a quorum.", kMetadataTopic));
-  auto answered = co_await server.controller().ask(controller::DescribeQuorumRequest());
   if (!answered) {
     Answered response;
     response.errorCode = answered.failure().error;
     response.errorMessage = answered.failure().message;
     co_return response;
   }
-  const auto& state = std::get<controller::QuorumState>(answered->response);
+  const auto& state = *answered;
   Answered response;
   response.errorMessage.reset();
   auto& topic = response.topics.emplace_back();

@@ -2,6 +2,7 @@
 // next page.
 #include <algorithm>
 
+#include "admin/topics.h"
 #include "controller/planner.h"
 #include "kafka/handlers/handlers.h"
 #include "kafka/handlers/lookup.h"
@@ -48,7 +49,8 @@ wire::DescribeTopicPartitionsResponse describeTopicPartitions(Request& request,
 
   std::vector<std::string> names;
   if (asked.topics.empty()) {
-    for (const auto& [name, topic] : image.topics()) names.push_back(name);
+    for (const metadata::Topic* topic : admin::listTopics(server, request.session.principal))
+      names.push_back(topic->name);
   } else {
     for (auto& topic : asked.topics) names.push_back(std::move(topic.name));
     std::ranges::sort(names);
@@ -60,15 +62,18 @@ wire::DescribeTopicPartitionsResponse describeTopicPartitions(Request& request,
   if (left < 1) left = server.settings().describePartitionsMax;
 
   for (auto name = std::ranges::lower_bound(names, from); name != names.end(); ++name) {
-    auto known = image.topic(*name);
+    const auto found = findTopic(request, *name);
     Topic topic;
     topic.name = *name;
-    if (known == nullptr) {
+    const bool isDenied = found.errorCode() == Error::topicAuthorizationFailed;
+    if (!isDenied) topic.topicAuthorizedOperations = authorizedOperations(request, security::Resource::topic(*name));
+    if (!found) {
       topic.errorCode =
-          controller::checkTopicName(*name) ? Error::unknownTopicOrPartition : Error::invalidTopicException;
+          isDenied || controller::checkTopicName(*name) ? found.errorCode() : Error::invalidTopicException;
       response.topics.push_back(std::move(topic));
       continue;
     }
+    const metadata::TopicRef& known = *found;
     int32_t index = *name == from ? fromPartition : 0;
     if (left == 0 && index < known->partitionCount()) {
       response.nextCursor = {.topicName = *name, .partitionIndex = index};
@@ -76,7 +81,6 @@ wire::DescribeTopicPartitionsResponse describeTopicPartitions(Request& request,
     }
     topic.topicId = known->id;
     topic.isInternal = isInternal(*name);
-    topic.topicAuthorizedOperations = kTopicOperations;
     for (; index < known->partitionCount() && left > 0; ++index, --left) {
       topic.partitions.push_back(describe(image, index, *known->partition(index)));
     }

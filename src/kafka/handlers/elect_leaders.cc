@@ -1,4 +1,5 @@
 // ElectLeaders (KIP-460): the preferred replica of partitions, or, where nobody in sync is left, any that is alive.
+#include "admin/reassignments.h"
 #include "kafka/handlers/handlers.h"
 #include "kafka/handlers/partition_results.h"
 #include "kafka/server.h"
@@ -26,7 +27,8 @@ Co<wire::ElectLeadersResponse> electLeaders(Request& request, wire::ElectLeaders
       for (int32_t partition : topic.partitions) wish.partitions.push_back({topic.topic, partition});
   }
   std::vector<TopicPartition> partitions = wish.partitions;
-  auto answered = co_await request.server.controller().within(asked.timeoutMs).ask(std::move(wish));
+  auto answered =
+      co_await admin::electLeaders(request.server, request.session.principal, std::move(wish), asked.timeoutMs);
   if (!answered && request.version >= kErrorFrom) response.errorCode = answered.failure().error;
   auto results = resultsOf<controller::ElectLeadersResponse>(std::move(answered), std::move(partitions));
   forEachTopic(results, [&](const std::string& topic, auto of) {

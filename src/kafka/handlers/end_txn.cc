@@ -17,6 +17,8 @@ constexpr int16_t kEpochPerTransactionFrom = 5;
 Co<wire::EndTxnResponse> endTxn(Request& request, wire::EndTxnRequest asked) {
   using coordinator::GivenProducer;
   wire::EndTxnResponse response;
+  response.errorCode = authorizeTransaction(request, asked.transactionalId).errorCode();
+  if (response.errorCode != Error::none) co_return response;
   if (asked.transactionalId.empty()) {
     response.errorCode = Error::invalidRequest;
     co_return response;

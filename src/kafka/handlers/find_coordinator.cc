@@ -53,9 +53,18 @@ Co<wire::FindCoordinatorResponse> findCoordinator(Request& request, wire::FindCo
   const bool isTransaction =
       asked.keyType == static_cast<int8_t>(KeyType::transaction) && request.version >= kTransactionsFrom;
   if (isGroup || isTransaction) {
-    auto topic = co_await (isGroup ? request.server.offsetsTopic() : request.server.transactionsTopic());
+    std::vector<Result<void>> allowed;
     for (const auto& key : asked.coordinatorKeys)
-      found.push_back(topic ? find(request, **topic, key) : refused(topic.failure()));
+      allowed.push_back(isGroup ? authorizeGroup(request, key) : authorizeTransaction(request, key));
+    // A client without any permission must not cause the topic to be created.
+    Result<metadata::TopicRef> topic = Error::coordinatorNotAvailable;
+    if (std::ranges::count(allowed, Error::none, &Result<void>::errorCode) > 0)
+      topic = co_await (isGroup ? request.server.offsetsTopic() : request.server.transactionsTopic());
+    for (size_t i = 0; i < allowed.size(); ++i) {
+      found.push_back(!allowed[i] ? refused(allowed[i].failure())
+                      : topic     ? find(request, **topic, asked.coordinatorKeys[i])
+                                  : refused(topic.failure()));
+    }
   } else {
     found.assign(asked.coordinatorKeys.size(), refused(absence(request, asked.keyType)));
   }

@@ -18,16 +18,22 @@ struct ConsumerGroupDescribeRequest;
 struct ConsumerGroupDescribeResponse;
 struct ConsumerGroupHeartbeatRequest;
 struct ConsumerGroupHeartbeatResponse;
+struct CreateAclsRequest;
+struct CreateAclsResponse;
 struct CreatePartitionsRequest;
 struct CreatePartitionsResponse;
 struct CreateTopicsRequest;
 struct CreateTopicsResponse;
+struct DeleteAclsRequest;
+struct DeleteAclsResponse;
 struct DeleteGroupsRequest;
 struct DeleteGroupsResponse;
 struct DeleteRecordsRequest;
 struct DeleteRecordsResponse;
 struct DeleteTopicsRequest;
 struct DeleteTopicsResponse;
+struct DescribeAclsRequest;
+struct DescribeAclsResponse;
 struct DescribeClusterRequest;
 struct DescribeClusterResponse;
 struct DescribeConfigsRequest;
@@ -105,6 +111,7 @@ kj::Promise<Response> produce(Request& request, wire::ProduceRequest asked);
 kj::Promise<Response> fetch(Request& request, wire::FetchRequest asked);
 
 Co<wire::DescribeClusterResponse> describeCluster(Request& request, wire::DescribeClusterRequest asked);
+wire::DescribeAclsResponse describeAcls(Request& request, wire::DescribeAclsRequest asked);
 wire::DescribeConfigsResponse describeConfigs(Request& request, wire::DescribeConfigsRequest asked);
 wire::DescribeTopicPartitionsResponse describeTopicPartitions(Request& request,
                                                               wire::DescribeTopicPartitionsRequest asked);
@@ -120,8 +127,10 @@ Co<wire::ConsumerGroupDescribeResponse> consumerGroupDescribe(Request& request,
                                                               wire::ConsumerGroupDescribeRequest asked);
 Co<wire::ConsumerGroupHeartbeatResponse> consumerGroupHeartbeat(Request& request,
                                                                 wire::ConsumerGroupHeartbeatRequest asked);
+Co<wire::CreateAclsResponse> createAcls(Request& request, wire::CreateAclsRequest asked);
 Co<wire::CreatePartitionsResponse> createPartitions(Request& request, wire::CreatePartitionsRequest asked);
 Co<wire::CreateTopicsResponse> createTopics(Request& request, wire::CreateTopicsRequest asked);
+Co<wire::DeleteAclsResponse> deleteAcls(Request& request, wire::DeleteAclsRequest asked);
 Co<wire::DeleteGroupsResponse> deleteGroups(Request& request, wire::DeleteGroupsRequest asked);
 Co<wire::DeleteRecordsResponse> deleteRecords(Request& request, wire::DeleteRecordsRequest asked);
 Co<wire::DeleteTopicsResponse> deleteTopics(Request& request, wire::DeleteTopicsRequest asked);

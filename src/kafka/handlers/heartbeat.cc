@@ -7,6 +7,8 @@ namespace mq::kafka {
 
 Co<wire::HeartbeatResponse> heartbeat(Request& request, wire::HeartbeatRequest asked) {
   wire::HeartbeatResponse response;
+  response.errorCode = authorizeGroup(request, asked.groupId).errorCode();
+  if (response.errorCode != Error::none) co_return response;
   if (asked.groupId.empty()) {
     response.errorCode = Error::invalidGroupId;
     co_return response;

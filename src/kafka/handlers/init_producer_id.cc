@@ -28,11 +28,20 @@ Co<Result<GivenProducer>> initTransactional(Server& server, Transactions::Init i
   }
 }
 
+// An idempotent producer needs Write on any topic, or IdempotentWrite on the cluster (KIP-679).
+Result<void> authorizeProducer(const Request& request, const std::optional<std::string>& transactionalId) {
+  if (transactionalId) return authorizeTransaction(request, *transactionalId);
+  if (request.server.authorizer().mayWriteSomeTopic(request.session.principal)) return {};
+  return authorizeCluster(request);
+}
+
 }  // namespace
 
 Co<wire::InitProducerIdResponse> initProducerId(Request& request, wire::InitProducerIdRequest asked) {
   wire::InitProducerIdResponse response;
   response.producerEpoch = -1;
+  response.errorCode = authorizeProducer(request, asked.transactionalId).errorCode();
+  if (response.errorCode != Error::none) co_return response;
   if ((asked.transactionalId && asked.transactionalId->empty()) ||
       (asked.producerId < 0) != (asked.producerEpoch < 0)) {
     response.errorCode = Error::invalidRequest;

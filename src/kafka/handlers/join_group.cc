@@ -21,6 +21,7 @@ wire::JoinGroupResponse refused(const Request& request, Error error, std::string
 
 Co<wire::JoinGroupResponse> joinGroup(Request& request, wire::JoinGroupRequest asked) {
   std::string member = asked.memberId;
+  if (!authorizeGroup(request, asked.groupId)) co_return refused(request, Error::groupAuthorizationFailed, "");
   if (asked.groupId.empty()) co_return refused(request, Error::invalidGroupId, std::move(member));
   for (auto& protocol : asked.protocols) own(protocol.metadata);
   std::string group = asked.groupId;

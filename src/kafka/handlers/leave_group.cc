@@ -11,6 +11,8 @@ constexpr int16_t kManyMembersFrom = 3;
 
 Co<wire::LeaveGroupResponse> leaveGroup(Request& request, wire::LeaveGroupRequest asked) {
   wire::LeaveGroupResponse response;
+  response.errorCode = authorizeGroup(request, asked.groupId).errorCode();
+  if (response.errorCode != Error::none) co_return response;
   if (asked.groupId.empty()) {
     response.errorCode = Error::invalidGroupId;
     co_return response;

@@ -1,5 +1,6 @@
 // ListPartitionReassignments (KIP-455): the moves of replicas that are under way. Of partitions that move nothing, or
 // are not there, nothing is said, as Kafka does.
+#include "admin/reassignments.h"
 #include "kafka/handlers/handlers.h"
 #include "kafka/handlers/partition_results.h"
 #include "kafka/server.h"
@@ -16,50 +17,32 @@ std::vector<int32_t> numbers(const std::vector<NodeId>& nodes) {
   return list;
 }
 
-class Listing {
- public:
-  explicit Listing(wire::ListPartitionReassignmentsResponse& response) : response_(response) {}
-
-  void add(const metadata::Topic& topic, int32_t index) {
-    const metadata::Partition* partition = topic.partition(index);
-    if (partition == nullptr || (partition->adding.empty() && partition->removing.empty())) return;
-    if (response_.topics.empty() || response_.topics.back().name != topic.name)
-      response_.topics.emplace_back().name = topic.name;
-    response_.topics.back().partitions.push_back({.partitionIndex = index,
-                                                  .replicas = numbers(partition->replicas),
-                                                  .addingReplicas = numbers(partition->adding),
-                                                  .removingReplicas = numbers(partition->removing)});
-  }
-
- private:
-  wire::ListPartitionReassignmentsResponse& response_;
-};
-
 }  // namespace
 
 Co<wire::ListPartitionReassignmentsResponse> listPartitionReassignments(Request& request,
                                                                         wire::ListPartitionReassignmentsRequest asked) {
-  Server& server = request.server;
+  std::optional<std::vector<TopicPartition>> named;
+  if (asked.topics) {
+    named.emplace();
+    for (const auto& topic : *asked.topics)
+      for (int32_t index : topic.partitionIndexes) named->push_back({topic.name, index});
+  }
+  const auto moving =
+      co_await admin::listReassignments(request.server, request.session.principal, std::move(named), asked.timeoutMs);
   wire::ListPartitionReassignmentsResponse response;
-  response.errorMessage.reset();
-  // A read of the quorum: what was answered to anybody before, here or at another node, is in our image afterwards.
-  auto current = co_await server.controller().within(asked.timeoutMs).ask(controller::DescribeQuorumRequest());
-  if (!current) {
-    response.errorCode = current.failure().error;
-    response.errorMessage = messageOf(current);
-    co_return response;
-  }
-  Listing listing(response);
-  if (!asked.topics) {
-    for (const auto& [name, topic] : server.image().topics())
-      for (int32_t index = 0; index < topic->partitionCount(); ++index) listing.add(*topic, index);
-    co_return response;
-  }
-  for (const auto& wanted : *asked.topics) {
-    metadata::TopicRef topic = server.image().topic(wanted.name);
-    if (topic == nullptr) continue;
-    for (int32_t index : wanted.partitionIndexes) listing.add(*topic, index);
-  }
+  response.errorCode = moving.errorCode();
+  response.errorMessage = messageOf(moving);
+  if (!moving) co_return response;
+  forEachTopic(*moving, [&](const std::string& topic, auto of) {
+    auto& into = response.topics.emplace_back();
+    into.name = topic;
+    for (const admin::Reassignment& one : of) {
+      into.partitions.push_back({.partitionIndex = one.partition.partition,
+                                 .replicas = numbers(one.state->replicas),
+                                 .addingReplicas = numbers(one.state->adding),
+                                 .removingReplicas = numbers(one.state->removing)});
+    }
+  });
   co_return response;
 }
 

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <set>
 
+#include "admin/topics.h"
 #include "controller/planner.h"
 #include "kafka/handlers/handlers.h"
 #include "kafka/handlers/lookup.h"
@@ -29,11 +30,12 @@ bool isLive(const metadata::Image& image, NodeId node) {
   return broker != nullptr && !broker->fenced;
 }
 
-void describe(const metadata::Image& image, const metadata::Topic& topic, bool operations, Topic& into) {
+void describe(const Request& request, const metadata::Topic& topic, bool operations, Topic& into) {
+  const metadata::Image& image = request.server.image();
   into.name = topic.name;
   into.topicId = topic.id;
   into.isInternal = isInternal(topic.name);
-  if (operations) into.topicAuthorizedOperations = kTopicOperations;
+  if (operations) into.topicAuthorizedOperations = authorizedOperations(request, security::Resource::topic(topic.name));
   into.partitions.reserve(topic.partitions.size());
   for (int32_t index = 0; index < topic.partitionCount(); ++index) {
     const metadata::Partition& partition = *topic.partition(index);
@@ -50,43 +52,37 @@ void describe(const metadata::Image& image, const metadata::Topic& topic, bool o
   }
 }
 
-Topic describe(const metadata::Image& image, const Asked& asked, int16_t version, bool operations) {
+Result<metadata::TopicRef> findAsked(const Request& request, const Asked& asked) {
+  if (request.version < kLookUpByIdFrom && !asked.topicId.isZero()) return Error::invalidRequest;
+  if (!asked.topicId.isZero()) return findTopic(request, asked.topicId);  // the id wins over a name
+  if (!asked.name) return Error::invalidRequest;
+  auto found = findTopic(request, *asked.name);
+  if (found.errorCode() == Error::unknownTopicOrPartition && !controller::checkTopicName(*asked.name))
+    return Error::invalidTopicException;
+  return found;
+}
+
+Topic refused(const Request& request, const Asked& asked, Error error) {
   Topic topic;
+  topic.errorCode = error;
   topic.topicId = asked.topicId;
-  if (version < kLookUpByIdFrom && (!asked.name || !asked.topicId.isZero())) {
+  if (request.version < kLookUpByIdFrom)
     topic.name = asked.name.value_or("");
-    topic.errorCode = Error::invalidRequest;
-    return topic;
-  }
-  if (!asked.topicId.isZero()) {  // the id wins over a name
+  else if (!asked.topicId.isZero())
     topic.name.reset();
-    if (auto known = image.topic(asked.topicId)) {
-      describe(image, *known, operations, topic);
-    } else {
-      topic.errorCode = Error::unknownTopicId;
-    }
-    return topic;
-  }
-  if (!asked.name) {
-    topic.errorCode = Error::invalidRequest;
-    return topic;
-  }
-  topic.name = asked.name;
-  if (auto known = image.topic(*asked.name)) {
-    describe(image, *known, operations, topic);
-  } else {
-    topic.errorCode =
-        controller::checkTopicName(*asked.name) ? Error::unknownTopicOrPartition : Error::invalidTopicException;
-  }
+  else if (asked.name)
+    topic.name = asked.name;
   return topic;
 }
 
 // Names that are not there and may be made. The answer then finds them in the image, or says what went wrong.
-std::vector<std::string> missing(const metadata::Image& image, const std::vector<Asked>& topics) {
+std::vector<std::string> missing(const Request& request, const std::vector<Asked>& topics) {
+  const metadata::Image& image = request.server.image();
   std::set<std::string> names;
   for (const Asked& asked : topics) {
     if (asked.topicId.isZero() && asked.name && image.topic(*asked.name) == nullptr && !isInternal(*asked.name) &&
-        controller::checkTopicName(*asked.name)) {
+        controller::checkTopicName(*asked.name) &&
+        request.server.allows(request.session.principal, security::onTopic(request.api.needs.topic, *asked.name))) {
       names.insert(*asked.name);
     }
   }
@@ -99,17 +95,11 @@ Co<wire::MetadataResponse> metadata(Request& request, wire::MetadataRequest aske
   Server& server = request.server;
   bool all = !asked.topics || (request.version == 0 && asked.topics->empty());
 
-  std::map<std::string, Failure> refused;
+  std::map<std::string, Failure> notCreated;
   if (!all && server.settings().autoCreateTopics && asked.allowAutoTopicCreation) {
-    if (auto names = missing(server.image(), *asked.topics); !names.empty()) {
-      auto created = co_await server.controller().ensureTopics({.names = std::move(names)});
-      co_await server.whenOpened();
-      for (const auto& topic : created.topics) {
-        if (!topic.result) refused.emplace(topic.name, topic.result.failure());
-      }
-    }
+    if (auto names = missing(request, *asked.topics); !names.empty())
+      notCreated = co_await admin::autoCreateTopics(server, request.session.principal, std::move(names));
   }
-
   if (server.controller().hasPeers() && (all || !asked.topics->empty()))
     co_await server.controller().whenLeadersAreCurrent();
 
@@ -121,24 +111,29 @@ Co<wire::MetadataResponse> metadata(Request& request, wire::MetadataRequest aske
   }
   response.clusterId = image.clusterId().toString();
   response.controllerId = response.brokers.empty() ? -1 : response.brokers.front().nodeId;
-  if (asked.includeClusterAuthorizedOperations) response.clusterAuthorizedOperations = kClusterOperations;
+  if (asked.includeClusterAuthorizedOperations)
+    response.clusterAuthorizedOperations = authorizedOperations(request, security::Resource::cluster());
   bool operations = asked.includeTopicAuthorizedOperations;
   if (all) {
-    response.topics.reserve(image.topics().size());
-    for (const auto& [name, topic] : image.topics())
-      describe(image, *topic, operations, response.topics.emplace_back());
+    const std::vector<const metadata::Topic*> topics = admin::listTopics(server, request.session.principal);
+    response.topics.reserve(topics.size());
+    for (const metadata::Topic* topic : topics) describe(request, *topic, operations, response.topics.emplace_back());
   } else {
     response.topics.reserve(asked.topics->size());
     std::set<std::pair<TopicId, std::string_view>> seen;  // a topic that is named twice is described once
     for (const Asked& topic : *asked.topics) {
+      const auto found = findAsked(request, topic);
       const bool isByName = topic.topicId.isZero() && topic.name;
-      const metadata::TopicRef known = isByName ? image.topic(*topic.name) : nullptr;
-      const std::string_view unknownName = isByName && !known ? std::string_view(*topic.name) : std::string_view();
-      if (!seen.emplace(known ? known->id : topic.topicId, unknownName).second) continue;
-      response.topics.push_back(describe(image, topic, request.version, operations));
-      Topic& described = response.topics.back();
-      if (described.errorCode != Error::unknownTopicOrPartition) continue;
-      if (auto why = refused.find(*topic.name); why != refused.end()) described.errorCode = why->second.error;
+      const std::string_view unknownName = isByName && !found ? std::string_view(*topic.name) : std::string_view();
+      if (!seen.emplace(found ? (*found)->id : topic.topicId, unknownName).second) continue;
+      if (found) {
+        describe(request, **found, operations, response.topics.emplace_back());
+        continue;
+      }
+      const auto why =
+          found.errorCode() == Error::unknownTopicOrPartition ? notCreated.find(*topic.name) : notCreated.end();
+      response.topics.push_back(
+          refused(request, topic, why != notCreated.end() ? why->second.error : found.errorCode()));
     }
   }
   co_return response;

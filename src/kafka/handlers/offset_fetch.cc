@@ -1,6 +1,7 @@
 // OffsetFetch: one group up to version 7, any number from 8 on; topics by id from 10 on.
-#include "kafka/handlers/group.h"
+#include "admin/groups.h"
 #include "kafka/handlers/handlers.h"
+#include "kafka/server.h"
 #include "wire/offset_fetch_request.h"
 #include "wire/offset_fetch_response.h"
 #include "wire/text.h"
@@ -20,54 +21,9 @@ using Answered = wire::OffsetFetchResponse;
 using Group = Asked::OffsetFetchRequestGroup;
 using Fetched = Answered::OffsetFetchResponseGroup;
 
-void refuse(Fetched& into, const Asked::OffsetFetchRequestTopics& topic, Error error) {
-  auto& told = into.topics.emplace_back();
-  told.name = topic.name;
-  told.topicId = topic.topicId;
-  for (int32_t partition : topic.partitionIndexes) {
-    told.partitions.push_back(
-        {.partitionIndex = partition, .committedOffset = kNoOffset, .metadata = "", .errorCode = error});
-  }
-}
-
 Co<Fetched> fetchGroup(Request& request, Group asked, bool stable) {
-  Fetched unknown;  // topics that are not there
-  std::string group = asked.groupId;
-  bool isById = request.version >= kTopicIdsFrom;
-  if (isById && asked.topics) {
-    std::vector<Asked::OffsetFetchRequestTopics> known;
-    for (auto& topic : *asked.topics) {
-      if (auto found = request.server.image().topic(topic.topicId)) {
-        topic.name = found->name;
-        known.push_back(std::move(topic));
-      } else {
-        refuse(unknown, topic, Error::unknownTopicId);
-      }
-    }
-    asked.topics = std::move(known);
-  }
-  if (asked.topics) {  // each partition is answered once, since its metadata may be large
-    std::set<std::pair<std::string_view, int32_t>> seen;
-    for (auto& topic : *asked.topics)
-      std::erase_if(topic.partitionIndexes, [&](int32_t index) { return !seen.emplace(topic.name, index).second; });
-  }
-  auto fetched = co_await atCoordinator<Fetched>(
-      request.server, group, [asked, stable](auto& groups, const auto& now, auto answer, auto& effects) {
-        groups.fetch(asked, stable, now, std::move(answer), effects);
-      });
-  Fetched response;
-  response.groupId = group;
-  if (!fetched) {
-    response.errorCode = fetched.failure().error;
-    co_return response;
-  }
-  response.errorCode = fetched->errorCode;
-  response.topics = std::move(fetched->topics);
-  if (isById) {  // of all topics: what has no id cannot be told
-    std::erase_if(response.topics, [](const auto& topic) { return topic.topicId.isZero(); });
-  }
-  for (auto& topic : unknown.topics) response.topics.push_back(std::move(topic));
-  co_return response;
+  const admin::TopicsBy by = request.version >= kTopicIdsFrom ? admin::TopicsBy::id : admin::TopicsBy::name;
+  return admin::fetchOffsets(request.server, request.session.principal, std::move(asked), by, stable);
 }
 
 // The form of versions 1 to 7.

@@ -13,9 +13,8 @@ namespace mq::kafka {
 
 // Of one that was refused as a whole every partition says so.
 template <class Kind>
-std::vector<typename Kind::Partition> resultsOf(Result<controller::Answered> answered,
-                                                std::vector<TopicPartition> partitions) {
-  if (answered) return std::get<Kind>(std::move(answered->response)).partitions;
+std::vector<typename Kind::Partition> resultsOf(Result<Kind> answered, std::vector<TopicPartition> partitions) {
+  if (answered) return std::move(answered->partitions);
   std::vector<typename Kind::Partition> results;
   for (TopicPartition& partition : partitions) results.push_back({std::move(partition), answered.failure()});
   return results;

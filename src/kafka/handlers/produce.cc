@@ -134,7 +134,7 @@ void start(Request& request, kj::Own<Appends>& appends, size_t place, const Topi
 }
 
 // What is wrong with the transactional batches of a request taken together; none: nothing.
-Failure refusedTransaction(const wire::ProduceRequest& asked) {
+Failure refusedTransaction(const Request& request, const wire::ProduceRequest& asked) {
   std::optional<coordinator::ProducerEpoch> one;
   for (const auto& topic : asked.topicData) {
     for (const auto& part : topic.partitionData) {
@@ -143,6 +143,9 @@ Failure refusedTransaction(const wire::ProduceRequest& asked) {
       if (!asked.transactionalId)
         return {Error::transactionalIdAuthorizationFailed,
                 "the request has a transactional batch but no transactional id"};
+      if (!one) {
+        if (auto allowed = authorizeTransaction(request, *asked.transactionalId); !allowed) return allowed.failure();
+      }
       record::BatchView view(batch);
       coordinator::ProducerEpoch producer{view.producerId(), view.producerEpoch()};
       if (one && *one != producer)
@@ -224,7 +227,6 @@ Co<Response> whenSettled(Request& request, kj::Promise<void> settled, kj::Own<Ap
 }  // namespace
 
 kj::Promise<Response> produce(Request& request, wire::ProduceRequest asked) {
-  Server& server = request.server;
   bool byId = request.version >= 13;
   bool acksValid = asked.acks >= -1 && asked.acks <= 1;
 
@@ -238,7 +240,7 @@ kj::Promise<Response> produce(Request& request, wire::ProduceRequest asked) {
   appends->outcomes.resize(count);
   std::vector<TopicIdPartition> ids(count);
 
-  const Failure outside = refusedTransaction(asked);
+  const Failure outside = refusedTransaction(request, asked);
   const Transactional transaction{.id = asked.transactionalId.value_or(""),
                                   .adds = request.version >= kAddsToTransactionFrom,
                                   .knowsAbortable = request.version >= kAbortableFrom};
@@ -247,7 +249,9 @@ kj::Promise<Response> produce(Request& request, wire::ProduceRequest asked) {
   response.responses.reserve(asked.topicData.size());
   size_t place = 0;
   for (auto& topic : asked.topicData) {
-    metadata::TopicRef known = byId ? server.image().topic(topic.topicId) : server.image().topic(topic.name);
+    const auto known = outside.error != Error::none ? Result<metadata::TopicRef>(outside)
+                       : byId                       ? findTopic(request, topic.topicId)
+                                                    : findTopic(request, topic.name);
     auto& answered = response.responses.emplace_back();
     answered.name = std::move(topic.name);
     answered.topicId = topic.topicId;
@@ -263,16 +267,13 @@ kj::Promise<Response> produce(Request& request, wire::ProduceRequest asked) {
         fill(into, Error::invalidRequiredAcks);
         continue;
       }
-      if (outside.error != Error::none) {
-        fill(into, outside);
-        continue;
-      }
-      auto found = locate(known.get(), part.index, byId ? Error::unknownTopicId : Error::unknownTopicOrPartition);
+      auto found = locate(known, part.index);
       if (found.error != Error::none) {
-        fill(into, found.error);
+        // A denial's message is long, so a topic gets it once.
+        fill(into, !known && i == 0 ? known.failure() : Failure(found.error));
         continue;
       }
-      if (known && isInternal(known->name) && request.session.clientId != kAdministrator) {
+      if (isInternal((*known)->name) && request.session.clientId != kAdministrator) {
         fill(into, {Error::invalidTopicException, "clients cannot produce to an internal topic"});
         continue;
       }
@@ -283,7 +284,7 @@ kj::Promise<Response> produce(Request& request, wire::ProduceRequest asked) {
       ids[place] = found.id;
       // The view lies in our own frame, which nobody else reads.
       MutableBytes batch = frame.subspan(static_cast<size_t>(view.data() - frame.data()), view.size());
-      start(request, appends, place, found.id, known->name, batch, static_cast<replica::Acks>(asked.acks), timeout,
+      start(request, appends, place, found.id, (*known)->name, batch, static_cast<replica::Acks>(asked.acks), timeout,
             transaction);
     }
   }

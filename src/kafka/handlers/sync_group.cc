@@ -18,6 +18,7 @@ wire::SyncGroupResponse refused(Error error) {
 }  // namespace
 
 Co<wire::SyncGroupResponse> syncGroup(Request& request, wire::SyncGroupRequest asked) {
+  if (!authorizeGroup(request, asked.groupId)) co_return refused(Error::groupAuthorizationFailed);
   if (asked.groupId.empty()) co_return refused(Error::invalidGroupId);
   if (request.version >= kProtocolFrom && (!asked.protocolType || !asked.protocolName))
     co_return refused(Error::inconsistentGroupProtocol);

@@ -1,9 +1,10 @@
 // TxnOffsetCommit: a commit for a group inside a producer's transaction. From version 5 on it also puts the group's
 // partition of __consumer_offsets into the transaction (KIP-890).
+#include "admin/offset_split.h"
 #include "coordinator/transaction_gate.h"
 #include "kafka/handlers/group.h"
 #include "kafka/handlers/handlers.h"
-#include "kafka/handlers/offset_split.h"
+#include "kafka/handlers/lookup.h"
 #include "wire/txn_offset_commit_request.h"
 #include "wire/txn_offset_commit_response.h"
 
@@ -55,7 +56,10 @@ Error toClient(Error error) {
 }  // namespace
 
 Co<Committed> txnOffsetCommit(Request& request, Asked asked) {
-  OffsetSplit<Asked, Committed> parts(request.server.image(), std::move(asked), request.version >= kTopicIdsFrom);
+  Error denial = authorizeTransaction(request, asked.transactionalId).errorCode();
+  if (denial == Error::none) denial = authorizeGroup(request, asked.groupId).errorCode();
+  admin::OffsetSplit<Asked, Committed> parts(request.server, request.session.principal, std::move(asked),
+                                             request.version >= kTopicIdsFrom, denial);
   if (parts.places.empty()) co_return std::move(parts.response);
   auto committed = co_await commit(request, std::move(parts.asked));
   if (committed)

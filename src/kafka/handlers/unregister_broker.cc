@@ -1,4 +1,5 @@
 // UnregisterBroker (KIP-631): forgets a broker that will not come back.
+#include "admin/cluster.h"
 #include "kafka/handlers/handlers.h"
 #include "kafka/handlers/partition_results.h"
 #include "kafka/server.h"
@@ -8,7 +9,7 @@
 namespace mq::kafka {
 
 Co<wire::UnregisterBrokerResponse> unregisterBroker(Request& request, wire::UnregisterBrokerRequest asked) {
-  auto done = co_await request.server.controller().ask(controller::UnregisterBrokerRequest{NodeId(asked.brokerId)});
+  auto done = co_await admin::unregisterBroker(request.server, request.session.principal, NodeId(asked.brokerId));
   wire::UnregisterBrokerResponse response;
   response.errorCode = done.errorCode();
   response.errorMessage = messageOf(done);

@@ -1,12 +1,12 @@
-// Shared by OffsetCommit and TxnOffsetCommit, whose topics have the same shape: partitions that do not exist are
-// refused by the shard's image; of the rest the coordinator is asked as a whole.
+// Splits an OffsetCommit or TxnOffsetCommit request, whose topics have the same shape. Partitions that do not exist or
+// whose topic the principal may not read are refused here. The rest goes to the coordinator as one request.
 #pragma once
 #include <utility>
 #include <vector>
 
-#include "kafka/server.h"
+#include "admin/lookup.h"
 
-namespace mq::kafka {
+namespace mq::admin {
 
 template <class Asked, class Answered>
 struct OffsetSplit {
@@ -14,7 +14,8 @@ struct OffsetSplit {
   Answered response;
   std::vector<std::pair<size_t, size_t>> places;  // topic, partition in the response, of what is asked
 
-  OffsetSplit(const metadata::Image& image, Asked&& all, bool isById) {
+  // `denial`, unless it is none, is the error of every partition.
+  OffsetSplit(Context& context, const Principal& principal, Asked all, bool isById, Error denial) {
     auto topics = std::move(all.topics);
     asked = std::move(all);
     for (size_t t = 0; t < topics.size(); ++t) {
@@ -22,21 +23,20 @@ struct OffsetSplit {
       auto& told = response.topics.emplace_back();
       told.name = topic.name;
       told.topicId = topic.topicId;
-      metadata::TopicRef known = isById ? image.topic(topic.topicId) : image.topic(topic.name);
+      const Result<metadata::TopicRef> known = denial != Error::none ? Result<metadata::TopicRef>(denial)
+                                               : isById ? findTopic(context, principal, Operation::read, topic.topicId)
+                                                        : findTopic(context, principal, Operation::read, topic.name);
       typename decltype(asked.topics)::value_type sent;
       if (known) {
-        sent.name = known->name;
-        sent.topicId = known->id;
+        sent.name = (*known)->name;
+        sent.topicId = (*known)->id;
       }
       for (size_t p = 0; p < topic.partitions.size(); ++p) {
         auto& partition = topic.partitions[p];
         auto& outcome = told.partitions.emplace_back();
         outcome.partitionIndex = partition.partitionIndex;
-        if (known == nullptr) {
-          outcome.errorCode = isById ? Error::unknownTopicId : Error::unknownTopicOrPartition;
-        } else if (known->partition(partition.partitionIndex) == nullptr) {
-          outcome.errorCode = Error::unknownTopicOrPartition;
-        } else {
+        outcome.errorCode = locate(known, partition.partitionIndex).error;
+        if (outcome.errorCode == Error::none) {
           places.emplace_back(t, p);
           sent.partitions.push_back(std::move(partition));
         }
@@ -62,4 +62,4 @@ struct OffsetSplit {
   }
 };
 
-}  // namespace mq::kafka
+}  // namespace mq::admin

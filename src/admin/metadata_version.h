@@ -5,10 +5,10 @@
 #include <cstdint>
 #include <string_view>
 
-namespace mq::kafka {
+namespace mq::admin {
 
 inline constexpr std::string_view kMetadataVersion = "metadata.version";
 inline constexpr int16_t kMetadataLevel = 33;    // 4.4-IV2
 inline constexpr int16_t kMetadataLevelMin = 7;  // 3.3-IV3
 
-}  // namespace mq::kafka
+}  // namespace mq::admin

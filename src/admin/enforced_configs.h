@@ -6,11 +6,11 @@
 #include <string_view>
 #include <vector>
 
+#include "admin/context.h"
 #include "config/topic_settings.h"
 #include "controller/safety_settings.h"
-#include "kafka/server.h"
 
-namespace mq::kafka {
+namespace mq::admin {
 
 // Replaces the value of an entry and of its first synonym, which is the one in force.
 inline void showEnforcedValue(std::vector<config::Entry>& entries, std::string_view name, const std::string& value) {
@@ -36,29 +36,29 @@ inline void showSafetySettings(std::vector<config::Entry>& entries, const config
   showEnforcedValue(entries, "unclean.leader.election.enable", enforced.uncleanLeaderElection ? "true" : "false");
 }
 
-inline config::TopicSettings describedTopicDefaults(const Server& server) {
-  return controller::enforcedTopicDefaults(server.settings().topicDefaults, server.image());
+inline config::TopicSettings describedTopicDefaults(const Context& context) {
+  return controller::enforcedTopicDefaults(context.settings().topicDefaults, context.image());
 }
 
-inline std::vector<config::Entry> enforcedTopicConfigs(const Server& server, const config::Overrides& overrides,
+inline std::vector<config::Entry> enforcedTopicConfigs(const Context& context, const config::Overrides& overrides,
                                                        size_t replicas) {
-  std::vector<config::Entry> entries = config::describeTopic(server.config(), overrides);
-  showSafetySettings(entries, config::resolveTopic(describedTopicDefaults(server), overrides), replicas);
+  std::vector<config::Entry> entries = config::describeTopic(context.config(), overrides);
+  showSafetySettings(entries, config::resolveTopic(describedTopicDefaults(context), overrides), replicas);
   return entries;
 }
 
-inline std::vector<config::Entry> enforcedBrokerConfigs(const Server& server) {
-  std::vector<config::Entry> entries = server.config().describe();
-  const size_t automatic = std::clamp<size_t>(server.image().brokers().size(), 1, 3);
+inline std::vector<config::Entry> enforcedBrokerConfigs(const Context& context) {
+  std::vector<config::Entry> entries = context.config().describe();
+  const size_t automatic = std::clamp<size_t>(context.image().brokers().size(), 1, 3);
   for (std::string_view name :
        {"default.replication.factor", "offsets.topic.replication.factor", "transaction.state.log.replication.factor"}) {
-    if (!server.config().isSet(name)) showEnforcedValue(entries, name, std::to_string(automatic));
+    if (!context.config().isSet(name)) showEnforcedValue(entries, name, std::to_string(automatic));
   }
-  const size_t replicas = server.config().isSet("default.replication.factor")
-                              ? static_cast<size_t>(server.settings().replicationFactorDefault)
+  const size_t replicas = context.config().isSet("default.replication.factor")
+                              ? static_cast<size_t>(context.settings().replicationFactorDefault)
                               : automatic;
-  showSafetySettings(entries, describedTopicDefaults(server), replicas);
+  showSafetySettings(entries, describedTopicDefaults(context), replicas);
   return entries;
 }
 
-}  // namespace mq::kafka
+}  // namespace mq::admin

@@ -1,0 +1,122 @@
+#include "admin/cluster.h"
+
+#include <algorithm>
+
+#include "admin/metadata_version.h"
+
+namespace mq::admin {
+namespace {
+
+void auditClusterChange(Context& context, const Principal& principal, std::string_view action, Error outcome,
+                        std::string_view detail) {
+  context.audit().changed(principal, action, security::Resource::cluster().toString(), outcome, detail);
+}
+
+Co<Result<controller::QuorumState>> readQuorum(Context& context, int32_t timeoutMs) {
+  auto answered = co_await context.controller().within(timeoutMs).ask(controller::DescribeQuorumRequest());
+  if (!answered) co_return answered.failure();
+  co_return std::get<controller::QuorumState>(std::move(answered->response));
+}
+
+Co<Result<void>> changeVoterIfNeeded(Context& context, controller::ChangeVoterRequest request, int32_t timeoutMs) {
+  if (request.id < NodeId(0) || request.directory.isZero())
+    co_return failure(Error::invalidRequest, "the request needs a node id and a directory id");
+  const auto quorum = co_await readQuorum(context, timeoutMs);
+  if (!quorum) co_return quorum.failure();
+  const bool isVoter = std::ranges::any_of(quorum->voters, [&](const auto& voter) {
+    return voter.id == request.id && voter.directory == request.directory;
+  });
+  if (isVoter && request.isVoter)
+    co_return failure(Error::duplicateVoter, "node {} with directory {} is already a voter", request.id,
+                      request.directory);
+  if (!isVoter && !request.isVoter)
+    co_return failure(Error::voterNotFound, "node {} with directory {} is not a voter", request.id, request.directory);
+  const auto changed = co_await context.controller().within(timeoutMs).ask(request);
+  if (!changed) co_return changed.failure();
+  co_return Result<void>();
+}
+
+}  // namespace
+
+Co<Result<controller::QuorumState>> describeQuorum(Context& context, const Principal& principal, int32_t timeoutMs) {
+  if (auto allowed = context.authorize(principal, security::onCluster(Operation::describe)); !allowed)
+    co_return allowed.failure();
+  co_return co_await readQuorum(context, timeoutMs);
+}
+
+Co<Result<void>> changeVoter(Context& context, const Principal& principal, std::optional<std::string> clusterId,
+                             controller::ChangeVoterRequest request, int32_t timeoutMs) {
+  if (auto allowed = context.authorize(principal, security::onCluster(Operation::alter)); !allowed) co_return allowed;
+  const std::string here = context.image().clusterId().toString();
+  if (clusterId && *clusterId != here)
+    co_return failure(Error::inconsistentClusterId, "this is cluster {}, not {}", here, *clusterId);
+  Result<void> changed = co_await changeVoterIfNeeded(context, request, timeoutMs);
+  auditClusterChange(context, principal, request.isVoter ? "AddRaftVoter" : "RemoveRaftVoter", changed.errorCode(),
+                     fmt::format("node {}", request.id));
+  co_return changed;
+}
+
+Co<Result<void>> unregisterBroker(Context& context, const Principal& principal, NodeId broker) {
+  if (auto allowed = context.authorize(principal, security::onCluster(Operation::alter)); !allowed) co_return allowed;
+  const auto done = co_await context.controller().ask(controller::UnregisterBrokerRequest{broker});
+  auditClusterChange(context, principal, "UnregisterBroker", done.errorCode(), fmt::format("broker {}", broker));
+  if (!done) co_return done.failure();
+  co_return Result<void>();
+}
+
+Co<Result<void>> updateFeatures(Context& context, const Principal& principal, controller::UpdateFeaturesRequest request,
+                                int32_t timeoutMs) {
+  if (auto allowed = context.authorize(principal, security::onCluster(Operation::alter)); !allowed) co_return allowed;
+  std::string detail = "levels:";
+  for (const auto& feature : request.features) {
+    detail += fmt::format(" {}={}", feature.name, feature.level);
+    if (feature.name != kMetadataVersion || feature.level == kMetadataLevel) continue;
+    co_return failure(Error::invalidUpdateVersion,
+                      "Invalid update version {} for feature {}: the controller supports only version {}.",
+                      feature.level, feature.name, kMetadataLevel);
+  }
+  std::erase_if(request.features, [](const auto& feature) { return feature.name == kMetadataVersion; });
+  if (request.features.empty()) co_return Result<void>();
+  const bool validateOnly = request.validateOnly;
+  Result<void> updated = co_await context.controller().within(timeoutMs).updateFeatures(std::move(request));
+  if (!validateOnly) auditClusterChange(context, principal, "UpdateFeatures", updated.errorCode(), detail);
+  co_return updated;
+}
+
+Co<Result<std::vector<controller::Event>>> listEvents(Context& context, const Principal& principal) {
+  if (auto allowed = context.authorize(principal, security::onCluster(Operation::describe)); !allowed)
+    co_return allowed.failure();
+  co_return co_await context.controller().events();
+}
+
+Co<Result<std::vector<metrics::Condition>>> listConditions(Context& context, const Principal& principal) {
+  if (auto allowed = context.authorize(principal, security::onCluster(Operation::describe)); !allowed)
+    co_return allowed.failure();
+  co_return co_await context.conditions();
+}
+
+Co<Result<LogDirectoryUsage>> describeLogDirectory(Context& context, const Principal& principal) {
+  if (auto allowed = context.authorize(principal, security::onCluster(Operation::describe)); !allowed)
+    co_return allowed.failure();
+  Shard& shard = context.shard();
+  std::vector<kj::Promise<std::vector<replica::Partitions::Usage>>> shards;
+  shards.reserve(shard.count());
+  for (uint32_t index = 0; index < shard.count(); ++index)
+    shards.push_back(shard.call(index, [&partitions = context.partitionsOf(index)] { return partitions.usage(); }));
+  const std::string& path = context.logDirectory();
+  const auto space =
+      co_await shard.run(Pool::background, [&files = shard.files(), path = path] { return files.space(path); });
+
+  LogDirectoryUsage usage{.path = path, .totalBytes = space.total, .usableBytes = space.available};
+  for (auto& pending : shards) {
+    auto replicas = co_await kj::mv(pending);
+    std::ranges::move(replicas, std::back_inserter(usage.replicas));
+  }
+  // A topic that was deleted and created again can be listed twice for a moment.
+  std::ranges::sort(usage.replicas, {}, &replica::Partitions::Usage::name);
+  const auto repeated = std::ranges::unique(usage.replicas, {}, &replica::Partitions::Usage::name);
+  usage.replicas.erase(repeated.begin(), repeated.end());
+  co_return usage;
+}
+
+}  // namespace mq::admin

@@ -1,0 +1,34 @@
+// Operations on the brokers, the controller quorum and the feature levels. Reading needs Describe on the cluster, and a
+// change needs Alter on it. A `timeoutMs` of 0 is the default timeout.
+#pragma once
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "admin/context.h"
+
+namespace mq::admin {
+
+Co<Result<controller::QuorumState>> describeQuorum(Context& context, const Principal& principal, int32_t timeoutMs = 0);
+// Makes a member of the quorum a voter or an observer. As in Kafka, it is an error if the member is one already.
+// `clusterId`, if given, must be this cluster's.
+Co<Result<void>> changeVoter(Context& context, const Principal& principal, std::optional<std::string> clusterId,
+                             controller::ChangeVoterRequest request, int32_t timeoutMs = 0);
+Co<Result<void>> unregisterBroker(Context& context, const Principal& principal, NodeId broker);
+Co<Result<void>> updateFeatures(Context& context, const Principal& principal, controller::UpdateFeaturesRequest request,
+                                int32_t timeoutMs = 0);
+
+// The recent changes of the metadata, as this node applied them.
+Co<Result<std::vector<controller::Event>>> listEvents(Context& context, const Principal& principal);
+// What this node knows to be wrong with itself or the cluster.
+Co<Result<std::vector<metrics::Condition>>> listConditions(Context& context, const Principal& principal);
+
+struct LogDirectoryUsage {
+  std::string path;
+  uint64_t totalBytes = 0, usableBytes = 0;
+  std::vector<replica::Partitions::Usage> replicas;  // by topic and partition
+};
+// Of this node.
+Co<Result<LogDirectoryUsage>> describeLogDirectory(Context& context, const Principal& principal);
+
+}  // namespace mq::admin

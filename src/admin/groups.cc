@@ -1,0 +1,248 @@
+#include "admin/groups.h"
+
+#include <algorithm>
+#include <set>
+
+#include "admin/coordinators.h"
+#include "admin/lookup.h"
+#include "admin/offset_split.h"
+
+namespace mq::admin {
+namespace {
+
+constexpr int16_t kCommitTopicIdsFrom = 10;
+constexpr int64_t kNoCommittedOffset = -1;
+
+using ListedGroups = std::vector<wire::ListGroupsResponse::ListedGroup>;
+using QueriedTopic = wire::OffsetFetchRequest::OffsetFetchRequestTopics;
+
+Co<Result<ListedGroups>> listGroupsOfShard(coordinator::GroupCoordinator& there, wire::ListGroupsRequest filter) {
+  ListedGroups all;
+  for (const int32_t partition : there.led()) {
+    auto listed = co_await there.ask<ListedGroups>(
+        partition, [&](coordinator::Groups& groups, const coordinator::Now&, coordinator::Answer<ListedGroups> answer,
+                       coordinator::Effects& effects) { groups.list(filter, std::move(answer), effects); });
+    if (!listed && listed.failure().error == Error::notCoordinator) continue;  // it has just moved
+    if (!listed) co_return listed.failure();
+    std::ranges::move(*listed, std::back_inserter(all));
+  }
+  co_return all;
+}
+
+// The refusal does not name the topic, which the principal may not see.
+Result<void> authorizeAssignedTopics(Context& context, const Principal& principal,
+                                     const ConsumerGroupDescription& group) {
+  for (const auto& member : group.members) {
+    for (const auto* assignment : {&member.assignment, &member.targetAssignment}) {
+      for (const auto& topic : assignment->topicPartitions) {
+        if (context.authorize(principal, security::onTopic(Operation::describe, topic.topicName))) continue;
+        return failure(Error::topicAuthorizationFailed,
+                       "The group reads a topic on which the permission Describe is missing.");
+      }
+    }
+  }
+  return {};
+}
+
+// Removes the topics that cannot be fetched from `topics`, and returns their part of the response.
+GroupOffsets refuseQueriedTopics(Context& context, const Principal& principal, std::vector<QueriedTopic>& topics,
+                                 TopicsBy by) {
+  GroupOffsets refused;
+  std::vector<QueriedTopic> accepted;
+  for (QueriedTopic& topic : topics) {
+    const auto found = by == TopicsBy::id ? findTopic(context, principal, Operation::describe, topic.topicId)
+                                          : findTopic(context, principal, Operation::describe, topic.name);
+    if (found) topic.name = (*found)->name;
+    // An unknown name is no error: it has no committed offsets.
+    if (found || found.errorCode() == Error::unknownTopicOrPartition) {
+      accepted.push_back(std::move(topic));
+      continue;
+    }
+    auto& into = refused.topics.emplace_back();
+    into.name = topic.name;
+    into.topicId = topic.topicId;
+    for (const int32_t partition : topic.partitionIndexes) {
+      into.partitions.push_back({.partitionIndex = partition,
+                                 .committedOffset = kNoCommittedOffset,
+                                 .metadata = "",
+                                 .errorCode = found.errorCode()});
+    }
+  }
+  topics = std::move(accepted);
+  // Each partition is answered once, since its metadata may be large.
+  std::set<std::pair<std::string_view, int32_t>> seen;
+  for (QueriedTopic& topic : topics)
+    std::erase_if(topic.partitionIndexes, [&](int32_t index) { return !seen.emplace(topic.name, index).second; });
+  return refused;
+}
+
+template <class Response>
+Error firstPartitionError(const Response& response) {
+  for (const auto& topic : response.topics)
+    for (const auto& partition : topic.partitions)
+      if (partition.errorCode != Error::none) return partition.errorCode;
+  return Error::none;
+}
+
+template <class Request>
+std::string topicNamesOf(const Request& request) {
+  std::string text = "topics:";
+  for (const auto& topic : request.topics) text += ' ' + topic.name;
+  return text;
+}
+
+}  // namespace
+
+Co<wire::ListGroupsResponse> listGroups(Context& context, const Principal& principal, wire::ListGroupsRequest filter) {
+  std::vector<kj::Promise<Result<ListedGroups>>> shards;
+  shards.reserve(context.shard().count());
+  for (uint32_t shard = 0; shard < context.shard().count(); ++shard) {
+    shards.push_back(context.shard().call(
+        shard, [&there = context.coordinatorOf(shard), filter] { return listGroupsOfShard(there, filter); }));
+  }
+  wire::ListGroupsResponse response;
+  for (auto& shard : shards) {
+    auto listed = co_await shard;
+    if (listed) {
+      std::ranges::move(*listed, std::back_inserter(response.groups));
+    } else {
+      response.errorCode = listed.failure().error;
+    }
+  }
+  if (!context.allows(principal, security::onCluster(Operation::describe))) {
+    std::erase_if(response.groups, [&](const auto& group) {
+      return !context.allows(principal, security::onGroup(Operation::describe, group.groupId));
+    });
+  }
+  co_return response;
+}
+
+Co<Result<ClassicGroupDescription>> describeClassicGroup(Context& context, const Principal& principal, std::string id,
+                                                         bool withHistory) {
+  if (auto allowed = context.authorize(principal, security::onGroup(Operation::describe, id)); !allowed)
+    co_return allowed.failure();
+  co_return co_await atCoordinator<ClassicGroupDescription>(
+      context, id, [id, withHistory](auto& groups, const auto&, auto answer, auto& effects) {
+        groups.describe(id, withHistory, std::move(answer), effects);
+      });
+}
+
+Co<Result<ConsumerGroupDescription>> describeConsumerGroup(Context& context, const Principal& principal, std::string id,
+                                                           bool withHistory) {
+  if (auto allowed = context.authorize(principal, security::onGroup(Operation::describe, id)); !allowed)
+    co_return allowed.failure();
+  auto found = co_await atCoordinator<ConsumerGroupDescription>(
+      context, id, [id, withHistory](auto& groups, const auto& now, auto answer, auto& effects) {
+        groups.describeConsumer(id, withHistory, now, std::move(answer), effects);
+      });
+  if (!found) co_return found;
+  if (auto allowed = authorizeAssignedTopics(context, principal, *found); !allowed) co_return allowed.failure();
+  co_return found;
+}
+
+Co<Result<void>> deleteGroup(Context& context, const Principal& principal, std::string id) {
+  if (auto allowed = context.authorize(principal, security::onGroup(Operation::delete_, id)); !allowed)
+    co_return allowed;
+  const auto deleted = co_await atCoordinator<coordinator::Left>(
+      context, id, [id](auto& groups, const auto&, auto answer, auto& effects) {
+        groups.deleteGroup(id, std::move(answer), effects);
+      });
+  context.audit().changed(principal, "DeleteGroups", security::Resource::group(id).toString(), deleted.errorCode());
+  if (!deleted) co_return deleted.failure();
+  co_return Result<void>();
+}
+
+Co<GroupOffsets> fetchOffsets(Context& context, const Principal& principal, OffsetsQuery query, TopicsBy by,
+                              bool requireStable) {
+  GroupOffsets response;
+  response.groupId = query.groupId;
+  response.errorCode = context.authorize(principal, security::onGroup(Operation::describe, query.groupId)).errorCode();
+  if (response.errorCode != Error::none) co_return response;
+  const bool isOfAllTopics = !query.topics;
+  GroupOffsets refused;
+  if (query.topics) refused = refuseQueriedTopics(context, principal, *query.topics, by);
+
+  auto fetched = co_await atCoordinator<GroupOffsets>(
+      context, response.groupId,
+      [query = std::move(query), requireStable](auto& groups, const auto& now, auto answer, auto& effects) {
+        groups.fetch(query, requireStable, now, std::move(answer), effects);
+      });
+  response.errorCode = fetched ? fetched->errorCode : fetched.errorCode();
+  if (!fetched) co_return response;
+  response.topics = std::move(fetched->topics);
+  std::erase_if(response.topics, [&](const auto& topic) {
+    return (by == TopicsBy::id && topic.topicId.isZero()) ||
+           (isOfAllTopics && !context.allows(principal, security::onTopic(Operation::describe, topic.name)));
+  });
+  std::ranges::move(refused.topics, std::back_inserter(response.topics));
+  co_return response;
+}
+
+Co<wire::OffsetCommitResponse> commitOffsets(Context& context, const Principal& principal,
+                                             wire::OffsetCommitRequest request, CommitOptions options) {
+  using Committed = wire::OffsetCommitResponse;
+  const std::string group = request.groupId;
+  const Error denial = context.authorize(principal, security::onGroup(Operation::read, group)).errorCode();
+  OffsetSplit<wire::OffsetCommitRequest, Committed> parts(context, principal, std::move(request),
+                                                          options.version >= kCommitTopicIdsFrom, denial);
+  if (denial != Error::none || (parts.places.empty() && !parts.response.topics.empty()))
+    co_return std::move(parts.response);
+
+  const std::string detail = options.isReset ? topicNamesOf(parts.asked) : "";
+  auto committed =
+      co_await atCoordinator<Committed>(context, group,
+                                        [accepted = std::move(parts.asked), version = options.version](
+                                            auto& groups, const auto& now, auto answer, auto& effects) mutable {
+                                          groups.commit(std::move(accepted), version, now, std::move(answer), effects);
+                                        });
+  if (committed)
+    parts.take(*committed);
+  else
+    parts.refuse(committed.failure().error);
+  if (options.isReset) {
+    context.audit().changed(principal, "OffsetCommit", security::Resource::group(group).toString(),
+                            committed ? firstPartitionError(*committed) : committed.errorCode(), detail);
+  }
+  co_return std::move(parts.response);
+}
+
+Co<wire::OffsetDeleteResponse> deleteOffsets(Context& context, const Principal& principal,
+                                             wire::OffsetDeleteRequest request) {
+  using Deleted = wire::OffsetDeleteResponse;
+  Deleted response;
+  response.errorCode = context.authorize(principal, security::onGroup(Operation::delete_, request.groupId)).errorCode();
+  if (response.errorCode != Error::none) co_return response;
+
+  wire::OffsetDeleteRequest accepted{.groupId = request.groupId};
+  for (const auto& topic : request.topics) {
+    const auto found = findTopic(context, principal, Operation::read, topic.name);
+    auto& outcomes = response.topics.emplace_back();
+    auto& sent = accepted.topics.emplace_back();
+    outcomes.name = sent.name = topic.name;
+    for (const auto& partition : topic.partitions) {
+      const Error error = locate(found, partition.partitionIndex).error;
+      outcomes.partitions.push_back({.partitionIndex = partition.partitionIndex, .errorCode = error});
+      if (error == Error::none) sent.partitions.push_back(partition);
+    }
+  }
+  auto deleted = co_await atCoordinator<Deleted>(
+      context, request.groupId,
+      [accepted = std::move(accepted)](auto& groups, const auto& now, auto answer, auto& effects) {
+        groups.deleteOffsets(accepted, now, std::move(answer), effects);
+      });
+  if (!deleted) {
+    response.topics.clear();
+    response.errorCode = deleted.failure().error;
+  }
+  for (size_t i = 0; i < response.topics.size(); ++i) {
+    auto outcome = deleted->topics[i].partitions.begin();
+    for (auto& partition : response.topics[i].partitions) {
+      if (partition.errorCode == Error::none) partition.errorCode = (outcome++)->errorCode;
+    }
+  }
+  context.audit().changed(principal, "OffsetDelete", security::Resource::group(request.groupId).toString(),
+                          deleted ? firstPartitionError(response) : deleted.errorCode(), topicNamesOf(request));
+  co_return response;
+}
+
+}  // namespace mq::admin

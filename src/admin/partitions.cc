@@ -1,0 +1,91 @@
+#include "admin/partitions.h"
+
+#include <algorithm>
+
+#include "admin/lookup.h"
+
+namespace mq::admin {
+namespace {
+
+// The leader's own write gets at least this long, so that a deletion with a timeout of 0 can succeed.
+constexpr Duration kOwnDeleteWithin = 10s;
+constexpr Duration kReplicatedDeleteWithin = 1s;
+
+// Runs fn(partition) on the shard that owns it.
+template <class T, class Fn>
+kj::Promise<Result<T>> atPartition(Context& context, const Result<metadata::TopicRef>& topic, int32_t index, Fn fn) {
+  const Located located = locate(topic, index);
+  if (located.error != Error::none) return Result<T>(located.error);
+  return atOwner(context, located.id, [id = located.id, fn](replica::Partitions& partitions) -> kj::Promise<Result<T>> {
+    if (replica::Partition* partition = partitions.find(id)) return fn(*partition);
+    return Result<T>(partitions.whyMissing(id));
+  });
+}
+
+// A request can name many partitions, so only the first result carries the message of a denial.
+template <class T>
+Co<std::vector<Result<T>>> resultsInOrder(Result<metadata::TopicRef> topic,
+                                          std::vector<kj::Promise<Result<T>>> pending) {
+  std::vector<Result<T>> results;
+  results.reserve(pending.size());
+  for (auto& promise : pending) results.push_back(co_await kj::mv(promise));
+  if (!topic && !results.empty()) results.front() = topic.failure();
+  co_return results;
+}
+
+}  // namespace
+
+Co<std::vector<Result<replica::FoundOffset>>> findOffsets(Context& context, const Principal& principal,
+                                                          std::string topic, std::vector<OffsetQuery> queries) {
+  auto found = findTopic(context, principal, Operation::describe, topic);
+  std::vector<kj::Promise<Result<replica::FoundOffset>>> pending;
+  pending.reserve(queries.size());
+  for (const OffsetQuery& query : queries) {
+    pending.push_back(
+        atPartition<replica::FoundOffset>(context, found, query.partition, [query](replica::Partition& partition) {
+          return partition.findOffset(query.timestamp, query.isolation, query.currentLeaderEpoch);
+        }));
+  }
+  co_return co_await resultsInOrder(std::move(found), std::move(pending));
+}
+
+Co<std::vector<Result<Offset>>> deleteRecords(Context& context, const Principal& principal, std::string topic,
+                                              std::vector<RecordDeletion> deletions, Duration timeout) {
+  auto found = findTopic(context, principal, Operation::delete_, topic);
+  const bool isDenied = found.errorCode() == Error::topicAuthorizationFailed;
+  if (!isDenied && isInternal(topic)) found = Error::invalidTopicException;
+  std::vector<kj::Promise<Result<Offset>>> pending;
+  pending.reserve(deletions.size());
+  for (const RecordDeletion& deletion : deletions) {
+    auto deleted = atPartition<Offset>(
+        context, found, deletion.partition,
+        [before = deletion.before](replica::Partition& partition) { return partition.deleteRecords(before); });
+    if (const metadata::Partition* partition = found ? (*found)->partition(deletion.partition) : nullptr) {
+      const Duration limit = std::max(timeout, partition->isr.size() > 1 ? kReplicatedDeleteWithin : kOwnDeleteWithin);
+      deleted = deleted.exclusiveJoin(
+          context.shard().after(limit).then([]() -> Result<Offset> { return Error::requestTimedOut; }));
+    }
+    pending.push_back(kj::mv(deleted));
+  }
+  auto results = co_await resultsInOrder(std::move(found), std::move(pending));
+  for (size_t i = 0; i < results.size() && !isDenied; ++i) {
+    context.audit().changed(principal, "DeleteRecords", security::Resource::topic(topic).toString(),
+                            results[i].errorCode(),
+                            fmt::format("partition {}, before offset {}", deletions[i].partition,
+                                        results[i].value_or(deletions[i].before)));
+  }
+  co_return results;
+}
+
+Co<std::vector<Result<Producers>>> describeProducers(Context& context, const Principal& principal, std::string topic,
+                                                     std::vector<int32_t> partitions) {
+  auto found = findTopic(context, principal, Operation::read, topic);
+  std::vector<kj::Promise<Result<Producers>>> pending;
+  pending.reserve(partitions.size());
+  for (const int32_t index : partitions)
+    pending.push_back(atPartition<Producers>(context, found, index,
+                                             [](replica::Partition& partition) { return partition.producers(); }));
+  co_return co_await resultsInOrder(std::move(found), std::move(pending));
+}
+
+}  // namespace mq::admin

@@ -1,0 +1,34 @@
+// Operations on the partitions of one topic that this node leads. Each returns one result for each partition that the
+// caller named, in that order. A partition with another leader gets NOT_LEADER_OR_FOLLOWER.
+#pragma once
+#include <string>
+#include <vector>
+
+#include "admin/context.h"
+
+namespace mq::admin {
+
+struct OffsetQuery {
+  int32_t partition = 0;
+  int64_t timestamp = -1;  // or a replica::Position
+  replica::Isolation isolation = replica::Isolation::readUncommitted;
+  LeaderEpoch currentLeaderEpoch = kNoLeaderEpoch;
+};
+// Needs Describe on the topic.
+Co<std::vector<Result<replica::FoundOffset>>> findOffsets(Context& context, const Principal& principal,
+                                                          std::string topic, std::vector<OffsetQuery> queries);
+
+struct RecordDeletion {
+  int32_t partition = 0;
+  Offset before;  // -1: the high watermark
+};
+// Returns the new log start offsets. `timeout` limits the wait for followers. Needs Delete on the topic.
+Co<std::vector<Result<Offset>>> deleteRecords(Context& context, const Principal& principal, std::string topic,
+                                              std::vector<RecordDeletion> deletions, Duration timeout);
+
+using Producers = std::vector<replica::ActiveProducer>;
+// Needs Read on the topic.
+Co<std::vector<Result<Producers>>> describeProducers(Context& context, const Principal& principal, std::string topic,
+                                                     std::vector<int32_t> partitions);
+
+}  // namespace mq::admin

@@ -1,0 +1,202 @@
+#include "admin/settings.h"
+
+#include <algorithm>
+#include <map>
+
+#include "admin/enforced_configs.h"
+#include "base/escape.h"
+#include "base/text_file.h"
+#include "config/group_settings.h"
+#include "controller/planner.h"
+
+namespace mq::admin {
+namespace {
+
+using metadata::ConfigResource;
+using ConfigType = metadata::ResourceType;
+
+// mq has one logger. As in Kafka, its level belongs to one process and lasts until that restarts.
+constexpr std::string_view kRootLogger = "root";
+// Log4j's names. Of two for one level, the first is shown.
+constexpr std::pair<std::string_view, LogLevel> kLoggerLevels[] = {
+    {"DEBUG", LogLevel::debug},  {"TRACE", LogLevel::debug}, {"INFO", LogLevel::info},
+    {"WARN", LogLevel::warning}, {"ERROR", LogLevel::error}, {"FATAL", LogLevel::error}};
+
+security::Resource guardOf(const ConfigResource& resource) {
+  if (resource.type == ConfigType::topic) return security::Resource::topic(resource.name);
+  if (resource.type == ConfigType::group) return security::Resource::group(resource.name);
+  return security::Resource::cluster();
+}
+
+Result<void> checkBrokerName(const Context& context, std::string_view name) {
+  if (name.empty() || name == std::to_string(context.node().value())) return {};
+  return failure(Error::invalidRequest,
+                 "broker {} was requested, but this is broker {}; send the request to that broker", quoteShort(name),
+                 context.node());
+}
+
+Result<void> checkLoggerResource(const Context& context, std::string_view name) {
+  if (name.empty()) return failure(Error::invalidRequest, "a broker logger resource needs a broker ID as its name");
+  return checkBrokerName(context, name);
+}
+
+std::vector<config::Entry> clusterDefaults(const Context& context) {
+  const metadata::ConfigsRef overrides = context.image().configs({ConfigType::broker, ""});
+  std::vector<config::Entry> entries = context.startConfig().withDynamic(*overrides, {}).describe();
+  std::erase_if(entries, [&](const config::Entry& entry) { return !overrides->contains(entry.name); });
+  return entries;
+}
+
+std::vector<config::Entry> loggerEntries(Context& context) {
+  // NOLINTNEXTLINE(clang-analyzer-optin.core.EnumCastOutOfRange): only this entry has that source
+  constexpr auto kLoggerSource = static_cast<config::Source>(6);  // Kafka's DYNAMIC_BROKER_LOGGER_CONFIG
+  const LogLevel level = context.shard().log().level();
+  const auto* named = std::ranges::find_if(kLoggerLevels, [&](const auto& row) { return row.second == level; });
+  return {config::Entry{.name = std::string(kRootLogger),
+                        .value = std::string(named->first),
+                        .source = kLoggerSource,
+                        .doc = "Lowest severity that this node logs. A restart resets it to logging.level."}};
+}
+
+Result<std::vector<config::Entry>> entriesOf(Context& context, const ConfigResource& resource) {
+  const metadata::Image& image = context.image();
+  switch (resource.type) {
+    case ConfigType::topic: {
+      if (auto legal = controller::checkTopicName(resource.name); !legal) return legal.failure();
+      const metadata::TopicRef topic = image.topic(resource.name);
+      if (topic == nullptr)
+        return failure(Error::unknownTopicOrPartition, "topic \"{}\" does not exist", resource.name);
+      return enforcedTopicConfigs(context, *image.configs(resource), topic->partitions.front()->replicationFactor());
+    }
+    case ConfigType::brokerLogger:
+      if (auto named = checkLoggerResource(context, resource.name); !named) return named.failure();
+      return loggerEntries(context);
+    case ConfigType::broker:
+      if (auto named = checkBrokerName(context, resource.name); !named) return named.failure();
+      return resource.name.empty() ? clusterDefaults(context) : enforcedBrokerConfigs(context);
+    case ConfigType::group:
+      if (resource.name.empty()) return failure(Error::invalidRequest, "a group resource needs a group ID as its name");
+      return config::describeGroup(context.config(), *image.configs(resource));
+    default:
+      return failure(Error::invalidRequest, "mq has no configuration for resources of type {}",
+                     static_cast<int>(resource.type));
+  }
+}
+
+Result<void> alterRootLogger(Context& context, const controller::AlterConfigsRequest::Resource& resource,
+                             bool validateOnly) {
+  if (auto named = checkLoggerResource(context, resource.resource.name); !named) return named;
+  std::optional<LogLevel> level;
+  for (const config::Alteration& change : resource.changes) {
+    if (change.name != kRootLogger) {
+      return failure(Error::invalidConfig, "Logger {} does not exist; mq has only the logger root",
+                     quoteShort(change.name));
+    }
+    if (change.op != config::AlterOp::set || !change.value || level) {
+      return failure(Error::invalidRequest, "The level of the root logger can only be set, and only once per request");
+    }
+    for (auto [name, meant] : kLoggerLevels) {
+      if (name == trimBlanks(*change.value)) level = meant;
+    }
+    if (!level) {
+      return failure(Error::invalidConfig, "Log level {} is unknown; use TRACE, DEBUG, INFO, WARN, ERROR or FATAL",
+                     quoteShort(*change.value));
+    }
+  }
+  if (level && !validateOnly) context.shard().log().setLevel(*level);
+  return {};
+}
+
+// For the audit trail. Values are left out, because a client may send a secret under any name.
+std::string changedNames(const controller::AlterConfigsRequest::Resource& resource) {
+  std::string text =
+      guardOf(resource.resource).type == security::ResourceType::cluster && !resource.resource.name.empty()
+          ? fmt::format("broker {}:", resource.resource.name)
+          : "settings:";
+  for (const config::Alteration& change : resource.changes) text += ' ' + change.name;
+  return text;
+}
+
+}  // namespace
+
+std::optional<metadata::ResourceType> configResourceType(int8_t number) {
+  for (const ConfigType type : {ConfigType::topic, ConfigType::broker, ConfigType::brokerLogger,
+                                ConfigType::clientMetrics, ConfigType::group}) {
+    if (static_cast<int8_t>(type) == number) return type;
+  }
+  return std::nullopt;
+}
+
+Result<std::vector<config::Entry>> describeConfigs(Context& context, const Principal& principal,
+                                                   const ConfigResource& resource) {
+  if (auto allowed = context.authorize(principal, {Operation::describeConfigs, guardOf(resource)}); !allowed)
+    return allowed.failure();
+  auto entries = entriesOf(context, resource);
+  if (!entries) return entries;
+  for (config::Entry& entry : *entries) {
+    if (!entry.secret) continue;
+    entry.value.clear();
+    for (config::Synonym& synonym : entry.synonyms) synonym.value.clear();
+  }
+  return entries;
+}
+
+Co<controller::AlterConfigsResponse> alterConfigs(Context& context, const Principal& principal,
+                                                  controller::AlterConfigsRequest request) {
+  const bool validateOnly = request.validateOnly;
+  std::map<ConfigResource, std::string> details;
+  auto audit = [&](const ConfigResource& resource, Error outcome) {
+    if (!validateOnly)
+      context.audit().changed(principal, "AlterConfigs", guardOf(resource).toString(), outcome, details[resource]);
+  };
+
+  // Denials and log levels are decided on this node; the rest is metadata.
+  std::vector<controller::AlterConfigsResponse::Resource> decided;
+  std::erase_if(request.resources, [&](const controller::AlterConfigsRequest::Resource& one) {
+    Result<void> result = context.authorize(principal, {Operation::alterConfigs, guardOf(one.resource)});
+    if (result) {
+      details[one.resource] = changedNames(one);
+      if (one.resource.type != ConfigType::brokerLogger || request.replaceAll) return false;
+      result = alterRootLogger(context, one, /*validateOnly=*/true);
+      audit(one.resource, result.errorCode());  // before a higher level can suppress this line
+      if (result && !validateOnly) result = alterRootLogger(context, one, /*validateOnly=*/false);
+    }
+    decided.push_back({one.resource, std::move(result)});
+    return true;
+  });
+
+  controller::AlterConfigsResponse response;
+  if (!request.resources.empty()) response = co_await context.controller().alterConfigs(std::move(request));
+  for (const auto& altered : response.resources) audit(altered.resource, altered.result.errorCode());
+  std::ranges::move(decided, std::back_inserter(response.resources));
+  co_return response;
+}
+
+Result<std::vector<ConfigResource>> listConfigResources(Context& context, const Principal& principal,
+                                                        const std::set<metadata::ResourceType>& types) {
+  if (auto allowed = context.authorize(principal, security::onCluster(Operation::describeConfigs)); !allowed)
+    return allowed.failure();
+  const metadata::Image& image = context.image();
+  std::vector<ConfigResource> resources;
+  for (const ConfigType type : types) {
+    switch (type) {
+      case ConfigType::nodeFile: break;  // not for clients
+      case ConfigType::topic:
+        for (const auto& [name, topic] : image.topics()) resources.push_back({type, name});
+        break;
+      case ConfigType::broker:
+      case ConfigType::brokerLogger:
+        for (const auto& [id, broker] : image.brokers()) resources.push_back({type, std::to_string(id.value())});
+        break;
+      case ConfigType::clientMetrics:
+      case ConfigType::group:
+        for (const auto& [resource, configs] : image.allConfigs()) {
+          if (resource.type == type && resource.name.size() <= kConfigTextBytesMax) resources.push_back(resource);
+        }
+        break;
+    }
+  }
+  return resources;
+}
+
+}  // namespace mq::admin

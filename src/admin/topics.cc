@@ -1,0 +1,172 @@
+#include "admin/topics.h"
+
+#include <algorithm>
+
+#include "admin/lookup.h"
+
+namespace mq::admin {
+namespace {
+
+Result<void> admitPartitions(const Admission& admit, int64_t partitions) {
+  if (!admit || partitions <= 0) return {};
+  return admit(static_cast<int32_t>(std::min<int64_t>(partitions, INT32_MAX)));
+}
+
+Result<void> checkTopicCreation(Context& context, const Principal& principal, const controller::NewTopic& topic,
+                                const Admission& admit) {
+  if (!context.allows(principal, security::onCluster(Operation::create))) {
+    if (auto allowed = context.authorize(principal, security::onTopic(Operation::create, topic.name)); !allowed)
+      return allowed;
+  }
+  if (context.image().topic(topic.name) != nullptr) return {};  // the controller refuses it
+  if (!topic.assignments.empty()) return admitPartitions(admit, std::ssize(topic.assignments));
+  return admitPartitions(admit, topic.partitions == -1 ? context.settings().partitionsDefault : topic.partitions);
+}
+
+// The result says whether the topic goes to the controller. Its name and id show only what the principal may see.
+controller::DeleteTopicsResponse::Topic checkTopicDeletion(Context& context, const Principal& principal,
+                                                           const controller::TopicSelector& selector,
+                                                           const Admission& admit) {
+  const bool isById = !selector.id.isZero();
+  controller::DeleteTopicsResponse::Topic checked{.id = selector.id};
+  if (!isById) checked.name = selector.name;
+  if (!context.settings().deleteTopics) {
+    checked.result = failure(Error::topicDeletionDisabled, "topics cannot be deleted: delete.topic.enable is false");
+    return checked;
+  }
+  const metadata::TopicRef topic = isById ? context.image().topic(selector.id) : context.image().topic(selector.name);
+  if (!context.allows(principal, security::onCluster(Operation::delete_))) {
+    // An id that this node does not know yet must not reach the controller, because its topic was not authorized.
+    const auto found = isById ? findTopic(context, principal, Operation::describe, selector.id)
+                              : findTopic(context, principal, Operation::describe, selector.name);
+    if (found) {
+      checked.name = topic->name;
+      checked.result = context.authorize(principal, security::onTopic(Operation::delete_, topic->name));
+    } else if (found.errorCode() != Error::unknownTopicOrPartition ||
+               !context.allows(principal, security::onTopic(Operation::delete_, selector.name))) {
+      checked.result = found.failure();
+    }
+  }
+  if (checked.result && topic) checked.result = admitPartitions(admit, topic->partitionCount());
+  return checked;
+}
+
+Result<void> checkNewPartitions(Context& context, const Principal& principal, const controller::NewPartitions& wanted,
+                                const Admission& admit) {
+  if (auto allowed = context.authorize(principal, security::onTopic(Operation::alter, wanted.topic)); !allowed)
+    return allowed;
+  // Kafka allows it, and then every group that maps to another partition loses its committed offsets.
+  if (isInternal(wanted.topic)) {
+    return failure(Error::invalidRequest,
+                   "{} cannot get more partitions: groups and transactions are mapped to its partitions by their count",
+                   wanted.topic);
+  }
+  const metadata::TopicRef topic = context.image().topic(wanted.topic);
+  return admitPartitions(admit, topic ? int64_t{wanted.count} - topic->partitionCount() : 0);
+}
+
+}  // namespace
+
+Co<controller::CreateTopicsResponse> createTopics(Context& context, const Principal& principal,
+                                                  controller::CreateTopicsRequest request, TopicChangeOptions options) {
+  const bool validateOnly = request.validateOnly;
+  if (validateOnly) options.admit = nullptr;
+  controller::CreateTopicsResponse response;
+  std::erase_if(request.topics, [&](const controller::NewTopic& topic) {
+    const Result<void> checked = checkTopicCreation(context, principal, topic, options.admit);
+    if (!checked) response.topics.push_back({topic.name, checked.failure()});
+    return !checked;
+  });
+  if (request.topics.empty()) co_return response;
+
+  auto created = co_await context.controller().within(options.timeoutMs).createTopics(std::move(request));
+  for (auto& topic : created.topics) {
+    if (!validateOnly) {
+      context.audit().changed(principal, "CreateTopics", security::Resource::topic(topic.name).toString(),
+                              topic.result.errorCode(),
+                              topic.result ? fmt::format("{} partitions, replication factor {}",
+                                                         topic.result->partitions, topic.result->replicationFactor)
+                                           : "");
+    }
+    response.topics.push_back(std::move(topic));
+  }
+  if (!validateOnly) co_await context.whenOpened();
+  co_return response;
+}
+
+Co<std::map<std::string, Failure>> autoCreateTopics(Context& context, const Principal& principal,
+                                                    std::vector<std::string> names, Admission admit) {
+  std::map<std::string, Failure> failures;
+  std::erase_if(names, [&](const std::string& name) {
+    const Result<void> checked = checkTopicCreation(context, principal, {.name = name}, admit);
+    if (!checked) failures.emplace(name, checked.failure());
+    return !checked;
+  });
+  if (names.empty()) co_return failures;
+
+  const auto created = co_await context.controller().ensureTopics({.names = std::move(names)});
+  for (const auto& topic : created.topics) {
+    context.audit().changed(principal, "CreateTopics", security::Resource::topic(topic.name).toString(),
+                            topic.result.errorCode(), "auto.create.topics.enable");
+    if (!topic.result) failures.emplace(topic.name, topic.result.failure());
+  }
+  co_await context.whenOpened();
+  co_return failures;
+}
+
+Co<controller::DeleteTopicsResponse> deleteTopics(Context& context, const Principal& principal,
+                                                  controller::DeleteTopicsRequest request, TopicChangeOptions options) {
+  controller::DeleteTopicsResponse response;
+  std::erase_if(request.topics, [&](const controller::TopicSelector& selector) {
+    auto checked = checkTopicDeletion(context, principal, selector, options.admit);
+    if (checked.result) return false;
+    response.topics.push_back(std::move(checked));
+    return true;
+  });
+  if (request.topics.empty()) co_return response;
+
+  auto deleted = co_await context.controller().within(options.timeoutMs).deleteTopics(std::move(request));
+  for (auto& topic : deleted.topics) {
+    context.audit().changed(principal, "DeleteTopics",
+                            security::Resource::topic(topic.name.value_or(topic.id.toString())).toString(),
+                            topic.result.errorCode());
+    response.topics.push_back(std::move(topic));
+  }
+  co_return response;
+}
+
+Co<controller::CreatePartitionsResponse> createPartitions(Context& context, const Principal& principal,
+                                                          controller::CreatePartitionsRequest request,
+                                                          TopicChangeOptions options) {
+  const bool validateOnly = request.validateOnly;
+  if (validateOnly) options.admit = nullptr;
+  controller::CreatePartitionsResponse response;
+  std::map<std::string, int32_t> counts;
+  std::erase_if(request.topics, [&](const controller::NewPartitions& wanted) {
+    counts[wanted.topic] = wanted.count;
+    const Result<void> checked = checkNewPartitions(context, principal, wanted, options.admit);
+    if (!checked) response.topics.push_back({wanted.topic, checked});
+    return !checked;
+  });
+  if (request.topics.empty()) co_return response;
+
+  auto created = co_await context.controller().within(options.timeoutMs).createPartitions(std::move(request));
+  for (auto& topic : created.topics) {
+    if (!validateOnly) {
+      context.audit().changed(principal, "CreatePartitions", security::Resource::topic(topic.name).toString(),
+                              topic.result.errorCode(), fmt::format("{} partitions in all", counts[topic.name]));
+    }
+    response.topics.push_back(std::move(topic));
+  }
+  if (!validateOnly) co_await context.whenOpened();
+  co_return response;
+}
+
+std::vector<const metadata::Topic*> listTopics(Context& context, const Principal& principal) {
+  std::vector<const metadata::Topic*> topics;
+  for (const auto& [name, topic] : context.image().topics())
+    if (context.allows(principal, security::onTopic(Operation::describe, name))) topics.push_back(topic.get());
+  return topics;
+}
+
+}  // namespace mq::admin
