@@ -2,6 +2,7 @@
 
 #include <openssl/err.h>
 #include <openssl/pem.h>
+#include <openssl/x509v3.h>
 
 #include <cctype>
 #include <cstring>
@@ -103,6 +104,10 @@ std::string rewrappedPem(std::string_view pem) {
     pem.remove_prefix(1);
   }
   return wrapped;
+}
+
+bool isIpAddress(const std::string& host) {
+  return OpenSslOwned<ASN1_OCTET_STRING, ASN1_OCTET_STRING_free>(a2i_IPADDRESS(host.c_str())) != nullptr;
 }
 
 std::string subjectOf(const X509& certificate) {

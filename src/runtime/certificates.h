@@ -36,6 +36,7 @@ std::string pemOf(const EVP_PKEY& key);
 // Restores the line breaks of PEM text, which a continued line of a Java properties file loses.
 std::string rewrappedPem(std::string_view pem);
 
+bool isIpAddress(const std::string& host);       // as opposed to a name
 std::string subjectOf(const X509& certificate);  // RFC 2253, in UTF-8
 
 struct Validity {

@@ -202,8 +202,7 @@ Result<void> TlsSession::begin() {
   SSL_set_connect_state(ssl_);
   std::string host = options_.host;
   if (host.ends_with('.')) host.pop_back();
-  const bool isAddress =
-      OpenSslOwned<ASN1_OCTET_STRING, ASN1_OCTET_STRING_free>(a2i_IPADDRESS(host.c_str())) != nullptr;
+  const bool isAddress = isIpAddress(host);
   bool isSet = !host.empty() && (isAddress || SSL_set_tlsext_host_name(ssl_, host.c_str()) == 1);
   if (isSet && options_.checksHost) {
     X509_VERIFY_PARAM_set_hostflags(checks, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);

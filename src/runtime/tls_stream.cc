@@ -1,5 +1,8 @@
 #include "runtime/tls_stream.h"
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+
 #include <algorithm>
 #include <array>
 
@@ -178,6 +181,13 @@ Co<void> deliverAlert(Stream& stream, Ciphertext alert) {
   co_await stream.tryRead(unread.data(), unread.size(), unread.size());
 }
 
+// A server sends nothing after the last message of a TLS 1.3 handshake, so Linux delays its acknowledgement by 40 ms. A
+// client that uses Nagle's algorithm would hold its first request back for that long.
+void acknowledgeNow(Stream& stream) {
+  const int on = 1;
+  (void)kj::runCatchingExceptions([&] { stream.setsockopt(IPPROTO_TCP, TCP_QUICKACK, &on, sizeof on); });
+}
+
 // `hasInput`: the session can take a step at once.
 Co<kj::Own<Stream>> shakeHands(Shard& shard, Pool pool, kj::Own<Stream> stream, std::shared_ptr<TlsSession> session,
                                bool hasInput) {
@@ -206,6 +216,7 @@ Co<kj::Own<Stream>> shakeHands(Shard& shard, Pool pool, kj::Own<Stream> stream, 
     }
     if (!output.bytes().empty()) co_await stream->write(output.bytes().data(), output.bytes().size());
     isComplete = *outcome;
+    if (isComplete && output.bytes().empty()) acknowledgeNow(*stream);
   }
   co_return kj::heap<TlsStream>(shard, kj::mv(stream), std::move(session), began);
 }
