@@ -2,35 +2,143 @@ mq-security(7)
 
 # NAME
 
-mq-security - authenticating to a cluster
+mq-security - secure a cluster with TLS, logins, ACLs and quotas
 
 # DESCRIPTION
 
-mq's own brokers do not support authentication or TLS. These properties are for connecting to other Kafka clusters. Set them with -X, with --command-config FILE, or in a profile. A failed login or a missing permission makes a command exit with 4.
+A node without security settings lets anyone who reaches its ports read and delete everything. A secured cluster encrypts every connection, makes clients log in, and allows each user only what the ACLs say. The settings have Kafka's names, and *mq.toml*(5) lists them. Incomplete security stops the start, and *mq doctor* reports what is still open.
 
-Every command supports SASL/PLAIN without TLS, which sends the password unencrypted. TLS and the other SASL mechanisms work only in 'mq kcat' and in 'mq produce' without --create, because those use librdkafka. A command that cannot honor a security property exits with 2 before it sends anything.
+The commands of this page form one session on one machine.
 
-\--command-config understands sasl.jaas.config for PLAIN and SCRAM, and PEM and PKCS12 key stores. JKS stores are not supported.
+# A NEW CLUSTER
 
-# TERMS
+Give *mq security init* one host for each node. It creates the certificates, each node's settings, a first admin, and the profile _secure_, which logs in as that admin.
+
+```
+mq security init localhost localhost localhost
+mq serve --config mq-security/node-1/mq.toml & NODE1=$!
+mq serve --config mq-security/node-2/mq.toml &
+mq serve --config mq-security/node-3/mq.toml &
+mq profile use secure
+until mq broker describe 1 && mq broker describe 2 && mq broker describe 3; do sleep 1; done
+mq topic create orders -p 3 -r 3
+seq 100 | mq produce orders
+mq consume orders -e | wc -l  #=> 100
+```
+
+For several machines, give their names and *--install-dir /etc/mq*. Copy the files of each node's folder to that directory on its host, and make the node's user their owner. Keep _mq-security/authorities_ off the nodes: whoever has it can join the cluster. *mq security add-node* creates the folder of another broker.
+
+# CLIENTS
+
+_admin.conf_ has the admin's settings for kcat and librdkafka, and _admin.properties_ has them for Java. Other users need the same settings with their own name and password.
+
+```
+kcat -F mq-security/admin.conf -L
+mq topic list --command-config mq-security/admin.properties
+```
+
+mq's commands take librdkafka's properties from *-X*, from *--command-config FILE* or from a profile. They work with Apache Kafka too. A refused certificate, a failed login or a missing permission makes a command exit with 4. A command that cannot honor a security property exits with 2 before it sends anything.
 
 _security.protocol_
-	sasl\_plaintext
+	plaintext, ssl, sasl\_plaintext or sasl\_ssl
 
-_sasl.mechanism_
-	PLAIN
+_ssl.ca.location_
+	the authorities that the command trusts (default: the system's). The broker's certificate must be for the host that the command connects to
 
-_sasl.username_
-	the user name
+_ssl.certificate.location_, _ssl.key.location_, _ssl.key.password_
+	a client certificate in PEM format. For PKCS12, use ssl.keystore.location and ssl.keystore.password
+
+_sasl.mechanism_, _sasl.username_
+	the mechanism and the user name
 
 _sasl.password_
 	avoid it on the command line, which other users can see. Without it, the command reads MQ\_PASSWORD or prompts on the terminal
 
-# EXAMPLES
+*--command-config* also understands Java's sasl.jaas.config and its PEM and PKCS12 stores. JKS stores are not supported.
 
-*mq profile add work -b kafka.example.org -X security.protocol=sasl\_plaintext -X sasl.mechanism=PLAIN -X sasl.username=anna*
-	commands with --profile work then prompt for the password
+# TLS
+
+A listener uses TLS 1.2 or 1.3 if *listener.security.protocol.map* gives it SSL or SASL\_SSL. *ssl.keystore.location* is a PEM file with the node's private key and its certificate chain, which any authority can issue. *http.tls=true* turns the HTTP port into HTTPS.
+
+A TLS setting applies to all ports. With the prefix *listener.name.NAME.*, *peer.* or *http.*, it applies to one. When a handshake fails, both sides report the cause.
+
+## Client certificates
+
+On an SSL listener with *ssl.client.auth=required*, the certificate is the login. *ssl.principal.mapping.rules* turns its subject into a user name; the rule of *mq security init* makes User:billing of CN=billing. Subjects are written as in RFC 2253, with an e-mail address as emailAddress=ADDRESS. This adds such a listener to node 1:
+
+```
+mq security add-client billing
+kill $NODE1; wait $NODE1
+mq serve --config mq-security/node-1/mq.toml --listen SECURE=localhost:9092 --listen CERTS=localhost:9094 \\
+    --set listener.security.protocol.map=SECURE:SASL_SSL,CERTS:SSL --set ssl.client.auth=required &
+mq profile add billing -b localhost:9094 -X security.protocol=ssl -X ssl.ca.location=$PWD/mq-security/ca.pem \\
+    -X ssl.certificate.location=$PWD/mq-security/clients/billing.pem -X ssl.key.location=$PWD/mq-security/clients/billing.pem
+until mq profile check billing; do sleep 1; done
+```
+
+## Peers
+
+Nodes authenticate each other by mutual TLS on *peer.listen*. A node's peer certificate must be for the host under which the others know it, and must be valid for both client and server use. ACLs do not apply to nodes, so peers need an authority that issues no client certificates. A node refuses to start if its peer port would accept the certificates of its clients, or if it has a secure listener and *peer.tls* is off.
+
+## Renewing certificates
+
+A node checks its key and certificate files every two seconds. New connections use the new files, and open connections stay. If the new files are incomplete, do not match or have expired, the node keeps the previous ones and reports it.
+
+```
+mq security renew
+mq doctor
+```
+
+On several machines, copy each node's _server.pem_ and _peer.pem_ to its host. *mq doctor* warns 30 days before a certificate expires, and the metric mq\_tls\_certificate\_expiry\_seconds has the time. To replace an authority, first append the new one to every truststore, then replace the certificates, and then remove the old one.
+
+# SECURING A RUNNING CLUSTER
+
+A plaintext cluster becomes secure in three rolling restarts, while its clients keep working. Nodes on neighbouring steps work together, so each step can be undone. This example cluster has ids 1 to 3, client ports 9192 to 9392 and peer ports 9193 to 9393 on the address 127.0.0.2:
+
+```
+C=1@127.0.0.2:9193,2@127.0.0.2:9293,3@127.0.0.2:9393
+for n in 1 2 3; do
+    mq serve --node-id $n --data-dir old$n --listen 127.0.0.2:9${n}92 --peer-listen 127.0.0.2:9${n}93 --controllers $C &
+    PID[n]=$!
+done
+for n in 1 2 3; do until mq broker describe $n -b 127.0.0.2:9192; do sleep 1; done; done
+seq 100 | mq produce events --create -b 127.0.0.2:9192
+```
+
+First bring all nodes to this release and finalize the upgrade, as *mq help upgrading* describes. Then create the files. Give each node as ID@HOST:PORT:PEER-PORT, with its id, a new port for the secure listener, and its existing peer port. Merge the generated settings into each node's configuration, and keep its data.dir, roles and controllers. The function _roll_ does that with flags, and restarts one node at a time:
+
+```
+mq security init -d move --save-profile moved 1@127.0.0.2:9194:9193 2@127.0.0.2:9294:9293 3@127.0.0.2:9394:9393
+roll() {
+    for n in 1 2 3; do
+        kill ${PID[n]}; wait ${PID[n]}
+        mq serve --config move/node-$n/mq.toml --data-dir old$n "${@//@N/$n}" &
+        PID[n]=$!
+        until mq cluster health --wait 60 -b 127.0.0.2:9${n}94 --profile moved; do sleep 1; done
+    done
+}
+```
+
+*Step 1.* Add the secure listener beside the plaintext one, and make User:ANONYMOUS a super user so that the old clients keep their rights. With *peer.tls=accept*, a node connects in plaintext and accepts both.
+
+```
+BOTH=(--listen 127.0.0.2:9@N92 --listen SECURE=127.0.0.2:9@N94 --set 'super.users=User:admin;User:ANONYMOUS')
+roll "${BOTH[@]}" --set peer.tls=accept
+```
+
+*Step 2.* With *peer.tls=call*, a node connects with TLS and still accepts both. Then create the users and their ACLs, and move the clients to the secure listener. The metric mq\_listener\_connections shows how many are left on the plaintext one.
+
+```
+roll "${BOTH[@]}" --set peer.tls=call
+```
+
+*Step 3.* Remove the plaintext listener and User:ANONYMOUS, and set *peer.tls=require*. The cluster is open until this step is complete, and *mq doctor* says so.
+
+```
+roll
+mq consume events -e --profile moved | wc -l  #=> 100
+```
 
 # SEE ALSO
 
-*mq*(1)
+*mq-security-init*(1), *mq-security-renew*(1), *mq-doctor*(1), *mq-profiles*(7), *mq-upgrading*(7), *mq.toml*(5)

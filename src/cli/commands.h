@@ -31,6 +31,7 @@ std::vector<Command> pluginCommands();
 std::vector<Command> profileCommands();
 std::vector<Command> quotaCommands();
 std::vector<Command> reassignCommands();
+std::vector<Command> securityCommands();
 std::vector<Command> topicRecordCommands();
 std::vector<Command> topicCommands();
 std::vector<Command> trimCommands();

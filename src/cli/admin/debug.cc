@@ -18,6 +18,7 @@
 #include "cli/output.h"
 #include "cli/secrets.h"
 #include "cli/small_files.h"
+#include "runtime/http_request.h"
 
 namespace mq::cli {
 namespace {
@@ -42,8 +43,18 @@ int runMetrics(const Arguments& arguments) {
       fail(exitUsage, "the cluster has several brokers; pass --broker ID; see: {}", client.suggest("broker list"));
     broker = brokers[0].nodeId;
   }
-  const std::string url =
-      fmt::format("http://{}/metrics", httpAddressOf(client, static_cast<int32_t>(*broker)).toString());
+  const bool usesTls = brokerSetting(client, static_cast<int32_t>(*broker), "http.tls") == "true";
+  const std::string url = fmt::format("{}://{}/metrics", usesTls ? "https" : "http",
+                                      httpAddressOf(client, static_cast<int32_t>(*broker)).toString());
+  if (usesTls) {
+    const Result<std::string> page = perform({.url = url,
+                                              .caFile = securityOf(arguments).tls["ssl.ca.location"],
+                                              .timeout = client.timeout(),
+                                              .responseBytesMax = kPartBytesMax});
+    if (!page) fail(exitFailed, "{}: {}", url, page.failure().message);
+    std::fputs(page->c_str(), stdout);
+    return exitDone;
+  }
   try {
     auto io = kj::setupAsyncIo();
     kj::Timer& timer = io.provider->getTimer();

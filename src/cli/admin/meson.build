@@ -23,6 +23,8 @@ cli_admin_sources = custom_target(kwargs: joined, input: files(
   'profile.cc',
   'quota.cc',
   'reassign.cc',
+  'security.cc',
+  'security_files.cc',
   'survey.cc',
   'topic.cc',
   'topic_trim.cc',

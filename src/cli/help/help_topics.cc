@@ -86,24 +86,6 @@ const std::vector<Command>& helpTopics() {
                        {"mq profile use", "the default profile"},
                        {"localhost:9092", "if none of the above is set"}},
        .examples = {{"mq topic list -X dump", "show which cluster a command would use, and why"}}},
-      {.path = "security",
-       .summary = "Authenticating to a cluster",
-       .details = "mq's own brokers do not support authentication or TLS. These properties are for connecting to other "
-                  "Kafka clusters. Set them with -X, with --command-config FILE, or in a profile. A failed login or a "
-                  "missing permission makes a command exit with 4.\n\nEvery command supports SASL/PLAIN without TLS, "
-                  "which sends the password unencrypted. TLS and the other SASL mechanisms work only in 'mq kcat' and "
-                  "in 'mq produce' without --create, because those use librdkafka. A command that cannot honor a "
-                  "security property exits with 2 before it sends anything.\n\n--command-config understands "
-                  "sasl.jaas.config for PLAIN and SCRAM, and PEM and PKCS12 key stores. JKS stores are not supported.",
-       .positionals = {{"security.protocol", "sasl_plaintext"},
-                       {"sasl.mechanism", "PLAIN"},
-                       {"sasl.username", "the user name"},
-                       {"sasl.password",
-                        "avoid it on the command line, which other users can see. Without it, the command reads "
-                        "MQ_PASSWORD or prompts on the terminal"}},
-       .examples = {{"mq profile add work -b kafka.example.org -X security.protocol=sasl_plaintext -X "
-                     "sasl.mechanism=PLAIN -X sasl.username=anna",
-                     "commands with --profile work then prompt for the password"}}},
       {.path = "service",
        .summary = "Running a node under systemd",
        .details = "The Debian package runs 'mq serve' as a systemd service. The service and its user are both named "
@@ -120,47 +102,6 @@ const std::vector<Command>& helpTopics() {
                        {"journalctl -u mq",
                         "the log. Filter it with -p warning or MQ_EVENT=recovery. With logging.format = \"json\" it "
                         "consists of JSON lines. There is no log file to rotate"}}},
-      {.path = "health",
-       .summary = "The conditions that make a cluster unhealthy",
-       .details =
-           "Each node keeps a list of its current conditions. 'mq cluster health' and 'mq doctor' collect the lists of "
-           "all brokers. A node with http.listen also shows its list in /readyz?verbose and counts it in the metrics "
-           "mq_health_problems and mq_health_warnings. The HTTP status of /readyz depends only on the node itself, so "
-           "a cluster-wide problem does not take every broker out of a load balancer.\n\nThe commands cannot ask a "
-           "dedicated controller, because it has no Kafka listener; scrape its metrics instead. With Apache Kafka, the "
-           "commands check only the quorum, the brokers and the partitions.",
-       .positionals = {{"no-quorum",
-                        "no controller has the support of a majority of the voters. Topics cannot be changed and no "
-                        "leader can be elected. Start the controllers that are down. If a majority is permanently "
-                        "lost, follow 'mq help recovery'"},
-                       {"writes-refused",
-                        "a node rejects writes because its disk is full or nearly full. Free or add space, lower the "
-                        "retention, or delete topics. Writes resume automatically"},
-                       {"log-directory-failed",
-                        "a write or fsync failed, and the node no longer uses the directory. Check the disk, then "
-                        "restart the node"},
-                       {"replicas-offline",
-                        "replicas are corrupt or could not be opened. The broker's log has the reason"},
-                       {"coordinator-not-loaded",
-                        "a partition of __consumer_offsets or __transaction_state failed to load, or its load has made "
-                        "no progress for 10 seconds. Its groups or transactional ids are unavailable"},
-                       {"high-watermark-stalled",
-                        "producers are waiting, but the partition's high watermark has not advanced for 5 seconds. A "
-                        "follower or a disk is stuck"},
-                       {"committed-records-set-aside",
-                        "a replica had to truncate records that were already committed, for example after an unclean "
-                        "election. It kept them in the named files. Read them with 'mq log dump', and produce them "
-                        "again if you need them. The condition ends when you remove the files"},
-                       {"shard-unresponsive", "an event loop of the node did not report its state within 3 seconds"},
-                       {"partitions-offline",
-                        "partitions have no leader. Each entry says what the controller is waiting for"},
-                       {"partitions-under-min-isr",
-                        "partitions reject acks=all because fewer than min.insync.replicas replicas are in sync"},
-                       {"broker-fenced", "a registered broker has no session with the controller"},
-                       {"settings-disagree",
-                        "a warning: nodes are configured with different values of min.insync.replicas, durability or "
-                        "unclean.leader.election.enable. The cluster enforces the safest value"}},
-       .examples = {{"mq cluster health -J | jq .conditions", "list the current conditions"}}},
       {.path = "exit-codes",
        .summary = "Exit codes of all commands",
        .positionals = {{"0", "success"},
