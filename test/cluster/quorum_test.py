@@ -18,10 +18,10 @@ from wire import eventually, read_metadata
 class Load:
     """Numbered lines by one `mq produce`, acks=all; what was not acknowledged at the end is an error."""
 
-    def __init__(self, cluster, topic, per_second=200):
+    def __init__(self, cluster, topic, per_second=200, flags=()):
         self.cluster, self.topic, self.sent, self.stopping = cluster, topic, 0, False
         self.process = subprocess.Popen([MQ, "produce", topic, "-b", cluster.brokers, "-X", "acks=all", "-X", "enable.idempotence=true",
-                                         "-X", "linger.ms=5"], stdin=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+                                         "-X", "linger.ms=5", *flags], stdin=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
         self.thread = threading.Thread(target=self.run, args=(per_second,), daemon=True)
         self.thread.start()
 

@@ -20,6 +20,7 @@ void fuzzOne(Bytes input) {
   std::vector<Given> again;
   for (const Entry& entry : loaded->describe()) {
     MQ_CHECK(!entry.synonyms.empty(), entry.name);
+    if (entry.secret && entry.source == Source::staticBroker) return;  // its value is not described
     if (entry.source == Source::staticBroker) again.push_back({entry.name, entry.value, "--set"});
   }
   auto reloaded = BrokerConfig::load({.flags = std::move(again)});

@@ -1,0 +1,40 @@
+"""Certificates for tests, made by the openssl command, so that they do not depend on mq's own authority."""
+import itertools
+import pathlib
+import subprocess
+
+KEY = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes"]
+_numbers = itertools.count()
+
+
+def openssl(*words, text=None):
+    done = subprocess.run(["openssl", *map(str, words)], input=text, capture_output=True, text=True, timeout=60)
+    assert done.returncode == 0, done.stderr
+    return done.stdout
+
+
+def _new_path(directory):
+    return pathlib.Path(directory) / f"certificate-{next(_numbers)}.pem"
+
+
+def self_signed(directory, subject="/CN=self", hosts="IP:127.0.0.1"):
+    """The path of a file with a key and its certificate."""
+    path = _new_path(directory)
+    path.write_text(openssl("req", "-x509", *KEY, "-keyout", "-", "-subj", subject, "-days", 1000, "-addext", f"subjectAltName={hosts}"))
+    return path
+
+
+class Authority:
+    def __init__(self, directory, name="test authority"):
+        self.directory = directory
+        self.pair = self_signed(directory, f"/CN={name}")
+        self.path = _new_path(directory)  # the certificate alone
+        self.path.write_text(openssl("x509", "-in", self.pair))
+
+    def issue(self, subject="/CN=broker", hosts="IP:127.0.0.1", days=100):
+        """The path of a file with a key and its certificate. With days=-1 it has expired."""
+        path = _new_path(self.directory)
+        request = openssl("req", "-new", *KEY, "-keyout", path, "-utf8", "-subj", subject, "-addext", f"subjectAltName={hosts}")
+        certificate = openssl("x509", "-req", "-CA", self.pair, "-days", days, "-copy_extensions", "copy", text=request)
+        path.write_text(path.read_text() + certificate)
+        return path
