@@ -51,6 +51,7 @@ std::string formatKey(const ParsedKey& key) {
     case KeyKind::snapshot: return snapshotKey(key.folder, key.attempt, key.offset);
     case KeyKind::deleted: return deletedKey(key.folder.cluster, key.folder.topic);
     case KeyKind::clusterCopy: return clusterCopyKey(key.folder.cluster, key.attempt);
+    case KeyKind::offsetsCopy: return offsetsCopyKey(key.folder.cluster, key.folder.partition, key.attempt);
   }
   return {};
 }
@@ -65,6 +66,10 @@ std::string folderPrefix(const Folder& folder) {
   return fmt::format("{}{}/", topicPrefix(folder.cluster, folder.topic), folder.partition);
 }
 std::string clusterCopyPrefix(const Uuid& cluster) { return clusterPrefix(cluster) + "cluster/"; }
+std::string offsetsCopyPrefix(const Uuid& cluster) { return clusterPrefix(cluster) + "offsets/"; }
+std::string offsetsCopyPrefix(const Uuid& cluster, int32_t partition) {
+  return fmt::format("{}{}/", offsetsCopyPrefix(cluster), partition);
+}
 
 std::string manifestKey(const Folder& folder, const Attempt& attempt) {
   return fmt::format("{}manifest/{}", folderPrefix(folder), keyPart(attempt));
@@ -85,6 +90,9 @@ std::string deletedKey(const Uuid& cluster, const TopicId& topic) { return topic
 std::string clusterCopyKey(const Uuid& cluster, const Attempt& attempt) {
   return clusterCopyPrefix(cluster) + keyPart(attempt);
 }
+std::string offsetsCopyKey(const Uuid& cluster, int32_t partition, const Attempt& attempt) {
+  return offsetsCopyPrefix(cluster, partition) + keyPart(attempt);
+}
 
 std::optional<ParsedKey> parseKey(std::string_view key) {
   const auto parts = splitKey(key, '/');
@@ -95,6 +103,10 @@ std::optional<ParsedKey> parseKey(std::string_view key) {
   if (parts[1] == "cluster") {
     parsed.kind = KeyKind::clusterCopy;
     parsed.attempt = keyAttempt(parts[2]);
+  } else if (parts[1] == "offsets" && parts.size() == 4) {
+    parsed.kind = KeyKind::offsetsCopy;
+    parsed.folder.partition = keyNumber<int32_t>(parts[2]);
+    parsed.attempt = keyAttempt(parts[3]);
   } else if (parts.size() < 5) {
     parsed.kind = KeyKind::deleted;
   } else {

@@ -6,7 +6,8 @@
 //   CLUSTER/TOPIC/PARTITION/data/ATTEMPT/BASE.meta      chunks and aborted transactions of the .log
 //   CLUSTER/TOPIC/PARTITION/data/ATTEMPT/END.snapshot   producer state
 //   CLUSTER/TOPIC/deleted                               the topic was deleted
-//   CLUSTER/cluster/ATTEMPT                             a copy of the cluster's metadata and group offsets
+//   CLUSTER/cluster/ATTEMPT                             a copy of the cluster's metadata
+//   CLUSTER/offsets/PARTITION/ATTEMPT                   a copy of the group offsets in a partition of __consumer_offsets
 //
 // Ids are 32 hex digits. ATTEMPT is SEQUENCE-EPOCH-RANDOM, zero-padded so that keys sort by age. Every attempt has a
 // new random part, so no key is written with two contents.
@@ -40,6 +41,8 @@ std::string clusterPrefix(const Uuid& cluster);
 std::string topicPrefix(const Uuid& cluster, const TopicId& topic);
 std::string folderPrefix(const Folder& folder);
 std::string clusterCopyPrefix(const Uuid& cluster);
+std::string offsetsCopyPrefix(const Uuid& cluster);
+std::string offsetsCopyPrefix(const Uuid& cluster, int32_t partition);
 
 std::string manifestKey(const Folder& folder, const Attempt& attempt);
 std::string pageKey(const Folder& folder, const Attempt& attempt, Offset base);
@@ -48,8 +51,9 @@ std::string metaKey(const Folder& folder, const Attempt& attempt, Offset base);
 std::string snapshotKey(const Folder& folder, const Attempt& attempt, Offset end);
 std::string deletedKey(const Uuid& cluster, const TopicId& topic);
 std::string clusterCopyKey(const Uuid& cluster, const Attempt& attempt);
+std::string offsetsCopyKey(const Uuid& cluster, int32_t partition, const Attempt& attempt);
 
-enum class KeyKind : uint8_t { manifest, page, log, meta, snapshot, deleted, clusterCopy };
+enum class KeyKind : uint8_t { manifest, page, log, meta, snapshot, deleted, clusterCopy, offsetsCopy };
 
 struct ParsedKey {  // a part that the kind of key does not have is zero
   KeyKind kind = KeyKind::manifest;

@@ -35,7 +35,11 @@ Co<Result<storage::TimestampedOffset>> searchCandidates(std::vector<TimeCandidat
   std::erase_if(parts, [&](const TimeCandidate& part) {
     return part.offsets.end <= range.first || part.offsets.first >= range.end || part.maxTimestamp.value() < timestamp;
   });
-  if (wantsLargest) std::ranges::stable_sort(parts, std::greater(), &TimeCandidate::maxTimestamp);
+  if (wantsLargest) {
+    std::ranges::sort(parts, [](const TimeCandidate& a, const TimeCandidate& b) {
+      return a.maxTimestamp != b.maxTimestamp ? a.maxTimestamp > b.maxTimestamp : a.index < b.index;
+    });
+  }
   storage::TimestampedOffset best;
   const auto beatsBest = [&](WallMs time, Offset offset) {
     if (best.offset.value() < 0) return true;

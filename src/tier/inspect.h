@@ -1,0 +1,21 @@
+// What `mq tier list`, `verify` and `gc` do on a broker. They need only the metadata and the store, so any broker can
+// serve them. actions.h describes the responses.
+#pragma once
+#include "controller/metadata_feed.h"
+#include "tier/store_client.h"
+#include "wire/tier_response.h"
+
+namespace mq::tier {
+
+Co<Result<wire::TierResponse>> listObjects(StoreClient& store, controller::MetadataFeed& feed, TopicIdPartition id);
+
+// Downloads and checks the partition's objects from an offset on, for about a second.
+Co<Result<wire::TierResponse>> verifyObjects(StoreClient& store, controller::MetadataFeed& feed, TopicIdPartition id,
+                                             Offset from);
+
+// Lists the whole store and deletes objects that this cluster owns and can never need again; at most 1,000 per call.
+// It reports the objects of other owners and leaves them alone. A stale image only makes it find less.
+Co<Result<wire::TierResponse>> collectGarbage(StoreClient& store, metadata::ImageRef image, bool validateOnly,
+                                              Duration timeout);
+
+}  // namespace mq::tier
