@@ -350,10 +350,16 @@ Fetched Partition::fetch(const Fetch& request) {
 
   fetched.highWatermark = highWatermark_;
   fetched.lastStableOffset = lastStableOffset();
-  fetched.logStart = log_->start();
+  fetched.logStart = logStart();
+  fetched.downloads = downloads_;
+  const bool isTiered = request.from >= fetched.logStart && request.from < localStart();
   if (request.lastFetchedEpoch != kNoLeaderEpoch) {
     // KIP-595: a reader whose last epoch ended earlier here, or never was here, has records that are not ours.
-    EpochEnd end = boundaryOf(request.lastFetchedEpoch);
+    const Result<std::optional<EpochEnd>> boundary =
+        isTiered ? tieredBoundaryOf(request.lastFetchedEpoch) : boundaryOf(request.lastFetchedEpoch);
+    fetched.error = boundary.errorCode();
+    if (!boundary || !*boundary) return fetched;
+    const EpochEnd end = **boundary;
     if (end.end.value() < 0) {
       fetched.error = Error::offsetOutOfRange;
       return fetched;
@@ -365,10 +371,13 @@ Fetched Partition::fetch(const Fetch& request) {
       return fetched;
     }
   }
-  if (request.from < log_->start() || request.from > log_->end()) {
+  if (request.from < fetched.logStart || request.from > log_->end()) {
     // The leader may have it, and the reader would begin anew somewhere else (KIP-392).
     const bool isAhead = asFollower && request.from > log_->end();
     fetched.error = isAhead ? Error::offsetNotAvailable : Error::offsetOutOfRange;
+    // A follower may have begun after tiered records that its metadata does not show yet.
+    if (asFollower && !isAhead && settings_.remoteStorage && request.from >= tierHead_->start)
+      fetched.error = Error::notLeaderOrFollower;
     return fetched;
   }
   fetched.readFrom = nearerReplica(request);
@@ -382,8 +391,9 @@ Fetched Partition::fetch(const Fetch& request) {
     fetched.hasMore = true;
     return fetched;
   }
+  if (isTiered && fetchRemote(request, upTo, fetched)) return fetched;
   Result<storage::LogSlice> slice =
-      log_->read(request.from, request.bytesMax, upTo, request.firstBatchWhole, request.disk);
+      log_->read(std::max(request.from, localStart()), request.bytesMax, upTo, request.firstBatchWhole, request.disk);
   if (!slice) {
     const bool isBeingMended = slice.errorCode() == Error::corruptMessage && replicas_.size() > 1 && !isBeyondRepair_;
     fetched.error = isBeingMended ? Error::kafkaStorageError : slice.errorCode();
@@ -449,12 +459,13 @@ kj::Promise<Result<FoundOffset>> Partition::findOffset(int64_t timestamp, Isolat
   }
   auto self = shared_from_this();
   auto run = [](std::shared_ptr<Partition> self, int64_t timestamp, Isolation isolation) -> Co<Result<FoundOffset>> {
-    Result<storage::TimestampedOffset> found = co_await self->log_->offsetForTime(timestamp);
+    Result<storage::TimestampedOffset> found = co_await self->offsetForTime(timestamp);
     if (self->stopped_) co_return *self->stopped_;
     if (!found) co_return found.failure();
     // Nobody may learn of records that nobody may read yet.
     bool special = timestamp == static_cast<int64_t>(Position::earliest) ||
-                   timestamp == static_cast<int64_t>(Position::earliestLocal);
+                   timestamp == static_cast<int64_t>(Position::earliestLocal) ||
+                   (timestamp == static_cast<int64_t>(Position::earliestPendingUpload) && found->offset.value() >= 0);
     if (found->offset.value() < 0 || (!special && found->offset >= self->readableEnd(isolation))) {
       if (!special && self->highWatermark_ < self->epochStart_) co_return self->notYet();
       co_return FoundOffset{};

@@ -382,7 +382,7 @@ kj::Promise<void> Partitions::waitForData(uint64_t token, std::vector<WaitOn> on
     if (!partition) return kj::READY_NOW;
     Offset end =
         item.isolation == Isolation::readCommitted ? partition->lastStableOffset() : partition->highWatermark();
-    if (end != item.end || partition->offlineReason()) return kj::READY_NOW;
+    if (end != item.end || partition->offlineReason() || partition->downloads() != item.downloads) return kj::READY_NOW;
   }
   auto promise = kj::newPromiseAndFulfiller<void>();
   Wait& wait = waits_[token];

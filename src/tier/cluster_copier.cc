@@ -22,7 +22,8 @@ EncodedMetadata encodeMetadataCopy(MetadataCopy copy, WallMs now) {
   copy.written = now.value();
   encoded.bytes = encodeCopy(copy);
   copy.written = copy.nextProducerId = 0;
-  for (MetadataCopy::CopiedTopic& topic : copy.topics) std::ranges::fill(topic.partitions, MetadataCopy::CopiedPartition());
+  for (MetadataCopy::CopiedTopic& topic : copy.topics)
+    std::ranges::fill(topic.partitions, MetadataCopy::CopiedPartition());
   encoded.definitionsCrc = crc32c(encodeCopy(copy));
   return encoded;
 }
@@ -133,7 +134,8 @@ Co<Result<void>> ClusterCopier::copyOffsets(OffsetsSource::Led led) {
   const Result<void> published = co_await publish(offsetsCopyPrefix(cluster, led.partition),
                                                   offsetsCopyKey(cluster, led.partition, attempt), std::move(bytes));
   // A copy from before the groups' first commit does not delay the one that has it.
-  if (published) offsetsStates_[led.partition] = {led, {crc, copy->groups.empty() ? shard_.now() - interval_ : shard_.now()}};
+  if (published)
+    offsetsStates_[led.partition] = {led, {crc, copy->groups.empty() ? shard_.now() - interval_ : shard_.now()}};
   co_return published;
 }
 

@@ -151,8 +151,9 @@ class Ownership {
     if (needed_.contains(name)) return {};
     const std::optional<ParsedKey> key = parseKey(name);
     if (!key) {
-      return {.owner = name.contains('/') ? fmt::format("files in {}/ that mq did not write", name.substr(0, name.find('/')))
-                                          : "files that mq did not write"};
+      return {.owner = name.contains('/')
+                           ? fmt::format("files in {}/ that mq did not write", name.substr(0, name.find('/')))
+                           : "files that mq did not write"};
     }
     const bool isCopy = key->kind == KeyKind::clusterCopy || key->kind == KeyKind::offsetsCopy;
     const bool isOfPartition = !isCopy && key->kind != KeyKind::deleted;

@@ -7,7 +7,8 @@
 //   CLUSTER/TOPIC/PARTITION/data/ATTEMPT/END.snapshot   producer state
 //   CLUSTER/TOPIC/deleted                               the topic was deleted
 //   CLUSTER/cluster/ATTEMPT                             a copy of the cluster's metadata
-//   CLUSTER/offsets/PARTITION/ATTEMPT                   a copy of the group offsets in a partition of __consumer_offsets
+//   CLUSTER/offsets/PARTITION/ATTEMPT                   a copy of the group offsets in a partition of
+//   __consumer_offsets
 //
 // Ids are 32 hex digits. ATTEMPT is SEQUENCE-EPOCH-RANDOM, zero-padded so that keys sort by age. Every attempt has a
 // new random part, so no key is written with two contents.

@@ -1,8 +1,34 @@
-tier_lib = static_library('tier', custom_target(kwargs: joined, input: files(
+tier_options = ['--namespace', 'mq::tier', '--folder', 'tier']
+tier_generated = custom_target('tier_copies',
+  output: run_command(python, wire_generate, tier_options, '--list', meson.current_source_dir() / 'schema',
+    check: true).stdout().strip().split('\n'),
+  command: [python, wire_generate, tier_options, '--depfile', '@DEPFILE@', '--out', '@OUTDIR@',
+    meson.current_source_dir() / 'schema'],
+  depend_files: wire_generate,
+  depfile: 'tier_copies.d')
+tier_headers = []
+foreach generated : tier_generated.to_list()
+  if generated.full_path().endswith('.h')
+    tier_headers += generated
+  endif
+endforeach
+
+tier_lib = static_library('tier', tier_generated, custom_target(kwargs: joined, input: files(
+  'chunk_cache.cc',
+  'chunk_file.cc',
+  'cluster_copier.cc',
+  'cluster_copy.cc',
   'formats.cc',
+  'inspect.cc',
   'keys.cc',
+  'meta_cache.cc',
   'objects.cc',
+  'restore.cc',
+  'restore_partition.cc',
+  'restore_source.cc',
   'store_client.cc',
+  'tier_reader.cc',
 )), cpp_pch: '../runtime/precompiled.h', include_directories: src_inc,
   dependencies: [base_dep, metrics_dep, runtime_dep, record_dep, plugin_dep, replica_dep])
-tier_dep = declare_dependency(link_with: tier_lib, include_directories: src_inc, dependencies: [plugin_dep, replica_dep])
+tier_dep = declare_dependency(link_with: tier_lib, sources: tier_headers, include_directories: src_inc,
+  dependencies: [plugin_dep, replica_dep])

@@ -46,7 +46,8 @@ Co<Result<SourceMetadata>> admitSource(RestoreContext& context, Uuid cluster) {
 
 // Denials go first, so that an interrupted restore allows nothing that the source refused.
 Co<Result<void>> createRestoredAcls(RestoreContext& context, std::vector<metadata::Acl> acls) {
-  std::ranges::sort(acls, [](const auto& a, const auto& b) { return std::tie(a.permission, a) < std::tie(b.permission, b); });
+  std::ranges::sort(acls,
+                    [](const auto& a, const auto& b) { return std::tie(a.permission, a) < std::tie(b.permission, b); });
   for (size_t first = 0; first < acls.size(); first += kSecurityChangesPerEntry) {
     const auto some = std::span(acls).subspan(first, std::min(kSecurityChangesPerEntry, acls.size() - first));
     controller::AlterSecurityRequest request;
@@ -182,7 +183,8 @@ class TopicRestore {
     if (!planned) co_return planned;
     for (size_t i = 0; i < plans_.size(); ++i) {
       addPartition(static_cast<int32_t>(i), headOf(plans_[i]));
-      for (const std::string& note : plans_[i].notes) response_.notes.push_back(fmt::format("partition {}: {}", i, note));
+      for (const std::string& note : plans_[i].notes)
+        response_.notes.push_back(fmt::format("partition {}: {}", i, note));
     }
     co_return Result<void>();
   }
@@ -216,7 +218,8 @@ class TopicRestore {
       }
       if (!restored.isEmpty()) addPartition(index, restored);
     }
-    const bool hadRecords = std::ranges::any_of(source_.partitions, [](const auto& part) { return part.start < part.end; });
+    const bool hadRecords =
+        std::ranges::any_of(source_.partitions, [](const auto& part) { return part.start < part.end; });
     if (response_.partitions.empty() && (hadRecords || topic->partitions.size() != source_.partitions.size())) {
       co_return failure(Error::topicAlreadyExists,
                         "this cluster has another topic of that name; delete it, or restore this one with --as NAME");
@@ -303,9 +306,10 @@ class TopicRestore {
 
     int64_t producerIds = copy_->nextProducerId;
     for (const PartitionPlan& plan : plans_) producerIds = std::max(producerIds, plan.nextProducerId.value());
-    controller::RestoreTopicRequest request{.topic = topic_,
-                                            .nextProducerId = std::min(producerIds, INT64_MAX / 2) + kRestoreProducerIdMargin,
-                                            .id = context_.store.shard().random().uuid()};
+    controller::RestoreTopicRequest request{
+        .topic = topic_,
+        .nextProducerId = std::min(producerIds, INT64_MAX / 2) + kRestoreProducerIdMargin,
+        .id = context_.store.shard().random().uuid()};
     request.partitions.resize(plans_.size());
     auto writeOne = [&](size_t i) -> Co<Result<void>> {
       const LeaderEpoch epoch = std::min(plans_[i].highestEpoch, LeaderEpoch(INT32_MAX / 2)) + kRestoreEpochMargin;
@@ -362,11 +366,12 @@ Co<Result<wire::TierResponse>> restoreSettings(RestoreContext context, wire::Tie
   std::vector<std::string>& notes = response.notes;
   if (source->defect) notes.push_back("an older copy of the metadata is used: " + source->defect->message);
   if (copy.userCount > 0) {
-    notes.push_back(fmt::format("the store has no passwords: create the SCRAM users again ({} in all; see: mq help user)",
-                                copy.userCount));
+    notes.push_back(fmt::format(
+        "the store has no passwords: create the SCRAM users again ({} in all; see: mq help user)", copy.userCount));
   }
   if (!copy.omittedSettings.empty()) {
-    notes.push_back(fmt::format("the store has no secret settings: set {} again", fmt::join(copy.omittedSettings, ", ")));
+    notes.push_back(
+        fmt::format("the store has no secret settings: set {} again", fmt::join(copy.omittedSettings, ", ")));
   }
   if (!request.validateOnly) {
     std::vector<metadata::Acl> acls;

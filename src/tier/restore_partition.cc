@@ -29,7 +29,8 @@ Co<Result<CheckedManifest>> checkManifest(StoreClient& store, TopicListings& lis
     plan.lostObjects.insert(object.offsets.first);
     const std::string what = fmt::format("object {} in {} is missing or has the wrong size",
                                          hasLog ? object.metaKey() : object.logKey(), store.url());
-    plan.notes.push_back(fmt::format("offsets {} to {} are lost: {}", object.offsets.first, object.offsets.end - 1, what));
+    plan.notes.push_back(
+        fmt::format("offsets {} to {} are lost: {}", object.offsets.first, object.offsets.end - 1, what));
     if (!checked.defect) checked.defect = Failure(Error::resourceNotFound, what);
   }
   Result<Snapshot> snapshot = co_await loadSnapshot(store, manifest);
@@ -68,8 +69,9 @@ void noteCutTransactions(PartitionPlan& plan) {
   for (const auto& [id, producer] : state.producers()) {
     const bool isAborted = std::ranges::count(plan.snapshot->aborted, id, &storage::AbortedTransaction::producer) > 0;
     if (!producer.inTransaction() || isAborted) continue;
-    plan.notes.push_back(fmt::format("the committed transaction of producer {} from offset {} may lack its last records",
-                                     id, producer.transactionFirst));
+    plan.notes.push_back(
+        fmt::format("the committed transaction of producer {} from offset {} may lack its last records", id,
+                    producer.transactionFirst));
   }
 }
 
@@ -134,15 +136,14 @@ Co<Result<PartitionPlan>> planPartition(StoreClient& store, TopicListings& listi
   }
 
   if (!chosen && !defect && !wasEmpty) {
-    // Retention may also have emptied the partition after the copy was written.
-    chosen = PartitionPlan{.offsets = {Offset(source.copied.end), Offset(source.copied.end)}};
-    chosen->notes.push_back(fmt::format("offsets {} to {} were tiered, but {} has no manifest below {}", knownStart,
-                                        source.copied.end - 1, store.url(), folderPrefix(source.folder)));
+    defect = failure(Error::resourceNotFound, "offsets {} to {} were tiered, but {} has no manifest below {}",
+                     knownStart, source.copied.end - 1, store.url(), folderPrefix(source.folder));
   }
   if (!chosen && defect && !source.skipMissing) {
     co_return failure(defect->error, "{}. To restore the other records, add --skip-missing", defect->message);
   }
-  PartitionPlan plan = chosen.value_or(PartitionPlan{.offsets = {knownStart, knownStart}});
+  const Offset knownEnd(std::max(source.copied.start, source.copied.end));
+  PartitionPlan plan = chosen.value_or(PartitionPlan{.offsets = {knownEnd, knownEnd}});
   if (defect) plan.notes.push_back(fmt::format("the newest manifest was not usable: {}", defect->message));
   noteCutTransactions(plan);
   plan.highestEpoch = highestEpoch;

@@ -33,8 +33,8 @@ struct PartitionSource {
 };
 
 struct PartitionPlan {
-  ManifestRef manifest;           // null: no record comes back
-  std::set<Offset> lostObjects;   // by first offset
+  ManifestRef manifest;          // null: no record comes back
+  std::set<Offset> lostObjects;  // by first offset
   std::optional<Snapshot> snapshot;
   OffsetRange offsets;
   LeaderEpoch highestEpoch{0};

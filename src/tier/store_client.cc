@@ -53,7 +53,8 @@ Co<Result<Reply>> StoreClient::perform(Request request, Job job) {
     }
     metrics_.tierRequestErrors.add();
     const bool isTemporary = reply.status == plugin::Status::tryAgain;
-    problem_ = fmt::format("cannot {} {} in {}: {}; {}", request.verb, request.key.empty() ? "the objects" : request.key, url(), reply.message,
+    problem_ = fmt::format("cannot {} {} in {}: {}; {}", request.verb,
+                           request.key.empty() ? "the objects" : request.key, url(), reply.message,
                            isTemporary ? "check that the store is reachable and has room"
                                        : "check remote.log.storage.url and the store's credentials");
     const Duration wait = backoff.next(shard_.random());

@@ -339,7 +339,8 @@ Co<void> waitForMore(Request& request, const Plan& plan, uint64_t bytesMissing, 
     if (item.id.topic.isZero()) continue;
     Offset end =
         plan.isolation == replica::Isolation::readCommitted ? item.found.lastStableOffset : item.found.highWatermark;
-    lists[item.shard].push_back({.partition = item.id, .end = end, .isolation = plan.isolation});
+    lists[item.shard].push_back(
+        {.partition = item.id, .end = end, .isolation = plan.isolation, .downloads = item.found.downloads});
   }
   size_t involved = static_cast<size_t>(std::ranges::count_if(lists, [](const auto& list) { return !list.empty(); }));
   if (involved == 0) {

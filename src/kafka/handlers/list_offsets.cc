@@ -1,6 +1,7 @@
 // ListOffsets: an offset by time, or by one of the special positions, each of which came with a version.
 #include <map>
 
+#include "base/saturating.h"
 #include "kafka/handlers/handlers.h"
 #include "kafka/handlers/lookup.h"
 #include "wire/list_offsets_request.h"
@@ -29,13 +30,18 @@ int16_t servedFrom(int64_t timestamp) {
 }
 
 Co<void> look(Server& server, int16_t version, TopicIdPartition id, int64_t timestamp, replica::Isolation isolation,
-              LeaderEpoch epoch, Part& into) {
-  auto found = co_await atOwner(
+              LeaderEpoch epoch, Duration tieredTimeout, Part& into) {
+  auto search = atOwner(
       server, id,
       [id, timestamp, isolation, epoch](replica::Partitions& partitions) -> kj::Promise<Result<replica::FoundOffset>> {
         if (auto* partition = partitions.find(id)) return partition->findOffset(timestamp, isolation, epoch);
         return Result<replica::FoundOffset>(partitions.whyMissing(id));
       });
+  if (!server.image().tierHead(id)->isEmpty()) {  // KIP-1075
+    search = search.exclusiveJoin(
+        server.shard().after(tieredTimeout).then([] { return Result<replica::FoundOffset>(Error::requestTimedOut); }));
+  }
+  auto found = co_await kj::mv(search);
   if (!found) {
     into.errorCode = found.failure().error;
     if (into.errorCode == Error::offsetNotAvailable && version < kOffsetNotAvailableFrom)
@@ -53,6 +59,8 @@ Co<wire::ListOffsetsResponse> listOffsets(Request& request, wire::ListOffsetsReq
   Server& server = request.server;
   bool isolationValid = asked.isolationLevel == 0 || asked.isolationLevel == 1;
   auto isolation = static_cast<replica::Isolation>(asked.isolationLevel);
+  const Duration tieredTimeout =
+      durationOfMs(asked.timeoutMs > 0 ? asked.timeoutMs : server.settings().remoteListOffsetsTimeoutMs);
   wire::ListOffsetsResponse response;
   response.topics.resize(asked.topics.size());
   std::vector<kj::Promise<void>> lookups;
@@ -81,7 +89,7 @@ Co<wire::ListOffsetsResponse> listOffsets(Request& request, wire::ListOffsetsReq
         into.errorCode = located.error;
       } else {
         lookups.push_back(look(server, request.version, located.id, part.timestamp, isolation,
-                               LeaderEpoch(part.currentLeaderEpoch), into));
+                               LeaderEpoch(part.currentLeaderEpoch), tieredTimeout, into));
       }
     }
   }

@@ -14,7 +14,7 @@ Co<void> look(Server& server, TopicIdPartition id, LeaderEpoch epoch, LeaderEpoc
   auto end = co_await atOwner(
       server, id,
       [id, epoch, current](replica::Partitions& partitions) -> kj::Promise<Result<replica::Partition::EpochEnd>> {
-        if (auto* partition = partitions.find(id)) return partition->epochEnd(epoch, current);
+        if (auto* partition = partitions.find(id)) return partition->findEpochEnd(epoch, current);
         return Result<replica::Partition::EpochEnd>(partitions.whyMissing(id));
       });
   if (!end) {
