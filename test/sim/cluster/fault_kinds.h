@@ -10,15 +10,15 @@
 
 namespace mq::sim {
 
-enum class FaultKind : uint8_t { skew, rollback, reuse, expiry, crashAll, limits, scarcity, shards, damage };
+enum class FaultKind : uint8_t { skew, rollback, reuse, expiry, crashAll, limits, scarcity, shards, damage, tiered };
 using FaultKinds = std::set<FaultKind>;
 
 struct FaultKindInfo {
   FaultKind kind;
   std::string_view name;
-  uint32_t nodesMin;                 // smaller clusters do not draw it
-  uint64_t oneIn;                    // of the seeds with enough nodes
-  std::array<const char*, 4> marks;  // that the suite must see; null where there are fewer
+  uint32_t nodesMin;                  // smaller clusters do not draw it
+  uint64_t oneIn;                     // of the seeds with enough nodes
+  std::array<const char*, 16> marks;  // that the suite must see; null where there are fewer
 };
 
 inline constexpr FaultKindInfo kFaultKinds[] = {
@@ -35,6 +35,13 @@ inline constexpr FaultKindInfo kFaultKinds[] = {
     {FaultKind::scarcity, "scarcity", 1, 6, {"no-descriptor", "large-request", "large-request-left"}},
     {FaultKind::shards, "shards", 1, 10, {"many-shards"}},
     {FaultKind::damage, "damage", 3, 4, {"batch-mended", "replica-refilled", "wiped-refilled"}},
+    {FaultKind::tiered,
+     "tiered",
+     1,
+     100000,
+     {"store-away", "store-full", "store-slow", "store-lost-response", "store-late-effect", "store-damaged-read",
+      "tier-local-deleted", "tier-read", "tier-snapshot-read", "tier-paged", "tier-compacted", "tier-removed",
+      "tier-purged", "tier-recalled", "twin-search"}},
 };
 
 // Coverage counters by name: how often a run went through something.

@@ -55,7 +55,9 @@ Co<void> Fleet::process(Broker& broker, Shard& first, kj::Promise<void> stopped,
   auto config = config::BrokerConfig::load(input);
   if (!config) kj::throwFatalException(KJ_EXCEPTION(FAILED, config.error().front().toString().c_str()));
   if (broker.mayMove && number > 1) ++marks["broker-moved"];
-  broker::Node node(first, {.config = std::move(*config), .dataDirectory = "/data"});
+  broker::NodeOptions options{.config = std::move(*config), .dataDirectory = "/data"};
+  if (pluginsOf) options.plugins = pluginsOf(broker);
+  broker::Node node(first, std::move(options));
   auto serving = co_await node.start([](broker::RecoveryProgress) {});
   auto watched = node.watchMetadata(
       [this, id = serving.node](const auto& image, const auto& delta) { metadata.published(id, image, delta); });

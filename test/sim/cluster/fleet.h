@@ -7,6 +7,7 @@
 #include "config/broker_settings.h"
 #include "fault_kinds.h"
 #include "metadata_history.h"
+#include "plugin/plugin_set.h"
 #include "sim_world.h"
 
 namespace mq::sim {
@@ -59,6 +60,7 @@ class Fleet {
   uint32_t shardsMax = 3;  // each start draws its number of shards
   // Adds the settings that change from one start of a broker to the next. May be null.
   std::function<void(const Broker&, config::StartInput&)> configure;
+  std::function<std::shared_ptr<plugin::PluginSet>(const Broker&)> pluginsOf;  // null: no plugins
 
  private:
   Co<void> process(Broker& broker, Shard& first, kj::Promise<void> stopped, uint64_t number);

@@ -3,6 +3,7 @@
 #include "answers.h"
 #include "record/builder.h"
 #include "table.h"
+#include "tiering.h"
 #include "wire/add_raft_voter_request.h"
 #include "wire/add_raft_voter_response.h"
 #include "wire/alter_partition_reassignments_request.h"
@@ -134,10 +135,16 @@ std::vector<wire::CreateTopicsRequest::CreatableTopicConfig> expiringConfigs(Prn
 }
 
 Co<void> createLooseTopic(Workload& w) {
-  return createTopics(w, {.topics = {{.name = std::string(kLooseTopic),
-                                      .numPartitions = kLoosePartitions,
-                                      .replicationFactor = 2,
-                                      .configs = {{.name = "unclean.leader.election.enable", .value = "true"}}}}});
+  wire::CreateTopicsRequest::CreatableTopic topic{
+      .name = std::string(kLooseTopic),
+      .numPartitions = kLoosePartitions,
+      .replicationFactor = 2,
+      .configs = {{.name = "unclean.leader.election.enable", .value = "true"}}};
+  if (w.isTiered) {
+    addTierConfigs(topic, w.random);
+    topic.configs.push_back({.name = "internal.segment.bytes", .value = "1024"});
+  }
+  return createTopics(w, {.topics = {std::move(topic)}});
 }
 
 Co<void> createCachedTopic(Workload& w) {

@@ -69,7 +69,8 @@ Co<std::optional<Held>> heldBy(KafkaClient& client, TopicPartition partition, in
   Held held;
   int inVain = 0;
   for (int64_t next = from;;) {
-    wire::FetchRequest request{.maxWaitMs = 0, .minBytes = 0, .maxBytes = 1 << 20};
+    // Tiered records come only after a download.
+    wire::FetchRequest request{.maxWaitMs = inVain > 0 ? 500 : 0, .minBytes = inVain > 0, .maxBytes = 1 << 20};
     request.topics = {
         {.topic = partition.topic,
          .partitions = {{.partition = partition.partition, .fetchOffset = next, .partitionMaxBytes = 1 << 20}}}};
@@ -90,7 +91,8 @@ Co<std::optional<Held>> heldBy(KafkaClient& client, TopicPartition partition, in
       next = view.nextOffset().value();
     }
     if (next >= held.highWatermark) co_return held;
-    if (next == before && ++inVain > 3) co_return Held();
+    inVain = next == before ? inVain + 1 : 0;
+    if (inVain > 3) co_return Held();
   }
 }
 

@@ -22,7 +22,9 @@
 #include "sim_world.h"
 #include "storage/partition_metadata.h"
 #include "table.h"
+#include "tiering.h"
 #include "transactions.h"
+#include "twins.h"
 #include "workload.h"
 
 namespace mq::sim {
@@ -113,6 +115,7 @@ class Cluster {
     set("disk.free.min.percent", "50");
     set("disk.reserve.bytes", std::to_string(random_.chance(1, 2) ? 0 : random_.between(0, 1'000'000)));
     draw("log.flush.offset.checkpoint.interval.ms", 200, 60'000);
+    set("log.journal.bytes", std::to_string(random_.chance(1, 10) ? 0 : uint64_t{64_KiB} << random_.below(9)));
     draw("log.open.files.max", 16, has(FaultKind::scarcity) ? 16 : 200);
     draw("metadata.log.max.record.bytes.between.snapshots", 1000, isLarge() ? 2'000'000 : isAlone() ? 100'000 : 4000);
     draw("offsets.topic.num.partitions", 1, 4);
@@ -146,6 +149,7 @@ class Cluster {
       // A wiped disk and a rolled-back one could have been the two holders of a record.
       isHarming_ = count >= 3 && (random_.chance(1, 2) || has(FaultKind::damage)) && !has(FaultKind::rollback);
     }
+    if (has(FaultKind::tiered)) tiering_.emplace(fleet_, history_).configure(set);
     std::string controllers;
     const uint32_t voters = count < 3 ? 1 : count < 5 || shape.chance(1, 2) ? 3 : 5;
     for (uint32_t i = 0; i < voters; ++i)
@@ -188,9 +192,9 @@ class Cluster {
 
   // What only the nodes themselves can tell of.
   void logged(std::string_view event, std::string_view text) {
-    for (const char* mark :
-         {"truncated", "broker-fenced", "log-begins-anew", "unclean-election", "incarnation-fenced", "batch-mended",
-          "replica-refilled", "replica-withdrawn", "read-stalled", "directory-offline", "compacted"})
+    for (const char* mark : {"truncated", "broker-fenced", "log-begins-anew", "unclean-election", "incarnation-fenced",
+                             "batch-mended", "replica-refilled", "replica-withdrawn", "read-stalled",
+                             "directory-offline", "compacted", "journal-replayed", "journal-suspended"})
       if (event == mark) ++marks[mark];
     if (event == "controller-leads" && ++leaderships_ > 1) ++marks["controller-change"];
     if (event == "raft-snapshot") ++marks["snapshot-installed"];
@@ -445,6 +449,7 @@ class Cluster {
     if (has(FaultKind::expiry) && !isAlone()) insert(0, [this] { return stayAway(fleet_); });
     if (has(FaultKind::scarcity)) insert(0, [this] { return exhaustDescriptors(fleet_); });
     if (has(FaultKind::damage)) insert(0, [this] { return harm(fleet_.anyBroker()); });
+    for (int count = tiering_ ? 2 : 0; count > 0; --count) insert(0, [this] { return tiering_->strike(); });
     if (has(FaultKind::rollback)) {
       const size_t copiedAt = insert(0, [this] { return rollback_.takeCopy(); });
       insert(copiedAt + 1, [this] { return rollback_.restore(); });
@@ -475,7 +480,7 @@ class Cluster {
     clients_->start(1, [this, done = kj::mv(paf.fulfiller)](Shard& shard) mutable -> kj::Promise<void> {
       return clients(shard, kj::mv(done));
     });
-    auto clientsEnded = clients_->ended().fork();
+    auto clientsEnded = (tiering_ ? clients_->ended().exclusiveJoin(tiering_->watch()) : clients_->ended()).fork();
     auto ready = paf.promise.fork();
     co_await ready.addBranch().exclusiveJoin(clientsEnded.addBranch());
 
@@ -489,6 +494,7 @@ class Cluster {
       broker->node.disk().setFault(nullptr);
       broker->node.disk().setCapacity(UINT64_MAX);
     }
+    if (tiering_) tiering_->heal();
     workload_->stopping = true;
     co_await fleet_.ensureServing();
     co_await clientsEnded.addBranch().exclusiveJoin(watch());
@@ -557,6 +563,7 @@ class Cluster {
     w.singles = !isAlone() && !isHarming_ && !has(FaultKind::rollback);  // these need a second copy of each record
     w.isNearLimits = has(FaultKind::limits);
     w.hasExpiry = has(FaultKind::expiry);
+    w.isTiered = has(FaultKind::tiered);
     {
       ClusterClient admin(shard, w.brokers);
       co_await createTopic(w, admin, "first");
@@ -576,8 +583,12 @@ class Cluster {
     co_await prepareGroups(w);
     if (!transactionalIds.empty()) co_await prepareTransactions(w);
     ReusedName reused(w, marks);
+    std::optional<Twins> twins;
+    if (tiering_) co_await twins.emplace(w, marks).create();
     started->fulfill();
     std::vector<kj::Promise<void>> actors;
+    if (tiering_) actors.push_back(twins->runUntilStopped());
+    if (tiering_) actors.push_back(Tiering::reconfigureUntilStopped(w));
     if (hasCachedTopic) actors.push_back(produceLooselyUntilStopped(w, kCachedTopic));
     if (has(FaultKind::reuse)) actors.push_back(reused.runUntilStopped());
     for (int count = has(FaultKind::scarcity) ? 3 : 0; count > 0; --count)
@@ -615,6 +626,8 @@ class Cluster {
     co_await checkCommits(w, groups_, groupNames_);
     if (!transactions_.producers().empty()) co_await checkTransactions(w, transactions_);
     if (safety_) co_await safety_->check(w);
+    if (tiering_) co_await tiering_->checkAtRest();
+    if (tiering_) co_await twins->check();
     using Outcome = TransactionHistory::Outcome;
     marks["txn-committed"] += transactions_.count(Outcome::committed);
     marks["txn-aborted"] += transactions_.count(Outcome::aborted);
@@ -666,6 +679,7 @@ class Cluster {
   std::optional<SafetySettings> safety_;
   SimNode* clients_ = nullptr;
   History history_;
+  std::optional<Tiering> tiering_;
   GroupHistory groups_;
   TransactionHistory transactions_;
   std::vector<std::string> groupNames_;

@@ -6,6 +6,7 @@
 #include "operator.h"
 #include "record/builder.h"
 #include "replicas.h"
+#include "tiering.h"
 #include "wire/create_topics_request.h"
 #include "wire/fetch_request.h"
 #include "wire/fetch_response.h"
@@ -31,6 +32,7 @@ Co<void> Table::create() {
   if (w_.hasExpiry) topic.configs = expiringConfigs(random_);
   topic.configs.push_back({.name = "cleanup.policy", .value = "compact"});
   topic.configs.push_back({.name = "internal.segment.bytes", .value = std::to_string(random_.between(2000, 20'000))});
+  if (w_.isTiered && random_.chance(3, 4)) addTierConfigs(topic, random_);
   return createTopics(w_, {.topics = {std::move(topic)}});
 }
 
@@ -115,7 +117,7 @@ void Table::checkLeftOut(int64_t first, int64_t end) const {
 
 Co<int64_t> Table::read(KafkaClient& broker, int64_t from, std::set<std::string>& present) {
   const auto bytesMax = static_cast<int32_t>(random_.between(1, 20'000));
-  wire::FetchRequest request{.maxWaitMs = 0, .minBytes = 0, .maxBytes = bytesMax};
+  wire::FetchRequest request{.maxWaitMs = w_.isTiered ? 200 : 0, .minBytes = w_.isTiered, .maxBytes = bytesMax};
   request.topics = {{.topic = kTopic, .partitions = {{.fetchOffset = from, .partitionMaxBytes = bytesMax}}}};
   auto answer = co_await broker.call(std::move(request), 12, kPatience);
   if (errorOf(answer.message) != Error::none) co_return from;

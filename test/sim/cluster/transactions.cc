@@ -11,6 +11,7 @@
 #include "record/batch.h"
 #include "record/builder.h"
 #include "replicas.h"
+#include "tiering.h"
 #include "wire/add_offsets_to_txn_request.h"
 #include "wire/add_offsets_to_txn_response.h"
 #include "wire/add_partitions_to_txn_request.h"
@@ -334,7 +335,7 @@ struct Committed {
 // says.
 template <class Client>
 Co<Committed> fetchCommitted(Client& client, TopicPartition partition, int64_t from, int32_t bytesMax) {
-  wire::FetchRequest request{.maxWaitMs = 0, .minBytes = 1, .maxBytes = bytesMax};
+  wire::FetchRequest request{.maxWaitMs = 100, .minBytes = 1, .maxBytes = bytesMax};
   request.isolationLevel = 1;
   request.topics = {
       {.topic = partition.topic,
@@ -498,6 +499,7 @@ Co<void> prepareTransactions(Workload& w) {
       std::ranges::move(expiringConfigs(w.random), std::back_inserter(configs));
       configs.push_back({.name = "cleanup.policy", .value = "compact"});
     }
+    if (w.isTiered) addTierConfigs(request.topics[0], w.random);
     for (bool done = false; !done && !w.stopping;) {
       Error error = Error::none;
       bool answered = co_await attempted(client.call(request, 7, kPatience).then([&](auto&& answer) {

@@ -12,6 +12,8 @@
 #include "runtime/tasks.h"
 #include "scarcity.h"
 #include "table.h"
+#include "tiering.h"
+#include "twins.h"
 #include "wire/create_topics_request.h"
 #include "wire/create_topics_response.h"
 #include "wire/delete_records_request.h"
@@ -240,7 +242,7 @@ int64_t takeRecords(const Workload& w, Bytes left, const TopicPartition& partiti
 // Topics of which the History knows nothing.
 bool hasOwnChecks(std::string_view topic) {
   const std::string_view prefixes[] = {kGroupTopic, "txn-",       kLooseTopic, kTableTopic,
-                                       kWideTopics, kReusedTopic, kBulkTopic};
+                                       kWideTopics, kReusedTopic, kBulkTopic,  kTwinTopics};
   return std::ranges::any_of(prefixes, [&](std::string_view prefix) { return topic.starts_with(prefix); });
 }
 
@@ -369,6 +371,7 @@ Co<void> createTopic(Workload& w, ClusterClient& client, std::string name) {
        .configs = {{.name = "internal.segment.bytes", .value = std::to_string(random.between(20'000, 200'000))},
                    {.name = "index.interval.bytes", .value = std::to_string(random.between(1, 8000))},
                    {.name = "retention.ms", .value = "-1"}}}};
+  if (w.isTiered && random.chance(3, 4)) addTierConfigs(request.topics[0], random);
   w.history.creating(name);
   while (!w.stopping) {
     Error error = Error::none;
@@ -431,7 +434,9 @@ Co<void> trim(Workload& w, ClusterClient& client, TopicPartition partition, Prng
   }
 }
 
-Co<void> alter(ClusterClient& client, std::string topic, std::string name, std::string value) {
+}  // namespace
+
+Co<void> alterTopic(ClusterClient& client, std::string topic, std::string name, std::string value) {
   wire::IncrementalAlterConfigsRequest request;
   request.resources = {{.resourceType = 2,
                         .resourceName = std::move(topic),
@@ -442,8 +447,6 @@ Co<void> alter(ClusterClient& client, std::string topic, std::string name, std::
     unexpected("IncrementalAlterConfigs", error, answer.message.responses.at(0).errorMessage.value_or(""));
   }
 }
-
-}  // namespace
 
 Co<void> administerUntilStopped(Workload& w, int topicsMax) {
   Prng random = w.random.fork();
@@ -468,7 +471,7 @@ Co<void> administerUntilStopped(Workload& w, int topicsMax) {
     } else {
       static constexpr const char* kTypes[] = {"producer", "auto", "lz4", "zstd", "uncompressed", "gzip", "snappy"};
       bool compression = random.chance(1, 2);
-      co_await attempted(alter(
+      co_await attempted(alterTopic(
           client, topics[random.below(topics.size())], compression ? "compression.type" : "internal.segment.bytes",
           compression ? kTypes[random.below(std::size(kTypes))] : std::to_string(random.between(20'000, 200'000))));
     }
@@ -501,7 +504,8 @@ Co<std::map<TopicPartition, FinalPartition>> readAll(Workload& w) {
       const int64_t end = co_await latestOffset(w, client, name);
       for (int64_t next = start;;) {
         Fetched fetched = co_await patiently<Fetched>(w.shard, "Fetch", [&]() -> Co<std::optional<Fetched>> {
-          Fetched got = co_await fetch(w, client, name, next, 0, 1 << 20);
+          const int32_t waitMs = w.isTiered && next < end ? 5000 : 0;  // for a download
+          Fetched got = co_await fetch(w, client, name, next, waitMs, 1 << 20);
           if (isPassing(got.error) || (w.isDamaged && got.next < got.highWatermark && got.records.empty()))
             co_return std::nullopt;
           co_return got;

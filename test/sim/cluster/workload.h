@@ -33,6 +33,7 @@ struct Workload {
   bool isDamaged = false;     // a bit was flipped: readers may meet a bad checksum, and ask again
   bool isNearLimits = false;  // idempotent producers start with the last epoch and just below the last sequence
   bool hasExpiry = false;     // compaction removes tombstones and transaction markers within a second
+  bool isTiered = false;      // the cluster has a segment store, and most topics use it
   uint32_t nextProducer = 0;
   uint64_t retries = 0, duplicatesAnswered = 0, deletedTopics = 0, trims = 0, belowMinInSync = 0, referrals = 0;
   uint64_t overtakings = 0, wrappedSequences = 0, changedProducerIds = 0, expiredTombstones = 0, expiredMarkers = 0;
@@ -48,6 +49,7 @@ Co<void> readNearbyUntilStopped(Workload& workload);
 // Makes topics, deletes some, trims, changes settings.
 Co<void> administerUntilStopped(Workload& workload, int topicsMax);
 Co<void> createTopic(Workload& workload, ClusterClient& client, std::string name);
+Co<void> alterTopic(ClusterClient& client, std::string topic, std::string name, std::string value);
 // When all is healed: the end of what was committed. A new leader tells it only once it knows it, though its high
 // watermark is lower at first.
 Co<int64_t> latestOffset(Workload& workload, ClusterClient& client, TopicPartition partition);
