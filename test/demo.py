@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """`./dev run`: starts a node, and produces and consumes real data. With --nodes 3 it starts a cluster and kills one node under load.
+With --tiered it also moves a topic into a directory store and reads it from there.
 On a terminal the nodes run until Ctrl-C. With --once, or without a terminal, they stop after the demo."""
 import argparse
 import hashlib
@@ -16,6 +17,7 @@ import time
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 MQ = ROOT / "build" / "mq"
 DATA = ROOT / "mq-data"
+STORE = ROOT / "mq-store"
 
 
 def say(text=""):
@@ -55,7 +57,8 @@ def digest(data):
 class Nodes:
     """1: a node alone, in mq-data/; more: a cluster, in mq-cluster/n1, n2, ..."""
 
-    def __init__(self, count):
+    def __init__(self, count, settings):
+        self.settings = settings
         self.ports = [pick_port(9092)]
         while len(self.ports) < count:
             self.ports.append(pick_port(self.ports[-1] + 10))
@@ -70,7 +73,7 @@ class Nodes:
 
     def start(self, number):
         port = self.ports[number - 1]
-        command = [MQ, "serve", "--listen", f"127.0.0.1:{port}", "--peer-listen", f"127.0.0.1:{port + 1}"]
+        command = [MQ, "serve", "--listen", f"127.0.0.1:{port}", "--peer-listen", f"127.0.0.1:{port + 1}", *self.settings]
         if len(self.ports) == 1:
             command += ["--data-dir", DATA]
         else:
@@ -107,10 +110,13 @@ def main():
     parser = argparse.ArgumentParser(prog="./dev run", description="Starts a node or a cluster, and produces and consumes some data.")
     parser.add_argument("--once", action="store_true", help="stop the nodes after the demo")
     parser.add_argument("--nodes", type=int, default=1, choices=[1, 3, 5], help="the number of nodes (default 1)")
+    parser.add_argument("--tiered", action="store_true", help="turn on tiered storage, with mq-store/ as the store")
     options = parser.parse_args()
     once = options.once or not sys.stdout.isatty()
     os.environ["PATH"] = f"{ROOT / 'build'}:{os.environ['PATH']}"
-    nodes = Nodes(options.nodes)
+    # Records that an earlier run has tiered need the store too.
+    has_store = options.tiered or STORE.exists()
+    nodes = Nodes(options.nodes, [f"--set=remote.log.storage.url={STORE.as_uri()}"] if has_store else [])
     os.environ["MQ_BROKERS"] = nodes.brokers
     place = "mq-data/" if options.nodes == 1 else "mq-cluster/"
     code = 1
@@ -119,6 +125,8 @@ def main():
         show(nodes.brokers)
         if options.nodes > 1:
             show_failover(nodes)
+        if options.tiered:
+            show_tiering(nodes)
         if once:
             say(f"\nStopping. The data stays in {place}.")
         else:
@@ -158,6 +166,25 @@ def show_failover(nodes):
     lost, doubled = count - len(set(back)), len(back) - len(set(back))
     say(f"$ mq consume {topic} -e | sort -n | uniq | wc -l      {len(set(back))} of {count}: {lost} lost, {doubled} duplicated")
     if lost or doubled:
+        sys.exit("dev: the consumed data differs from the produced data")
+
+
+def show_tiering(nodes):
+    topic = f"tiered-{int(time.time())}"
+    data = b"".join(path.read_bytes() for path in sorted((ROOT / "src").rglob("*.cc")))
+    say(f"\nMoving {len(data)} bytes into tiered storage. The local disks keep a record for one second:")
+    run(f"mq topic create {topic} -p 1 -c remote.storage.enable=true -c local.retention.ms=1000 -c segment.bytes=1048576", check=True)
+    run(f"mq produce {topic} -p 0 --chunk 64K", input=data, check=True)
+    deadline = time.monotonic() + 60
+    while any(nodes.data.glob(f"**/{topic}-0/{0:020}.log")):
+        if time.monotonic() > deadline:
+            sys.exit("dev: the first segment is still on a local disk after 60 s; see mq tier status")
+        time.sleep(0.2)
+    run(f"mq tier status {topic}", check=True)
+    run(f"mq tier list {topic}", check=True)
+    back = subprocess.run([MQ, "consume", topic, "-p", "0", "-e", "--raw"], check=True, capture_output=True).stdout
+    say(f"$ mq consume {topic} -p 0 -e --raw | sha256sum      sent {digest(data)}, got {digest(back)} from {STORE.name}/")
+    if back != data:
         sys.exit("dev: the consumed data differs from the produced data")
 
 

@@ -2,7 +2,7 @@ test('tidy', python, args: files('tidy.py'), suite: 'tidy', depends: [])
 test('tidy finds planted faults', python, args: [files('tidy.py'), '--self-test'], suite: 'tidy')
 test('generated pages are fresh', executable('pages', 'pages.cc', dependencies: [cli_dep, config_dep]),
   args: [meson.project_source_root()], suite: 'tidy')
-foreach list : ['planted', 'planted_raft', 'planted_replica', 'planted_safety']  # each fault of the list still has its place in the code
+foreach list : ['planted', 'planted_raft', 'planted_replica', 'planted_safety', 'planted_tier']  # each fault of the list still has its place in the code
   test(list + ' faults are there', python, args: [meson.project_source_root() / 'test' / 'sim' / list + '.py', '--list'], suite: 'tidy')
 endforeach
 test('lint', python, args: [files('lint.py'), '--build', meson.project_build_root()], suite: 'tidy', timeout: 1800, priority: 100,
