@@ -86,7 +86,7 @@ A failing or hung plugin affects only its own feature. It never makes mq delete 
 
 # RETENTION POLICIES
 
-A topic selects a policy with retention.policy=NAME or NAME:ARGUMENT. Its cleanup.policy must include delete. The leader of each partition asks the policy every 30 seconds, or every log.retention.check.interval.ms if that is shorter. The deadline is plugin.call.timeout.ms. Followers take their log start from the leader.
+A topic selects a policy with retention.policy=NAME or NAME:ARGUMENT. A broker refuses the name of a policy that it has not loaded. The topic's cleanup.policy must include delete. The leader of each partition asks the policy every 30 seconds, or every log.retention.check.interval.ms if that is shorter. The deadline is plugin.call.timeout.ms. Followers take their log start from the leader.
 
 The policy gets the partition's offsets and segments, and the committed offsets of the groups that it names. It can return two offsets. mq deletes the records below delete\_before, up to the last stable offset. It keeps the records from keep\_from on, whatever retention.ms, retention.bytes or a full disk ask for. Otherwise those settings apply as usual. Disk space is freed in whole segments.
 

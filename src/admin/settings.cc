@@ -8,6 +8,7 @@
 #include "base/text_file.h"
 #include "config/group_settings.h"
 #include "controller/planner.h"
+#include "plugin/names.h"
 
 namespace mq::admin {
 namespace {
@@ -141,6 +142,19 @@ Result<std::vector<config::Entry>> describeConfigs(Context& context, const Princ
   return entries;
 }
 
+Result<void> checkPolicyIsLoaded(Context& context, std::string_view setting, const std::optional<std::string>& value) {
+  if (setting != "retention.policy" || !value || trimBlanks(*value).empty()) return {};
+  const std::string name = plugin::parsePolicyChoice(trimBlanks(*value)).name;
+  if (context.plugins().retentionPolicy(name) != nullptr) return {};
+  std::vector<std::string> known;
+  for (const plugin::PluginInfo& info : context.plugins().describe())
+    if (!info.retentionPolicy.empty()) known.push_back(info.retentionPolicy);
+  if (known.empty()) known.emplace_back("none");
+  return failure(Error::invalidConfig,
+                 "retention.policy: no plugin of broker {} has the policy {} (it has: {}); see: mq help plugin",
+                 context.node(), quoteShort(name), fmt::join(known, ", "));
+}
+
 Co<controller::AlterConfigsResponse> alterConfigs(Context& context, const Principal& principal,
                                                   controller::AlterConfigsRequest request) {
   const bool validateOnly = request.validateOnly;
@@ -154,6 +168,10 @@ Co<controller::AlterConfigsResponse> alterConfigs(Context& context, const Princi
   std::vector<controller::AlterConfigsResponse::Resource> decided;
   std::erase_if(request.resources, [&](const controller::AlterConfigsRequest::Resource& one) {
     Result<void> result = context.authorize(principal, {Operation::alterConfigs, guardOf(one.resource)});
+    for (const config::Alteration& change : one.changes) {
+      if (result && one.resource.type == ConfigType::topic && change.op == config::AlterOp::set)
+        result = checkPolicyIsLoaded(context, change.name, change.value);
+    }
     if (result) {
       details[one.resource] = changedNames(one);
       if (one.resource.type != ConfigType::brokerLogger || request.replaceAll) return false;

@@ -21,6 +21,8 @@ Result<std::vector<config::Entry>> describeConfigs(Context& context, const Princ
                                                    const metadata::ConfigResource& resource);
 Co<controller::AlterConfigsResponse> alterConfigs(Context& context, const Principal& principal,
                                                   controller::AlterConfigsRequest request);
+// Refuses a retention.policy that no plugin of this node has. The controller cannot, since it may have no plugins.
+Result<void> checkPolicyIsLoaded(Context& context, std::string_view setting, const std::optional<std::string>& value);
 // The resources of these types that have or can have settings. Needs DescribeConfigs on the cluster.
 Result<std::vector<metadata::ConfigResource>> listConfigResources(Context& context, const Principal& principal,
                                                                   const std::set<metadata::ResourceType>& types);

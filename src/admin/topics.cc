@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "admin/lookup.h"
+#include "admin/settings.h"
 
 namespace mq::admin {
 namespace {
@@ -19,6 +20,8 @@ Result<void> checkTopicCreation(Context& context, const Principal& principal, co
       return allowed;
   }
   if (context.image().topic(topic.name) != nullptr) return {};  // the controller refuses it
+  for (const controller::ConfigEntry& entry : topic.configs)
+    if (auto loaded = checkPolicyIsLoaded(context, entry.name, entry.value); !loaded) return loaded;
   if (!topic.assignments.empty()) return admitPartitions(admit, std::ssize(topic.assignments));
   return admitPartitions(admit, topic.partitions == -1 ? context.settings().partitionsDefault : topic.partitions);
 }

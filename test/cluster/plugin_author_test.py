@@ -59,6 +59,7 @@ def test_a_new_policy_builds_with_meson_and_works():
     info = json.loads(run(MQ, "plugin", "info", "-J", built).stdout)
     assert (info["abi"], info["provides"], info["settings"][0]["name"]) == (1, ["retention-policy:keep-last"], "records"), info
     with Node(*loading(built), "--set", "plugins.keep-last.records=3", *OFTEN) as node:
+        assert str(built) in node.mq("plugin", "info", "keep-last").stdout
         node.mq("topic", "create", "t", "-c", "retention.policy=keep-last")
         node.mq("produce", "t", input="".join(f"{i}\n" for i in range(10)))
         assert eventually(lambda: first_record(node, "t") == "7", 30), node.log()

@@ -45,10 +45,7 @@ std::string pluginState(const LoadedPlugin& loaded) {
 std::string providesCell(const std::vector<std::string>& words) { return fmt::format("{}", fmt::join(words, ",")); }
 
 bool isLocalPluginCommand(const Arguments& arguments) {
-  const bool isLocal = arguments.has("local") || arguments.has("dir") || arguments.has("config");
-  if (isLocal && arguments.has("brokers"))
-    fail(exitUsage, "--local, --dir and --config cannot be combined with --brokers");
-  return isLocal;
+  return arguments.has("local") || arguments.has("dir") || arguments.has("config");
 }
 
 int listLocalPlugins(const Arguments& arguments) {
@@ -117,10 +114,7 @@ int showClusterPlugin(const Arguments& arguments, const std::string& name) {
   return found.exitCode;
 }
 
-int runPluginInfo(const Arguments& arguments) {
-  const std::string& wanted = arguments.positionals()[0];
-  if (!isLocalPluginCommand(arguments) && (arguments.has("brokers") || arguments.has("profile")))
-    return showClusterPlugin(arguments, wanted);
+int showLocalPlugin(const Arguments& arguments, const std::string& wanted) {
   const plugin::LoadOptions options = pluginOptions(arguments);
   const Result<plugin::PluginInfo> inspected = plugin::inspectPlugin(findPluginFile(wanted, options), options.timeout);
   if (!inspected) fail(exitFailed, "{}", inspected.failure().message);
@@ -151,6 +145,25 @@ int runPluginInfo(const Arguments& arguments) {
   return exitDone;
 }
 
+int runPluginInfo(const Arguments& arguments) {
+  const std::string& wanted = arguments.positionals()[0];
+  const bool isLocal = isLocalPluginCommand(arguments) || !plugin::isValidPluginName(wanted);
+  if (arguments.has("cluster")) {
+    if (isLocal) fail(exitUsage, "--cluster takes a plugin's name, and no --local, --dir or --config");
+    return showClusterPlugin(arguments, wanted);
+  }
+  try {
+    return showLocalPlugin(arguments, wanted);
+  } catch (const CommandError& missing) {
+    if (isLocal || missing.exitCode != exitNotFound) throw;
+    try {
+      return showClusterPlugin(arguments, wanted);
+    } catch (const CommandError&) {
+      throw missing;
+    }
+  }
+}
+
 }  // namespace
 
 std::vector<Command> pluginCommands() {
@@ -171,9 +184,12 @@ std::vector<Command> pluginCommands() {
       {.path = "plugin info",
        .summary = "Describe a plugin and its settings",
        .details = "The command loads the plugin's file on this machine, which runs the plugin's constructors. With "
-                  "--brokers or --profile, it shows the plugin's state and last error on each broker instead.",
+                  "--cluster, or if this machine has no plugin of that name, it shows the plugin's state and last "
+                  "error on each broker.",
        .positionals = {{.name = "PLUGIN", .help = "the name of a plugin, or the path of a .so file"}},
-       .flags = withBrokerFlags(withPluginFlags({kLocal, kJson})),
+       .flags = withBrokerFlags(withPluginFlags({{.name = "local", .help = "look only on this machine"},
+                                                 {.name = "cluster", .help = "ask only the brokers"},
+                                                 kJson})),
        .examples = {{"mq plugin info retention-consumed", "show what the plugin provides and which settings it has"}},
        .run = runPluginInfo},
       pluginCheckCommand(),
