@@ -8,9 +8,9 @@
 namespace mq::admin {
 namespace {
 
-Result<void> admitPartitions(const Admission& admit, int64_t partitions) {
+Result<void> admitPartitions(const Admission& admit, std::string_view topic, int64_t partitions) {
   if (!admit || partitions <= 0) return {};
-  return admit(static_cast<int32_t>(std::min<int64_t>(partitions, INT32_MAX)));
+  return admit(topic, static_cast<int32_t>(std::min<int64_t>(partitions, INT32_MAX)));
 }
 
 Result<void> checkTopicCreation(Context& context, const Principal& principal, const controller::NewTopic& topic,
@@ -22,8 +22,9 @@ Result<void> checkTopicCreation(Context& context, const Principal& principal, co
   if (context.image().topic(topic.name) != nullptr) return {};  // the controller refuses it
   for (const controller::ConfigEntry& entry : topic.configs)
     if (auto loaded = checkPolicyIsLoaded(context, entry.name, entry.value); !loaded) return loaded;
-  if (!topic.assignments.empty()) return admitPartitions(admit, std::ssize(topic.assignments));
-  return admitPartitions(admit, topic.partitions == -1 ? context.settings().partitionsDefault : topic.partitions);
+  if (!topic.assignments.empty()) return admitPartitions(admit, topic.name, std::ssize(topic.assignments));
+  return admitPartitions(admit, topic.name,
+                         topic.partitions == -1 ? context.settings().partitionsDefault : topic.partitions);
 }
 
 // The result says whether the topic goes to the controller. Its name and id show only what the principal may see.
@@ -50,7 +51,7 @@ controller::DeleteTopicsResponse::Topic checkTopicDeletion(Context& context, con
       checked.result = found.failure();
     }
   }
-  if (checked.result && topic) checked.result = admitPartitions(admit, topic->partitionCount());
+  if (checked.result && topic) checked.result = admitPartitions(admit, topic->name, topic->partitionCount());
   return checked;
 }
 
@@ -65,7 +66,7 @@ Result<void> checkNewPartitions(Context& context, const Principal& principal, co
                    wanted.topic);
   }
   const metadata::TopicRef topic = context.image().topic(wanted.topic);
-  return admitPartitions(admit, topic ? int64_t{wanted.count} - topic->partitionCount() : 0);
+  return admitPartitions(admit, wanted.topic, topic ? int64_t{wanted.count} - topic->partitionCount() : 0);
 }
 
 }  // namespace

@@ -11,7 +11,7 @@ namespace mq::admin {
 
 // Asked for each authorized topic before it is sent to the controller, with the number of partitions that would be
 // created or deleted. A quota can refuse the topic here.
-using Admission = std::function<Result<void>(int32_t partitions)>;
+using Admission = std::function<Result<void>(std::string_view topic, int32_t partitions)>;
 
 struct TopicChangeOptions {
   int32_t timeoutMs = 0;  // 0: the default

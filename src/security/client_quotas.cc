@@ -60,16 +60,27 @@ Duration ClientQuotas::requestDelay(Instant now) const {
   return used ? std::min(delayFor(used->debt(now)), sample_) : Duration(0);
 }
 
-bool MutationBudget::admit(int64_t partitions) {
-  if (meter_ == nullptr || !isStrict_) return true;
-  hasRefused_ |= credit_ < 0;
-  if (!hasRefused_) credit_ -= static_cast<double>(std::max<int64_t>(partitions, 0));
-  return !hasRefused_;
+Result<void> MutationBudget::admit(std::string_view topic, int32_t partitions) {
+  if (meter_ == nullptr) return {};
+  if (isStrict_ && credit_ < 0) {
+    hasRefused_ = true;
+    return failure(Error::throttlingQuotaExceeded,
+                   "the controller_mutation_rate of {} partitions per second is exceeded", meter_->rate());
+  }
+  credit_ -= partitions;
+  admitted_.emplace(topic, partitions);
+  return {};
 }
 
-Duration MutationBudget::settle(int64_t partitions, Instant now) {
-  if (meter_ == nullptr) return Duration(0);
-  const Duration debt = meter_->charge(static_cast<double>(partitions), now);
+void MutationBudget::cancel(std::string_view topic) {
+  if (const auto found = admitted_.find(topic); found != admitted_.end()) admitted_.erase(found);
+}
+
+Duration MutationBudget::settle(Instant now) {
+  if (admitted_.empty() && !hasRefused_) return Duration(0);
+  double total = 0;
+  for (const auto& [topic, partitions] : std::exchange(admitted_, {})) total += partitions;
+  const Duration debt = meter_->charge(total, now);
   return hasRefused_ || !isStrict_ ? debt : Duration(0);
 }
 

@@ -30,7 +30,8 @@ class ClientQuotas {
   void chargeRequestTime(Duration time, Instant now);
   Duration requestDelay(Instant now) const;  // one sample at most
 
-  QuotaMeter* mutations() const { return meter(QuotaKind::mutations); }  // null without that quota
+  // Null without that quota.
+  const std::shared_ptr<QuotaMeter>& mutations() const { return meters_[static_cast<size_t>(QuotaKind::mutations)]; }
 
  private:
   QuotaMeter* meter(QuotaKind kind) const { return meters_[static_cast<size_t>(kind)].get(); }
@@ -45,16 +46,17 @@ class ClientQuotas {
 class MutationBudget {
  public:
   // `meter` may be null. A strict budget refuses topics while it is in debt; another one only delays the client.
-  MutationBudget(QuotaMeter* meter, bool isStrict, Instant now)
-      : meter_(meter), isStrict_(isStrict), credit_(meter ? meter->credit(now) : 0) {}
+  MutationBudget(std::shared_ptr<QuotaMeter> meter, bool isStrict, Instant now)
+      : meter_(std::move(meter)), isStrict_(isStrict), credit_(meter_ ? meter_->credit(now) : 0) {}
 
-  // Whether the request may change one more topic.
-  bool admit(int64_t partitions);
-  // Charges the partitions that were really changed, so a request that fails costs nothing.
-  Duration settle(int64_t partitions, Instant now);
+  // Fails with THROTTLING_QUOTA_EXCEEDED if the request may not change one more topic.
+  Result<void> admit(std::string_view topic, int32_t partitions);
+  void cancel(std::string_view topic);  // its change has failed, so it costs nothing
+  Duration settle(Instant now);         // charges the other topics
 
  private:
-  QuotaMeter* meter_;
+  std::shared_ptr<QuotaMeter> meter_;
+  std::map<std::string, int32_t, std::less<>> admitted_;
   bool isStrict_;
   double credit_;
   bool hasRefused_ = false;

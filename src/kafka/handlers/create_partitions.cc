@@ -1,6 +1,7 @@
 #include "admin/topics.h"
 #include "kafka/handlers/handlers.h"
 #include "kafka/handlers/lookup.h"
+#include "kafka/handlers/mutation_quota.h"
 #include "kafka/server.h"
 #include "wire/create_partitions_request.h"
 #include "wire/create_partitions_response.h"
@@ -21,8 +22,13 @@ Co<wire::CreatePartitionsResponse> createPartitions(Request& request, wire::Crea
       for (int32_t broker : assignment.brokerIds) replicas.push_back(NodeId(broker));
     }
   }
+  MutationQuota quota(request, /*strictFrom=*/3);
   auto created = co_await admin::createPartitions(request.server, request.session.principal, std::move(wish),
-                                                  {.timeoutMs = asked.timeoutMs});
+                                                  {.timeoutMs = asked.timeoutMs, .admit = quota.admission()});
+  for (const auto& topic : created.topics) {
+    if (!topic.result) quota.failed(topic.name);
+  }
+  quota.settle();
   for (const auto& topic : created.topics) {
     auto& into = response.results.emplace_back();
     into.name = topic.name;

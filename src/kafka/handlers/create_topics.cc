@@ -1,6 +1,7 @@
 #include "admin/enforced_configs.h"
 #include "admin/topics.h"
 #include "kafka/handlers/handlers.h"
+#include "kafka/handlers/mutation_quota.h"
 #include "kafka/server.h"
 #include "wire/create_topics_request.h"
 #include "wire/create_topics_response.h"
@@ -47,8 +48,13 @@ void describe(const Request& request, const controller::CreatedTopic& created,
 Co<wire::CreateTopicsResponse> createTopics(Request& request, wire::CreateTopicsRequest asked) {
   controller::CreateTopicsRequest wish{.validateOnly = asked.validateOnly};
   for (auto& topic : asked.topics) wish.topics.push_back(wanted(std::move(topic)));
+  MutationQuota quota(request, /*strictFrom=*/6);
   auto created = co_await admin::createTopics(request.server, request.session.principal, std::move(wish),
-                                              {.timeoutMs = asked.timeoutMs});
+                                              {.timeoutMs = asked.timeoutMs, .admit = quota.admission()});
+  for (const auto& topic : created.topics) {
+    if (!topic.result) quota.failed(topic.name);
+  }
+  quota.settle();
 
   wire::CreateTopicsResponse response;
   for (const auto& topic : created.topics) {

@@ -1,5 +1,6 @@
 #include "admin/topics.h"
 #include "kafka/handlers/handlers.h"
+#include "kafka/handlers/mutation_quota.h"
 #include "kafka/server.h"
 #include "wire/delete_topics_request.h"
 #include "wire/delete_topics_response.h"
@@ -27,8 +28,13 @@ Co<wire::DeleteTopicsResponse> deleteTopics(Request& request, wire::DeleteTopics
     }
     wish.topics.push_back({.name = topic.name.value_or(""), .id = topic.topicId});
   }
+  MutationQuota quota(request, /*strictFrom=*/5);
   auto deleted = co_await admin::deleteTopics(request.server, request.session.principal, std::move(wish),
-                                              {.timeoutMs = asked.timeoutMs});
+                                              {.timeoutMs = asked.timeoutMs, .admit = quota.admission()});
+  for (const auto& topic : deleted.topics) {
+    if (!topic.result) quota.failed(topic.name.value_or(""));
+  }
+  quota.settle();
   for (const auto& topic : deleted.topics) {
     auto& into = response.responses.emplace_back();
     into.name = topic.name;

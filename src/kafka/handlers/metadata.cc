@@ -6,6 +6,7 @@
 #include "controller/planner.h"
 #include "kafka/handlers/handlers.h"
 #include "kafka/handlers/lookup.h"
+#include "kafka/handlers/mutation_quota.h"
 #include "wire/metadata_request.h"
 #include "wire/metadata_response.h"
 
@@ -97,8 +98,13 @@ Co<wire::MetadataResponse> metadata(Request& request, wire::MetadataRequest aske
 
   std::map<std::string, Failure> notCreated;
   if (!all && server.settings().autoCreateTopics && asked.allowAutoTopicCreation) {
-    if (auto names = missing(request, *asked.topics); !names.empty())
-      notCreated = co_await admin::autoCreateTopics(server, request.session.principal, std::move(names));
+    if (auto names = missing(request, *asked.topics); !names.empty()) {
+      MutationQuota quota(request, /*strictFrom=*/INT16_MAX);
+      notCreated =
+          co_await admin::autoCreateTopics(server, request.session.principal, std::move(names), quota.admission());
+      for (const auto& [name, why] : notCreated) quota.failed(name);
+      quota.settle();
+    }
   }
   if (server.controller().hasPeers() && (all || !asked.topics->empty()))
     co_await server.controller().whenLeadersAreCurrent();
