@@ -8,6 +8,8 @@ namespace mq::replica {
 namespace {
 
 constexpr Duration kFirstPause = 20ms;  // acknowledgements wait for us
+constexpr size_t kSmallResponseBytesMax = 8_KiB;
+constexpr Duration kSyncAwaitedFor = 3ms;
 constexpr Duration kConnectWithin = 10s;
 constexpr Duration kAnswerWithin = 30s;  // beyond the time that the leader may wait
 
@@ -57,6 +59,7 @@ void Fetcher::durable(const TopicIdPartition& id) {
   if (line == nullptr || !line->places.contains(id)) return;
   catchUp_.durable(id);
   line->durable.insert(id);
+  wake(*line);
   if (line->isAsking) reportLater(*line);  // else the next request is about to go, and may say it
 }
 
@@ -169,8 +172,25 @@ Co<void> Fetcher::serveLine(Line& line) {
     if (!line.durable.empty()) reportLater(line);
     FollowResponse response = co_await shard_.within(options_.waitMax + kAnswerWithin, kj::mv(asked));
     line.isAsking = false;
+    size_t bytes = 0;
+    for (const Followed& news : response.partitions) bytes += news.bytes.size();
     co_await take(line, std::move(response));
+    if (bytes > 0 && bytes <= kSmallResponseBytesMax && awaitsSync(line)) {
+      // The leader has little to send, so the next request waits for the sync and saves a separate report.
+      auto paf = kj::newPromiseAndFulfiller<void>();
+      line.waiting = kj::mv(paf.fulfiller);
+      co_await paf.promise.exclusiveJoin(shard_.after(kSyncAwaitedFor));
+      co_await kj::evalLater([] {});  // the other partitions of the same sync
+    }
   }
+}
+
+bool Fetcher::awaitsSync(const Line& line) const {
+  return !line.toName.empty() && std::ranges::all_of(line.toName, [this](const TopicIdPartition& id) {
+    const Partition* partition = find_(id);
+    const auto place = partition == nullptr ? std::nullopt : partition->followPlace();
+    return place && place->durable < place->from;
+  });
 }
 
 FollowRequest Fetcher::requestOf(Line& line) {

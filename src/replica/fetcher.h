@@ -59,6 +59,7 @@ class Fetcher {
 
   Co<void> serve();
   Co<void> serveLine(Line& line);
+  bool awaitsSync(const Line& line) const;  // every partition of the next request does
   FollowRequest requestOf(Line& line);
   Co<void> take(Line& line, FollowResponse response);
   Line* lineOf(const TopicIdPartition& id);

@@ -343,6 +343,8 @@ void Segment::append(std::span<const Bytes> pieces, std::span<const BatchMark> b
     }
     throw;
   }
+  lastWrite_.reset();
+  if (bytes <= RecentWrites::kBytesMax) lastWrite_ = context_.files.recentWrites().keep(facts_.size, pieces);
   for (const BatchMark& batch : batches) {
     if (indexesChecked_ && builder_.add(batch.last, batch.maxTimestamp, facts_.size, batch.size)) {
       offsetIndex_.append(builder_.offsetEntry());
@@ -403,6 +405,7 @@ void Segment::truncate(uint64_t position, Offset end) {
   FileRef offsets = indexFile(offsetSlot_, kOffsetIndexSuffix, offsetIndex_.written());
   FileRef times = indexFile(timeSlot_, kTimeIndexSuffix, timeIndex_.written());
   unsynced_ = file;
+  lastWrite_.reset();
   file->truncate(position);
   reserved_ = 0;
   facts_.size = position;
@@ -455,6 +458,9 @@ Result<Slice> Segment::find(const ReadWish& wish, Disk disk) {
     if (wish.offset >= known.first && wish.offset <= known.last) hint = known.position;
   }
   FileRef log = logFile();
+  // Only for a reader that has caught up. Any other one sees the file, and so finds damage in it.
+  if (auto write = lastWrite_.lock(); write && hint == write->position)
+    log = std::make_shared<FileWithRecentWrite>(std::move(log), std::move(write));
   const CachedFile cached(log, facts_.size, 0, std::min(wish.bytesMax, kLoadBytesMax) + kWalkBytes);
   FileRef index;  // opened when a look-up needs it
   auto lastWhere = [&](auto before) {

@@ -190,7 +190,8 @@ class Segment {
   bool resumed_ = false;  // builder_ knows where the indexes stopped
   bool badIndex_ = false;
   FileRef unsynced_;
-  uint64_t reserved_ = 0;        // disk space is set aside up to here, so far as this life of the segment knows
+  uint64_t reserved_ = 0;  // disk space is set aside up to here, so far as this life of the segment knows
+  std::weak_ptr<const RecentWrite> lastWrite_;
   std::array<Hint, 4> hints_{};  // where the last readers stopped: sequential readers need no index
   uint32_t nextHint_ = 0;
 };
