@@ -1,0 +1,136 @@
+#include "admin/tier.h"
+
+#include "base/saturating.h"
+#include "tier/actions.h"
+#include "tier/inspect.h"
+#include "tier/restore.h"
+#include "tier/tiering.h"
+
+namespace mq::admin {
+namespace {
+
+using TierResult = Result<wire::TierResponse>;
+
+constexpr Duration kTierListingMax = 1h;
+
+// Of the partitions that this node leads. A failure of reads shows if nothing else is wrong.
+Co<std::map<TopicIdPartition, tier::PartitionStatus>> ledTierStatus(Context& context) {
+  std::map<TopicIdPartition, tier::PartitionStatus> led;
+  for (uint32_t index = 0; index < context.shard().count(); ++index) {
+    auto collect = [tiering = context.tieringOf(index)] {
+      std::vector<tier::PartitionStatus> all = tiering->status();
+      const std::map<TopicPartition, std::string> problems = tiering->reader().problems();
+      for (tier::PartitionStatus& status : all) {
+        if (status.isFailing || !problems.contains(status.name)) continue;
+        status.state = "failing";
+        status.problem = problems.at(status.name);
+      }
+      return all;
+    };
+    const std::vector<tier::PartitionStatus> all = co_await context.shard().call(index, collect);
+    for (const tier::PartitionStatus& status : all) {
+      if (status.isLeader) led.emplace(status.id, status);
+    }
+  }
+  co_return led;
+}
+
+Co<TierResult> describeTiers(Context& context, const Principal& principal, std::string only) {
+  const auto led = co_await ledTierStatus(context);
+  const metadata::Image& image = context.image();
+  wire::TierResponse response;
+  for (const auto& [name, topic] : image.topics()) {
+    if ((!only.empty() && name != only) || !config::resolveTopic({}, *image.topicConfigs(name)).remoteStorage) continue;
+    if (!context.allows(principal, security::onTopic(Operation::describe, name))) continue;
+    for (int32_t index = 0; index < topic->partitionCount(); ++index) {
+      const metadata::TierHead& head = *image.tierHead({topic->id, index});
+      const NodeId leader = topic->partition(index)->leader;
+      auto& row = response.partitions.emplace_back();
+      row = {.topic = name,
+             .partition = index,
+             .leader = leader.value(),
+             .start = head.start.value(),
+             .tieredEnd = std::max(head.start, head.end).value(),
+             .tieredBytes = head.isEmpty() ? 0 : head.bytes,
+             .maxTimestamp = head.maxTimestamp.value(),
+             .state = leader == kNoNode ? "offline" : "unknown"};
+      const auto status = led.find({topic->id, index});
+      if (status == led.end()) continue;
+      row.localStart = status->second.localStart.value();
+      row.end = status->second.localEnd.value();
+      row.localBytes = static_cast<int64_t>(status->second.localBytes);
+      row.lagBytes = static_cast<int64_t>(status->second.lagBytes);
+      row.state = status->second.state;
+      row.problem = status->second.problem;
+    }
+  }
+  co_return response;
+}
+
+kj::Promise<TierResult> inspectTieredPartition(Context& context, const Principal& principal, tier::StoreClient& store,
+                                               const wire::TierRequest& request) {
+  const Result<void> allowed = context.authorize(principal, security::onTopic(Operation::describe, request.topic));
+  if (!allowed) return TierResult(allowed.failure());
+  const metadata::TopicRef topic = context.image().topic(request.topic);
+  if (topic == nullptr || topic->partition(request.partition) == nullptr) {
+    return TierResult(failure(Error::unknownTopicOrPartition, "there is no such partition"));
+  }
+  const TopicIdPartition id{topic->id, request.partition};
+  if (static_cast<tier::Action>(request.action) == tier::Action::list) {
+    return tier::listObjects(store, context.feed(), id);
+  }
+  return tier::verifyObjects(store, context.feed(), id, Offset(request.offset));
+}
+
+kj::Promise<TierResult> dispatchTierAction(Context& context, const Principal& principal, tier::Tiering& tiering,
+                                           const wire::TierRequest& request) {
+  const Duration timeout = std::min(durationOfMs(request.timeoutMs), kTierListingMax);
+  const tier::RestoreContext restore{tiering.store(), tiering.restoreSource(), context.feed(), context.controller(),
+                                     context.startConfig().settings()};
+  switch (static_cast<tier::Action>(request.action)) {
+    case tier::Action::status: return describeTiers(context, principal, request.topic);
+    case tier::Action::list:
+    case tier::Action::verify: return inspectTieredPartition(context, principal, tiering.store(), request);
+    case tier::Action::collectGarbage:
+      return tier::collectGarbage(tiering.store(), context.feed().image(), request.validateOnly, timeout);
+    case tier::Action::survey: return restore.source.survey(context.feed().image(), request.sourceCluster, timeout);
+    case tier::Action::restoreSettings: return tier::restoreSettings(restore, request);
+    case tier::Action::restoreTopic: return tier::restoreTopic(restore, request);
+    case tier::Action::groupOffsets: return tier::readGroupOffsets(restore, request);
+  }
+  return TierResult(failure(Error::invalidRequest, "this broker does not know action {}; upgrade it", request.action));
+}
+
+void auditTierAction(Context& context, const Principal& principal, const wire::TierRequest& request, Error outcome) {
+  if (request.validateOnly) return;
+  const auto action = static_cast<tier::Action>(request.action);
+  const std::string cluster = security::Resource::cluster().toString();
+  const std::string source = fmt::format("from cluster {}{}", request.sourceCluster, request.adopt ? ", adopted" : "");
+  if (action == tier::Action::collectGarbage) context.audit().changed(principal, "TierGc", cluster, outcome);
+  if (action == tier::Action::restoreSettings) context.audit().changed(principal, "TierRestore", cluster, outcome, source);
+  if (action == tier::Action::restoreTopic) {
+    context.audit().changed(principal, "TierRestore", security::Resource::topic(request.topic).toString(), outcome,
+                            source);
+  }
+}
+
+}  // namespace
+
+Co<TierResult> performTierAction(Context& context, const Principal& principal, wire::TierRequest request) {
+  const auto action = static_cast<tier::Action>(request.action);
+  const bool onlyDescribes = action == tier::Action::status || action == tier::Action::list;
+  const Result<void> allowed =
+      context.authorize(principal, security::onCluster(onlyDescribes ? Operation::describe : Operation::alter));
+  if (!allowed) co_return allowed.failure();
+  tier::Tiering* tiering = context.tieringOf(context.shard().index());
+  if (tiering == nullptr) {
+    co_return failure(Error::invalidConfig, "broker {} has no remote.log.storage.url; see: mq help tiering",
+                      context.node());
+  }
+  TierResult response = co_await dispatchTierAction(context, principal, *tiering, request);
+  auditTierAction(context, principal, request, response.errorCode());
+  if (response) response->url = tiering->store().url();
+  co_return response;
+}
+
+}  // namespace mq::admin

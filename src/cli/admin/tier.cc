@@ -1,0 +1,306 @@
+// `mq tier status|list|verify|gc|recall`.
+#include <algorithm>
+#include <set>
+#include <thread>
+
+#include "cli/admin/tier_client.h"
+#include "cli/client/config_admin.h"
+#include "cli/client/partition_admin.h"
+#include "cli/commands.h"
+#include "cli/output.h"
+
+namespace mq::cli {
+namespace {
+
+using TierPartition = wire::TierResponse::TierPartition;
+
+constexpr std::chrono::milliseconds kRecallPollInterval{250};
+
+std::string tierNumber(int64_t value) { return value < 0 ? "-" : std::to_string(value); }
+std::string tierBytes(const Arguments& arguments, int64_t bytes) {
+  return bytes >= 0 && isForPeople(arguments) ? humanBytes(static_cast<uint64_t>(bytes)) : tierNumber(bytes);
+}
+
+// Every broker lists the tiered partitions, and adds the details of those that it leads. `topic`: empty for all.
+std::vector<TierPartition> tieredPartitions(Client& client, const std::string& topic) {
+  const wire::TierRequest request{.action = std::to_underlying(tier::Action::status), .topic = topic};
+  const auto askBroker = [&](int32_t broker) {
+    requireTierSupport(client, broker);
+    wire::TierResponse response = client.call(request, broker);
+    failOnError("cannot describe tiered storage", response.errorCode, response.errorMessage);
+    return std::move(response.partitions);
+  };
+  std::map<TopicPartition, TierPartition> rows;
+  std::set<int32_t> leaders;
+  for (TierPartition& row : askBroker(Client::kAnyBroker)) {
+    if (row.leader >= 0 && row.end < 0) leaders.insert(row.leader);
+    rows[{row.topic, row.partition}] = row;
+  }
+  for (const int32_t leader : leaders) {
+    try {
+      for (TierPartition& row : askBroker(leader)) {
+        if (row.end >= 0) rows[{row.topic, row.partition}] = row;
+      }
+    } catch (const CommandError& error) {
+      for (auto& [name, row] : rows) {
+        if (row.leader == leader) row.problem = error.message;
+      }
+    }
+  }
+  std::vector<TierPartition> all;
+  all.reserve(rows.size());
+  for (auto& [name, row] : rows) all.push_back(std::move(row));
+  return all;
+}
+
+[[noreturn]] void failNotTiered(const Client& client, const std::string& topic) {
+  fail(exitNotFound, "topic {} is not tiered; to tier it: {}", quoteShort(topic),
+       client.suggest(fmt::format("config set -t {} remote.storage.enable=true", topic)));
+}
+
+// The tiered partitions that the positionals select; all of them if there is none.
+std::vector<TierPartition> selectedTiers(Client& client, const Arguments& arguments) {
+  if (arguments.positionals().empty()) return tieredPartitions(client, "");
+  std::map<std::string, std::vector<TierPartition>> topics;
+  std::vector<TierPartition> selected;
+  for (const TopicPartition& at : partitionsOf(client, arguments.positionals())) {
+    if (!topics.contains(at.topic)) topics[at.topic] = tieredPartitions(client, at.topic);
+    const std::vector<TierPartition>& rows = topics[at.topic];
+    if (rows.empty()) failNotTiered(client, at.topic);
+    const auto row = std::ranges::find(rows, at.partition, &TierPartition::partition);
+    if (row == rows.end()) fail(exitNotFound, "topic {} has no partition {}", quoteShort(at.topic), at.partition);
+    selected.push_back(*row);
+  }
+  return selected;
+}
+
+int runTierStatus(const Arguments& arguments) {
+  Client client(clientOptions(arguments));
+  const std::vector<TierPartition> rows = selectedTiers(client, arguments);
+  std::vector<std::string> head = {"TOPIC", "PARTITION",    "LEADER",      "START",     "TIERED END", "LOCAL START",
+                                   "END",   "TIERED BYTES", "LOCAL BYTES", "LAG BYTES", "STATE"};
+  if (!isForPeople(arguments)) head.emplace_back("PROBLEM");
+  Table table(head, {false, true, true, true, true, true, true, true, true, true});
+  for (const TierPartition& row : rows) {
+    table.row({row.topic, std::to_string(row.partition), tierNumber(row.leader), tierNumber(row.start),
+               tierNumber(row.tieredEnd), tierNumber(row.localStart), tierNumber(row.end),
+               tierBytes(arguments, row.tieredBytes), tierBytes(arguments, row.localBytes),
+               tierBytes(arguments, row.lagBytes), row.state, row.problem});
+  }
+  if (rows.empty() && isForPeople(arguments)) {
+    complain("no topic is tiered; see: mq help tiering");
+    return exitDone;
+  }
+  printTable(table, arguments);
+  std::set<std::string_view> told;
+  for (const TierPartition& row : rows) {
+    if (isForPeople(arguments) && !row.problem.empty() && told.insert(row.topic).second) {
+      printNote("{}-{}: {}", row.topic, row.partition, row.problem);
+    }
+  }
+  return exitDone;
+}
+
+int runTierList(const Arguments& arguments) {
+  TierClient tiers(arguments);
+  Table table({"TOPIC", "PARTITION", "START", "END", "BYTES", "MAX TIME", "KEY"}, {false, true, true, true, true});
+  StepProgress progress;
+  for (const TierPartition& row : selectedTiers(tiers.client(), arguments)) {
+    const std::string name = fmt::format("{}-{}", row.topic, row.partition);
+    progress.show("listing " + name);
+    const auto listed = tiers.require(tier::Action::list, {.topic = row.topic, .partition = row.partition}, name);
+    for (const auto& object : listed.objects) {
+      table.row({row.topic, std::to_string(row.partition), tierNumber(object.firstOffset), tierNumber(object.endOffset),
+                 tierBytes(arguments, object.bytes), isoTime(object.maxTimestamp), object.key});
+    }
+  }
+  progress.clear();
+  return printTable(table, arguments);
+}
+
+int runTierVerify(const Arguments& arguments) {
+  TierClient tiers(arguments);
+  const std::vector<TierPartition> rows = selectedTiers(tiers.client(), arguments);
+  uint64_t total = 0, done = 0;
+  for (const TierPartition& row : rows) total += static_cast<uint64_t>(row.tieredBytes);
+  std::vector<std::string> head = {"TOPIC", "PARTITION", "OBJECTS", "BYTES", "MISSING", "DAMAGED"};
+  Table table(head, {false, true, true, true, true, true});
+  StepProgress progress;
+  bool isIntact = true;
+  for (const TierPartition& row : rows) {
+    const std::string name = fmt::format("{}-{}", row.topic, row.partition);
+    std::map<std::string, std::string> states;  // by key; a large object takes several requests
+    int64_t bytes = 0;
+    wire::TierRequest request{.topic = row.topic, .partition = row.partition, .offset = -1};
+    do {
+      progress.show(fmt::format("verified {} of {}; now {}", humanBytes(done), humanBytes(total), name));
+      const wire::TierResponse step = tiers.require(tier::Action::verify, request, "cannot verify " + name);
+      for (const auto& object : step.objects) {
+        states[object.key] = object.state;
+        done += static_cast<uint64_t>(object.bytes);
+        bytes += object.bytes;
+        if (object.state == tier::kObjectOk) continue;
+        isIntact = false;
+        progress.clear();
+        printNote("{}, offsets {} to {}: {}", name, object.firstOffset, object.endOffset - 1, object.problem);
+      }
+      request.offset = step.nextOffset;
+    } while (request.offset >= 0);
+    const auto count = [&](std::string_view state) {
+      return std::to_string(std::ranges::count_if(states, [&](const auto& item) { return item.second == state; }));
+    };
+    table.row({row.topic, std::to_string(row.partition), std::to_string(states.size()), tierBytes(arguments, bytes),
+               count(tier::kObjectMissing), count(tier::kObjectDamaged)});
+  }
+  progress.clear();
+  printTable(table, arguments);
+  return isIntact ? exitDone : exitUnhealthy;
+}
+
+int runTierGc(const Arguments& arguments) {
+  TierClient tiers(arguments);
+  StepProgress progress;
+  progress.show("listing the store");
+  const auto found = tiers.require(tier::Action::collectGarbage, {.validateOnly = true}, "cannot look for garbage");
+  progress.clear();
+  for (const std::string& note : found.notes) complain(note);
+  const auto bytesOf = [](const auto& objects) {
+    uint64_t sum = 0;
+    for (const auto& object : objects) sum += static_cast<uint64_t>(object.bytes);
+    return humanBytes(sum);
+  };
+  std::vector<wire::TierResponse::TierObject> objects;
+  if (found.objects.empty()) {
+    printNote("{} has no garbage of this cluster", found.url);
+  } else if (arguments.has("dry-run")) {
+    objects = found.objects;
+    printNote("would delete {} ({}); nothing was changed (--dry-run)", counted(objects.size(), "object"), bytesOf(objects));
+  } else {
+    confirm(arguments, fmt::format("delete {} ({}) from {} that no partition uses?", counted(found.objects.size(), "object"),
+                                   bytesOf(found.objects), found.url));
+    while (objects.size() < found.objects.size()) {
+      progress.show(fmt::format("deleted {} of {} objects", objects.size(), found.objects.size()));
+      const auto step = tiers.require(tier::Action::collectGarbage, {}, "cannot delete the garbage");
+      if (step.objects.empty()) break;
+      objects.insert(objects.end(), step.objects.begin(), step.objects.end());
+    }
+    progress.clear();
+    printNote("deleted {} ({})", counted(objects.size(), "object"), bytesOf(objects));
+  }
+  Table table({"KEY", "BYTES", "REASON"}, {false, true});
+  for (const auto& object : objects) table.row({object.key, tierBytes(arguments, object.bytes), object.state});
+  return objects.empty() && isForPeople(arguments) ? exitDone : printTable(table, arguments);
+}
+
+// What the recall has achieved and what it waits for; empty when it is complete.
+std::string recallProgress(const std::vector<TierPartition>& rows) {
+  size_t complete = 0;
+  int64_t offsetsLeft = 0;
+  std::string reason;
+  for (const TierPartition& row : rows) {
+    // Only the leader knows that no upload is under way any more.
+    if (row.start >= row.tieredEnd && row.state == "recalled") {
+      ++complete;
+      continue;
+    }
+    offsetsLeft += std::max<int64_t>((row.localStart < 0 ? row.tieredEnd : row.localStart) - row.start, 0);
+    if (reason.empty() && (!row.problem.empty() || row.leader < 0)) {
+      reason = fmt::format("; partition {}: {}", row.partition, row.leader < 0 ? "it has no leader" : row.problem);
+    }
+  }
+  if (complete == rows.size()) return "";
+  return fmt::format("recalled {} of {}; the leaders lack {}{}", complete, counted(rows.size(), "partition"),
+                     counted(static_cast<uint64_t>(offsetsLeft), "offset"), reason);
+}
+
+int runTierRecall(const Arguments& arguments) {
+  const auto began = std::chrono::steady_clock::now();
+  const std::optional<std::chrono::milliseconds> wait = secondsFlag(arguments, "wait");
+  const std::string topic = checkedTopicName(arguments.positionals()[0]);
+  Client client(clientOptions(arguments));
+  partitionsOf(client, topic);
+  const std::vector<TierPartition> rows = tieredPartitions(client, topic);
+  if (rows.empty()) return printLine(fmt::format("topic {} is not tiered; all of its records are on the brokers", topic));
+  uint64_t bytes = 0;
+  for (const TierPartition& row : rows) bytes += static_cast<uint64_t>(row.tieredBytes);
+  if (arguments.has("dry-run")) {
+    return printLine(fmt::format("would copy up to {} of topic {} to each set of replicas (--dry-run)", humanBytes(bytes), topic));
+  }
+  const Resource resource{kTopicResource, topic};
+  changeSettings(client, resource, {{"remote.log.recall", "true"}}, false);
+  StepProgress progress;
+  for (std::string state; !(state = recallProgress(tieredPartitions(client, topic))).empty();) {
+    progress.show(state);
+    if (wait && std::chrono::steady_clock::now() - began >= *wait) {
+      progress.clear();
+      fail(exitNothing, "{}. The brokers continue; to finish, run: {}", state, client.suggest("tier recall " + topic));
+    }
+    std::this_thread::sleep_for(kRecallPollInterval);
+  }
+  progress.clear();
+  changeSettings(client, resource, {{"remote.storage.enable", "false"}, {"remote.log.recall", std::nullopt}}, false);
+  return printLine(fmt::format("recalled {} of topic {}; it is no longer tiered", humanBytes(bytes), topic));
+}
+
+}  // namespace
+
+std::vector<Command> tierCommands() {
+  const Positional topics = {.name = "TOPIC",
+                             .help = "TOPIC, or TOPIC:0,3 for some of its partitions (default: all tiered topics)",
+                             .required = false,
+                             .repeats = true};
+  return {
+      {.path = "tier",
+       .summary = "Inspect tiered storage, and restore from it",
+       .details = "The brokers access the store, so these commands need none of its credentials. See: mq help tiering"},
+      {.path = "tier status",
+       .summary = "Show which records are in the store and which are local",
+       .details = "The store has the offsets from START to before TIERED END. The leader's disk has those from LOCAL "
+                  "START to before END. LAG BYTES are sealed segments that wait for their upload. The command works "
+                  "while the store is unreachable, and shows why uploads or reads fail.",
+       .positionals = {topics},
+       .flags = withBrokerFlags(withTableFlags({})),
+       .examples = {{"mq tier status", "show all tiered partitions"}},
+       .run = runTierStatus},
+      {.path = "tier list",
+       .summary = "List the objects that hold a topic's records",
+       .details = "An object has the offsets from START to before END. Keys are relative to remote.log.storage.url.",
+       .positionals = {topics},
+       .flags = withBrokerFlags(withTableFlags({})),
+       .examples = {{"mq tier list orders:0", "list the objects of partition 0"}},
+       .run = runTierList,
+       .aliases = "ls"},
+      {.path = "tier verify",
+       .summary = "Download a topic's objects and check them",
+       .details = "A broker reads every object and compares its checksums and offsets with the manifest. The download "
+                  "counts against remote.log.manager.fetch.max.bytes.per.second. Each missing or damaged object is "
+                  "named on stderr, and the exit code is then 10. Put such an object back from a backup or an earlier "
+                  "version, or give up the records up to its end with mq topic trim.",
+       .positionals = {topics},
+       .flags = withBrokerFlags(withTableFlags({})),
+       .examples = {{"mq tier verify orders", "check all tiered records of a topic"}},
+       .run = runTierVerify},
+      {.path = "tier gc",
+       .summary = "Delete objects that no partition uses",
+       .details = "Leaders delete their garbage by themselves. This command also finds what they cannot, such as an "
+                  "upload that arrived after its topic was deleted. It is safe while the cluster runs. Objects of other "
+                  "clusters, of unknown topics and of other programs are only reported.",
+       .flags = withBrokerFlags(withTableFlags({kYes, kDryRun})),
+       .examples = {{"mq tier gc --dry-run", "list the garbage"}},
+       .run = runTierGc},
+      {.path = "tier recall",
+       .summary = "Copy a topic's records back to the brokers and stop tiering it",
+       .details = "Every replica downloads the tiered records, so all must be running and have the disk space. Then the "
+                  "objects are deleted, and the command sets remote.storage.enable=false. Clients are not interrupted. "
+                  "If the command is stopped, the brokers continue; run it again to finish.",
+       .positionals = {{.name = "TOPIC", .help = "a tiered topic"}},
+       .flags = withBrokerFlags(
+           {{.name = "wait", .value = "DURATION", .help = "exit with 3 after this time (default: wait until done)"},
+            kDryRun}),
+       .examples = {{"mq tier recall orders", "make a topic local again"}},
+       .run = runTierRecall},
+      tierRestoreCommand(),
+  };
+}
+
+}  // namespace mq::cli

@@ -1,0 +1,276 @@
+// `mq tier restore`: chooses the source, shows the plan, and has a broker restore the settings and each topic. It commits
+// the group offsets itself, because each group has its own coordinator.
+#include <algorithm>
+#include <thread>
+
+#include <fmt/ranges.h>
+
+#include "cli/admin/tier_client.h"
+#include "cli/client/group_admin.h"
+#include "cli/client/offset_range.h"
+#include "cli/output.h"
+
+namespace mq::cli {
+namespace {
+
+using TierSource = wire::TierResponse::TierSource;
+
+constexpr std::chrono::milliseconds kLeaderPollInterval{100};
+
+struct RestoredTopic {
+  std::string name;  // in this cluster
+  TopicId source;
+  wire::TierResponse result;
+};
+
+std::string describeSources(const std::vector<TierSource>& sources) {
+  std::vector<std::string> texts;
+  texts.reserve(sources.size());
+  for (const TierSource& source : sources) {
+    texts.push_back(fmt::format("{} ({}, last written {})", source.clusterId, counted(source.topics.size(), "topic"),
+                                isoTime(source.written)));
+  }
+  return fmt::format("{}", fmt::join(texts, ", "));
+}
+
+class Restore {
+ public:
+  explicit Restore(const Arguments& arguments)
+      : arguments_(arguments), isWholeCluster_(arguments.has("cluster")), tiers_(checked(arguments)) {}
+
+  int run() {
+    chooseSource();
+    plan();
+    if (arguments_.has("dry-run")) {
+      complain("nothing was changed (--dry-run)");
+      return report();
+    }
+    confirm(arguments_, question());
+    if (isWholeCluster_) tiers_.require(tier::Action::restoreSettings, requestOf(false), "cannot restore the settings");
+    restoreTopics(false);
+    if (isWholeCluster_ || arguments_.has("group-offsets")) restoreGroupOffsets();
+    awaitLeaders();
+    if (!topics_.empty()) {
+      complain("records from END on were not in the store and are lost; new records get those offsets again");
+      if (!arguments_.has("adopt")) complain("the restored topics read the old objects but never delete them: keep those");
+    }
+    return report();
+  }
+
+ private:
+  static const Arguments& checked(const Arguments& arguments) {
+    if (arguments.has("cluster") != arguments.positionals().empty()) {
+      fail(exitUsage, "name either a topic or --cluster; see: mq help tier restore");
+    }
+    if (arguments.has("as") && arguments.has("cluster")) fail(exitUsage, "--as cannot be combined with --cluster");
+    if (arguments.has("from") && !Uuid::parse(arguments.text("from", ""))) {
+      fail(exitUsage, "--from takes a cluster id of 22 characters, not {}", quoteShort(arguments.text("from", "")));
+    }
+    for (const std::string& name : arguments.positionals()) checkedTopicName(name);
+    checkedTopicName(arguments.text("as", ""));
+    return arguments;
+  }
+
+  wire::TierRequest requestOf(bool validateOnly) const {
+    return {.sourceCluster = source_,
+            .adopt = arguments_.has("adopt"),
+            .skipMissing = arguments_.has("skip-missing"),
+            .validateOnly = validateOnly};
+  }
+
+  void chooseSource() {
+    source_ = Uuid::parse(arguments_.text("from", "")).value_or(kZeroUuid);
+    progress_.show("listing the store");
+    const wire::TierResponse survey = tiers_.require(tier::Action::survey, requestOf(true), "cannot list the store");
+    progress_.clear();
+    for (const std::string& note : survey.notes) complain(note);
+    url_ = survey.url;
+    const std::optional<std::string> wanted = arguments_.positional(0);
+    const auto isWanted = [&](const auto& topic) { return !wanted || topic.name == *wanted; };
+    std::vector<TierSource> sources = survey.sources;
+    if (wanted || sources.size() > 1) {
+      std::erase_if(sources, [&](const TierSource& source) { return std::ranges::none_of(source.topics, isWanted); });
+    }
+    if (survey.sources.empty()) {
+      fail(exitNotFound, "{} has nothing to restore from {}; check remote.log.storage.url", url_,
+           source_.isZero() ? "another cluster" : "cluster " + source_.toString());
+    }
+    if (sources.empty()) {
+      fail(exitNotFound, "no other cluster in {} has {}; the clusters are {}", url_,
+           wanted ? "a topic " + quoteShort(*wanted) : "a topic", describeSources(survey.sources));
+    }
+    if (sources.size() > 1) {
+      fail(exitUsage, "{} has several clusters; choose one with --from: {}", url_, describeSources(sources));
+    }
+    source_ = sources[0].clusterId;
+    printNote("the source is cluster {} in {}", describeSources(sources), url_);
+    for (const auto& topic : sources[0].topics) {
+      if (isWanted(topic)) topics_.push_back({arguments_.text("as", topic.name), topic.topicId, {}});
+    }
+  }
+
+  // Nothing changes unless every topic can be restored.
+  void plan() {
+    if (isWholeCluster_) {
+      const auto settings = tiers_.require(tier::Action::restoreSettings, requestOf(true), "cannot restore the cluster");
+      for (const std::string& note : settings.notes) complain(note);
+    }
+    restoreTopics(true);
+    if (outcome_.exitCode() != exitDone) fail(outcome_.exitCode(), "nothing was restored");
+    for (const RestoredTopic& topic : topics_) {
+      if (topic.result.existed) printNote("topic {} exists already and is left as it is", topic.name);
+      for (const std::string& note : topic.result.notes) printNote("topic {}: {}", topic.name, note);
+    }
+  }
+
+  std::string question() const {
+    std::string text = isWholeCluster_ ? fmt::format("restore the settings, the group offsets and {}",
+                                                     counted(topics_.size(), "topic"))
+                                       : "restore topic " + quoteShort(topics_.at(0).name);
+    if (arguments_.has("adopt")) text += ", and take over the objects? The old cluster must never run again";
+    return arguments_.has("adopt") ? text + "." : text + "?";
+  }
+
+  void restoreTopics(bool validateOnly) {
+    size_t done = 0;
+    for (RestoredTopic& topic : topics_) {
+      progress_.show(fmt::format("{} topic {} of {}: {}", validateOnly ? "checking" : "restoring", ++done,
+                                 topics_.size(), topic.name));
+      wire::TierRequest request = requestOf(validateOnly);
+      request.topic = topic.name;
+      request.sourceTopic = topic.source;
+      topic.result = tiers_.send(tier::Action::restoreTopic, request);
+      progress_.clear();
+      outcome_.add("topic " + quoteShort(topic.name), topic.result.errorCode, topic.result.errorMessage);
+    }
+    std::erase_if(topics_, [](const RestoredTopic& topic) { return topic.result.errorCode != Error::none; });
+  }
+
+  // An offset beyond the restored records would make the group skip new ones.
+  std::map<std::string, StoredOffsets> cappedOffsets(const wire::TierResponse& copied) {
+    std::map<std::pair<TopicId, int32_t>, const wire::TierResponse::TierPartition*> restored;
+    for (const RestoredTopic& topic : topics_) {
+      for (const auto& partition : topic.result.partitions) restored[{topic.source, partition.partition}] = &partition;
+    }
+    std::map<std::string, StoredOffsets> groups;
+    size_t capped = 0;
+    for (const auto& offset : copied.offsets) {
+      const auto found = restored.find({offset.topicId, offset.partition});
+      if (found == restored.end()) continue;
+      const int64_t end = found->second->tieredEnd;
+      capped += offset.offset > end ? 1 : 0;
+      groups[offset.group][{found->second->topic, offset.partition}] = {
+          std::min(offset.offset, end), offset.offset > end ? -1 : offset.leaderEpoch, offset.metadata};
+    }
+    if (capped > 0) printNote("lowered {} to the end of the restored records", counted(capped, "committed offset"));
+    return groups;
+  }
+
+  void restoreGroupOffsets() {
+    const auto copied = tiers_.require(tier::Action::groupOffsets, requestOf(false), "cannot read the group offsets");
+    for (const std::string& note : copied.notes) complain(note);
+    std::map<std::string, StoredOffsets> groups = cappedOffsets(copied);
+    size_t done = 0, stored = 0;
+    for (auto& [group, offsets] : groups) {
+      progress_.show(fmt::format("restoring the offsets of group {} of {}", ++done, groups.size()));
+      // What the group has committed in this cluster is newer.
+      for (const auto& present : storedOffsets(tiers_.client(), group)) offsets.erase(present.first);
+      progress_.clear();
+      stored += commitWhenKnown(group, offsets);
+    }
+    printNote("restored {} of {}", counted(stored, "committed offset"), counted(groups.size(), "group"));
+  }
+
+  // A coordinator refuses offsets until its metadata has the new topics.
+  size_t commitWhenKnown(const std::string& group, const StoredOffsets& offsets) {
+    if (offsets.empty()) return 0;
+    Client& client = tiers_.client();
+    const int32_t coordinator = client.coordinatorOf(group);
+    wire::MetadataRequest request{.topics = {{}}, .allowAutoTopicCreation = false};
+    request.topics->resize(1);
+    request.topics->front().name = topics_.back().name;  // the last one that was created
+    const auto deadline = std::chrono::steady_clock::now() + client.timeout();
+    while (std::chrono::steady_clock::now() < deadline) {
+      const wire::MetadataResponse known = client.call(request, coordinator);
+      if (known.topics.empty() || known.topics[0].errorCode != Error::unknownTopicOrPartition) break;
+      std::this_thread::sleep_for(kLeaderPollInterval);
+    }
+    return storeOffsets(client, group, offsets, outcome_).size();
+  }
+
+  // A leader serves once it has read its producers from the store.
+  void awaitLeaders() {
+    size_t done = 0;
+    for (const RestoredTopic& topic : topics_) {
+      progress_.show(fmt::format("waiting for the leaders of topic {} of {}", ++done, topics_.size()));
+      std::vector<int32_t> partitions;
+      for (const auto& partition : topic.result.partitions) partitions.push_back(partition.partition);
+      try {
+        listOffsets(tiers_.client(), topic.name, partitions, -1, Read::uncommitted);
+      } catch (const CommandError& error) {
+        progress_.clear();
+        printNote("topic {} is restored but not readable yet: {}", topic.name, error.message);
+        return;
+      }
+    }
+    progress_.clear();
+  }
+
+  int report() {
+    Table table({"TOPIC", "PARTITION", "START", "END", "BYTES", "MAX TIME"}, {false, true, true, true, true});
+    for (const RestoredTopic& topic : topics_) {
+      for (const auto& row : topic.result.partitions) {
+        const auto bytes = static_cast<uint64_t>(row.tieredBytes);
+        table.row({row.topic, std::to_string(row.partition), std::to_string(row.start), std::to_string(row.tieredEnd),
+                   isForPeople(arguments_) ? humanBytes(bytes) : std::to_string(bytes), isoTime(row.maxTimestamp)});
+      }
+    }
+    printTable(table, arguments_);
+    return outcome_.exitCode();
+  }
+
+  const Arguments& arguments_;
+  const bool isWholeCluster_;
+  TierClient tiers_;
+  StepProgress progress_;
+  Outcome outcome_;
+  std::string url_;
+  Uuid source_;
+  std::vector<RestoredTopic> topics_;
+};
+
+int runTierRestore(const Arguments& arguments) { return Restore(arguments).run(); }
+
+}  // namespace
+
+Command tierRestoreCommand() {
+  return {
+      .path = "tier restore",
+      .summary = "Restore a topic or a whole cluster from the store",
+      .details =
+          "Start a new cluster with the remote.log.storage.url of the lost one, and run this command against it. No "
+          "record is copied: the restored topics read the old objects, at the same offsets. Records that were not "
+          "uploaded are lost, and topics that were not tiered come back empty.\n\n"
+          "--cluster restores all topics, the dynamic settings, ACLs, quotas and group offsets. The store has no "
+          "passwords and no secret settings, so create the users again. If the old cluster enforced ACLs or required a "
+          "login, the new one must do so too; otherwise the command refuses.\n\n"
+          "Without --adopt the old objects are never changed or deleted, which is safe for a rehearsal. With --adopt, "
+          "retention and the deletion of a topic remove them. Adopt only if the old cluster will never run again. An "
+          "interrupted restore can be repeated.",
+      .positionals = {{.name = "TOPIC", .help = "the topic to restore, with its settings and ACLs", .required = false}},
+      .flags = withBrokerFlags(withTableFlags(
+          {{.name = "cluster", .help = "restore everything instead of one topic", .aliases = "all"},
+           {.name = "from", .value = "CLUSTER-ID", .help = "the source, if the store has several clusters"},
+           {.name = "as", .value = "NAME", .help = "give the restored topic another name"},
+           {.name = "group-offsets", .help = "with one topic: also restore the offsets that groups committed for it"},
+           {.name = "adopt", .help = "take over the old objects, so that retention deletes them"},
+           {.name = "skip-missing", .help = "leave gaps for missing objects instead of failing"},
+           kYes,
+           kDryRun})),
+      .examples = {{"mq tier restore --cluster --dry-run", "show what would come back"},
+                   {"mq tier restore --cluster --adopt --yes", "recover from the loss of all disks"},
+                   {"mq tier restore orders --as orders-old", "read a topic of another cluster"}},
+      .run = runTierRestore};
+}
+
+}  // namespace mq::cli
