@@ -23,6 +23,10 @@ class CredentialChecker;
 class QuotaLedger;
 }  // namespace mq::security
 
+namespace mq::tier {
+class Tiering;
+}
+
 namespace mq::admin {
 
 using security::Operation;
@@ -38,6 +42,7 @@ struct ContextOptions {
   // Both belong to the node, and all shards share them.
   security::CredentialChecker* credentials = nullptr;  // null: no client can log in
   security::QuotaLedger* quotas = nullptr;             // null: quotas are not enforced
+  std::vector<tier::Tiering*> tiering = {};            // by shard; empty: the node has no tiered storage
 };
 
 class Context {
@@ -78,6 +83,7 @@ class Context {
   coordinator::GroupCoordinator& coordinatorOf(uint32_t shard) { return *shards_[shard].groups; }
   coordinator::TransactionCoordinator& transactionsOf(uint32_t shard) { return *shards_[shard].transactions; }
   coordinator::TransactionGate& gateOf(uint32_t shard) { return *shards_[shard].gate; }
+  tier::Tiering* tieringOf(uint32_t shard) { return options_.tiering.empty() ? nullptr : options_.tiering[shard]; }
   const std::vector<coordinator::CoordinatorShard>& coordinators() const { return shards_; }  // by shard
 
   // Whether group.version is at 1 or above, so that members may use the consumer protocol (KIP-848).

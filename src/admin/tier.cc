@@ -107,7 +107,8 @@ void auditTierAction(Context& context, const Principal& principal, const wire::T
   const std::string cluster = security::Resource::cluster().toString();
   const std::string source = fmt::format("from cluster {}{}", request.sourceCluster, request.adopt ? ", adopted" : "");
   if (action == tier::Action::collectGarbage) context.audit().changed(principal, "TierGc", cluster, outcome);
-  if (action == tier::Action::restoreSettings) context.audit().changed(principal, "TierRestore", cluster, outcome, source);
+  if (action == tier::Action::restoreSettings)
+    context.audit().changed(principal, "TierRestore", cluster, outcome, source);
   if (action == tier::Action::restoreTopic) {
     context.audit().changed(principal, "TierRestore", security::Resource::topic(request.topic).toString(), outcome,
                             source);

@@ -9,7 +9,6 @@ class TierCopies final : private tier::OffsetsSource {
  public:
   TierCopies(tier::StoreClient& store, controller::MetadataFeed& feed, coordinator::CoordinatorShard coordinator,
              const config::BrokerConfig& config);
-  ~TierCopies() noexcept(false) override {}
   KJ_DISALLOW_COPY(TierCopies);
 
   tier::ClusterCopier& copier() { return copier_; }

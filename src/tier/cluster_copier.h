@@ -24,7 +24,7 @@ class OffsetsSource {
     friend bool operator==(const Led&, const Led&) = default;
   };
 
-  virtual ~OffsetsSource() = default;
+  virtual ~OffsetsSource() noexcept(false) {}
   virtual std::vector<Led> led() = 0;
   virtual Co<Result<OffsetsCopy>> read(int32_t partition) = 0;  // fails while the partition loads
 };

@@ -8,6 +8,7 @@
 
 #include "controller/metadata_feed.h"
 #include "replica/partitions.h"
+#include "tier/restore_source.h"
 #include "tier/tier_reader.h"
 #include "tier/tiered_partition.h"
 
@@ -31,6 +32,7 @@ class Tiering final : private replica::Tier {
 
   StoreClient& store() { return store_; }
   TierReader& reader() { return reader_; }
+  RestoreSource& restoreSource() { return restoreSource_; }
   std::vector<PartitionStatus> status() const;
   // Why the objects of deleted topics cannot be removed; nullopt if nothing has failed.
   const std::optional<std::string>& purgeProblem() const { return purgeProblem_; }
@@ -54,6 +56,7 @@ class Tiering final : private replica::Tier {
   replica::Partitions& partitions_;
   StoreClient store_;
   TierReader reader_;
+  RestoreSource restoreSource_{store_};
   HeadProposer proposer_;
   WorkContext context_;
   std::map<TopicIdPartition, std::unique_ptr<TieredPartition>> tiered_;

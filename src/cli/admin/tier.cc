@@ -174,10 +174,11 @@ int runTierGc(const Arguments& arguments) {
     printNote("{} has no garbage of this cluster", found.url);
   } else if (arguments.has("dry-run")) {
     objects = found.objects;
-    printNote("would delete {} ({}); nothing was changed (--dry-run)", counted(objects.size(), "object"), bytesOf(objects));
+    printNote("would delete {} ({}); nothing was changed (--dry-run)", counted(objects.size(), "object"),
+              bytesOf(objects));
   } else {
-    confirm(arguments, fmt::format("delete {} ({}) from {} that no partition uses?", counted(found.objects.size(), "object"),
-                                   bytesOf(found.objects), found.url));
+    confirm(arguments, fmt::format("delete {} ({}) from {} that no partition uses?",
+                                   counted(found.objects.size(), "object"), bytesOf(found.objects), found.url));
     while (objects.size() < found.objects.size()) {
       progress.show(fmt::format("deleted {} of {} objects", objects.size(), found.objects.size()));
       const auto step = tiers.require(tier::Action::collectGarbage, {}, "cannot delete the garbage");
@@ -218,13 +219,15 @@ int runTierRecall(const Arguments& arguments) {
   const std::optional<std::chrono::milliseconds> wait = secondsFlag(arguments, "wait");
   const std::string topic = checkedTopicName(arguments.positionals()[0]);
   Client client(clientOptions(arguments));
-  partitionsOf(client, topic);
+  partitionsOf(client, arguments.positionals());  // fails if there is no such topic
   const std::vector<TierPartition> rows = tieredPartitions(client, topic);
-  if (rows.empty()) return printLine(fmt::format("topic {} is not tiered; all of its records are on the brokers", topic));
+  if (rows.empty())
+    return printLine(fmt::format("topic {} is not tiered; all of its records are on the brokers", topic));
   uint64_t bytes = 0;
   for (const TierPartition& row : rows) bytes += static_cast<uint64_t>(row.tieredBytes);
   if (arguments.has("dry-run")) {
-    return printLine(fmt::format("would copy up to {} of topic {} to each set of replicas (--dry-run)", humanBytes(bytes), topic));
+    return printLine(
+        fmt::format("would copy up to {} of topic {} to each set of replicas (--dry-run)", humanBytes(bytes), topic));
   }
   const Resource resource{kTopicResource, topic};
   changeSettings(client, resource, {{"remote.log.recall", "true"}}, false);
@@ -282,17 +285,19 @@ std::vector<Command> tierCommands() {
        .run = runTierVerify},
       {.path = "tier gc",
        .summary = "Delete objects that no partition uses",
-       .details = "Leaders delete their garbage by themselves. This command also finds what they cannot, such as an "
-                  "upload that arrived after its topic was deleted. It is safe while the cluster runs. Objects of other "
-                  "clusters, of unknown topics and of other programs are only reported.",
+       .details =
+           "Leaders delete their garbage by themselves. This command also finds what they cannot, such as an "
+           "upload that arrived after its topic was deleted. It is safe while the cluster runs. Objects of other "
+           "clusters, of unknown topics and of other programs are only reported.",
        .flags = withBrokerFlags(withTableFlags({kYes, kDryRun})),
        .examples = {{"mq tier gc --dry-run", "list the garbage"}},
        .run = runTierGc},
       {.path = "tier recall",
        .summary = "Copy a topic's records back to the brokers and stop tiering it",
-       .details = "Every replica downloads the tiered records, so all must be running and have the disk space. Then the "
-                  "objects are deleted, and the command sets remote.storage.enable=false. Clients are not interrupted. "
-                  "If the command is stopped, the brokers continue; run it again to finish.",
+       .details =
+           "Every replica downloads the tiered records, so all must be running and have the disk space. Then the "
+           "objects are deleted, and the command sets remote.storage.enable=false. Clients are not interrupted. "
+           "If the command is stopped, the brokers continue; run it again to finish.",
        .positionals = {{.name = "TOPIC", .help = "a tiered topic"}},
        .flags = withBrokerFlags(
            {{.name = "wait", .value = "DURATION", .help = "exit with 3 after this time (default: wait until done)"},

@@ -1,5 +1,5 @@
-// `mq tier restore`: chooses the source, shows the plan, and has a broker restore the settings and each topic. It commits
-// the group offsets itself, because each group has its own coordinator.
+// `mq tier restore`: chooses the source, shows the plan, and has a broker restore the settings and each topic. It
+// commits the group offsets itself, because each group has its own coordinator.
 #include <algorithm>
 #include <thread>
 
@@ -9,6 +9,7 @@
 #include "cli/client/group_admin.h"
 #include "cli/client/offset_range.h"
 #include "cli/output.h"
+#include "wire/metadata_request.h"
 
 namespace mq::cli {
 namespace {
@@ -52,7 +53,8 @@ class Restore {
     awaitLeaders();
     if (!topics_.empty()) {
       complain("records from END on were not in the store and are lost; new records get those offsets again");
-      if (!arguments_.has("adopt")) complain("the restored topics read the old objects but never delete them: keep those");
+      if (!arguments_.has("adopt"))
+        complain("the restored topics read the old objects but never delete them: keep those");
     }
     return report();
   }
@@ -112,7 +114,8 @@ class Restore {
   // Nothing changes unless every topic can be restored.
   void plan() {
     if (isWholeCluster_) {
-      const auto settings = tiers_.require(tier::Action::restoreSettings, requestOf(true), "cannot restore the cluster");
+      const auto settings =
+          tiers_.require(tier::Action::restoreSettings, requestOf(true), "cannot restore the cluster");
       for (const std::string& note : settings.notes) complain(note);
     }
     restoreTopics(true);
@@ -186,9 +189,9 @@ class Restore {
     if (offsets.empty()) return 0;
     Client& client = tiers_.client();
     const int32_t coordinator = client.coordinatorOf(group);
-    wire::MetadataRequest request{.topics = {{}}, .allowAutoTopicCreation = false};
-    request.topics->resize(1);
-    request.topics->front().name = topics_.back().name;  // the last one that was created
+    wire::MetadataRequest request;
+    request.allowAutoTopicCreation = false;
+    request.topics.emplace().emplace_back().name = topics_.back().name;  // the last one that was created
     const auto deadline = std::chrono::steady_clock::now() + client.timeout();
     while (std::chrono::steady_clock::now() < deadline) {
       const wire::MetadataResponse known = client.call(request, coordinator);
