@@ -12,7 +12,6 @@ constexpr std::array<std::string_view, Catalog::kColumns> kColumnFiles = {
     "cleaner-offset-checkpoint", "log-start-offset-checkpoint", "recovery-point-offset-checkpoint",
     "high-watermark-checkpoint", "compacted-everywhere-checkpoint"};
 constexpr std::string_view kListFile = "partitions";
-constexpr std::string_view kJournalFile = "partitions.journal";
 constexpr size_t kListKind = Catalog::kColumns;
 constexpr size_t kCatalogFileBytesMax = 1_GiB;
 constexpr uint64_t kJournalBytesMin = 64_KiB;
@@ -89,8 +88,8 @@ void Catalog::load(FileSystem& files, Logger& log) {
     lostRecoveryPoints_ |= column == recoveryPoint;
     staleFiles_ |= 1U << column;
   }
-  hasJournal_ = files.exists(path(kJournalFile));
-  if (hasJournal_) replay(files.readFile(path(kJournalFile), kCatalogFileBytesMax));
+  hasJournal_ = files.exists(path(kCatalogJournalFile));
+  if (hasJournal_) replay(files.readFile(path(kCatalogJournalFile), kCatalogFileBytesMax));
 }
 
 // The last process may not have synced what is read here. So the lines become pending again, and the first write
@@ -114,7 +113,7 @@ void Catalog::replay(std::string_view journal) {
         refuseDirectory(
             "{} is damaged before byte {}. Restore the data directory, or empty it and let the node copy "
             "its partitions from other replicas",
-            path(kJournalFile), lineAt);
+            path(kCatalogJournalFile), lineAt);
       }
     }
   }
@@ -185,7 +184,7 @@ void Catalog::erase(Column column, const TopicPartition& name, const TopicId& to
 
 Catalog::Write Catalog::beginWrite(bool isLast) {
   Write write;
-  write.journalPath = path(kJournalFile);
+  write.journalPath = path(kCatalogJournalFile);
   write.lines = std::exchange(pending_, {});
   if (hasJournal_ || (listed_.size() >= journalFrom_ && !write.lines.empty())) {
     write.journalAt = journalBytes_;

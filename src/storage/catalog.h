@@ -25,6 +25,8 @@
 
 namespace mq::storage {
 
+inline constexpr std::string_view kCatalogJournalFile = "partitions.journal";
+
 class Catalog {
  public:
   // In the order of writing; the list comes last. A cleaner offset that is too high would hide records from compaction

@@ -414,6 +414,7 @@ std::optional<Failure> LogAppender::noteGaps(Offset below) {
     file->write(0, asBytes(fmt::format("{}\n", below)));
     log_.durability.noteFile(std::move(file));
     if (isNew) log_.durability.noteName();
+    log_.journal.bypassUntilSynced();
     log_.segments.setGapsEnd(below);
   } catch (...) {
     return log_.ioFailed("recording offset gaps in " + log_.directory, caughtException());
@@ -559,8 +560,8 @@ void LogAppender::flush() {
   HeldSegment* active = log_.segments.empty() ? nullptr : &log_.segments.active();
   const uint64_t size = active == nullptr ? 0 : active->segment->size();
   int64_t records = 0;
+  std::vector<Bytes> pieces;
   try {
-    std::vector<Bytes> pieces;
     std::vector<BatchMark> marks;
     for (Queued& queued : writes) {
       if (queued.bytes.empty()) continue;
@@ -587,7 +588,12 @@ void LogAppender::flush() {
       log_.metrics.appendedBytes.add(queued.bytes.size());
       log_.home.wrote(queued.bytes.size());
     }
-    log_.durability.wrote({end, end_}, records);
+    log_.durability.wrote({.offsets = {end, end_},
+                           .segment = active->segment->base(),
+                           .position = size,
+                           .pieces = pieces,
+                           .bytes = active->segment->size() - size,
+                           .records = records});
   }
   for (Queued& queued : writes) {
     if (queued.pending) queued.pending->answer->fulfill(Result<Appended>(queued.answer));

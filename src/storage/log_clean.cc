@@ -45,7 +45,10 @@ std::optional<CleanRange> LogCleaning::cleanRange() {
   // What a record is dropped for has to be safe itself: committed, stable, and on the disk with the marker that says
   // so.
   Offset bound = log_.offsets.lastStable(log_.offsets.highWatermark());
-  if (log_.durability.syncedEnd() < log_.appender.end()) bound = std::min(bound, log_.durability.syncedStable());
+  if (log_.durability.persistentEnd() < log_.appender.end()) bound = std::min(bound, log_.durability.syncedStable());
+  bound = std::min(bound, log_.journal.voidEnd());
+  // A busy log need not wait for the next checkpoint to move these limits.
+  if (log_.journal.hasUnsynced() && bound < log_.segments.active().segment->base()) log_.durability.requestSyncLater();
   const WallMs now = log_.home.wall.now();
   range.uncleanable = log_.segments.begin()->first;
   WallMs earliest(INT64_MAX);
@@ -90,7 +93,7 @@ std::optional<CleanPlan> LogCleaning::planClean(CleanRange range) {
     LastOfProducer last{.epoch = producer.epoch};
     for (size_t i = 0; i < producer.batchCount; ++i) {
       // What is not on the disk yet may be lost, and then an earlier batch is the last.
-      if (producer.batches[i].lastOffset < log_.durability.syncedEnd())
+      if (producer.batches[i].lastOffset < log_.durability.persistentEnd())
         last.lastOffset = producer.batches[i].lastOffset;
     }
     if (producer.batchCount == 0 || (last.lastOffset.value() >= 0 && last.lastOffset < range.uncleanable)) {

@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "base/check.h"
+#include "storage/directory_files.h"
 #include "storage/file_names.h"
 #include "storage/log_directory_state.h"
 #include "storage/partition_metadata.h"
@@ -14,15 +15,8 @@
 namespace mq::storage {
 namespace {
 
-constexpr std::string_view kOwnerFile = "mq-directory";
-constexpr std::string_view kLockFile = ".lock";
 constexpr std::string_view kCleanFile = "clean-shutdown";
-constexpr std::string_view kReserveFile = "reserve";
-constexpr std::string_view kQuarantine = "quarantine";
 constexpr std::string_view kDeleteSuffix = "-delete";
-constexpr int kFormat = 1;
-// While the catalog may have a journal. A release that would ignore the journal refuses this format.
-constexpr int kJournalFormat = 2;
 constexpr std::string_view kKafkaFiles[] = {"meta.properties", ".kafka_cleanshutdown", "cleaner-offset-checkpoint"};
 
 template <class T>
@@ -31,44 +25,6 @@ std::optional<T> number(std::string_view text) {
   auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
   if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
   return value;
-}
-
-struct OwnerFile {
-  int64_t format = 0;
-  Uuid clusterId;
-  int32_t node = 0;
-  Uuid directoryId;
-
-  std::string encode() const {
-    return fmt::format(
-        "# The identity of this mq data directory. Not to be edited.\nformat={}\n{}node.id={}\ndirectory.id={}\n",
-        format, clusterId.isZero() ? "" : fmt::format("cluster.id={}\n", clusterId), node, directoryId);
-  }
-  static OwnerFile decode(std::string_view text, const std::string& path) {
-    OwnerFile owner;
-    bool cluster = true, node = false, directory = false;  // without a cluster: of none yet
-    while (auto line = takeLine(text)) {
-      size_t equals = line->find('=');
-      if (line->starts_with('#') || equals == std::string_view::npos) continue;
-      std::string_view key = line->substr(0, equals), value = line->substr(equals + 1);
-      if (key == "format") owner.format = number<int64_t>(value).value_or(0);
-      if (key == "cluster.id") cluster = Uuid::parse(value) && (owner.clusterId = *Uuid::parse(value), true);
-      if (key == "node.id") node = number<int32_t>(value) && (owner.node = *number<int32_t>(value), true);
-      if (key == "directory.id") directory = Uuid::parse(value) && (owner.directoryId = *Uuid::parse(value), true);
-    }
-    if (owner.format > kJournalFormat) {
-      refuseDirectory(
-          "{} has format {}, written by a newer mq. This version supports formats up to {}. Nothing was changed", path,
-          owner.format, kJournalFormat);
-    }
-    if (owner.format < 1 || !cluster || !node || !directory) refuseDirectory("{} is damaged: {}", path, text);
-    return owner;
-  }
-};
-
-void storeFormat(FileSystem& files, const std::string& ownerPath, int format) {
-  OwnerFile owner = OwnerFile::decode(files.readFile(ownerPath, 64_KiB), ownerPath);
-  if (std::exchange(owner.format, format) != format) files.replaceFile(ownerPath, owner.encode());
 }
 
 // "<topic>-<number>"
@@ -99,20 +55,13 @@ bool isIncompressible(FileSystem& files, const std::string& path) {
   return std::ranges::any_of(start, [](uint8_t byte) { return byte != 0; });
 }
 
-void removeTree(FileSystem& files, const std::string& path) {
-  for (const DirectoryEntry& entry : files.list(path)) {
-    std::string inside = path + "/" + entry.name;
-    entry.isDirectory ? removeTree(files, inside) : files.remove(inside);
-  }
-  files.removeDirectory(path);
-}
-
 }  // namespace
 
 LogDirectory::State::State(Shard& shard0, Options o)
     : shard(shard0),
       options(std::move(o)),
       tuning(options.tuning),
+      identity(std::make_shared<IdentityFile>(shard0.files(), options.path)),
       catalog(options.path, options.journalFromPartitions),
       dirtyPercents(shard0.count(), 0),
       members(shard0.count(), nullptr),
@@ -124,11 +73,10 @@ LogDirectory::State::State(Shard& shard0, Options o)
 
 void LogDirectory::State::claim(const DirectoryOwner& owner) {
   FileSystem& files = shard.files();
-  const std::string ownerPath = path(kOwnerFile);
   // Looks only: what is refused stays as it is.
-  auto read = [&]() -> std::optional<OwnerFile> {
+  auto read = [&]() -> std::optional<DirectoryIdentity> {
     if (!files.exists(options.path)) return std::nullopt;
-    if (!files.exists(ownerPath)) {
+    if (!identity->exists()) {
       for (std::string_view name : kKafkaFiles) {
         if (files.exists(path(name))) {
           refuseDirectory(
@@ -138,7 +86,7 @@ void LogDirectory::State::claim(const DirectoryOwner& owner) {
       }
       for (const DirectoryEntry& entry : files.list(options.path)) {
         bool known = entry.name.starts_with('.') || entry.name == "lost+found" ||
-                     entry.name == std::string(kOwnerFile) + ".tmp" ||
+                     entry.name == std::string(kIdentityFile) + ".tmp" ||
                      std::ranges::find(options.otherNames, entry.name) != options.otherNames.end();
         if (!known) {
           refuseDirectory("{} is not empty ({} is there) and not a data directory of mq. Choose another directory",
@@ -147,7 +95,7 @@ void LogDirectory::State::claim(const DirectoryOwner& owner) {
       }
       return std::nullopt;
     }
-    OwnerFile found = OwnerFile::decode(files.readFile(ownerPath, 64_KiB), ownerPath);
+    const DirectoryIdentity found = identity->read();
     if (found.node != owner.node.value()) {
       refuseDirectory("{} belongs to node {}, not to node {}", options.path, found.node, owner.node);
     }
@@ -158,23 +106,16 @@ void LogDirectory::State::claim(const DirectoryOwner& owner) {
   };
   read();
   makeDurably(files, options.path);
-  int64_t holder = 0;
-  auto locked = files.lock(path(kLockFile), &holder);
-  if (!locked) {
-    if (holder > 0) refuseDirectory("{} is in use by process {}", options.path, holder);
-    refuseDirectory("{} is in use by another process", options.path);
-  }
-  lock = std::move(*locked);
-  std::optional<OwnerFile> found = read();  // whoever held the lock before us may have been the first
+  lock = identity->lockDirectory();
+  std::optional<DirectoryIdentity> found = read();  // whoever held the lock before us may have been the first
   if (!found) {
     isNew = true;
-    found = OwnerFile{.format = kFormat,
-                      .clusterId = owner.clusterId ? *owner.clusterId
-                                   : owner.joins   ? Uuid()
-                                                   : shard.random().uuid(),
-                      .node = owner.node.value(),
-                      .directoryId = shard.random().uuid()};
-    files.replaceFile(ownerPath, found->encode());
+    found = DirectoryIdentity{.clusterId = owner.clusterId ? *owner.clusterId
+                                           : owner.joins   ? Uuid()
+                                                           : shard.random().uuid(),
+                              .node = owner.node.value(),
+                              .directoryId = shard.random().uuid()};
+    identity->create(*found);
   }
   clusterId = found->clusterId;
   directoryId = found->directoryId;
@@ -184,9 +125,8 @@ void LogDirectory::State::adopt(const Uuid& cluster) {
   if (clusterId == cluster) return;
   if (!clusterId.isZero())
     refuseDirectory("{} belongs to cluster {}, not to cluster {}", options.path, clusterId, cluster);
-  OwnerFile owner = OwnerFile::decode(shard.files().readFile(path(kOwnerFile), 64_KiB), path(kOwnerFile));
-  owner.clusterId = clusterId = cluster;
-  shard.files().replaceFile(path(kOwnerFile), owner.encode());
+  identity->setCluster(cluster);
+  clusterId = cluster;
 }
 
 void LogDirectory::State::readLists() {
@@ -204,7 +144,6 @@ void LogDirectory::State::readLists() {
     files.remove(path(kReserveFile));
     reserved = false;
   }
-  writable = space.available >= floorBytes(space);
   catalog.load(files, shard.log());
   clean = files.exists(path(kCleanFile)) && !catalog.lostRecoveryPoints();  // without them every log is scanned
   setAside = describeSetAside(files, options.path);
@@ -261,8 +200,9 @@ uint64_t LogDirectory::State::reserveBytes(const DiskSpace& now) const {
 
 void LogDirectory::State::join(ShardLogs& logs) { members[logs.shard.index()] = &logs; }
 
-Co<void> LogDirectory::State::leave(uint32_t index, std::vector<TopicPartition> closed) {
+Co<void> LogDirectory::State::leave(uint32_t index, std::vector<TopicPartition> closed, bool isSynced) {
   members[index] = nullptr;
+  keepsJournal |= !isSynced;
   for (TopicPartition& name : closed) recovered.insert(std::move(name));
   co_return;
 }
@@ -306,8 +246,9 @@ Co<OpenTicket> LogDirectory::State::prepareOpen(TopicPartition name, TopicId top
     if (owner == topic) co_return OpenTicket{.files = true, .start = catalog.get(Catalog::logStart, name, topic)};
   }
   // A log start that outlived its log would hide records of this one. Its removal is stored before this one is listed.
+  const bool hadStart = catalog.get(Catalog::logStart, name, topic) > Offset(0);
   catalog.remove(name, topic);
-  co_return OpenTicket{};
+  co_return OpenTicket{.isNew = !hadStart};
 }
 
 void LogDirectory::State::cancelOpen(const TopicPartition& name, const TopicId& topic) {
@@ -524,9 +465,7 @@ Co<std::optional<kj::Exception>> LogDirectory::State::writeCatalog() {
   bool isAppended = false;
   try {
     if (write->journalAt == uint64_t{0} && !write->lines.empty()) {
-      co_await runRetrying(Pool::sync, [&files = shard.files(), owner = path(kOwnerFile)] {
-        storeFormat(files, owner, kJournalFormat);
-      });
+      co_await runRetrying(Pool::sync, [file = identity] { file->beginCatalogJournal(); });
     }
     if (write->journalAt) co_await runRetrying(Pool::sync, [&files = shard.files(), write] { write->append(files); });
     isAppended = true;
@@ -559,6 +498,7 @@ Co<void> LogDirectory::State::watchSpace() {
       space =
           co_await shard.run(Pool::read, [&files = shard.files(), path = options.path] { return files.space(path); });
       failing = false;
+      tellJournalSpace();
       uint64_t floor = floorBytes(space);
       // Back a little above the floor, so that the state does not flicker around it.
       bool now = space.available >= (writable ? floor : floor + floor / 8);
@@ -622,16 +562,9 @@ Co<void> LogDirectory::State::unlinkDirectory(std::string name) {
 }
 
 Co<void> LogDirectory::State::quarantine(std::string name, std::string why) {
-  const std::string aside = path(kQuarantine);
-  const std::string to = co_await shard.run(Pool::sync, [&files = shard.files(), from = path(name), aside, name] {
-    if (!files.exists(from)) return std::string();
-    files.makeDirectory(aside);
-    std::string target = aside + "/" + name;
-    constexpr size_t kStemMax = 240;  // leaves room for the number in a file name of 255 bytes
-    for (int n = 1; files.exists(target); ++n) target = fmt::format("{}/{}.{}", aside, name.substr(0, kStemMax), n);
-    files.rename(from, target);
-    return target;
-  });
+  const std::string aside = path(kQuarantineDirectory);
+  const std::string to = co_await shard.run(
+      Pool::sync, [&files = shard.files(), root = options.path, name] { return moveToQuarantine(files, root, name); });
   if (to.empty()) co_return;
   co_await runRetrying(Pool::sync, [&files = shard.files(), root = options.path, aside] {
     files.syncDirectory(aside);
@@ -657,11 +590,8 @@ Co<void> LogDirectory::State::close() {
     while (writing) co_await shard.after(1ms);
     tasks.cancelAll();
     if (offline) co_return;
-    co_await runRetrying(Pool::sync, [&files = shard.files(), root = options.path, owner = path(kOwnerFile)] {
-      if (files.exists(root + "/partitions.journal")) return;
-      files.syncDirectory(root);  // the removal of the journal
-      storeFormat(files, owner, kFormat);
-    });
+    if (keepsJournal) refuseDirectory("some logs could not be synced, so the next start replays the journal");
+    co_await closeJournal();
     if (size_t left = unrecovered(); left > 0) {
       shard.log().warning("unclean-stop", "{}: {} partitions are not recovered yet. The next start recovers them",
                           options.path, left);
@@ -684,6 +614,7 @@ LogDirectory::LogDirectory(Shard& shard0, Options options, DirectoryOwner owner)
     : state_(std::make_unique<State>(shard0, std::move(options))) {
   state_->claim(owner);
   state_->readLists();
+  state_->openJournal();
   state_->survey();
   state_->startTasks();
 }

@@ -1,7 +1,7 @@
 // LogDirectory: one data directory, owned by this process, this cluster and this node; and LogShard: one shard's logs
 // in it.
 //
-//   mq-directory                      format version, cluster id, node id, directory id (written once)
+//   mq-directory                      format version, cluster id, node id, directory id (identity_file.h)
 //   .lock                             flock, held while the process lives
 //   partitions                        which partitions have files here, with topic ids: a listed one without files is
 //   an
@@ -12,6 +12,7 @@
 //   high-watermark-checkpoint         by topic id; written with the durable marks
 //   compacted-everywhere-checkpoint   by topic id; see Log::compactedEverywhere()
 //   partitions.journal                recent changes to the six files above (catalog.h)
+//   journal/                          recent appends of all logs, until their segments are synced (journal.h)
 //   clean-shutdown                    there after a clean stop; removed durably before anything else is written
 //   reserve                           space that is given up when the disk is full at start
 //   quarantine/                       partition directories that are unknown or damaged: moved aside, never deleted
@@ -82,9 +83,9 @@ class ShardLogs;
 
 class LogDirectory {
  public:
-  // Locks, checks, claims and reads the directory; moves unknown partitions to quarantine, finishes half-done
-  // deletions. Blocks: before anything is served. Throws kj::Exception whose description is one line for the person who
-  // started mq.
+  // Locks, checks, claims and reads the directory; replays the journal, moves unknown partitions to quarantine,
+  // finishes half-done deletions. Blocks: before anything is served. Throws kj::Exception whose description is one line
+  // for the person who started mq.
   LogDirectory(Shard& shard0, Options options, DirectoryOwner owner);
   ~LogDirectory();
   KJ_DISALLOW_COPY(LogDirectory);

@@ -10,6 +10,8 @@
 
 #include "runtime/tasks.h"
 #include "storage/catalog.h"
+#include "storage/identity_file.h"
+#include "storage/journal.h"
 #include "storage/log_directory.h"
 #include "storage/recovery.h"
 #include "storage/retry.h"
@@ -22,6 +24,7 @@ class ShardLogs;
 struct OpenTicket {
   bool files = false;   // there may be some
   bool listed = false;  // there must be some
+  bool isNew = false;   // there are none, and no log start of an earlier log is stored
   bool clean = false;
   bool cancelled = false;
   StoredOffsets offsets;
@@ -42,12 +45,13 @@ struct LogDirectory::State {
   void claim(const DirectoryOwner& owner);
   void adopt(const Uuid& cluster);
   void readLists();
+  void openJournal();
   void survey();
   void startTasks();
 
   // --- for LogShards
   void join(ShardLogs& logs);
-  Co<void> leave(uint32_t shard, std::vector<TopicPartition> closed);
+  Co<void> leave(uint32_t shard, std::vector<TopicPartition> closed, bool isSynced);
   Co<OpenTicket> prepareOpen(TopicPartition name, TopicId topic, WasDeleted wasDeleted);
   void cancelOpen(const TopicPartition& name, const TopicId& topic);
   kj::Promise<void> list(TopicPartition name, TopicId topic);
@@ -59,6 +63,7 @@ struct LogDirectory::State {
   kj::Promise<void> storeOffsets(const std::vector<MovedOffsets>& moved);
   void noteOffsets(const std::vector<MovedOffsets>& moved);  // as storeOffsets(), but nobody waits
   void goOffline(const std::string& reason);
+  void wakeJournal();
 
   Co<void> settleUnknown(std::function<bool(const TopicIdPartition&)> wasTaken);
   Co<void> close();
@@ -88,10 +93,15 @@ struct LogDirectory::State {
   Co<void> renameDurably(std::string from, std::string to);
   kj::Promise<std::optional<TopicId>> topicOf(const std::string& directory);
   Co<void> makeReserve(uint64_t bytes);
+  void tellJournalSpace();
+  Co<void> watchJournal();
+  Co<bool> checkpoint(Journal::Status status);
+  Co<void> closeJournal();
 
   Shard& shard;
   const Options options;
   Tuning tuning;
+  const std::shared_ptr<IdentityFile> identity;
   std::unique_ptr<FileLock> lock;
   Uuid clusterId;
   Uuid directoryId;
@@ -111,6 +121,12 @@ struct LogDirectory::State {
   std::set<std::pair<TopicPartition, TopicId>> queuedOpens;  // they wait for a name in `open`
   std::vector<std::string> setAside;                         // as describeSetAside() last answered
   std::optional<Instant> closingSince;
+
+  std::shared_ptr<Journal> journal;  // null: there is none. Set before any LogShard exists
+  uint64_t replayedBytes = 0;
+  bool watchesJournal = false;
+  kj::Own<kj::PromiseFulfiller<void>> journalWake;
+  bool keepsJournal = false;  // a shard has stopped with entries that are in no synced segment
 
   uint32_t cleans = 0;  // under way
   WallMs lastClean = kNoTimestamp;

@@ -22,18 +22,27 @@ bool LogDurability::hasUnsynced() const { return syncedEnd_ < log_.appender.end(
 
 void LogDurability::noteDirectory() { newDirectory_ = newNames_ = true; }
 
-void LogDurability::wrote(OffsetRange offsets, int64_t records) {
-  unsyncedRecords_ += records;
+void LogDurability::wrote(const SegmentWrite& write) {
+  const bool mustSync = log_.settings().durability == config::Durability::fsync;
+  const bool isUnknown = !(listed_ || listing_ || syncing_);
+  unsyncedBytes_ += write.bytes;
+  if (mustSync && log_.journal.add(write)) {
+    if (isUnknown) requestSyncLater();
+    return;
+  }
+  unsyncedRecords_ += write.records;
   // One sync gets a log listed; more of them would keep the disk from the list.
-  bool sync = log_.settings().durability == config::Durability::fsync || !(listed_ || listing_ || syncing_);
+  bool sync = mustSync || isUnknown;
   if (unsyncedRecords_ >= log_.settings().flushMessages) {
-    held_ = OffsetRange{held_ ? held_->first : offsets.first, offsets.end};
+    held_ = OffsetRange{held_ ? held_->first : write.offsets.first, write.offsets.end};
     sync = true;
   }
   sync ? requestSync() : armFlushTimer();
 }
 
 void LogDurability::requestSync() { log_.home.syncs.request(*this); }
+
+void LogDurability::requestSyncLater() { log_.home.syncs.requestLater(*this); }
 
 void LogDurability::stopSyncs() { log_.home.syncs.forget(*this); }
 
@@ -63,6 +72,8 @@ Unsynced LogDurability::takeUnsynced() {
   takenEnd_ = log_.appender.end();
   takenStable_ = log_.offsets.lastStable(log_.offsets.highWatermark());
   unsyncedRecords_ = 0;
+  unsynced.bytes = std::exchange(unsyncedBytes_, 0);
+  log_.journal.beginSync();
   return unsynced;
 }
 
@@ -80,8 +91,10 @@ void LogDurability::synced() {
   syncedEnd_ = std::max(syncedEnd_, std::min(takenEnd_, log_.appender.end()));  // the log may have been cut meanwhile
   syncedStable_ = std::min(takenStable_, syncedEnd_);
   if (held_ && syncedEnd_ >= held_->end) held_.reset();
+  log_.journal.endSync(syncedEnd_);
+  if (log_.isRemoved()) return;
+  advanceDurable();
   if (listed_) {
-    advanceDurable();
     if (log_.derived.firstPending()) log_.derived.startWork();
     return;
   }
@@ -123,19 +136,22 @@ void LogDurability::syncFailed(const kj::Exception& reason) {
   newNames_ = newDirectory_ = true;
   log_.home.touch(log_);
   log_.tasks.add(log_.home.shard.after(kShortagePause).then([this, reason] {
-    if (log_.isRemoved() || log_.offline()) return;
+    if ((log_.isRemoved() && !log_.journal.hasUnsynced()) || log_.offline()) return;
     if (!log_.home.mayRetry(reason)) return log_.goOffline(describe(reason));  // ends the stop that waits for this sync
     requestSync();
   }));
 }
 
+Offset LogDurability::persistentEnd() { return log_.journal.extend(syncedEnd_); }
+
 void LogDurability::advanceDurable() {
-  Offset reached = listed_ ? syncedEnd_ : Offset(0);
+  Offset reached = listed_ || log_.journal.coversCreation() ? persistentEnd() : Offset(0);
   if (log_.settings().durability == config::Durability::pageCache) {
     reached = std::max(reached, held_ ? held_->first : log_.appender.end());
   }
   if (reached <= durableEnd_) return;
   durableEnd_ = reached;
+  log_.journal.noteCommit();
   while (!waiters_.empty() && waiters_.begin()->first <= durableEnd_) {
     waiters_.begin()->second->fulfill();
     waiters_.erase(waiters_.begin());

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "storage/log.h"
+#include "storage/log_journal.h"
 #include "storage/recovery.h"
 #include "storage/sync_rounds.h"
 
@@ -17,6 +18,8 @@ class LogDurability final : private Syncable {
 
   Offset syncedEnd() const { return syncedEnd_; }
   Offset syncedStable() const { return syncedStable_; }  // the last stable offset when the last sync began
+  // What survives a power cut, in the segments or in the journal.
+  Offset persistentEnd();
   Offset durableEnd() const { return durableEnd_; }
   bool isListed() const { return listed_; }
   bool isListing() const { return listing_; }
@@ -27,9 +30,10 @@ class LogDurability final : private Syncable {
   void noteDirectory();  // the partition's directory is new
   void noteName() { newNames_ = true; }
   void noteFile(FileRef file) { newFiles_.push_back(std::move(file)); }
-  void wrote(OffsetRange offsets, int64_t records);
+  void wrote(const SegmentWrite& write);
 
   void requestSync();
+  void requestSyncLater();  // no acknowledgement waits for it
   void stopSyncs();
   void advanceDurable();
   kj::Promise<void> whenDurable(Offset end);
@@ -62,6 +66,7 @@ class LogDurability final : private Syncable {
   std::multimap<Offset, kj::Own<kj::PromiseFulfiller<void>>> waiters_;
   std::optional<OffsetRange> held_;  // page-cache: not durable before its sync, by flush.messages
   int64_t unsyncedRecords_ = 0;
+  uint64_t unsyncedBytes_ = 0;
   bool flushTimerArmed_ = false;
 
   bool syncing_ = false;      // a round has what takeUnsynced() gave

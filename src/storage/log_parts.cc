@@ -16,6 +16,7 @@ LogParts::LogParts(ShardLogs& logs, TopicPartition partition, TopicId id, config
                recovered.segments),
       appender(*this, recovered),
       durability(*this, recovered),
+      journal(*this, recovered),
       offsets(*this, recovered),
       derived(*this, recovered),
       start(*this, recovered.start),
@@ -117,9 +118,11 @@ Co<void> LogParts::close() {
 Co<void> LogParts::abandon() {
   removed_ = true;
   appender.flush();  // refuses
-  durability.stopSyncs();
   durability.dropWaiters(Offset(-1), kj::Exception(kj::Exception::Type::FAILED, __FILE__, __LINE__,
                                                    kj::str("the partition is being deleted")));
+  // The same topic id may come back under this name, and must not get these entries.
+  co_await journal.releaseAll();
+  durability.stopSyncs();
   co_await whenIdle();
   for (auto& [base, held] : segments) held.segment->close();
 }

@@ -12,6 +12,7 @@
 #include "storage/log_clean.h"
 #include "storage/log_damage.h"
 #include "storage/log_durability.h"
+#include "storage/log_journal.h"
 #include "storage/log_offsets.h"
 #include "storage/log_read.h"
 #include "storage/log_start.h"
@@ -60,6 +61,7 @@ class LogParts {
   SegmentList segments;
   LogAppender appender;
   LogDurability durability;
+  LogJournal journal;
   LogOffsets offsets;
   DerivedFiles derived;
   LogStart start;

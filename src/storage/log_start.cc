@@ -123,7 +123,8 @@ Co<std::optional<Failure>> LogStart::lowerTo(Offset start) {
 void LogStart::dropSegmentsBelowStart() {
   if (log_.offline() || log_.isRemoved() || log_.truncation.isRunning() || log_.cleaning.isReplacing()) return;
   std::vector<std::string> paths;
-  while (log_.segments.size() > 1 && std::next(log_.segments.begin())->first <= storedStart_) {
+  const Offset below = std::min(storedStart_, log_.journal.voidEnd());
+  while (log_.segments.size() > 1 && std::next(log_.segments.begin())->first <= below) {
     Segment& segment = *log_.segments.begin()->second.segment;
     if (!log_.derived.isDiskFull() && log_.derived.isPending(segment.base())) break;
     const uint64_t bytes = segment.size();

@@ -220,6 +220,7 @@ Co<std::optional<Failure>> LogTruncation::storeLoweredOffsets() {
 // looks like loss. A full disk may refuse that; then nothing has changed.
 Co<std::optional<Failure>> LogTruncation::lowerMark(Offset mark) {
   log_.offsets.beginTruncation(mark);
+  co_await log_.journal.releaseAll();
   while (log_.derived.isWorking() || log_.durability.isListing() || log_.durability.isSyncing() ||
          log_.cleaning.isReplacing())
     co_await log_.home.shard.after(1ms);

@@ -61,6 +61,7 @@ struct StoredOffsets {
 struct RecoveredLog {
   bool exists = false;  // there was a directory
   bool listed = false;  // the data directory's list names it
+  bool isNew = false;   // the data directory knows nothing under its name
   Offset start{0};
   Offset end{0};
   Offset cleanedTo{0};  // everything below has been compacted once

@@ -33,6 +33,7 @@ ShardLogs::ShardLogs(Shard& s, LogDirectory::State& directory)
       tuning(directory.options.tuning),
       files(s.files(), directory.options.openFilesMax),
       syncs(s, directory.options.syncParallel),
+      journal(*this, directory.journal, [&s, &directory] { s.post(0, [&directory] { directory.wakeJournal(); }); }),
       wall(s),
       directory_(directory),
       scrubber_(std::make_unique<Scrubber>(*this)),
@@ -98,6 +99,7 @@ Co<void> ShardLogs::openNow(TopicPartition name, TopicId topic, config::TopicSet
   }
   RecoveredLog recovered;
   recovered.start = recovered.end = ticket.start;
+  recovered.isNew = ticket.isNew;
   if (ticket.files) {
     const std::string directory = options.path + "/" + fmt::format("{}", name);
     RecoverySettings how{.topic = topic,
@@ -172,6 +174,7 @@ Co<void> ShardLogs::closeNow() {
   auto closing = kj::heapArrayBuilder<kj::Promise<void>>(logs.size());
   for (auto& [name, log] : logs) closing.add(log->parts().close());
   co_await kj::joinPromises(closing.finish());
+  const bool isSynced = co_await journal.syncLogs(true);  // also the logs that are being removed
   tasks_.cancelAll();
   for (auto& [name, log] : logs) touch(log->parts());
   auto moved = takeMovedOffsets();
@@ -180,9 +183,8 @@ Co<void> ShardLogs::closeNow() {
   }
   std::vector<TopicPartition> closed;
   for (const auto& [name, log] : logs) closed.push_back(name);
-  co_await shard.call(0, [&directory = directory_, index = shard.index(), closed = std::move(closed)]() mutable {
-    return directory.leave(index, std::move(closed));
-  });
+  co_await shard.call(0, [&directory = directory_, index = shard.index(), closed = std::move(closed),
+                          isSynced]() mutable { return directory.leave(index, std::move(closed), isSynced); });
   // The logs, closed, stay for those who still observe them; they go with this.
 }
 
@@ -242,8 +244,9 @@ std::vector<MovedOffsets> ShardLogs::takeMovedOffsets() {
   return moved;
 }
 
-void ShardLogs::syncTouched() {
+void ShardLogs::syncTouched(bool evenJournaled) {
   for (auto& [name, log] : touched_) {
+    if (log->journal.hasUnsynced() && !evenJournaled) continue;  // the next checkpoint syncs it
     if (log->durability.hasUnsynced() && !log->unusable()) log->durability.requestSync();
   }
 }
@@ -272,7 +275,7 @@ void ShardLogs::noteShortage(const kj::Exception& reason) {
   if (now < nextShortageRelief_) return;
   nextShortageRelief_ = now + kShortagePause;
   files.closeIdle();
-  syncTouched();  // a written file stays open until its sync
+  syncTouched(true);  // a written file stays open until its sync
 }
 
 bool ShardLogs::mayRetry(const kj::Exception& reason) {
@@ -307,7 +310,7 @@ Co<void> ShardLogs::storeMarksRegularly() {
 Co<void> ShardLogs::syncPageCacheRegularly() {
   while (true) {
     co_await shard.after(options.pageCacheSyncInterval);
-    syncTouched();
+    syncTouched(false);
   }
 }
 

@@ -19,6 +19,7 @@
 #include "storage/log_directory_state.h"
 #include "storage/log_parts.h"
 #include "storage/options.h"
+#include "storage/shard_journal.h"
 #include "storage/steady_wall.h"
 #include "storage/sync_rounds.h"
 
@@ -92,6 +93,7 @@ class ShardLogs {
   Tuning tuning;
   FileCache files;
   SyncRounds syncs;
+  ShardJournal journal;
   record::Workspace workspace;  // for work on the loop
   SteadyWall wall;
   LogShard::Figures figures;
@@ -116,7 +118,7 @@ class ShardLogs {
   Co<void> expireProducersRegularly();
   Co<void> trimNow(uint64_t wanted);
   std::vector<MovedOffsets> takeMovedOffsets();
-  void syncTouched();
+  void syncTouched(bool evenJournaled);
   void endTurn();
 
   LogDirectory::State& directory_;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <deque>
 #include <optional>
+#include <ranges>
+#include <set>
 #include <utility>
 
 #include "base/check.h"
@@ -13,13 +15,20 @@ namespace {
 
 constexpr size_t kRoundLogsMax = 32;    // the first of them waits for the last
 constexpr uint64_t kWarmBytes = 2_MiB;  // an append to a page that has left would have to read it first
+constexpr size_t kLaterLogsMax = 16;
+constexpr uint64_t kLaterBytesMax = 8_MiB;
 
-void sync(FileSystem& files, const Unsynced& what) {
+// `done`: the directories that this round has synced. Every name that the round is to cover existed by then.
+void syncLog(FileSystem& files, const Unsynced& what, std::set<std::string>& done) {
   for (const FileRef& file : what.files) {
     file->sync();
     if (what.isCold) file->evict(0, std::max(file->size(), kWarmBytes) - kWarmBytes);
   }
-  for (const std::string& directory : what.directories) files.syncDirectory(directory);
+  for (const std::string& directory : what.directories) {
+    if (done.contains(directory)) continue;
+    files.syncDirectory(directory);
+    done.insert(directory);
+  }
 }
 
 }  // namespace
@@ -31,6 +40,8 @@ struct SyncRounds::State {
   uint32_t parallel;
   std::deque<Syncable*> waiting;  // and in no round; the earliest first
   size_t running = 0;             // rounds
+  std::deque<Syncable*> later;    // may hold logs that no longer wait
+  bool runsLater = false;
   bool startPending = false;
   Figures figures;
   Tasks tasks;  // last: its tasks use what is above
@@ -44,6 +55,7 @@ struct SyncRounds::Round {
   };
   std::vector<Member> members;
   Instant began;
+  bool isLater = false;
 };
 
 SyncRounds::SyncRounds(Shard& shard, uint32_t parallel) : state_(std::make_shared<State>(shard, parallel)) {
@@ -58,12 +70,20 @@ void SyncRounds::request(Syncable& who) {
   startSoon();
 }
 
+void SyncRounds::requestLater(Syncable& who) {
+  if (who.waiting_ || std::exchange(who.waitingLater_, true) || who.round_) return;
+  state_->later.push_back(&who);
+  startSoon();
+}
+
 void SyncRounds::forget(Syncable& who) {
+  who.waitingLater_ = false;
+  std::erase(state_->later, &who);
   if (std::exchange(who.waiting_, false)) std::erase(state_->waiting, &who);
   if (auto place = std::exchange(who.round_, nullptr)) *place = nullptr;
 }
 
-bool SyncRounds::busy() const { return state_->running > 0 || !state_->waiting.empty(); }
+bool SyncRounds::busy() const { return state_->running > 0 || state_->runsLater || !state_->waiting.empty(); }
 const SyncRounds::Figures& SyncRounds::figures() const { return state_->figures; }
 
 // At the end of the turn, when it is known how many there are to share out.
@@ -79,28 +99,44 @@ void SyncRounds::startSoon() {
 void SyncRounds::start() {
   State& state = *state_;
   const size_t share = std::min((state.waiting.size() + state.parallel - 1) / state.parallel, kRoundLogsMax);
-  while (state.running < state.parallel && !state.waiting.empty()) run(std::min(share, state.waiting.size()));
+  while (state.running < state.parallel && !state.waiting.empty()) run(std::min(share, state.waiting.size()), false);
+  if (!state.runsLater && !state.later.empty()) run(kLaterLogsMax, true);
 }
 
-void SyncRounds::run(size_t logs) {
+void SyncRounds::run(size_t logs, bool isLater) {
   State& state = *state_;
-  auto round = std::make_shared<Round>(std::vector<Round::Member>(logs), state.shard.now());
-  for (Round::Member& member : round->members) {
-    member.who = state.waiting.front();
-    state.waiting.pop_front();
-    member.who->waiting_ = false;
-    member.who->round_ = {round, &member.who};
-    member.what = member.who->takeUnsynced();
+  auto round = std::make_shared<Round>(std::vector<Round::Member>(), state.shard.now(), isLater);
+  round->members.reserve(logs);  // the logs point into it
+  std::deque<Syncable*>& queue = isLater ? state.later : state.waiting;
+  for (uint64_t bytes = 0; round->members.size() < logs && !queue.empty() && (!isLater || bytes < kLaterBytesMax);) {
+    Syncable* who = queue.front();
+    queue.pop_front();
+    if (isLater && (!who->waitingLater_ || who->waiting_ || who->round_)) continue;
+    Round::Member& member = round->members.emplace_back(who);
+    who->waiting_ = who->waitingLater_ = false;
+    who->round_ = {round, &member.who};
+    member.what = who->takeUnsynced();
+    bytes += member.what.bytes;
     state.figures.files += member.what.files.size();
   }
+  if (round->members.empty()) return;
   ++state.figures.rounds;
-  ++state.running;
+  if (isLater) {
+    state.runsLater = true;
+  } else {
+    ++state.running;
+  }
   state.shard.offload(
       Pool::sync,
       [round, &files = state.shard.files()] {
+        // With all writes under way, the file system commits its metadata once for the whole round.
+        for (const Round::Member& member : round->members | std::views::drop(1)) {
+          for (const FileRef& file : member.what.files) file->startSync();
+        }
+        std::set<std::string> directories;
         for (Round::Member& member : round->members) {
           try {
-            sync(files, member.what);
+            syncLog(files, member.what, directories);
           } catch (...) {
             member.failure.emplace(caughtException());
           }
@@ -119,6 +155,7 @@ void SyncRounds::finish(Round& round) {
     if (who == nullptr) continue;
     who->round_ = nullptr;
     if (who->waiting_) state.waiting.push_back(who);
+    if (who->waitingLater_) state.later.push_back(who);
     if (member.failure) {
       who->syncFailed(*member.failure);
     } else {
@@ -126,7 +163,11 @@ void SyncRounds::finish(Round& round) {
     }
   }
   state.figures.time.observe(state.shard.now() - round.began);
-  --state.running;
+  if (round.isLater) {
+    state.runsLater = false;
+  } else {
+    --state.running;
+  }
   start();
 }
 

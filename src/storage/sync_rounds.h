@@ -6,6 +6,9 @@
 // it writes meanwhile goes into its next one. Its `synced` is called only when all that it handed over is safe, so its
 // durable end cannot skip a file, and a new segment's name is as safe as what is in it.
 //
+// Syncs that no acknowledgement waits for have a queue of their own (requestLater). One such round runs at a time, and
+// it is small, so that it takes little of the disk from the others.
+//
 // An error goes to the log concerned (it decides whether it matters: a partition that is being deleted does not care)
 // and nothing is retried. Belongs to its shard.
 #pragma once
@@ -26,6 +29,7 @@ struct Unsynced {
   std::vector<FileRef> files;
   std::vector<std::string> directories;  // in which names appeared or vanished
   bool isCold = false;                   // the files leave the page cache afterwards, but for their ends
+  uint64_t bytes = 0;                    // written since the last round
 };
 
 class Syncable {
@@ -39,6 +43,7 @@ class Syncable {
  private:
   friend class SyncRounds;
   bool waiting_ = false;
+  bool waitingLater_ = false;
   std::shared_ptr<Syncable*> round_;  // its place in the round that runs; null: in none
 };
 
@@ -55,7 +60,8 @@ class SyncRounds {
   KJ_DISALLOW_COPY(SyncRounds);
 
   void request(Syncable& who);  // more than once does no harm
-  void forget(Syncable& who);   // it is going away: none of its methods is called any more
+  void requestLater(Syncable& who);
+  void forget(Syncable& who);  // it is going away: none of its methods is called any more
   bool busy() const;
   const Figures& figures() const;
 
@@ -64,7 +70,7 @@ class SyncRounds {
   struct Round;
   void startSoon();
   void start();
-  void run(size_t logs);
+  void run(size_t logs, bool isLater);
   void finish(Round& round);
   std::shared_ptr<State> state_;
 };

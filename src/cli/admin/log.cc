@@ -1,8 +1,11 @@
 // `mq log dump|grep|stat|verify`: what lies in a data directory, ours or Kafka's, of a running broker or a stopped one.
-// Reads only.
+// They only read. `mq log replay` completes the segments of a node that crashed.
+#include <sys/file.h>
+
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
+#include <filesystem>
 #include <map>
 #include <set>
 #include <thread>
@@ -15,6 +18,7 @@
 #include "cli/output.h"
 #include "runtime/tasks.h"
 #include "runtime/uv/file_system.h"
+#include "storage/journal_replay.h"
 
 namespace mq::cli {
 namespace {
@@ -75,6 +79,30 @@ std::vector<Place> placesOf(FileSystem& files, std::string path) {
   return places;
 }
 
+// Whether the data directory has a journal and no running node.
+bool needsReplay(FileSystem& files, const std::string& directory) {
+  try {
+    if (storage::IdentityFile(files, directory).read().journalId.isZero()) return false;
+    const std::string lock = directory + "/.lock";
+    return !files.exists(lock) || ::flock(files.open(lock, OpenMode::read)->descriptor(), LOCK_SH | LOCK_NB) == 0;
+  } catch (const kj::Exception&) {
+    return false;  // not a data directory of mq
+  }
+}
+
+void warnOfJournals(FileSystem& files, std::span<const Place> places) {
+  std::set<std::string> directories;
+  for (const Place& place : places)
+    directories.insert(std::filesystem::path(absolutePath(place.directory)).parent_path());
+  for (const std::string& directory : directories) {
+    if (!needsReplay(files, directory)) continue;
+    complain(
+        fmt::format("warning: {0} was not stopped cleanly, so acknowledged records may be only in its journal. "
+                    "To copy them into the segments, start the node or run: mq log replay {0}",
+                    directory));
+  }
+}
+
 std::vector<Place> allPlaces(FileSystem& files, std::span<const std::string> paths) {
   std::vector<Place> all;
   for (const std::string& path : paths) {
@@ -82,6 +110,7 @@ std::vector<Place> allPlaces(FileSystem& files, std::span<const std::string> pat
     if (places.empty()) fail(exitNothing, "{}: contains no partition directories (such as orders-0)", path);
     all.insert(all.end(), places.begin(), places.end());
   }
+  warnOfJournals(files, all);
   return all;
 }
 
@@ -257,6 +286,35 @@ int runVerify(const Arguments& arguments) {
   return problems == 0 ? exitDone : exitUnhealthy;
 }
 
+class ReplayWarnings final : public Logger {
+ public:
+  bool enabled(LogLevel level) const override { return level >= LogLevel::warning; }
+  void write(LogLevel, std::string_view, std::string_view text) override { complain(std::string(text)); }
+};
+
+int runReplay(const Arguments& arguments) {
+  auto files = realFileSystem();
+  const std::string directory(*arguments.positional(0));
+  if (!files->exists(directory)) fail(exitNotFound, "{}: no such directory", directory);
+  ReplayWarnings warnings;
+  storage::Replayed replayed;
+  try {
+    replayed = storage::replayDirectory(
+        *files, warnings, directory,
+        arguments.has("accept-loss") ? storage::JournalDamage::acceptLoss : storage::JournalDamage::refuse);
+  } catch (const kj::Exception& reason) {
+    fail(exitFailed, "{}", mq::describe(reason));
+  }
+  if (replayed.damage) {
+    complain(
+        fmt::format("warning: the journal was damaged ({}), so acknowledged records may be lost. What is left of it is "
+                    "in {}/quarantine",
+                    *replayed.damage, directory));
+  }
+  fmt::print(stderr, "replayed {} into {}\n", humanBytes(replayed.bytes), counted(replayed.logs, "partition"));
+  return exitDone;
+}
+
 constexpr Positional kPath = {
     .name = "PATH", .help = "a data directory, a partition directory, or one file of a partition", .repeats = true};
 
@@ -287,6 +345,20 @@ std::vector<Command> logCommands() {
        .flags = {{.name = "json", .shortNames = "J", .help = "print records as JSON lines, like 'mq consume -J'"}},
        .examples = {{"mq log grep 'id.:42' mq-data/orders-*", "find the partition and offset of a value"}},
        .run = runGrep},
+      {.path = "log replay",
+       .summary = "Copy the journal of a crashed node into its segments",
+       .details =
+           "After a crash, acknowledged records may be only in the journal. A node replays it when it starts. Run this "
+           "command instead before you copy partition directories, read them with Kafka's tools, or start an older mq. "
+           "The node must be stopped. The command changes nothing if there is no journal.\n\n"
+           "If the journal is damaged, the node and this command refuse it. --accept-loss then keeps the records that "
+           "continue each log without a gap, and moves the journal to quarantine/. In a cluster, the node then copies "
+           "the missing records from other replicas. Partitions without another replica lose them.",
+       .positionals = {{.name = "DIR", .help = "a data directory"}},
+       .flags = {{.name = "accept-loss",
+                  .help = "continue with a damaged journal, and lose the records in its damaged part"}},
+       .examples = {{"mq log replay mq-data", "complete the segments after a power cut"}},
+       .run = runReplay},
       {.path = "log stat",
        .summary = "Count the segments, batches and records of each partition",
        .details =

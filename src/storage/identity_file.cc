@@ -1,0 +1,95 @@
+#include "storage/identity_file.h"
+
+#include "storage/catalog.h"
+#include "storage/text_lines.h"
+
+namespace mq::storage {
+namespace {
+
+constexpr int64_t kPlainFormat = 1;
+constexpr int64_t kJournalFormat = 2;
+
+std::string encodeIdentity(const DirectoryIdentity& identity) {
+  auto unlessZero = [](std::string_view key, const Uuid& id) {
+    return id.isZero() ? "" : fmt::format("{}={}\n", key, id);
+  };
+  return fmt::format(
+      "# The identity of this mq data directory. Not to be edited.\nformat={}\n{}node.id={}\ndirectory.id={}\n{}",
+      identity.format, unlessZero("cluster.id", identity.clusterId), identity.node, identity.directoryId,
+      unlessZero("journal.id", identity.journalId));
+}
+
+}  // namespace
+
+DirectoryIdentity IdentityFile::read() const {
+  const std::string content = files_.readFile(path(), 64_KiB);
+  std::optional<int64_t> format, node;
+  std::optional<Uuid> cluster = Uuid(), journal = Uuid(), directory;
+  for (std::string_view text = content; auto line = takeLine(text);) {
+    const size_t equals = line->find('=');
+    if (line->starts_with('#') || equals == std::string_view::npos) continue;
+    const std::string_view key = line->substr(0, equals), value = line->substr(equals + 1);
+    if (key == "format") format = parseNumber(value, INT64_MAX);
+    if (key == "cluster.id") cluster = Uuid::parse(value);
+    if (key == "node.id") node = parseNumber(value, INT32_MAX);
+    if (key == "directory.id") directory = Uuid::parse(value);
+    if (key == "journal.id") journal = Uuid::parse(value);
+  }
+  if (format && *format > kJournalFormat) {
+    refuseDirectory(
+        "{} has format {}, written by a newer mq. This version supports formats up to {}. Nothing was changed", path(),
+        *format, kJournalFormat);
+  }
+  if (!format || *format < kPlainFormat || !cluster || !node || !directory || !journal) {
+    refuseDirectory("{} is damaged", path());
+  }
+  return {.format = *format,
+          .clusterId = *cluster,
+          .node = static_cast<int32_t>(*node),
+          .directoryId = *directory,
+          .journalId = *format == kJournalFormat ? *journal : Uuid()};
+}
+
+std::unique_ptr<FileLock> IdentityFile::lockDirectory() const {
+  int64_t holder = 0;
+  auto locked = files_.lock(directory_ + "/.lock", &holder);
+  if (locked) return std::move(*locked);
+  if (holder > 0) refuseDirectory("{} is in use by process {}", directory_, holder);
+  refuseDirectory("{} is in use by another process", directory_);
+}
+
+void IdentityFile::create(const DirectoryIdentity& identity) { files_.replaceFile(path(), encodeIdentity(identity)); }
+
+void IdentityFile::change(const std::function<void(DirectoryIdentity&)>& how) {
+  const std::scoped_lock lock(mutex_);
+  DirectoryIdentity identity = read();
+  const std::string before = encodeIdentity(identity);
+  how(identity);
+  // The sync orders earlier changes in the directory before this one. It also completes an interrupted change.
+  files_.syncDirectory(directory_);
+  if (encodeIdentity(identity) != before) create(identity);
+}
+
+void IdentityFile::setCluster(const Uuid& cluster) {
+  change([&](DirectoryIdentity& identity) { identity.clusterId = cluster; });
+}
+
+void IdentityFile::beginCatalogJournal() {
+  change([](DirectoryIdentity& identity) { identity.format = kJournalFormat; });
+}
+
+void IdentityFile::beginJournal(const Uuid& id) {
+  change([&](DirectoryIdentity& identity) {
+    identity.format = kJournalFormat;
+    identity.journalId = id;
+  });
+}
+
+void IdentityFile::endJournals() {
+  change([this](DirectoryIdentity& identity) {
+    identity.journalId = Uuid();
+    if (!files_.exists(directory_ + "/" + std::string(kCatalogJournalFile))) identity.format = kPlainFormat;
+  });
+}
+
+}  // namespace mq::storage

@@ -1,0 +1,121 @@
+#include "storage/journal_files.h"
+
+#include <algorithm>
+#include <cstring>
+#include <new>
+
+#include "runtime/tasks.h"
+#include "storage/text_lines.h"
+
+namespace mq::storage {
+namespace {
+
+static_assert(kFrameAlignment % kDirectAlignment == 0);
+
+// The first write to a block makes the file system commit its metadata, which a small frame should rarely wait for.
+// So such a frame is followed by zeros, up to as many as the file already holds. A large frame can afford the commit.
+constexpr size_t kZeroPieceBytes = 64_KiB;
+constexpr uint64_t kZerosAheadMax = 1_MiB;
+constexpr size_t kLargeFrameBytes = 128_KiB;
+
+// A sync that fails for lack of space has failed like any other: it must not be tried again.
+void syncOrFail(File& file) {
+  try {
+    file.sync();
+  } catch (const kj::Exception& reason) {
+    refuseDirectory("{}", describe(reason));
+  }
+}
+
+}  // namespace
+
+void FreeFrameMemory::operator()(uint8_t* memory) const {
+  ::operator delete(memory, std::align_val_t(kDirectAlignment));
+}
+
+FrameMemory allocateFrameMemory(size_t bytes) {
+  return FrameMemory(static_cast<uint8_t*>(::operator new(bytes, std::align_val_t(kDirectAlignment))));
+}
+
+JournalFiles::JournalFiles(FileSystem& system, Logger& log, std::shared_ptr<IdentityFile> identity,
+                           std::string directory, const Uuid& id, uint64_t fileBytes)
+    : system_(system),
+      log_(log),
+      identity_(std::move(identity)),
+      directory_(std::move(directory)),
+      head_{.id = id, .fileBytes = fileBytes} {}
+
+void JournalFiles::write(uint64_t number, size_t file, uint64_t position, Bytes frame) {
+  if (file == allocated_.size()) create(file);
+  if (file_ == nullptr || file != openFile_) open(file);
+  std::vector<Bytes> pieces{frame};
+  uint64_t end = position + frame.size();
+  if (end > allocated_[file] && frame.size() < kLargeFrameBytes) {
+    if (zeros_ == nullptr) {
+      zeros_ = allocateFrameMemory(kZeroPieceBytes);
+      std::memset(zeros_.get(), 0, kZeroPieceBytes);
+    }
+    const uint64_t ahead = std::clamp<uint64_t>(file * head_.fileBytes + end, kZeroPieceBytes, kZerosAheadMax);
+    for (const uint64_t until = std::min(end + ahead, head_.fileBytes); end < until; end += pieces.back().size()) {
+      pieces.emplace_back(zeros_.get(), std::min<uint64_t>(until - end, kZeroPieceBytes));
+    }
+  }
+  file_->write(position, pieces);
+  syncOrFail(*file_);
+  allocated_[file] = std::max(allocated_[file], end);
+  head_.written = number;
+}
+
+// The file has its full size at once, without blocks, so that a replay notices when it was cut short.
+void JournalFiles::create(size_t file) {
+  system_.makeDirectory(directory_);
+  const FileRef made = system_.open(fmt::format("{}/{}", directory_, file), OpenMode::create);
+  made->truncate(head_.fileBytes);
+  syncOrFail(*made);
+  if (headFile_ == nullptr)
+    headFile_ = system_.open(fmt::format("{}/{}", directory_, kJournalHeadFile), OpenMode::create);
+  system_.syncDirectory(directory_);
+  head_.files = file + 1;
+  storeHead(head_);
+  if (file == 0) identity_->beginJournal(head_.id);
+  allocated_.push_back(0);
+}
+
+void JournalFiles::open(size_t file) {
+  const std::string path = fmt::format("{}/{}", directory_, file);
+  file_ = nullptr;
+  openFile_ = file;
+  try {
+    file_ = system_.open(path, isDirect_ ? OpenMode::direct : OpenMode::readWrite);
+  } catch (const kj::Exception& reason) {
+    if (!isDirect_ || isNoSpace(reason)) throw;
+    file_ = system_.open(path, OpenMode::readWrite);
+    isDirect_ = false;
+    log_.info("journal-buffered", "the file system has no direct I/O, so the journal goes through the page cache ({})",
+              describe(reason));
+  }
+}
+
+// One sector is written as a whole or not at all. Writing in place needs no free space and no descriptor.
+void JournalFiles::storeHead(JournalHead head) {
+  headFile_->write(0, asBytes(head.encode()));
+  syncOrFail(*headFile_);
+  head_ = head;
+  storedWritten_ = head.written;
+}
+
+void JournalFiles::storeFirst(uint64_t first) {
+  JournalHead head = head_;
+  head.first = first;
+  if (allocated_.empty()) {  // no frame was ever written, and create() stores the head
+    head_ = head;
+  } else {
+    storeHead(head);
+  }
+}
+
+void JournalFiles::storeWritten() {
+  if (storedWritten_ < head_.written) storeHead(head_);
+}
+
+}  // namespace mq::storage
