@@ -43,6 +43,13 @@ void ShardGauges::refreshNode() {
   directoryMetrics_.offline.set(directory_.offlineReason().has_value());
   directoryMetrics_.lastCompaction.set(Duration(std::max<int64_t>(directory_.lastClean().value(), 0) * 1ms).count());
   directoryMetrics_.dirtyPercent.set(directory_.dirtyPercentMax());
+  const storage::JournalFigures journal = directory_.journalFigures();
+  directoryMetrics_.journalSize.set(gaugeValue(journal.fileBytes));
+  directoryMetrics_.journalLive.set(gaugeValue(journal.liveBytes));
+  directoryMetrics_.journalSyncs.value = journal.frames;
+  directoryMetrics_.journalWritten.value = journal.writtenBytes;
+  directoryMetrics_.journalCheckpoints.value = journal.checkpoints;
+  directoryMetrics_.journalReplayed.value = journal.replayedBytes;
 }
 
 void ShardGauges::refreshProcess(const ProcessUsage& usage) {

@@ -26,6 +26,7 @@ void showLogs(const storage::LogShard& logs, metrics::ShardMetrics& shown, metri
   directory.syncRounds.value = figures.syncRounds;
   directory.syncs.value = figures.syncedFiles;
   directory.sync = figures.syncTime;
+  directory.journalBypassed.value = figures.bypassedBytes;
 }
 
 class StorageModule final : public Module {

@@ -25,7 +25,9 @@ class Node::Impl {
       names_.emplace_back(row.name);
       modules_.all.push_back(row.make(node_));
     }
-    node_.openDirectory.emplace(first, storageOptions(node_.settings, node_.options.dataDirectory, first.count()),
+    const uint64_t descriptors = node_.options.process ? node_.options.process().maxDescriptors : 0;
+    node_.openDirectory.emplace(first,
+                                storageOptions(node_.settings, node_.options.dataDirectory, first.count(), descriptors),
                                 storage::DirectoryOwner{std::nullopt, node_.id, node_.isClustered()});
   }
 

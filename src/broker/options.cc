@@ -30,7 +30,7 @@ storage::Tuning storageTuning(const config::BrokerSettings& settings, uint32_t s
 }
 
 storage::Options storageOptions(const config::BrokerSettings& settings, const std::string& dataDirectory,
-                                uint32_t shards) {
+                                uint32_t shards, uint64_t descriptorLimit) {
   storage::Options options;
   options.path = dataDirectory;
   options.otherNames = {"metadata"};
@@ -41,6 +41,9 @@ storage::Options storageOptions(const config::BrokerSettings& settings, const st
   options.retentionInterval = durationOfMs(settings.retentionCheckMs);
   options.producerCheckInterval = durationOfMs(settings.producerIdExpirationCheckMs);
   options.openFilesMax = std::max(static_cast<uint32_t>(settings.openFilesMax) / shards, kOpenFilesMin);
+  options.journalBytes = static_cast<uint64_t>(settings.journalBytes);
+  // Logs with journal entries keep a file open. They get as many descriptors as the cache of open files may.
+  if (descriptorLimit > 0) options.journaledLogsMax = std::max<uint64_t>(descriptorLimit / 4 / shards, 1);
   return options;
 }
 

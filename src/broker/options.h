@@ -12,7 +12,7 @@ namespace mq::broker {
 
 // Limits of the node are shared out evenly over its shards.
 storage::Options storageOptions(const config::BrokerSettings& settings, const std::string& dataDirectory,
-                                uint32_t shards);
+                                uint32_t shards, uint64_t descriptorLimit);  // 0: unknown
 storage::Tuning storageTuning(const config::BrokerSettings& settings, uint32_t shards);
 coordinator::GroupCoordinator::Options coordinatorOptions(const config::BrokerSettings& settings);
 coordinator::TransactionCoordinator::Options transactionOptions(const config::BrokerSettings& settings);
