@@ -4,6 +4,7 @@
     crash.py --rounds 200                                   kill -9
     crash.py --rounds 200 --power DIR                       power cuts: DIR has powerloss.so and powerloss
     crash.py --rounds 20 --power DIR --without-sync         the same without syncs: must find losses, else exit 1
+    crash.py --rounds 200 --power DIR --partitions 100      many partitions, which the journal acknowledges together
 
 All rounds share one data directory. Load: producers with and without idempotence, several requests in flight, small
 and large and gzip batches, into topics with tiny segments; meanwhile log starts move up (DeleteRecords), topics come
@@ -28,7 +29,6 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
 from node import Node  # noqa: E402
 from records import Client, batch, batches, produce, produced  # noqa: E402
 
-PARTITIONS = 3
 IN_FLIGHT = 5
 GONE = (ConnectionError, OSError, TimeoutError)
 
@@ -223,11 +223,13 @@ def check(node, partitions, churn, whole):
     return read
 
 
-def run(rounds, power=None, mode="all", without_sync=False, seed=None, keep=False, seconds=1.0, say=print):
-    """Raises Loss with what is missing. Returns counts."""
+def run(rounds, power=None, mode="all", without_sync=False, seed=None, keep=False, seconds=1.0, say=print, width=6,
+        settings=(), environment=None):
+    """Raises Loss with what is missing. Returns counts. `width`: partitions in all; `settings`: NAME=VALUE."""
     seed = seed if seed is not None else random.randrange(1 << 32)
     chance = random.Random(seed)
-    node = Node(*(["--set", "durability=page-cache"] if without_sync else []), start=False, keep=keep)
+    settings = [*settings, "durability=page-cache"] if without_sync else settings
+    node = Node(*(word for setting in settings for word in ("--set", setting)), start=False, keep=keep, environment=environment)
     state = node.base / "power"
     node.data.mkdir()
     if power:
@@ -240,8 +242,8 @@ def run(rounds, power=None, mode="all", without_sync=False, seed=None, keep=Fals
         partitions, producers = {}, []
         with Client(node.port) as client:
             for topic, configs in {"plain": dict(compression_type="producer"), "auto": {}}.items():
-                assert client.create_topic(topic, PARTITIONS, internal_segment_bytes=262144, **configs) == 0
-                for index in range(PARTITIONS):
+                assert client.create_topic(topic, width // 2, internal_segment_bytes=262144, **configs) == 0
+                for index in range(width // 2):
                     partition = partitions[topic, index] = Partition()
                     for kind in ("idempotent", "simple") if index < 2 else ("idempotent",):
                         producers.append(Producer(f"{kind}-{topic}-{index}", topic, partition, index, kind == "idempotent",
@@ -293,11 +295,14 @@ def main():
     parser.add_argument("--mode", default="all", help="strict, random, torn; default: one after the other")
     parser.add_argument("--without-sync", action="store_true", help="durability=page-cache: losses are expected")
     parser.add_argument("--seconds", type=float, default=1.0, help="of load in a round, at most")
+    parser.add_argument("--partitions", type=int, default=6)
+    parser.add_argument("--set", action="append", default=[], metavar="NAME=VALUE", help="a setting of the node")
     parser.add_argument("--seed", type=int)
     parser.add_argument("--keep", action="store_true", help="leave the data directory")
     given = parser.parse_args()
     try:
-        counts = run(given.rounds, given.power, given.mode, given.without_sync, given.seed, given.keep, given.seconds)
+        counts = run(given.rounds, given.power, given.mode, given.without_sync, given.seed, given.keep, given.seconds,
+                     width=given.partitions, settings=given.set)
     except Loss as loss:
         print(f"LOST: {loss}\n" + "\n".join(getattr(loss, "__notes__", [])[:1] if not given.without_sync else []))
         return 0 if given.without_sync else 1

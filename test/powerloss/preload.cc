@@ -220,6 +220,7 @@ bool writeFails(int fd) {
 }
 
 int syncFile(long call, int fd) {
+  if (getenv("POWERLOSS_SKIP_DIRECT_SYNCS") != nullptr && (fcntl(fd, F_GETFL) & O_DIRECT) != 0) return 0;
   return journal().covers(fd) ? journal().sync(call, fd) : static_cast<int>(syscall(call, fd));
 }
 

@@ -64,12 +64,12 @@ FAULTS = {
     "healing: damage is not mended": (HEALER, "        if (!ailing.needsRefill) co_await mend(ailing);\n", ""),
     "reads: an unreadable list of aborted transactions is empty": (PARTITION, "if (!found) return found.failure();\n  if (found->empty())", "if (!found || found->empty())"),
     "reads: a header that overhangs is waited for": ("src/storage/log_read.cc", "skips || overhangs", "skips || (overhangs && false)"),
-    "reads: any gap is believed": ("src/storage/log_read.cc", " && from >= gapsEnd()", " && false"),
+    "reads: any gap is believed": ("src/storage/log_read.cc", " && from >= log_.segments.gapsEnd()", " && false"),
     "reads: a gap behind a damaged batch is believed": ("src/storage/segment.cc", "passedBytes > 0 &&", "false &&"),
     "reads: an unreadable replica stays": (HEALER, " || partition.isUnreadable()", ""),
     "healing: an offline leader drops its followers": (LEADER, "if (offlineReason())", "if (false)"),
     "full disk: a copy goes on behind a write that failed": ("src/storage/log_append.cc", " && next_ != before", " && next_ != before && false"),
-    "start: a log without files forgets where it began anew": ("src/storage/log_truncate.cc", "failed = co_await storeNewStart();", "if (listed_) failed = co_await storeNewStart();"),
+    "start: a log without files forgets where it began anew": ("src/storage/log_truncate.cc", "if (!failed) failed = co_await log_.start.store", "if (log_.durability.isListed()) failed = co_await log_.start.store"),
 }
 
 TARGETS = ["test/sim/cluster/mq_sim", "test/unit/replica/replica_test", "test/scenario/controller_scenario"]

@@ -34,7 +34,7 @@ FAULTS = {
         SAFETY, "safest.isUncleanAllowed && safety.isUncleanAllowed", "safest.isUncleanAllowed || safety.isUncleanAllowed"),
     "skew: the lowest min.insync.replicas wins": (SAFETY, "std::ranges::max(safest.minInSync", "std::ranges::min(safest.minInSync"),
     "expiry: tombstones expire whatever other replicas hold": (
-        "src/storage/log_clean.cc", "if (limitsExpiry_) plan.", "if (false && limitsExpiry_) plan."),
+        "src/storage/log_clean.cc", "if (log_.offsets.limitsExpiry()) plan.", "if (false) plan."),
 }
 
 TARGETS = ["test/sim/cluster/mq_sim"]

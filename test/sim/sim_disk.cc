@@ -94,8 +94,13 @@ std::vector<std::string> namesIn(const std::string& path) {
 
 class SimFile final : public File {
  public:
-  SimFile(SimDisk& disk, std::shared_ptr<const bool> frozen, std::string path, SimDisk::InodeRef inode, bool writable)
-      : disk_(disk), frozen_(std::move(frozen)), path_(std::move(path)), inode_(std::move(inode)), writable_(writable) {
+  SimFile(SimDisk& disk, std::shared_ptr<const bool> frozen, std::string path, SimDisk::InodeRef inode, OpenMode mode)
+      : disk_(disk),
+        frozen_(std::move(frozen)),
+        path_(std::move(path)),
+        inode_(std::move(inode)),
+        writable_(mode != OpenMode::read),
+        isDirect_(mode == OpenMode::direct) {
     ++inode_->handles;
   }
   ~SimFile() override {
@@ -128,6 +133,8 @@ class SimFile final : public File {
     check(DiskOperation::write, "write");
     if (!writable_) throw ioError("write", path_, EBADF);
     for (auto& piece : pieces) {
+      if (isDirect_ && (offset | piece.size() | reinterpret_cast<uintptr_t>(piece.data())) % kDirectAlignment != 0)
+        throw ioError("write", path_, EINVAL);
       // A full disk takes what it has room for: the rest is a torn tail.
       uint64_t end = offset + piece.size();
       uint64_t grows = end > inode_->content.size() ? end - inode_->content.size() : 0;
@@ -197,6 +204,7 @@ class SimFile final : public File {
   const std::string path_;
   const SimDisk::InodeRef inode_;
   const bool writable_;
+  const bool isDirect_;
 };
 
 class SimLock final : public FileLock {
@@ -225,13 +233,14 @@ class SimFileSystem final : public FileSystem {
       throw ioError("open", path, mode == OpenMode::createNew ? EEXIST : EISDIR);
     }
     if (inode != nullptr && mode == OpenMode::createNew) throw ioError("open", path, EEXIST);
+    if (mode == OpenMode::direct && !disk_.hasDirectIo_) throw ioError("open", path, EINVAL);
     if (inode == nullptr) {
-      if (mode == OpenMode::read || mode == OpenMode::readWrite) throw ioError("open", path, ENOENT);
+      if (mode != OpenMode::create && mode != OpenMode::createNew) throw ioError("open", path, ENOENT);
       auto [directory, name] = parent("open", path);
       inode = disk_.newInode(false);
       disk_.apply({{directory, name, inode}});
     }
-    return std::make_shared<SimFile>(disk_, frozen_, path, std::move(inode), mode != OpenMode::read);
+    return std::make_shared<SimFile>(disk_, frozen_, path, std::move(inode), mode);
   }
 
   std::vector<DirectoryEntry> list(const std::string& directory) override {
@@ -490,7 +499,7 @@ void SimDisk::resize(Inode& file, uint64_t size) {
 void SimDisk::loseUnsyncedData(Inode& file) {
   // All of it may have been written back by now, or nothing: page by page alone, neither would ever come up.
   uint64_t fate = random_.below(4);
-  if (fate == 0) {
+  if (fate == 0 || (file.dirty.empty() && file.inDoubt.empty() && file.durableSize == file.content.size())) {
     file.dirty.clear();
     file.inDoubt.clear();
     file.durableSize = file.content.size();
@@ -514,13 +523,19 @@ void SimDisk::loseUnsyncedData(Inode& file) {
     size_t begin = page * kPageBytes;
     if (begin >= after.size()) continue;
     size_t length = std::min(kPageBytes, after.size() - begin);
-    size_t kept = 0;  // bytes of the new content from the page's begin
-    switch (fate == 1 ? 0 : random_.below(3)) {
-      case 0: break;
-      case 1: kept = length; break;
-      default: kept = std::min(length, random_.below(kPageBytes / kSectorBytes) * kSectorBytes);
+    constexpr size_t kSectors = kPageBytes / kSectorBytes;
+    uint64_t kept = 0;  // a bit for each sector that has its new content
+    switch (fate == 1 ? 0 : random_.below(6)) {
+      case 0:
+      case 1: break;
+      case 2:
+      case 3: continue;
+      case 4: kept = (uint64_t{1} << random_.below(kSectors)) - 1; break;
+      default: kept = random_.below(uint64_t{1} << kSectors);
     }
-    for (size_t i = kept; i < length; ++i) after[begin + i] = i < old.size() ? old[i] : 0;
+    for (size_t i = 0; i < length; ++i) {
+      if ((kept >> (i / kSectorBytes) & 1) == 0) after[begin + i] = i < old.size() ? old[i] : 0;
+    }
   }
   after.resize(size);
   file.content = std::move(after);

@@ -4,8 +4,8 @@
 // A file has the content that processes see (the page cache) and, for each 4 KiB page changed since the last sync, the
 // page's content on the platter. A directory has the entries that processes see and the operations since the last
 // syncDirectory. loseUnsynced() is the power cut:
-//   - each unsynced page is kept, lost, or torn at a 512-byte sector, on its own: a later write may survive an earlier
-//   one;
+//   - each unsynced page is kept, lost, or torn, on its own: a later write may survive an earlier one;
+//   - of a torn page, the first 512-byte sectors are new and the rest old, or any of them are new;
 //   - an unsynced change of size is kept or lost, or the file ends at some page between;
 //   - of the unsynced operations of a directory a prefix survives (a journal is ordered, but ends anywhere);
 //   - syncing a file does not make its name durable.
@@ -51,6 +51,7 @@ class SimDisk {
   // --- for the test
   void setFault(Fault fault) { fault_ = std::move(fault); }  // nullptr: none
   void setCapacity(uint64_t bytes) { capacity_ = bytes; }
+  void setDirectIo(bool isSupported) { hasDirectIo_ = isSupported; }
   void setClock(std::function<WallMs()> clock) { clock_ = std::move(clock); }  // for DirectoryEntry::modified
   uint64_t used() const { return used_; }
   void loseUnsynced();
@@ -92,6 +93,7 @@ class SimDisk {
   Fault fault_;
   std::function<WallMs()> clock_ = [] { return WallMs(0); };
   uint64_t capacity_ = UINT64_MAX;
+  bool hasDirectIo_ = true;
   uint64_t used_ = 0;  // by files with a name or a handle, as processes see them
   uint64_t changesAfterCrash_ = 0;
   uint64_t pagesRead_ = 0;

@@ -1,0 +1,132 @@
+"""The journal with real processes and files. `crash.py --power DIR --partitions 100 --rounds 200` is the long version."""
+import os
+import pathlib
+import subprocess
+import tempfile
+import unittest
+import urllib.request
+
+import crash
+import openmetrics
+from node import Node, free_port
+from records import Client, batch, produce, produced
+from wire import eventually
+
+SEGMENT = "00000000000000000000.log"
+
+
+def is_in_memory(path):
+    return subprocess.run(["stat", "-f", "-c", "%T", path], capture_output=True, text=True, check=False).stdout.strip() == "tmpfs"
+
+
+def need_a_disk():
+    if is_in_memory(tempfile.gettempdir()):
+        raise unittest.SkipTest("the temporary directory is a tmpfs, where mq uses no journal")
+
+
+def metric(port, name):
+    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"http://127.0.0.1:{port}/metrics", timeout=10) as page:
+        return openmetrics.total(openmetrics.parse(page.read().decode()), name)
+
+
+def send(node, values, partitions=1):
+    with Client(node.port) as client:
+        for value in values:
+            for partition in range(partitions):
+                client.send(produce("t", partition, batch([value.encode()], 1), -1, 1))
+            assert all(produced(client.receive())[1] == 0 for _ in range(partitions))
+
+
+def crash_with_records_only_in_the_journal(node):
+    """The segment loses everything after its last sync, as it may in a power cut."""
+    node.mq("topic", "create", "t")
+    send(node, ["synced"])
+    assert eventually(lambda: (node.data / "partitions").exists())
+    segment = node.data / "t-0" / SEGMENT
+    synced = segment.stat().st_size
+    send(node, ["a", "b", "c"])
+    node.kill()
+    os.truncate(segment, synced)
+
+
+def format_of(node):
+    return dict(line.split("=") for line in (node.data / "mq-directory").read_text().splitlines()[1:])["format"]
+
+
+def test_power_cuts_with_100_partitions_lose_nothing():
+    need_a_disk()
+    counts = crash.run(rounds=3, power=os.environ["MQ_POWERLOSS"], width=100, settings=["log.journal.bytes=4194304"], seconds=2)
+    assert counts["acknowledged"] > 0 and counts["lost_bytes"] > 0, counts
+
+
+def test_power_cuts_lose_records_without_the_sync_of_the_journal():
+    need_a_disk()
+    try:
+        crash.run(rounds=10, power=os.environ["MQ_POWERLOSS"], mode="strict", width=100, environment={"POWERLOSS_SKIP_DIRECT_SYNCS": "1"})
+    except crash.Loss as loss:
+        assert "acknowledged was" in str(loss) or "a reader was shown" in str(loss), loss
+    except RuntimeError as refusal:  # the node was idle before the cut, so it knows which frames it has lost
+        assert "the journal is damaged" in str(refusal), refusal
+    else:
+        raise AssertionError("nothing was lost")
+
+
+def test_acknowledgements_share_the_syncs_of_the_journal():
+    need_a_disk()
+    http = free_port()
+    with Node("--http-listen", f"127.0.0.1:{http}") as node:
+        assert not (node.data / "journal").exists()
+        node.mq("topic", "create", "t", "-p", "100")
+        send(node, ["first"], 100)
+        assert eventually(lambda: metric(http, "mq_log_syncs") >= 200)  # each segment and its partition.metadata
+        send(node, map(str, range(10)), 100)
+        assert metric(http, "mq_log_syncs") < 500 and metric(http, "mq_journal_bypassed_bytes") == 0
+        assert eventually(lambda: metric(http, "mq_journal_syncs") > 10) and format_of(node) == "2"
+        assert node.stop() == 0
+        assert format_of(node) == "1" and not (node.data / "journal").exists()
+
+
+def test_there_is_no_journal_when_it_is_off_or_on_tmpfs():
+    with Node("--set", "log.journal.bytes=0") as node:
+        node.mq("produce", "t", "--create", input="x\n")
+        assert format_of(node) == "1" and not (node.data / "journal").exists()
+    if is_in_memory("/dev/shm"):
+        with tempfile.TemporaryDirectory(dir="/dev/shm") as directory, Node(directory=directory) as node:
+            node.mq("produce", "t", "--create", input="x\n")
+            assert not (pathlib.Path(directory) / "journal").exists()
+
+
+def test_the_tools_warn_until_the_journal_is_replayed():
+    need_a_disk()
+    with Node() as node:
+        crash_with_records_only_in_the_journal(node)
+        for command in (["dump", "-r", node.data / "t-0"], ["verify", node.data]):
+            assert f"mq log replay {node.data}" in node.mq("log", *map(str, command)).stderr
+        assert "1 partition" in node.mq("log", "replay", str(node.data)).stderr
+        assert format_of(node) == "1" and not (node.data / "journal").exists()
+        dump = node.mq("log", "dump", "-r", "-J", str(node.data))
+        assert len(dump.stdout.splitlines()) == 4 and dump.stderr == "", dump
+        node.start()
+        send(node, ["d"])
+        assert node.mq("consume", "t", "-e").stdout.split() == ["synced", "a", "b", "c", "d"]
+        assert "replay" not in node.mq("log", "verify", str(node.data)).stderr
+        refused = node.mq("log", "replay", str(node.data), check=False)
+        assert refused.returncode == 1 and "is in use by process" in refused.stderr, refused
+        refused = node.mq("log", "replay", str(node.data / "t-0"), check=False)
+        assert refused.returncode == 1 and "not a data directory" in refused.stderr and not (node.data / "t-0" / ".lock").exists()
+
+
+def test_a_damaged_journal_stops_the_start_until_the_loss_is_accepted():
+    need_a_disk()
+    with Node() as node:
+        crash_with_records_only_in_the_journal(node)
+        with (node.data / "journal" / "0").open("r+b") as journal:
+            journal.seek(journal.read(1 << 20).index(b"\x02b\x00"))  # the value "b", between its length and its headers
+            journal.write(b"\x02B")
+        assert node.spawn().process.wait(30) == 1
+        assert f"mq log replay --accept-loss {node.data}" in node.log(), node.log()
+        assert node.mq("log", "replay", str(node.data), check=False).returncode == 1
+        assert "may be lost" in node.mq("log", "replay", "--accept-loss", str(node.data)).stderr
+        assert (node.data / "quarantine" / "journal" / "head").exists()
+        node.start()
+        assert node.mq("consume", "t", "-e").stdout.split() == ["synced", "a"]

@@ -1,0 +1,32 @@
+#!/usr/bin/env python3
+"""Plants faults in the journal, one at a time, and checks that the storage unit tests find each."""
+import pathlib
+import re
+import sys
+
+import planting
+
+FILES = "src/storage/journal_files.cc"
+LOG = "src/storage/log_journal.cc"
+FAULTS = {
+    "a frame is not synced": (FILES, "  syncOrFail(*file_);\n", ""),
+    "a checkpoint syncs no log": ("src/storage/shard_journal.cc", "owed.emplace_back(key, log->entries())", "owed.emplace_back(key, 0)"),
+    "an entry counts behind a write that bypassed": (LOG, " || entry->offsets.first > end", ""),
+    "a failed sync releases entries": (LOG, "  if (hasFailed()) return;\n", ""),
+    "a truncation does not wait for the release": ("src/storage/log_truncate.cc", "  co_await log_.journal.releaseAll();\n", ""),
+    "a removal does not wait for the release": ("src/storage/log_parts.cc", "  co_await journal.releaseAll();\n", ""),
+    "retention does not wait for the release": ("src/storage/log_start.cc", "std::min(storedStart_, log_.journal.voidEnd())", "storedStart_"),
+    "compaction does not wait for the release": ("src/storage/log_clean.cc", "  bound = std::min(bound, log_.journal.voidEnd());\n", ""),
+    "a replay syncs no segment": ("src/storage/journal_replay.cc", "std::exchange(unsynced_, {})) file->sync();", "std::exchange(unsynced_, {})) file->size();"),
+    "a missing frame is not noticed": ("src/storage/journal_scan.cc", "if (header.number > next_) noteMissing();", ""),
+}
+TARGETS = ["test/unit/storage/storage_test"]
+
+
+def hunt(directory, _seeds):
+    ran = planting.run([str(pathlib.Path(directory).resolve() / TARGETS[0]), "-tc=journal*"], timeout=600)
+    return re.findall(r"TEST CASE: +(.*)", ran.stdout)[:1] if ran.returncode != 0 else []
+
+
+if __name__ == "__main__":
+    sys.exit(planting.main(__doc__, FAULTS, TARGETS, 1, hunt))
