@@ -22,6 +22,7 @@ test('released', python, args: files('run.py', '../released/released_test.py'), 
 foreach name, args : {
   'kills': [files('crash.py'), '--rounds', '200'],
   'power losses': [files('crash.py'), '--rounds', '200', '--power', powerloss_dir],
+  'journal power losses': [files('crash.py'), '--rounds', '200', '--power', powerloss_dir, '--partitions', '100'],
   'exactly once': [files('eos_loop.py'), '--seconds', '600', '--worker', eos_worker.full_path()],
   'lint javascript': [files('run.py', '../tidy/lint_test.py'), 'eslint_finds_an_undefined_name'],
 }

@@ -10,6 +10,7 @@ fuzz_targets = [
   ['wire_request_fuzz', [wire_dep]],
   ['storage_files_fuzz', [storage_dep]],
   ['storage_log_fuzz', [storage_dep]],
+  ['journal_fuzz', [storage_dep]],
   ['peer_fuzz', [peer_dep], capnp_fix],
 ]
 

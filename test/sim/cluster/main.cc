@@ -143,6 +143,7 @@ constexpr const char* kMarks[] = {"acknowledged",
                                   "quiet",
                                   "compacted",
                                   "emptied",
+                                  "journal-replayed",
                                   "cold-pages",
                                   "read-stalled",
                                   "read-failed"};
