@@ -1,0 +1,169 @@
+"""mq tier restore: a new cluster gets topics, settings, ACLs and group offsets from the directory store alone."""
+import contextlib
+import shutil
+
+from node import Node
+from quorum import Quorum
+from records import Client, batch
+from tiered import LOCAL, TIERED, WITHIN, DirectoryStore, Reader, create, expected, fill, rows, send, settings, wait_tiered
+from transactional import Producer, visible
+from wire import eventually
+
+AUTHORIZER = settings(authorizer_class_name="org.apache.kafka.metadata.authorizer.StandardAuthorizer", super_users="User:ANONYMOUS")
+
+
+@contextlib.contextmanager
+def lost_cluster(store, *arguments):
+    """A node with the tiered topic t. At the end it stops, which writes its last copies, and its disk is erased."""
+    with Node(*store.arguments, *arguments) as node:
+        create(node, "t", **TIERED)
+        fill(node, "t", 0, 300)
+        node.tiered_end = wait_tiered(node, "t")[0]["tieredEnd"]
+        yield node
+        assert node.stop() == 0
+
+
+def restore(node, *words, code=0):
+    result = node.mq("tier", "restore", *words, "--yes", check=False)
+    assert result.returncode == code, (result.returncode, result.stderr, node.log())
+    return result.stderr
+
+
+def topics(node):
+    return [name for name in node.mq("topic", "list", "--no-headers").stdout.split("\n") if name and not name.startswith("__")]
+
+
+def committed(node, group):
+    return {(row["topic"], row["partition"]): row["offset"] for row in rows(node, "group", "export", group)}
+
+
+def test_a_cluster_comes_back_twice_and_adopts_its_objects():
+    with DirectoryStore() as store:
+        with lost_cluster(store) as old:
+            end = old.tiered_end
+            create(old, "plain", 3, **LOCAL, max_message_bytes=12345)
+            fill(old, "plain", 0, 10)
+            create(old, "deleted", **TIERED)
+            old.mq("topic", "delete", "deleted", "--yes")
+            old.mq("config", "set", "--cluster", "log.retention.ms=123456789")
+            old.mq("group", "seek", "behind", "t=40", "plain:0=10")
+            old.mq("group", "seek", "ahead", "t=300")
+            with Reader(old) as reader:
+                assert reader.delete_records("t", 0, 7) == (0, 7)
+                old_producer, old_epoch = reader.producer_id()[0], reader.position("t", -1)[3]
+
+        with Quorum(3, *store.arguments) as cluster:
+            node = cluster.any()
+            before = store.files("*.log")
+            assert "nothing was changed" in restore(node, "--cluster", "--dry-run") and not topics(node)
+            told = restore(node, "--cluster", "--adopt")
+            assert "are lost" in told and "plain: the topic was not tiered" in told and "lowered 2 committed offsets" in told, told
+            assert len(topics(node)) == 2 and len(cluster.describe("plain")) == 3
+            assert "12345" in node.mq("config", "get", "-t", "plain", "max.message.bytes").stdout
+            assert "123456789" in node.mq("config", "get", "--broker", "2", "log.retention.ms").stdout
+            assert committed(node, "behind") == {("t", 0): 40, ("plain", 0): 0} and committed(node, "ahead") == {("t", 0): end}
+            leader = cluster.leader("t")
+            with Reader(leader) as reader:
+                assert reader.position("t", -2)[2] == 7 and reader.position("t", -1)[2] == end
+                assert reader.values("t", 7, end) == expected(7, end)
+                assert reader.position("t", -1)[3] > old_epoch and reader.epoch_end("t", old_epoch) == (0, old_epoch, end)
+                assert reader.producer_id()[0] > old_producer
+
+            node.mq("group", "seek", "behind", "t=50")
+            assert "exists already" in restore(node, "--cluster", "--adopt") and committed(node, "behind")["t", 0] == 50
+            assert "same objects" in restore(node, "t", "--as", "second", code=6)
+            fill(leader, "t", end, 600)
+            end = wait_tiered(leader, "t")[0]["tieredEnd"]
+            assert set(before) < set(store.files("*.log"))
+            node.mq("tier", "gc", "--yes")  # removes the old cluster's copies, so that it is no source any more
+
+        with Node(*store.arguments) as node, Reader(node) as reader:
+            restore(node, "--cluster", "--adopt")
+            assert reader.values("t", 7, end) == expected(7, end) and committed(node, "behind")["t", 0] == 50
+            node.mq("topic", "delete", "t", "--yes")
+            assert eventually(lambda: not store.files("*.log") and not store.files("*.meta"), WITHIN), store.files()
+
+
+def test_a_restore_without_adoption_changes_no_old_object():
+    with DirectoryStore() as store:
+        with lost_cluster(store) as old:
+            end = old.tiered_end
+            old.mq("group", "seek", "g", "t=40")
+        before = {path: path.read_bytes() for path in store.files()}
+        with Node(*store.arguments) as node, Reader(node) as reader:
+            create(node, "t", **TIERED)
+            assert "--as NAME" in restore(node, "t", code=6)
+            assert "absent" in restore(node, "absent", code=5)
+            for words in ([], ["t", "--cluster"], ["--cluster", "--as", "x"], ["t", "--from", "x"]):
+                restore(node, *words, code=2)
+            restore(node, "t", "--as", "copy", "--group-offsets")
+            assert reader.values("copy", 0, end) == expected(0, end) and committed(node, "g") == {("copy", 0): 40}
+            fill(node, "copy", end, 500)
+            assert reader.delete_records("copy", 0, 100) == (0, 100)
+            wait_tiered(node, "copy")
+            node.mq("tier", "gc", "--yes")
+            node.mq("topic", "delete", "copy", "--yes")
+            assert eventually(lambda: store.files("*.log") == [path for path in before if path.suffix == ".log"], WITHIN)
+        assert all(path.read_bytes() == data for path, data in before.items())
+        with Node(*store.arguments) as node:
+            assert "choose one with --from" in restore(node, "t", code=2)
+
+
+def test_missing_objects_stop_a_restore_unless_they_are_skipped():
+    with DirectoryStore() as store:
+        with lost_cluster(store) as old:
+            end = old.tiered_end
+        lost, after = store.files("*.log")[2:4]
+        lost.unlink()
+        for copies in ("cluster", "offsets"):
+            shutil.rmtree(next(store.path.iterdir()) / copies, ignore_errors=True)
+        with Node(*store.arguments) as node, Reader(node) as reader:
+            assert "restore its topics one by one" in restore(node, "--cluster", code=1)
+            assert lost.name in restore(node, "t", code=1) and not topics(node)
+            told = restore(node, "t", "--skip-missing")
+            assert f"offsets {int(lost.stem)} to {int(after.stem) - 1} are lost" in told and "no copy of the topic's settings" in told
+            assert reader.values("t", 0, end) == expected(0, int(lost.stem)) | expected(int(after.stem), end)
+            node.mq("tier", "verify")
+
+
+def test_cut_transactions_end_as_they_did_and_old_producer_ids_are_free():
+    with DirectoryStore() as store:
+        with Node(*store.arguments) as old, Client(old.port) as client:
+            create(old, "t", **TIERED)
+            idempotent = client.producer_id()
+            send(old, "t", batch([b"old"], 1, *idempotent, 0))
+            producers = {name: Producer(old, name).init() for name in ("kept", "aborted")}
+            for name, producer in producers.items():
+                assert producer.add("t", [0]) == 0 and producer.write("t", 0, [name.encode()]) == 0
+            send(old, "t", batch([b"x" * 7900], 1))  # begins the last segment, which gets the markers and is lost
+            assert producers["kept"].end(True) == 0 and producers["aborted"].end(False) == 0
+            assert wait_tiered(old, "t")[0]["tieredEnd"] == 3
+        with Node(*store.arguments) as node, Reader(node) as reader:
+            assert reader.producer_id() == idempotent  # handed out before the restore
+            assert "may lack its last records" in restore(node, "t")
+            send(node, "t", batch([b"new"], 1, *idempotent, 0))
+            assert len(reader.values("t", 0, 3)) == 3  # fills the cache: visible() does not wait
+            assert visible(node, "t", 0) == [b"old", b"kept", b"new"]
+
+
+def test_a_secured_cluster_comes_back_with_its_acls_and_never_open():
+    with DirectoryStore() as store:
+        with lost_cluster(store, *AUTHORIZER) as old:
+            old.mq("acl", "add", "--allow-principal", "bob", "--operation", "read", "--topic", "t")
+            old.mq("acl", "add", "--allow-principal", "eve", "--operation", "read", "--group", "g")
+            old.mq("user", "add", "carol-the-user", input="correct horse\n")
+            old.mq("quota", "set", "--user", "bob", "producer_byte_rate=4321")
+            acls, quotas = old.mq("acl", "list").stdout, old.mq("quota", "list").stdout
+        assert not any(b"carol-the-user" in path.read_bytes() for path in store.files())
+
+        for arguments, remedy in (([], "authorizer.class.name"), (AUTHORIZER + settings(allow_everyone_if_no_acl_found="true"), "=false")):
+            with Node(*store.arguments, *arguments) as node:
+                assert remedy in restore(node, "--cluster", code=1) and remedy in restore(node, "t", code=1) and not topics(node)
+        with Node(*store.arguments, *AUTHORIZER) as node:
+            assert "create the SCRAM users again" in restore(node, "--cluster")
+            assert (node.mq("acl", "list").stdout, node.mq("quota", "list").stdout) == (acls, quotas) and "4321" in quotas
+            restore(node, "t", "--as", "renamed")
+            assert "bob" in node.mq("acl", "list", "--topic", "renamed").stdout
+        with Node(*store.arguments, *AUTHORIZER[:2]) as node:
+            restore(node, "--cluster", code=4)
+            assert node.mq("tier", "status", check=False).returncode == 4
