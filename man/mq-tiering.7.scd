@@ -33,6 +33,14 @@ A topic with *cleanup.policy=compact* is compacted in the store, by the usual se
 
 Deleting a topic deletes its objects. Only an empty object with the name _deleted_ stays.
 
+# READING
+
+A broker downloads tiered records in chunks of 4 MiB, checks them, and keeps them in _tier-cache_ in its data directory. All consumers share these chunks. A consumer that reads in order gets up to 32 MiB ahead. A fetch that waits for a download returns no records for that partition, and does not delay the others.
+
+The cache takes at most *remote.log.cache.bytes* and at most a tenth of the disk, divided among the shards; one chunk per shard always fits. With more consumers than room, they take turns. In memory, each shard holds at most 16 chunks that are being downloaded and about 4 MiB of indexes, however many consumers read.
+
+ListOffsets returns the local start for -4, the last tiered offset for -5, and the first offset that waits for its upload for -6. A search by time ends with REQUEST_TIMED_OUT after the request's timeout, or else after *remote.list.offsets.request.timeout.ms*.
+
 # LIMITS AND METRICS
 
 *remote.log.manager.copy.max.bytes.per.second* and *remote.log.manager.fetch.max.bytes.per.second* limit each broker's uploads and downloads. *remote.log.cache.bytes* limits the disk space for downloaded records. All three can be changed while the brokers run.
@@ -45,7 +53,33 @@ Nodes start, producers write and consumers read local records without the store.
 
 After an unclean election, a leader whose log lacks tiered records continues after them. The partition is offline until that leader has reached the store.
 
-A leader that finds objects which are newer than the cluster's metadata neither uploads nor deletes anything. Either a copy of this cluster with the same cluster id uses the store, or all controllers were restored from an old backup. Give a copy its own URL and a copy of the objects. After a rollback, restore the topic from the store under another name.
+A leader that finds objects which are newer than the cluster's metadata neither uploads nor deletes anything. Either a copy of this cluster with the same cluster id uses the store, or all controllers were restored from an old backup. Give a copy its own URL and a copy of the objects. After a rollback, restore the topic into a new cluster.
+
+An object that is missing, short or damaged is never served. Its consumers get KAFKA_STORAGE_ERROR until it is back; the broker's log names its key. *mq tier verify* finds all such objects. Put them back from a backup or from the bucket's versions, or give up the records with *mq topic trim*.
+
+*mq tier gc* deletes objects that arrived after their partition was swept, and reports objects of other owners.
+
+# RESTORING
+
+The brokers also copy the cluster's topics, dynamic settings, ACLs, quotas and group offsets to the store. A change of the first four is copied within about a second. Offsets are copied every *remote.log.metadata.backup.interval.ms* and at a clean stop. Passwords, SCRAM credentials, secret settings and configuration files are never copied.
+
+After the loss of all disks, start a new cluster with empty data directories and the same URL. Then:
+
+```
+mq tier restore --cluster --dry-run
+mq tier restore --cluster --adopt
+```
+
+*mq tier restore TOPIC* restores one topic, with its settings and ACLs. No record is copied, so either takes seconds. Know what does not come back:
+
+- Records that were not uploaded are lost, and new records get their offsets. Committed offsets beyond the restored end are lowered to it.
+- A committed transaction may have lost its last records, or its records in other partitions. Aborted records stay hidden.
+- Topics that were not tiered come back empty. Topics get new ids, and the cluster has a new id, so restart the clients.
+- SCRAM users and secret settings must be created again.
+
+If the old cluster enforced ACLs or required a login, the command refuses a broker that does not. It checks only the broker that it talks to, so give all brokers the same security settings. The command needs Alter on the cluster; use a super user, because the restored ACLs apply at once.
+
+Without *--adopt*, the new cluster reads the old objects and never deletes them; keep them for as long as the restored topics need them. With *--adopt*, retention deletes them as usual, and *mq tier gc* removes the rest of the old cluster. Never adopt the objects of a cluster that may run again.
 
 # TURNING IT OFF
 

@@ -1,5 +1,5 @@
-// What a segment store returns: keys, chunks and the objects of tier/formats.h. The input is the body of an envelope, so
-// that mutations get past the checksum.
+// What a segment store returns: keys, chunks and the objects of tier/formats.h. The input is the body of an envelope,
+// so that mutations get past the checksum.
 #include "base/check.h"
 #include "fuzz.h"
 #include "record/builder.h"
@@ -26,12 +26,15 @@ void fuzzOne(Bytes input) {
     for (const ObjectEntry& object : manifest->objects) MQ_CHECK(manifest->objectAt(object.offsets.first) == &object);
     MQ_CHECK(manifest->keys().contains(manifest->key()));
   }
-  if (const auto page = decodePage(sealEnvelope("MQTP", input))) MQ_CHECK(std::ranges::equal(bodyOf(encodePage(*page)), input));
-  if (const auto meta = decodeMeta(sealEnvelope("MQTI", input))) MQ_CHECK(std::ranges::equal(bodyOf(encodeMeta(*meta)), input));
+  if (const auto page = decodePage(sealEnvelope("MQTP", input)))
+    MQ_CHECK(std::ranges::equal(bodyOf(encodePage(*page)), input));
+  if (const auto meta = decodeMeta(sealEnvelope("MQTI", input)))
+    MQ_CHECK(std::ranges::equal(bodyOf(encodeMeta(*meta)), input));
   if (const auto snapshot = decodeSnapshot(sealEnvelope("MQTS", input))) {
     MQ_CHECK(std::ranges::equal(bodyOf(encodeSnapshot(*snapshot)), input));
   }
-  if (const auto copy = decodeMetadataCopy(sealEnvelope("MQTC", input))) MQ_CHECK(decodeMetadataCopy(encodeCopy(*copy)));
+  if (const auto copy = decodeMetadataCopy(sealEnvelope("MQTC", input)))
+    MQ_CHECK(decodeMetadataCopy(encodeCopy(*copy)));
   if (const auto copy = decodeOffsetsCopy(sealEnvelope("MQTO", input))) MQ_CHECK(decodeOffsetsCopy(encodeCopy(*copy)));
 }
 
@@ -46,7 +49,8 @@ std::vector<Buffer> fuzzSeeds() {
   meta.addBatch(batch);
 
   Manifest manifest{.topicName = "orders", .epochs = {{LeaderEpoch(1), Offset(0)}}, .adopted = {Folder()}};
-  for (int64_t first = 0; first < 3; ++first) manifest.objects.push_back({.offsets = {Offset(first), Offset(first + 1)}});
+  for (int64_t first = 0; first < 3; ++first)
+    manifest.objects.push_back({.offsets = {Offset(first), Offset(first + 1)}});
   const std::vector<NewPage> pages = repage(manifest, 2);
   const MetadataCopy metadata{.topics = {{.name = "t", .settings = {{.name = "a", .value = "b"}}, .partitions = {{}}}},
                               .acls = {{.resourceName = "t"}},

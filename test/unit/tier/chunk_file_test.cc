@@ -41,7 +41,7 @@ TEST_CASE("A read of a cached chunk returns the batches that a walk over all of 
   const std::vector<ChunkBatch> batches = randomChunk(random, bytes);
   const Offset end = batches.back().offsets.end;
   sim::SimDisk disk(random.fork());
-  const auto files = disk.mount();
+  const auto files = disk.mount(std::make_shared<const bool>(false), 1);
   const ChunkFile chunk{files->open("/chunk", OpenMode::create),
                         std::make_shared<const ChunkIndex>(indexChunk(bytes, end).value())};
   chunk.file->write(0, Bytes(bytes));
