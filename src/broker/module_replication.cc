@@ -21,6 +21,15 @@ void reportReplicas(replica::Partitions& partitions, ConditionReport& report) {
   }
 }
 
+// For a broker without the module "tiered-storage". It keeps all local records, and cannot read the others.
+void reportTieredTopics(const metadata::Image& image, ConditionReport& report) {
+  for (const auto& [resource, configs] : image.allConfigs()) {
+    const auto enabled = configs->find("remote.storage.enable");
+    if (resource.type == metadata::ResourceType::topic && enabled != configs->end() && enabled->second == "true")
+      report.add(ConditionId::tierFailing, "{} is tiered, but remote.log.storage.url is not set", resource.name);
+  }
+}
+
 void showReplicas(const replica::Partitions& partitions, metrics::ShardMetrics& shown,
                   metrics::DirectoryMetrics& directory) {
   const replica::Partitions::Counts counts = partitions.counts();
@@ -39,6 +48,8 @@ struct ShardReplication {
         partitions(shard, node.id, node.options.config, *node.logs[shard.index()], base.feed, base.metrics),
         server(shard, [this](replica::Follower who) { return partitions.serveFollower(who); }, {}) {
     base.conditions.add([this](ConditionReport& report) { reportReplicas(partitions, report); });
+    if (shard.index() == 0 && node.settings.remoteUrl.empty())
+      base.conditions.add([&base](ConditionReport& report) { reportTieredTopics(*base.feed.image(), report); });
     base.gauges.add([this, isFirst = shard.index() == 0](metrics::ShardMetrics& shown, auto& directory) {
       showReplicas(partitions, shown, directory);
       if (!isFirst) return;  // the throttles belong to the whole node

@@ -23,6 +23,10 @@ std::vector<ModuleRow> modulesFor(const config::BrokerSettings& settings) {
       {"storage", broker, {}, makeStorageModule},
       {"replication", broker, {"storage"}, makeReplicationModule},
       {"coordinator", broker, {"replication"}, makeCoordinatorModule},
+      {"tiered-storage",
+       [](Settings s) { return s.roles.broker && !s.remoteUrl.empty(); },
+       {"replication"},
+       makeTierModule},
       {"kafka", broker, {"logins", "replication", "coordinator"}, makeKafkaModule},
   };
 

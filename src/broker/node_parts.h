@@ -30,6 +30,10 @@ class CredentialChecker;
 class QuotaLedger;
 }  // namespace mq::security
 
+namespace mq::tier {
+class Tiering;
+}
+
 namespace mq::broker {
 
 // What every shard of every node has. It outlives the modules' objects on that shard.
@@ -113,6 +117,7 @@ struct NodeParts {
   std::vector<storage::LogShard*> logs;
   std::vector<replica::Partitions*> partitions;
   std::vector<coordinator::CoordinatorShard> coordinators;
+  std::vector<tier::Tiering*> tiering;
   std::vector<kafka::Server*> servers;
 };
 
