@@ -49,12 +49,84 @@ _ssl.certificate.location_, _ssl.key.location_, _ssl.key.password_
 	a client certificate in PEM format. For PKCS12, use ssl.keystore.location and ssl.keystore.password
 
 _sasl.mechanism_, _sasl.username_
-	the mechanism and the user name
+	PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512, and the user name. For OAUTHBEARER see TOKENS
 
 _sasl.password_
 	avoid it on the command line, which other users can see. Without it, the command reads MQ\_PASSWORD or prompts on the terminal
 
 *--command-config* also understands Java's sasl.jaas.config and its PEM and PKCS12 stores. JKS stores are not supported.
+
+# USERS
+
+A listener requires a login if *listener.security.protocol.map* gives it SASL\_SSL or SASL\_PLAINTEXT. *sasl.enabled.mechanisms* lists its mechanisms. SCRAM-SHA-256 and SCRAM-SHA-512 are on by default. PLAIN uses the same users, but sends the password itself, so enable it only with TLS. The cluster stores salted hashes.
+
+*mq user add* prompts for the password, reads it from stdin or from *--password-file*, or generates one.
+
+```
+mq user add carol --generate > carol.password
+echo 'a new password' | mq user passwd carol
+mq user list --no-headers carol | wc -l  #=> 2
+mq user delete carol --yes
+```
+
+The first user comes from *bootstrap.admin.file*, which contains USER:PASSWORD. If there is no such file, the active controller generates a password for the user _admin_, writes the file and logs its path; the default is _admin.password_ in the data directory. This happens once in the life of a cluster, so you can then delete the file, and a deleted admin does not come back. List the user in *super.users*.
+
+Before its login, a client can only ask for API versions, send 64 KiB at a time and stay for 10 seconds (*sasl.server.max.receive.size*, *connection.authentication.timeout.ms*). It gets the same answer for an unknown user and a wrong password. The broker's audit-login-failed line says which it was.
+
+A connection stays logged in after its user is deleted or gets a new password. With *connections.max.reauth.ms*, clients must log in again after that time, or their next request closes the connection. Most clients do that on the open connection (KIP-368); librdkafka before 2.2 reconnects.
+
+To check passwords or tokens elsewhere, for example in LDAP, name a plugin in *sasl.authenticator.plugin*. *mq help plugin* describes how to write one.
+
+# TOKENS
+
+With OAUTHBEARER, clients log in with a JSON Web Token of your identity provider:
+
+	```
+	sasl.enabled.mechanisms = "SCRAM-SHA-512,OAUTHBEARER"
+	sasl.oauthbearer.jwks.endpoint.url = "https://id.example.org/keys"
+	sasl.oauthbearer.expected.issuer = "https://id.example.org"
+	sasl.oauthbearer.expected.audience = "mq"
+	```
+
+A token must be signed with ECDSA, or with RSA of at least 2048 bits. Its claim _sub_ is the user name, unless *sasl.oauthbearer.sub.claim.name* names another. The login ends when the token expires. The broker tells a client why its token was refused.
+
+A broker fetches the keys at its start and every hour. A token with an unknown key id makes it fetch them again, at most every five seconds. If a fetch fails, the broker keeps the keys that it has, logs jwks-failed and retries. The URL may also be file:PATH.
+
+mq's commands, with sasl.mechanism=OAUTHBEARER, take the token from one of these:
+
+_sasl.oauthbearer.token.file_
+	a file, which is read again for each login
+
+_sasl.oauthbearer.token.endpoint.url_
+	the provider's token endpoint. It needs sasl.oauthbearer.client.id and sasl.oauthbearer.client.secret, and takes sasl.oauthbearer.scope and sasl.oauthbearer.token.endpoint.ca.location
+
+_sasl.oauthbearer.token_, or the variable _MQ\_TOKEN_
+	the token itself
+
+# QUOTAS
+
+Quotas limit what a user, a client id, a pair of both, or an IP address may use of each broker. They work without logins too: the user is then ANONYMOUS. A default quota gives each name its own allowance, and the most specific entry wins.
+
+```
+mq quota set --default-user producer_byte_rate=50M consumer_byte_rate=100M
+mq quota set --user dora --client-id backfill producer_byte_rate=5M
+mq quota check --user dora --client-id backfill --no-headers | wc -l  #=> 2
+mq quota delete --default-user
+```
+
+_producer\_byte\_rate_, _consumer\_byte\_rate_
+	bytes per second. Records over the quota are still written. A fetch is cut to the allowance, and comes back empty while the client is over it; a larger batch is delivered whole
+
+_request\_percentage_
+	the time that the connection's thread spends on starting requests and sending responses; 100 is one thread. Work on the threads of other partitions and of the disk is not counted. A request is delayed by one second at most
+
+_controller\_mutation\_rate_
+	partitions created or deleted per second. Further requests fail with THROTTLING\_QUOTA\_EXCEEDED, which clients retry
+
+_connection\_creation\_rate_
+	new connections of one IP address per second. A connection waits up to a second, and is closed if that is not enough. The broker setting *max.connection.creation.rate* limits all addresses together, and only delays
+
+A client that has been idle may use ten seconds' worth at once (*quota.window.num*). Beyond that, the response tells it how long to wait, and the broker reads nothing from that connection meanwhile. So 15 MB at once under 1 MB/s cost five seconds. A changed quota applies within a second and forgives the debt. The metric mq\_quota\_throttle\_seconds adds up the waits.
 
 # TLS
 

@@ -6,6 +6,8 @@ fuzz_targets = [
   ['cli_text_fuzz', [cli_dep]],
   ['cli_format_fuzz', [cli_dep]],
   ['plugin_note_fuzz', [plugin_dep, mq_plugin_dep]],
+  ['sasl_fuzz', [security_dep]],
+  ['token_fuzz', [security_dep]],
   ['frame_fuzz', [kafka_dep]],
   ['wire_request_fuzz', [wire_dep]],
   ['storage_files_fuzz', [storage_dep]],
