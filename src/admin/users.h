@@ -1,0 +1,30 @@
+// SCRAM users. The same credentials check passwords that arrive by SASL/PLAIN or HTTP.
+#pragma once
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "admin/context.h"
+#include "security/scram.h"
+
+namespace mq::admin {
+
+struct UserDescription {
+  std::string name;
+  Result<std::map<int8_t, int32_t>> iterations;  // by mechanism
+};
+// No names: all users. Needs Describe on the cluster.
+Result<std::vector<UserDescription>> describeUsers(Context& context, const security::Principal& principal,
+                                                   const std::vector<std::string>& names);
+
+struct UserChange {
+  std::string name;
+  int8_t mechanism = 0;
+  std::optional<security::SaltedPassword> password;  // none: deletes the credential
+};
+// As in Kafka, a call may change each user once. Open connections of a user stay logged in. Needs Alter on the cluster.
+Co<std::map<std::string, Result<void>>> alterUsers(Context& context, security::Principal principal,
+                                                   std::vector<UserChange> changes);
+
+}  // namespace mq::admin
