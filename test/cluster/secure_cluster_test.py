@@ -140,7 +140,7 @@ def test_init_keeps_secrets_private_and_replaces_nothing():
         files = sh.home / "mq-security"
         assert (files / "node-1/first-admin").read_text().strip().partition(":")[2] not in printed
         assert all(stat.S_IMODE(path.stat().st_mode) & 0o77 == 0 for path in [files, *files.rglob("*")])
-        sh("mq security add-node e.example.org && mq security add-client ann")
+        sh("mq security add-node e.example.org --install-dir /etc/mq && mq security add-client ann")
         settings = sh("mq serve --config mq-security/node-10/mq.toml --print-config")
         for wanted in "1@a.example.org:9093,7@[fd00::1]:9001,8@10.0.0.3:9093", "/etc/mq/peer.pem", "SECURE=e.example.org:9092":
             assert wanted in settings, settings

@@ -150,13 +150,13 @@ def test_client_certificates_become_users():
         sh(create("b", issue("/OU=ops/CN=Jörg Doe")))
         openssl("pkcs12", "-export", "-in", ann, "-out", sh.home / "ann.p12", "-passout", "pass:hunter2")
         sh(create("c", None) + " -X ssl.keystore.location=ann.p12 -X ssl.keystore.password=hunter2")
-        for impostor in "/OU=apps/CN=bob", "/OU=apps/CN=ann2", "/OU=ops/CN=Jörg Doe/CN=x":
+        for impostor in "/OU=apps/CN=bob", "/OU=apps/CN=ann2", "/OU=ops/CN=Jörg Doe/CN=x", "/CN=ann,OU=apps":
             sh.refuses(create("d", issue(impostor)), 4, "AUTHORIZATION_FAILED")
         for certificate, on_client, on_broker in [
             (None, "requires a client certificate", "presented no certificate"),
             (issue("/OU=apps/CN=ann", days=-1), "as expired", "it expired at"),
             (self_signed(sh.home, "/OU=apps/CN=ann"), "does not trust the authority", "self-signed"),
-            (issue("/CN=ann,OU=apps"), "refused our certificate", "no rule of ssl.principal.mapping.rules"),
+            (issue("/OU=other/CN=ann"), "refused our certificate", "no rule of ssl.principal.mapping.rules"),
         ]:
             sh.refuses(create("d", certificate), 4, on_client)
             expect_log(site.node, on_broker)
