@@ -136,15 +136,17 @@ A TLS setting applies to all ports. With the prefix *listener.name.NAME.*, *peer
 
 ## Client certificates
 
-On an SSL listener with *ssl.client.auth=required*, the certificate is the login. *ssl.principal.mapping.rules* turns its subject into a user name; the rule of *mq security init* makes User:billing of CN=billing. Subjects are written as in RFC 2253, with an e-mail address as emailAddress=ADDRESS. This adds such a listener to node 1:
+On an SSL listener with *ssl.client.auth=required*, the certificate is the login. *ssl.principal.mapping.rules* turns its subject into a user name; the rule of *mq security init* makes User:billing of CN=billing. Subjects are written as in RFC 2253, with an e-mail address as emailAddress=ADDRESS. Clients use only the brokers that have their listener, so give it to every node. This adds it to node 1:
 
 ```
 mq security add-client billing
 kill $NODE1; wait $NODE1
-mq serve --config mq-security/node-1/mq.toml --listen SECURE=localhost:9092 --listen CERTS=localhost:9094 \\
-    --set listener.security.protocol.map=SECURE:SASL_SSL,CERTS:SSL --set ssl.client.auth=required &
-mq profile add billing -b localhost:9094 -X security.protocol=ssl -X ssl.ca.location=$PWD/mq-security/ca.pem \\
-    -X ssl.certificate.location=$PWD/mq-security/clients/billing.pem -X ssl.key.location=$PWD/mq-security/clients/billing.pem
+LISTENERS="--listen SECURE=localhost:9092 --listen CERTS=localhost:9094"
+PROTOCOLS="--set listener.security.protocol.map=SECURE:SASL_SSL,CERTS:SSL"
+mq serve --config mq-security/node-1/mq.toml $LISTENERS $PROTOCOLS --set ssl.client.auth=required &
+PEM=$PWD/mq-security/clients/billing.pem
+TLS="-X security.protocol=ssl -X ssl.ca.location=$PWD/mq-security/ca.pem"
+mq profile add billing -b localhost:9094 $TLS -X ssl.certificate.location=$PEM -X ssl.key.location=$PEM
 until mq profile check billing; do sleep 1; done
 ```
 
@@ -158,7 +160,7 @@ A node checks its key and certificate files every two seconds. New connections u
 
 ```
 mq security renew
-mq doctor
+mq cluster health --wait 60 && mq doctor
 ```
 
 On several machines, copy each node's _server.pem_ and _peer.pem_ to its host. *mq doctor* warns 30 days before a certificate expires, and the metric mq\_tls\_certificate\_expiry\_seconds has the time. To replace an authority, first append the new one to every truststore, then replace the certificates, and then remove the old one.

@@ -111,18 +111,23 @@ def main():
     parser.add_argument("--once", action="store_true", help="stop the nodes after the demo")
     parser.add_argument("--nodes", type=int, default=1, choices=[1, 3, 5], help="the number of nodes (default 1)")
     parser.add_argument("--tiered", action="store_true", help="turn on tiered storage, with mq-store/ as the store")
+    parser.add_argument("--secure", action="store_true", help="start a new cluster in mq-secure/ with TLS, logins and ACLs")
     options = parser.parse_args()
     once = options.once or not sys.stdout.isatty()
     os.environ["PATH"] = f"{ROOT / 'build'}:{os.environ['PATH']}"
     # Records that an earlier run has tiered need the store too.
     has_store = options.tiered or STORE.exists()
-    nodes = Nodes(options.nodes, [f"--set=remote.log.storage.url={STORE.as_uri()}"] if has_store else [])
+    from secure_demo import SecureNodes, show_security  # it imports this file
+    nodes = (SecureNodes if options.secure else Nodes)(options.nodes, [f"--set=remote.log.storage.url={STORE.as_uri()}"] if has_store else [])
     os.environ["MQ_BROKERS"] = nodes.brokers
-    place = "mq-data/" if options.nodes == 1 else "mq-cluster/"
+    place = f"{nodes.data.name}/"
     code = 1
     try:
         nodes.ready()
-        show(nodes.brokers)
+        if options.secure:
+            show_security(nodes)
+        else:
+            show(nodes.brokers)
         if options.nodes > 1:
             show_failover(nodes)
         if options.tiered:

@@ -131,7 +131,7 @@ def test_a_plaintext_cluster_becomes_secure_under_load():
 
 
 def test_the_commands_of_the_guide():
-    run_session([line.replace("\\\\", "\\") for line in page_lines("security")])
+    run_session(page_lines("security"))
 
 
 def test_init_keeps_secrets_private_and_replaces_nothing():

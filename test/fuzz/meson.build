@@ -6,6 +6,7 @@ fuzz_targets = [
   ['cli_text_fuzz', [cli_dep]],
   ['cli_format_fuzz', [cli_dep]],
   ['plugin_note_fuzz', [plugin_dep, mq_plugin_dep]],
+  ['principal_rules_fuzz', [security_dep]],
   ['sasl_fuzz', [security_dep]],
   ['token_fuzz', [security_dep]],
   ['frame_fuzz', [kafka_dep]],

@@ -10,7 +10,19 @@
 
 namespace mq::sim {
 
-enum class FaultKind : uint8_t { skew, rollback, reuse, expiry, crashAll, limits, scarcity, shards, damage, tiered };
+enum class FaultKind : uint8_t {
+  skew,
+  rollback,
+  reuse,
+  expiry,
+  crashAll,
+  limits,
+  scarcity,
+  shards,
+  damage,
+  tiered,
+  tls
+};
 using FaultKinds = std::set<FaultKind>;
 
 struct FaultKindInfo {
@@ -42,6 +54,7 @@ inline constexpr FaultKindInfo kFaultKinds[] = {
      {"store-away", "store-full", "store-slow", "store-lost-response", "store-late-effect", "store-damaged-read",
       "tier-local-deleted", "tier-read", "tier-snapshot-read", "tier-paged", "tier-compacted", "tier-removed",
       "tier-purged", "tier-recalled", "twin-search"}},
+    {FaultKind::tls, "tls", 2, 4, {"peer-tls-steps-differ", "peer-tls-required"}},
 };
 
 // Coverage counters by name: how often a run went through something.

@@ -1,6 +1,6 @@
 mq_sim_sources = files(
   'answers.cc', 'cluster_client.cc', 'fleet.cc', 'group_history.cc', 'group_members.cc', 'history.cc', 'kafka_client.cc',
-  'last_epoch.cc', 'main.cc', 'operator.cc', 'outages.cc', 'replicas.cc', 'reused_name.cc', 'rollback.cc', 'run.cc',
+  'last_epoch.cc', 'main.cc', 'operator.cc', 'outages.cc', 'peer_tls.cc', 'replicas.cc', 'reused_name.cc', 'rollback.cc', 'run.cc',
   'safety_settings.cc', 'scarcity.cc', 'sim_store.cc', 'table.cc', 'tiering.cc', 'transactions.cc', 'twins.cc', 'workload.cc')
 mq_sim = executable('mq_sim', custom_target(kwargs: joined, input: mq_sim_sources),
   cpp_pch: '../../../src/runtime/precompiled.h', dependencies: [sim_world_dep, broker_dep, tier_dep, wire_dep, record_dep])

@@ -12,6 +12,7 @@
 #include "last_epoch.h"
 #include "operator.h"
 #include "outages.h"
+#include "peer_tls.h"
 #include "record/batch.h"
 #include "replicas.h"
 #include "reused_name.h"
@@ -106,6 +107,7 @@ class Cluster {
     } else {
       set("durability", fleet_.isSynced && !options.lyingDisk ? "fsync" : "page-cache");
     }
+    if (has(FaultKind::tls)) peerTls_.emplace(shape.fork(), fleet_);
     if (has(FaultKind::scarcity)) {
       set("socket.request.max.bytes", std::to_string(kScarceRequestBytes));
       set("queued.max.request.bytes", std::to_string(kScarceRequestBytes));
@@ -677,6 +679,7 @@ class Cluster {
   FaultKinds kinds_;
   Rollback rollback_{fleet_};
   std::optional<SafetySettings> safety_;
+  std::optional<PeerTlsSteps> peerTls_;
   SimNode* clients_ = nullptr;
   History history_;
   std::optional<Tiering> tiering_;
