@@ -6,7 +6,7 @@ mq-cluster - start a cluster, and add, remove and replace its nodes
 
 # DESCRIPTION
 
-A cluster has one, three or five controllers. Three tolerate the failure of one, and five tolerate two. Each node needs its own id, its own data directory, an address for clients (*--listen*) and an address for the other nodes (*--peer-listen*). Neither address has authentication, so keep both in a network that you trust.
+A cluster has one, three or five controllers. Three tolerate the failure of one, and five tolerate two. Each node needs its own id, its own data directory, an address for clients (*--listen*) and an address for the other nodes (*--peer-listen*). On this page neither address has authentication; *mq-security*(7) describes how to secure both.
 
 The commands of this page form one session on one machine. On several machines, use their addresses, and put the settings into each node's _/etc/mq/mq.toml_.
 

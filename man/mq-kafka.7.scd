@@ -13,7 +13,7 @@ mq nodes and Kafka brokers cannot be in one cluster, and mq does not start on a 
 # WHAT MQ LACKS
 
 - Share groups and streams groups. Kafka Streams works with group.protocol=classic.
-- TLS, SASL, ACLs, quotas and delegation tokens in the broker.
+- Kerberos (GSSAPI), delegation tokens, and keystores in other formats than PEM. See *mq-security*(7).
 - Several log directories on one node.
 - Kafka's Java plugins for tiered storage, and the objects that they have written. See *mq-tiering*(7).
 - Client metrics subscriptions (KIP-714) and JMX. Metrics are served at /metrics.
@@ -42,7 +42,7 @@ A data directory needs no formatting step.
 
 # SETTINGS AND TOOLS
 
-Settings have Kafka's names. *mq serve --config* also reads a Kafka _server.properties_, and *mq config lint* checks one. mq lists the keys that have no effect. It refuses to start if the file asks for TLS, SASL, an authorizer or several log directories. Keys that the file does not set get mq's defaults, not Kafka's.
+Settings have Kafka's names. *mq serve --config* also reads a Kafka _server.properties_, and *mq config lint* checks one. mq lists the keys that have no effect. It refuses to start if the file asks for a security feature that mq lacks, or for several log directories. Keys that the file does not set get mq's defaults, not Kafka's.
 
 Kafka's scripts correspond to these commands:
 

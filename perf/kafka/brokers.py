@@ -9,7 +9,7 @@ import tempfile
 import time
 from collections.abc import Callable
 
-from helpers import MQ, ROOT, free_port, read_metadata
+from helpers import MQ, ROOT, Authority, free_port, read_metadata
 
 
 class BenchError(Exception):
@@ -37,7 +37,9 @@ class Target:
 
 
 class Cluster(abc.ABC):
-    """Nodes 1 to `nodes`, each a broker and a controller. Leaving the `with` block stops them and deletes their data."""
+    """Nodes 1 to `nodes`, each a broker and a controller. Leaving the `with` block stops them and deletes their data.
+
+    With the pseudo-setting tls=true, the load and the replication use TLS. Topics are still set up through a plaintext listener."""
 
     def __init__(self, settings: dict[str, str], nodes: int, parent: str | None) -> None:
         self.settings = dict(settings)
@@ -47,6 +49,13 @@ class Cluster(abc.ABC):
         self.controllers = ",".join(f"{node}@127.0.0.1:{port}" for node, port in self.peer_ports.items())
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="mq-bench-", dir=parent))
         self.processes: list[subprocess.Popen[bytes]] = []
+        self.tls_ports = {node: free_port() for node in self.ports} if self.settings.pop("tls", "") == "true" else {}
+        self.load_flags = ["--brokers", self.brokers]
+        if self.tls_ports:
+            authority = Authority(self.directory)
+            self.truststore, self.keystore = authority.path, authority.issue()
+            self.load_flags = ["--brokers", ",".join(f"127.0.0.1:{port}" for port in self.tls_ports.values()),
+                               "-X", "security.protocol=ssl", "-X", f"ssl.ca.location={self.truststore}"]
 
     @abc.abstractmethod
     def prepare(self, node: int) -> list[str]:
@@ -102,6 +111,9 @@ class Mq(Cluster):
 
     def prepare(self, node: int) -> list[str]:
         settings = [f"--set={name}={value}" for name, value in self.settings.items() if name != "binary"]
+        if self.tls_ports:
+            settings += ["--listen", f"SSL=127.0.0.1:{self.tls_ports[node]}", "--set=peer.tls=require",
+                         f"--set=ssl.keystore.location={self.keystore}", f"--set=peer.ssl.truststore.location={self.truststore}"]
         return [self.settings.get("binary", MQ), "serve", "--node-id", str(node), "--data-dir", str(self.directory / f"data{node}"),
                 "--listen", f"127.0.0.1:{self.ports[node]}", "--peer-listen", f"127.0.0.1:{self.peer_ports[node]}",
                 "--controllers", self.controllers, *settings]
@@ -140,6 +152,10 @@ class Kafka(Cluster):
             # For the benchmark: groups start at once, and a deleted topic frees its disk space soon.
             "group.initial.rebalance.delay.ms": 0, "log.segment.delete.delay.ms": 1000,
             **self.settings}
+        if self.tls_ports:
+            properties |= {"listeners": f"{properties['listeners']},SSL://127.0.0.1:{self.tls_ports[node]}",
+                           "inter.broker.listener.name": "SSL", "ssl.keystore.type": "PEM", "ssl.keystore.location": self.keystore,
+                           "ssl.truststore.type": "PEM", "ssl.truststore.location": self.truststore}
         file.write_text("".join(f"{name}={value}\n" for name, value in properties.items()))
         classes = ["-cp", f"{kafka_jars()}/*"]
         if not data.exists():

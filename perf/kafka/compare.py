@@ -5,6 +5,7 @@
   ./dev bench kafka --only 'n1/wide'                 some scenarios; --list names them
   ./dev bench kafka --targets mq:durability=page-cache:compression.type=producer,kafka      neither syncs nor compresses
   ./dev bench kafka --targets new=mq,old=mq:binary=PATH                                     two builds of mq
+  ./dev bench kafka --targets mq:tls=true,kafka:tls=true --only '/(produce|consume)-1k'     both with TLS
   ./dev bench kafka --targets kafka,again=kafka                                             the noise of the method
 
 perf/kafka/README.md explains the method and the figures."""

@@ -4,8 +4,9 @@ import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "test/cluster"))
+from certificates import Authority
 from node import MQ, free_port
 from records import Client, batch, produce, produced, string
 from wire import read_metadata
 
-__all__ = ["MQ", "ROOT", "Client", "batch", "free_port", "produce", "produced", "read_metadata", "string"]
+__all__ = ["MQ", "ROOT", "Authority", "Client", "batch", "free_port", "produce", "produced", "read_metadata", "string"]

@@ -41,7 +41,8 @@ def usage(cluster: Cluster) -> Usage:
 
 def run(cluster: Cluster, topic: str, arguments: str) -> Figures:
     """loadgen's figures. Its log is kept as loadgen.log beside the nodes' logs."""
-    done = subprocess.run([LOADGEN, *arguments.split(), "--brokers", cluster.brokers, "--topic", topic], capture_output=True, text=True)
+    flags = ["--brokers", cluster.brokers] if arguments.startswith("raw") else cluster.load_flags
+    done = subprocess.run([LOADGEN, *arguments.split(), *flags, "--topic", topic], capture_output=True, text=True)
     (cluster.directory / "loadgen.log").write_text(done.stderr)
     if done.returncode != 0:
         raise BenchError(f"loadgen {arguments} ended with {done.returncode}: {done.stderr.strip()[-400:]}")
@@ -49,6 +50,8 @@ def run(cluster: Cluster, topic: str, arguments: str) -> Figures:
 
 
 def measure(cluster: Cluster, topic: str, arguments: str) -> Figures:
+    if cluster.tls_ports and arguments.startswith("raw"):
+        raise BenchError("loadgen's raw modes do not speak TLS; choose librdkafka's scenarios with --only")
     os.sync()  # write-back of an earlier run must not count against this one
     for pid in cluster.pids:
         pathlib.Path(f"/proc/{pid}/clear_refs").write_text("5")  # resets the peak memory
