@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "admin/lookup.h"
+#include "base/saturating.h"
 
 namespace mq::admin {
 namespace {
@@ -22,6 +23,11 @@ kj::Promise<Result<T>> atPartition(Context& context, const Result<metadata::Topi
   });
 }
 
+template <class T>
+kj::Promise<Result<T>> timingOut(Context& context, Duration limit, kj::Promise<Result<T>> promise) {
+  return promise.exclusiveJoin(context.shard().after(limit).then([]() -> Result<T> { return Error::requestTimedOut; }));
+}
+
 // A request can name many partitions, so only the first result carries the message of a denial.
 template <class T>
 Co<std::vector<Result<T>>> resultsInOrder(Result<metadata::TopicRef> topic,
@@ -36,7 +42,10 @@ Co<std::vector<Result<T>>> resultsInOrder(Result<metadata::TopicRef> topic,
 }  // namespace
 
 Co<std::vector<Result<replica::FoundOffset>>> findOffsets(Context& context, const Principal& principal,
-                                                          std::string topic, std::vector<OffsetQuery> queries) {
+                                                          std::string topic, std::vector<OffsetQuery> queries,
+                                                          int32_t timeoutMs) {
+  const Duration tieredTimeout =
+      durationOfMs(timeoutMs > 0 ? timeoutMs : context.settings().remoteListOffsetsTimeoutMs);
   auto found = findTopic(context, principal, Operation::describe, topic);
   std::vector<kj::Promise<Result<replica::FoundOffset>>> pending;
   pending.reserve(queries.size());
@@ -45,6 +54,8 @@ Co<std::vector<Result<replica::FoundOffset>>> findOffsets(Context& context, cons
         atPartition<replica::FoundOffset>(context, found, query.partition, [query](replica::Partition& partition) {
           return partition.findOffset(query.timestamp, query.isolation, query.currentLeaderEpoch);
         }));
+    if (found && !context.image().tierHead({(*found)->id, query.partition})->isEmpty())
+      pending.back() = timingOut(context, tieredTimeout, kj::mv(pending.back()));
   }
   co_return co_await resultsInOrder(std::move(found), std::move(pending));
 }
@@ -62,8 +73,7 @@ Co<std::vector<Result<Offset>>> deleteRecords(Context& context, const Principal&
         [before = deletion.before](replica::Partition& partition) { return partition.deleteRecords(before); });
     if (const metadata::Partition* partition = found ? (*found)->partition(deletion.partition) : nullptr) {
       const Duration limit = std::max(timeout, partition->isr.size() > 1 ? kReplicatedDeleteWithin : kOwnDeleteWithin);
-      deleted = deleted.exclusiveJoin(
-          context.shard().after(limit).then([]() -> Result<Offset> { return Error::requestTimedOut; }));
+      deleted = timingOut(context, limit, kj::mv(deleted));
     }
     pending.push_back(kj::mv(deleted));
   }

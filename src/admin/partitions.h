@@ -14,9 +14,10 @@ struct OffsetQuery {
   replica::Isolation isolation = replica::Isolation::readUncommitted;
   LeaderEpoch currentLeaderEpoch = kNoLeaderEpoch;
 };
-// Needs Describe on the topic.
+// Needs Describe on the topic. `timeoutMs` limits a search in tiered storage (KIP-1075); 0 is the default timeout.
 Co<std::vector<Result<replica::FoundOffset>>> findOffsets(Context& context, const Principal& principal,
-                                                          std::string topic, std::vector<OffsetQuery> queries);
+                                                          std::string topic, std::vector<OffsetQuery> queries,
+                                                          int32_t timeoutMs = 0);
 
 struct RecordDeletion {
   int32_t partition = 0;

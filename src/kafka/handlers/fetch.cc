@@ -47,6 +47,27 @@ struct Item {
   size_t bytes() const { return isPlain ? plain.size() : found.length; }
 };
 
+// Finds and authorizes the topics of one pass over a list of partitions. Partitions of one topic mostly come together,
+// so it remembers the last topic.
+class TopicFinder {
+ public:
+  TopicFinder(const Request& request, bool isDenied) : request_(request), isDenied_(isDenied) {}
+
+  Located locateWish(const FetchWish& asked) {
+    if (isDenied_) return {.error = Error::topicAuthorizationFailed};
+    if (last_ == nullptr || last_->id != asked.id || last_->topic != asked.topic)
+      topic_ = request_.version >= kTopicIdsFrom ? findTopic(request_, asked.id) : findTopic(request_, asked.topic);
+    last_ = &asked;
+    return locate(topic_, asked.partition);
+  }
+
+ private:
+  const Request& request_;
+  const bool isDenied_;
+  const FetchWish* last_ = nullptr;
+  Result<metadata::TopicRef> topic_;
+};
+
 struct Plan {
   int16_t version;
   replica::Isolation isolation;
@@ -57,6 +78,7 @@ struct Plan {
   FetchSessionUse session;
   std::map<uint64_t, size_t> placeOf;  // of a session's entry, by number, in items
   bool fullAnswer = true;              // lists every partition, changed or not
+  bool isDenied = false;               // the client claims to be a follower, and lacks ClusterAction
   int loads = 0;                       // of what was not in memory
 
   storage::Disk disk() const { return loads < storage::kLoadsMax ? storage::Disk::avoid : storage::Disk::await; }
@@ -161,12 +183,6 @@ Co<void> lookEverywhere(Server& server, Plan& plan) {
   cut(plan);
 }
 
-Located locateWish(Server& server, const Plan& plan, const FetchWish& asked) {
-  bool byId = plan.version >= kTopicIdsFrom;
-  auto topic = byId ? server.image().topic(asked.id) : server.image().topic(asked.topic);
-  return locate(topic.get(), asked.partition, byId ? Error::unknownTopicId : Error::unknownTopicOrPartition);
-}
-
 Item& itemOf(Plan& plan, uint64_t number) {
   auto [at, isNew] = plan.placeOf.emplace(number, plan.items.size());
   if (isNew) plan.items.push_back({.number = number, .entry = plan.session->find(number)});
@@ -174,14 +190,19 @@ Item& itemOf(Plan& plan, uint64_t number) {
 }
 
 // What the owners are to be told of the session's list, by shard. Entries that are nowhere become items at once.
-std::vector<replica::Partitions::ReaderChanges> changesOf(Server& server, Plan& plan) {
+std::vector<replica::Partitions::ReaderChanges> changesOf(const Request& request, Plan& plan) {
+  Server& server = request.server;
   FetchSession& session = *plan.session;
+  // A partition is authorized when it is named, so all of them are named again after a change of the ACLs.
+  const uint64_t aclVersion = server.authorizer().version();
+  if (std::exchange(session.aclVersion, aclVersion) != aclVersion || plan.isDenied) session.setAllStale();
+  TopicFinder topics(request, plan.isDenied);
   std::vector<replica::Partitions::ReaderChanges> changes(server.shard().count());
   for (const TopicIdPartition& id : session.takeDropped()) changes[server.shardOf(id)].dropped.push_back(id);
   for (const TopicIdPartition& id : session.takeServed()) changes[server.shardOf(id)].served.push_back(id);
   for (uint64_t number : session.takeStale()) {
     FetchSession::Entry& entry = *session.find(number);
-    Located located = locateWish(server, plan, entry.wish);
+    Located located = topics.locateWish(entry.wish);
     if (!entry.followed.topic.isZero() && entry.followed != located.id)
       changes[server.shardOf(entry.followed)].dropped.push_back(entry.followed);
     entry.followed = located.id;
@@ -199,7 +220,7 @@ std::vector<replica::Partitions::ReaderChanges> changesOf(Server& server, Plan& 
   return changes;
 }
 
-void take(Server& server, Plan& plan, uint32_t shard, std::vector<replica::Reader::Found>&& list) {
+void take(const Request& request, Plan& plan, uint32_t shard, std::vector<replica::Reader::Found>&& list) {
   FetchSession& session = *plan.session;
   for (replica::Reader::Found& each : list) {
     Item& item = itemOf(plan, each.tag);
@@ -210,7 +231,7 @@ void take(Server& server, Plan& plan, uint32_t shard, std::vector<replica::Reade
     if (item.found.error == Error::none) continue;
     session.setStale(each.tag);
     if (item.found.error != Error::unknownTopicOrPartition) continue;
-    Located located = locateWish(server, plan, item.entry->wish);
+    Located located = TopicFinder(request, plan.isDenied).locateWish(item.entry->wish);
     if (located.error == Error::none) continue;  // made anew; the next request finds it
     item.id = {};
     item.found = {.error = located.error};
@@ -218,8 +239,9 @@ void take(Server& server, Plan& plan, uint32_t shard, std::vector<replica::Reade
 }
 
 // Asks the owners what is new in the session's list.
-Co<void> lookForNews(Server& server, Plan& plan) {
-  auto changes = changesOf(server, plan);
+Co<void> lookForNews(const Request& request, Plan& plan) {
+  Server& server = request.server;
+  auto changes = changesOf(request, plan);
   FetchSession& session = *plan.session;
   uint32_t here = server.shard().index();
   using Found = std::vector<replica::Reader::Found>;
@@ -235,7 +257,7 @@ Co<void> lookForNews(Server& server, Plan& plan) {
     auto first = asked.begin() + session.nextEpoch() % static_cast<int32_t>(asked.size());
     std::rotate(asked.begin(), first, asked.end());
   }
-  for (auto& [shard, promise] : asked) take(server, plan, shard, co_await kj::mv(promise));
+  for (auto& [shard, promise] : asked) take(request, plan, shard, co_await kj::mv(promise));
   cut(plan);
 }
 
@@ -356,18 +378,11 @@ Co<void> waitForMore(Request& request, const Plan& plan, uint64_t bytesMissing, 
   co_await any;
 }
 
-void resolve(Server& server, Plan& plan) {
-  // Partitions of one topic mostly come together.
-  metadata::TopicRef topic;
-  const FetchWish* previous = nullptr;
-  bool byId = plan.version >= kTopicIdsFrom;
+void resolve(const Request& request, Plan& plan) {
+  Server& server = request.server;
+  TopicFinder topics(request, plan.isDenied);
   for (Item& item : plan.items) {
-    const FetchWish& asked = item.asked();
-    if (previous == nullptr || previous->id != asked.id || previous->topic != asked.topic) {
-      topic = byId ? server.image().topic(asked.id) : server.image().topic(asked.topic);
-    }
-    previous = &asked;
-    auto located = locate(topic.get(), asked.partition, byId ? Error::unknownTopicId : Error::unknownTopicOrPartition);
+    const Located located = topics.locateWish(item.asked());
     item.id = located.id;
     item.found = {.error = located.error};
     if (located.error == Error::none) item.shard = server.shardOf(located.id);
@@ -550,16 +565,22 @@ Result<void> plan(Request& request, const wire::FetchRequest& asked, Plan& plan)
   bool byId = plan.version >= kTopicIdsFrom;
   Instant now = server.shard().now();
 
+  // A client can neither read nor close the session of another principal.
+  const bool isForeign = sessions.isOfAnother(asked.sessionId, request.session.principal);
   if (asked.sessionEpoch > 0) {
+    if (isForeign) return Error::fetchSessionIdNotFound;
     auto resumed = sessions.resume(asked.sessionId, asked.sessionEpoch, byId, now);
     if (!resumed) return resumed.failure();
     plan.session = std::move(*resumed);
     plan.fullAnswer = false;
   } else {
-    if (asked.sessionId != 0) sessions.close(asked.sessionId);
+    if (asked.sessionId != 0 && !isForeign) sessions.close(asked.sessionId);
     bool any = std::ranges::any_of(asked.topics, [](const auto& topic) { return !topic.partitions.empty(); });
     if (asked.sessionEpoch == 0 && any) plan.session = sessions.create(byId, now);
-    if (plan.session) follow(server, *plan.session);
+    if (plan.session) {
+      plan.session->principal = request.session.principal;
+      follow(server, *plan.session);
+    }
   }
   if (plan.session) {
     for (const auto& topic : asked.forgottenTopicsData) {
@@ -591,9 +612,9 @@ Co<Response> serveFetch(Request& request, Plan plan, Duration wait) {
   Instant deadline = server.shard().now() + wait;
   for (;;) {
     if (plan.session) {
-      co_await lookForNews(server, plan);
+      co_await lookForNews(request, plan);
     } else {
-      resolve(server, plan);
+      resolve(request, plan);
       co_await lookEverywhere(server, plan);
     }
     const uint64_t bytes = bytesFound(plan) == 0 ? 0 : bytesAvailable(plan);
@@ -637,6 +658,7 @@ kj::Promise<Response> fetch(Request& request, wire::FetchRequest asked) {
             .rack = asked.rackId.substr(0, kRackBytesMax),
             .bytesMin = std::min(static_cast<uint64_t>(std::max(asked.minBytes, 0)), static_cast<uint64_t>(bytesMax)),
             .bytesMax = static_cast<uint64_t>(bytesMax)};
+  todo.isDenied = std::max(asked.replicaId, asked.replicaState.replicaId) >= 0 && !authorizeCluster(request);
   if (auto planned = plan(request, asked, todo); !planned) return refuse(request, planned.failure().error);
   request.frame = {};  // the plan has copies, and a long poll must not hold the frame
   return serveFetch(request, std::move(todo), std::chrono::milliseconds(std::max(asked.maxWaitMs, 0)));

@@ -1,9 +1,9 @@
 // ListOffsets: an offset by time, or by one of the special positions, each of which came with a version.
 #include <map>
 
-#include "base/saturating.h"
+#include "admin/partitions.h"
 #include "kafka/handlers/handlers.h"
-#include "kafka/handlers/lookup.h"
+#include "kafka/server.h"
 #include "wire/list_offsets_request.h"
 #include "wire/list_offsets_response.h"
 
@@ -29,24 +29,12 @@ int16_t servedFrom(int64_t timestamp) {
   return timestamp >= 0 ? int16_t{1} : INT16_MAX;
 }
 
-Co<void> look(Server& server, int16_t version, TopicIdPartition id, int64_t timestamp, replica::Isolation isolation,
-              LeaderEpoch epoch, Duration tieredTimeout, Part& into) {
-  auto search = atOwner(
-      server, id,
-      [id, timestamp, isolation, epoch](replica::Partitions& partitions) -> kj::Promise<Result<replica::FoundOffset>> {
-        if (auto* partition = partitions.find(id)) return partition->findOffset(timestamp, isolation, epoch);
-        return Result<replica::FoundOffset>(partitions.whyMissing(id));
-      });
-  if (!server.image().tierHead(id)->isEmpty()) {  // KIP-1075
-    search = search.exclusiveJoin(
-        server.shard().after(tieredTimeout).then([] { return Result<replica::FoundOffset>(Error::requestTimedOut); }));
-  }
-  auto found = co_await kj::mv(search);
+void fill(Part& into, const Result<replica::FoundOffset>& found, int16_t version) {
   if (!found) {
     into.errorCode = found.failure().error;
     if (into.errorCode == Error::offsetNotAvailable && version < kOffsetNotAvailableFrom)
       into.errorCode = Error::leaderNotAvailable;
-    co_return;
+    return;
   }
   into.offset = found->offset.value();
   into.timestamp = found->timestamp.value();
@@ -56,14 +44,11 @@ Co<void> look(Server& server, int16_t version, TopicIdPartition id, int64_t time
 }  // namespace
 
 Co<wire::ListOffsetsResponse> listOffsets(Request& request, wire::ListOffsetsRequest asked) {
-  Server& server = request.server;
   bool isolationValid = asked.isolationLevel == 0 || asked.isolationLevel == 1;
   auto isolation = static_cast<replica::Isolation>(asked.isolationLevel);
-  const Duration tieredTimeout =
-      durationOfMs(asked.timeoutMs > 0 ? asked.timeoutMs : server.settings().remoteListOffsetsTimeoutMs);
   wire::ListOffsetsResponse response;
   response.topics.resize(asked.topics.size());
-  std::vector<kj::Promise<void>> lookups;
+  std::vector<Co<std::vector<Result<replica::FoundOffset>>>> lookups;
   // As in Kafka, a partition that is named more than once gets one response, INVALID_REQUEST.
   std::map<std::pair<std::string_view, int32_t>, int> mentions;
   for (const auto& topic : asked.topics) {
@@ -71,29 +56,31 @@ Co<wire::ListOffsetsResponse> listOffsets(Request& request, wire::ListOffsetsReq
   }
   for (size_t t = 0; t < asked.topics.size(); ++t) {
     const auto& topic = asked.topics[t];
-    auto known = server.image().topic(topic.name);
     response.topics[t].name = topic.name;
-    response.topics[t].partitions.reserve(topic.partitions.size());  // the look-ups keep references
+    std::vector<admin::OffsetQuery> queries;
     for (size_t p = 0; p < topic.partitions.size(); ++p) {
       const auto& part = topic.partitions[p];
       const int count = std::exchange(mentions[{topic.name, part.partitionIndex}], 0);
       if (count == 0) continue;
       Part& into = response.topics[t].partitions.emplace_back();
       into.partitionIndex = part.partitionIndex;
-      auto located = locate(known.get(), part.partitionIndex, Error::unknownTopicOrPartition);
       if (!isolationValid || count > 1) {
         into.errorCode = Error::invalidRequest;
       } else if (request.version < servedFrom(part.timestamp)) {
         into.errorCode = Error::unsupportedVersion;
-      } else if (located.error != Error::none) {
-        into.errorCode = located.error;
       } else {
-        lookups.push_back(look(server, request.version, located.id, part.timestamp, isolation,
-                               LeaderEpoch(part.currentLeaderEpoch), tieredTimeout, into));
+        queries.push_back({part.partitionIndex, part.timestamp, isolation, LeaderEpoch(part.currentLeaderEpoch)});
       }
     }
+    lookups.push_back(
+        admin::findOffsets(request.server, request.session.principal, topic.name, std::move(queries), asked.timeoutMs));
   }
-  for (auto& lookup : lookups) co_await kj::mv(lookup);
+  for (size_t t = 0; t < lookups.size(); ++t) {
+    const auto found = co_await lookups[t];
+    auto next = found.begin();
+    for (Part& into : response.topics[t].partitions)
+      if (into.errorCode == Error::none) fill(into, *next++, request.version);
+  }
   std::erase_if(response.topics, [](const auto& topic) { return topic.partitions.empty(); });
   co_return response;
 }

@@ -15,12 +15,6 @@ using admin::isInternal;
 using admin::locate;
 using admin::Located;
 
-inline Located locate(const metadata::Topic* topic, int32_t partition, Error unknownTopic) {
-  if (topic == nullptr) return {.error = unknownTopic};
-  if (topic->partition(partition) == nullptr) return {.error = Error::unknownTopicOrPartition};
-  return {.id = {topic->id, partition}};
-}
-
 // `Key` is the topic's name or its id.
 template <class Key>
 Result<metadata::TopicRef> findTopic(const Request& request, const Key& key) {

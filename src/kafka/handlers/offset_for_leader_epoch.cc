@@ -30,19 +30,21 @@ Co<void> look(Server& server, TopicIdPartition id, LeaderEpoch epoch, LeaderEpoc
 
 Co<wire::OffsetForLeaderEpochResponse> offsetForLeaderEpoch(Request& request, wire::OffsetForLeaderEpochRequest asked) {
   Server& server = request.server;
+  const bool seesAll = server.allows(request.session.principal, security::onCluster(request.api.needs.cluster));
   wire::OffsetForLeaderEpochResponse response;
   response.topics.resize(asked.topics.size());
   std::vector<kj::Promise<void>> lookups;
   for (size_t t = 0; t < asked.topics.size(); ++t) {
     const auto& topic = asked.topics[t];
-    auto known = server.image().topic(topic.topic);
+    Result<metadata::TopicRef> known = seesAll ? server.image().topic(topic.topic) : findTopic(request, topic.topic);
+    if (known && *known == nullptr) known = Error::unknownTopicOrPartition;
     response.topics[t].topic = topic.topic;
     response.topics[t].partitions.resize(topic.partitions.size());
     for (size_t p = 0; p < topic.partitions.size(); ++p) {
       const auto& part = topic.partitions[p];
       Part& into = response.topics[t].partitions[p];
       into.partition = part.partition;
-      auto located = locate(known.get(), part.partition, Error::unknownTopicOrPartition);
+      auto located = locate(known, part.partition);
       if (located.error != Error::none) {
         into.errorCode = located.error;
         continue;
