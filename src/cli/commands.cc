@@ -12,7 +12,7 @@ const std::vector<Command>& allCommands() {
         serveCommand(),      versionCommand(), eventsCommand(), verifyCommand(), recoverCommand(),
     };
     for (auto group :
-         {benchCommands(), brokerCommands(),      clusterCommands(),   configCommands(), featureCommands(),
+         {aclCommands(), benchCommands(), brokerCommands(),      clusterCommands(),   configCommands(), featureCommands(),
           groupCommands(), groupChangeCommands(), leaderCommands(),    logCommands(),    reassignCommands(),
           topicCommands(), topicRecordCommands(), txnChangeCommands(), txnCommands(),    debugCommands(),
           diskCommands(),  pluginCommands(),      profileCommands(),   trimCommands(),   quotaCommands(),

@@ -16,6 +16,8 @@ Command recoverCommand();
 Command serveCommand();
 Command verifyCommand();
 Command versionCommand();
+std::vector<Command> aclCommands();
+Command aclCheckCommand();
 std::vector<Command> benchCommands();
 std::vector<Command> brokerCommands();
 std::vector<Command> clusterCommands();

@@ -9,6 +9,7 @@
 
 #include "base/bytes.h"
 #include "base/escape.h"
+#include "base/wording.h"
 #include "cli/command.h"
 
 namespace mq::cli {
@@ -76,12 +77,9 @@ void printNote(fmt::format_string<Args...> format, Args&&... args) {
 
 // The first ten items as escaped, indented lines, and how many more there are. For commands whose -J lists all.
 std::string shortList(const std::vector<std::string>& items, size_t indent);
-// "1 topic", "2 topics"; with both forms: "1 topic has", "2 topics have".
-std::string counted(uint64_t count, std::string_view singular, std::string_view plural = "");
 
-std::string oneLine(std::string_view text);    // as appendEscaped(), newlines and tabs too
-std::string shellWord(std::string_view text);  // quoted if a shell would make something else of it
-std::string jsonText(std::string_view text);   // a JSON string, or {"base64":"..."} when it is no UTF-8
+std::string oneLine(std::string_view text);   // as appendEscaped(), newlines and tabs too
+std::string jsonText(std::string_view text);  // a JSON string, or {"base64":"..."} when it is no UTF-8
 std::string jsonTextList(const std::vector<std::string>& texts);
 
 // For a terminal: escapeText(), but newlines and tabs are kept.
@@ -90,7 +88,5 @@ void appendEscaped(std::string& into, Bytes bytes);
 int64_t wallClockMs();                              // since 1970
 std::string isoTime(int64_t milliseconds);          // "2026-11-30T08:00:00.000Z"; "none" for -1
 std::string absolutePath(const std::string& path);  // ends the command if it cannot be had
-std::string humanBytes(uint64_t bytes);             // "1.4 GB", powers of ten
-std::string humanDuration(uint64_t milliseconds);   // "3 d 4 h", "12 ms"
 
 }  // namespace mq::cli

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "base/wording.h"
 #include "config/security_settings.h"
 #include "security/host_range.h"
 
@@ -174,16 +175,6 @@ std::string flagsOf(const Resource& resource) {
     case ResourceType::transactionalId: return "--transactional-id " + shellWord(resource.name);
     default: return "--cluster";
   }
-}
-
-std::string shellWord(std::string_view text) {
-  auto isPlain = [](char c) {
-    return std::isalnum(static_cast<unsigned char>(c)) != 0 || std::string_view("._-:/=@,").contains(c);
-  };
-  if (!text.empty() && std::ranges::all_of(text, isPlain)) return std::string(text);
-  std::string quoted = "'";
-  for (const char c : text) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return quoted + "'";
 }
 
 }  // namespace mq::security

@@ -75,6 +75,5 @@ bool mayWriteSomeTopic(const AccessPolicy& policy, const metadata::Acls& acls, c
 
 // The flags that name a resource in `mq acl`, quoted for a shell: "--topic orders".
 std::string flagsOf(const Resource& resource);
-std::string shellWord(std::string_view text);
 
 }  // namespace mq::security

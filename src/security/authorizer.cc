@@ -4,6 +4,7 @@
 #include <bit>
 
 #include "base/escape.h"
+#include "base/wording.h"
 
 namespace mq::security {
 namespace {

@@ -3,11 +3,13 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "admin/reassign_plan.h"
 #include "base/address.h"
 #include "base/check.h"
+#include "cli/admin/acl_file.h"
 #include "cli/client/config_admin.h"
+#include "cli/client/group_admin.h"
 #include "cli/client/offset_range.h"
-#include "cli/client/reassign_plan.h"
 #include "cli/command.h"
 #include "cli/formats/base64.h"
 #include "cli/formats/input.h"
@@ -100,11 +102,20 @@ void offsetLine(std::string_view text) {
 }
 
 void plan(std::string_view text) {
-  auto taken = parsePlan(text);
+  auto taken = admin::parsePlan(text);
   if (!taken) return;
   std::string printed;
-  appendPlan(printed, *taken);
-  auto again = parsePlan(printed);
+  admin::appendPlan(printed, *taken);
+  auto again = admin::parsePlan(printed);
+  MQ_CHECK(again && *again == *taken, text);
+}
+
+void aclFile(std::string_view text) {
+  auto taken = parseAclFile(text);
+  if (!taken) return;
+  std::string printed;
+  for (const metadata::Acl& acl : *taken) printed += aclLine(acl);
+  auto again = parseAclFile(printed);
   MQ_CHECK(again && *again == *taken, text);
 }
 
@@ -114,7 +125,7 @@ void fuzzOne(Bytes input) {
   if (input.empty()) return;
   Bytes rest = input.subspan(1);
   std::string_view text = asText(rest);
-  switch (input[0] % 12) {
+  switch (input[0] % 13) {
     case 0: jsonRecord(text); break;
     case 1:
       if (auto bytes = decodeBase64(text)) {
@@ -154,6 +165,7 @@ void fuzzOne(Bytes input) {
     case 9: settingLines(text); break;
     case 10: offsetLine(text); break;
     case 11: plan(text); break;
+    case 12: aclFile(text); break;
   }
 }
 
@@ -178,6 +190,8 @@ std::vector<Buffer> fuzzSeeds() {
       {9, "# c\nretention.ms=5\r\n\nk==\ne="},
       {10, R"({"group":"g","topic":"t","partition":0,"offset":42,"leaderEpoch":3,"metadata":{"base64":"/w=="}})"},
       {11, R"({"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[1,2],"log_dirs":["any","any"]}]})"},
+      {12, R"({"permission":"deny","principal":"User:*","host":"::1/64","operation":"describe-configs",)"
+           R"("resourceType":"Group","patternType":"Prefixed","resourceName":{"base64":"/w=="}})"},
   };
   std::vector<Buffer> seeds;
   for (const auto& [kind, text] : texts) {

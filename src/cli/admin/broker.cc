@@ -5,11 +5,11 @@
 #include <set>
 #include <thread>
 
+#include "admin/topic_order.h"
 #include "base/address.h"
 #include "cli/client/cluster_admin.h"
 #include "cli/client/config_admin.h"
 #include "cli/client/partition_admin.h"
-#include "cli/client/topic_order.h"
 #include "cli/commands.h"
 #include "cli/output.h"
 #include "wire/unregister_broker_request.h"
@@ -134,7 +134,7 @@ int runDescribe(const Arguments& arguments) {
   auto broker = findBroker(client, id);
   int64_t leads = 0, preferred = 0, holds = 0, coming = 0, going = 0;
   std::vector<std::string> behind;
-  moveInternalLast(view.metadata.topics, [](const auto& topic) { return topic.isInternal; });
+  admin::moveInternalLast(view.metadata.topics, [](const auto& topic) { return topic.isInternal; });
   for (const auto& topic : view.metadata.topics) {
     for (const auto& partition : topic.partitions) {
       if (std::ranges::find(partition.replicaNodes, id) == partition.replicaNodes.end()) continue;
@@ -143,7 +143,7 @@ int runDescribe(const Arguments& arguments) {
       leads += partition.leaderId == id;
       preferred += partition.replicaNodes.front() == id;
       bool isInSync = std::ranges::find(partition.isrNodes, id) != partition.isrNodes.end();
-      if (!isInSync) behind.push_back(name.text());
+      if (!isInSync) behind.push_back(fmt::to_string(name));
       auto target = view.assigned.find(name);
       bool stays = target == view.assigned.end() || std::ranges::find(target->second, id) != target->second.end();
       going += !stays;
@@ -226,7 +226,7 @@ std::set<TopicPartition> heldBy(const ClusterView& view, int32_t id) {
 }
 
 Assignment planAway(const ClusterView& view, int32_t id) {
-  auto plan = planReassignment(view.alive, view.assigned, {.away = {id}});
+  auto plan = admin::planReassignment(view.alive, view.assigned, {.away = {id}});
   if (!plan) fail(exitConflict, "cannot decommission broker {}: {}; add a broker first", id, plan.failure().message);
   return std::move(*plan);
 }

@@ -1,9 +1,9 @@
 // `mq cluster health`: one verdict for scripts, from the metadata, the quorum and the conditions of each broker.
 #include <algorithm>
 #include <chrono>
-#include <set>
 #include <thread>
 
+#include "admin/health.h"
 #include "base/address.h"
 #include "cli/admin/survey.h"
 #include "cli/client/admin.h"
@@ -16,40 +16,8 @@ namespace {
 
 constexpr std::chrono::milliseconds kHealthPollInterval{200};
 
-struct UnhealthyPartition {
-  std::string name, detail;
-};
-
-struct ClusterHealth {
-  std::string unreachable;  // why no broker could be asked
-  std::vector<UnhealthyPartition> offline, underReplicated;
-  std::set<int32_t> brokersDown;  // that hold replicas
-  std::vector<metrics::Condition> conditions;
-
-  bool isHealthy() const {
-    return unreachable.empty() && offline.empty() && underReplicated.empty() && brokersDown.empty() &&
-           std::ranges::none_of(conditions, &metrics::Condition::isProblem);
-  }
-};
-
-void addPartitionHealth(const Facts& facts, ClusterHealth& health) {
-  std::set<int32_t> online;
-  for (const NodeFacts& node : facts.nodes) online.insert(node.id);
-  const auto reasons = leaderlessReasons(facts);
-  for (const TopicFacts& topic : facts.topics) {
-    for (const PartitionFacts& partition : topic.partitions) {
-      for (int32_t node : partition.replicas)
-        if (!online.contains(node)) health.brokersDown.insert(node);
-      if (partition.leader >= 0 && partition.inSync.size() >= partition.replicas.size()) continue;
-      UnhealthyPartition row{
-          fmt::format("{}-{}", topic.name, partition.index),
-          fmt::format("replicas {}, in sync {}", fmt::join(partition.replicas, ","),
-                      partition.inSync.empty() ? "none" : fmt::to_string(fmt::join(partition.inSync, ",")))};
-      if (auto reason = reasons.find(row.name); reason != reasons.end()) row.detail += "; " + reason->second;
-      (partition.leader < 0 ? health.offline : health.underReplicated).push_back(std::move(row));
-    }
-  }
-}
+using admin::ClusterHealth;
+using admin::UnhealthyPartition;
 
 ClusterHealth checkClusterHealth(const ClientOptions& options) {
   // A new client each time: the broker of the previous check may be the one that is down.
@@ -68,15 +36,7 @@ ClusterHealth checkClusterHealth(const ClientOptions& options) {
   } catch (const CommandError& error) {
     if (error.exitCode != exitDenied) throw;  // this user may not describe the quorum; the rest is still checked
   }
-
-  ClusterHealth health{.conditions = mergedConditions(facts)};
-  metrics::Condition silent{.name = "broker-unreachable", .summary = "brokers cannot be reached from this machine"};
-  for (const NodeFacts& node : facts.nodes)
-    if (node.unreachable)
-      silent.items.push_back(fmt::format("broker {} at {}: {}", node.id, node.address, *node.unreachable));
-  if (!silent.items.empty()) health.conditions.push_back(std::move(silent));
-  addPartitionHealth(facts, health);
-  return health;
+  return admin::healthOf(facts);
 }
 
 std::string healthJson(const ClusterHealth& health) {

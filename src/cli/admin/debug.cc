@@ -9,11 +9,11 @@
 #include <kj/async-io.h>
 #include <kj/compat/http.h>
 
+#include "admin/topic_order.h"
 #include "base/address.h"
 #include "cli/client/admin.h"
 #include "cli/client/config_admin.h"
 #include "cli/client/group_admin.h"
-#include "cli/client/topic_order.h"
 #include "cli/commands.h"
 #include "cli/output.h"
 #include "cli/secrets.h"
@@ -139,7 +139,7 @@ void addMachine(Bundle& bundle, const Arguments& arguments) {
 void addCluster(Bundle& bundle, const ClientOptions& options) {
   Client client(options);
   auto metadata = client.metadata(nullptr);
-  moveInternalLast(metadata.topics, [](const auto& topic) { return topic.isInternal; });
+  admin::moveInternalLast(metadata.topics, [](const auto& topic) { return topic.isInternal; });
   const std::string where = fmt::format("-b {}{} --request-timeout {}", shellWord(client.where()), options.loginFlags,
                                         options.timeout.count());
   // Not in their arguments, which every user can read.

@@ -4,7 +4,7 @@
 #include <map>
 #include <set>
 
-#include "cli/admin/diagnosis.h"
+#include "admin/diagnosis.h"
 #include "cli/client/admin.h"
 #include "cli/commands.h"
 #include "cli/output.h"
@@ -34,7 +34,7 @@ int runFeatures(const Arguments& arguments) {
   Client client(clientOptions(arguments));
   struct Row {
     int16_t level = 0;
-    std::map<int32_t, LevelRange> supported;  // by broker
+    std::map<int32_t, admin::LevelRange> supported;  // by broker
   };
   std::map<std::string, Row> rows;
   std::vector<int32_t> silent;

@@ -95,7 +95,7 @@ std::string ownerOf(const Moment& moment, const TopicPartition& at) {
 
 void tellProblems(const Moment& moment) {
   for (const auto& [at, lag] : moment.lags) {
-    if (!lag.problem.empty()) printNote("{}: {}", at.text(), lag.problem);
+    if (!lag.problem.empty()) printNote("{}: {}", fmt::to_string(at), lag.problem);
   }
 }
 

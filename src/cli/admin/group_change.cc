@@ -185,7 +185,8 @@ int runDeleteOffsets(const Arguments& arguments) {
   for (const auto& topic : response.topics) {
     for (const auto& partition : topic.partitions) {
       TopicPartition at{topic.name, partition.partitionIndex};
-      outcome.add(fmt::format("group {}, {}", quoteShort(words[0]), at.text()), partition.errorCode, std::nullopt);
+      outcome.add(fmt::format("group {}, {}", quoteShort(words[0]), fmt::to_string(at)), partition.errorCode,
+                  std::nullopt);
       if (partition.errorCode == Error::none) print("deleted", at, wanted[at]);
     }
   }

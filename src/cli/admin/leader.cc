@@ -18,7 +18,7 @@ int foretell(Client& client, const Arguments& arguments, Election type) {
       const TopicPartition partition{topic.name.value_or(""), row.partitionIndex};
       if (!chosen.empty() && !std::ranges::binary_search(chosen, partition)) continue;
       if (type == Election::unclean ? row.leaderId >= 0 : row.leaderId == row.replicaNodes.at(0)) continue;
-      printLine(partition.text());
+      printLine(fmt::to_string(partition));
       ++count;
     }
   }
@@ -46,21 +46,21 @@ int runBalance(const Arguments& arguments) { return elect(arguments, Election::p
 // The partition's replicas with that broker first. Ends the command unless it could lead at once.
 Replicas ledBy(const ClusterView& view, const TopicPartition& partition, int32_t broker) {
   if (view.moving.contains(partition))
-    fail(exitConflict, "{} is being reassigned; nothing was changed", partition.text());
+    fail(exitConflict, "{} is being reassigned; nothing was changed", fmt::to_string(partition));
   for (const auto& topic : view.metadata.topics) {
     if (topic.name != partition.topic) continue;
     for (const auto& row : topic.partitions) {
       if (row.partitionIndex != partition.partition) continue;
       if (!std::ranges::count(row.isrNodes, broker))
-        fail(exitConflict, "{} is in sync on brokers {}, but not on broker {}; nothing was changed", partition.text(),
-             fmt::join(row.isrNodes, ","), broker);
+        fail(exitConflict, "{} is in sync on brokers {}, but not on broker {}; nothing was changed",
+             fmt::to_string(partition), fmt::join(row.isrNodes, ","), broker);
       Replicas replicas = row.replicaNodes;
       std::erase(replicas, broker);
       replicas.insert(replicas.begin(), broker);
       return replicas;
     }
   }
-  fail(exitNotFound, "partition {} does not exist; nothing was changed", partition.text());
+  fail(exitNotFound, "partition {} does not exist; nothing was changed", fmt::to_string(partition));
 }
 
 int runTransfer(const Arguments& arguments) {
@@ -111,7 +111,7 @@ int runHot(const Arguments& arguments) {
   };
   Table table({"PARTITION", "BROKER", "IN", "OUT", "PERCENT"}, {false, true, true, true, true});
   for (const Traffic& one : all)
-    table.row({one.partition.text(), std::to_string(one.broker), rate(one.in), rate(one.out),
+    table.row({fmt::to_string(one.partition), std::to_string(one.broker), rate(one.in), rate(one.out),
                std::to_string((one.in + one.out) * 100 / sum)});
   return printTable(table, arguments);
 }

@@ -1,4 +1,8 @@
 cli_admin_sources = custom_target(kwargs: joined, input: files(
+  'acl.cc',
+  'acl_check.cc',
+  'acl_file.cc',
+  'acl_flags.cc',
   'broker.cc',
   'cluster.cc',
   'cluster_events.cc',
@@ -6,7 +10,6 @@ cli_admin_sources = custom_target(kwargs: joined, input: files(
   'cluster_recover.cc',
   'config.cc',
   'debug.cc',
-  'diagnosis.cc',
   'disk.cc',
   'doctor.cc',
   'features.cc',

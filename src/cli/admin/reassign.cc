@@ -48,11 +48,11 @@ int runPlan(const Arguments& arguments) {
     for (int32_t id : *wish.to)
       if (!view.alive.contains(id))
         fail(exitNotFound, "broker {} is not online; see: {}", id, client.suggest("broker list"));
-  auto plan = planReassignment(view.alive, view.assigned, wish);
+  auto plan = admin::planReassignment(view.alive, view.assigned, wish);
   if (!plan) fail(exitConflict, "{}", plan.failure().message);
   Output out;
   std::string text;
-  appendPlan(text, *plan);
+  admin::appendPlan(text, *plan);
   out.write(text);
   out.flush();
   printLoads(view, *plan);
@@ -76,12 +76,12 @@ void check(const Client& client, const ClusterView& view, const Assignment& plan
   for (const auto& [partition, replicas] : plan) {
     auto now = view.assigned.find(partition);
     if (now == view.assigned.end())
-      fail(exitNotFound, "partition {} does not exist; nothing was moved; see: {}", partition.text(),
+      fail(exitNotFound, "partition {} does not exist; nothing was moved; see: {}", fmt::to_string(partition),
            client.suggest("topic list"));
     for (int32_t node : replicas) {
       bool hasIt = std::ranges::find(now->second, node) != now->second.end();
       if (!hasIt && !view.alive.contains(node))
-        fail(exitNotFound, "{}: broker {} is not online; nothing was moved; see: {}", partition.text(), node,
+        fail(exitNotFound, "{}: broker {} is not online; nothing was moved; see: {}", fmt::to_string(partition), node,
              client.suggest("broker list"));
     }
   }
@@ -138,7 +138,7 @@ int apply(Client& client, const Assignment& plan, const Arguments& arguments) {
   for (const TopicPartition& partition : waited) {
     auto now = after.assigned.find(partition);
     if (now == after.assigned.end() || now->second == plan.at(partition)) continue;
-    outcome.add(partition.text(), Error::reassignmentInProgress,
+    outcome.add(fmt::to_string(partition), Error::reassignmentInProgress,
                 fmt::format("its replicas are now {}, because the reassignment was canceled or replaced",
                             fmt::join(now->second, ",")));
   }
@@ -146,7 +146,7 @@ int apply(Client& client, const Assignment& plan, const Arguments& arguments) {
 }
 
 int runApply(const Arguments& arguments) {
-  auto plan = parsePlan(readPlan(arguments.positional(0).value_or("-")));
+  auto plan = admin::parsePlan(readPlan(arguments.positional(0).value_or("-")));
   if (!plan) fail(exitUsage, "{}", plan.failure().message);
   Client client(clientOptions(arguments));
   return apply(client, *plan, arguments);
@@ -158,7 +158,7 @@ int runBalance(const Arguments& arguments) {
   // A drained broker is about to rest or to go: it gets nothing, and keeps what it has.
   Racks able = view.alive;
   std::erase_if(able, [&](const auto& broker) { return brokerSetting(client, broker.first, kDrained) == "true"; });
-  auto plan = planReassignment(able, view.assigned, {.balance = true});
+  auto plan = admin::planReassignment(able, view.assigned, {.balance = true});
   if (!plan) fail(exitConflict, "{}", plan.failure().message);
   printLoads(view, *plan);
   const bool isDryRun = arguments.has("dry-run");
@@ -227,7 +227,7 @@ int runCancel(const Arguments& arguments) {
   if (moves.empty()) fail(exitNothing, "no reassignment is in progress");
   if (arguments.has("dry-run")) {
     std::string names;
-    for (const Move& move : moves) names += (names.empty() ? "" : ", ") + move.partition.text();
+    for (const Move& move : moves) names += (names.empty() ? "" : ", ") + fmt::to_string(move.partition);
     printNote("would cancel the reassignment of {}", names);
     return exitDone;
   }

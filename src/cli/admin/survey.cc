@@ -4,9 +4,9 @@
 #include <chrono>
 #include <future>
 
+#include "admin/topic_order.h"
 #include "cli/client/cluster_admin.h"
 #include "cli/client/config_admin.h"
-#include "cli/client/topic_order.h"
 #include "cli/flag_values.h"
 #include "cli/output.h"
 #include "wire/api_versions_request.h"
@@ -50,6 +50,12 @@ std::vector<metrics::Condition> requestConditions(Client& client) {
   std::vector<metrics::Condition> conditions;
   if (!isServedBy<wire::DescribeClusterRequest>(client)) return conditions;
   auto response = client.call(wire::DescribeClusterRequest{.includeConditions = true});
+  if (response.errorCode == Error::clusterAuthorizationFailed) {
+    conditions.push_back(
+        {.name = "conditions-denied",
+         .isProblem = false,
+         .summary = "the brokers' own findings are not shown, because this user lacks Describe on the cluster"});
+  }
   conditions.reserve(response.conditions.size());
   for (auto& told : response.conditions)
     conditions.push_back({std::move(told.name), told.isProblem, std::move(told.summary), std::move(told.items)});
@@ -97,7 +103,7 @@ std::optional<std::string> reportedQuorumLoss(const Facts& facts) {
   std::optional<std::string> reason;
   for (const NodeFacts& node : facts.nodes) {
     if (node.unreachable) continue;
-    auto lost = std::ranges::find(node.conditions, kNoQuorumCondition, &metrics::Condition::name);
+    auto lost = std::ranges::find(node.conditions, admin::kNoQuorumCondition, &metrics::Condition::name);
     if (lost == node.conditions.end() || lost->items.empty()) return std::nullopt;
     if (!reason) reason = lost->items.front();
   }
@@ -187,7 +193,7 @@ std::vector<TopicFacts> topicFactsOf(const wire::MetadataResponse& metadata) {
                                  .replicas = partition.replicaNodes,
                                  .inSync = partition.isrNodes});
   }
-  moveInternalLast(topics, [](const TopicFacts& topic) { return topic.isInternal; });
+  admin::moveInternalLast(topics, [](const TopicFacts& topic) { return topic.isInternal; });
   return topics;
 }
 

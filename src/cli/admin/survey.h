@@ -1,10 +1,17 @@
 // Collects Facts from a running cluster, for `mq doctor` and `mq cluster health`. Works with any Kafka broker: a fact
 // that a broker does not report stays unknown.
 #pragma once
-#include "cli/admin/diagnosis.h"
+#include "admin/diagnosis.h"
 #include "cli/client/client.h"
 
 namespace mq::cli {
+
+using admin::Facts;
+using admin::Finding;
+using admin::NodeFacts;
+using admin::PartitionFacts;
+using admin::QuorumFacts;
+using admin::TopicFacts;
 
 enum class SurveyDepth : bool { conditions, everything };  // everything: also versions, disks and the drained flag
 

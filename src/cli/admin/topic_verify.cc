@@ -31,7 +31,7 @@ struct Source {
     request.topics = {
         {.name = partition.topic, .partitions = {{.partitionIndex = partition.partition, .timestamp = time}}}};
     const auto found = client.call(request, leader).topics.at(0).partitions.at(0);
-    failOnError(partition.text(), found.errorCode);
+    failOnError(fmt::to_string(partition), found.errorCode);
     return Offset(found.offset);
   }
 };
@@ -78,7 +78,7 @@ class Replica {
     if (found.errorCode == Error::offsetOutOfRange) {  // retention goes on meanwhile
       if (Offset start = source_.offsetAt(kEarliest); start > std::exchange(range_.first, start)) return;
     }
-    failOnError(source_.partition.text(), found.errorCode);
+    failOnError(fmt::to_string(source_.partition), found.errorCode);
     if (!left_.empty()) return;
     if (Offset(found.highWatermark) < range_.end) fail(exitFailed, "the replica is lagging");
     range_.first = range_.end;  // compacted away
@@ -131,7 +131,7 @@ Verdict verify(const Source& source, const std::vector<int32_t>& brokers, bool i
     verdict.bytes += first.front().size();
     first.pop();
     if (verdict.batches % 1024 == 0 && stderrIsTerminal())
-      fmt::print(stderr, "\r\033[K{}: offset {} of {}", source.partition.text(), first.position(), range.end);
+      fmt::print(stderr, "\r\033[K{}: offset {} of {}", fmt::to_string(source.partition), first.position(), range.end);
   }
 } catch (const CommandError& error) {
   if (error.exitCode == exitDenied) throw;
@@ -157,7 +157,7 @@ int runVerify(const Arguments& arguments) {
       if (!std::ranges::binary_search(chosen, source.partition)) continue;
       const Verdict verdict = verify(source, row.replicaNodes, compacts);
       if (!verdict.problems.empty()) code = exitUnhealthy;
-      table.row({source.partition.text(), fmt::format("{}", fmt::join(row.replicaNodes, ",")),
+      table.row({fmt::to_string(source.partition), fmt::format("{}", fmt::join(row.replicaNodes, ",")),
                  std::to_string(verdict.batches), std::to_string(verdict.bytes),
                  verdict.problems.empty() ? "ok" : fmt::format("{}", fmt::join(verdict.problems, "; "))});
     }

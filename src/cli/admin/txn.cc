@@ -73,7 +73,8 @@ int runDescribe(const Arguments& arguments) {
     out.line("open:        {} (timeout {})", isOpen ? ageText(view->startedMs, wallClockMs()) : "no",
              humanDuration(static_cast<uint64_t>(std::max(view->timeoutMs, 0))));
     std::string partitions;
-    for (const TopicPartition& at : view->partitions) partitions += (partitions.empty() ? "" : " ") + at.text();
+    for (const TopicPartition& at : view->partitions)
+      partitions += (partitions.empty() ? "" : " ") + fmt::to_string(at);
     out.line("partitions:  {}", partitions.empty() ? "none" : partitions);
   }
   out.flush();

@@ -84,13 +84,13 @@ int abortOnPartitions(const Arguments& arguments, int64_t producerId) {
           fail(exitConflict,
                "{} is part of a transaction of {} that the coordinator still tracks (--force overrides this check); "
                "abort it with: {}",
-               producer.at.text(), quoteShort(view->id), client.suggest("txn abort " + shellWord(view->id)));
+               fmt::to_string(producer.at), quoteShort(view->id), client.suggest("txn abort " + shellWord(view->id)));
       }
     }
   }
   std::string text;
   for (const ProducerView& producer : producers)
-    text += fmt::format("{}{} from offset {}", text.empty() ? "" : ", ", producer.at.text(),
+    text += fmt::format("{}{} from offset {}", text.empty() ? "" : ", ", fmt::to_string(producer.at),
                         producer.state.currentTxnStartOffset);
   if (arguments.has("dry-run")) {
     printNote("would write abort markers for producer {} to {}", producerId, text);
@@ -108,7 +108,7 @@ int abortOnPartitions(const Arguments& arguments, int64_t producerId) {
     for (const auto& told : client.call(request, producer.leader, 1).markers)
       for (const auto& topic : told.topics)
         for (const auto& partition : topic.partitions)
-          outcome.add(producer.at.text(), partition.errorCode, std::nullopt);
+          outcome.add(fmt::to_string(producer.at), partition.errorCode, std::nullopt);
   }
   return outcome.exitCode();
 }

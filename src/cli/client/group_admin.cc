@@ -182,7 +182,7 @@ StoredOffsets storedOffsets(Client& client, const std::string& group) {
       for (const auto& partition : topic.partitions) {
         TopicPartition at{topic.name, partition.partitionIndex};
         if (partition.errorCode != Error::none) {
-          fail(exitCodeOf(partition.errorCode), "group {}, {}: {}", quoteShort(group), at.text(),
+          fail(exitCodeOf(partition.errorCode), "group {}, {}: {}", quoteShort(group), fmt::to_string(at),
                describeError(partition.errorCode, std::nullopt));
         }
         if (partition.committedOffset < 0) continue;
@@ -221,7 +221,8 @@ StoredOffsets storeOffsets(Client& client, const std::string& group, const Store
     for (const auto& topic : response.topics) {
       for (const auto& partition : topic.partitions) {
         TopicPartition where{topic.name, partition.partitionIndex};
-        outcome.add(fmt::format("group {}, {}", quoteShort(group), where.text()), partition.errorCode, std::nullopt);
+        outcome.add(fmt::format("group {}, {}", quoteShort(group), fmt::to_string(where)), partition.errorCode,
+                    std::nullopt);
         auto asked = offsets.find(where);
         if (partition.errorCode == Error::none && asked != offsets.end()) done.insert(*asked);
       }

@@ -8,18 +8,12 @@
 #include <string_view>
 #include <vector>
 
+#include "base/types.h"
 #include "cli/client/admin.h"
 #include "cli/client/client.h"
 #include "wire/describe_groups_response.h"
 
 namespace mq::cli {
-
-struct TopicPartition {
-  std::string topic;
-  int32_t partition = 0;
-  friend auto operator<=>(const TopicPartition&, const TopicPartition&) = default;
-  std::string text() const { return fmt::format("{}-{}", topic, partition); }
-};
 
 // The next offset that a group reads.
 struct StoredOffset {

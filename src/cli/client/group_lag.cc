@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "record/batch.h"
 #include "wire/fetch_request.h"
 #include "wire/fetch_response.h"
 #include "wire/list_offsets_request.h"
@@ -61,19 +60,19 @@ std::vector<Wanted> fetchTimes(Client& client, int32_t leader, const std::vector
     asked.partitionMaxBytes = kFetchBytes;
   }
   auto response = client.call(request, leader, kFetchNamesLast);
-  std::map<TopicPartition, FirstTime> found;
+  std::map<TopicPartition, admin::FirstTime> found;
   for (const auto& topic : response.responses) {
     for (const auto& partition : topic.partitions) {
       TopicPartition at{topic.topic, partition.partitionIndex};
       auto asked = std::ranges::lower_bound(wanted, at, {}, &Wanted::at);
       if (asked == wanted.end() || asked->at != at || partition.errorCode != Error::none || !partition.records)
         continue;
-      found[at] = timeOfFirst(*partition.records, asked->from, asked->end);
+      found[at] = admin::timeOfFirst(*partition.records, asked->from, asked->end);
     }
   }
   std::vector<Wanted> left;
   for (const Wanted& one : wanted) {
-    FirstTime first = found[one.at];
+    admin::FirstTime first = found[one.at];
     if (first.nothingLeft)
       lags[one.at].ms = 0;
     else if (first.ms)
@@ -85,20 +84,6 @@ std::vector<Wanted> fetchTimes(Client& client, int32_t leader, const std::vector
 }
 
 }  // namespace
-
-FirstTime timeOfFirst(Bytes batches, int64_t offset, int64_t end) {
-  for (;;) {
-    record::NextBatch next = record::peekBatch(batches);
-    if (next.kind != record::NextBatch::Kind::whole) return {};
-    record::BatchView batch(next.batch);
-    bool isRecord = !batch.isControl() && batch.lastOffset().value() >= offset;
-    if (isRecord)
-      return {.ms = batch.maxTimestamp().value() < 0 ? std::nullopt : std::optional(batch.maxTimestamp().value())};
-    if (batch.nextOffset().value() >= end) return {.nothingLeft = true};
-    if (next.sizeBytes > batches.size()) return {};
-    batches = batches.subspan(next.sizeBytes);
-  }
-}
 
 Lags lagsOf(Client& client, const StoredOffsets& stored, const std::set<TopicPartition>& also, int64_t nowMs) {
   Lags lags;
@@ -142,20 +127,8 @@ Lags lagsOf(Client& client, const StoredOffsets& stored, const std::set<TopicPar
   for (const auto& [leader, partitions] : leaders) {
     std::vector<Wanted> wanted;
     for (const TopicPartition& at : partitions) {
-      PartitionLag& lag = lags[at];
-      if (!lag.end || !lag.committed) continue;
-      if (*lag.committed > *lag.end) {
-        lag.problem = fmt::format(
-            "committed offset {} is beyond the end offset {}; the topic may have been deleted and created again",
-            *lag.committed, *lag.end);
-        continue;
-      }
-      int64_t from = std::max(*lag.committed, starts.contains(at) ? starts[at] : 0);
-      lag.records = *lag.end - from;
-      if (*lag.records == 0)
-        lag.ms = 0;
-      else
-        wanted.push_back({at, from, *lag.end});
+      admin::PartitionLag& lag = lags[at];
+      if (auto from = admin::countUnread(lag, starts[at])) wanted.push_back({at, *from, lag.end.value_or(0)});
     }
     if (wanted.empty()) continue;
     // A batch that is larger than what one partition may send comes only when it is asked for alone.
@@ -164,18 +137,6 @@ Lags lagsOf(Client& client, const StoredOffsets& stored, const std::set<TopicPar
     }
   }
   return lags;
-}
-
-TotalLag totalOf(const Lags& lags) {
-  TotalLag total;
-  for (const auto& [at, lag] : lags) {
-    if (lag.records)
-      total.records += *lag.records;
-    else
-      ++total.unknown;
-    if (lag.ms) total.ms = std::max(total.ms.value_or(0), *lag.ms);
-  }
-  return total;
 }
 
 std::string secondsText(std::optional<int64_t> ms) {

@@ -4,7 +4,7 @@
 #include <charconv>
 #include <thread>
 
-#include "cli/client/topic_order.h"
+#include "admin/topic_order.h"
 #include "cli/output.h"
 #include "wire/alter_partition_reassignments_request.h"
 #include "wire/alter_partition_reassignments_response.h"
@@ -38,7 +38,7 @@ void explain(const Client& client, const ClusterView& view, const Moves& moves,
              const std::set<TopicPartition>& partitions) {
   size_t shown = 0;
   Moves usersFirst = moves;
-  moveInternalLast(usersFirst, [](const auto& topic) { return topic.name.starts_with("__"); });
+  admin::moveInternalLast(usersFirst, [](const auto& topic) { return topic.name.starts_with("__"); });
   for (const auto& topic : usersFirst) {
     for (const auto& partition : topic.partitions) {
       TopicPartition name{topic.name, partition.partitionIndex};
@@ -46,7 +46,8 @@ void explain(const Client& client, const ClusterView& view, const Moves& moves,
       std::vector<int32_t> away;
       for (int32_t node : partition.addingReplicas)
         if (!view.alive.contains(node)) away.push_back(node);
-      printNote("{} is waiting for its new replicas on {}{}", name.text(), fmt::join(partition.addingReplicas, ","),
+      printNote("{} is waiting for its new replicas on {}{}", fmt::to_string(name),
+                fmt::join(partition.addingReplicas, ","),
                 away.empty() ? "" : fmt::format("; down: {}", fmt::join(away, ",")));
     }
   }
@@ -210,7 +211,7 @@ int electLeaders(Client& client, Election type, const std::vector<TopicPartition
 }
 
 std::string costText(const Assignment& present, const Assignment& plan) {
-  PlanCost cost = costOf(present, plan);
+  PlanCost cost = admin::costOf(present, plan);
 
   return fmt::format("{}: {} to copy, {} to remove, {} only reordered",
                      counted(plan.size(), "partition changes", "partitions change"), counted(cost.copied, "replica"),

@@ -7,12 +7,19 @@
 #include <string>
 #include <vector>
 
+#include "admin/reassign_plan.h"
 #include "cli/client/admin.h"
 #include "cli/client/client.h"
-#include "cli/client/reassign_plan.h"
+#include "cli/client/group_admin.h"
 #include "wire/list_partition_reassignments_response.h"
 
 namespace mq::cli {
+
+using admin::Assignment;
+using admin::PlanCost;
+using admin::PlanWish;
+using admin::Racks;
+using admin::Replicas;
 
 // "TOPIC" or "TOPIC:0,3" as partitions, sorted and each once. Ends the command when a topic is not there or denied;
 // numbers are not checked.

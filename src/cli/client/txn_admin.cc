@@ -99,7 +99,8 @@ std::vector<ProducerView> listProducers(Client& client, const std::vector<TopicS
     for (const auto& partition : topic.partitions) {
       if (!all && wanted.erase(partition.partitionIndex) == 0) continue;
       if (partition.leaderId < 0) {
-        outcome.add(TopicPartition{name, partition.partitionIndex}.text(), Error::leaderNotAvailable, std::nullopt);
+        outcome.add(fmt::to_string(TopicPartition{name, partition.partitionIndex}), Error::leaderNotAvailable,
+                    std::nullopt);
         continue;
       }
       auto& topics = asked[partition.leaderId].topics;
@@ -115,7 +116,7 @@ std::vector<ProducerView> listProducers(Client& client, const std::vector<TopicS
     for (const auto& topic : client.call(request, leader).topics) {
       for (const auto& partition : topic.partitions) {
         TopicPartition at{topic.name, partition.partitionIndex};
-        outcome.add(at.text(), partition.errorCode, partition.errorMessage);
+        outcome.add(fmt::to_string(at), partition.errorCode, partition.errorMessage);
         for (const auto& state : partition.activeProducers) producers.push_back({at, leader, state});
       }
     }

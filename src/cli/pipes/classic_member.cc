@@ -312,7 +312,7 @@ void ClassicMember::assign(rd_kafka_topic_partition_list_t* list) {
     } else if (known && known->err == RD_KAFKA_RESP_ERR_NO_ERROR && known->offset >= 0) {
       state.position = known->offset;
     } else if (known && known->err == RD_KAFKA_RESP_ERR_NO_ERROR) {
-      fresh += fmt::format("{}{}", fresh.empty() ? "" : ", ", at.text());
+      fresh += fmt::format("{}{}", fresh.empty() ? "" : ", ", fmt::to_string(at));
     }
     item.offset = state.position >= 0 ? state.position : RD_KAFKA_OFFSET_STORED;
     if (known && known->offset < 0 && state.position < 0) item.offset = RD_KAFKA_OFFSET_BEGINNING;

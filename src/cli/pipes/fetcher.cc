@@ -46,8 +46,8 @@ struct Fetcher::Cursor {
     return std::tie(a->record.timestamp, a->at) > std::tie(b->record.timestamp, b->at);
   }
   [[noreturn]] void damaged(std::string_view why) const {
-    fail(exitFailed, "{} on broker {}: the batch at offset {} cannot be read: {}; use -o to start after it", at.text(),
-         leader, position, why);
+    fail(exitFailed, "{} on broker {}: the batch at offset {} cannot be read: {}; use -o to start after it",
+         fmt::to_string(at), leader, position, why);
   }
 };
 
@@ -226,7 +226,8 @@ void Fetcher::fetch(milliseconds wait) {
     if (cursor->leader >= 0)
       byLeader[cursor->leader].push_back(cursor.get());
     else if (!trouble_)
-      trouble_ = {exitFailed, fmt::format("{}: {}", at.text(), describeError(Error::leaderNotAvailable, std::nullopt))};
+      trouble_ = {exitFailed,
+                  fmt::format("{}: {}", fmt::to_string(at), describeError(Error::leaderNotAvailable, std::nullopt))};
   }
   const uint64_t before = answers_;
   for (auto& [leader, cursors] : byLeader) {
@@ -280,7 +281,7 @@ void Fetcher::fetchFrom(int32_t leader, std::vector<Cursor*>& cursors, milliseco
       Cursor& cursor = *found->second;
       if (answer.errorCode != Error::none) {
         answer.errorCode == Error::offsetOutOfRange ? outside.push_back(&cursor)
-                                                    : refused(cursor.at.text(), answer.errorCode);
+                                                    : refused(fmt::to_string(cursor.at), answer.errorCode);
         continue;
       }
       cursor.record.logStart = answer.logStartOffset;
@@ -314,9 +315,9 @@ void Fetcher::outOfRange(Cursor& cursor) {
                                                            cursor.position, start - 1)
                                              : fmt::format("offset {} is past the end", cursor.position);
   if (!options_.restarts)
-    fail(exitFailed, "{}: {}; use -o earliest to read the remaining records", at.text(),
+    fail(exitFailed, "{}: {}; use -o earliest to read the remaining records", fmt::to_string(at),
          describeError(Error::offsetOutOfRange, what));
-  complain(fmt::format("{}: {}; continuing from offset {}", at.text(), what, start));
+  complain(fmt::format("{}: {}; continuing from offset {}", fmt::to_string(at), what, start));
   cursor.position = start;
 }
 

@@ -222,7 +222,7 @@ class Runner {
     count_ = 0;
     input_.clear();
     if (auto problem = member_.commit())
-      complain(fmt::format("{}: the batch was processed, but the commit failed: {}", at_.text(), *problem));
+      complain(fmt::format("{}: the batch was processed, but the commit failed: {}", fmt::to_string(at_), *problem));
   }
 
   static constexpr size_t kKeyBytesMax = 100'000;  // Linux refuses a variable of 128 KiB
@@ -231,8 +231,8 @@ class Runner {
   // Otherwise whoever has the partition now has begun with what is committed.
   bool isOurs() const { return member_.serialOf(at_) == serial_; }
   std::string text() const {
-    if (count_ == 1) return fmt::format("{} offset {}", at_.text(), first_);
-    return fmt::format("{} offsets {} to {}", at_.text(), first_, next_ - 1);
+    if (count_ == 1) return fmt::format("{} offset {}", fmt::to_string(at_), first_);
+    return fmt::format("{} offsets {} to {}", fmt::to_string(at_), first_, next_ - 1);
   }
 
   int runOnce() {

@@ -213,7 +213,7 @@ class HeartbeatMember final : public Member {
     if (auto problem = isFenced_ ? std::nullopt : commit())
       tell("the last commit before a rebalance failed: " + *problem);
     for (const TopicPartition& at : revoked) {
-      if (arguments_.has("verbose")) tell("revoked " + at.text());
+      if (arguments_.has("verbose")) tell("revoked " + fmt::to_string(at));
       if (!isCommitting_ && owned_[at].delivered >= 0) beginnings_[at] = owned_[at].delivered;
       owned_.erase(at);
       fetcher_.drop(at);
@@ -238,8 +238,8 @@ class HeartbeatMember final : public Member {
       else if (stored.contains(at))
         bounds.from = stored[at].offset;
       else
-        fresh.push_back(at.text());
-      if (arguments_.has("verbose")) tell("assigned " + at.text());
+        fresh.push_back(fmt::to_string(at));
+      if (arguments_.has("verbose")) tell("assigned " + fmt::to_string(at));
       fetcher_.add(at, bounds);
     }
     if (!fresh.empty() && !arguments_.has("quiet"))

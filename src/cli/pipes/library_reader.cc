@@ -20,7 +20,7 @@ class LibraryReader final : public PartitionSource {
       TopicHandle& topic = topics_[at.topic];
       if (!topic) topic = openTopic(handle_.get(), at.topic);
       if (rd_kafka_consume_start_queue(topic.get(), at.partition, bounds.from, queue_.get()) != 0)
-        fail(exitFailed, "{}: {}", at.text(), describeError(rd_kafka_last_error(), nullptr));
+        fail(exitFailed, "{}: {}", fmt::to_string(at), describeError(rd_kafka_last_error(), nullptr));
       ends_[{topic.get(), at.partition}] = bounds.to.value_or(INT64_MAX);
       isFollowing_ |= !bounds.to;
     }

@@ -1,4 +1,4 @@
-#include "cli/admin/diagnosis.h"
+#include "admin/diagnosis.h"
 
 #include <algorithm>
 #include <set>
@@ -6,10 +6,10 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "cli/client/topic_order.h"
-#include "cli/output.h"
+#include "admin/topic_order.h"
+#include "base/wording.h"
 
-namespace mq::cli {
+namespace mq::admin {
 namespace {
 
 constexpr int64_t kSilentMs = 5000;      // a voter that the leader has not heard of
@@ -31,6 +31,12 @@ std::string_view adviceFor(std::string_view condition) {
       {"committed-records-set-aside",
        "inspect the kept files, produce the records again if needed, then remove the files"},
       {"settings-disagree", "set the same value in the configuration of every node and restart the changed nodes"},
+      {"certificate-expired", "renew the certificates; the security guide shows how"},
+      {"certificate-expiring", "renew the certificates; the security guide shows how"},
+      {"certificate-reload-failed", "repair the named files before the node restarts"},
+      {"peer-port-open", "complete the remaining steps of the security guide"},
+      {"security-incomplete", "complete the remaining steps of the security guide"},
+      {"conditions-denied", "run the command as a user who has that permission"},
   };
   for (const auto& [name, advice] : kAdvice)
     if (name == condition) return advice;
@@ -397,4 +403,4 @@ std::map<std::string, std::string> leaderlessReasons(const Facts& facts) {
 
 std::vector<Finding> findingsOf(const Facts& facts) { return Doctor(facts).examine(); }
 
-}  // namespace mq::cli
+}  // namespace mq::admin

@@ -1,4 +1,4 @@
-#include "cli/client/reassign_plan.h"
+#include "admin/reassign_plan.h"
 
 #include <algorithm>
 
@@ -6,7 +6,7 @@
 
 #include "base/random.h"
 
-namespace mq::cli {
+namespace mq::admin {
 namespace {
 
 // "0:1,2,3 1:2,3,1", partitions of one topic.
@@ -23,7 +23,7 @@ Racks plain(std::initializer_list<int32_t> ids) {
 std::string show(const Assignment& plan) {
   std::string text;
   for (const auto& [partition, replicas] : plan)
-    text += fmt::format("{}{}: {}", text.empty() ? "" : " | ", partition.text(), fmt::join(replicas, ","));
+    text += fmt::format("{}{}: {}", text.empty() ? "" : " | ", fmt::to_string(partition), fmt::join(replicas, ","));
   return text;
 }
 std::string planned(const Racks& alive, const Assignment& present, const PlanWish& wish) {
@@ -212,4 +212,4 @@ TEST_CASE("Reassignment plan: what is no plan is refused with its place") {
   CHECK(row(one + "," + one) == "not a reassignment plan: t-0 is listed twice");
 }
 
-}  // namespace mq::cli
+}  // namespace mq::admin

@@ -22,9 +22,9 @@
 #include <vector>
 
 #include "base/error.h"
-#include "cli/client/group_admin.h"
+#include "base/types.h"
 
-namespace mq::cli {
+namespace mq::admin {
 
 using Replicas = std::vector<int32_t>;  // broker ids, the preferred leader first
 using Assignment = std::map<TopicPartition, Replicas>;
@@ -58,4 +58,4 @@ void appendPlan(std::string& into, const Assignment& plan);
 // or no broker ids, log directories other than "any". Unknown fields are ignored.
 Result<Assignment> parsePlan(std::string_view json);
 
-}  // namespace mq::cli
+}  // namespace mq::admin

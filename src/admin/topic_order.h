@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-namespace mq::cli {
+namespace mq::admin {
 
 // Keeps the order within both parts. std::stable_partition would, but clang warns inside libstdc++ 12's version of it.
 template <class T, class IsInternal>
@@ -17,4 +17,4 @@ void moveInternalLast(std::vector<T>& items, IsInternal isInternal) {
   items = std::move(users);
 }
 
-}  // namespace mq::cli
+}  // namespace mq::admin

@@ -1,4 +1,4 @@
-#include "cli/client/reassign_plan.h"
+#include "admin/reassign_plan.h"
 
 #include <algorithm>
 #include <tuple>
@@ -8,12 +8,13 @@
 
 #include "base/escape.h"
 #include "base/text_file.h"
-#include "cli/formats/json_record.h"
 
-namespace mq::cli {
+namespace mq::admin {
 namespace {
 
 using Json = nlohmann::json;
+
+constexpr size_t kTopicNameBytesMax = 249;
 
 template <class List>
 bool has(const List& list, int32_t node) {
@@ -114,8 +115,8 @@ class Planning {
       auto added = best(partition, replicas);
       if (!added)
         return failure(Error::invalidReplicationFactor,
-                       "{} needs {} replicas, but the number of available brokers is {} ({})", partition.text(), wanted,
-                       mayHold(present).size(), fmt::join(mayHold(present), ", "));
+                       "{} needs {} replicas, but the number of available brokers is {} ({})",
+                       fmt::to_string(partition), wanted, mayHold(present).size(), fmt::join(mayHold(present), ", "));
       replicas.push_back(*added);
     }
     if (replicas != present) set(partition, std::move(replicas));
@@ -281,7 +282,7 @@ void appendPlan(std::string& into, const Assignment& plan) {
   for (const auto& [partition, replicas] : plan) {
     into += first ? "\n{\"topic\":" : ",\n{\"topic\":";
     first = false;
-    appendJsonString(into, partition.topic);
+    into += Json(partition.topic).dump(-1, ' ', false, Json::error_handler_t::replace);
     into += fmt::format(",\"partition\":{},\"replicas\":[{}]}}", partition.partition, fmt::join(replicas, ","));
   }
   into += "\n]}\n";
@@ -327,11 +328,11 @@ Result<Assignment> parsePlan(std::string_view text) {
     TopicPartition name{topic->get<std::string>(), *partition};
     if (name.topic.size() > kTopicNameBytesMax)
       return noPlan(fmt::format("{}: topic name {} is too long", place, quoteShort(name.topic)));
-    auto replicas = replicasOf(row, name.text());
+    auto replicas = replicasOf(row, fmt::to_string(name));
     if (!replicas) return replicas.failure();
-    if (!plan.emplace(name, std::move(*replicas)).second) return noPlan(name.text() + " is listed twice");
+    if (!plan.emplace(name, std::move(*replicas)).second) return noPlan(fmt::to_string(name) + " is listed twice");
   }
   return plan;
 }
 
-}  // namespace mq::cli
+}  // namespace mq::admin

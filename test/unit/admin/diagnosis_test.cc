@@ -1,11 +1,11 @@
-#include "cli/admin/diagnosis.h"
+#include "admin/diagnosis.h"
 
 #include <algorithm>
 
 #include <doctest/doctest.h>
 
 using namespace mq;
-using namespace mq::cli;
+using namespace mq::admin;
 
 namespace {
 

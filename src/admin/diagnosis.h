@@ -13,7 +13,7 @@
 #include "base/error.h"
 #include "metrics/condition.h"
 
-namespace mq::cli {
+namespace mq::admin {
 
 struct LevelRange {
   int16_t low = 0, high = 0;
@@ -91,4 +91,4 @@ std::map<std::string, std::string> leaderlessReasons(const Facts& facts);
 // Problems first.
 std::vector<Finding> findingsOf(const Facts& facts);
 
-}  // namespace mq::cli
+}  // namespace mq::admin

@@ -1,0 +1,40 @@
+#include "admin/health.h"
+
+#include <fmt/ranges.h>
+
+namespace mq::admin {
+namespace {
+
+void addPartitionHealth(const Facts& facts, ClusterHealth& health) {
+  std::set<int32_t> online;
+  for (const NodeFacts& node : facts.nodes) online.insert(node.id);
+  const auto reasons = leaderlessReasons(facts);
+  for (const TopicFacts& topic : facts.topics) {
+    for (const PartitionFacts& partition : topic.partitions) {
+      for (int32_t node : partition.replicas)
+        if (!online.contains(node)) health.brokersDown.insert(node);
+      if (partition.leader >= 0 && partition.inSync.size() >= partition.replicas.size()) continue;
+      UnhealthyPartition row{
+          fmt::format("{}-{}", topic.name, partition.index),
+          fmt::format("replicas {}, in sync {}", fmt::join(partition.replicas, ","),
+                      partition.inSync.empty() ? "none" : fmt::to_string(fmt::join(partition.inSync, ",")))};
+      if (auto reason = reasons.find(row.name); reason != reasons.end()) row.detail += "; " + reason->second;
+      (partition.leader < 0 ? health.offline : health.underReplicated).push_back(std::move(row));
+    }
+  }
+}
+
+}  // namespace
+
+ClusterHealth healthOf(const Facts& facts) {
+  ClusterHealth health{.conditions = mergedConditions(facts)};
+  metrics::Condition silent{.name = "broker-unreachable", .summary = "brokers cannot be reached from this machine"};
+  for (const NodeFacts& node : facts.nodes)
+    if (node.unreachable)
+      silent.items.push_back(fmt::format("broker {} at {}: {}", node.id, node.address, *node.unreachable));
+  if (!silent.items.empty()) health.conditions.push_back(std::move(silent));
+  addPartitionHealth(facts, health);
+  return health;
+}
+
+}  // namespace mq::admin

@@ -1,0 +1,31 @@
+// One verdict on a cluster, from the Facts that a front end has gathered. Pure.
+#pragma once
+#include <algorithm>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "admin/diagnosis.h"
+
+namespace mq::admin {
+
+struct UnhealthyPartition {
+  std::string name, detail;
+};
+
+struct ClusterHealth {
+  std::string unreachable;  // why no broker could be asked
+  std::vector<UnhealthyPartition> offline, underReplicated;
+  std::set<int32_t> brokersDown;  // that hold replicas
+  std::vector<metrics::Condition> conditions;
+
+  bool isHealthy() const {
+    return unreachable.empty() && offline.empty() && underReplicated.empty() && brokersDown.empty() &&
+           std::ranges::none_of(conditions, &metrics::Condition::isProblem);
+  }
+};
+
+// `facts.nodes` are the brokers that are online.
+ClusterHealth healthOf(const Facts& facts);
+
+}  // namespace mq::admin

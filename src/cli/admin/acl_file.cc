@@ -1,0 +1,91 @@
+#include "cli/admin/acl_file.h"
+
+#include <algorithm>
+#include <set>
+
+#include <nlohmann/json.hpp>
+
+#include "base/text_file.h"
+#include "cli/formats/base64.h"
+#include "cli/output.h"
+#include "security/acl_checks.h"
+
+namespace mq::cli {
+namespace {
+
+// A string, or {"base64":"..."} for bytes that are not UTF-8.
+std::optional<std::string> aclFieldText(const nlohmann::json& value) {
+  if (value.is_string()) return value.get<std::string>();
+  if (!value.is_object() || value.size() != 1 || !value.contains("base64") || !value["base64"].is_string())
+    return std::nullopt;
+  const std::optional<Buffer> bytes = decodeBase64(value["base64"].get_ref<const std::string&>());
+  return bytes ? std::optional(std::string(asText(*bytes))) : std::nullopt;
+}
+
+template <class Enum>
+Result<void> readAclEnum(Enum& into, std::string_view text) {
+  const Result<Enum> value = security::parseAclName<Enum>(text);
+  if (!value) return value.failure();
+  into = *value;
+  return {};
+}
+
+Result<void> readAclField(metadata::Acl& acl, std::string_view field, std::string text) {
+  if (field == "permission") return readAclEnum(acl.permission, text);
+  if (field == "operation") return readAclEnum(acl.operation, text);
+  if (field == "resourceType") return readAclEnum(acl.resource, text);
+  if (field == "patternType") return readAclEnum(acl.pattern, text);
+  if (text.size() > INT16_MAX) return failure(Error::invalidRequest, "longer than {} bytes", INT16_MAX);
+  if (field == "principal") {
+    acl.principal = std::move(text);
+  } else if (field == "host") {
+    acl.host = std::move(text);
+  } else if (field == "resourceName") {
+    acl.name = std::move(text);
+  } else {
+    return failure(Error::invalidRequest, "no such field; 'mq acl import --help' lists the fields");
+  }
+  return {};
+}
+
+Result<metadata::Acl> parseAclLine(std::string_view line) {
+  const auto json = nlohmann::json::parse(line, nullptr, /*allow_exceptions=*/false);
+  if (!json.is_object()) return failure(Error::invalidRequest, "not a JSON object; the file needs one object per line");
+  metadata::Acl acl;
+  for (const auto& [field, value] : json.items()) {
+    std::optional<std::string> text = aclFieldText(value);
+    if (!text) return failure(Error::invalidRequest, "{} must be a string", quoteShort(field));
+    if (auto read = readAclField(acl, field, std::move(*text)); !read)
+      return failure(Error::invalidRequest, "{}: {}", quoteShort(field), read.failure().message);
+  }
+  for (const char* field : {"permission", "principal", "operation", "resourceType", "resourceName"})
+    if (!json.contains(field)) return failure(Error::invalidRequest, "'{}' is missing", field);
+  if (auto valid = security::checkAcl(acl); !valid) return valid.failure();
+  return acl;
+}
+
+}  // namespace
+
+std::string aclLine(const metadata::Acl& acl) {
+  return fmt::format(
+      R"({{"permission":"{}","principal":{},"host":{},"operation":"{}","resourceType":"{}","patternType":"{}","resourceName":{}}})"
+      "\n",
+      nameOf(acl.permission), jsonText(acl.principal), jsonText(acl.host), nameOf(acl.operation), nameOf(acl.resource),
+      nameOf(acl.pattern), jsonText(acl.name));
+}
+
+Result<std::vector<metadata::Acl>> parseAclFile(std::string_view text) {
+  std::set<metadata::Acl> acls;
+  for (size_t number = 1; !text.empty(); ++number) {
+    const size_t end = std::min(text.find('\n'), text.size());
+    const std::string_view line = trimBlanks(text.substr(0, end));
+    text.remove_prefix(std::min(end + 1, text.size()));
+    if (line.empty()) continue;
+    auto acl = parseAclLine(line);
+    if (!acl) return failure(Error::invalidRequest, "line {}: {}", number, acl.failure().message);
+    acls.insert(std::move(*acl));
+  }
+  return std::vector(acls.begin(), acls.end());
+}
+
+}  // namespace mq::cli

@@ -1,0 +1,5 @@
+test('unit security', executable('security_test',
+  custom_target(kwargs: joined, input: files(
+    'access_test.cc',
+  )),
+  dependencies: [unit_dep, security_dep]), suite: 'unit')
