@@ -13,6 +13,7 @@
 #include "kafka/handlers/handlers.h"
 #include "kafka/handlers/lookup.h"
 #include "record/recompress.h"
+#include "security/client_quotas.h"
 #include "wire/fetch_request.h"
 #include "wire/fetch_response.h"
 
@@ -528,7 +529,9 @@ Response answer(Request& request, Plan& plan) {
   std::vector<FileSlice> slices;
   const FetchWish* previous = nullptr;
   bool errors = false;
+  uint64_t bytes = 0;
   for (Item& item : plan.items) {
+    bytes += item.bytes();
     if (item.entry && item.bytes() > 0) plan.session->addServed(item.id);
     if (item.entry && !isNews(item) && !plan.fullAnswer) continue;
     const FetchWish& asked = item.asked();
@@ -546,6 +549,9 @@ Response answer(Request& request, Plan& plan) {
     }
   }
   if (errors) request.server.metrics(request.api).errors.add();
+  if (security::ClientQuotas& quotas = *request.session.quotas; quotas.any()) {
+    request.throttle = std::max(request.throttle, quotas.chargeFetch(bytes, request.server.shard().now()));
+  }
   Response frame = respond(request, response);
   frame.slices = std::move(slices);
   return frame;
@@ -607,6 +613,18 @@ Result<void> plan(Request& request, const wire::FetchRequest& asked, Plan& plan)
   return {};
 }
 
+// The empty response to a client that is over its consumer_byte_rate. It continues a session, but starts none.
+Response throttleFetch(Request& request, const wire::FetchRequest& asked, Plan& todo) {
+  wire::FetchResponse response;
+  if (asked.sessionEpoch > 0) {
+    if (auto planned = plan(request, asked, todo); !planned) return refuse(request, planned.failure().error);
+    response.sessionId = todo.session->id();
+  } else if (asked.sessionId != 0) {
+    request.server.fetchSessions().close(asked.sessionId);
+  }
+  return respond(request, response);
+}
+
 Co<Response> serveFetch(Request& request, Plan plan, Duration wait) {
   Server& server = request.server;
   Instant deadline = server.shard().now() + wait;
@@ -659,6 +677,13 @@ kj::Promise<Response> fetch(Request& request, wire::FetchRequest asked) {
             .bytesMin = std::min(static_cast<uint64_t>(std::max(asked.minBytes, 0)), static_cast<uint64_t>(bytesMax)),
             .bytesMax = static_cast<uint64_t>(bytesMax)};
   todo.isDenied = std::max(asked.replicaId, asked.replicaState.replicaId) >= 0 && !authorizeCluster(request);
+  const security::ClientQuotas& quotas = *request.session.quotas;
+  if (const Duration delay = quotas.fetchDelay(request.received); delay > 0s) {
+    request.throttle = std::max(request.throttle, delay);
+    return throttleFetch(request, asked, todo);
+  }
+  todo.bytesMax = std::min(todo.bytesMax, quotas.fetchBytesMax(request.received));
+  todo.bytesMin = std::min(todo.bytesMin, todo.bytesMax);
   if (auto planned = plan(request, asked, todo); !planned) return refuse(request, planned.failure().error);
   request.frame = {};  // the plan has copies, and a long poll must not hold the frame
   return serveFetch(request, std::move(todo), std::chrono::milliseconds(std::max(asked.maxWaitMs, 0)));

@@ -1,5 +1,7 @@
 test('unit security', executable('security_test',
   custom_target(kwargs: joined, input: files(
     'access_test.cc',
+    'quota_test.cc',
+    'scram_test.cc',
   )),
   dependencies: [unit_dep, security_dep]), suite: 'unit')
