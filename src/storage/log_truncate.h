@@ -6,6 +6,7 @@
 
 #include "runtime/coro.h"
 #include "storage/log.h"
+#include "storage/segment_scan.h"
 
 namespace mq::storage {
 
@@ -22,6 +23,10 @@ class LogTruncation {
 
  private:
   using Answer = kj::Own<kj::PromiseFulfiller<Result<void>>>;
+  struct CheckedSegment {
+    SegmentFacts facts;
+    bool hasGaps = false;
+  };
 
   Co<void> truncateNow(Offset offset, Removed removed, Answer answer);
   Co<void> restartNow(Offset offset, RestartState state, Removed removed, Answer answer);
@@ -32,7 +37,8 @@ class LogTruncation {
   Co<std::optional<Failure>> storeLoweredOffsets();
   Co<std::optional<Failure>> lowerMark(Offset mark);
   Co<void> prependNow(OlderSegment older, Answer answer);
-  Co<std::optional<Failure>> insertOlder(const OlderSegment& older);
+  Co<Result<CheckedSegment>> checkOlder(OffsetRange offsets);
+  Co<void> insertOlder(const OlderSegment& older, CheckedSegment checked);
   void finishCut(std::optional<Failure> failed, kj::PromiseFulfiller<Result<void>>& answer);
 
   LogParts& log_;

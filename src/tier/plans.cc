@@ -47,6 +47,9 @@ storage::RetentionDecision decideTotalRetention(std::span<const ObjectEntry> obj
     if (object.offsets.end <= deletable.first) continue;
     all.push_back(
         {.base = object.offsets.first, .end = object.offsets.end, .bytes = object.bytes, .ageFrom = object.ageFrom});
+    // The usual case, checked at every tick, must not walk all objects.
+    const bool stays = settings.retentionBytes < 0 && object.bytes > 0 && now - object.ageFrom <= settings.retentionMs;
+    if (stays && all.size() == 1) return {.start = deletable.first};
   }
   const Offset tieredEnd = all.empty() ? Offset(0) : all.back().end;
   for (storage::SegmentInfo segment : segments) {

@@ -31,7 +31,6 @@ Co<Result<void>> downloadSegment(StoreClient& store, ObjectEntry object, std::st
                        [&](const storage::AbortedTransaction& aborted) { return aborted.last < end; });
   std::ranges::sort(segment.aborted, {}, &storage::AbortedTransaction::last);
 
-  // A job of a cancelled recall may still write to the old file of this name.
   auto create = [&files = store.shard().files(), path] {
     if (files.exists(path)) files.remove(path);
     return files.open(path, OpenMode::createNew);
@@ -48,9 +47,6 @@ Co<Result<void>> downloadSegment(StoreClient& store, ObjectEntry object, std::st
     store.metrics().tierRecalledBytes.add(co_await store.shard().run(Pool::background, std::move(write)));
     if (chunk.end >= end) break;
   }
-  // Here rather than in Log::prepend(), which holds up appends.
-  auto sync = [file] { file->sync(); };
-  co_await store.shard().run(Pool::background, std::move(sync));
   co_return Result<void>();
 }
 

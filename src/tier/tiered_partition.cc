@@ -73,8 +73,12 @@ void TieredPartition::tick() {
 
 void TieredPartition::followEpoch() {
   if (std::exchange(epoch_, partition_->leaderEpoch()) == epoch_) return;
-  tasks_.cancelAll();
-  isWorking_ = isMovingStart_ = isFolderChecked_ = false;
+  // A recall does not depend on the epoch, and a second one must not replace the file that the log is taking over.
+  if (!isRecalling_) {
+    tasks_.cancelAll();
+    isWorking_ = isMovingStart_ = false;
+  }
+  isFolderChecked_ = false;
   if (!partition_->isLeader()) manifest_ = nullptr;
   sweptSequence_ = -1;
   retryAt_ = shard_.now();
@@ -90,7 +94,7 @@ void TieredPartition::applyRetention(storage::Log& log) {
   const OffsetRange deletable{start, std::min(partition_->highWatermark(), partition_->retentionKeepFrom())};
   const auto objects = manifest_ ? std::span(manifest_->objects) : std::span<const ObjectEntry>();
   const storage::RetentionDecision decision =
-      decideTotalRetention(objects, log.segments(), deletable, settings(), shard_.wallNow());
+      decideTotalRetention(objects, log.segments(), deletable, settings(), context_.wall.now());
   if (decision.start <= start || (decision.rollsActive && !log.roll())) return;
   shard_.log().info("retention", "{}: log start moves from {} to {}", partition_->name(), start, decision.start);
   isMovingStart_ = true;
@@ -102,7 +106,7 @@ void TieredPartition::applyRetention(storage::Log& log) {
 }
 
 void TieredPartition::applyLocalRetention(storage::Log& log) {
-  const WallMs now = shard_.wallNow();
+  const WallMs now = context_.wall.now();
   std::vector<storage::SegmentInfo> segments = log.segments();
   if (segments.empty()) return;
   if (isDueForRoll(segments.back(), settings(), now)) {
@@ -133,7 +137,8 @@ void TieredPartition::applyLocalRetention(storage::Log& log) {
 
 Segments TieredPartition::dueSegments(Segments segments) const {
   const Offset stable = std::min(partition_->lastStableOffset(), partition_->tieredLog()->durableEnd());
-  return dueForUpload(segments, {std::max(head().end, partition_->logStart()), stable}, settings(), shard_.wallNow());
+  return dueForUpload(segments, {std::max(head().end, partition_->logStart()), stable}, settings(),
+                      context_.wall.now());
 }
 
 bool TieredPartition::needsRecall() const {
@@ -161,7 +166,7 @@ std::optional<Offset> TieredPartition::compactionEnd() const {
   if (!isLeading() || !manifest_ || !hasManifest() || needsTrim() || settings().remoteRecall ||
       !context_.settings.cleanerEnable)
     return std::nullopt;
-  return dueForCompaction(*manifest_, settings(), shard_.wallNow());
+  return dueForCompaction(*manifest_, settings(), context_.wall.now());
 }
 
 bool TieredPartition::needsSweep() const {
@@ -286,6 +291,8 @@ Co<Result<void>> TieredPartition::recall() {
   const kj::Own<Slots::Slot> slot = co_await context_.transfers.take();
   if (Result<void> loaded = co_await loadHeadManifest(); !loaded) co_return loaded;
   if (!needsRecall() || !manifest_) co_return Result<void>();
+  isRecalling_ = true;
+  KJ_DEFER(isRecalling_ = false);
   co_return co_await recallObject(context_.store, *partition_, manifest_);
 }
 
@@ -310,7 +317,7 @@ Co<Result<void>> TieredPartition::upload() {
 Co<Result<void>> TieredPartition::compact(Offset end) {
   const config::BrokerSettings& broker = context_.settings;
   const CompactionRules rules{.end = end,
-                              .now = shard_.wallNow(),
+                              .now = context_.wall.now(),
                               .deleteRetentionMs = settings().deleteRetentionMs,
                               .keyMapBytes = static_cast<uint64_t>(broker.cleanerDedupeBytes) / shard_.count(),
                               .loadFactor = broker.cleanerLoadFactor,

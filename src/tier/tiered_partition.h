@@ -13,6 +13,7 @@
 
 #include "config/broker_settings.h"
 #include "replica/partition.h"
+#include "storage/steady_wall.h"
 #include "tier/head_proposer.h"
 #include "tier/objects.h"
 #include "tier/plans.h"
@@ -26,7 +27,8 @@ struct WorkContext {
   HeadProposer& proposer;
   config::BrokerSettings settings;  // with the dynamic values
   metadata::ImageRef image;
-  Slots transfers{4};  // uploads, sweeps and recalls
+  storage::SteadyWall wall{store.shard()};  // for ages, so that a wrong clock deletes nothing at once
+  Slots transfers{4};                       // uploads, sweeps and recalls
   Slots compactions{1};
 
   Backoff backoff() const;
@@ -104,6 +106,7 @@ class TieredPartition {
   std::optional<std::string> problem_;
   std::optional<Instant> warnedAt_;
   bool isWorking_ = false;
+  bool isRecalling_ = false;
   bool isMovingStart_ = false;
   Tasks tasks_;
 };
