@@ -6,8 +6,8 @@
 namespace mq::broker {
 
 TierCopies::TierCopies(tier::StoreClient& store, controller::MetadataFeed& feed,
-                       coordinator::CoordinatorShard coordinator, const config::BrokerConfig& config)
-    : feed_(feed), coordinator_(coordinator), copier_(store, feed, *this, config.settings()) {}
+                       coordinator::CoordinatorShard coordinator, const config::BrokerSettings& settings)
+    : feed_(feed), coordinator_(coordinator), copier_(store, feed, *this, settings) {}
 
 std::vector<tier::OffsetsSource::Led> TierCopies::led() {
   std::vector<Led> all;

@@ -8,7 +8,7 @@ namespace mq::broker {
 class TierCopies final : private tier::OffsetsSource {
  public:
   TierCopies(tier::StoreClient& store, controller::MetadataFeed& feed, coordinator::CoordinatorShard coordinator,
-             const config::BrokerConfig& config);
+             const config::BrokerSettings& settings);
   KJ_DISALLOW_COPY(TierCopies);
 
   tier::ClusterCopier& copier() { return copier_; }

@@ -37,18 +37,15 @@ ClusterCopier::ClusterCopier(StoreClient& store, controller::MetadataFeed& feed,
       feed_(feed),
       offsets_(offsets),
       settings_(settings),
-      interval_(durationOfMs(settings.remoteClusterCopyMs)),
-      tasks_(shard_.log(), "tier-cluster-copy-failed") {}
-
-void ClusterCopier::start() {
-  isStarted_ = true;
-  tasks_.add(run());
+      tasks_(shard_.log(), "tier-cluster-copy-failed") {
+  tasks_.add(kj::evalLater([this]() -> kj::Promise<void> { return run(); }));
 }
+
+Duration ClusterCopier::interval() const { return isFinishing_ ? 0s : durationOfMs(settings_.remoteClusterCopyMs); }
 
 Co<void> ClusterCopier::finish() {
   tasks_.cancelAll();
-  if (!std::exchange(isStarted_, false) || problem_) co_return;
-  interval_ = 0s;
+  if (std::exchange(isFinishing_, true) || problem_) co_return;
   co_await kj::Promise<Result<void>>(copyAll()).ignoreResult().exclusiveJoin(shard_.after(kLastCopyWithin));
 }
 
@@ -59,7 +56,7 @@ Co<void> ClusterCopier::run() {
     if (copied) {
       problem_.reset();
       backoff.reset();
-      co_await shard_.after(std::min(kCopyCheckInterval, interval_));
+      co_await shard_.after(std::min(kCopyCheckInterval, interval()));
       continue;
     }
     store_.metrics().tierClusterCopyErrors.add();
@@ -94,7 +91,7 @@ bool ClusterCopier::writesMetadata() const {
 Co<Result<void>> ClusterCopier::copyMetadata() {
   const metadata::ImageRef image = feed_.image();
   if (metadata_ && image->offset() == (isDue(*metadata_) ? copiedImage_ : checkedImage_)) co_return Result<void>();
-  auto job = [image, &settings = settings_, now = shard_.wallNow()] {
+  auto job = [image, settings = settings_, now = shard_.wallNow()] {
     return encodeMetadataCopy(copyOfMetadata(*image, settings), now);
   };
   EncodedMetadata encoded = co_await shard_.run(Pool::compute, std::move(job));
@@ -135,7 +132,7 @@ Co<Result<void>> ClusterCopier::copyOffsets(OffsetsSource::Led led) {
                                                   offsetsCopyKey(cluster, led.partition, attempt), std::move(bytes));
   // A copy from before the groups' first commit does not delay the one that has it.
   if (published)
-    offsetsStates_[led.partition] = {led, {crc, copy->groups.empty() ? shard_.now() - interval_ : shard_.now()}};
+    offsetsStates_[led.partition] = {led, {crc, copy->groups.empty() ? shard_.now() - interval() : shard_.now()}};
   co_return published;
 }
 

@@ -31,12 +31,10 @@ class OffsetsSource {
 
 class ClusterCopier {
  public:
-  // `settings`: those that the node was started with. They outlive its pools.
+  // `settings`: the shard's present ones, which change in place.
   ClusterCopier(StoreClient& store, controller::MetadataFeed& feed, OffsetsSource& offsets,
                 const config::BrokerSettings& settings);
 
-  void start();
-  void setInterval(Duration interval) { interval_ = interval; }
   Co<void> finish();  // stops, after a last copy of what has changed; takes at most two seconds
   const std::optional<std::string>& problem() const { return problem_; }
 
@@ -56,15 +54,15 @@ class ClusterCopier {
   Co<Result<void>> copyMetadata();
   Co<Result<void>> copyOffsets(OffsetsSource::Led led);
   Co<Result<void>> publish(std::string prefix, std::string key, Buffer bytes);
-  bool isDue(const Written& written) const { return shard_.now() - written.at >= interval_; }
+  Duration interval() const;
+  bool isDue(const Written& written) const { return shard_.now() - written.at >= interval(); }
 
   StoreClient& store_;
   Shard& shard_;
   controller::MetadataFeed& feed_;
   OffsetsSource& offsets_;
   const config::BrokerSettings& settings_;
-  Duration interval_;
-  bool isStarted_ = false;
+  bool isFinishing_ = false;
 
   int64_t copiedImage_ = -1;   // the offset of the image that the store reflects
   int64_t checkedImage_ = -1;  // and of the latest one that was compared with it

@@ -203,7 +203,8 @@ Result<std::optional<replica::RemoteSlice>> TierReader::read(replica::Partition&
     return report(*view, found.failure());
   }
   if (from == partition.logStart() || std::ranges::count(view->readEnds, from) > 0) {
-    readAhead(view, manifest, {from, std::min(request.offsets.end, partition.localStart())});
+    const Offset next = *found ? std::max(from, (*found)->slice.end) : from;
+    readAhead(view, manifest, {next, std::min(request.offsets.end, partition.localStart())});
   }
   if (*found && (*found)->slice.length > 0) {
     view->problem.clear();
