@@ -37,6 +37,7 @@ class KafkaModule final : public Module {
       options.plugins = node_.options.plugins;
       options.credentials = node_.credentials;
       options.quotas = node_.quotas;
+      options.tiering = node_.tiering;
       return std::make_unique<kafka::Server>(shard, std::move(options), base.feed,
                                              controller::ControllerClient(shard, *node_.controller), node_.coordinators,
                                              base.metrics);

@@ -1,6 +1,7 @@
 // The module "tiered-storage": opens the store, and attaches tier/ to the replicas of each shard.
 #include "base/saturating.h"
 #include "broker/module.h"
+#include "broker/tier_copies.h"
 #include "tier/tiering.h"
 
 namespace mq::broker {
@@ -59,12 +60,31 @@ class TierModule final : public Module {
     co_await node_.buildOnShards(node_.tiering, std::move(make));
   }
 
+  Co<void> serve() override {
+    auto make = [this](Shard& shard, ShardBase& base) {
+      auto copies =
+          std::make_unique<TierCopies>(node_.tiering[shard.index()]->store(), base.feed,
+                                       node_.coordinators[shard.index()], node_.tiering[shard.index()]->settings());
+      base.conditions.add([&copier = copies->copier()](ConditionReport& report) {
+        if (copier.problem()) report.add(ConditionId::tierFailing, "the copy of the cluster: {}", *copier.problem());
+      });
+      return copies;
+    };
+    co_await node_.buildOnShards(copies_, std::move(make));
+  }
+
+  // Before the node gives up its leaderships, because only the coordinator can copy a group's offsets.
+  Co<void> leave() override {
+    co_await node_.onShards(copies_, [](TierCopies& copies) { return copies.copier().finish(); });
+  }
+
   Co<void> interrupt() override {
     co_await node_.onShards(node_.tiering, [](tier::Tiering& tiering) { tiering.stop(); });
   }
 
  private:
   std::shared_ptr<plugin::SegmentStore> store_;
+  std::vector<TierCopies*> copies_;
 };
 
 }  // namespace

@@ -102,6 +102,8 @@
 #include "wire/sasl_handshake_response.h"
 #include "wire/sync_group_request.h"
 #include "wire/sync_group_response.h"
+#include "wire/tier_request.h"
+#include "wire/tier_response.h"
 #include "wire/txn_offset_commit_request.h"
 #include "wire/txn_offset_commit_response.h"
 #include "wire/unregister_broker_request.h"
@@ -285,6 +287,8 @@ constexpr std::array kServed = {
     row<AddRaftVoterRequest>("AddRaftVoter", {.cluster = Op::alter}, serve<AddRaftVoterRequest, addRaftVoter>),
     row<RemoveRaftVoterRequest>("RemoveRaftVoter", {.cluster = Op::alter},
                                 serve<RemoveRaftVoterRequest, removeRaftVoter>),
+    // Describe is enough for the actions that only show metadata.
+    row<TierRequest>("Tier", {.cluster = Op::alter}, serve<TierRequest, tierAction>),
 };
 
 static_assert(std::ranges::all_of(kServed, &Needs::isStated, &Api::needs),
@@ -296,7 +300,9 @@ constexpr int16_t kKeysEnd = 128;
 constexpr std::array<int8_t, kKeysEnd> kPlaces = [] {
   std::array<int8_t, kKeysEnd> places{};
   places.fill(-1);
-  for (size_t i = 0; i < kServed.size(); ++i) places[static_cast<size_t>(kServed[i].key)] = static_cast<int8_t>(i);
+  for (size_t i = 0; i < kServed.size(); ++i) {
+    if (kServed[i].key < kKeysEnd) places[static_cast<size_t>(kServed[i].key)] = static_cast<int8_t>(i);
+  }
   return places;
 }();
 
@@ -305,6 +311,10 @@ constexpr std::array<int8_t, kKeysEnd> kPlaces = [] {
 std::span<const Api> apis() { return kServed; }
 
 const Api* findApi(int16_t key) {
+  if (key >= wire::kOwnApiKeysFrom) {
+    const auto own = std::ranges::find(kServed, key, &Api::key);
+    return own == kServed.end() ? nullptr : &*own;
+  }
   if (key < 0 || key >= kKeysEnd || kPlaces[static_cast<size_t>(key)] < 0) return nullptr;
   return &kServed[static_cast<size_t>(kPlaces[static_cast<size_t>(key)])];
 }

@@ -31,6 +31,7 @@ class Tiering final : private replica::Tier {
   KJ_DISALLOW_COPY(Tiering);
 
   StoreClient& store() { return store_; }
+  const config::BrokerSettings& settings() const { return context_.settings; }  // with the dynamic values
   TierReader& reader() { return reader_; }
   RestoreSource& restoreSource() { return restoreSource_; }
   std::vector<PartitionStatus> status() const;

@@ -15,6 +15,7 @@ fuzz_targets = [
   ['storage_log_fuzz', [storage_dep]],
   ['journal_fuzz', [storage_dep]],
   ['peer_fuzz', [peer_dep], capnp_fix],
+  ['tier_objects_fuzz', [tier_dep]],
 ]
 
 fuzz_main = static_library('fuzz_main', 'fuzz_main.cc', dependencies: base_dep)

@@ -5,6 +5,7 @@
 #include "admin/metadata_version.h"
 #include "kafka/handlers/handlers.h"
 #include "kafka/server.h"
+#include "wire/api.h"
 #include "wire/api_versions_request.h"
 #include "wire/api_versions_response.h"
 
@@ -53,6 +54,7 @@ kj::Promise<Response> apiVersions(Request& request) {
     request.session.softwareVersion = std::move(asked->clientSoftwareVersion);
   }
   for (const Api& api : apis()) {
+    if (api.key >= wire::kOwnApiKeysFrom && request.session.softwareName != "mq") continue;
     response.apiKeys.push_back({.apiKey = api.key, .minVersion = api.listedFrom, .maxVersion = api.versions.last});
   }
   const metadata::Image& image = request.server.image();

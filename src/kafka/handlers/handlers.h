@@ -94,6 +94,8 @@ struct RemoveRaftVoterRequest;
 struct RemoveRaftVoterResponse;
 struct SyncGroupRequest;
 struct SyncGroupResponse;
+struct TierRequest;
+struct TierResponse;
 struct TxnOffsetCommitRequest;
 struct TxnOffsetCommitResponse;
 struct UnregisterBrokerRequest;
@@ -161,6 +163,7 @@ Co<wire::OffsetFetchResponse> offsetFetch(Request& request, wire::OffsetFetchReq
 Co<wire::OffsetForLeaderEpochResponse> offsetForLeaderEpoch(Request& request, wire::OffsetForLeaderEpochRequest asked);
 Co<wire::RemoveRaftVoterResponse> removeRaftVoter(Request& request, wire::RemoveRaftVoterRequest asked);
 Co<wire::SyncGroupResponse> syncGroup(Request& request, wire::SyncGroupRequest asked);
+Co<wire::TierResponse> tierAction(Request& request, wire::TierRequest asked);
 Co<wire::TxnOffsetCommitResponse> txnOffsetCommit(Request& request, wire::TxnOffsetCommitRequest asked);
 Co<wire::UnregisterBrokerResponse> unregisterBroker(Request& request, wire::UnregisterBrokerRequest asked);
 Co<wire::UpdateFeaturesResponse> updateFeatures(Request& request, wire::UpdateFeaturesRequest asked);

@@ -52,7 +52,9 @@ TEST_CASE("ApiVersions: an unknown version is answered in version 0 with error 3
 
 TEST_CASE("ApiVersions: ranges are the table's, Produce listed from 0, unstable versions not at all") {
   Client client(sharedServer());
-  auto response = client.call(wire::ApiVersionsRequest{.clientSoftwareName = "x", .clientSoftwareVersion = "1"}, 4);
+  auto foreign = client.call(wire::ApiVersionsRequest{.clientSoftwareName = "x", .clientSoftwareVersion = "1"}, 4);
+  CHECK(entryOf(foreign, 23000) == nullptr);  // mq's own request
+  auto response = client.call(wire::ApiVersionsRequest{.clientSoftwareName = "mq", .clientSoftwareVersion = "1"}, 4);
   REQUIRE(response.apiKeys.size() == apis().size());
   for (const Api& api : apis()) {
     auto* entry = entryOf(response, api.key);
