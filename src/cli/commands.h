@@ -34,6 +34,7 @@ std::vector<Command> profileCommands();
 std::vector<Command> quotaCommands();
 std::vector<Command> reassignCommands();
 std::vector<Command> securityCommands();
+std::vector<Command> tierCommands();
 std::vector<Command> topicRecordCommands();
 std::vector<Command> topicCommands();
 std::vector<Command> trimCommands();

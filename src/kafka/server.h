@@ -34,6 +34,7 @@ struct ServerOptions {
   std::shared_ptr<plugin::PluginSet> plugins = std::make_shared<plugin::PluginSet>();
   security::CredentialChecker* credentials = nullptr;
   security::QuotaLedger* quotas = nullptr;
+  std::vector<tier::Tiering*> tiering = {};
 };
 
 class Server : public admin::Context {
