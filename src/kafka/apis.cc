@@ -5,6 +5,7 @@
 
 #include "kafka/handlers/handlers.h"
 #include "kafka/handlers/sasl.h"
+#include "kafka/handlers/users_and_quotas.h"
 #include "kafka/server.h"
 #include "wire/add_offsets_to_txn_request.h"
 #include "wire/add_offsets_to_txn_response.h"
@@ -262,6 +263,14 @@ constexpr std::array kServed = {
                                            serve<ListPartitionReassignmentsRequest, listPartitionReassignments>),
     row<OffsetDeleteRequest>("OffsetDelete", {.topic = Op::read, .group = Op::delete_},
                              serve<OffsetDeleteRequest, offsetDelete>),
+    row<DescribeClientQuotasRequest>("DescribeClientQuotas", {.cluster = Op::describeConfigs},
+                                     serve<DescribeClientQuotasRequest, describeClientQuotas>),
+    row<AlterClientQuotasRequest>("AlterClientQuotas", {.cluster = Op::alterConfigs},
+                                  serve<AlterClientQuotasRequest, alterClientQuotas>),
+    row<DescribeUserScramCredentialsRequest>("DescribeUserScramCredentials", {.cluster = Op::describe},
+                                             serve<DescribeUserScramCredentialsRequest, describeUserScramCredentials>),
+    row<AlterUserScramCredentialsRequest>("AlterUserScramCredentials", {.cluster = Op::alter},
+                                          serve<AlterUserScramCredentialsRequest, alterUserScramCredentials>),
     row<DescribeQuorumRequest>("DescribeQuorum", {.cluster = Op::describe},
                                serve<DescribeQuorumRequest, describeQuorum>),
     row<UpdateFeaturesRequest>("UpdateFeatures", {.cluster = Op::alter}, serve<UpdateFeaturesRequest, updateFeatures>),

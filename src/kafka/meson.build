@@ -1,7 +1,7 @@
 kafka_lib = static_library('kafka', custom_target(kwargs: joined, input: files(
     'apis.cc', 'buffer_pool.cc', 'connection.cc', 'fetch_sessions.cc', 'frame_reader.cc', 'listener.cc', 'server.cc',
     'batches_in_flight.cc', 'large_request_budget.cc', 'session.cc',
-    'connection_rates.cc', 'login.cc', 'handlers/sasl.cc',
+    'connection_rates.cc', 'login.cc', 'handlers/sasl.cc', 'handlers/users_and_quotas.cc',
     'handlers/add_offsets_to_txn.cc', 'handlers/add_partitions_to_txn.cc', 'handlers/alter_configs.cc', 'handlers/api_versions.cc', 'handlers/create_partitions.cc', 'handlers/create_topics.cc',
     'handlers/delete_records.cc', 'handlers/delete_topics.cc', 'handlers/describe_cluster.cc',
     'handlers/describe_configs.cc', 'handlers/describe_log_dirs.cc', 'handlers/describe_producers.cc', 'handlers/delete_groups.cc', 'handlers/consumer_group_describe.cc',
