@@ -80,8 +80,9 @@ void Ciphertext::reserve(size_t capacity) {
 }
 
 void Ciphertext::append(Bytes more) {
+  if (more.empty()) return;
   if (size_ + more.size() > capacity_) reserve(std::max(size_ + more.size(), 2 * capacity_));
-  std::ranges::copy(more, data_.get() + size_);
+  std::memcpy(data_.get() + size_, more.data(), more.size());
   size_ += more.size();
 }
 
