@@ -28,9 +28,11 @@ class SecurityChecks {
  private:
   template <class... Args>
   void refuse(fmt::format_string<Args...> format, Args&&... args) {
-    review_.problems.push_back(fmt::format(format, std::forward<Args>(args)...));
+    review_.problems.push_back(
+        fmt::format("{}; see: mq help security", fmt::format(format, std::forward<Args>(args)...)));
   }
   bool anyListener(bool (ListenerSecurity::*has)() const) const { return std::ranges::any_of(listeners_, has); }
+  bool hasPeerPort() const { return !settings_.controllers.empty(); }
   bool hasSecureListener() const {
     return anyListener(&ListenerSecurity::usesTls) || anyListener(&ListenerSecurity::usesSasl);
   }
@@ -46,8 +48,7 @@ class SecurityChecks {
           listener.name);
     } else if (!isListed && named && *named != listener.protocol) {
       review_.notices.push_back(fmt::format(
-          "listener {} is PLAINTEXT despite its name, because no security setting is given; see: mq help security",
-          listener.name));
+          "listener {} is PLAINTEXT despite its name, because no security setting is given", listener.name));
     }
     const std::string why = fmt::format("listener {} uses {}", listener.name, nameOf(listener.protocol));
     const std::string prefix = fmt::format("{}{}.", kListenerPrefix, lowerCase(listener.name));
@@ -68,10 +69,7 @@ class SecurityChecks {
     } else if (hasKey != hasChain) {
       refuse("{}, but has only one of ssl.keystore.key and ssl.keystore.certificate.chain; set both", why);
     } else if (!tls.hasKeystore()) {
-      refuse(
-          "{}, but has no certificate; set ssl.keystore.location or {}ssl.keystore.location (`mq security init` "
-          "creates the files)",
-          why, prefix);
+      refuse("{}, but has no certificate; set ssl.keystore.location or {}ssl.keystore.location", why, prefix);
     }
     if (!tls.truststoreLocation.empty() && !tls.truststoreCertificates.text.empty()) {
       refuse("{}, but has both ssl.truststore.location and ssl.truststore.certificates; remove one of them", why);
@@ -95,14 +93,12 @@ class SecurityChecks {
   }
 
   void checkPeers() {
-    if (settings_.controllers.empty()) return;  // a node that runs alone opens no peer port
     if (security_.peerTls != PeerTls::off) {
       checkTls(fmt::format("peer.tls is {}", nameOf(security_.peerTls)), kPeerPrefix, security_.peer());
-    } else if (hasSecureListener() || hasPrefix(kPeerPrefix)) {
+    } else if (hasPeerPort() && (hasSecureListener() || hasPrefix(kPeerPrefix))) {
       refuse(
           "security is configured, but peer.tls is off, so anyone who reaches peer.listen could read and change "
-          "all data; set peer.tls=require, or peer.tls=accept as the first step of a rolling migration; see: mq "
-          "help security");
+          "all data; set peer.tls=require, or peer.tls=accept as the first step of a rolling migration");
     }
   }
 
@@ -124,17 +120,24 @@ class SecurityChecks {
 
   void checkUnused() {
     const bool usesTls = anyListener(&ListenerSecurity::usesTls), usesSasl = anyListener(&ListenerSecurity::usesSasl);
-    const bool isOtherPortTls = security_.httpTls || security_.peerTls != PeerTls::off;
+    const bool isOtherPortTls =
+        (security_.httpTls && !settings_.httpListen.empty()) || (security_.peerTls != PeerTls::off && hasPeerPort());
     const BrokerSettings defaults;
     auto reportGiven = [&](std::span<const Setting> rows, std::string_view protocols) {
       for (const Setting& row : rows) {
-        if (row.field->print(&settings_) != row.field->print(&defaults))
+        // A size or a time alone asks for no protection.
+        const bool isNumber = row.field->type == Type::int32 || row.field->type == Type::int64;
+        if (!isNumber && row.field->print(&settings_) != row.field->print(&defaults))
           reportUnused(fmt::format("{} is set, but no listener uses {}; see listener.security.protocol.map", row.name,
                                    protocols));
       }
     };
     if (!usesTls && !isOtherPortTls) reportGiven(tlsRows(), "SSL or SASL_SSL");
     if (!usesSasl) reportGiven(saslRows(), "SASL_SSL or SASL_PLAINTEXT");
+    if (!usesTls && isOtherPortTls && security_.tls.clientAuth != ClientAuth::none)
+      reportUnused("ssl.client.auth is set, but no listener uses SSL or SASL_SSL");
+    if (!usesSasl && !security_.bootstrapAdminFile.empty())
+      reportUnused("bootstrap.admin.file is set, but no listener uses SASL_SSL or SASL_PLAINTEXT");
     if (!security_.hasAuthorizer() && !security_.superUsers.items.empty())
       reportUnused("super.users is set, but ACLs are off; set authorizer.class.name=StandardAuthorizer");
     if (!security_.httpTls && hasPrefix(kHttpPrefix) && !settings_.httpListen.empty())

@@ -297,7 +297,7 @@ constexpr Setting kSaslRows[] = {
             "expire."},
     {.name = "sasl.authenticator.plugin",
      .field = kSaslField<&SaslSettings::plugin>,
-     .doc = "Name of the plugin that checks PLAIN passwords and OAUTHBEARER tokens. Empty: mq checks them itself."},
+     .doc = "Name of the plugin that checks PLAIN passwords and OAUTHBEARER tokens. Empty: the node checks them."},
     {.name = "sasl.oauthbearer.jwks.endpoint.url",
      .field = kSaslField<&SaslSettings::jwksUrl>,
      .doc = "URL (https, http or file) of the key set that verifies OAUTHBEARER tokens."},

@@ -316,10 +316,9 @@ class ServerProperties {
       } else if (meaningOf(key).row != nullptr && !isUnlimitedQueue) {
         give(key, property.value, property);
       } else if (key.ends_with("sasl.jaas.config") && property.value.contains(".PlainLoginModule")) {
-        refuse(property,
-               fmt::format("{}: mq does not read passwords from its configuration; remove the key, and create "
-                           "the users with `mq user`",
-                           quoted(key)));
+        refuse(property, fmt::format("{}: mq does not read passwords from its configuration; remove the key, and "
+                                     "create the users in the running cluster",
+                                     quoted(key)));
       } else if (asksForSecurity(key, property.value)) {
         refuse(property, fmt::format("{} is a security setting that mq cannot enforce; remove it to run without that "
                                      "protection",

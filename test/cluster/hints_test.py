@@ -52,7 +52,8 @@ def test_wrong_words():
     with Reader() as sh:
         sh("mq profile add p -b a")
         for words in ("verison", "help ofsets", "help zzzzzz", "--zzz", "topic zzzzzz", "topic list --zzzzzz", "topic list -b", "topic trim t",
-                      "topic list -X no.such=1", "topic list -X sasl.username=u", "topic list -X security.protocol=ssl",
+                      "topic list -X no.such=1", "topic list -X sasl.username=u", "topic list -X security.protocol=tls",
+                      "serve --check-config --set authorizer.class.name=other",
                       "serve --set zzzzzz=1", "serve --set broker.drained=true"):
             sh.follow(f"mq {words}", 2)
         sh.follow("MQ_CFG_ZZZZZZ=1 mq serve", 2)
@@ -72,6 +73,14 @@ def test_the_first_steps():
         serving = Terminal(sh, f"mq serve --data-dir other --listen 127.0.0.1:{free_port()}")
         assert serving.shows("ready in"), serving.text
         sh.paste(re.search("^try .*", serving.text, re.M)[0])
+
+
+def test_the_steps_after_securing_a_cluster():
+    with Reader() as sh:
+        start, check = sh.run(f"mq security init 127.0.0.1:{free_port()}:{free_port()}")[1].splitlines()
+        serving = Terminal(sh, command_in(start))
+        assert serving.shows("ready in"), serving.text
+        sh.paste(check)
 
 
 def test_what_is_not_there():

@@ -133,7 +133,7 @@ def test_properties_that_cannot_be_honoured_are_refused():
         file.write_text("security.protocol=SSL\nssl.truststore.type=PEM\nssl.truststore.location=ca\nssl.endpoint.identification.algorithm=\n")
         dump = sh("mq produce t --command-config p -X dump")
         assert "ssl.ca.location=ca\n" in dump and "ssl.endpoint.identification.algorithm=none\n" in dump, dump
-        sh.refuses("mq topic list --command-config p", 2, "nothing was sent")
+        sh.refuses("mq topic list --command-config p", 2, "cannot read ca")
 
         sh("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=a -keyout key -out certificate")
         key, certificate = [(sh.home / name).read_text().strip().replace("\n", " \\\n  ") for name in ("key", "certificate")]

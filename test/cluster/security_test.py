@@ -1,4 +1,4 @@
-"""Logins and missing rights (B05). mq's broker has neither yet, so a proxy answers as Apache Kafka 4.4 does.
+"""Logins and missing rights (B05). A proxy answers as Apache Kafka 4.4 does.
 
     security_test.py HOST:PORT    the same against a new Kafka with SASL/PLAIN and ACLs: admin is a super user, guest may describe
                                   the topic sealed and nothing else, and both have the password below
@@ -80,7 +80,7 @@ def check_logins(sh, address):
     assert asked.end() == 0 and "acknowledged 3" in asked.text and PASSWORD not in asked.text
     bundle = sh(f"mq debug bundle {typed} -X sasl.password={PASSWORD} -o - | tar xzO")
     assert "sealed" in bundle and ": exit 4:" not in bundle and PASSWORD not in bundle
-    assert "acknowledged 0" in sh.run("mq produce sealed --profile admin -X sasl.mechanism=SCRAM-SHA-256 <<< x", 4)[1]
+    sh.refuses("mq produce sealed --profile admin -X sasl.mechanism=SCRAM-SHA-256 <<< x", 4, "it supports only PLAIN")
     assert "sealed" in sh(f"mq kcat -L {typed} -X sasl.password={PASSWORD}")
     assert "Invalid username or password" in sh.run(f"mq kcat -P -t sealed {typed} -X sasl.password=wrong <<< x", 1)[1]
 
@@ -118,7 +118,7 @@ def test_credentials_are_never_ignored():
         sh("mq topic create t")
         for words in "topic list", "topic count t", "cluster health -e", "consume t -e", "consume t -e -g g", "produce t --create":
             for flags in (user, "-X ssl.key.password=p", "-X security.protocol=SSL -X ssl.key.location=/dev/null", PLAIN, f"{PLAIN} -X sasl.username=u",
-                          f"-X security.protocol=sasl_plaintext {user}", f"{PLAIN} {user} -X sasl.mechanisms=SCRAM-SHA-256"):
+                          f"-X security.protocol=sasl_plaintext {user}"):
                 sh.refuses(f"mq {words} {flags}", 2, "nothing was sent")
             sh.refuses(f"mq {words} {PLAIN} {user}", 4, "does not support SASL")
 

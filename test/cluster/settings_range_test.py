@@ -350,8 +350,9 @@ LIMITING = {
     ("transaction.state.log.num.partitions", 10000): survives,
     ("transaction.state.log.replication.factor", 32767): survives,
 }
-# The harness reads the "ready" event in JSON, and broker.drained cannot be set at a start.
-NOT_TRIED = ("logging.format", "broker.drained")
+# The harness reads the "ready" event in JSON, and broker.drained cannot be set at a start. The rest need certificates, and
+# tls_test.py and secure_cluster_test.py try their values.
+NOT_TRIED = ("logging.format", "broker.drained", "peer.tls", "http.tls", "ssl.client.auth")
 
 
 def is_sweep(name):

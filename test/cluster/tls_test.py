@@ -272,6 +272,8 @@ def test_incomplete_security_refuses_to_start():
             ({"listener.security.protocol.map": "PLAINTEXT:SSL"}, "has no certificate"),
             ({"ssl.keystore.location": keystore}, "no listener uses SSL"),
             ({"sasl.enabled.mechanisms": "PLAIN"}, "no listener uses SASL"),
+            ({"bootstrap.admin.file": "admin"}, "no listener uses SASL"),
+            ({"peer.tls": "require"}, "has no certificate"),
             ({"super.users": "User:ann"}, "ACLs are off"),
             ({"authorizer.class.name": "com.example.Other"}, "use StandardAuthorizer"),
             ({**tls, "listeners": "A=127.0.0.1:9092"}, "listener A has no security protocol"),

@@ -80,7 +80,7 @@ class SecurityDirectory {
     const std::string mark = randomHex(4);  // tells the authorities of two clusters apart
     auto create = [&](const char* kind, const char* file) {
       security::KeyPair authority =
-          issuedOrFail(security::issueCertificate({fmt::format("mq {} authority {}", kind, mark),
+          issuedOrFail(security::issueCertificate({fmt::format("mq-{}-authority-{}", kind, mark),
                                                    CertificatePurpose::authority,
                                                    {},
                                                    validForDays(kAuthorityDays)},
@@ -95,7 +95,7 @@ class SecurityDirectory {
 
   void readAuthorities() {
     if (!has(kClientAuthorityFile))
-      fail(exitNotFound, "{} does not exist; pass the directory of 'mq security init' as --dir",
+      fail(exitNotFound, "{} does not exist; --dir must be a directory that the init command created",
            pathOf(kClientAuthorityFile));
     clients_ = readPair(kClientAuthorityFile);
     peers_ = readPair(kPeerAuthorityFile);
@@ -180,7 +180,7 @@ std::string newProfileName(const Arguments& arguments, const std::string& author
     return profiles.contains(name) && profiles[name].properties["ssl.ca.location"] != authorityPath;
   };
   if (isTaken(wanted) && arguments.has("save-profile"))
-    fail(exitConflict, "profile '{0}' already exists; see: mq profile show {0}", wanted);
+    fail(exitConflict, "the profile '{}' exists; choose another name with --save-profile", wanted);
   std::string name = wanted;
   for (int number = 2; isTaken(name); ++number) name = fmt::format("{}-{}", wanted, number);
   return name;
@@ -193,8 +193,7 @@ int runSecurityInit(const Arguments& arguments) {
   if (nodes.empty()) fail(exitUsage, "no host is given");
   const std::string admin = plainUserName(arguments.text("admin", "admin")), password = randomHex(kPasswordBytes);
   SecurityDirectory directory(arguments);
-  if (!directory.list("").empty())
-    fail(exitConflict, "{} is not empty; choose another --dir, or see: mq help security renew", directory.path());
+  if (!directory.list("").empty()) fail(exitConflict, "{} is not empty; choose another --dir", directory.path());
   const Profile profile = adminProfile(nodes, directory.pathOf("ca.pem"), admin, password);
   const std::string profileName = newProfileName(arguments, directory.pathOf("ca.pem"));
 
@@ -213,15 +212,13 @@ int runSecurityInit(const Arguments& arguments) {
   addProfile(profileName, profile);
   printLine(fmt::format("added the profile {} to {}", profileName, profilesPath()));
 
-  std::string next = "\nNext:\n";
   for (const SecureNode& node : nodes) {
     const std::string folder = directory.pathOf(node.folder());
     const std::string at = installDirOf(arguments).value_or(folder);
-    if (at != folder)
-      next += fmt::format("  # copy the files of {} to {} on {}, and run there:\n", folder, at, node.host);
-    next += fmt::format("  mq serve --config {}\n", shellWord(at + "/mq.toml"));
+    if (at != folder) printNote("copy the files of {} to {} on {}", folder, at, node.host);
+    printNote("start node {} on {}: mq serve --config {}", node.id, node.host, shellWord(at + "/mq.toml"));
   }
-  fmt::print(stderr, "{}  mq cluster health --wait 60 --profile {}\n", next, profileName);
+  printNote("then check the cluster: mq cluster health --wait 60 --profile {}", profileName);
   return exitDone;
 }
 
@@ -261,8 +258,7 @@ int runSecurityAddClient(const Arguments& arguments) {
   directory.readAuthorities();
   for (const std::string& user : arguments.positionals()) {
     const std::string name = fmt::format("clients/{}.pem", plainUserName(user));
-    if (directory.has(name))
-      fail(exitConflict, "{} already exists; 'mq security renew' renews it", directory.pathOf(name));
+    if (directory.has(name)) fail(exitConflict, "{} already exists", directory.pathOf(name));
     directory.addCertificate(name, user, CertificatePurpose::client);
   }
   directory.write();

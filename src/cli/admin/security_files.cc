@@ -82,8 +82,8 @@ std::string nodeSettingsText(const SecureNode& node, const NodeSettingsInput& in
     voters.push_back(jsonText(fmt::format("{}@{}", voter.id, Address{voter.host, voter.peerPort}.toString())));
   auto path = [&](std::string_view name) { return jsonText(fmt::format("{}/{}", input.filesAt, name)); };
 
-  std::string text = fmt::format(
-      "# Written by mq security init. `mq help security` explains these settings.\nnode.id = {}\n", node.id);
+  std::string text =
+      fmt::format("# A secured node. The manual page mq-security(7) explains these settings.\nnode.id = {}\n", node.id);
   if (!isController) text += "roles = [\"broker\"]\n";
   text += fmt::format("data.dir = {}\n", jsonText(input.dataDir));
   text += fmt::format(R"(

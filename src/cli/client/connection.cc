@@ -12,6 +12,7 @@
 
 #include "base/address.h"
 #include "cli/client/sasl_client.h"
+#include "cli/client/security_errors.h"
 #include "cli/client/tls_properties.h"
 #include "cli/output.h"
 #include "runtime/tls_session.h"
@@ -50,10 +51,10 @@ Connection::Connection(std::string address, const ClientOptions& options)
     : address_(std::move(address)), options_(options) {
   if (const Security& security = options.security;
       security.logsIn() && !security.usesPassword() && !security.usesToken()) {
-    fail(exitUsage, "{}; nothing was sent; see: mq help security",
-         security.mechanism == "OAUTHBEARER"
-             ? fmt::format("the token is missing (set sasl.oauthbearer.token.file or {})", kTokenVariable)
-             : "this command does not support sasl.mechanism=" + security.mechanism);
+    failSecurity(exitUsage, "{}; nothing was sent",
+                 security.mechanism == "OAUTHBEARER"
+                     ? fmt::format("the token is missing (set sasl.oauthbearer.token.file or {})", kTokenVariable)
+                     : "this command does not support sasl.mechanism=" + security.mechanism);
   }
   open();
   if (options.security.logsIn()) logIn();
@@ -180,7 +181,7 @@ size_t Connection::receiveRaw(MutableBytes into, Clock::time_point deadline) {
 }
 
 void Connection::refusedByTls(std::string_view reason) const {
-  fail(exitDenied, "{}: the TLS handshake failed: {}; see: mq help security", address_, reason);
+  failSecurity(exitDenied, "{}: the TLS handshake failed: {}", address_, reason);
 }
 
 void Connection::shakeHands() {
@@ -309,8 +310,8 @@ void Connection::logIn() {
   const Security& security = options_.security;
   logInAgainAt_ = Clock::time_point::max();
   auto refuse = [&](Error error, const std::optional<std::string>& why) {
-    fail(exitDenied, "{} refused the login{}: {}; see: mq help security", address_,
-         security.user.empty() ? "" : fmt::format(" of '{}'", security.user), describeError(error, why));
+    failSecurity(exitDenied, "{} refused the login{}: {}", address_,
+                 security.user.empty() ? "" : fmt::format(" of '{}'", security.user), describeError(error, why));
   };
   SaslClient client(security);
   wire::SaslHandshakeResponse offer{.errorCode = Error::illegalSaslState};
@@ -327,7 +328,7 @@ void Connection::logIn() {
     const auto reply = call(Authenticate{.authBytes = asBytes(*message)}, version);
     if (reply.errorCode != Error::none) refuse(reply.errorCode, reply.errorMessage);
     auto next = client.next(asText(reply.authBytes));
-    if (!next) fail(exitDenied, "{}: the login failed: {}; see: mq help security", address_, next.failure().message);
+    if (!next) failSecurity(exitDenied, "{}: the login failed: {}", address_, next.failure().message);
     message = std::move(*next);
     if (message || reply.sessionLifetimeMs <= 0) continue;
     logInAgainAt_ =
@@ -347,7 +348,7 @@ void Connection::failIfTlsIsWanted() const {
   } catch (const CommandError& error) {
     if (error.exitCode != exitDenied || !error.message.contains("certificate")) return;
   }
-  fail(exitDenied, "{} requires TLS; set security.protocol to ssl or sasl_ssl; see: mq help security", address_);
+  failSecurity(exitDenied, "{} requires TLS; set security.protocol to ssl or sasl_ssl", address_);
 }
 
 // Kafka hangs up without a word on who has not logged in. Only a listener that wants it names mechanisms.
@@ -355,8 +356,7 @@ void Connection::failIfLoginIsWanted() const {
   if (!mayLackLogin_ || !versions_.contains(Handshake::kApiKey)) return;
   const auto offer = Connection(address_, options_).call(Handshake{.mechanism = "PLAIN"}, 1);
   if (!offer.mechanisms.empty())
-    fail(exitDenied, "{} requires a login (SASL {}); see: mq help security", address_,
-         fmt::join(offer.mechanisms, ", "));
+    failSecurity(exitDenied, "{} requires a login (SASL {})", address_, fmt::join(offer.mechanisms, ", "));
 }
 
 }  // namespace mq::cli

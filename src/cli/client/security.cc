@@ -8,17 +8,13 @@
 #include "base/escape.h"
 #include "cli/client/admin.h"
 #include "cli/client/client_properties.h"
+#include "cli/client/security_errors.h"
 #include "cli/client/tls_properties.h"
 #include "cli/output.h"
 #include "cli/profiles.h"
 #include "cli/secrets.h"
 
 namespace mq::cli {
-namespace {
-[[noreturn]] void refuse(std::string_view what) {
-  fail(exitUsage, "{}, so nothing was sent; see: mq help security", what);
-}
-}  // namespace
 
 void Security::take(std::string_view key, std::string_view value) {
   if (key == "security.protocol") {
@@ -58,28 +54,32 @@ void settleSecurity(Arguments& arguments, bool mayAsk) {
   const Security security = securityOf(arguments);
   constexpr std::string_view kProtocols[] = {"plaintext", "ssl", "sasl_plaintext", "sasl_ssl"};
   if (!std::ranges::count(kProtocols, security.protocol))
-    refuse(fmt::format("security.protocol {} is not one of {}", quoteShort(security.protocol),
-                       fmt::join(kProtocols, ", ")));
+    refuseSecurityProperty(fmt::format("security.protocol {} is not one of {}", quoteShort(security.protocol),
+                                       fmt::join(kProtocols, ", ")));
   std::vector<std::string> properties = arguments.all("property");
   for (const std::string& text : properties) {
     if ((text.starts_with("sasl.") && !security.logsIn()) || (text.starts_with("ssl.") && !security.usesTls()))
-      refuse(fmt::format("{} has no effect with security.protocol={}", keyValue(text, "-X").first, security.protocol));
+      refuseSecurityProperty(
+          fmt::format("{} has no effect with security.protocol={}", keyValue(text, "-X").first, security.protocol));
   }
   if (!security.token.properties.empty() && security.mechanism != "OAUTHBEARER")
-    refuse(fmt::format("{} needs sasl.mechanism=OAUTHBEARER", security.token.properties.begin()->first));
+    refuseSecurityProperty(
+        fmt::format("{} needs sasl.mechanism=OAUTHBEARER", security.token.properties.begin()->first));
   security.token.check();
   if (!security.usesPassword()) {
     if (security.password || !security.user.empty())
-      refuse("sasl.username and sasl.password need sasl.mechanism PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512");
+      refuseSecurityProperty(
+          "sasl.username and sasl.password need sasl.mechanism PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512");
     return;
   }
-  if (security.user.empty()) refuse("sasl.username is missing");
+  if (security.user.empty()) refuseSecurityProperty("sasl.username is missing");
   if (security.password) return;
   const char* password = std::getenv(kPasswordVariable);
   if (!password && mayAsk && stderrIsTerminal())
     password = ::getpass(fmt::format("password of {}: ", oneLine(security.user)).c_str());
   if (!password)
-    refuse(fmt::format("the password is missing (set sasl.password or {}, or run on a terminal)", kPasswordVariable));
+    refuseSecurityProperty(
+        fmt::format("the password is missing (set sasl.password or {}, or run on a terminal)", kPasswordVariable));
   properties.push_back(fmt::format("sasl.password={}", password));
   arguments.set("property", std::move(properties));
 }

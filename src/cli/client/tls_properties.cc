@@ -8,6 +8,7 @@
 #include <filesystem>
 
 #include "base/escape.h"
+#include "cli/client/security_errors.h"
 #include "cli/small_files.h"
 #include "runtime/certificates.h"
 #include "runtime/tls_session.h"
@@ -31,10 +32,6 @@ constexpr std::string_view kThinTlsProperties[] = {"ssl.ca.location",
                                                    "ssl.endpoint.identification.algorithm",
                                                    kVerifyProperty};
 
-[[noreturn]] void refuseTlsSetup(std::string_view why) {
-  fail(exitUsage, "{}, so nothing was sent; see: mq help security", why);
-}
-
 class TlsProperties {
  public:
   explicit TlsProperties(const Security& security) : given_(security.tls) {}
@@ -48,7 +45,7 @@ class TlsProperties {
   bool isOff(std::string_view key, std::string_view on, std::string_view off) const {
     const std::string value = valueOf(key);
     auto is = [&](std::string_view word) { return ::strcasecmp(value.c_str(), std::string(word).c_str()) == 0; };
-    if (!value.empty() && !is(on) && !is(off)) refuseTlsSetup(fmt::format("{} must be {} or {}", key, on, off));
+    if (!value.empty() && !is(on) && !is(off)) refuseSecurityProperty(fmt::format("{} must be {} or {}", key, on, off));
     return is(off);
   }
 
@@ -64,11 +61,11 @@ class TlsProperties {
         .verify = isOff(kVerifyProperty, "true", "false") ? TlsOptions::Verify::never : TlsOptions::Verify::always};
     if (!valueOf("ssl.keystore.location").empty()) options.key = options.chain = keystore();
     if (options.key.origin.empty() != options.chain.origin.empty())
-      refuseTlsSetup("a client certificate needs both ssl.certificate.location and ssl.key.location");
+      refuseSecurityProperty("a client certificate needs both ssl.certificate.location and ssl.key.location");
     const bool trustsSystem =
         options.authorities.origin.empty() && !isDirectory && options.verify != TlsOptions::Verify::never;
     Result<std::shared_ptr<TlsContext>> made = TlsContext::make(std::move(options));
-    if (!made) refuseTlsSetup(made.failure().message);
+    if (!made) refuseSecurityProperty(made.failure().message);
 
     SSL_CTX* native = (*made)->native();
     if (trustsSystem) SSL_CTX_set_default_verify_paths(native);
@@ -103,8 +100,8 @@ class TlsProperties {
     const PrivateKey ownedKey(key);
     const Certificate ownedCertificate(own);
     if (key == nullptr || own == nullptr) {
-      refuseTlsSetup(fmt::format("{} is not a PKCS12 file with a key, or ssl.keystore.password is wrong ({})", path,
-                                 takeOpenSslError()));
+      refuseSecurityProperty(fmt::format("{} is not a PKCS12 file with a key, or ssl.keystore.password is wrong ({})",
+                                         path, takeOpenSslError()));
     }
     std::string text = pemOf(*key) + pemOf(*own);
     while (const Certificate issuer{sk_X509_shift(issuers)}) text += pemOf(*issuer);
@@ -116,7 +113,7 @@ class TlsProperties {
   void apply(std::string_view key, Set set) const {
     std::string value = valueOf(key);
     if (!value.empty() && set(value.data()) != 1)
-      refuseTlsSetup(fmt::format("{} cannot be {} ({})", key, quoteShort(value), takeOpenSslError()));
+      refuseSecurityProperty(fmt::format("{} cannot be {} ({})", key, quoteShort(value), takeOpenSslError()));
   }
 
   const decltype(Security::tls)& given_;
@@ -133,7 +130,7 @@ std::string libraryOnlyTlsProperty(const Security& security) {
 
 std::unique_ptr<TlsSession> makeTlsSession(const Security& security, const std::string& host) {
   if (const std::string key = libraryOnlyTlsProperty(security); !key.empty())
-    refuseTlsSetup(fmt::format("this command does not support {}", quoteShort(key)));
+    refuseSecurityProperty(fmt::format("this command does not support {}", quoteShort(key)));
   const TlsProperties properties(security);
   const auto now = std::chrono::system_clock::now().time_since_epoch();
   return std::make_unique<TlsSession>(

@@ -3,5 +3,6 @@ test('unit security', executable('security_test',
     'access_test.cc',
     'quota_test.cc',
     'scram_test.cc',
+    'principal_rules_test.cc',
   )),
   dependencies: [unit_dep, security_dep]), suite: 'unit')
