@@ -38,7 +38,7 @@ std::string_view notTls(Bytes first) {
 }
 
 std::string whyRefused(const X509& certificate, int error, const std::string& host) {
-  const std::string reason = X509_verify_cert_error_string(error);
+  std::string reason = X509_verify_cert_error_string(error);
   switch (error) {
     case X509_V_ERR_CERT_HAS_EXPIRED: return "it expired at " + certificateTime(validityOf(certificate).until);
     case X509_V_ERR_CERT_NOT_YET_VALID:
