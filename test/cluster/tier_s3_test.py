@@ -1,0 +1,259 @@
+"""Brokers that tier to S3: a whole cluster lost and restored, and stores that are slow, full, away or misconfigured."""
+import concurrent.futures
+import hashlib
+import json
+import shutil
+import struct
+import subprocess
+import sys
+import time
+
+import records
+from health_test import by_name, health, metric, with_http
+from node import MQ, ROOT, Node
+from quorum import Quorum
+from s3 import CUT, SLOW_DOWN, Bucket, error
+from tiered import STORAGE_ERROR
+from wire import eventually, frame
+
+EARLIEST, LATEST, EARLIEST_LOCAL = -2, -1, -4
+QUICK = {"remote.log.manager.task.interval.ms": 100, "remote.log.manager.task.retry.backoff.ms": 50,
+         "remote.log.manager.task.retry.backoff.max.ms": 500, "remote.log.sweep.interval.ms": 2000,
+         "remote.log.metadata.backup.interval.ms": 300, "log.retention.check.interval.ms": 200, "offsets.topic.num.partitions": 1,
+         "group.initial.rebalance.delay.ms": 0}
+# Every record leaves the local disk soon, the last ones too.
+TIERED = ["-c", "remote.storage.enable=true", "-c", "local.retention.ms=1000", "-c", "internal.segment.bytes=100000"]
+
+
+def flags(bucket, **settings):
+    values = QUICK | {"remote.log.storage.url": bucket.url} | {name.replace("_", "."): value for name, value in settings.items()}
+    return [f"--set={name}={value}" for name, value in values.items()]
+
+
+def node_on(bucket, environment=None, **settings):
+    return with_http(1, Node(*flags(bucket, **settings), environment=bucket.environment | (environment or {}), start=False)).start()
+
+
+def lines(count, name="line"):
+    return "".join(f"{name} {number} {hashlib.sha512(str(number).encode()).hexdigest()}\n" for number in range(count))
+
+
+def offset(node, topic, which, partition=0):
+    """By ListOffsets v9, which knows the offsets of tiered storage. None after an error."""
+    name = bytes([len(topic) + 1]) + topic.encode()
+    with records.Client(node.port) as client:
+        client.send(frame(2, 9, struct.pack(">ibb", -1, 0, 2) + name + struct.pack(">biiq3x", 2, partition, -1, which), flexible=True))
+        code, _, found = struct.unpack_from(">hqq", client.receive(), 10 + len(name) + 5)
+    return None if code else found
+
+
+def is_only_remote(node, topic, partition=0):
+    end = offset(node, topic, LATEST, partition)
+    return bool(end) and offset(node, topic, EARLIEST_LOCAL, partition) == end
+
+
+def fill(node, topic, text, wait=True):
+    node.mq("topic", "create", topic, "-p", "1", *TIERED)
+    node.mq("produce", topic, "-X", "batch.size=20000", input=text)
+    assert not wait or eventually(lambda: is_only_remote(node, topic), 60), node.log()
+
+
+def problem(node, condition, *words):
+    """Waits until `mq cluster health` reports the condition with these words."""
+    def text():
+        return " ".join(map(str, by_name(health(node)["conditions"]).get(condition, [])))
+
+    assert eventually(lambda: all(word in text() for word in words), 60, 0.2), f"{words} are not in '{text()}'\n{node.log()}"
+
+
+def assert_no_orphans(node):
+    """`mq tier gc` would delete nothing, and `mq tier verify` misses nothing."""
+    assert eventually(lambda: node.mq("tier", "gc", "--dry-run", "-J").stdout == "", 60, 0.3), node.mq("tier", "gc", "--dry-run").stdout
+    node.mq("tier", "verify")
+
+
+# --- a cluster is lost
+
+
+def digest(rows):
+    """Of lines with a partition, an offset and a value."""
+    return len(rows), hashlib.sha256("\n".join(sorted(rows)).encode()).hexdigest()
+
+
+def read_with_librdkafka(brokers, _count=None):
+    command = ["kcat", "-C", "-b", brokers, "-t", "orders", "-e", "-q", "-X", "check.crcs=true", "-f", r"%p %o %s\n"]
+    return subprocess.run(command, capture_output=True, text=True, check=True, timeout=180).stdout.splitlines()
+
+
+def read_with_java(brokers, count):
+    sys.path.insert(0, str(ROOT / "perf/kafka"))
+    from brokers import kafka_jars
+    command = ["java", "-Xmx256m", "-cp", f"{kafka_jars()}/*", "org.apache.kafka.tools.consumer.ConsoleConsumer", "--bootstrap-server", brokers,
+               "--topic", "orders", "--from-beginning", "--max-messages", str(count), "--isolation-level", "read_committed",
+               "--formatter-property", "print.partition=true", "--formatter-property", "print.offset=true"]
+    printed = subprocess.run(command, capture_output=True, text=True, check=True, timeout=300).stdout
+    return [row.removeprefix("Partition:").replace("\tOffset:", " ").replace("\t", " ") for row in printed.splitlines()]
+
+
+def produce_through_faults(cluster, bucket, text):
+    """A fifth of the store's requests fail throughout. Two leaders are killed, the second while the store is down."""
+    producer = subprocess.Popen([MQ, "produce", "orders", "-b", cluster.brokers, "-X", "enable.idempotence=true", "-X", "batch.size=20000",
+                                 "-X", "sticky.partitioning.linger.ms=0"], stdin=subprocess.PIPE, text=True)
+    rows = text.splitlines(keepends=True)
+    parts = iter(range(0, len(rows), len(rows) // 4))
+
+    def send_a_quarter():
+        first = next(parts)
+        for at in range(first, first + len(rows) // 4, 100):
+            producer.stdin.write("".join(rows[at:at + 100]))
+            producer.stdin.flush()
+            time.sleep(0.02)
+
+    try:
+        for partition, fault in enumerate([bucket.flaky(0.2), lambda _: SLOW_DOWN]):
+            bucket.fault = bucket.flaky(0.2, seed=partition)
+            uploads = len(bucket.requests)
+            send_a_quarter()
+            assert eventually(lambda: any(request.path.endswith(".log") for request in bucket.requests[uploads:]), 60), cluster.logs()
+            bucket.fault = fault
+            cluster.leader("orders", partition).kill()
+            send_a_quarter()
+            cluster.start().wait_in_sync("orders", 60)
+        bucket.fault = bucket.flaky(0.2)
+        producer.stdin.close()
+        assert producer.wait(120) == 0
+    finally:
+        producer.kill()
+
+
+def lose_and_restore(readers):
+    def prepare(_, node):
+        node.environment |= bucket.environment
+
+    text = lines(20_000)
+    with Bucket() as bucket, Quorum(3, *flags(bucket, broker_session_timeout_ms=3000), prepare=prepare) as cluster:
+        cluster.mq("topic", "create", "orders", "-p", "3", "-r", "3", "-c", "max.message.bytes=500000", *TIERED)
+        produce_through_faults(cluster, bucket, text)
+        for partition in range(3):
+            assert eventually(lambda: is_only_remote(cluster.leader("orders", partition), "orders", partition), 90), cluster.logs()
+        before = read_with_librdkafka(cluster.brokers)
+        assert sorted(row.split(" ", 2)[2] for row in before) == sorted(text.splitlines())
+        bucket.fault = None
+        assert_no_orphans(cluster.any())
+        cluster.mq("group", "seek", "billing", "orders=1000")
+        assert eventually(lambda: any(b"billing" in bucket.get(key) for key in bucket.keys() if "/cluster/" in key), 60, 0.2)
+
+        for node in cluster.nodes.values():
+            node.kill()
+        for node in cluster.nodes.values():
+            shutil.rmtree(node.data)
+        cluster.start()
+        cluster.mq("tier", "restore", "--cluster", "--yes", timeout=180)
+        cluster.wait_in_sync("orders", 60)
+        for read in readers:
+            assert digest(read(cluster.brokers, len(before))) == digest(before), read.__name__
+        assert "500000" in cluster.mq("config", "get", "--topic", "orders", "max.message.bytes").stdout
+        assert [json.loads(row)["offset"] for row in cluster.mq("group", "export", "billing").stdout.splitlines()] == [1000] * 3
+        cluster.mq("produce", "orders", "-p", "0", input="after the restore\n")
+        count = sum(row.startswith("0 ") for row in before)
+        assert set(read_with_librdkafka(cluster.brokers)) - set(before) == {f"0 {count} after the restore"}
+
+
+def test_an_erased_cluster_is_restored_from_the_bucket():
+    lose_and_restore([read_with_librdkafka])
+
+
+def java_reads_a_restored_cluster():
+    """In the long suite, because Maven fetches the client."""
+    lose_and_restore([read_with_librdkafka, read_with_java])
+
+
+# --- bad stores
+
+
+def assert_kept_locally(node, topic, text):
+    assert offset(node, topic, EARLIEST_LOCAL) == 0
+    assert node.mq("consume", topic, "-e").stdout == text
+
+
+def assert_recovers(node, topic, text):
+    assert eventually(lambda: is_only_remote(node, topic), 60), node.log()
+    assert node.mq("consume", topic, "-e").stdout == text
+    assert eventually(lambda: not any(name.startswith("tier") for name in by_name(health(node)["conditions"])), 60, 0.2), health(node)
+    assert_no_orphans(node)
+
+
+def test_wrong_credentials_and_a_missing_bucket_are_named_and_cost_no_record():
+    text = lines(2000)
+    with Bucket(create=False) as bucket, node_on(bucket, {"AWS_SECRET_ACCESS_KEY": "wrongsecret"}) as node:
+        fill(node, "t", text, wait=False)
+        problem(node, "tier-failing", bucket.url, "SignatureDoesNotMatch", "check the credentials")
+        assert_kept_locally(node, "t", text)
+        assert "wrongsecret" not in node.log_path.read_text()
+        node.stop()
+        node.environment |= bucket.environment
+        node.start()
+        problem(node, "tier-failing", bucket.url, "NoSuchBucket", "create the bucket")
+        assert_kept_locally(node, "t", text)
+        bucket.create()
+        assert_recovers(node, "t", text)
+
+
+def test_uploads_resume_after_the_store_was_full_away_or_hanging():
+    text = lines(2000)
+    with Bucket() as bucket, node_on(bucket, remote_log_request_timeout_ms=1000) as node:
+        bucket.fault = lambda request: error(507, "XMinioStorageFull") if request.method == "PUT" else None
+        fill(node, "t", text, wait=False)
+        problem(node, "tier-failing", bucket.url, ".log", "the store is full")
+        assert metric(node, "mq_tier_upload_lag_bytes") > 0
+        bucket.fault = lambda _: bucket.delay(600) or CUT
+        problem(node, "tier-failing", bucket.url, "timed out")
+        assert node.stop() == 0  # while requests hang
+        bucket.fault = lambda _: CUT
+        node.start()
+        assert_kept_locally(node, "t", text)
+        bucket.fault = None
+        assert_recovers(node, "t", text)
+
+
+def test_readers_wait_for_a_store_that_is_away_and_share_the_downloads_of_a_slow_one():
+    text = lines(2000)
+    with Bucket() as bucket, node_on(bucket, remote_log_chunk_bytes=30_000) as node:
+        fill(node, "t", text)
+        node.mq("produce", "local", "--create", input="here\n")
+        node.kill()
+        bucket.fault = lambda _: error(403, "AccessDenied")
+        node.start()
+        assert offset(node, "t", EARLIEST) == 0
+        assert node.mq("consume", "local", "-e").stdout == "here\n"
+        with records.Client(node.port) as client:
+            responses = set()
+            assert eventually(lambda: responses.add(client.fetch("t", 0, 0)[::2]) or (STORAGE_ERROR, b"") in responses, 60)
+            assert responses <= {(0, b""), (STORAGE_ERROR, b"")}, responses
+        problem(node, "tier-unreadable", bucket.url, "AccessDenied")
+
+        bucket.requests.clear()
+        bucket.fault = lambda request: bucket.delay(0.5) if request.path.endswith(".log") else None
+        with concurrent.futures.ThreadPoolExecutor(4) as pool:
+            read = pool.map(lambda _: node.mq("consume", "t", "-e", "-X", "fetch.wait.max.ms=50", timeout=120).stdout, range(4))
+            assert list(read) == [text] * 4
+        chunks = [(request.path, request.headers["range"]) for request in bucket.requests if request.path.endswith(".log")]
+        assert len(chunks) == len(set(chunks)) > 5, chunks
+
+
+def test_two_clusters_on_one_prefix_leave_each_other_alone():
+    first_text, second_text = lines(2000, "first"), lines(2000, "second")
+    with Bucket() as bucket, node_on(bucket) as first, node_on(bucket) as second:
+        bucket.put("notes.txt", b"not from mq")
+        fill(first, "t", first_text)
+        fill(second, "t", second_text)
+        assert first.mq("consume", "t", "-e").stdout == first_text
+        first.mq("topic", "delete", "t", "--yes")
+        assert eventually(lambda: len({key.split("/")[0] for key in bucket.keys() if "/data/" in key}) == 1, 60, 0.2), bucket.keys()
+        first.mq("tier", "gc", "--yes")
+        assert second.mq("consume", "t", "-e").stdout == second_text
+        second.mq("tier", "verify")
+        assert "notes.txt" in bucket.keys()
+        with node_on(bucket) as third:
+            refusal = third.mq("tier", "restore", "--cluster", "--yes", check=False)
+            assert refusal.returncode != 0 and "--from" in refusal.stderr, refusal
