@@ -50,7 +50,7 @@ inline constexpr FaultKindInfo kFaultKinds[] = {
     {FaultKind::tiered,
      "tiered",
      1,
-     100000,
+     4,
      {"store-away", "store-full", "store-slow", "store-lost-response", "store-late-effect", "store-damaged-read",
       "tier-local-deleted", "tier-read", "tier-snapshot-read", "tier-paged", "tier-compacted", "tier-removed",
       "tier-purged", "tier-recalled", "twin-search"}},
