@@ -53,10 +53,11 @@ Co<Result<Reply>> StoreClient::perform(Request request, Job job) {
     }
     metrics_.tierRequestErrors.add();
     const bool isTemporary = reply.status == plugin::Status::tryAgain;
-    problem_ = fmt::format("cannot {} {} in {}: {}; {}", request.verb,
-                           request.key.empty() ? "the objects" : request.key, url(), reply.message,
-                           isTemporary ? "check that the store is reachable and has room"
-                                       : "check remote.log.storage.url and the store's credentials");
+    const std::string_view advice = reply.message.contains(';') ? ""  // the plugin has given its own
+                                    : isTemporary               ? "; check that the store is reachable and has room"
+                                                  : "; check remote.log.storage.url and the store's credentials";
+    problem_ = fmt::format("cannot {} {} in {}: {}{}", request.verb, request.key.empty() ? "the objects" : request.key,
+                           url(), reply.message, advice);
     const Duration wait = backoff.next(shard_.random());
     if (!isTemporary || shard_.now() + wait > giveUpAt) co_return Failure(Error::kafkaStorageError, *problem_);
     shard_.log().debug("tier-request-retried", "{}", *problem_);

@@ -11,7 +11,7 @@ namespace mq::tier {
 class TierReader final : public replica::RemoteReader {
  public:
   struct Options {
-    uint64_t cacheBytes = 1_GiB;        // of this shard
+    uint64_t cacheBytes = 1_GiB;       // of this shard
     uint64_t readAheadBytes = 32_MiB;  // for each sequential reader
   };
 

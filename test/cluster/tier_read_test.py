@@ -3,7 +3,7 @@ import concurrent.futures
 import random
 import shutil
 
-from node import Node
+from node import Node, free_port
 from records import batch
 from tiered import (LOCAL, OUT_OF_RANGE, STORAGE_ERROR, TIERED, TIMED_OUT, WITHIN, DirectoryStore, Reader, create, expected, fill,
                     metric, rows, send, settings, wait_tiered)
@@ -54,7 +54,7 @@ def assert_twins(node):
             assert tiered[2:] == local[2:] and tiered[0] == 0, (timestamp, tiered, local)
         for epoch in range(-1, reader.position("local", -1)[3] + 2):
             assert reader.epoch_end("tiered", epoch) == reader.epoch_end("local", epoch), epoch
-    for flags in ([], ["--isolation", "read_uncommitted"]):
+    for flags in ([], ["--isolation", "uncommitted"]):
         tiered, local = (node.mq("consume", topic, "-o", "start", "-e", "-f", "%o %S\\n", *flags).stdout for topic in TWINS)
         assert tiered == local != ""
 
@@ -95,7 +95,7 @@ def test_the_largest_timestamp_is_found_in_the_store_and_follows_deletions():
 
 def test_readers_share_downloads_and_take_turns_in_a_small_cache():
     chunk, count, size = 100_000, 300, 10_000
-    with DirectoryStore(chunk, 4 * chunk) as store, Node(*store.arguments, "--set", "shards=1") as node:
+    with DirectoryStore(chunk, 4 * chunk) as store, Node(*store.arguments, *settings(shards=1, http_listen=f"127.0.0.1:{free_port()}")) as node:
         create(node, "t", **dict(TIERED, internal_segment_bytes=8 * chunk))
         fill(node, "t", 0, count, size=size)
         tiered = wait_tiered(node, "t")[0]["tieredEnd"]

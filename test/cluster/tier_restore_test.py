@@ -45,7 +45,7 @@ def test_a_cluster_comes_back_twice_and_adopts_its_objects():
             fill(old, "plain", 0, 10)
             create(old, "deleted", **TIERED)
             old.mq("topic", "delete", "deleted", "--yes")
-            old.mq("config", "set", "--cluster", "log.retention.ms=123456789")
+            old.mq("config", "set", "log.retention.ms=123456789")
             old.mq("group", "seek", "behind", "t=40", "plain:0=10")
             old.mq("group", "seek", "ahead", "t=300")
             with Reader(old) as reader:
