@@ -27,7 +27,7 @@ class Guarded(Node):
         admin.write_text(f"admin:{PASSWORD}\n")
         admin.chmod(0o600)
         self.environment["MQ_PASSWORD"] = PASSWORD
-        self.arguments += ["--listen", f"SASL_PLAINTEXT://127.0.0.1:{self.sasl_port}", "--set", "sasl.enabled.mechanisms=SCRAM-SHA-256",
+        self.arguments += ["--listen", f"SASL_PLAINTEXT=127.0.0.1:{self.sasl_port}", "--set", "sasl.enabled.mechanisms=SCRAM-SHA-256",
                            "--set", "super.users=User:CN=ops,O=a b; User:admin", "--set", f"bootstrap.admin.file={admin}"]
         self.start()
         assert eventually(lambda: self.run("topic list", check=False).returncode == 0, 30), self.log()
@@ -142,7 +142,7 @@ def test_without_an_authorizer_the_commands_say_so():
 
 def test_a_deny_holds_while_an_allow_for_all_comes_and_goes():
     """KAFKA-14214: under load, a user must never see the later Allow without the earlier Deny."""
-    with Guarded("--shards", "2") as node:
+    with Guarded("--set", "shards=2") as node:
         node.run("topic create t")
         stop, outcomes = threading.Event(), []
 
@@ -175,7 +175,7 @@ def fetch_in_session(client, session, epoch, topic=None):
 
 
 def test_cve_class_impersonation_a_fetch_session_serves_only_its_owner_and_only_while_allowed():
-    with Guarded("--shards", "1") as node, Client(node.port) as owner, Client(node.port) as other:
+    with Guarded("--set", "shards=1") as node, Client(node.port) as owner, Client(node.port) as other:
         other.socket.close()
         other.socket = socket.create_connection(("127.0.0.1", node.port), 10, source_address=("127.0.0.2", 0))
         node.run("topic create t")
@@ -237,7 +237,7 @@ def test_the_audit_trail_has_one_line_for_each_failure_denial_and_change():
 
 
 def test_a_flood_of_denials_is_counted_and_hides_no_other_client():
-    with Guarded("--shards", "1") as node:
+    with Guarded("--set", "shards=1") as node:
         node.add_users("app")
         read_metadata(node.port, [b"t%d" % number for number in range(3000)], 60)
         node.denied("topic describe mine", "app")
