@@ -75,6 +75,9 @@ _certificate-reload-failed_
 _peer-port-open_
 	a warning: peer.tls is accept or call, which are steps of a migration. Anyone who reaches peer.listen can still act as a node
 
+_conditions-denied_
+	a warning: the user lacks Describe on the cluster, so the brokers do not report their conditions to it
+
 _security-incomplete_
 	a warning: a secured node also has a plaintext listener, has no authorizer, has User:ANONYMOUS as a super user, or allows everyone where no ACL exists
 

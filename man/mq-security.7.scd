@@ -103,6 +103,77 @@ _sasl.oauthbearer.token.endpoint.url_
 _sasl.oauthbearer.token_, or the variable _MQ\_TOKEN_
 	the token itself
 
+# ACLS
+
+*authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer* turns ACLs on. The users in *super.users*, separated by semicolons, may do everything. Any other user may do only what an ACL allows, and a Deny wins over an Allow. *allow.everyone.if.no.acl.found=true* opens the resources that have no ACL at all. Give these three settings the same values on every node.
+
+An ACL names a user or '\*', an operation, a resource, and optionally a client address or range. The resource is a name, a prefix or '\*'. *--producer* and *--consumer* grant what such a client needs:
+
+```
+mq acl add --allow-principal shop --producer --topic orders
+mq acl add --allow-principal reports --consumer --topic orders --group reports
+mq acl add --deny-principal '*' --operation Delete --prefix --topic ord
+mq acl list --topic orders --no-headers | wc -l  #=> 6
+```
+
+A change applies to open connections at once. A refused client learns which permission it lacks, but not whether the resource exists; lists leave out what it may not describe. *mq acl check* names the rule that decides. For a denial it prints the commands that would allow the operation, and exits with 4:
+
+```
+mq acl check --as shop --producer --topic orders
+mq acl check --as reports --op write --topic orders || echo denied
+```
+
+ACLs are stored in the cluster's metadata, and outlive their topics and users. To keep them in version control:
+
+```
+mq acl export > acls.jsonl
+mq acl import acls.jsonl --replace --dry-run
+```
+
+## What requests need
+
+The rules are Kafka's. Read, Write, Delete and Alter imply Describe, and AlterConfigs implies DescribeConfigs.
+
+_produce_
+	Write on the topic. A transaction also needs Write on the transactional id, and Read on the group whose offsets it commits
+
+_consume, mq topic verify_
+	Read on the topic. Joining a group and committing need Read on the group. A regular expression matches only topics that the user may describe
+
+_list and describe topics, groups and transactions; mq group history_
+	Describe on each. Describe on the cluster lists all groups
+
+_create or delete a topic_
+	Create or Delete on the topic or on the cluster. Automatic creation needs Describe as well
+
+_add partitions; delete records_
+	Alter on the topic; Delete on the topic
+
+_delete a group or its offsets_
+	Delete on the group; for offsets, also Read on the topic
+
+_read or change settings_
+	DescribeConfigs or AlterConfigs on the topic or group. Brokers' settings and quotas need them on the cluster
+
+_inspect the cluster_
+	Describe on the cluster, for the quorum, log directories, reassignments, ACLs, users, events, health conditions, plugins, and the status of tiered storage
+
+_change the cluster_
+	Alter on the cluster, for elections, reassignments, voters, brokers, feature levels, ACLs, users, and the other *mq tier* commands. So a user with Alter on the cluster can grant itself everything
+
+# AUDIT
+
+Each node logs one line for a failed login (event audit-login-failed), a denial (audit-denied) and an administrative change (audit-change). In a JSON log, the fields are also members of the line's object.
+
+	```
+	audit-denied: principal=User:reports address=10.0.0.7 action=Write resource=Topic:orders outcome=denied detail="no ACL allows it"
+	audit-change: principal=User:admin address=10.0.0.5 action=DeleteTopics resource=Topic:orders outcome=ok
+	```
+
+The detail of a denial is the deciding ACL. The outcome of a change is ok or Kafka's error name. Changed settings are listed without their values. Committed offsets count as a change when mq's commands or Kafka's admin client set them. Changes are logged at the level info, and the rest as warnings.
+
+Each thread of a node writes at most 10 failed logins, 10 denials and 200 changes per second for one client, and 50, 50 and 500 for all clients. An audit-suppressed line counts the rest.
+
 # QUOTAS
 
 Quotas limit what a user, a client id, a pair of both, or an IP address may use of each broker. They work without logins too: the user is then ANONYMOUS. A default quota gives each name its own allowance, and the most specific entry wins.
@@ -215,4 +286,4 @@ mq consume events -e --profile moved | wc -l  #=> 100
 
 # SEE ALSO
 
-*mq-security-init*(1), *mq-security-renew*(1), *mq-doctor*(1), *mq-profiles*(7), *mq-upgrading*(7), *mq.toml*(5)
+*mq-security-init*(1), *mq-security-renew*(1), *mq-acl*(1), *mq-doctor*(1), *mq-profiles*(7), *mq-upgrading*(7), *mq.toml*(5)

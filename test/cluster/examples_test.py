@@ -17,9 +17,13 @@ from shell import Shell, Terminal
 from transactional import Producer
 
 SETTINGS = ("--set", "group.initial.rebalance.delay.ms=0", "--set", "offsets.topic.num.partitions=1", "--set", "durability=page-cache")
+ACLS = ("--set", "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "--set", "super.users=User:ANONYMOUS")
 NEEDS_CLUSTER = r"mq-(broker|reassign|leader|cluster-(join|leave))"
 ENDLESS = {r"^mq serve": "ready in", r"--exec ./charge$": "charged"}  # what they show before Ctrl-C
-BEFORE = {"mq-cluster-join": "mq cluster leave 2 --yes",
+BEFORE = {"mq-acl-remove": "mq acl add --allow app --producer -t orders && mq acl add --allow app --op read -g app",
+          "mq-acl-import": "mq acl add --allow app --producer -t orders && mq acl export > acls.jsonl",
+          "mq-acl-check": "mq acl add --allow app --producer -t orders && mq acl add --allow billing --consumer -t orders -g billing",
+          "mq-cluster-join": "mq cluster leave 2 --yes",
           "mq-reassign-apply": "mq reassign plan orders --away 3 > plan.json",
           "mq-log-dump": "echo hello | mq produce hello --create",
           "mq-consume": "tar c dir | mq produce blobs -p 0 --chunk 512K",
@@ -60,7 +64,7 @@ def run_page(page):
             for each in cluster.nodes.values():
                 stack.callback(each.kill)  # sooner than handing over
         else:
-            node, replicas = stack.enter_context(Node(*SETTINGS)), 1
+            node, replicas = stack.enter_context(Node(*SETTINGS, *(ACLS if name.startswith("mq-acl") else ()))), 1
         stack.push(lambda failure, *_: failure and print(f"{name}: the node (exit {node.process.poll()}):\n{node.log()}"))
         sh = stack.enter_context(Shell())
         if name != "mq-serve":

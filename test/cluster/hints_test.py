@@ -146,6 +146,25 @@ def test_a_login_goes_along_and_its_password_does_not():
         assert terminal.end() == 0 and PASSWORD not in "".join(pasted)
 
 
+def test_acls():
+    authorizer = ("--set", "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer")
+    with Node() as plain, Node(*authorizer, "--set", "allow.everyone.if.no.acl.found=true") as node, Reader() as sh:
+        at = f"-b {node.address}"
+        sh.paste(sh.refuses(f"mq acl list -b {plain.address}", 1).split(" (")[0])
+        sh.follow(f"mq acl remove -t t {at}", 3)
+        sh(f"mq acl add --deny ANONYMOUS --op create -t t {at} && mq acl add --allow other --op read -t t {at}")
+        sh(f"mq acl add --allow ANONYMOUS --op alter,describeconfigs --cluster {at}")
+        refusal = sh.refuses(f"mq topic create t {at}", 4)
+        pasted.append(refusal)
+        # The broker does not know how its administrator reaches it.
+        check = re.search(r"mq acl check .* --topic t", refusal)[0]
+        for command in re.findall(r"^ +(mq acl .*)", sh(f"{check} {at}", 4), re.M):
+            sh.paste(f"to allow it: {command}")
+        sh(f"mq topic create t {at}")
+        sh(f"mq cluster finalize cluster.version=1 --downgrade -b {plain.address}")
+        sh.paste(sh.refuses(f"mq quota set --user u producer_byte_rate=1M -b {plain.address}", 1).split(" (")[0])
+
+
 def test_a_cluster_that_grows_and_loses_a_broker():
     with Quorum(1, *QUICK) as cluster, Reader() as sh:
         first = cluster[1]

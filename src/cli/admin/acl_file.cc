@@ -43,7 +43,9 @@ Result<void> readAclField(metadata::Acl& acl, std::string_view field, std::strin
   } else if (field == "resourceName") {
     acl.name = std::move(text);
   } else {
-    return failure(Error::invalidRequest, "no such field; 'mq acl import --help' lists the fields");
+    return failure(Error::invalidRequest,
+                   "unknown field; the fields are permission, principal, host, operation, resourceType, patternType "
+                   "and resourceName");
   }
   return {};
 }
