@@ -88,6 +88,7 @@ int32_t Context::brokersToBe() const {
 
 Co<void> Context::whenOpened() {
   std::vector<kj::Promise<void>> shards;
+  shards.reserve(shard_.count());
   for (uint32_t shard = 0; shard < shard_.count(); ++shard) {
     shards.push_back(shard_.call(shard, [&partitions = partitionsOf(shard)] { return partitions.whenOpened(); }));
   }

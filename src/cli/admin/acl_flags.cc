@@ -15,7 +15,7 @@ using metadata::AclPattern;
 using metadata::AclPermission;
 using metadata::AclResource;
 
-const std::string& checkedAclText(const std::string& text, std::string_view what) {
+std::string checkedAclText(const std::string& text, std::string_view what) {
   if (text.empty()) fail(exitUsage, "{} is empty", what);
   if (text.size() > INT16_MAX) fail(exitUsage, "{} is longer than {} bytes", what, INT16_MAX);
   return text;
