@@ -250,7 +250,7 @@ for n in 1 2 3; do until mq broker describe $n -b 127.0.0.2:9192; do sleep 1; do
 seq 100 | mq produce events --create -b 127.0.0.2:9192
 ```
 
-First bring all nodes to this release and finalize the upgrade, as *mq help upgrading* describes. Then create the files. Give each node as ID@HOST:PORT:PEER-PORT, with its id, a new port for the secure listener, and its existing peer port. Merge the generated settings into each node's configuration, and keep its data.dir, roles and controllers. The function _roll_ does that with flags, and restarts one node at a time:
+First bring all nodes to this release and finalize the upgrade, as *mq help upgrading* describes. Then create the files. Give each node as ID@HOST:PORT:PEER-PORT, with its id, a new port for the secure listener, and its existing peer port. Merge the generated settings into each node's configuration, and keep its data.dir, roles and controllers. The function _roll_ does that with flags. It restarts one node at a time, and replaces @N in its arguments with the node's id:
 
 ```
 mq security init -d move --save-profile moved 1@127.0.0.2:9194:9193 2@127.0.0.2:9294:9293 3@127.0.0.2:9394:9393
@@ -259,21 +259,23 @@ roll() {
         kill ${PID[n]}; wait ${PID[n]}
         mq serve --config move/node-$n/mq.toml --data-dir old$n "${@//@N/$n}" &
         PID[n]=$!
-        until mq cluster health --wait 60 -b 127.0.0.2:9${n}94 --profile moved; do sleep 1; done
+        mq cluster health --wait 60 $CLIENT
     done
 }
 ```
 
-*Step 1.* Add the secure listener beside the plaintext one, and make User:ANONYMOUS a super user so that the old clients keep their rights. With *peer.tls=accept*, a node connects in plaintext and accepts both.
+*Step 1.* Add the secure listener beside the plaintext one, and make User:ANONYMOUS a super user so that the old clients keep their rights. With *peer.tls=accept*, a node connects in plaintext and accepts both. Use the secure listener only when every node has it.
 
 ```
 BOTH=(--listen 127.0.0.2:9@N92 --listen SECURE=127.0.0.2:9@N94 --set 'super.users=User:admin;User:ANONYMOUS')
+CLIENT="-b 127.0.0.2:9192,127.0.0.2:9292"
 roll "${BOTH[@]}" --set peer.tls=accept
 ```
 
 *Step 2.* With *peer.tls=call*, a node connects with TLS and still accepts both. Then create the users and their ACLs, and move the clients to the secure listener. The metric mq\_listener\_connections shows how many are left on the plaintext one.
 
 ```
+CLIENT="--profile moved"
 roll "${BOTH[@]}" --set peer.tls=call
 ```
 

@@ -30,7 +30,7 @@ ConditionReport securityGaps(const config::BrokerSettings& settings) {
   }
   if (plaintext.size() < settings.listeners.size()) {
     for (const std::string& name : plaintext)
-      gaps.add(ConditionId::securityIncomplete, "listener {} is PLAINTEXT, so it needs no login", name);
+      gaps.add(ConditionId::securityIncomplete, "listener {} has neither TLS nor a login", name);
   }
   if (!security.hasAuthorizer()) {
     if (hasUsers)
