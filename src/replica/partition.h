@@ -100,7 +100,7 @@ struct Fetched {
   NodeId readFrom = kNoNode;  // instead of bytes: a replica in the consumer's rack
   storage::ColdRange cold;    // instead of bytes, with Disk::avoid: to be loaded before it is asked again
   bool hasMore = false;       // readable records follow that a size limit or the end of the segment left out
-  uint32_t downloads = 0;    // Partition::downloads() at the time of the fetch
+  uint32_t downloads = 0;     // Partition::downloads() at the time of the fetch
 
   uint64_t cost() const { return length + cold.length; }  // against a request's limit
 
