@@ -29,12 +29,14 @@ void fuzzOne(Bytes input) {
 }
 
 std::vector<Buffer> fuzzSeeds() {
+  constexpr const char* kPage =
+      "<ListBucketResult><IsTruncated>true</IsTruncated><NextContinuationToken>t</NextContinuationToken>"
+      "<EncodingType>url</EncodingType><Contents><Key>a+%2B</Key><Size>1</Size>"
+      "<LastModified>2013-05-24T00:00:00.000Z</LastModified></Contents></ListBucketResult>";
   std::vector<Buffer> seeds;
   for (const std::string_view text : {
            "<Error><Code>AuthorizationHeaderMalformed</Code><Message>m.</Message><Region>eu-west-1</Region></Error>",
-           "<ListBucketResult><IsTruncated>true</IsTruncated><NextContinuationToken>t</NextContinuationToken>"
-           "<EncodingType>url</EncodingType><Contents><Key>a+%2B</Key><Size>1</Size>"
-           "<LastModified>2013-05-24T00:00:00.000Z</LastModified></Contents></ListBucketResult>",
+           kPage,
            R"({"AccessKeyId":"a","SecretAccessKey":"b","Token":"c","Expiration":"2013-05-24T00:00:00+01:00"})",
            "bytes 10-19/100",
            "# comment\n[default]\na = b ; c\ns3 =\n  d = e\r\n[other]\n",
