@@ -53,7 +53,7 @@ def main() -> None:
                 time.sleep(SECONDS)
                 cores = (sum(map(cpu_ms, cluster.nodes.values())) - before) / (1000 * SECONDS)
                 figures = json.loads(process.communicate()[0])
-        print(f"{binary}: {cores:.2f} cores at 1,000 records/s; acknowledgement p50 {figures['ack_p50_ms']:.2f} ms")
+        print(f"{binary}: {cores:.2f} cores at 1,000 records/s; acknowledgement p50 {figures['ack_p50_us']:.0f} us")
         print("  system calls for each record at 200/s:", ", ".join(f"{name} {n}" for name, n in calls.most_common() if n))
 
 
