@@ -21,7 +21,7 @@ When a leader fails, the controller elects a replica that has all committed reco
 # DURABILITY
 
 *durability=fsync*
-	The default. A replica has a record only once it has synced it to disk. Acknowledged records survive a power loss of all nodes.
+	The default. A replica has a record only once it has synced it to disk. Acknowledged records survive a power loss of all nodes. Small writes of all partitions share one sync through the node's *journal*, so they reach the disk twice. *log.journal.bytes* limits its size, and 0 turns it off.
 
 *durability=page-cache*
 	As in Kafka, a replica has a record once it has written it to the page cache. This is faster. Acknowledged records survive a crash of the process, but not a power loss of all replicas.
@@ -74,6 +74,9 @@ lag
 
 last stable offset
 	The start of the oldest open transaction, or else the high watermark. Consumers with isolation.level=read\_committed read up to it.
+
+journal
+	Files in a data directory that hold a synced copy of recent records until their segments are synced.
 
 leader epoch
 	A number that grows with each new leader of a partition. Replicas use it to find where their logs diverge.

@@ -64,6 +64,12 @@ A restored voter gets the missing metadata from the active controller. The voter
 - *durability* is changed from *page-cache* to *fsync* between a power cut and the next election. Two logs are then compared instead of all.
 - Part of a directory is restored, or a node without a cluster is restored.
 
+# AFTER A CRASH
+
+After a power cut, the newest acknowledged records may be only in the node's journal, the directory _journal_ in its data directory. The next start copies them into the segments. Never delete the journal. Before you copy single partitions from a crashed node or read them with Kafka's tools, run *mq log replay* _DIR_.
+
+A node refuses to start if its journal is damaged or missing. *mq log replay --accept-loss* _DIR_ saves the records that continue each log without a gap. The node's replicas are then unverified, and copy what they lack from the others. A partition without another replica may have lost its newest records.
+
 # REBUILDING A LOST QUORUM
 
 If most voters have lost their disks, no controller can be elected:
@@ -95,4 +101,4 @@ A partition whose in-sync replicas were all on lost nodes stays offline. *mq lea
 
 # SEE ALSO
 
-*mq-cluster-recover*(1), *mq-cluster-health*(1), *mq-cluster*(7), *mq-upgrading*(7)
+*mq-cluster-recover*(1), *mq-cluster-health*(1), *mq-log-replay*(1), *mq-cluster*(7), *mq-upgrading*(7)

@@ -53,9 +53,9 @@ mq cluster finalize cluster.version=0 --downgrade --yes
 
 Then install the old release node by node, as in the rolling upgrade.
 
-Stop each node cleanly before you start the old release on it. A node with 256 or more partitions keeps recent changes in
-_partitions.journal_ and marks its data directory as format 2 until a clean stop. The old release refuses such a directory
-and changes nothing. After a crash, start the new release once and stop it cleanly.
+Stop each node cleanly before you start the old release on it. A running node keeps recent records and offsets in
+journals, and marks its data directory as format 2 until a clean stop. The old release refuses such a directory and changes
+nothing. After a crash, run *mq log replay* _DIR_ of the new release first.
 
 # SEE ALSO
 

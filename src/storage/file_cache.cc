@@ -76,6 +76,7 @@ void FileCache::makePlace() {
     if (slot->file_.use_count() == 1) {
       slot->close();
     } else {
+      touch(*slot);  // else the pinned files collect at the old end and hide all others
       ++passed;
     }
     slot = next;

@@ -53,7 +53,7 @@ class JournalReplay {
       if (journal_.damage) {
         extendSegment(path, {from, to}, catalog_.get(Catalog::recoveryPoint, name, topic));
       } else {
-        replaySegment(path, {from, to});
+        replayed_.tails[name] = replaySegment(path, {from, to});
       }
       from = to;
     }
@@ -81,17 +81,21 @@ class JournalReplay {
 
   // Bytes that look right are written too: after a failed sync, the page cache shows what the disk does not have.
   // An entry behind a hole follows a write that bypassed the journal and was not synced, so it was not acknowledged.
-  void replaySegment(const std::string& path, std::span<const LiveEntry> entries) {
+  ReplayedTail replaySegment(const std::string& path, std::span<const LiveEntry> entries) {
     const std::string segment = filePath(path, entries.front().segment, kLogSuffix);
-    if (entries.front().position > 0 && !files_.exists(segment)) return;
+    if (entries.front().position > 0 && !files_.exists(segment)) return {};
     FileRef file = files_.open(segment, OpenMode::create);
     uint64_t size = file->size();
+    uint64_t from = 0, end = 0;  // of the last entries that follow each other without a gap
     for (const LiveEntry& entry : entries) {
       if (entry.position > size) break;
       write(*file, entry.position, load(entry));
-      size = std::max<uint64_t>(size, uint64_t{entry.position} + entry.bytes);
+      if (entry.position != end) from = entry.position;
+      end = uint64_t{entry.position} + entry.bytes;
+      size = std::max(size, end);
     }
     syncLater(std::move(file));
+    return end == size ? ReplayedTail{entries.front().segment, from} : ReplayedTail();
   }
 
   // A lost frame may have made any entry void. So no good batch is overwritten, and offsets must continue.

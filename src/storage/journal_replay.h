@@ -3,6 +3,7 @@
 //
 // Every function blocks, and throws one line for the operator if it cannot do its work.
 #pragma once
+#include <map>
 #include <optional>
 #include <string>
 
@@ -10,6 +11,7 @@
 #include "runtime/logger.h"
 #include "storage/catalog.h"
 #include "storage/identity_file.h"
+#include "storage/recovery.h"
 
 namespace mq::storage {
 
@@ -21,6 +23,7 @@ enum class JournalDamage : uint8_t {
 struct Replayed {
   uint64_t logs = 0;
   uint64_t bytes = 0;
+  std::map<TopicPartition, ReplayedTail> tails;
   std::optional<std::string> damage;  // that was accepted
 };
 

@@ -219,6 +219,7 @@ Co<OpenTicket> LogDirectory::State::prepareOpen(TopicPartition name, TopicId top
   }
   if (offline) co_return OpenTicket{};
   open[name].topic = topic;
+  const auto tail = replayedTails.extract(name);
   if (catalog.isListed(name, topic)) {
     co_return OpenTicket{
         .files = true,
@@ -227,7 +228,8 @@ Co<OpenTicket> LogDirectory::State::prepareOpen(TopicPartition name, TopicId top
         .offsets = {catalog.get(Catalog::recoveryPoint, name, topic), catalog.get(Catalog::highWatermark, name, topic),
                     catalog.get(Catalog::compactedEverywhere, name, topic)},
         .start = catalog.get(Catalog::logStart, name, topic),
-        .cleanedTo = catalog.get(Catalog::cleaned, name, topic)};
+        .cleanedTo = catalog.get(Catalog::cleaned, name, topic),
+        .replayed = tail ? tail.mapped() : ReplayedTail()};
   }
   if (auto at = catalog.listed().find(name); at != catalog.listed().end()) {
     // The list may be older than the directory, so partition.metadata decides whose files these are.

@@ -18,6 +18,7 @@ void LogDirectory::State::openJournal() {
   FileSystem& files = shard.files();
   const Replayed replayed = replayJournal(files, shard.log(), *identity, catalog, options.path, JournalDamage::refuse);
   replayedBytes = replayed.bytes;
+  replayedTails = replayed.tails;
   if (replayed.bytes > 0) {
     shard.log().info("journal-replayed", "{}: {} bytes of {} partitions were copied from the journal", options.path,
                      replayed.bytes, replayed.logs);

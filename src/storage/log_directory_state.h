@@ -30,6 +30,7 @@ struct OpenTicket {
   StoredOffsets offsets;
   Offset start{0};
   Offset cleanedTo{0};
+  ReplayedTail replayed;
 };
 
 struct MovedOffsets {
@@ -124,6 +125,7 @@ struct LogDirectory::State {
 
   std::shared_ptr<Journal> journal;  // null: there is none. Set before any LogShard exists
   uint64_t replayedBytes = 0;
+  std::map<TopicPartition, ReplayedTail> replayedTails;  // of logs that have not been opened yet
   bool watchesJournal = false;
   kj::Own<kj::PromiseFulfiller<void>> journalWake;
   bool keepsJournal = false;  // a shard has stopped with entries that are in no synced segment

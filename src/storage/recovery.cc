@@ -425,7 +425,8 @@ class Recovery {
     // Up to the mark all was synced, first the names, then the bytes.
     if (const uint64_t size = log->size(); size > facts.size) {
       log->sync();
-      if (settings_.readsDisk) log->evict(facts.size, size);
+      const ReplayedTail& replayed = settings_.replayed;
+      if (settings_.readsDisk) log->evict(facts.size, base == replayed.segment ? replayed.position : size);
     }
     scan =
         scanSegment(*log, base, {.from = facts.size, .nextOffset = facts.end, .checkCrc = true, .dense = dense}, take);

@@ -31,10 +31,17 @@
 
 namespace mq::storage {
 
+// The journal's replay has written and synced this segment from this position to its end.
+struct ReplayedTail {
+  Offset segment{-1};
+  uint64_t position = 0;
+};
+
 struct RecoverySettings {
   std::optional<TopicId> topic;  // what partition.metadata has to say; unset: it is not looked at
   bool clean = false;            // the last stop was clean: the mark is the log end
   bool readsDisk = false;        // behind the mark, not the page cache: for a log that promises to survive power loss
+  ReplayedTail replayed;         // there the page cache is as good as the disk
   Offset mark{0};
   Offset start{0};           // as last stored
   bool gapsAllowed = false;  // everywhere; else only below what the file `compacted` says

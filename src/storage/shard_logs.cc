@@ -106,6 +106,7 @@ Co<void> ShardLogs::openNow(TopicPartition name, TopicId topic, config::TopicSet
                          .clean = ticket.clean,
                          .readsDisk = settings.durability == config::Durability::fsync ||
                                       settings.flushMessages != config::TopicSettings::kUnlimited,
+                         .replayed = ticket.replayed,
                          .mark = ticket.offsets.mark,
                          .start = ticket.start,
                          .indexIntervalBytes = static_cast<uint32_t>(settings.indexIntervalBytes),

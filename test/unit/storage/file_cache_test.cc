@@ -63,3 +63,16 @@ TEST_CASE("a file that cannot be opened leaves its slot closed") {
   CHECK(!slot.isOpen());
   CHECK(cache.openCount() == 0);
 }
+
+TEST_CASE("many pinned files do not keep the others open") {
+  TestDirectory directory;
+  auto system = realFileSystem();
+  FileCache cache(*system, 4);
+  std::array<FileCache::Slot, 200> slots;
+  std::vector<FileRef> pins;
+  for (FileCache::Slot& slot : slots) {
+    FileRef file = cache.use(slot, OpenMode::create, [&] { return directory / "a"; });
+    if (pins.size() < 100) pins.push_back(std::move(file));
+  }
+  CHECK(cache.openCount() <= 104);
+}

@@ -473,6 +473,23 @@ TEST_CASE("journal: a failed sync takes the directory offline, and the next star
   }
 }
 
+TEST_CASE("journal: after a replay, recovery reads from the disk only what was not written again") {
+  Site site;
+  site.options.journalBytes = 64_KiB;
+  CHECK(site.live(Then::kill,
+                  [](Site& s) -> Co<void> {
+                    co_await s.begin(1);
+                    co_await s.append(0);
+                    failOnce(s, DiskOperation::sync, ".log", EIO);
+                    auto bypassing = s.append(0, 20'000);
+                    co_await s.world.sleep(1us);
+                    co_await s.append(0);
+                  })
+            .contains("is offline"));
+  CHECK(site.live(Then::crash) == "");
+  CHECK(site.model[0].values.size() == 2);  // the large record was only in the page cache
+}
+
 TEST_CASE("journal: without space or descriptors for it, logs sync their own files until it works again") {
   DiskOperation failing = DiskOperation::write;
   int error = ENOSPC;
