@@ -11,6 +11,7 @@ import argparse
 import concurrent.futures
 import json
 import pathlib
+import re
 import shutil
 import statistics
 import subprocess
@@ -124,6 +125,13 @@ def produce(options: argparse.Namespace) -> None:
         print(f"{name}: p99 of {', '.join(f'{one:.1f}' for one in results)} ms; median {ratio:.2f}x of local (target: at most 1.25x)")
 
 
+def bytes_read(pid: int) -> int:
+    """From files, and from the TCP connections that are still open."""
+    sockets = subprocess.run(["ss", "-HOtinp"], capture_output=True, text=True, check=True).stdout
+    counts = re.findall(rf"pid={pid},.*bytes_received:(\d+)", sockets) + re.findall(r"rchar: (\d+)", pathlib.Path(f"/proc/{pid}/io").read_text())
+    return sum(map(int, counts))
+
+
 def replace(options: argparse.Namespace) -> None:
     megabytes = options.megabytes or 5000
     tail_mb = max(megabytes // 50, 2)
@@ -137,10 +145,9 @@ def replace(options: argparse.Namespace) -> None:
         cluster.wait_in_sync("t", 120, replicas=2)
         erased.start()
         cluster.wait_in_sync("t", 600)
-        counters = dict(line.split(": ") for line in pathlib.Path(f"/proc/{erased.process.pid}/io").read_text().splitlines())
         on_disk = sum(path.stat().st_size for path in erased.data.glob("t-0/*.log"))
-        print(f"partition of {megabytes} MB with a local tail of {tail_mb} MB: the new replica read {int(counters['rchar']) / MB:.0f} MB "
-              f"from sockets and files, and holds {on_disk / MB:.0f} MB (target: under twice the tail)")
+        print(f"partition of {megabytes} MB with a local tail of {tail_mb} MB: the new replica read {bytes_read(erased.process.pid) / MB:.1f} MB "
+              f"from sockets and files, and holds {on_disk / MB:.1f} MB (target: under twice the tail)")
 
 
 def main() -> None:
