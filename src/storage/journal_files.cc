@@ -1,6 +1,7 @@
 #include "storage/journal_files.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <cstring>
 #include <new>
 
@@ -25,6 +26,14 @@ void syncOrFail(File& file) {
   } catch (const kj::Exception& reason) {
     refuseDirectory("{}", describe(reason));
   }
+}
+
+// Some file systems refuse direct I/O when a file is opened, others at the first write.
+bool refusesDirectIo(const kj::Exception& reason, Logger& log) {
+  if (!describe(reason).ends_with(std::strerror(EINVAL))) return false;
+  log.info("journal-buffered", "the file system has no direct I/O, so the journal goes through the page cache ({})",
+           describe(reason));
+  return true;
 }
 
 }  // namespace
@@ -60,7 +69,14 @@ void JournalFiles::write(uint64_t number, size_t file, uint64_t position, Bytes 
       pieces.emplace_back(zeros_.get(), std::min<uint64_t>(until - end, kZeroPieceBytes));
     }
   }
-  file_->write(position, pieces);
+  try {
+    file_->write(position, pieces);
+  } catch (const kj::Exception& reason) {
+    if (!isDirect_ || !refusesDirectIo(reason, log_)) throw;
+    isDirect_ = false;
+    open(file);
+    file_->write(position, pieces);
+  }
   syncOrFail(*file_);
   allocated_[file] = std::max(allocated_[file], end);
   head_.written = number;
@@ -88,11 +104,9 @@ void JournalFiles::open(size_t file) {
   try {
     file_ = system_.open(path, isDirect_ ? OpenMode::direct : OpenMode::readWrite);
   } catch (const kj::Exception& reason) {
-    if (!isDirect_ || isNoSpace(reason)) throw;
-    file_ = system_.open(path, OpenMode::readWrite);
+    if (!isDirect_ || !refusesDirectIo(reason, log_)) throw;
     isDirect_ = false;
-    log_.info("journal-buffered", "the file system has no direct I/O, so the journal goes through the page cache ({})",
-              describe(reason));
+    file_ = system_.open(path, OpenMode::readWrite);
   }
 }
 

@@ -534,7 +534,8 @@ TEST_CASE("journal: a replay on a full disk gives up the reserve, and then says 
 
 TEST_CASE("journal: it works without direct I/O, and says so") {
   Site site;
-  site.disk.setDirectIo(false);
+  SUBCASE("the open fails") { site.disk.setDirectIo(false); }
+  SUBCASE("the write fails") { failOnce(site, DiskOperation::write, "journal/0", EINVAL); }
   CHECK(site.live(Then::kill, journalRecords) == "");
   CHECK(site.lines.has("journal-buffered"));
   loseUnsyncedRecords(site);
