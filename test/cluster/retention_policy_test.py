@@ -1,11 +1,11 @@
-"""retention.policy on real nodes: the shipped policy, and policies that fail or hang."""
+"""retention.policy on real nodes: the shipped policy, policies that fail or hang, and both with tiered storage."""
 import json
 import time
 
 import openmetrics
 from health_test import by_name, get, health, with_http
 from node import Node
-from plugins import FAULTY, compiled, loading
+from plugins import FAULTY, SDK, changed, compiled, directory, loading
 from quorum import Quorum
 from transactional import Producer
 from wire import eventually
@@ -162,3 +162,38 @@ def test_a_policy_needs_its_plugin_and_the_feature_level():
         node.mq(*lower)
         for words in setters:
             assert "needs cluster.version 2" in node.mq(*words, "retention.policy=consumed:g", check=False).stderr
+
+
+def tiered(url):
+    return "--set", f"remote.log.storage.url={url}", "--set", "remote.log.manager.task.interval.ms=100"
+
+
+def local_segments(node, topic):
+    return len(list((node.data / f"{topic}-0").glob("*.log")))
+
+
+def test_a_policy_bounds_the_tier_and_not_the_local_copies():
+    with Node(*QUICK, *tiered(f"file://{directory()}"), "--set", "plugins.retention-consumed.keep.unconsumed=true") as node:
+        fill(node, "t", "retention.policy=consumed:g", "remote.storage.enable=true", "retention.ms=1", "local.retention.ms=1")
+        assert eventually(lambda: local_segments(node, "t") <= 1, 60), node.log()
+        wait_for_more_calls(node, "retention-consumed")
+        assert starts(node, "t") == [0]
+        commit(node, "g", "t", 45)
+        wait_for_starts(node, "t", [45])
+        assert node.mq("consume", "t", "-e").stdout.split() == [str(i) for i in range(45, 100)]
+
+
+def test_a_store_that_hangs_costs_no_data_and_does_not_hold_the_stop():
+    objects = directory()
+    store = compiled(changed((SDK / "examples/store.c").read_text(), "  char buffer[65536];", '  while (getenv("HANG")) pause();\n  char buffer[65536];'))
+    arguments = (*QUICK, *loading(store), *tiered(f"my-plugin://{objects}"), "--set", "remote.log.request.timeout.ms=1000")
+    with Node(*arguments, environment={"HANG": "1"}) as node:
+        fill(node, "t", "remote.storage.enable=true", "local.retention.ms=1")
+        assert eventually(lambda: "my-plugin" in items(node, "plugin-hung"), 60, 0.2), node.log()
+        assert local_segments(node, "t") >= 10 and len(node.mq("consume", "t", "-e").stdout.split()) == 100
+        assert node.stop() == 0 and '"text":"clean"' in node.log()
+
+        del node.environment["HANG"]
+        node.start()
+        assert eventually(lambda: local_segments(node, "t") <= 1, 60), node.log()
+        assert node.mq("consume", "t", "-e").stdout.split() == [str(i) for i in range(100)]
