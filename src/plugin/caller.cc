@@ -18,7 +18,7 @@ constexpr Duration kHungAfterDeadline = 1s;
 constexpr Duration kCancelPollInterval = 20ms;
 constexpr size_t kHungCallsMax = 8;         // of one operation; each holds a thread and its buffers
 constexpr Duration kFailureShownFor = 60s;  // without it, an operation that is never repeated would fail forever
-constexpr Duration kFailureLogInterval = 30s;
+constexpr Duration kFailureLogInterval = 60s;
 
 std::string currentExceptionText() {
   try {
@@ -96,7 +96,7 @@ std::optional<std::string> Caller::start(const std::shared_ptr<Invocation>& invo
 }
 
 Outcome Caller::run(Operation operation, std::string_view subject, const Call& call, Body body) {
-  const Outcome cancelled{Status::tryAgain, "the call was cancelled"};
+  Outcome cancelled{Status::tryAgain, "the call was cancelled"};
   const auto invocation = std::make_shared<Invocation>(operation, call);
   const Clock::time_point hungAt = invocation->deadline_ + kHungAfterDeadline;
 
@@ -156,9 +156,11 @@ void Caller::record(Operation operation, std::string_view subject, const Outcome
   if (operation.isAtStart) return;
   const Clock::time_point now = Clock::now();
   std::unique_lock lock(mutex_);
+  History& history = histories_[operation.name];
   if (outcome.ok() || outcome.status == Status::notFound ||
       (outcome.status == Status::refused && operation.mayRefuse)) {
-    if (failing_.erase(operation.name) == 0) return;
+    history.failedAt.reset();
+    if (!std::exchange(history.isFailureLogged, false)) return;
     lock.unlock();
     return log(Severity::info, fmt::format("{} works again", operation.name));
   }
@@ -166,10 +168,10 @@ void Caller::record(Operation operation, std::string_view subject, const Outcome
   const std::string message = fmt::format("{}{}{} failed: {}", operation.name, subject.empty() ? "" : " of ",
                                           escapeText(subject), outcome.message);
   stats_.lastError = message;
-  auto [entry, isFirst] = failing_.try_emplace(operation.name);
-  entry->second.time = now;
-  if (!isFirst && now - entry->second.logged < kFailureLogInterval) return;
-  entry->second.logged = now;
+  history.failedAt = now;
+  if (now < history.quietUntil) return;
+  history.quietUntil = now + kFailureLogInterval;
+  history.isFailureLogged = true;
   lock.unlock();
   log(Severity::warning, message);
 }
@@ -191,8 +193,9 @@ CallStats Caller::stats() const {
   const std::lock_guard lock(mutex_);
   CallStats stats = stats_;
   stats.hung = countHung(std::nullopt);
-  stats.failing = std::ranges::any_of(
-      failing_, [now = Clock::now()](const auto& entry) { return now - entry.second.time < kFailureShownFor; });
+  stats.failing = std::ranges::any_of(histories_, [now = Clock::now()](const auto& entry) {
+    return entry.second.failedAt && now - *entry.second.failedAt < kFailureShownFor;
+  });
   return stats;
 }
 

@@ -76,8 +76,10 @@ class Caller : public std::enable_shared_from_this<Caller> {
 
  private:
   using Clock = Invocation::Clock;
-  struct LastFailure {
-    Clock::time_point time, logged;
+  struct History {                              // of one operation
+    std::optional<Clock::time_point> failedAt;  // set if its latest call failed
+    Clock::time_point quietUntil;               // no further failure is logged before
+    bool isFailureLogged = false;               // so its end is logged too
   };
 
   std::optional<std::string> start(const std::shared_ptr<Invocation>& invocation, Body body);
@@ -92,7 +94,7 @@ class Caller : public std::enable_shared_from_this<Caller> {
   mutable std::mutex mutex_;
   std::condition_variable idle_;
   std::set<Invocation*> running_;
-  std::map<std::string_view, LastFailure> failing_;  // the operations whose latest call failed
+  std::map<std::string_view, History> histories_;
   CallStats stats_;
   bool isStopped_ = false;
 };

@@ -40,7 +40,7 @@ Instance::Instance(Library library, Settings settings, const LogFunction& logFun
 
 Result<std::shared_ptr<Instance>> Instance::open(Library library, Settings settings, const LoadOptions& options) {
   if (Result<void> known = checkSettingNames(library, settings); !known) return known.failure();
-  const auto instance = std::make_shared<Instance>(std::move(library), std::move(settings), options.log);
+  auto instance = std::make_shared<Instance>(std::move(library), std::move(settings), options.log);
   instance->self_ = instance;
   if (instance->library_.plugin.open == nullptr) return instance;
 

@@ -98,7 +98,7 @@ Result<void> checkForConflicts(const std::vector<Library>& libraries) {
 
 Result<std::shared_ptr<PluginSet>> openLibraries(const std::string& source, std::vector<Library> libraries,
                                                  const LoadOptions& options) {
-  const auto set = std::make_shared<LoadedPlugins>(source);
+  auto set = std::make_shared<LoadedPlugins>(source);
   std::ranges::sort(libraries, {}, [](const Library& library) { return library.info.name; });
   for (Library& library : libraries)
     if (Result<void> opened = set->open(std::move(library), options); !opened) return opened.failure();

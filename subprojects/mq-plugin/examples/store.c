@@ -117,6 +117,7 @@ static mq_status report_file(mq_call* call, DIR* directory, const char* name, co
   replace(key, '+', '/');
   if (*key == '.' || strncmp(key, prefix, strlen(prefix)) != 0) return MQ_OK;
   struct stat info;
+  /* NOLINTNEXTLINE(clang-analyzer-unix.StdCLibraryFunctions): dirfd() of an open directory does not fail */
   if (fstatat(dirfd(directory), name, &info, 0) != 0) return errno == ENOENT ? MQ_OK : failed(call, "listing");
   return found(context, key, (uint64_t)info.st_size, (int64_t)info.st_mtime * 1000);
 }

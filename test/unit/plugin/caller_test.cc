@@ -104,6 +104,8 @@ TEST_CASE("caller: missing keys and rejected logins are no failures, and a repea
   CHECK(returning({.name = "list"}, MQ_NOT_FOUND) == Status::refused);
   CHECK(returning({.name = "list"}, MQ_TRY_AGAIN) == Status::tryAgain);
   CHECK(returning({.name = "list"}, MQ_OK) == Status::ok);
+  CHECK(returning({.name = "list"}, MQ_TRY_AGAIN) == Status::tryAgain);
+  CHECK(returning({.name = "list"}, MQ_OK) == Status::ok);
   CHECK(lines == std::vector<std::string>{"list of k failed: why", "list works again"});
 }
 
