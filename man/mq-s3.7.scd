@@ -74,4 +74,4 @@ Several clusters may share a prefix, because each writes below its own cluster i
 
 # SEE ALSO
 
-*mq-tier*(1), *mq-plugin*(7), *mq.toml*(5)
+*mq-tiering*(7), *mq-tier*(1), *mq-plugin*(7), *mq.toml*(5)

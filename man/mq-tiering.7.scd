@@ -105,4 +105,4 @@ mq config set -t orders remote.storage.enable=false remote.log.delete.on.disable
 
 # SEE ALSO
 
-*mq-tier*(1), *mq-plugin*(7), *mq-health*(7), *mq.toml*(5)
+*mq-tier*(1), *mq-s3*(7), *mq-plugin*(7), *mq-health*(7), *mq.toml*(5)
