@@ -7,7 +7,7 @@
 namespace mq::tier {
 namespace {
 
-constexpr uint64_t kWholeObjectBytesMax = 1_GiB;
+constexpr uint64_t kWholeObjectBytesMax = 256_MiB;
 
 struct ObjectListing : plugin::Outcome {
   std::vector<plugin::ObjectInfo> objects;

@@ -80,6 +80,9 @@ def test_a_tiered_topic_answers_like_its_local_twin():
             assert [reader.delete_records(topic, 0, inside) for topic in TWINS] == [(0, inside)] * 2
             assert reader.wait_fetch("tiered", inside - 1)[0] == OUT_OF_RANGE
         assert_twins(node)
+        with Reader(node) as reader:
+            assert all(reader.delete_records(topic, 0, status["localStart"] + 1)[0] == 0 for topic in TWINS)
+        assert_twins(node)
 
 
 def test_the_largest_timestamp_is_found_in_the_store_and_follows_deletions():

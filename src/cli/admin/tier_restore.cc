@@ -201,19 +201,30 @@ class Restore {
     return storeOffsets(client, group, offsets, outcome_).size();
   }
 
-  // A leader serves once it has read its producers from the store.
+  // Empty if every leader serves. A leader does so once it has read the partition's producers from the store.
+  std::string whyUnreadable(const RestoredTopic& topic) {
+    std::vector<int32_t> partitions;
+    partitions.reserve(topic.result.partitions.size());
+    for (const auto& partition : topic.result.partitions) partitions.push_back(partition.partition);
+    try {
+      listOffsets(tiers_.client(), topic.name, partitions, -1, Read::uncommitted);
+      return "";
+    } catch (const CommandError& error) {
+      return error.message;
+    }
+  }
+
   void awaitLeaders() {
     size_t done = 0;
     for (const RestoredTopic& topic : topics_) {
       progress_.show(fmt::format("waiting for the leaders of topic {} of {}", ++done, topics_.size()));
-      std::vector<int32_t> partitions;
-      for (const auto& partition : topic.result.partitions) partitions.push_back(partition.partition);
-      try {
-        listOffsets(tiers_.client(), topic.name, partitions, -1, Read::uncommitted);
-      } catch (const CommandError& error) {
-        progress_.clear();
-        printNote("topic {} is restored but not readable yet: {}", topic.name, error.message);
-        return;
+      const auto deadline = std::chrono::steady_clock::now() + tiers_.client().timeout();
+      for (std::string reason; !(reason = whyUnreadable(topic)).empty();) {
+        if (std::chrono::steady_clock::now() >= deadline) {
+          progress_.clear();
+          return printNote("topic {} is restored but not readable yet: {}", topic.name, reason);
+        }
+        std::this_thread::sleep_for(kLeaderPollInterval);
       }
     }
     progress_.clear();
