@@ -26,7 +26,9 @@ void Partition::setTierHead(metadata::TierHeadRef head) {
   tierHead_ = std::move(head);
   if (stopped_) return;
   tierChanged();
-  if (logStart() != before) watcher_.startMoved(*this);
+  if (logStart() == before) return;
+  watcher_.startMoved(*this);
+  if (isFollower() && isRecalled()) watcher_.followAnew(*this);  // a later start can complete a recall
 }
 
 void Partition::tierChanged() {
