@@ -31,7 +31,7 @@ Behavior that an older node would not understand stays off until you raise the f
 
 ```
 mq cluster features
-mq cluster finalize cluster.version=1
+mq cluster finalize cluster.version=2
 ```
 
 The command is refused until every node runs the new release and is reachable. A new cluster starts at the highest level.
@@ -41,11 +41,14 @@ Level 1 turns on two protections:
 - A node that was restored from an older copy of its disk cannot make the others lose committed records.
 - All nodes enforce the same *min.insync.replicas*, *durability* and *unclean.leader.election.enable*.
 
-An upgraded cluster has neither until you raise the level.
+Level 2 adds users, ACLs, quotas, tiered topics and *retention.policy*.
+
+An upgraded cluster has none of these until you raise the level.
 
 # GOING BACK
 
-If you have raised the level, lower it first, while all nodes still run the new release:
+If you have raised the level, lower it first, while all nodes still run the new release. The command is refused while
+the cluster uses a feature of a higher level, and says what to remove.
 
 ```
 mq cluster finalize cluster.version=0 --downgrade --yes
