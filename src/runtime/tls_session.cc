@@ -226,7 +226,7 @@ Result<bool> TlsSession::handshake() {
   }
   const int outcome = SSL_do_handshake(ssl_);
   if (outcome == 1) return true;
-  if (SSL_get_error(ssl_, outcome) != SSL_ERROR_WANT_READ) return failByOpenSsl();
+  if (SSL_get_error(ssl_, outcome) != SSL_ERROR_WANT_READ || !input_.empty()) return failByOpenSsl();
   if (bytesWithoutData_ > kHandshakeBytesMax) return fail("the other side's TLS handshake is too large");
   return false;
 }
@@ -244,7 +244,7 @@ Result<size_t> TlsSession::read(MutableBytes into) {
     const int error = SSL_get_error(ssl_, 0);
     if (error == SSL_ERROR_ZERO_RETURN) {
       isClosed_ = true;
-    } else if (error != SSL_ERROR_WANT_READ) {
+    } else if (error != SSL_ERROR_WANT_READ || !input_.empty()) {
       failByOpenSsl();
     } else if (bytesWithoutData_ > kBytesWithoutDataMax || output_.bytes().size() > kUnrequestedOutputBytesMax) {
       fail("the other side sent too many TLS records without data");
