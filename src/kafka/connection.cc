@@ -95,7 +95,8 @@ void Connection::followLogin(Instant began) {
     abort_->fulfill();
   };
   Shard& shard = server_.shard();
-  loginDeadline_ = shard.after(began + durationOfMs(limitMs) - shard.now()).then(expire).eagerlyEvaluate(nullptr);
+  loginDeadline_ =
+      shard.after(began + durationOfMs(limitMs) - shard.now()).then(kj::mv(expire)).eagerlyEvaluate(nullptr);
 }
 
 bool Connection::updateQuotas() {
