@@ -1,0 +1,119 @@
+"""Logins with OAUTHBEARER tokens, verified against a JWKS."""
+import hmac
+import time
+
+from logins import SASL_AUTHENTICATION_FAILED, Issuer, SaslNode, encoded, openssl, property_flags
+from wire import eventually
+
+
+def refusal(node, token, **options):
+    """The broker's message; empty if it accepts the token."""
+    with node.client() as client:
+        code = client.bearer(token, **options)
+        assert (code, client.is_served()) in [(0, True), (SASL_AUTHENTICATION_FAILED, False)]
+        return client.message
+
+
+def test_cve_class_jwt_not_verified_every_flaw_of_a_token_is_named_on_both_sides():
+    with Issuer() as issuer, Issuer(start=False) as stranger, SaslNode(issuer.settings()) as node:
+        assert not refusal(node, issuer.token()) and not refusal(node, issuer.token("ec", aud="mq"), act_as="alice")
+        assert not refusal(node, issuer.token(headers={"alg": "PS384"}))
+        assert not refusal(node, issuer.token(exp=time.time() - 5, nbf=time.time() + 5))  # within the clock skew
+
+        head, _, signature = issuer.token().split(".")
+        confused = f"{encoded({'alg': 'HS256', 'kid': 'rsa'})}.{encoded(issuer.claims())}"
+        public = openssl("pkey", "-in", f"{issuer.directory.name}/rsa", "-pubout")
+        for token, cause in [
+            (f"{encoded({'alg': 'none'})}.{encoded(issuer.claims())}.", "(alg) 'none' is not allowed"),
+            (f"{confused}.{encoded(hmac.digest(public, confused.encode(), 'sha256'))}", "(alg) 'HS256' is not allowed"),
+            (f"{head}.{encoded(issuer.claims(sub='admin'))}.{signature}", "signature is not valid"),
+            (f"{head}.{encoded(issuer.claims())}.", "token"),
+            (f"{encoded({'alg': 'ES256'})}.{encoded(issuer.claims())}.{encoded(bytes(64))}", "signature is not valid"),
+            (stranger.token(headers={"jwk": stranger.keys["rsa"]}), "signature is not valid"),
+            (issuer.token(headers={"kid": "ec"}), "no RS256 key"),
+            (issuer.token(headers={"crit": ["x"]}), "(crit)"),
+            (issuer.token(exp=time.time() - 60), "expired"),
+            (issuer.token(exp=None), "(exp)"),
+            (issuer.token(nbf=time.time() + 600), "(nbf)"),
+            (issuer.token(iss="https://other.example"), "(iss)"),
+            (issuer.token(aud="other"), "(aud)"),
+            (issuer.token(sub="ANONYMOUS"), "not a valid user name"),
+            ("opaque", "not a signed JWT"),
+        ]:
+            assert cause in refusal(node, token), (cause, refusal(node, token))
+            assert cause in node.whole_log() and token not in node.whole_log(), cause
+            time.sleep(0.25)  # the audit trail limits its lines per second
+        assert "cannot act as 'admin'" in refusal(node, issuer.token(), act_as="admin")
+
+
+def test_the_connection_of_an_expired_token_closes_at_its_next_request():
+    with Issuer() as issuer, SaslNode(issuer.settings()) as node, node.client() as stays, node.client() as renews:
+        expiry = time.time() + 3
+        for client in (stays, renews):
+            assert client.bearer(issuer.token(exp=expiry)) == 0 and 0 < client.lifetime_ms <= 3000 and client.is_served()
+        time.sleep(expiry + 0.2 - time.time())
+        assert not stays.is_served()
+        assert renews.bearer(issuer.token()) == 0 and renews.is_served()
+        assert renews.bearer(issuer.token(sub="bob")) == SASL_AUTHENTICATION_FAILED and not renews.is_served()
+
+
+def test_a_node_starts_while_the_jwks_host_is_down():
+    with Issuer(start=False) as issuer, SaslNode(issuer.settings()) as node:
+        assert "JWKS" in refusal(node, issuer.token()) and f"cannot fetch the JWKS from {issuer.url}" in node.whole_log()
+        issuer.start()
+        assert eventually(lambda: not refusal(node, issuer.token()), 30, 0.2)
+
+
+def test_an_unknown_key_id_fetches_the_jwks_again_but_not_every_time():
+    with Issuer() as issuer, SaslNode(issuer.settings()) as node:
+        assert not refusal(node, issuer.token()) and issuer.fetches == 1
+        issuer.add_key("new", "ES256")
+        began = time.monotonic()
+        assert not refusal(node, issuer.token("new"))
+        for number in range(30):
+            assert "no ES256 key" in refusal(node, issuer.token("ec", headers={"kid": str(number)}))
+        assert issuer.fetches <= 2 + (time.monotonic() - began) // 5
+
+
+def test_a_jwks_file_is_read_again_and_garbage_keeps_the_old_keys():
+    with Issuer(start=False) as issuer, SaslNode(start=False) as node:
+        path = node.base / "jwks.json"
+        path.write_text(issuer.jwks())
+        node.settings.update(issuer.settings(**{"jwks.endpoint.url": f"file://{path}", "jwks.endpoint.refresh.ms": 1000}))
+        node.start()
+        token = issuer.token()
+        assert not refusal(node, token)
+        path.write_text("{")
+        assert eventually(lambda: "the previous keys stay in use" in node.whole_log(), 30) and not refusal(node, token)
+        del issuer.keys["rsa"]
+        path.write_text(issuer.jwks())
+        assert eventually(lambda: "no RS256 key" in refusal(node, token), 30, 0.2)
+
+
+def test_commands_take_a_token_from_a_file_a_variable_or_an_endpoint():
+    def login(**properties):
+        return property_flags({"security.protocol": "sasl_plaintext", "sasl.mechanism": "OAUTHBEARER",
+                               **{"sasl.oauthbearer." + key.replace("_", "."): value for key, value in properties.items()}})
+
+    with Issuer() as issuer, SaslNode(issuer.settings()) as node:
+        path = node.base / "token"
+        path.write_text(issuer.token() + "\n")
+        endpoint = {"token_endpoint_url": issuer.url + "/token", "client_id": "app"}
+        node.mq("topic", "create", "t", login=login(token_file=path))
+        node.mq("produce", "t", input="one\n", login=login(**endpoint, client_secret="app-secret"))
+        assert node.mq("kcat", "-C", "-b", node.address, "-t", "t", "-e", login=login(token_file=path)).stdout == "one\n"
+
+        for properties, code, cause in [({}, 2, "the token is missing"), ({**endpoint, "client_secret": "x"}, 4, "status 401"),
+                                        ({"token": issuer.token(aud="other")}, 4, "(aud)"), (endpoint, 2, "client.secret")]:
+            result = node.mq("topic", "list", login=login(**properties), check=False)
+            assert result.returncode == code and cause in result.stderr, result.stderr
+
+        config = node.base / "client.properties"
+        config.write_text(f"security.protocol=SASL_PLAINTEXT\nsasl.mechanism=OAUTHBEARER\nsasl.oauthbearer.token.endpoint.url={issuer.url}/token\n"
+                          "sasl.jaas.config=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required "
+                          'clientId="app" clientSecret="app-secret";\n')
+        node.mq("topic", "list", login=["--command-config", str(config)])
+
+        node.environment["MQ_TOKEN"] = issuer.token("ec")
+        node.mq("produce", "t", input="two\n", login=login())
+        assert node.mq("consume", "t", "-e", login=login()).stdout == "one\ntwo\n"
