@@ -166,7 +166,8 @@ class Ownership {
       const bool isPast = key->attempt.sequence <= image_->tierHead(id)->sequence && !unreadable_.contains(id);
       return {isPast ? "unreferenced" : ""};
     }
-    if (image_->tierPurges().find(id.topic) != nullptr) return {};  // a broker is removing them
+    // The broker that purges a deleted topic needs its manifests, which name the adopted folders.
+    if (image_->tierPurges().find(id.topic) != nullptr) return {key->kind == KeyKind::manifest ? "" : "topic deleted"};
     if (image_->wasDeleted(id.topic) || markedDeleted_.contains(id.topic)) return {"topic deleted"};
     return {.owner = fmt::format("topic id {}, which this cluster does not know", id.topic)};
   }

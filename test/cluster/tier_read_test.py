@@ -26,12 +26,13 @@ def write_twins(node, chance):
             is_open.remove(producer)
             assert producer.init()  # waits for the markers, so that they get the same offsets in both topics
             continue
+        data = batch(values, times, compress=kind > 0.8)
         for topic in TWINS:
             if kind < 0.4:
                 is_open.add(producer)
                 assert producer.add(topic, [0]) == 0 and producer.write(topic, 0, values) == 0
             else:
-                send(node, topic, batch(values, times, compress=kind > 0.8))
+                send(node, topic, data)
     for producer in is_open:
         assert producer.end(False) == 0 and producer.init()
 
@@ -214,7 +215,7 @@ def test_gc_deletes_only_the_garbage_of_this_cluster():
         wait_tiered(node, "gone")
         late = store.files("*.log")[0]
         node.mq("topic", "delete", "gone", "--yes")
-        assert eventually(lambda: not store.files("*.meta") and not store.files("*.log"), WITHIN)
+        assert eventually(lambda: not store.files("*.meta") + store.files("*.log") + store.files("*.snapshot"), WITHIN)
         create(node, "t", **TIERED)
         fill(node, "t", 0, 300)
         wait_tiered(node, "t")
@@ -225,14 +226,10 @@ def test_gc_deletes_only_the_garbage_of_this_cluster():
                 store.path / ("e" * 32) / topic / "0/data" / attempt / name,
                 store.path / cluster / ("e" * 32) / "0/data" / attempt / name,
                 folder / "notes.txt"}
-
-        def plant():
-            for path in garbage | kept:
-                path.parent.mkdir(parents=True, exist_ok=True)
-                path.write_text("x")
-            return {store.path / row["key"] for row in rows(node, "tier", "gc", "--dry-run")} == garbage
-
-        assert eventually(plant, WITHIN)  # once the broker has finished with the deleted topic
+        for path in garbage | kept:
+            path.parent.mkdir(parents=True, exist_ok=True)
+            path.write_text("x")
+        assert {store.path / row["key"] for row in rows(node, "tier", "gc", "--dry-run")} == garbage
         assert node.mq("tier", "gc", check=False).returncode == 2 and all(path.exists() for path in garbage)
         assert node.mq("tier", "gc", "--yes").stderr.count("left alone") == 3
         assert {path for path in garbage | kept if path.exists()} == kept

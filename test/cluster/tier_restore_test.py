@@ -60,7 +60,7 @@ def test_a_cluster_comes_back_twice_and_adopts_its_objects():
             assert "are lost" in told and "plain: the topic was not tiered" in told and "lowered 2 committed offsets" in told, told
             assert len(topics(node)) == 2 and len(cluster.describe("plain")) == 3
             assert "12345" in node.mq("config", "get", "-t", "plain", "max.message.bytes").stdout
-            assert "123456789" in node.mq("config", "get", "--broker", "2", "log.retention.ms").stdout
+            assert "123456789" in node.mq("config", "get", "--broker", "1", "log.retention.ms").stdout
             assert committed(node, "behind") == {("t", 0): 40, ("plain", 0): 0} and committed(node, "ahead") == {("t", 0): end}
             leader = cluster.leader("t")
             with Reader(leader) as reader:
@@ -135,7 +135,7 @@ def test_cut_transactions_end_as_they_did_and_old_producer_ids_are_free():
             producers = {name: Producer(old, name).init() for name in ("kept", "aborted")}
             for name, producer in producers.items():
                 assert producer.add("t", [0]) == 0 and producer.write("t", 0, [name.encode()]) == 0
-            send(old, "t", batch([b"x" * 7900], 1))  # begins the last segment, which gets the markers and is lost
+            send(old, "t", batch([b"x" * 7950], 1))  # begins the last segment, which gets the markers and is lost
             assert producers["kept"].end(True) == 0 and producers["aborted"].end(False) == 0
             assert wait_tiered(old, "t")[0]["tieredEnd"] == 3
         with Node(*store.arguments) as node, Reader(node) as reader:
