@@ -27,7 +27,7 @@ class Guarded(Node):
         admin.write_text(f"admin:{PASSWORD}\n")
         admin.chmod(0o600)
         self.environment["MQ_PASSWORD"] = PASSWORD
-        self.arguments += ["--listen", f"SASL_PLAINTEXT=127.0.0.1:{self.sasl_port}", "--set", "sasl.enabled.mechanisms=SCRAM-SHA-256",
+        self.arguments += ["--listen", f"SASL_PLAINTEXT=127.0.0.1:{self.sasl_port}",
                            "--set", "super.users=User:CN=ops,O=a b; User:admin", "--set", f"bootstrap.admin.file={admin}"]
         self.start()
         assert eventually(lambda: self.run("topic list", check=False).returncode == 0, 30), self.log()
