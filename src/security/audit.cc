@@ -47,7 +47,6 @@ void AuditTrail::changed(const Principal& principal, std::string_view action, st
 }
 
 void AuditTrail::write(Budget& budget, std::string source, const Line& line) {
-  if (!shard_.log().enabled(budget.level)) return;
   if (budget.written == 0) tasks_.add(shard_.after(1s).then([this, &budget] { endSecond(budget); }));
   if (budget.written == budget.linesInAll || ++budget.bySource[std::move(source)] > budget.linesPerSource) {
     ++budget.suppressed;

@@ -30,7 +30,12 @@ class AuditTrail {
   void changed(const Principal& principal, std::string_view action, std::string_view resource, Error outcome,
                std::string_view detail = {});
 
+  // Whether this second has had more denials than any correct client causes.
+  bool isFloodedWithDenials() const { return denials_.suppressed >= kDenialFloodLines; }
+
  private:
+  static constexpr uint64_t kDenialFloodLines = 1000;
+
   struct Line;
   // The lines of one kind within the current second.
   struct Budget {

@@ -66,6 +66,8 @@ Failure Authorizer::refuse(const Principal& principal, const Access& access) {
   const Resource& resource = access.resource;
   const std::string_view operation = metadata::nameOf(access.operation);
   audit_.denied(principal, operation, resource.toString(), decision.toString());
+  // A request can name a million resources in two bytes each, and an explanation has about 200.
+  if (audit_.isFloodedWithDenials()) return denialOf(resource.type);
 
   const std::string target = resource.type == ResourceType::cluster
                                  ? "the cluster"

@@ -191,12 +191,15 @@ def test_cve_class_impersonation_a_fetch_session_serves_only_its_owner_and_only_
         assert fetch_in_session(owner, session, 3) == (0, session, 0)
 
 
-def test_cve_class_amplification_by_counts_a_denial_is_explained_once_per_request():
+def test_cve_class_amplification_by_counts_explanations_of_denials_are_bounded():
     with Guarded() as node, Client(node.port, 60) as client:
         count = 20000
         creation = struct.pack(">b", 2) + string("t") + struct.pack(">b", 3) + string("U:") + string("*") + struct.pack(">bb", 3, 3)
         assert len(client.ask(30, 1, struct.pack(">i", count) + creation * count)) < count * len(creation)
         assert len(node.audit("denied")) == 1
+        # DescribeConfigs has a message for each resource.
+        answer = client.ask(32, 1, struct.pack(">i", count) + (struct.pack(">b", 2) + string("t") + struct.pack(">i", -1)) * count + b"\0")
+        assert 0 < answer.count(b"lacks the permission") < 2000
 
 
 def test_cve_class_credentials_in_monitoring_no_secret_reaches_the_audit_trail():
@@ -239,7 +242,7 @@ def test_the_audit_trail_has_one_line_for_each_failure_denial_and_change():
 def test_a_flood_of_denials_is_counted_and_hides_no_other_client():
     with Guarded("--set", "shards=1") as node:
         node.add_users("app")
-        read_metadata(node.port, [b"t%d" % number for number in range(3000)], 60)
+        read_metadata(node.port, [f"t{number}" for number in range(3000)], 60)
         node.denied("topic describe mine", "app")
         assert eventually(lambda: node.audit("suppressed"), 30)
         flood = [line for line in node.audit("denied") if line["principal"] == "User:ANONYMOUS"]
