@@ -135,7 +135,7 @@ mq acl import acls.jsonl --replace --dry-run
 The rules are Kafka's. Read, Write, Delete and Alter imply Describe, and AlterConfigs implies DescribeConfigs.
 
 _produce_
-	Write on the topic. A transaction also needs Write on the transactional id, and Read on the group whose offsets it commits
+	Write on the topic. A transaction also needs Write on the transactional id, and Read on the group whose offsets it commits. *mq produce* also asks for the topic's settings; without DescribeConfigs it uses defaults, and the node logs that denial
 
 _consume, mq topic verify_
 	Read on the topic. Joining a group and committing need Read on the group. A regular expression matches only topics that the user may describe

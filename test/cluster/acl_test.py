@@ -67,7 +67,8 @@ def test_users_can_do_just_what_their_bundles_say():
         assert node.run("consume orders -g billing -o start -c 1", "billing").stdout == "one\n"
         assert "secret" not in node.run("topic list", "billing").stdout
         assert "secret" in node.run("topic list", "CN=ops,O=a b").stdout
-        assert not [line for line in node.audit("denied") if line["resource"] != "Topic:new"], "a request that succeeded logged a denial"
+        # Filtered lists and the idempotent producer leave no line. mq produce asks for the topic's settings and does without.
+        assert [(line["action"], line["resource"]) for line in node.audit("denied")] == [("Create", "Topic:new"), ("DescribeConfigs", "Topic:orders")]
 
         node.denied("produce orders", "billing", input="two\n")
         node.denied("consume orders -e", "app")

@@ -16,9 +16,11 @@ using Entries = std::map<int64_t, std::vector<Event>>;  // of the metadata log, 
 Entries seenBy(Client& client, int32_t broker) try {
   Entries entries;
   auto answer = client.call(wire::DescribeClusterRequest{.includeEvents = true}, broker);
+  failOnError("cannot list events", answer.errorCode, answer.errorMessage);
   for (Event& event : answer.events) entries[event.offset].push_back(std::move(event));
   return entries;
 } catch (const CommandError& error) {
+  if (error.exitCode == exitDenied) throw;
   complain(fmt::format("the events of broker {} are missing: {}", broker, error.message));
   return {};
 }

@@ -25,7 +25,11 @@ wire::DescribeUserScramCredentialsResponse describeUserScramCredentials(
   const auto users = admin::describeUsers(request.server, request.session.principal, names);
   wire::DescribeUserScramCredentialsResponse response;
   copyOutcome(users, response);
-  if (!users) return response;
+  if (!users) {
+    // As in Kafka, each named user gets a result without a name.
+    response.results.assign(names.size(), {.errorCode = users.errorCode(), .errorMessage = std::nullopt});
+    return response;
+  }
   for (const auto& [name, iterations] : *users) {
     auto& into = response.results.emplace_back();
     into.user = name;
