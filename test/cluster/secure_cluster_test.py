@@ -5,6 +5,7 @@
 import collections
 import json
 import pathlib
+import re
 import stat
 import sys
 
@@ -69,7 +70,7 @@ def serve_through_a_kill_and_a_renewal(make_clients):
             for line in ["echo x | " + client.produce(f"{name}-reader", name), "echo x | " + client.produce(f"{name}-writer", other.name),
                          client.consume(f"{name}-writer", name, 1), client.consume(f"{name}-reader", other.name, 1)]:
                 out, errors = sh.run(f"{line} || true")
-                assert not out and "authoriz" in errors.lower(), (line, out, errors)
+                assert not out and re.search("(?i)authoriz|lacks the permission", errors), (line, out, errors)
         for client, writer in zip(clients, writers):
             assert int(sh(f"mq topic count {client.name}")) == len(writer.sent)
 
