@@ -53,7 +53,7 @@ def test_wrong_words():
         sh("mq profile add p -b a")
         for words in ("verison", "help ofsets", "help zzzzzz", "--zzz", "topic zzzzzz", "topic list --zzzzzz", "topic list -b", "topic trim t",
                       "topic list -X no.such=1", "topic list -X sasl.username=u", "topic list -X security.protocol=tls",
-                      "serve --check-config --set authorizer.class.name=other",
+                      "serve --check-config --set listener.name.x.ssl.client.auth=required",
                       "serve --set zzzzzz=1", "serve --set broker.drained=true"):
             sh.follow(f"mq {words}", 2)
         sh.follow("MQ_CFG_ZZZZZZ=1 mq serve", 2)
