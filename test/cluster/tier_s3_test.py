@@ -126,6 +126,11 @@ def produce_through_faults(cluster, bucket, text):
         producer.kill()
 
 
+def has_stored(bucket, word):
+    keys = tuple(bucket.keys())
+    return any(word in request.body and request.path.endswith(keys) for request in bucket.requests)
+
+
 def lose_and_restore(readers):
     def prepare(_, node):
         node.environment |= bucket.environment
@@ -141,7 +146,7 @@ def lose_and_restore(readers):
         bucket.fault = None
         assert_no_orphans(cluster.any())
         cluster.mq("group", "seek", "billing", "orders=1000")
-        assert eventually(lambda: any(b"billing" in bucket.get(key) for key in bucket.keys() if "/cluster/" in key), 60, 0.2)
+        assert eventually(lambda: has_stored(bucket, b"billing"), 60, 0.2), cluster.logs()
 
         for node in cluster.nodes.values():
             node.kill()
@@ -248,12 +253,12 @@ def test_two_clusters_on_one_prefix_leave_each_other_alone():
         fill(first, "t", first_text)
         fill(second, "t", second_text)
         assert first.mq("consume", "t", "-e").stdout == first_text
+        with node_on(bucket) as third:
+            refusal = third.mq("tier", "restore", "--cluster", "--yes", check=False)
+            assert refusal.returncode == 2 and bucket.url in refusal.stderr and "--from" in refusal.stderr, refusal
         first.mq("topic", "delete", "t", "--yes")
         assert eventually(lambda: len({key.split("/")[0] for key in bucket.keys() if "/data/" in key}) == 1, 60, 0.2), bucket.keys()
         first.mq("tier", "gc", "--yes")
         assert second.mq("consume", "t", "-e").stdout == second_text
         second.mq("tier", "verify")
         assert "notes.txt" in bucket.keys()
-        with node_on(bucket) as third:
-            refusal = third.mq("tier", "restore", "--cluster", "--yes", check=False)
-            assert refusal.returncode != 0 and "--from" in refusal.stderr, refusal
