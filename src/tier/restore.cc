@@ -176,10 +176,11 @@ class TopicRestore {
       plans_[i] = std::move(*plan);
       co_return Result<void>();
     };
-    // After an adoption the source's manifests are gone, so a topic that exists is judged first.
+    // After an adoption the source's manifests are gone, so this cluster's topics are checked first.
     const metadata::TopicRef existing = image_->topic(request_.topic);
     if (existing) co_return co_await describeExisting(existing);
-    const Result<void> planned = co_await inParallel(plans_.size(), planOne);
+    Result<void> planned = co_await checkNotShared();
+    if (planned) planned = co_await inParallel(plans_.size(), planOne);
     if (!planned) co_return planned;
     for (size_t i = 0; i < plans_.size(); ++i) {
       addPartition(static_cast<int32_t>(i), headOf(plans_[i]));
@@ -282,7 +283,7 @@ class TopicRestore {
     controller::CreateTopicsRequest trial{.topics = {topic_}, .validateOnly = true};
     const controller::CreateTopicsResponse tried = co_await context_.controller.createTopics(std::move(trial));
     if (!tried.topics.at(0).result) co_return tried.topics[0].result.failure();
-    co_return co_await checkNotShared();
+    co_return Result<void>();
   }
 
   // The rules that covered the topic in the source, and that this cluster does not apply to the new name.

@@ -1,11 +1,12 @@
 """mq tier restore: a new cluster gets topics, settings, ACLs and group offsets from the directory store alone."""
 import contextlib
+import json
 import shutil
 
 from node import Node
 from quorum import Quorum
 from records import Client, batch
-from tiered import LOCAL, TIERED, WITHIN, DirectoryStore, Reader, create, expected, fill, rows, send, settings, wait_tiered
+from tiered import LOCAL, TIERED, WITHIN, DirectoryStore, Reader, create, expected, fill, send, settings, wait_tiered
 from transactional import Producer, visible
 from wire import eventually
 
@@ -34,7 +35,8 @@ def topics(node):
 
 
 def committed(node, group):
-    return {(row["topic"], row["partition"]): row["offset"] for row in rows(node, "group", "export", group)}
+    lines = map(json.loads, node.mq("group", "export", group).stdout.splitlines())
+    return {(line["topic"], line["partition"]): line["offset"] for line in lines}
 
 
 def test_a_cluster_comes_back_twice_and_adopts_its_objects():
