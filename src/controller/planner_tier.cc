@@ -29,7 +29,8 @@ Result<metadata::TierHead> nextTierHead(const metadata::Image& image, NodeId bro
     return failure(Error::fencedLeaderEpoch, "broker {} is the leader in epoch {}", partition->leader,
                    partition->leaderEpoch);
   }
-  if (!isTieredTopic(*image.topicConfigs(topic->name)))
+  const config::TopicSettings settings = config::resolveTopic({}, *image.topicConfigs(topic->name));
+  if (!settings.remoteStorage)
     return failure(Error::policyViolation, "remote.storage.enable is false for {}", topic->name);
 
   const metadata::TierHead& present = *image.tierHead(asked.id);
@@ -40,6 +41,9 @@ Result<metadata::TierHead> nextTierHead(const metadata::Image& image, NodeId bro
     return failure(Error::invalidUpdateVersion, "the head has sequence {}", present.sequence);
   if (next.manifest.empty() && !next.isEmpty())
     return failure(Error::invalidRequest, "a head with the offsets [{}, {}) needs a manifest", next.start, next.end);
+  // Replicas delete their local copies again as soon as a recall is cancelled.
+  if (next.manifest.empty() && next.start < present.end && !settings.remoteRecall)
+    return failure(Error::policyViolation, "remote.log.recall is false for {}", topic->name);
   if (!next.manifest.empty() && next.end < present.end)
     return failure(Error::invalidRequest, "the head's end cannot go back from {} to {}", present.end, next.end);
   return next;

@@ -44,6 +44,11 @@ kj::Promise<Partition::Next> Partition::replicate(Followed news, std::shared_ptr
   if (news.leaderEpoch != leaderEpoch_) return Next::stay;
   if (news.error == Error::offsetOutOfRange) {
     leaderStart_ = news.logStart;
+    const bool missedRecall = tierHead_->sequence > 0 && log_->start() > std::max(news.logStart, tierHead_->end);
+    if (missedRecall && log_->end() <= news.highWatermark) {
+      beginAt(news.logStart);  // the leader has all records of this log, and older ones that the store lacks
+      return Next::stay;
+    }
     if (lacksTierHead(news)) return Next::later;
     if (!awaitsTierSeed(news.logStart)) beginAt(news.logStart, fateOf(news.logStart));
     return Next::stay;

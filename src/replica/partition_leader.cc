@@ -2,6 +2,25 @@
 #include "replica/partition.h"
 
 namespace mq::replica {
+namespace {
+
+// Whether a follower's own retention can have moved its log start this far. Its segments end at other offsets.
+bool retentionExplains(Offset start, const std::vector<storage::SegmentInfo>& segments,
+                       const config::TopicSettings& settings, WallMs now) {
+  if (!settings.cleanup.deletes) return false;
+  uint64_t bytesKept = 0;
+  bool isExpired = settings.retentionMs >= 0;
+  for (const storage::SegmentInfo& segment : segments) {
+    if (segment.end > start) {
+      bytesKept += segment.bytes;
+    } else if (segment.bytes > 0 && now - segment.ageFrom <= settings.retentionMs) {
+      isExpired = false;
+    }
+  }
+  return isExpired || (settings.retentionBytes >= 0 && bytesKept >= static_cast<uint64_t>(settings.retentionBytes));
+}
+
+}  // namespace
 
 Followed Partition::follow(const FollowerId& who, const FollowPlace& place, bool isNew, uint32_t bytesMax,
                            bool firstBatchWhole, storage::Disk disk) {
@@ -30,7 +49,11 @@ Followed Partition::follow(const FollowerId& who, const FollowPlace& place, bool
     const bool isKnown = end.end > log_->start() || place.lastEpoch == log_->lastEpoch();
     isForeign = !isKnown && place.from == log_->start() && !followers_.isInSync(who.node);
   }
-  if (isForeign || place.from < log_->start() || place.from > log_->end()) {
+  // A disk that was copied before a recall lacks records that have left the store. As leader it would delete them.
+  const bool missedRecall = tierHead_->sequence > 0 && place.logStart > std::max(news.logStart, tierHead_->end) &&
+                            !followers_.isInSync(who.node) &&
+                            !retentionExplains(place.logStart, segments(), settings_, shard_.wallNow());
+  if (isForeign || missedRecall || place.from < log_->start() || place.from > log_->end()) {
     news.error = Error::offsetOutOfRange;
     return news;
   }

@@ -33,6 +33,10 @@ void Partition::setTierHead(metadata::TierHeadRef head) {
 
 void Partition::tierChanged() {
   limitLocalRetention();
+  // Compaction in the store drops tombstones without waiting for replicas, and a recall brings the result back here.
+  // A follower whose log ends below that offset must restart it, or it keeps deleted keys.
+  if (isLeader() && tieredLog() != nullptr && tierHead_->compactedEnd > log_->compactedEverywhere())
+    log_->setCompactedEverywhere(std::min(tierHead_->compactedEnd, log_->end()));
   if (tier_ != nullptr && (settings_.remoteStorage || tierHead_->sequence > 0)) tier_->changed(*this);
 }
 
