@@ -60,6 +60,9 @@ class SaslNode(Node):
         assert not account or client.scram(*account) == 0, self.log()
         return client
 
+    def lines_with(self, text):
+        return sum(text in line for line in self.whole_log().splitlines())
+
     def whole_log(self):
         return self.log_path.read_text(errors="replace")
 

@@ -5,6 +5,7 @@ import time
 
 from logins import Client, SaslNode, flags, string
 from node import Node
+from wire import read_metadata
 
 THROTTLING_QUOTA_EXCEEDED = 89
 SHORT_WINDOW = {"quota.window.num": 2}  # a client may use one second's worth at once
@@ -91,7 +92,7 @@ def test_controller_mutations_are_refused_in_debt_and_old_versions_are_delayed()
         assert create("a", 3) == (0, False)
         assert create("b", 1) == (THROTTLING_QUOTA_EXCEEDED, True)
         assert create("c", 1, version=4) == (0, True)
-        assert [json.loads(line)["topic"] for line in node.mq("topic", "list", "-J").stdout.splitlines()] == ["a", "c"]
+        assert sorted(read_metadata(node.port)[2]) == ["a", "c"]
 
 
 def test_connections_beyond_the_rate_of_an_address_are_closed():

@@ -34,7 +34,7 @@ def test_kcat_and_mq_log_in_by_every_mechanism():
             assert wrong.returncode == 4 and "invalid user name or password" in wrong.stderr, wrong.stderr
         assert node.mq("consume", "t", "-e", login=password_flags(*alice, "SCRAM-SHA-512")).stdout == "kcat\nmq\n" * 3
         log = node.whole_log()
-        assert log.count("the password is wrong") == 3 and "-secret" not in log and "guess" not in log, log
+        assert node.lines_with("the password is wrong") == 3 and "-secret" not in log and "guess" not in log, log
 
 
 def test_handshake_version_0_and_unknown_mechanisms():
@@ -210,4 +210,4 @@ def test_mq_user():
         assert [code("add", "eve"), code("add", "eve", text="a\nb\n"), code("add", "eve", "--password", "x")] == [2, 2, 2]
         assert [code("delete", "bob"), code("delete", "bob", "eve", "-y"), code("delete", "bob", "-y")] == [2, 5, 0]
         assert users() == [] and outcome(node, lambda client: client.plain("bob", " new one ")) == REFUSED
-        assert eventually(lambda: node.whole_log().count("AlterUserScramCredentials") == 5), node.whole_log()
+        assert eventually(lambda: node.lines_with("AlterUserScramCredentials") == 5), node.whole_log()
