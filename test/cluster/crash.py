@@ -250,10 +250,12 @@ def run(rounds, power=None, mode="all", without_sync=False, seed=None, keep=Fals
                                                   random.Random(chance.random())))
         churn = Churn(partitions, random.Random(chance.random()))
         for number in range(1, rounds + 1):
-            stop = threading.Event()
-            threads = [threading.Thread(target=worker.run, args=(node.port, stop)) for worker in producers + [churn]]
+            go, stop = threading.Event(), threading.Event()
+            # Busy threads would slow down the start of the others, so all wait for the last.
+            threads = [threading.Thread(target=lambda worker=worker: go.wait() and worker.run(node.port, stop)) for worker in producers + [churn]]
             for thread in threads:
                 thread.start()
+            go.set()
             time.sleep(chance.uniform(0.05, seconds))
             node.kill()
             stop.set()

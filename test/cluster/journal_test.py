@@ -55,7 +55,7 @@ def format_of(node):
 
 def test_power_cuts_with_100_partitions_lose_nothing():
     need_a_disk()
-    counts = crash.run(rounds=3, power=os.environ["MQ_POWERLOSS"], width=100, settings=["log.journal.bytes=4194304"], seconds=2)
+    counts = crash.run(rounds=4, power=os.environ["MQ_POWERLOSS"], width=100, settings=["log.journal.bytes=1048576"], seed=3)
     assert counts["acknowledged"] > 0 and counts["lost_bytes"] > 0, counts
 
 
