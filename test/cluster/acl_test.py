@@ -191,6 +191,16 @@ def test_cve_class_impersonation_a_fetch_session_serves_only_its_owner_and_only_
         node.run("acl add --allow ANONYMOUS --op read -t t")
         assert fetch_in_session(owner, session, 3) == (0, session, 0)
 
+        # A client that is over its quota gets its response on another path.
+        node.run("produce t", input="x" * 2000 + "\n")
+        node.run("quota set --user ANONYMOUS consumer_byte_rate=1")
+        assert fetch_in_session(other, 0, -1, "t")[2] == 0
+        with Client(node.port) as throttled:
+            throttled.socket.close()
+            throttled.socket = socket.create_connection(("127.0.0.1", node.port), 10, source_address=("127.0.0.2", 0))
+            assert fetch_in_session(throttled, session, -1, "t") == (0, 0, None)
+        assert fetch_in_session(owner, session, 4)[:2] == (0, session)
+
 
 def test_cve_class_amplification_by_counts_explanations_of_denials_are_bounded():
     with Guarded() as node, Client(node.port, 60) as client:

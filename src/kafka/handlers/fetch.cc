@@ -619,8 +619,9 @@ Response throttleFetch(Request& request, const wire::FetchRequest& asked, Plan& 
   if (asked.sessionEpoch > 0) {
     if (auto planned = plan(request, asked, todo); !planned) return refuse(request, planned.failure().error);
     response.sessionId = todo.session->id();
-  } else if (asked.sessionId != 0) {
-    request.server.fetchSessions().close(asked.sessionId);
+  } else if (FetchSessions& sessions = request.server.fetchSessions();
+             !sessions.isOfAnother(asked.sessionId, request.session.principal)) {
+    sessions.close(asked.sessionId);
   }
   return respond(request, response);
 }
