@@ -115,6 +115,30 @@ bool addPluginSetting(const Given& given, BrokerConfig::PluginTables& tables) {
   return true;
 }
 
+// The user information of a URL, and the query of a JWKS endpoint, may hold credentials.
+void hideUrlCredentials(const Setting& row, std::string& value) {
+  if (!row.name.ends_with(".url")) return;
+  const size_t query = value.find('?');
+  if (query != std::string::npos && row.name.starts_with("sasl.")) value.replace(query + 1, value.size(), "(secret)");
+  const size_t scheme = value.find("://");
+  if (scheme == std::string::npos) return;
+  const size_t host = scheme + 3, at = value.rfind('@', value.find('/', host));
+  if (at != std::string::npos && at > host) value.replace(host, at - host, "(secret)");
+}
+
+// Lists each listener under the protocol of its name, if one of the names asks for a login.
+void mapListenersByName(BrokerSettings& settings) {
+  decltype(settings.security.protocols) protocols;
+  bool asksForLogin = false;
+  for (const Endpoint& endpoint : settings.listeners) {
+    std::string name(endpoint.listenerName());
+    std::ranges::transform(name, name.begin(), [](char c) { return c >= 'a' && c <= 'z' ? c - 'a' + 'A' : c; });
+    asksForLogin |= protocolNamed(name) && name.starts_with("SASL_");
+    protocols.emplace(name, protocolNamed(name).value_or(SecurityProtocol::plaintext));
+  }
+  if (asksForLogin) settings.security.protocols = std::move(protocols);
+}
+
 std::string noEffectNotice(std::vector<std::string> keys) {
   constexpr size_t kKeysShown = 200;
   std::ranges::sort(keys);
@@ -233,6 +257,7 @@ std::vector<Synonym> BrokerConfig::synonyms(const Setting& row) const {
   if (row.secret) {
     for (Synonym& synonym : found) synonym.value.clear();
   }
+  for (Synonym& synonym : found) hideUrlCredentials(row, synonym.value);
   return found;
 }
 
@@ -270,6 +295,8 @@ BrokerSettings BrokerConfig::resolve() const {
       if (row != nullptr && row->change == Change::live) (void)assign(*row, value, ownerOf(*row, settings));
     }
   }
+  // This setting asks for security even if it is given with its default value.
+  if (settings.security.protocols.empty() && isSet("sasl.enabled.mechanisms")) mapListenersByName(settings);
   return settings;
 }
 
@@ -299,6 +326,7 @@ std::vector<Entry> BrokerConfig::describe() const {
     if (row.secret) {
       for (Synonym& layer : layers) layer.value.clear();
     }
+    for (Synonym& layer : layers) hideUrlCredentials(row, layer.value);
     entries.push_back({.name = name,
                        .value = layers.front().value,
                        .type = row.field->type,

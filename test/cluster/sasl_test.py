@@ -159,6 +159,13 @@ def test_half_configured_logins_stop_the_start():
             assert node.spawn().process.wait(30) != 0 and expected in node.log() and not node.is_ready(), node.log()
 
 
+def test_credentials_in_a_url_are_not_described():
+    url = "https://ann:hunter2@127.0.0.1/keys?key=hunter2"
+    with SaslNode({"sasl.oauthbearer.jwks.endpoint.url": url, "listener.name.client.sasl.oauthbearer.jwks.endpoint.url": url}) as node:
+        shown = node.mq("config", "export", "--broker", "1", "--all").stdout
+        assert "hunter2" not in shown and shown.count("https://(secret)@127.0.0.1/keys?(secret)") >= 2, shown
+
+
 DIRECTORY_PLUGIN = r"""
 #include <mq/plugin.h>
 #include <string.h>
