@@ -46,6 +46,26 @@ ConditionReport securityGaps(const config::BrokerSettings& settings) {
   return gaps;
 }
 
+// Where this broker is less secure than its cluster, or another broker is less secure than this one.
+void reportSecurityDifferences(const config::BrokerSettings& settings, const metadata::Image& image,
+                               ConditionReport& into) {
+  if (!settings.roles.broker) return;
+  if (!settings.security.hasAuthorizer() && image.security().acls->size() > 0) {
+    into.add(ConditionId::securityIncomplete,
+             "the cluster has ACLs, but this broker ignores them; set authorizer.class.name");
+  }
+  for (const config::Endpoint& endpoint : settings.listeners) {
+    const config::ListenerSecurity listener = settings.security.listener(endpoint.listenerName());
+    if (listener.protocol == config::SecurityProtocol::plaintext) continue;
+    for (const auto& [id, broker] : image.brokers()) {
+      if (broker->fenced || broker->listener(listener.name) != nullptr) continue;
+      into.add(ConditionId::securityIncomplete,
+               "broker {} has no listener {}, so clients of that listener cannot reach it; check its security settings",
+               id, listener.name);
+    }
+  }
+}
+
 class TlsModule final : public Module {
  public:
   explicit TlsModule(NodeParts& node)
@@ -66,6 +86,8 @@ class TlsModule final : public Module {
   Co<void> build() override {
     ShardBase& base = *node_.shards[0];
     base.conditions.add([this](ConditionReport& into) { report(into); });
+    base.conditions.add(
+        [this, &base](ConditionReport& into) { reportSecurityDifferences(node_.settings, *base.feed.image(), into); });
     for (const security::TlsPorts::Entry& entry : ports_.entries()) {
       auto shown = std::make_unique<ShownPort>();
       shown->registration = base.metrics.add(shown->metrics, {.value = entry.name},

@@ -75,6 +75,17 @@ def serve_through_a_kill_and_a_renewal(make_clients):
             assert int(sh(f"mq topic count {client.name}")) == len(writer.sent)
 
 
+def test_doctor_finds_a_broker_without_the_security_of_its_cluster():
+    with SecureCluster([(free_port(), free_port()) for _ in range(3)]) as cluster:
+        lax = cluster.nodes[3]
+        lax.config.write_text(re.sub(r"(?m)^(listener\.|sasl|ssl|authorizer|super|bootstrap).*", "", lax.config.read_text()).replace("SECURE=", "OLD="))
+        for node in [node.spawn() for node in cluster.nodes.values()]:
+            node.ready(60)
+        assert eventually(lambda: "broker 3 has no listener SECURE" in cluster.sh("mq doctor || true"), 30, 0.2)
+        cluster.sh("mq acl add --allow-principal ann --producer --topic t")
+        assert eventually(lambda: "this broker ignores them" in cluster.sh(f"env -u MQ_PROFILE mq doctor -b 127.0.0.1:{lax.port} || true"), 30, 0.2)
+
+
 def test_users_do_what_their_acls_say_through_a_kill_and_a_renewal():
     serve_through_a_kill_and_a_renewal(kcat_and_librdkafka)
 
