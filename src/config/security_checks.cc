@@ -28,8 +28,8 @@ class SecurityChecks {
  private:
   template <class... Args>
   void refuse(fmt::format_string<Args...> format, Args&&... args) {
-    review_.problems.push_back(
-        fmt::format("{}; see: mq help security", fmt::format(format, std::forward<Args>(args)...)));
+    review_.problems.push_back(fmt::format("{}. The settings are explained in: mq help security",
+                                           fmt::format(format, std::forward<Args>(args)...)));
   }
   bool anyListener(bool (ListenerSecurity::*has)() const) const { return std::ranges::any_of(listeners_, has); }
   bool hasPeerPort() const { return !settings_.controllers.empty(); }
