@@ -8,12 +8,14 @@ import shutil
 import struct
 
 from hints import all_hints, hints, named_commands, sources, texts
+from journal_test import crash_with_records_only_in_the_journal, need_a_disk
 from node import ROOT, Node, free_port
 from proxy import Proxy, Session, patched, with_versions
 from quorum import Quorum
 from records import Client
 from security_test import PASSWORD, PLAIN, guarded
 from shell import Shell, Terminal
+from tier_test import Store
 from transactional import Producer, forget_transactions
 from wire import eventually
 
@@ -262,14 +264,69 @@ def test_a_quorum_that_is_lost():
         sh.paste(advice(cluster[1], "quorum-lost"))
 
 
+def test_users_quotas_and_plugins():
+    with Node() as node, Reader() as sh:
+        at = f"-b {node.address}"
+        sh.follow(f"mq quota set producer_byte_rate=1M {at}", 2)
+        sh.follow(f"mq quota delete --user u {at}", 5)
+        sh.follow(f"mq user delete u --yes {at}", 5)
+        sh(f"echo secret-one | mq user add u --password-stdin {at}")
+        sh.follow(f"echo secret-two | mq user add u --password-stdin {at}", 6)
+        sh.follow("mq plugin info absent", 5)
+        sh.follow("mq tier restore", 2)
+        build = sh.run("mq plugin new sample", 0)[1].splitlines()[-1]
+        pasted.append(build)  # plugin_test.py builds such a plugin against the installed header
+        refusal = sh.run(f"mq serve --dev --listen 127.0.0.1:{free_port()} --set sasl.enabled.mechanisms=PLAIN "
+                             "--set listener.security.protocol.map=PLAINTEXT:SASL_PLAINTEXT --set sasl.authenticator.plugin=absent", 1)[1]
+        sh(f"{command_in(refusal)} --local")
+
+
+def test_a_journal_after_a_crash():
+    need_a_disk()
+    with Node() as node, Reader() as sh:
+        crash_with_records_only_in_the_journal(node)
+        copy = shutil.copytree(node.data, node.base / "copy")
+        sh.paste(next(line for line in sh.run(f"mq log verify {copy}")[1].splitlines() if "mq log replay" in line))
+        (node.data / "journal" / "0").unlink()
+        sh.follow(f"mq log replay {node.data}", 1)
+
+
+def test_tiered_storage():
+    with Store() as store, Node(*store.arguments) as node, Reader() as sh:
+        at = f"-b {node.address}"
+
+        def paste_at_broker(message):  # the broker does not know how its administrator reaches it
+            pasted.append(message)
+            sh.run(f"{re.search(r'mq tier [a-z ]+[a-z]', message)[0]} --dry-run {at}", 0)
+
+        sh(f"mq topic create t -c internal.segment.bytes=4096 -c local.retention.bytes=1 -c compression.type=producer {at}")
+        sh.follow(f"mq tier status t {at}", 5)
+        for _ in range(4):
+            sh(f"seq 250 | mq produce t {at}")
+        assert eventually(lambda: len(store.objects("*.log")) >= 2, 30), node.log()
+        paste_at_broker(sh.refuses(f"mq config set -t t remote.storage.enable=false {at}", 1))
+        paste_at_broker(sh.refuses(f"mq cluster finalize cluster.version=1 --downgrade --yes {at}", 1))
+        missing, damaged = store.objects("*.meta")[:2]
+        kept = {path: path.read_bytes() for path in (missing, damaged)}
+        missing.unlink()
+        damaged.write_bytes(b"x" * len(kept[damaged]))
+        pasted.append("".join(sh.run(f"mq tier verify {at}", 10)))
+        for path, content in kept.items():
+            path.write_bytes(content)
+        sh.follow(f"mq tier recall t --wait 0 {at}", 3)
+
+
 def test_pointers_to_the_help_in_messages_about_damaged_nodes():
-    """These take a rolled-back or lost disk to provoke. A pointer to the help needs no address, so the source's text is pasted."""
-    files = {"elections.cc", "planner.cc", "controller.cc", "raft_driver.cc", "follower.cc", "rollback.cc", "log_truncate.cc"}
+    """Most take a damaged disk or store to provoke. A pointer to the help needs no address, so the source's text is pasted."""
+    files = {"elections.cc", "planner.cc", "controller.cc", "raft_driver.cc", "follower.cc", "rollback.cc", "log_truncate.cc",
+             "settings.cc", "tier.cc", "first_admin.cc", "token_source.cc", "planner_tier.cc", "policy_retention.cc", "loader.cc",
+             "plugin_set.h", "cluster_copy.cc", "restore.cc", "tiered_partition.cc", "upload.cc"}
     with Reader() as sh:
         for path, source in sources().items():
             for _, text in texts(source) if path.name in files else ():
-                if re.search(r"mq help [a-z ]+\)?$", text):
-                    sh.paste(text)
+                if pointer := re.search(r"(mq help [a-z ]+)\)?$", text):
+                    sh(f"{pointer[1]} >/dev/null")
+                    pasted.append(text)
 
 
 def test_every_command_that_the_sources_name_exists_with_its_flags():
