@@ -126,6 +126,7 @@ kj::Promise<Result<Appended>> LogAppender::append(AppendRequest request) {
 void LogAppender::check(Pending& pending) {
   if (pending.request.origin == Origin::replica) return checkCopied(pending);
   CheckRules rules = rulesOf(log_.settings(), pending.request.origin, pending.now);
+  rules.store.source = std::hash<TopicId>{}(log_.topic);
   if (!isHeavy(pending.request.bytes, rules.store.compression)) {
     // A small batch may still grow large when it is opened: then it is taken off the loop like a large one.
     CheckRules bounded = rules;

@@ -271,6 +271,23 @@ def test_what_grows_over_the_limit_when_it_is_unpacked_is_refused():
             assert put(client, "t", batch([b"small"], now())) == (0, 0)
 
 
+def test_automatic_compression_adapts_to_each_topic_separately():
+    data = batch([b"{sensor: boiler-room, reading:  " + random.Random(i).randbytes(32) for i in range(250)], now())
+    with Node("--set", "shards=1") as node, Client(node.port) as client:
+        def stored_bytes(topic, count):
+            """Of the last of that many batches in a new topic."""
+            assert client.create_topic(topic, 1) == 0
+            segment = node.data / f"{topic}-0" / "00000000000000000000.log"
+            for _ in range(count):
+                before = segment.stat().st_size if segment.exists() else 0
+                assert put(client, topic, data)[0] == 0
+            return segment.stat().st_size - before
+
+        standard = stored_bytes("before", 1)
+        assert stored_bytes("busy", 20) != standard  # accelerated
+        assert stored_bytes("after", 1) == standard
+
+
 def test_a_disk_that_fails_takes_the_directory_offline_and_a_restart_brings_it_back():
     tools = os.environ.get("MQ_POWERLOSS")
     if not tools:
