@@ -28,6 +28,8 @@ class JournalReplay {
   Replayed run() {
     std::map<TopicIdPartition, std::string> listed;
     for (const auto& [name, topic] : catalog_.listed()) listed[{topic, name.partition}] = name.topic;
+    auto hasNoName = [&](const auto& row) { return row.second.topic.empty() && !listed.contains(row.first); };
+    if (std::ranges::any_of(journal_.logs, hasNoName)) listed.merge(namesOfDirectories());
     for (const auto& [id, live] : journal_.logs) {
       const auto known = listed.find(id);
       const TopicPartition name{known != listed.end() ? known->second : live.topic, id.partition};
@@ -41,6 +43,21 @@ class JournalReplay {
   }
 
  private:
+  // The list of partitions may be lost or older than the directories. Their logs are adopted, and need their entries.
+  std::map<TopicIdPartition, std::string> namesOfDirectories() {
+    std::map<TopicIdPartition, std::string> names;
+    for (const DirectoryEntry& entry : files_.list(directory_)) {
+      const size_t dash = entry.name.rfind('-');
+      if (!entry.isDirectory || dash == std::string::npos) continue;
+      const auto partition = parseNumber(std::string_view(entry.name).substr(dash + 1), INT32_MAX);
+      const std::string metadata = fmt::format("{}/{}/{}", directory_, entry.name, kPartitionMetadataFile);
+      if (!partition || !files_.exists(metadata)) continue;
+      if (const auto topic = decodePartitionMetadata(files_.readFile(metadata, 64_KiB)))
+        names.try_emplace({*topic, static_cast<int32_t>(*partition)}, entry.name.substr(0, dash));
+    }
+    return names;
+  }
+
   void replayLog(const TopicPartition& name, const TopicId& topic, const LiveLog& live) {
     const std::string path = fmt::format("{}/{}", directory_, name);
     const LiveEntry& first = live.entries.front();

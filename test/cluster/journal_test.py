@@ -116,6 +116,20 @@ def test_the_tools_warn_until_the_journal_is_replayed():
         assert refused.returncode == 1 and "not a data directory" in refused.stderr and not (node.data / "t-0" / ".lock").exists()
 
 
+def test_the_journal_is_replayed_although_the_list_of_partitions_is_lost():
+    need_a_disk()
+    with Node() as node:
+        node.mq("produce", "t", "--create", input="synced\n")
+        assert node.stop() == 0  # only the first entries of a new partition carry its name
+        segment = node.data / "t-0" / SEGMENT
+        synced = segment.stat().st_size
+        node.start().mq("produce", "t", input="a\n")
+        node.kill()
+        os.truncate(segment, synced)
+        (node.data / "partitions").unlink()
+        assert node.start().mq("consume", "t", "-e").stdout.split() == ["synced", "a"]
+
+
 def test_a_damaged_journal_stops_the_start_until_the_loss_is_accepted():
     need_a_disk()
     with Node() as node:
