@@ -169,8 +169,8 @@ def test_a_broken_object_is_never_served_and_resets_no_reader():
 
             for path, data in broken.items():
                 path.write_bytes(data)
-            for path in broken:
-                assert eventually(lambda path=path: reader.wait_fetch("t", int(path.stem))[0] == 0, WITHIN)
+            # A failed download is remembered for a moment, for each chunk.
+            assert eventually(lambda: all(reader.wait_fetch("t", offset)[0] == 0 for offset in range(0, 600, 5)), WITHIN)
             assert reader.values("t", 0, 600) == expected(0, 600)
         node.mq("tier", "verify")
 
