@@ -208,7 +208,7 @@ std::string Tiering::findOrphan() {
   for (const auto& [key, object] : store_.objects()) {
     const std::optional<tier::ParsedKey> parsed = tier::parseKey(key);
     if (!parsed) return key;
-    if (parsed->kind == tier::KeyKind::clusterCopy) continue;
+    if (parsed->kind == tier::KeyKind::clusterCopy || parsed->kind == tier::KeyKind::offsetsCopy) continue;
     // A put may arrive after its topic was purged. Only `mq tier gc` finds such an object.
     const auto marker = store_.objects().find(tier::deletedKey(parsed->folder.cluster, parsed->folder.topic));
     if (marker != store_.objects().end() && object.written >= marker->second.written) {
