@@ -33,7 +33,7 @@ def load(cluster: Quorum, rate: int) -> "subprocess.Popen[str]":
 
 def system_calls(cluster: Quorum) -> "collections.Counter[str]":
     with tempfile.NamedTemporaryFile("r") as summary, load(cluster, 200):
-        pids = [f"--attach={node.process.pid}" for node in cluster.nodes.values()]
+        pids = [f"--attach={node.process.pid}" for node in cluster.nodes.values() if node.process]
         with subprocess.Popen(["strace", "-qq", "-f", "-c", "-U", "calls,name", "-o", summary.name, *pids]) as tracer:
             time.sleep(SECONDS)
             tracer.send_signal(signal.SIGINT)
