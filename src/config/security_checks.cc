@@ -37,11 +37,21 @@ class SecurityChecks {
     return anyListener(&ListenerSecurity::usesTls) || anyListener(&ListenerSecurity::usesSasl);
   }
 
+  bool restrictsClients() const {
+    return security_.hasAuthorizer() || std::ranges::any_of(listeners_, [](const ListenerSecurity& listener) {
+             return listener.usesSasl() || (listener.usesTls() && listener.tls.clientAuth != ClientAuth::none);
+           });
+  }
+
   void checkListener(const ListenerSecurity& listener) {
     const bool isListed = std::ranges::any_of(
         security_.protocols, [&](const auto& entry) { return lowerCase(entry.first) == lowerCase(listener.name); });
     const std::optional<SecurityProtocol> named = protocolNamed(listener.name);
-    if (!isListed && !named && !security_.protocols.empty()) {
+    // A map that secures only listeners that do not exist has a wrong name in it.
+    const bool isMapInVain = !hasSecureListener() && std::ranges::any_of(security_.protocols, [](const auto& entry) {
+      return entry.second != SecurityProtocol::plaintext;
+    });
+    if (!isListed && (!named || isMapInVain) && !security_.protocols.empty()) {
       refuse(
           "listener {0} has no security protocol; add {0}:SASL_SSL, {0}:PLAINTEXT or another protocol to "
           "listener.security.protocol.map",
@@ -113,9 +123,10 @@ class SecurityChecks {
     return std::ranges::any_of(security_.prefixed, [&](const auto& entry) { return entry.first.starts_with(prefix); });
   }
 
-  // A setting that protects nothing is an error if every listener is open, and a notice otherwise.
+  // A setting that protects nothing is an error if every listener is open, and a notice otherwise. Encryption alone
+  // leaves a listener open.
   void reportUnused(std::string text) {
-    (hasSecureListener() ? review_.notices : review_.problems).push_back(std::move(text));
+    (hasSecureListener() && restrictsClients() ? review_.notices : review_.problems).push_back(std::move(text));
   }
 
   void checkUnused() {

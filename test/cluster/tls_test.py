@@ -270,6 +270,8 @@ def test_incomplete_security_refuses_to_start():
 
         for settings, saying in [
             ({"listener.security.protocol.map": "PLAINTEXT:SSL"}, "has no certificate"),
+            ({"listener.security.protocol.map": "CLIENT:SASL_PLAINTEXT"}, "listener PLAINTEXT has no security protocol"),
+            ({**tls, "bootstrap.admin.file": "admin"}, "no listener uses SASL"),
             ({"listeners": "SASL_SSL=127.0.0.1:9092", "sasl.enabled.mechanisms": "SCRAM-SHA-256,SCRAM-SHA-512"}, "has no certificate"),
             ({"ssl.keystore.location": keystore}, "no listener uses SSL"),
             ({"sasl.enabled.mechanisms": "PLAIN"}, "no listener uses SASL"),
