@@ -139,7 +139,7 @@ def test_properties_that_cannot_be_honoured_are_refused():
         key, certificate = [(sh.home / name).read_text().strip().replace("\n", " \\\n  ") for name in ("key", "certificate")]
         file.write_text(f"security.protocol=SSL\nssl.keystore.type=PEM\nssl.keystore.key={key}\nssl.keystore.certificate.chain={certificate}\n"
                         f"ssl.truststore.certificates={certificate}\n")
-        assert "read 0" in sh.run("mq produce t -b 127.0.0.1:1 --command-config p")[1]  # OpenSSL has parsed all three
+        sh.refuses("mq produce t -b 127.0.0.1:1 --command-config p", 1, "Connection refused")  # so OpenSSL has parsed all three
 
 
 def test_profiles_and_header_files():
