@@ -408,3 +408,52 @@ def test_a_compacted_topic_is_compacted_in_the_store_and_can_be_recalled():
         node.kill()
         node.start()
         assert read(node) == sorted(latest.values())
+
+
+def read_after_transfer(cluster, node):
+    cluster.wait_in_sync("t", replicas=2)
+    transfer = ("leader", "transfer", "t:0", "--to", "2" if node is cluster[2] else "3")
+    assert eventually(lambda: cluster.mq(*transfer, check=False).returncode == 0, WITHIN)
+    return read(node)
+
+
+def test_a_disk_from_before_a_recall_gets_the_recalled_records():
+    with Store() as store, Quorum(1, *store.arguments, brokers=2) as cluster:
+        cluster.create("t", replicas=2, **TIERED)
+        leader = cluster.leader("t")
+        follower, = (cluster[number] for number in (2, 3) if cluster[number] is not leader)
+        fill(leader, 0, 150)
+        wait_local_base(follower, 100)
+        follower.stop()
+        copy = shutil.copytree(follower.data, store.base / "copy")
+        follower.start()
+        cluster.mq("tier", "recall", "t")
+        follower.stop()
+        shutil.rmtree(follower.data)
+        shutil.copytree(copy, follower.data)
+        follower.start()
+        fill(leader, 150, 160)
+        assert read_after_transfer(cluster, follower) == [(offset, None, value(offset)) for offset in range(160)]
+        assert "committed-records-lost" not in follower.log_path.read_text()
+
+
+def test_a_replica_that_missed_a_tombstone_keeps_no_deleted_key_after_a_recall():
+    with Store() as store, Quorum(1, *store.arguments, brokers=2) as cluster:
+        cluster.create("t", replicas=2, cleanup_policy="compact", min_cleanable_dirty_ratio="0.0", delete_retention_ms=0,
+                       segment_ms=200, remote_storage_enable="true", remote_log_copy_disable="true", file_delete_delay_ms=0)
+        leader = cluster.leader("t")
+        follower, = (cluster[number] for number in (2, 3) if cluster[number] is not leader)
+
+        def put(key, data):
+            return send(leader, keyed([(key, data)], int(time.time() * 1000)))
+
+        put(b"deleted", b"goes")
+        follower.stop()
+        configure(leader, "remote.log.copy.disable=false")
+        put(b"deleted", None)
+        assert eventually(lambda: put(b"other", b"stays") and {key for _, key, _ in read(leader)} == {b"other"}, WITHIN, 0.3)
+        configure(leader, "remote.log.recall=true")
+        assert eventually(lambda: local_base(leader) == 0, WITHIN), leader.log()
+        follower.start()
+        assert eventually(lambda: not store.objects(), WITHIN), cluster.logs()
+        assert {key for _, key, _ in read_after_transfer(cluster, follower)} == {b"other"}
