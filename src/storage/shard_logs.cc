@@ -124,6 +124,20 @@ Co<void> ShardLogs::openNow(TopicPartition name, TopicId topic, config::TopicSet
       recovered.damage = fmt::format("{} is missing, but its partition is in the list of partitions", directory);
     }
     recovered.listed = ticket.listed;
+    // The journal may have acknowledged these records. Until the log is listed, its high watermark would hide them.
+    if (!recovered.listed && !recovered.damage && recovered.start == Offset(0) && recovered.end > Offset(0)) {
+      auto syncNames = [&system = shard.files(), directory, root = options.path] {
+        system.syncDirectory(directory);
+        system.syncDirectory(root);
+      };
+      try {
+        co_await runRetrying(Pool::sync, std::move(syncNames));
+        co_await list(name, topic);
+        recovered.listed = true;
+      } catch (const kj::Exception& reason) {
+        if (!isNoSpace(reason)) diskFailed("listing " + directory, reason);  // without space, the log tries again
+      }
+    }
     recovered.cleanedTo = ticket.cleanedTo;
     // What is appended from now on must not be taken for clean.
     if (ticket.cleanedTo > recovered.end && !recovered.damage) co_await storeCleaned(name, recovered.start);

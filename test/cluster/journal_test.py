@@ -130,6 +130,18 @@ def test_the_journal_is_replayed_although_the_list_of_partitions_is_lost():
         assert node.start().mq("consume", "t", "-e").stdout.split() == ["synced", "a"]
 
 
+def test_the_first_records_of_a_partition_are_visible_as_soon_as_the_node_is_ready_again():
+    with Node() as node:
+        for number in range(8):
+            with Client(node.port) as client:
+                assert client.create_topic(f"t{number}", 1) == 0
+                client.send(produce(f"t{number}", 0, batch([b"first"], 1000), -1, 1))
+                assert produced(client.receive())[1] == 0
+            node.kill()
+            with Client(node.start().port) as client:
+                assert client.offset(f"t{number}", 0, -1) == (0, 1)
+
+
 def test_a_damaged_journal_stops_the_start_until_the_loss_is_accepted():
     need_a_disk()
     with Node() as node:
