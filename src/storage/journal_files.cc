@@ -86,7 +86,13 @@ void JournalFiles::write(uint64_t number, size_t file, uint64_t position, Bytes 
 void JournalFiles::create(size_t file) {
   system_.makeDirectory(directory_);
   const FileRef made = system_.open(fmt::format("{}/{}", directory_, file), OpenMode::create);
-  made->truncate(head_.fileBytes);
+  try {
+    made->truncate(head_.fileBytes);
+  } catch (const kj::Exception& reason) {
+    // A limit on the size of files says nothing about the disk. As without space, the logs sync their own segments.
+    if (!describe(reason).ends_with(std::strerror(EFBIG))) throw;
+    throw kj::Exception(kj::Exception::Type::OVERLOADED, __FILE__, __LINE__, kj::heapString(reason.getDescription()));
+  }
   syncOrFail(*made);
   if (headFile_ == nullptr)
     headFile_ = system_.open(fmt::format("{}/{}", directory_, kJournalHeadFile), OpenMode::create);

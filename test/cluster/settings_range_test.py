@@ -100,7 +100,7 @@ def under_quota(node):
     """Files of 16 MiB, 8,192 descriptors and 4 GiB of memory. A sanitizer's shadow memory does not fit the last."""
     memory = [] if is_sanitized() else [f"--data={4 << 30}"]
     files = min(8192, resource.getrlimit(resource.RLIMIT_NOFILE)[1])
-    node.prefix = ["env", "--ignore-signal=XFSZ", "prlimit", f"--fsize={16 << 20}", f"--nofile={files}", *memory]
+    node.prefix = ["prlimit", f"--fsize={16 << 20}", f"--nofile={files}", *memory]
 
 
 @functools.cache

@@ -67,6 +67,7 @@ class SignalWaiter {
 UvNode::UvNode(UvNodeOptions options, Logger& log) : options_(options), log_(log), files_(realFileSystem()) {
   // sendfile has no flag to leave this signal out; every write checks for EPIPE anyway.
   std::signal(SIGPIPE, SIG_IGN);
+  std::signal(SIGXFSZ, SIG_IGN);  // the call fails with EFBIG instead
   auto pool = [&](Pool which, const char* name, uint32_t threads) {
     pools_[static_cast<size_t>(which)] = std::make_unique<WorkerPool>(name, threads);
   };
