@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "security/principal.h"
 #include "security/user_directory.h"
 
 namespace mq::broker {

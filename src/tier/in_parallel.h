@@ -13,6 +13,7 @@ Co<Result<void>> inParallel(size_t count, Work work) {
   constexpr size_t kWorkers = 8;
   size_t next = 0;
   Result<void> outcome;
+  // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): the lambda outlives its calls
   auto worker = [&]() -> Co<void> {
     while (next < count && outcome) {
       Result<void> done = co_await work(next++);

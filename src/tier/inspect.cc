@@ -196,6 +196,7 @@ Co<Result<void>> learnManifests(StoreClient& store, const metadata::Image& image
   for (const auto& [id, head] : image.tierHeads()) {
     if (!head->manifest.empty() && image.topic(id.topic)) heads.emplace_back(id, head->manifest);
   }
+  // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): the lambda outlives its calls
   auto learn = [&](size_t i) -> Co<Result<void>> {
     const TopicIdPartition id = heads[i].first;
     const Result<ManifestRef> manifest = co_await loadManifest(store, heads[i].second);

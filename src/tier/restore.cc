@@ -169,6 +169,7 @@ class TopicRestore {
 
   Co<Result<void>> planPartitions() {
     plans_.resize(source_.partitions.size());
+    // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): the lambda outlives its calls
     auto planOne = [&](size_t i) -> Co<Result<void>> {
       const PartitionSource source{sourceFolder(i), source_.partitions[i], request_.skipMissing};
       Result<PartitionPlan> plan = co_await planPartition(context_.store, listings_, source);
@@ -312,6 +313,7 @@ class TopicRestore {
         .nextProducerId = std::min(producerIds, INT64_MAX / 2) + kRestoreProducerIdMargin,
         .id = context_.store.shard().random().uuid()};
     request.partitions.resize(plans_.size());
+    // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): the lambda outlives its calls
     auto writeOne = [&](size_t i) -> Co<Result<void>> {
       const LeaderEpoch epoch = std::min(plans_[i].highestEpoch, LeaderEpoch(INT32_MAX / 2)) + kRestoreEpochMargin;
       request.partitions[i].leaderEpoch = epoch;

@@ -128,6 +128,7 @@ Co<Result<wire::TierResponse>> RestoreSource::groupOffsetsOf(Uuid cluster) {
   }
   const std::vector<std::pair<int32_t, std::vector<std::string>>> partitions(byPartition.begin(), byPartition.end());
   wire::TierResponse response;
+  // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): the lambda outlives its calls
   auto load = [&](size_t i) -> Co<Result<void>> {
     const auto first = co_await decodeFirstOf(store_, partitions[i].second, decodeOffsetsCopy);
     if (!first) co_return first.failure();

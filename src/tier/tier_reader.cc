@@ -297,6 +297,7 @@ Co<TierReader::Found> TierReader::searchPartition(ViewRef view, int64_t timestam
     if (!manifest) co_return report(*view, manifest.failure());
     const std::vector<ObjectEntry>& objects = (*manifest)->objects;
     std::vector<TimeCandidate> parts;
+    parts.reserve(objects.size());
     for (size_t i = 0; i < objects.size(); ++i) parts.push_back({i, objects[i].offsets, objects[i].maxTimestamp});
     auto search = [&](size_t index) { return searchObject(view, objects[index], timestamp, range); };
     const Found found = co_await searchCandidates(std::move(parts), timestamp, range, search);
@@ -316,6 +317,7 @@ Co<TierReader::Found> TierReader::searchObject(ViewRef view, ObjectEntry object,
   if (!meta) co_return meta.failure();
   const std::vector<Chunk>& chunks = (*meta)->chunks;
   std::vector<TimeCandidate> parts;
+  parts.reserve(chunks.size());
   for (size_t i = 0; i < chunks.size(); ++i) {
     parts.push_back({i, {i == 0 ? object.offsets.first : chunks[i - 1].end, chunks[i].end}, chunks[i].maxTimestamp});
   }

@@ -40,8 +40,7 @@ std::vector<Buffer> fuzzSeeds() {
   const std::string proof = ",p=" + security::toBase64(std::string(32, 'p'));
   const std::string texts[] = {
       "admin" + security::plainMessage("alice", "secret"),
-      "n,a=al=2Cice,\x01host=h\x01"
-      "auth=Bearer a.b.c\x01\x01",
+      "n,a=al=2Cice,\001host=h\001auth=Bearer a.b.c\001\001",
       "n,,n=a=3Db,r=client\nc=biws,r=clientserver" + proof,
       "y,a=bob,n=bob,r=client,x=1\nc=eSxhPWJvYiw=,r=clientclientserver,y=2" + proof,
       "r=clientserver,s=c2FsdA==,i=409",

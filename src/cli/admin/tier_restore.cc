@@ -70,6 +70,7 @@ class Restore {
     }
     for (const std::string& name : arguments.positionals()) checkedTopicName(name);
     checkedTopicName(arguments.text("as", ""));
+    // NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter): the command owns the arguments
     return arguments;
   }
 

@@ -45,6 +45,7 @@ wire::DescribeUserScramCredentialsResponse describeUserScramCredentials(
 Co<wire::AlterUserScramCredentialsResponse> alterUserScramCredentials(Request& request,
                                                                       wire::AlterUserScramCredentialsRequest asked) {
   std::vector<admin::UserChange> changes;
+  changes.reserve(asked.deletions.size() + asked.upsertions.size());
   for (auto& deletion : asked.deletions) changes.push_back({std::move(deletion.name), deletion.mechanism});
   for (auto& upsertion : asked.upsertions) {
     changes.push_back({std::move(upsertion.name), upsertion.mechanism,

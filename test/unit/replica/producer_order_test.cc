@@ -2,6 +2,7 @@
 #include <doctest/doctest.h>
 
 #include "replica_world.h"
+#include "storage/sequence_gaps.h"
 
 namespace mq::replica {
 namespace {

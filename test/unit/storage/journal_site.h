@@ -44,6 +44,7 @@ class JournalSite {
   // ended it early, if any.
   std::string live(Then then, const Body& body = nullptr) {
     std::string error;
+    // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): the lambda outlives its calls
     world.run([&]() -> Co<void> {
       auto done = kj::newPromiseAndFulfiller<void>();
       lifeEnds_ = kj::mv(done.fulfiller);

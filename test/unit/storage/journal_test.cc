@@ -27,6 +27,7 @@ void cutAtEveryStep(const std::function<void(Site&)>& configure, const Site::Bod
     CAPTURE(step);
     Site site(static_cast<uint64_t>(step));
     if (configure) configure(site);
+    // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): the lambda outlives its calls
     const std::string error = site.live(then, [&](Site&) -> Co<void> {
       if (before) co_await before(site);
       site.cutPowerAt(step);
@@ -219,6 +220,7 @@ TEST_CASE("journal: power cuts while a partition is removed and comes back") {
   SUBCASE("moved away and back") {}
   SUBCASE("copied again after damage") { how = Removal::quarantine; }
   SUBCASE("its topic is made anew") { topic = Life::idOf("another"); }
+  // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): the lambda outlives its calls
   cutAtEveryStep(nullptr, journalRecords, [&](Site& s) -> Co<void> {
     co_await s.remove(0, how);
     s.model[0].topic = topic;
@@ -364,6 +366,7 @@ TEST_CASE("journal: what bypasses it") {
 TEST_CASE("journal: a torn last frame is dropped, but not once the node has been idle") {
   for (const bool wasIdle : {false, true}) {
     Site site;
+    // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): the lambda outlives its calls
     CHECK(site.live(Then::kill, [&](Site& s) -> Co<void> {
       co_await journalRecords(s);
       co_await s.append(0);
@@ -459,6 +462,7 @@ TEST_CASE("journal: a failed sync takes the directory offline, and the next star
   for (uint64_t seed = 1; seed <= 4; ++seed) {
     Site site(seed);
     site.options.checkpointAge = 300ms;
+    // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): the lambda outlives its calls
     const std::string ended = site.live(Then::kill, [&](Site& s) -> Co<void> {
       co_await journalRecords(s);
       failOnce(s, DiskOperation::sync, file, error);
@@ -499,6 +503,7 @@ TEST_CASE("journal: without space or descriptors for it, logs sync their own fil
   SUBCASE("no descriptor") { isMade = false, failing = DiskOperation::open, error = EMFILE; }
   for (const bool recovers : {false, true}) {
     Site site;
+    // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): the lambda outlives its calls
     CHECK(site.live(Then::crash, [&](Site& s) -> Co<void> {
       if (isMade) co_await journalRecords(s);
       s.disk.setFault([&](DiskOperation operation, const std::string& path) {

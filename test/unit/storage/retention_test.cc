@@ -57,6 +57,7 @@ TEST_CASE("log: an emptied log keeps the producers and epochs that it was given"
     CHECK(log.producers()[0].lastSequence == 0);
     return kj::READY_NOW;
   };
+  // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): the lambda outlives its calls
   CHECK(site.live(JournalSite::Then::crash, [&](JournalSite& s) -> Co<void> {
     co_await s.open(0);
     co_await s.open(1);
