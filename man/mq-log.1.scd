@@ -12,6 +12,9 @@ mq-log - inspect the log files in a data directory
 *mq-log-grep*(1)
 	Search the record values in log files.
 
+*mq-log-replay*(1)
+	Copy the journal of a crashed node into its segments.
+
 *mq-log-stat*(1)
 	Count the segments, batches and records of each partition.
 

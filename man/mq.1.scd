@@ -10,6 +10,9 @@ mq - a distributed log that speaks Kafka's protocol
 
 # COMMANDS
 
+*mq-acl*(1)
+	Manage who may do what.
+
 *mq-bench*(1)
 	Measure produce, consume and end-to-end latency.
 
@@ -52,23 +55,38 @@ mq - a distributed log that speaks Kafka's protocol
 *mq-log*(1)
 	Inspect the log files in a data directory.
 
+*mq-plugin*(1)
+	List, check and create plugins.
+
 *mq-produce*(1)
 	Write records from stdin or files to a topic.
 
 *mq-profile*(1)
 	Save connection settings and switch between clusters.
 
+*mq-quota*(1)
+	Limit the throughput, requests and connections of clients.
+
 *mq-reassign*(1)
 	Move partition replicas between brokers.
 
+*mq-security*(1)
+	Create certificates and settings for a secured cluster.
+
 *mq-serve*(1)
 	Run a node.
+
+*mq-tier*(1)
+	Inspect tiered storage, and restore from it.
 
 *mq-topic*(1)
 	Create, list, describe, alter and delete topics.
 
 *mq-txn*(1)
 	Inspect and abort transactions.
+
+*mq-user*(1)
+	Manage the users who log in with a password.
 
 *mq-version*(1)
 	Print the version.
@@ -84,11 +102,26 @@ mq - a distributed log that speaks Kafka's protocol
 *mq-delivery*(7)
 	At-most-once, at-least-once and exactly-once delivery.
 
+*mq-health*(7)
+	The conditions that make a cluster unhealthy.
+
 *mq-kafka*(7)
 	Differences from Apache Kafka, and moving data between the two.
 
+*mq-plugin*(7)
+	Writing, installing and configuring plugins.
+
 *mq-recovery*(7)
 	Back up and restore a node, and rebuild a lost quorum.
+
+*mq-s3*(7)
+	Connect tiered storage to S3 or to a directory.
+
+*mq-security*(7)
+	Secure a cluster with TLS, logins, ACLs and quotas.
+
+*mq-tiering*(7)
+	Keep old records in S3 or in a directory.
 
 *mq-upgrading*(7)
 	Upgrade a cluster without downtime, and what stays compatible.
@@ -113,14 +146,8 @@ mq - a distributed log that speaks Kafka's protocol
 *mq-profiles*(7)
 	How a command chooses its cluster.
 
-*mq-security*(7)
-	Authenticating to a cluster.
-
 *mq-service*(7)
 	Running a node under systemd.
-
-*mq-health*(7)
-	The conditions that make a cluster unhealthy.
 
 *mq-exit-codes*(7)
 	Exit codes of all commands.

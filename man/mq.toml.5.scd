@@ -36,8 +36,9 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 - The first listener in controller.listener.names is peer.listen. A node without such a listener uses port 9093 of its
   advertised host, unless peer.listen is set. The other listeners are for clients.
 - Keys that have no meaning in mq are ignored and listed once at the start.
-- mq has no TLS, SASL or authorization. A listener that is not PLAINTEXT, or a key that configures security or an
-  access policy, stops the start.
+- A controller listener with SSL means peer.tls=require, and its TLS settings apply to peer.listen.
+- A key that configures security or an access policy that mq does not have stops the start. Keys and certificates must
+  be PEM. See *mq-security*(7).
 
 # THIS NODE
 
@@ -173,6 +174,222 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 
 	Allowed: a whole number, at least 1. Default: 2000.
 
+# SECURITY OF PORTS
+
+*listener.security.protocol.map*
+	Security protocol of each client listener. Once any security setting is given, a listener that is
+	named after a protocol uses that protocol unless it is listed here. To give a TLS or SASL setting
+	for one listener, put listener.name.NAME. before it.
+
+	Allowed: a list of NAME:PROTOCOL, where PROTOCOL is one of PLAINTEXT, SSL, SASL\_PLAINTEXT, SASL\_SSL.
+	Default: empty.
+
+*peer.tls*
+	Mutual TLS between nodes. require: TLS only. accept and call are the steps of a rolling migration:
+	both accept plaintext and TLS, accept connects in plaintext, and call connects with TLS. To give a
+	TLS setting for this port, put peer. before it, as in peer.ssl.truststore.location. Peers need an
+	authority that issues no client certificates.
+
+	Allowed: one of off, accept, call, require. Default: off.
+
+*http.tls*
+	Whether http.listen serves HTTPS. To give a TLS setting for this port, put http. before it, as in
+	http.ssl.keystore.location.
+
+	Allowed: true or false. Default: false.
+
+*ssl.reload.interval.ms*
+	Interval at which key and certificate files are checked for changes. New connections use the new
+	files.
+
+	Allowed: a number of milliseconds, at least 100. Default: 2000.
+
+*connection.authentication.timeout.ms*
+	Time in which a new connection must complete its TLS handshake and its SASL login.
+
+	Allowed: a number of milliseconds, at least 100. Default: 10000.
+
+*connection.failed.authentication.delay.ms*
+	Time by which the response to a failed login is delayed.
+
+	Allowed: a number of milliseconds, at least 0. Default: 100.
+
+# TLS
+
+*ssl.keystore.type*
+	Format of the keystore.
+
+	Allowed: PEM; `openssl pkcs12 -nodes` converts a PKCS12 store. Default: PEM.
+
+*ssl.keystore.location*
+	File with the private key and the certificate chain of this node. It is reloaded when it changes.
+
+	Allowed: text. Default: empty.
+
+*ssl.keystore.key*
+	Private key as PEM text, instead of ssl.keystore.location.
+
+	Allowed: text, which is never shown. Default: empty.
+
+*ssl.keystore.certificate.chain*
+	Certificate chain for ssl.keystore.key as PEM text, with this node's certificate first.
+
+	Allowed: text, which is never shown. Default: empty.
+
+*ssl.key.password*
+	Password of the private key, if it is encrypted.
+
+	Allowed: text, which is never shown. Default: empty.
+
+*ssl.truststore.type*
+	Format of the truststore.
+
+	Allowed: PEM; `openssl pkcs12 -nodes` converts a PKCS12 store. Default: PEM.
+
+*ssl.truststore.location*
+	File with the authorities whose client certificates are accepted. It is reloaded when it changes.
+
+	Allowed: text. Default: empty.
+
+*ssl.truststore.certificates*
+	The authorities as PEM text, instead of ssl.truststore.location.
+
+	Allowed: text, which is never shown. Default: empty.
+
+*ssl.enabled.protocols*
+	Accepted versions of TLS.
+
+	Allowed: a list of TLSv1.2, TLSv1.3. Default: TLSv1.2,TLSv1.3.
+
+*ssl.cipher.suites*
+	Accepted cipher suites by their IANA names, the preferred one first. Empty: AES-GCM and
+	ChaCha20-Poly1305 with forward secrecy.
+
+	Allowed: a list. Default: empty.
+
+*ssl.client.auth*
+	Whether clients must present a certificate. On a SASL\_SSL listener and on http.listen, it applies
+	only with that port's prefix.
+
+	Allowed: one of none, requested, required. Default: none.
+
+*ssl.principal.mapping.rules*
+	Rules that turn the subject of a client certificate into a user name, as
+	RULE:PATTERN/REPLACEMENT/\[L|U] or DEFAULT (the whole subject), separated by commas. The first rule
+	whose pattern matches the whole subject applies. If none matches, the client is refused.
+
+	Allowed: text. Default: DEFAULT.
+
+# SASL
+
+*sasl.enabled.mechanisms*
+	Mechanisms with which clients can log in. PLAIN checks the password against the user's SCRAM
+	credentials.
+
+	Allowed: a list of PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER. Default:
+	SCRAM-SHA-256,SCRAM-SHA-512.
+
+*sasl.server.max.receive.size*
+	Maximum size in bytes of a request before the login.
+
+	Allowed: a whole number, at least 1024. Default: 65536.
+
+*connections.max.reauth.ms*
+	Time after which a client must log in again on the same connection. 0: a login with a password does
+	not expire.
+
+	Allowed: a number of milliseconds, at least 0. Default: 0.
+
+*sasl.authenticator.plugin*
+	Name of the plugin that checks PLAIN passwords and OAUTHBEARER tokens. Empty: the node checks them.
+
+	Allowed: text. Default: empty.
+
+*sasl.oauthbearer.jwks.endpoint.url*
+	URL (https, http or file) of the key set that verifies OAUTHBEARER tokens.
+
+	Allowed: text. Default: empty.
+
+*sasl.oauthbearer.jwks.endpoint.ca.location*
+	PEM file with the authorities that verify the host of the key set. Empty: the system's authorities.
+
+	Allowed: text. Default: empty.
+
+*sasl.oauthbearer.jwks.endpoint.refresh.ms*
+	Interval at which the key set is fetched again.
+
+	Allowed: a number of milliseconds, at least 100. Default: 3600000.
+
+*sasl.oauthbearer.expected.issuer*
+	Value that the iss claim of a token must have. Required for OAUTHBEARER.
+
+	Allowed: text. Default: empty.
+
+*sasl.oauthbearer.expected.audience*
+	The aud claim of a token must contain one of these values. Required for OAUTHBEARER.
+
+	Allowed: a list. Default: empty.
+
+*sasl.oauthbearer.sub.claim.name*
+	Claim of a token that contains the user name.
+
+	Allowed: text that is not empty. Default: sub.
+
+*sasl.oauthbearer.clock.skew.seconds*
+	Allowed difference between the clocks of the token's issuer and of this node.
+
+	Allowed: a number of seconds, at least 0. Default: 30.
+
+# USERS, ACLS AND QUOTAS
+
+*bootstrap.admin.file*
+	File that contains USER:PASSWORD of the first user, who is created once per cluster. If the file
+	does not exist, the active controller generates a password and writes the file. List the user in
+	super.users.
+
+	Allowed: text. Default: empty.
+
+*authorizer.class.name*
+	StandardAuthorizer, with or without the package org.apache.kafka.metadata.authorizer, turns ACLs on.
+	Empty: every client may do everything.
+
+	Allowed: text. Default: empty.
+
+*super.users*
+	Principals that may do everything, whatever the ACLs say. Use the same value on every node.
+
+	Allowed: principals separated by semicolons, as in User:ann;User:bob. Default: empty.
+
+*allow.everyone.if.no.acl.found*
+	Whether every client may use a resource that no ACL matches.
+
+	Allowed: true or false. Default: false.
+
+*quota.window.num*
+	Number of samples over which the rates of client quotas are measured.
+
+	Allowed: a whole number from 1 to 3600. Default: 11.
+
+*quota.window.size.seconds*
+	Length of one sample of a client quota.
+
+	Allowed: a number of seconds from 1 to 86400. Default: 1.
+
+*controller.quota.window.num*
+	Number of samples whose controller\_mutation\_rate a client may use in one burst.
+
+	Allowed: a whole number from 1 to 3600. Default: 11.
+
+*controller.quota.window.size.seconds*
+	Length of one sample of controller\_mutation\_rate.
+
+	Allowed: a number of seconds from 1 to 86400. Default: 1.
+
+*max.connection.creation.rate*
+	Maximum number of new client connections per second. Above it, the broker accepts them more slowly.
+
+	Allowed: a whole number, at least 0. Default: 2147483647. Live.
+
 # TOPICS
 
 *auto.create.topics.enable*
@@ -225,6 +442,13 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 	Maximum number of disk syncs that run in parallel.
 
 	Allowed: a whole number from 1 to 64. Default: 4.
+
+*log.journal.bytes*
+	Maximum size of the journal, which makes the appends of all partitions durable with one synced
+	write. It grows on demand, to at most 5% of the file system. Values below 65536 count as 65536. 0
+	turns the journal off, so that each acknowledgement waits for a sync of its own partition.
+
+	Allowed: a number of bytes, at least 0. Default: 1073741824.
 
 *log.open.files.max*
 	Maximum number of data files that are kept open; others are opened on demand. It is lowered to a
@@ -368,6 +592,76 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 	further behind.
 
 	Allowed: a whole number from 1 to 100. Default: 50. Live.
+
+# TIERED STORAGE
+
+*remote.log.storage.url*
+	The store of tiered topics: s3://BUCKET/PREFIX, file:///DIR, or a URL that another plugin serves.
+	Every node of the cluster needs the same value. Empty: tiered storage is off.
+
+	Allowed: text, at most 1024 bytes. Default: empty.
+
+*remote.log.manager.copy.max.bytes.per.second*
+	Maximum rate of this broker's uploads to the store.
+
+	Allowed: a number of bytes, at least 1. Default: 9223372036854775807. Live.
+
+*remote.log.manager.fetch.max.bytes.per.second*
+	Maximum rate of this broker's downloads from the store.
+
+	Allowed: a number of bytes, at least 1. Default: 9223372036854775807. Live.
+
+*remote.log.cache.bytes*
+	Disk space in the data directory for downloaded records that consumers are reading.
+
+	Allowed: a number of bytes, at least 1048576. Default: 1073741824. Live.
+
+*remote.log.request.timeout.ms*
+	Time limit of one request to the store. Each MiB of the request adds a second.
+
+	Allowed: a number of milliseconds, at least 1. Default: 30000. Live.
+
+*remote.list.offsets.request.timeout.ms*
+	Time limit of a search by timestamp in the store, for clients that do not send one.
+
+	Allowed: a number of milliseconds, at least 1. Default: 30000. Live.
+
+*remote.log.manager.task.interval.ms*
+	How often tiered partitions are checked for segments to upload and for retention.
+
+	Allowed: a number of milliseconds, at least 1. Default: 1000. Live.
+
+*remote.log.manager.task.retry.backoff.ms*
+	Wait before a failed upload is tried again. It doubles with each further failure.
+
+	Allowed: a number of milliseconds, at least 1. Default: 500. Live.
+
+*remote.log.manager.task.retry.backoff.max.ms*
+	Longest wait before a failed upload is tried again.
+
+	Allowed: a number of milliseconds, at least 1. Default: 10000. Live.
+
+*remote.log.sweep.interval.ms*
+	How often a leader lists the objects of its partition to delete those that an interrupted upload
+	left behind. It also does so when it becomes the leader and after a failed upload.
+
+	Allowed: a number of milliseconds, at least 1. Default: 3600000. Live.
+
+*remote.log.metadata.backup.interval.ms*
+	How often the topics, settings, ACLs and group offsets are copied to the store, if they have
+	changed. mq tier restore needs that copy.
+
+	Allowed: a number of milliseconds, at least 1. Default: 10000. Live.
+
+*remote.log.object.bytes*
+	Maximum size of an object in the store. A larger segment is split between batches.
+
+	Allowed: a number of bytes from 1 to 134217728. Default: 134217728. Live.
+
+*remote.log.chunk.bytes*
+	Size of the parts in which a new object is later downloaded and cached.
+
+	Allowed: a number of bytes from 1 to 4194304. Default: 4194304. Live.
 
 # CONSUMER GROUPS
 
@@ -559,6 +853,20 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 
 	Allowed: a number of bytes, at least 1. Default: 10485760. Live.
 
+# PLUGINS
+
+*plugin.dir*
+	Directory whose .so files are loaded as plugins at start. Empty: plugins/ beside the executable if
+	it exists, otherwise mq/plugins in the library directory of the installation. A table \[plugins.NAME]
+	holds the settings of one plugin. See mq-plugin(7).
+
+	Allowed: text. Default: empty.
+
+*plugin.call.timeout.ms*
+	Time allowed for loading a plugin and for each call of a retention policy.
+
+	Allowed: a number of milliseconds from 100 to 3600000. Default: 10000.
+
 # METRICS
 
 *metrics.series.max*
@@ -588,11 +896,6 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 
 	Allowed: a whole number, at least 1. Default: 10. Live.
 
-*max.connection.creation.rate*
-	No effect: mq limits the number of connections, not the rate of new ones.
-
-	Allowed: a whole number, at least 0. Default: 2147483647. Live.
-
 *replica.alter.log.dirs.io.max.bytes.per.second*
 	No effect: a node has one data directory.
 
@@ -614,52 +917,42 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 	Allowed: a number of bytes, at least 524288. Default: 1048588. Live.
 
 *follower.fetch.last.tiered.offset.enable*
-	No effect: mq has no tiered storage.
+	No effect: a new replica of a tiered partition always starts after the last tiered offset.
 
 	Allowed: true or false. Default: false. Live.
 
 *remote.fetch.max.wait.ms*
-	No effect: mq has no tiered storage.
+	No effect: a download continues when the fetch that started it times out.
 
 	Allowed: a number of milliseconds, at least 1. Default: 500. Live.
 
-*remote.list.offsets.request.timeout.ms*
-	No effect: mq has no tiered storage.
-
-	Allowed: a number of milliseconds, at least 1. Default: 30000. Live.
-
 *remote.log.index.file.cache.total.size.bytes*
-	No effect: mq has no tiered storage.
+	No effect: remote.log.cache.bytes limits the cache of tiered storage.
 
 	Allowed: a number of bytes, at least 1. Default: 1073741824. Live.
 
-*remote.log.manager.copy.max.bytes.per.second*
-	No effect: mq has no tiered storage.
-
-	Allowed: a number of bytes, at least 1. Default: 9223372036854775807. Live.
-
-*remote.log.manager.fetch.max.bytes.per.second*
-	No effect: mq has no tiered storage.
-
-	Allowed: a number of bytes, at least 1. Default: 9223372036854775807. Live.
-
 *remote.log.manager.copier.thread.pool.size*
-	No effect: mq has no tiered storage.
+	No effect: tiered storage has fixed pools for uploads and downloads.
 
 	Allowed: a whole number, at least 1. Default: 10. Live.
 
 *remote.log.manager.expiration.thread.pool.size*
-	No effect: mq has no tiered storage.
+	No effect: tiered storage has fixed pools for uploads and downloads.
 
 	Allowed: a whole number, at least 1. Default: 10. Live.
 
 *remote.log.manager.follower.thread.pool.size*
-	No effect: mq has no tiered storage.
+	No effect: tiered storage has fixed pools for uploads and downloads.
 
 	Allowed: a whole number, at least 1. Default: 2. Live.
 
+*remote.log.storage.system.enable*
+	No effect: remote.log.storage.url turns tiered storage on.
+
+	Allowed: true or false. Default: false. Live.
+
 *remote.log.reader.threads*
-	No effect: mq has no tiered storage.
+	No effect: tiered storage has fixed pools for uploads and downloads.
 
 	Allowed: a whole number, at least 1. Default: 10. Live.
 
@@ -828,24 +1121,26 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 	Allowed: a number of milliseconds, at least 0. Default: 86400000. Live.
 
 *log.local.retention.ms*
-	No effect without tiered storage. The local part of retention.ms. -2: all of it; -1: no limit.
+	In a tiered topic, the local copy of an uploaded segment is deleted when its newest record is older
+	than this. -2: the value of retention.ms; -1: no time limit.
 
 	Allowed: a number of milliseconds, at least -2. Default: -2. Live.
 
 *log.local.retention.bytes*
-	No effect without tiered storage. The local part of retention.bytes. -2: all of it; -1: no limit.
+	In a tiered topic, the local copy of an uploaded segment is deleted if the replica still has this
+	size without it. -2: the value of retention.bytes; -1: no size limit.
 
 	Allowed: a number of bytes, at least -2. Default: -2. Live.
 
 *log.remote.copy.lag.ms*
-	No effect without tiered storage. Age at which a segment is copied. -1: at the end of its local
-	retention.
+	A sealed segment is uploaded when its newest record is this old, or when remote.copy.lag.bytes is
+	reached. 0: at once; -1: the local retention time.
 
 	Allowed: a number of milliseconds, at least -1. Default: 0. Live.
 
 *log.remote.copy.lag.bytes*
-	No effect without tiered storage. A segment is copied once this many bytes follow it. -1: the local
-	retention size.
+	A sealed segment is uploaded when this many bytes follow it, or when remote.copy.lag.ms is reached.
+	0: at once; -1: the local retention size.
 
 	Allowed: a number of bytes, at least -1. Default: -1. Live.
 
@@ -1023,6 +1318,13 @@ Set these with *mq topic create -c* or *mq topic alter -c*. Changes take effect 
 	Allowed: a number of bytes, at least -1. Default: -1. Broker setting for the default:
 	log.retention.bytes.
 
+*retention.policy*
+	Retention policy of a plugin, as NAME or NAME:ARGUMENT. It can delete records earlier or keep them
+	longer than retention.ms and retention.bytes. consumed:GROUP,GROUP deletes what all these groups
+	have consumed. While the policy is missing or fails, retention deletes nothing. Empty: no policy.
+
+	Allowed: text, at most 4096 bytes. Default: empty.
+
 *min.cleanable.dirty.ratio*
 	A partition is compacted when at least this fraction of its log is uncompacted.
 
@@ -1049,42 +1351,53 @@ Set these with *mq topic create -c* or *mq topic alter -c*. Changes take effect 
 	log.cleaner.delete.retention.ms.
 
 *remote.storage.enable*
-	Whether segments are copied to tiered storage. mq has no tiered storage and refuses true.
+	Whether sealed segments are copied to the store that remote.log.storage.url names. retention.ms and
+	retention.bytes then apply to the whole partition, local and remote.
 
 	Allowed: true or false. Default: false.
 
 *local.retention.ms*
-	No effect without tiered storage. The local part of retention.ms. -2: all of it; -1: no limit.
+	In a tiered topic, the local copy of an uploaded segment is deleted when its newest record is older
+	than this. -2: the value of retention.ms; -1: no time limit.
 
 	Allowed: a number of milliseconds, at least -2. Default: -2. Broker setting for the default:
 	log.local.retention.ms.
 
 *local.retention.bytes*
-	No effect without tiered storage. The local part of retention.bytes. -2: all of it; -1: no limit.
+	In a tiered topic, the local copy of an uploaded segment is deleted if the replica still has this
+	size without it. -2: the value of retention.bytes; -1: no size limit.
 
 	Allowed: a number of bytes, at least -2. Default: -2. Broker setting for the default:
 	log.local.retention.bytes.
 
 *remote.log.copy.disable*
-	No effect without tiered storage. Stops the copying of segments.
+	Stops the uploads of a tiered topic. Records in the store stay readable until retention deletes
+	them.
 
 	Allowed: true or false. Default: false.
 
 *remote.log.delete.on.disable*
-	No effect without tiered storage. Whether disabling tiered storage deletes the copied segments.
+	Permits remote.storage.enable=false while the store holds records of the topic. Those that are not
+	on a local disk are then lost.
+
+	Allowed: true or false. Default: false.
+
+*remote.log.recall*
+	Stops the uploads of a tiered topic, copies its records back to every replica, and then deletes them
+	from the store. mq tier recall sets it.
 
 	Allowed: true or false. Default: false.
 
 *remote.copy.lag.ms*
-	No effect without tiered storage. Age at which a segment is copied. -1: at the end of its local
-	retention.
+	A sealed segment is uploaded when its newest record is this old, or when remote.copy.lag.bytes is
+	reached. 0: at once; -1: the local retention time.
 
 	Allowed: a number of milliseconds, at least -1. Default: 0. Broker setting for the default:
 	log.remote.copy.lag.ms.
 
 *remote.copy.lag.bytes*
-	No effect without tiered storage. A segment is copied once this many bytes follow it. -1: the local
-	retention size.
+	A sealed segment is uploaded when this many bytes follow it, or when remote.copy.lag.ms is reached.
+	0: at once; -1: the local retention size.
 
 	Allowed: a number of bytes, at least -1. Default: -1. Broker setting for the default:
 	log.remote.copy.lag.bytes.

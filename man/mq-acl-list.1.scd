@@ -1,0 +1,93 @@
+mq-acl-list(1)
+
+# NAME
+
+mq-acl-list - list ACLs
+
+# SYNOPSIS
+
+*mq acl list* \[options]
+
+# DESCRIPTION
+
+With a resource, the list has every ACL that applies to it: by its name, by a prefix or by '\*'.
+
+# OPTIONS
+
+*--principal*, *--user* USER
+	the principal of rules of both kinds (may be repeated)
+
+*--allow-principal*, *--allow* USER
+	the principal of Allow rules: app, User:app, or '\*' for all (may be repeated)
+
+*--deny-principal*, *--deny* USER
+	the principal of Deny rules (may be repeated)
+
+*--allow-host* ADDRESS
+	the client address of the Allow rules, or a range such as 10.0.0.0/24 (may be repeated)
+
+*--deny-host* ADDRESS
+	the client address or range of the Deny rules (may be repeated)
+
+*--prefix*
+	the names of the resources are prefixes
+
+*--resource-pattern-type* TYPE
+	literal or prefixed; to select ACLs, also any or match
+
+*-t*, *--topic* NAME
+	a topic (may be repeated)
+
+*-g*, *--group* ID
+	a consumer group (may be repeated)
+
+*--transactional-id* ID
+	a transactional id (may be repeated)
+
+*--cluster*
+	the cluster
+
+*--operation*, *--op* NAME,...
+	Read, Write, Create, Delete, Alter, Describe, DescribeConfigs, AlterConfigs, ClusterAction, IdempotentWrite or All (may be repeated)
+
+*--producer*
+	Write, Describe and Create on the topics; Write and Describe on the transactional ids
+
+*--consumer*
+	Read and Describe on the topics; Read on the groups
+
+*--format* text|json|yaml|csv
+	output format (default text)
+
+*-J*, *--json*
+	print JSON lines
+
+*--no-headers*
+	omit the column headers
+
+*-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
+	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
+
+*--request-timeout* TIME
+	how long to wait for a connection or a response (default 10s; a bare number is ms)
+
+*--profile* PROFILE
+	use the brokers and properties of this profile (mq help profiles)
+
+*--command-config* FILE
+	read client properties from this file, with Java's or librdkafka's names; flags and -X override it
+
+*-X*, *--property* KEY=VALUE
+	set a client property; -X list lists the properties, -X dump shows those that are set (may be repeated)
+
+*-v*, *--verbose*
+	log each request to stderr
+
+# EXAMPLES
+
+*mq acl list --topic orders*
+	show who may use a topic
+
+# SEE ALSO
+
+*mq*(1), *mq-acl*(1)
