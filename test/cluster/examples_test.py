@@ -7,6 +7,7 @@ import concurrent.futures
 import contextlib
 import pathlib
 import re
+import shutil
 import signal
 import subprocess
 import sys
@@ -14,7 +15,9 @@ import sys
 from node import ROOT, Node
 from quorum import Quorum
 from shell import Shell, Terminal
+from tier_test import Store
 from transactional import Producer
+from wire import eventually
 
 SETTINGS = ("--set", "group.initial.rebalance.delay.ms=0", "--set", "offsets.topic.num.partitions=1", "--set", "durability=page-cache")
 ACLS = ("--set", "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "--set", "super.users=User:ANONYMOUS")
@@ -54,6 +57,11 @@ def open_transaction(node):
     return producer.id
 
 
+def upload_orders(sh, store):
+    sh("mq config set -t orders remote.storage.enable=true segment.ms=100")
+    assert eventually(lambda: len(store.objects("*.snapshot")) == 4 and list(store.path.glob("*/cluster/*")), 30)
+
+
 def run_page(page):
     name = page.name.split(".")[0]
     with contextlib.ExitStack() as stack:
@@ -63,6 +71,9 @@ def run_page(page):
             cluster.add(4)
             for each in cluster.nodes.values():
                 stack.callback(each.kill)  # sooner than handing over
+        elif name.startswith("mq-tier"):
+            store = stack.enter_context(Store())
+            node, replicas = stack.enter_context(Node(*SETTINGS, *store.arguments)), 1
         else:
             node, replicas = stack.enter_context(Node(*SETTINGS, *(ACLS if name.startswith("mq-acl") else ()))), 1
         stack.push(lambda failure, *_: failure and print(f"{name}: the node (exit {node.process.poll()}):\n{node.log()}"))
@@ -73,11 +84,21 @@ def run_page(page):
             sh("mq reassign move orders --to 1,2,3 --wait 60")
             cluster[4].process.send_signal(signal.SIGSTOP)
             sh("mq reassign move orders --to 1,2,4")
+        if name.startswith("mq-tier"):
+            upload_orders(sh, store)
+        if name == "mq-tier-restore":
+            node.stop()
+        if name == "mq-log-replay":
+            node.kill()
         sh(BEFORE.get(name, ":"))
         for line in examples(page):
             line = line.replace("-b broker.example.org:9092", f"-b {node.address}")
             if name.startswith("mq-txn"):  # --force: this one does not hang, its coordinator knows it
                 line = line.replace("--producer 1042", f"--force --producer {open_transaction(node)}")
+            if name == "mq-tier-restore":  # its examples are alternatives, so each gets a new cluster and a copy of the store
+                copy = stack.enter_context(Store())
+                shutil.copytree(store.path, copy.path, dirs_exist_ok=True)
+                sh.environment["MQ_BROKERS"] = stack.enter_context(Node(*SETTINGS, *copy.arguments)).address
             terminal = Terminal(sh, line)
             sign = next((sign for pattern, sign in ENDLESS.items() if re.search(pattern, line)), None)
             if sign:

@@ -5,7 +5,7 @@ from node import ROOT
 
 # What follows "mq" where it is a word of a sentence.
 PROSE = {"knows", "do", "does", "data", "can", "speaks", "remember", "that", "always", "and", "brokers", "cannot", "computes", "handshake",
-         "has", "it", "limits", "needs", "node", "nodes", "reserves", "supports", "did", "reads", "or"}
+         "has", "it", "limits", "needs", "node", "nodes", "reserves", "supports", "did", "reads", "or", "checkout"}
 LITERAL = r'"((?:[^"\\\n]|\\.)*)"'
 
 HELP_FILES = {"help_topics.cc", "help_text.cc", "manual.cc", "reference.cc"}

@@ -178,6 +178,10 @@ QUIET = {
     "mq_transaction_partitions_loading": "once a node is up it is 0",
     "mq_transaction_records_skipped": "records of another version: coordinator/transaction_records_test",
     "mq_transactions_ending": "until the markers are written: scenario/transactions",
+    **{name: "needs logins: sasl_test, oauth_test" for name in catalog() if name.startswith(("mq_login", "mq_jwks_"))},
+    **{name: "needs a quota: quota_test" for name in catalog() if name.startswith("mq_quota_")},
+    **dict.fromkeys(["mq_journal_checkpoints", "mq_journal_replayed_bytes"], "after 30 s, or a crash: journal_test"),
+    **dict.fromkeys(["mq_plugin_call_failures", "mq_plugin_calls_hung", "mq_plugin_failing"], "retention_policy_test"),
     **{name: "needs a store: tier_test" for name in catalog() if name.startswith("mq_tier_")},
 }
 
