@@ -21,6 +21,8 @@ uint8_t* writableBytes(std::string& text) { return reinterpret_cast<uint8_t*>(te
 
 std::optional<std::string> decodeWith(decltype(cjose_base64_decode)* decode, std::string_view text) {
   if (text.empty()) return "";
+  // No encoding ends with a single character of a group of four. cjose aborts the process on one.
+  if (text.substr(0, text.find('=')).size() % 4 == 1) return std::nullopt;
   uint8_t* bytes = nullptr;
   size_t size = 0;
   if (!decode(text.data(), text.size(), &bytes, &size, nullptr)) return std::nullopt;

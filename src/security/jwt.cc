@@ -23,6 +23,9 @@ constexpr size_t kRsaBitsMin = 2048;
 constexpr size_t kTokenUserBytesMax = 1024;
 constexpr double kClaimSecondsMax = 253402300799;  // the end of the year 9999
 
+// cjose aborts on some invalid base64, so these values and the parts of a token are checked first.
+constexpr const char* kKeyParameters[] = {"n", "e", "x", "y", "d", "p", "q", "dp", "dq", "qi"};
+
 struct SignatureAlgorithm {
   std::string_view name;
   size_t curveBits;  // 0: RSA
@@ -138,6 +141,8 @@ Result<KeySet> KeySet::parse(std::string_view json) {
     const bool isRsa = field("kty") == "RSA";
     if ((!isRsa && field("kty") != "EC") || (!field("use").empty() && field("use") != "sig")) continue;
     if (field(isRsa ? "n" : "x").empty() || field(isRsa ? "e" : "y").empty()) continue;
+    auto isEncoded = [&](const char* name) { return fromBase64Url(field(name)).has_value(); };
+    if (!std::ranges::all_of(kKeyParameters, isEncoded)) continue;
     auto key = std::make_shared<Key>();
     key->jwk.reset(cjose_jwk_import_json(entry, nullptr));
     if (!key->jwk) continue;
@@ -160,6 +165,9 @@ Result<Identity> KeySet::verify(std::string_view token, const TokenRules& rules,
   if (!header) return header.failure();
   if (!hasKeyFor(*header)) {
     return badToken("the JWKS has no {} key with the id (kid) {}", header->algorithm, quoteShort(header->keyId));
+  }
+  for (std::string_view rest = token; !rest.empty();) {
+    if (!fromBase64Url(takeField(rest, '.'))) return badToken("the token is not a signed JWT");
   }
   KJ_DEFER(ERR_clear_error());
   cjose_err error{};
