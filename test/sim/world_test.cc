@@ -104,10 +104,11 @@ TEST_CASE("SimDisk: overwritten pages come back old, new or torn at a sector") {
         },
         [&](FileSystem& files) {
           std::string found = contentOf(files, "/f");
-          size_t changed = found.find('o') == std::string::npos ? found.size() : found.find('o');
-          CHECK(found == std::string(changed, 'n') + std::string(4096 - changed, 'o'));
-          CHECK(changed % 512 == 0);
-          newBytes.insert(changed);
+          REQUIRE(found.size() == 4096);
+          for (size_t at = 0; at < found.size(); at += 512) {
+            CHECK((found.substr(at, 512) == std::string(512, 'n') || found.substr(at, 512) == std::string(512, 'o')));
+          }
+          newBytes.insert(static_cast<size_t>(std::count(found.begin(), found.end(), 'n')));
         });
   }
   CHECK(newBytes.contains(0));

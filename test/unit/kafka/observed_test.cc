@@ -31,8 +31,6 @@ const std::map<std::string, std::string> kDifferent = {
     {"invalid-utf8",
      "Kafka answers with U+FFFD in the name, we with the bytes as they came; both say INVALID_TOPIC_EXCEPTION"},
 };
-// APIs that are not served: the connection closes.
-const std::set<std::string> kNotServed = {"saslhandshake-on-plaintext", "saslauthenticate-on-plaintext"};
 // Values that differ from run to run or from node to node.
 const std::set<std::string> kVarying = {"host",
                                         "leader",
@@ -140,10 +138,6 @@ TEST_CASE("Observed: raw requests are answered as Kafka 4.4 answers them") {
       } else {
         client.send(bytes);
       }
-    }
-    if (kNotServed.contains(name)) {
-      CHECK(client.closes());
-      continue;
     }
     for (const Json& got : one["got"]) {
       if (got == "closed") {

@@ -587,7 +587,8 @@ TEST_CASE("Server: bytes that are no greeting cost a line, and nothing else") {
       } catch (const kj::Exception&) {
       }
       CHECK(answer == "");
-      co_await site.until([&] { return site.server->figures().broken == 1; });
+      const Server::Figures& figures = site.server->figures();
+      co_await site.until([&] { return (bytes[0] == '\x16' ? figures.refused : figures.broken) == 1; });  // a TLS hello
       co_await site.until([&] { return site.server->connectionCount() == 0; });
       Link link(shard, site.calling, site.target(), {});
       co_await site.until([&] { return link.isUp(); });

@@ -224,6 +224,8 @@ TEST_CASE("Healer: a leader with a bad batch that nobody else has got hands over
     w.isolate(1);
     auto sent = w.produce(1, 5);
     co_await w.sleep(100ms);
+    w.produce(1, 5);  // the last write would be sent from memory
+    co_await w.sleep(100ms);
     flip(w, 1, kBatches);
     w.heal();
     co_await w.sleep(10s);
