@@ -195,12 +195,14 @@ Co<void> LogDurability::syncAll() {
 }
 
 void LogDurability::truncateTo(Offset end) {
+  takenEnd_ = std::min(takenEnd_, end);  // a sync under way does not cover the records that get these offsets next
   syncedEnd_ = std::min(syncedEnd_, end);
   durableEnd_ = std::min(durableEnd_, end);
   held_.reset();
 }
 
 void LogDurability::restartAt(Offset offset) {
+  takenEnd_ = std::min(takenEnd_, offset);
   syncedEnd_ = durableEnd_ = offset;
   held_.reset();
 }
