@@ -88,11 +88,4 @@ Co<std::vector<Result<std::vector<metadata::Acl>>>> deleteAcls(Context& context,
   co_return results;
 }
 
-Result<security::Decision> checkAccess(Context& context, const Principal& principal, const Principal& subject,
-                                       const security::Access& access) {
-  if (auto allowed = context.authorize(principal, security::onCluster(Operation::describe)); !allowed)
-    return allowed.failure();
-  return security::decide(context.authorizer().policy(), *context.image().security().acls, subject, access);
-}
-
 }  // namespace mq::admin

@@ -19,8 +19,4 @@ Co<std::vector<Result<std::vector<metadata::Acl>>>> deleteAcls(Context& context,
                                                                std::vector<metadata::AclFilter> filters,
                                                                bool validateOnly = false);
 
-// Decides whether `subject` has the access, and by which rule.
-Result<security::Decision> checkAccess(Context& context, const Principal& principal, const Principal& subject,
-                                       const security::Access& access);
-
 }  // namespace mq::admin
