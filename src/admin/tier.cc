@@ -21,7 +21,8 @@ Co<std::map<TopicIdPartition, tier::PartitionStatus>> ledTierStatus(Context& con
       std::vector<tier::PartitionStatus> all = tiering->status();
       const std::map<TopicPartition, std::string> problems = tiering->reader().problems();
       for (tier::PartitionStatus& status : all) {
-        if (status.isFailing || !problems.contains(status.name)) continue;
+        // A recalled partition reads nothing from the store any more.
+        if (status.isFailing || status.state == "recalled" || !problems.contains(status.name)) continue;
         status.state = "failing";
         status.problem = problems.at(status.name);
       }

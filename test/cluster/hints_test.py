@@ -310,6 +310,7 @@ def test_tiered_storage():
         kept = {path: path.read_bytes() for path in (missing, damaged)}
         missing.unlink()
         damaged.write_bytes(b"x" * len(kept[damaged]))
+        sh(f"timeout 1 mq consume t -p 0 -o {int(damaged.stem)} -n 1 {at}", 124)  # this failure must not delay the recall
         pasted.append("".join(sh.run(f"mq tier verify {at}", 10)))
         for path, content in kept.items():
             path.write_bytes(content)
