@@ -144,7 +144,10 @@ config::BrokerConfig loadConfig(const Arguments& arguments, const std::string& t
   }
   for (const std::string& set : arguments.all("set")) {
     size_t equals = set.find('=');
-    if (equals == std::string::npos) fail(exitUsage, "--set {}: expected KEY=VALUE", quoteShort(set));
+    if (equals == std::string::npos) {
+      // What follows a wrong separator may be a password.
+      fail(exitUsage, "--set {}: expected KEY=VALUE", quoteShort(set.substr(0, set.find_first_of(": \t"))));
+    }
     input.flags.push_back({set.substr(0, equals), set.substr(equals + 1), "--set"});
   }
   config::BrokerConfig loaded = loadOrComplain(input);

@@ -33,6 +33,13 @@ def one_line(result, *words, code=None):
     assert "terminate called" not in text and "MQ_CHECK" not in text, text
 
 
+def test_a_setting_with_a_wrong_separator_is_named_without_its_value():
+    with Node(start=False) as node:
+        refused = node.mq("serve", "--check-config", "--set", "ssl.key.password:hunter2", check=False)
+        one_line(refused, "ssl.key.password", "KEY=VALUE", code=2)
+        assert "hunter2" not in refused.stderr
+
+
 def test_starts_serves_and_stops_cleanly():
     with Node() as node:
         ready = [json.loads(line) for line in node.log().splitlines() if '"event":"ready"' in line]
