@@ -306,10 +306,10 @@ int runReplay(const Arguments& arguments) {
     fail(exitFailed, "{}", mq::describe(reason));
   }
   if (replayed.damage) {
-    complain(
-        fmt::format("warning: the journal was damaged ({}), so acknowledged records may be lost. What is left of it is "
-                    "in {}/quarantine",
-                    *replayed.damage, directory));
+    complain(fmt::format(
+        "warning: the journal was damaged ({}), so acknowledged records may be lost. Any files left of it are "
+        "in {}/quarantine",
+        *replayed.damage, directory));
   }
   fmt::print(stderr, "replayed {} into {}\n", humanBytes(replayed.bytes), counted(replayed.logs, "partition"));
   return exitDone;
