@@ -103,10 +103,11 @@ def test_a_policy_that_fails_or_hangs_deletes_nothing_and_is_named():
         faults = {"fails": "the database is gone", "bad-status": "not an mq_status", "bad-offset": "below -1", "hangs": "hung"}
         for fault in faults:
             fill(node, fault, f"retention.policy=faulty:{fault}", "retention.ms=1")
+            # The log has only the first failure of an interval, so the other faults begin after this line.
+            assert eventually(lambda: "plugin faulty: decide of fails-0 failed: the database is gone" in node.log_path.read_text(), 60, 0.05)
         assert eventually(lambda: all(reason in items(node, "retention-policy-failed") for reason in faults.values()), 60, 0.2), node.log()
         assert "faulty" in items(node, "plugin-hung") and "faulty" in items(node, "plugin-failing")
         assert plugin_state(node, "faulty")["state"] == "hung"
-        assert "plugin faulty: decide of fails-0 failed: the database is gone" in node.log_path.read_text()
         families = openmetrics.parse(get(node, "/metrics"))
         for name in "mq_plugin_call_failures", "mq_plugin_calls_hung":
             (_, labels, value), = families[name]["samples"]
