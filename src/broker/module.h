@@ -54,5 +54,6 @@ std::unique_ptr<Module> makeReplicationModule(NodeParts& node);
 std::unique_ptr<Module> makeCoordinatorModule(NodeParts& node);
 std::unique_ptr<Module> makeTierModule(NodeParts& node);
 std::unique_ptr<Module> makeKafkaModule(NodeParts& node);
+std::unique_ptr<Module> makeApiModule(NodeParts& node);
 
 }  // namespace mq::broker

@@ -28,6 +28,7 @@ std::vector<ModuleRow> modulesFor(const config::BrokerSettings& settings) {
        {"replication"},
        makeTierModule},
       {"kafka", broker, {"logins", "replication", "coordinator"}, makeKafkaModule},
+      {"api", broker, {"kafka"}, makeApiModule},
   };
 
   std::erase_if(rows, [&](const ModuleRow& row) { return !row.isSelected(settings); });

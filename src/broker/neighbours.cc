@@ -98,6 +98,13 @@ kj::Promise<Result<Buffer>> Neighbours::copy(NodeId node, const replica::CopyReq
   return link->copy(request, kCopyWithin);
 }
 
+kj::Promise<Result<std::string>> Neighbours::callApi(NodeId node, const peer::ApiCall& call, Duration limit) {
+  peer::Link* link = links_.bulk(node);
+  if (link == nullptr)
+    return Result<std::string>(failure(Error::brokerNotAvailable, "The address of broker {} is unknown.", node));
+  return link->callApi(call, limit);
+}
+
 std::optional<Uuid> Neighbours::directoryOf(NodeId node) const {
   const peer::Link* link = links_.control(node);
   if (link == nullptr || !link->isUp() || !link->reached()) return std::nullopt;

@@ -44,6 +44,7 @@ class Neighbours final : public controller::Peers, public coordinator::RemoteCoo
                                                               Duration limit) override;
 
   kj::Promise<Result<Buffer>> copy(NodeId node, const replica::CopyRequest& request);
+  kj::Promise<Result<std::string>> callApi(NodeId node, const peer::ApiCall& call, Duration limit);
 
  private:
   peer::Link& reach(NodeId node);

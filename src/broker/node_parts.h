@@ -21,6 +21,10 @@
 #include "runtime/tls_context.h"
 #include "storage/log_directory.h"
 
+namespace mq::api {
+class Service;
+}
+
 namespace mq::kafka {
 class Server;
 }
@@ -119,6 +123,7 @@ struct NodeParts {
   std::vector<coordinator::CoordinatorShard> coordinators;
   std::vector<tier::Tiering*> tiering;
   std::vector<kafka::Server*> servers;
+  api::Service* api = nullptr;  // null unless the node serves as a broker
 };
 
 }  // namespace mq::broker

@@ -155,6 +155,27 @@ class Link::Impl {
     }
   }
 
+  Co<Result<std::string>> callApi(const ApiCall& request, Duration limit) {
+    if (!isUp()) co_return failure(Error::brokerNotAvailable, "The broker cannot be reached: {}.", whyAway());
+    const std::string there = name();
+    auto call = up_->services.callApiRequest();
+    call.setRoute(request.route);
+    call.setPrincipal(kj::arrayPtr(request.principal.data(), request.principal.size()).asBytes());
+    call.setHost(request.host);
+    call.setArguments(kj::arrayPtr(request.arguments.data(), request.arguments.size()).asBytes());
+    try {
+      auto answer = co_await answerOf(limit, call.send());
+      if (auto status = readStatus(answer.getStatus()); !status) co_return status.failure();
+      const auto result = answer.getResult().asChars();
+      co_return std::string(result.begin(), result.size());
+    } catch (...) {
+      const kj::Exception exception = caughtException();
+      if (exception.getType() == kj::Exception::Type::UNIMPLEMENTED)
+        co_return failure(Error::unsupportedVersion, "The mq version of {} has no JSON API. Upgrade it.", there);
+      co_return failure(Error::requestTimedOut, "There was no answer from {}: {}.", there, describe(exception));
+    }
+  }
+
  private:
   struct Up {
     Up(Shard& shard, kj::Own<Stream> stream, size_t messageBytesMax)
@@ -328,6 +349,10 @@ kj::Promise<Result<coordinator::GroupOffsets>> Link::groupOffsets(const coordina
 
 kj::Promise<Result<Buffer>> Link::copy(const replica::CopyRequest& request, Duration limit) {
   return impl_->copy(request, limit);
+}
+
+kj::Promise<Result<std::string>> Link::callApi(const ApiCall& request, Duration limit) {
+  return impl_->callApi(request, limit);
 }
 
 }  // namespace mq::peer

@@ -14,6 +14,7 @@
 
 #include "controller/requests.h"
 #include "coordinator/remote.h"
+#include "peer/api_call.h"
 #include "peer/identity.h"
 #include "peer/server_options.h"
 #include "raft/messages.h"
@@ -81,6 +82,8 @@ class Link {
                                                               Duration limit);
   // Never rejected: networkException when there was no answer.
   kj::Promise<Result<Buffer>> copy(const replica::CopyRequest& request, Duration limit);
+  // Never rejected: brokerNotAvailable when the call was not sent, requestTimedOut when there was no answer.
+  kj::Promise<Result<std::string>> callApi(const ApiCall& request, Duration limit);
 
  private:
   class Impl;

@@ -43,4 +43,6 @@ interface Services {
   mayEnter @6 (request :Coordinator.EntryRequest) -> (status :Controller.Status);
   copy @7 (request :CopyRequest) -> (status :Controller.Status, batches :Data);
   groupOffsets @8 (request :Coordinator.GroupOffsetsRequest) -> (status :Controller.Status, offsets :List(Int64));
+  # A route of the JSON API. `arguments` and `result` are JSON text.
+  callApi @9 (route :Text, principal :Data, host :Text, arguments :Data) -> (status :Controller.Status, result :Data);
 }

@@ -134,6 +134,24 @@ class ServicesOf final : public schema::Services::Server {
     });
   }
 
+  kj::Promise<void> callApi(CallApiContext context) override {
+    heard_ = shard_.now();
+    if (!handlers_.callApi) return Server::callApi(context);
+    const auto params = context.getParams();
+    const auto textOf = [](auto bytes) { return std::string(bytes.begin(), bytes.end()); };
+    ApiCall call{.route = textOf(params.getRoute()),
+                 .principal = textOf(params.getPrincipal()),
+                 .host = textOf(params.getHost()),
+                 .arguments = textOf(params.getArguments())};
+    context.releaseParams();
+    auto answered = kj::newPromiseAndFulfiller<Result<std::string>>();
+    tasks_.add(settle(handlers_.callApi(std::move(call)), kj::mv(answered.fulfiller)));
+    return answered.promise.then([context](Result<std::string>&& result) mutable {
+      if (!result) return writeStatus(context.initResults().initStatus(), result.failure());
+      context.initResults().setResult(kj::arrayPtr(result->data(), result->size()).asBytes());
+    });
+  }
+
  private:
   template <class Context, class Handler>
   kj::Promise<void> performed(Context context, const Handler& handler) {

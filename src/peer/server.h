@@ -12,6 +12,7 @@
 
 #include "controller/requests.h"
 #include "coordinator/remote.h"
+#include "peer/api_call.h"
 #include "peer/replication_server.h"
 #include "peer/server_options.h"
 #include "raft/messages.h"
@@ -34,6 +35,7 @@ struct Handlers {
   std::function<kj::Promise<Result<void>>(coordinator::EntryRequest)> mayEnter = {};
   std::function<kj::Promise<Result<coordinator::GroupOffsets>>(coordinator::GroupOffsetsRequest)> groupOffsets = {};
   std::function<kj::Promise<Result<Buffer>>(replica::CopyRequest)> copy = {};
+  std::function<kj::Promise<Result<std::string>>(ApiCall)> callApi = {};
   std::vector<ReplicationServer*> replication = {};  // by shard; they outlive the server. Empty: not served
 };
 

@@ -1,0 +1,77 @@
+#include "api/json.h"
+
+#include "base/escape.h"
+
+namespace mq::api {
+namespace {
+
+// Reads the text once without building anything, and stops at the first error or limit.
+class LimitCheck final : public nlohmann::json_sax<Json> {
+ public:
+  explicit LimitCheck(JsonLimits limits) : limits_(limits) {}
+  const std::string& problem() const { return problem_; }
+
+  bool null() override { return count(); }
+  bool boolean(bool) override { return count(); }
+  bool number_integer(number_integer_t) override { return count(); }
+  bool number_unsigned(number_unsigned_t) override { return count(); }
+  bool number_float(number_float_t, const string_t&) override { return count(); }
+  bool string(string_t&) override { return count(); }
+  bool binary(binary_t&) override { return count(); }
+  bool key(string_t&) override { return true; }
+  bool start_object(size_t) override { return enter(); }
+  bool start_array(size_t) override { return enter(); }
+  bool end_object() override { return leave(); }
+  bool end_array() override { return leave(); }
+
+  bool parse_error(size_t position, const std::string&, const Json::exception& error) override {
+    // The library's text ends with the last token, which may be long or secret.
+    std::string_view reason = error.what();
+    reason = reason.substr(0, reason.find("; last read"));
+    if (const size_t dash = reason.find(" - "); dash != std::string_view::npos) reason.remove_prefix(dash + 3);
+    problem_ = fmt::format("The JSON is not valid at byte {}: {}.", position, escapeText(reason.substr(0, 200)));
+    return false;
+  }
+
+ private:
+  bool count() {
+    if (++values_ <= limits_.valuesMax) return true;
+    problem_ = fmt::format("The JSON has more than {} values, which is the limit.", limits_.valuesMax);
+    return false;
+  }
+  bool enter() {
+    if (++depth_ <= limits_.depthMax) return count();
+    problem_ = fmt::format("The JSON is nested deeper than {} levels, which is the limit.", limits_.depthMax);
+    return false;
+  }
+  bool leave() {
+    --depth_;
+    return true;
+  }
+
+  const JsonLimits limits_;
+  int depth_ = 0;
+  size_t values_ = 0;
+  std::string problem_;
+};
+
+}  // namespace
+
+Result<Json> parseJson(std::string_view text, JsonLimits limits) {
+  LimitCheck check(limits);
+  if (!Json::sax_parse(text, static_cast<nlohmann::json_sax<Json>*>(&check)))
+    return Failure(Error::invalidRequest, check.problem());
+  return Result<Json>(std::in_place, Json::parse(text));
+}
+
+std::string jsonText(const Json& value) { return value.dump(-1, ' ', false, Json::error_handler_t::replace); }
+
+Json nodeOrNull(NodeId node) { return node == kNoNode ? Json() : Json(node.value()); }
+
+Json nodeList(const std::vector<NodeId>& nodes) {
+  Json list = Json::array();
+  for (NodeId node : nodes) list.push_back(node.value());
+  return list;
+}
+
+}  // namespace mq::api

@@ -1,0 +1,102 @@
+// Route: one row of the API's table. Call: one request, as its handler sees it.
+#pragma once
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "api/schema.h"
+#include "runtime/coro.h"
+#include "security/principal.h"
+
+namespace mq::admin {
+class Context;
+}
+
+namespace mq::api {
+
+class Service;
+struct Call;
+
+using Reply = Co<Result<Json>>;  // the result is always a JSON object
+
+enum class Method : uint8_t { get, post, put, patch, remove };
+
+// Where the handler runs. The service forwards the call, and tries again while the leader or coordinator changes.
+enum class Place : uint8_t {
+  here,
+  leader,       // of the arguments `topic` and `partition`
+  group,        // the coordinator of the argument `group`
+  transaction,  // the coordinator of the argument `transaction`
+  broker,       // the argument `broker`
+};
+
+struct Route {
+  std::string_view name;  // "topics.create"; the part before the dot is the section of the manual
+  Method method = Method::get;
+  // "/topics/{topic}". A route without a path is internal: only the handlers of this cluster call it. Its arguments
+  // and result are not checked. It may leave the access check to its callers, and then says so.
+  std::string_view path = {};
+  std::string_view summary = {};  // one sentence
+  std::string_view needs = {};    // the permissions, for the manual: "Create on the topic or the cluster"
+  // Those that the path does not name come from the body of a POST, PUT or PATCH, and otherwise from the query.
+  std::span<const Field> arguments = {};
+  std::span<const Field> result = {};
+  unsigned status = 200;  // of a success; a dry run always has 200
+  // The server-sent events that the route sends to a client that accepts text/event-stream, by event name. The result
+  // follows as the event `end`.
+  std::span<const Field> events = {};
+  Place place = Place::here;
+  Reply (*handle)(Call&) = nullptr;
+
+  constexpr bool isInternal() const { return path.empty(); }
+};
+
+std::span<const Route* const> routes();         // in the order of the manual
+const Route* findRoute(std::string_view name);  // null: no such route
+
+// The receiver of a stream. A handler waits for each send, so a slow client slows it down. If the client leaves, the
+// handler is cancelled.
+class EventSink {
+ public:
+  virtual ~EventSink() = default;
+  // The first call sends the response's head. A failure before it is an ordinary error response.
+  virtual kj::Promise<void> open() = 0;
+  // `id`, if given, comes back as the argument `cursor` when a browser reconnects.
+  virtual kj::Promise<void> send(std::string_view event, Json data, std::string id = {}) = 0;
+};
+
+struct BrokerReply {
+  NodeId broker;
+  Result<Json> result;
+};
+
+inline constexpr Duration kCallTimeout = 30s;  // of a call that is no stream
+inline constexpr Duration kBrokerTimeout = 2s;
+
+// A handler runs on shard 0. It is cancelled when its client leaves, unless the route changes something.
+struct Call {
+  Service& service;
+  admin::Context& context;
+  const security::Principal principal;
+  const Json arguments;         // checked, with their fallbacks
+  EventSink* events = nullptr;  // null: the client wants one JSON response
+
+  bool has(std::string_view name) const;  // given, and not null
+  // These throw if the argument is missing.
+  const Json& at(std::string_view name) const;
+  const std::string& text(std::string_view name) const;
+  int64_t integer(std::string_view name) const;
+  int32_t integer32(std::string_view name) const { return static_cast<int32_t>(integer(name)); }
+
+  bool flag(std::string_view name) const;  // false if it is missing
+  bool isDryRun() const { return flag("dry_run"); }
+
+  // Each calls another route for the same principal. None is ever rejected.
+  Reply ask(std::string_view route, Json routeArguments);  // at the route's place
+  Reply askBroker(NodeId broker, std::string_view route, Json routeArguments, Duration limit = kBrokerTimeout);
+  // One reply for each registered broker, by id. A fenced broker is not asked, and has BROKER_NOT_AVAILABLE.
+  Co<std::vector<BrokerReply>> askBrokers(std::string_view route, Json routeArguments, Duration limit = kBrokerTimeout);
+};
+
+}  // namespace mq::api

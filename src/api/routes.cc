@@ -1,0 +1,39 @@
+// The table of all routes. Each file of routes/ has the rows and the handlers of one subject.
+#include <algorithm>
+#include <vector>
+
+#include "api/route.h"
+#include "api/routes/tables.h"
+
+namespace mq::api {
+
+std::span<const Route* const> routes() {
+  static const std::vector<const Route*> kAll = [] {
+    const std::vector<std::span<const Route>> tables = {
+        // The cluster.
+
+        // Topics.
+
+        // Records.
+
+        // Groups and transactions.
+
+        // Security.
+
+        // Monitoring and explanations.
+    };
+    std::vector<const Route*> all;
+    for (std::span<const Route> table : tables)
+      for (const Route& route : table) all.push_back(&route);
+    return all;
+  }();
+  return kAll;
+}
+
+const Route* findRoute(std::string_view name) {
+  const auto all = routes();
+  const auto found = std::ranges::find(all, name, &Route::name);
+  return found == all.end() ? nullptr : *found;
+}
+
+}  // namespace mq::api

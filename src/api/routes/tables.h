@@ -1,0 +1,21 @@
+// The parts of the table of routes, which routes.cc joins.
+#pragma once
+#include <span>
+
+#include "api/route.h"
+
+namespace mq::api {
+
+// The cluster.
+
+// Topics.
+
+// Records.
+
+// Groups and transactions.
+
+// Security.
+
+// Monitoring and explanations.
+
+}  // namespace mq::api

@@ -1,0 +1,154 @@
+#include "api/service.h"
+
+#include "admin/context.h"
+#include "api/placement.h"
+#include "base/escape.h"
+#include "base/wording.h"
+
+namespace mq::api {
+namespace {
+
+constexpr Duration kFailoverWait = 3s;  // how long a call waits for a leader or coordinator
+constexpr Duration kRetryPause = 50ms;
+constexpr Duration kStreamTimeout = std::chrono::hours(24);
+constexpr size_t kTextBytesOnLoopMax = 64_KiB;
+
+Co<Result<Json>> parseOffLoop(Shard& shard, std::string text) {
+  if (text.size() <= kTextBytesOnLoopMax) co_return parseJson(text);
+  co_return co_await shard.run(Pool::compute, [text = std::move(text)] { return parseJson(text); });
+}
+
+kj::Promise<std::string> textOffLoop(Shard& shard, Json value) {
+  return shard.run(Pool::compute, [value = std::move(value)] { return jsonText(value); });
+}
+
+Co<void> deliver(kj::Promise<Result<Json>> reply, kj::Own<kj::PromiseFulfiller<Result<Json>>> to) {
+  to->fulfill(co_await reply);
+}
+
+Failure noSuchRoute(NodeId broker, std::string_view name) {
+  return failure(Error::unsupportedVersion, "Broker {} does not know the route {}. It runs another version of mq.",
+                 broker, quoteShort(name));
+}
+
+}  // namespace
+
+Service::Service(admin::Context& context, ServiceOptions options)
+    : context_(context), options_(std::move(options)), changes_(context.shard().log(), "api") {}
+
+Service::~Service() noexcept(false) = default;
+
+void Service::stop() {
+  isStopped_ = true;
+  calls_.cancel("the broker is stopping");
+}
+
+Reply Service::call(const Route& route, security::Principal principal, Json arguments, EventSink* events) {
+  if (!route.isInternal()) {
+    if (auto checked = checkFields(route.arguments, arguments); !checked) return Result<Json>(checked.failure());
+    addFallbacks(route.arguments, arguments);
+  }
+  if (route.place == Place::here)
+    return runHere(route, std::move(principal), std::move(arguments), events, events ? kStreamTimeout : kCallTimeout);
+  return guarded(runAtPlace(route, std::move(principal), std::move(arguments)), route, kFailoverWait + kCallTimeout);
+}
+
+Reply Service::callBroker(NodeId broker, std::string_view name, security::Principal principal, Json arguments,
+                          Duration limit) {
+  const Route* route = findRoute(name);
+  if (route == nullptr) return Result<Json>(noSuchRoute(context_.node(), name));
+  addFallbacks(route->arguments, arguments);
+  return guarded(runOn(broker, *route, std::move(principal), std::move(arguments), limit), *route, limit + 1s);
+}
+
+Co<Result<std::string>> Service::answerPeer(peer::ApiCall call) {
+  const Route* route = findRoute(call.route);
+  if (route == nullptr) co_return noSuchRoute(context_.node(), call.route);
+  Result<Json> arguments = co_await parseOffLoop(context_.shard(), std::move(call.arguments));
+  if (!arguments) co_return arguments.failure();
+  if (!route->isInternal()) {
+    if (auto checked = checkFields(route->arguments, *arguments); !checked) co_return checked.failure();
+  }
+  security::Principal principal{.name = std::move(call.principal), .host = std::move(call.host)};
+  Result<Json> result = co_await runHere(*route, std::move(principal), std::move(*arguments), nullptr, kCallTimeout);
+  if (!result) co_return result.failure();
+  co_return co_await textOffLoop(context_.shard(), std::move(*result));
+}
+
+Reply Service::runAtPlace(const Route& route, security::Principal principal, Json arguments) {
+  Shard& shard = context_.shard();
+  const Instant giveUpAt = shard.now() + kFailoverWait;
+  while (true) {
+    const Result<NodeId> broker = co_await placeOf(context_, route, principal, arguments);
+    Result<Json> result;
+    if (broker)
+      result = co_await runOn(*broker, route, principal, arguments, kCallTimeout);
+    else
+      result = Result<Json>(broker.failure());
+    if (!isMisplaced(route.place, result.errorCode()) || shard.now() >= giveUpAt) co_return std::move(result);
+    co_await shard.after(kRetryPause);
+  }
+}
+
+Reply Service::runOn(NodeId broker, const Route& route, security::Principal principal, Json arguments, Duration limit) {
+  if (broker == context_.node())
+    co_return co_await runHere(route, std::move(principal), std::move(arguments), nullptr, limit);
+  if (context_.image().broker(broker) == nullptr || !options_.forward)
+    co_return failure(Error::brokerIdNotRegistered, "The cluster has no broker {}.", broker);
+  peer::ApiCall call{.route = std::string(route.name), .principal = principal.name, .host = principal.host};
+  // Only a change has large arguments.
+  if (route.method == Method::get)
+    call.arguments = jsonText(arguments);
+  else
+    call.arguments = co_await textOffLoop(context_.shard(), std::move(arguments));
+  Result<std::string> text = co_await options_.forward(broker, std::move(call), limit);
+  if (!text) co_return text.failure();
+  co_return co_await parseOffLoop(context_.shard(), std::move(*text));
+}
+
+Reply Service::runHere(const Route& route, security::Principal principal, Json arguments, EventSink* events,
+                       Duration limit) {
+  if (isStopped_) return Result<Json>(failure(Error::brokerNotAvailable, "Broker {} is stopping.", context_.node()));
+  Reply reply = guarded(handle(route, std::move(principal), std::move(arguments), events), route, limit);
+  if (route.method == Method::get) return reply;
+  auto done = kj::newPromiseAndFulfiller<Result<Json>>();
+  changes_.add(deliver(kj::mv(reply), kj::mv(done.fulfiller)));
+  return kj::mv(done.promise);
+}
+
+Reply Service::handle(const Route& route, security::Principal principal, Json arguments, EventSink* events) {
+  Call call{*this, context_, std::move(principal), std::move(arguments), events};
+  Result<Json> result = co_await route.handle(call);
+  if (!result || route.isInternal()) co_return std::move(result);
+  // The client gets the result all the same. The tests fail on this line, which keeps /openapi.json true.
+  if (auto checked = checkFields(route.result, *result); !checked)
+    context_.shard().log().error("api-result-mismatch", "the result of {} does not match its schema: {}", route.name,
+                                 checked.failure().message);
+  co_return std::move(result);
+}
+
+Reply Service::guarded(kj::Promise<Result<Json>> reply, const Route& route, Duration limit) {
+  Shard& shard = context_.shard();
+  const Instant deadline = shard.now() + limit;
+  try {
+    co_return co_await calls_.wrap(shard.within(limit, kj::mv(reply)));
+  } catch (...) {
+    const kj::Exception exception = caughtException();
+    const bool isChange = route.method != Method::get;
+    const std::string_view outcome = isChange ? " The change may still take effect." : "";
+    // BROKER_NOT_AVAILABLE makes the caller send the call again, which is safe only for a read.
+    if (isStopped_)
+      co_return failure(isChange ? Error::requestTimedOut : Error::brokerNotAvailable, "Broker {} is stopping.{}",
+                        context_.node(), outcome);
+    if (shard.now() >= deadline)
+      co_return failure(Error::requestTimedOut, "The request did not finish within {}.{}",
+                        humanDuration(static_cast<uint64_t>(limit / 1ms)), outcome);
+    if (exception.getType() == kj::Exception::Type::DISCONNECTED)
+      co_return Failure(Error::networkException, describe(exception));
+    shard.log().error("api-failed", "the route {} failed: {}", route.name, describe(exception));
+    co_return failure(Error::unknownServerError, "The request failed on broker {}: {}", context_.node(),
+                      describe(exception));
+  }
+}
+
+}  // namespace mq::api

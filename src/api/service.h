@@ -1,0 +1,58 @@
+// Service: runs the routes of the API on shard 0 of a broker, for HTTP clients, `mq explain` and other brokers.
+//
+// Every broker has one, also without http.listen, because the others need its part of their answers.
+#pragma once
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "api/route.h"
+#include "metrics/registry.h"
+#include "peer/api_call.h"
+#include "runtime/tasks.h"
+
+namespace mq::api {
+
+struct ServiceOptions {
+  // Sends a call to another broker, and is never rejected. Null: the node has no cluster.
+  std::function<kj::Promise<Result<std::string>>(NodeId, peer::ApiCall, Duration limit)> forward = nullptr;
+  std::vector<metrics::Registry*> registries = {};  // by shard
+  std::string version = {};
+};
+
+class Service {
+ public:
+  Service(admin::Context& context, ServiceOptions options);
+  ~Service() noexcept(false);
+  KJ_DISALLOW_COPY(Service);
+
+  // Checks the arguments, and runs the route at its place. Never rejected. `events` must outlive the promise.
+  Reply call(const Route& route, security::Principal principal, Json arguments, EventSink* events = nullptr);
+  // Runs a route on one broker, which may be this one. Never rejected.
+  Reply callBroker(NodeId broker, std::string_view route, security::Principal principal, Json arguments,
+                   Duration limit);
+  // Runs a call that another broker has forwarded, and returns the JSON text of its result.
+  Co<Result<std::string>> answerPeer(peer::ApiCall call);
+  // Ends all calls with BROKER_NOT_AVAILABLE, and refuses new ones.
+  void stop();
+
+  admin::Context& context() { return context_; }
+  const ServiceOptions& options() const { return options_; }
+
+ private:
+  Reply runAtPlace(const Route& route, security::Principal principal, Json arguments);
+  Reply runOn(NodeId broker, const Route& route, security::Principal principal, Json arguments, Duration limit);
+  Reply runHere(const Route& route, security::Principal principal, Json arguments, EventSink* events, Duration limit);
+  Reply handle(const Route& route, security::Principal principal, Json arguments, EventSink* events);
+  // The reply, or the failure that the limit or stop() causes.
+  Reply guarded(kj::Promise<Result<Json>> reply, const Route& route, Duration limit);
+
+  admin::Context& context_;
+  const ServiceOptions options_;
+  bool isStopped_ = false;
+  kj::Canceler calls_;
+  Tasks changes_;  // they outlive their clients
+};
+
+}  // namespace mq::api

@@ -1,0 +1,45 @@
+// The module "api": the routes of the JSON API, for this node's HTTP port, `mq explain` and the other brokers.
+#include "api/service.h"
+#include "broker/module.h"
+#include "kafka/server.h"
+
+namespace mq::broker {
+namespace {
+
+class ApiModule final : public Module {
+ public:
+  using Module::Module;
+
+  Co<void> build() override {
+    node_.peerHandlers.callApi = [this](peer::ApiCall call) -> kj::Promise<Result<std::string>> {
+      if (node_.api != nullptr) return node_.api->answerPeer(std::move(call));
+      return Result<std::string>(failure(Error::brokerNotAvailable, "Broker {} is starting or stopping.", node_.id));
+    };
+    co_return;
+  }
+
+  Co<void> serve() override {
+    api::ServiceOptions options{.version = node_.options.version};
+    if (node_.neighbours) {
+      options.forward = [this](NodeId broker, const peer::ApiCall& call, Duration limit) {
+        return node_.neighbours->callApi(broker, call, limit);
+      };
+    }
+    for (ShardBase* base : node_.shards) options.registries.push_back(&base->metrics);
+    auto service = std::make_unique<api::Service>(*node_.servers[0], std::move(options));
+    node_.api = service.get();
+    node_.first.atEnd([service = std::move(service)] {});
+    co_return;
+  }
+
+  Co<void> interrupt() override {
+    if (api::Service* service = std::exchange(node_.api, nullptr)) service->stop();
+    co_return;
+  }
+};
+
+}  // namespace
+
+std::unique_ptr<Module> makeApiModule(NodeParts& node) { return std::make_unique<ApiModule>(node); }
+
+}  // namespace mq::broker
