@@ -63,8 +63,8 @@ constexpr Setting kAddresses[] = {
      .doc = "Address on which this node accepts the other nodes of the cluster."},
     {.name = "http.listen",
      .field = &kField<&B::httpListen>,
-     .doc = "Address that serves /livez, /readyz and /metrics. Empty: HTTP is off. There is no authentication, so use "
-            "an internal address."},
+     .doc = "Address that serves /livez, /readyz and /metrics. Empty: HTTP is off. These three need no login, so use "
+            "an internal address. http.api.enable adds the JSON API and the console."},
     {.name = "controllers",
      .field = &kField<&B::controllers>,
      .doc = "Nodes with the controller role, as ID@HOST:PORT with their peer.listen addresses. Empty: this node runs "
@@ -571,6 +571,7 @@ Table brokerTable() {
       {"This node", kNode},
       {"Addresses", kAddresses},
       {"Connections and requests", kRequests},
+      {"The HTTP API and the console", httpApiRows()},
       {"Security of ports", portRows()},
       {"TLS", tlsRows()},
       {"SASL", saslRows()},

@@ -2,6 +2,8 @@
 // operator intended.
 #include <algorithm>
 
+#include "base/escape.h"
+#include "config/http_api.h"
 #include "config/names.h"
 #include "config/security_names.h"
 
@@ -20,6 +22,7 @@ class SecurityChecks {
     for (const ListenerSecurity& listener : listeners_) checkListener(listener);
     checkPeers();
     if (security_.httpTls) checkTls("http.tls is true", kHttpPrefix, security_.http());
+    if (security_.httpApi.isEnabled && settings_.roles.broker) checkHttpApi();
     checkAuthorizer();
     if (settings_.roles.broker) checkUnused();
     return std::move(review_);
@@ -109,6 +112,47 @@ class SecurityChecks {
       refuse(
           "security is configured, but peer.tls is off, so anyone who reaches peer.listen could read and change "
           "all data; set peer.tls=require, or peer.tls=accept as the first step of a rolling migration");
+    }
+  }
+
+  void checkHttpApi() {
+    if (settings_.httpListen.empty()) {
+      review_.notices.emplace_back("http.api.enable is true, but http.listen is empty, so the API is off");
+      return;
+    }
+    auto refuseApi = [&](std::string_view why) {
+      review_.problems.push_back(fmt::format("http.api.enable is true, but {}. See: mq help api", why));
+    };
+    const Address& address = settings_.httpListen.front().address;
+    const bool isExposed = !isLoopback(address.host) && !security_.httpApi.allowsInsecure;
+    const ApiLogins logins = apiLoginsOf(settings_);
+    if (logins.isRequired() && !logins.passwords && !logins.tokens && !logins.acceptsCertificates) {
+      refuseApi(
+          fmt::format("listener {} needs a client certificate, and http.listen asks for none; set http.tls=true and "
+                      "http.ssl.client.auth=required",
+                      logins.requiredBy));
+    } else if (isExposed && !logins.isRequired() &&
+               !(security_.httpTls && security_.http().clientAuth == ClientAuth::required)) {
+      refuseApi(
+          fmt::format("no listener needs a login, so anyone who reaches {} could read and change all data; listen on "
+                      "127.0.0.1, set up logins, or set http.api.allow.insecure=true",
+                      address.toString()));
+    } else if (isExposed && !security_.httpTls) {
+      refuseApi(
+          fmt::format("passwords and tokens would reach {} unencrypted; listen on 127.0.0.1, set http.tls=true, or set "
+                      "http.api.allow.insecure=true",
+                      address.toString()));
+    }
+    for (const std::string& host : security_.httpApi.hosts.items) {
+      if (host.find_first_of(":/*") != std::string::npos)
+        refuseApi(
+            fmt::format("{} in http.api.allowed.hosts is no host name; write it as mq.example.org", quoteShort(host)));
+    }
+    for (const std::string& origin : security_.httpApi.origins.items) {
+      if ((!origin.starts_with("http://") && !origin.starts_with("https://")) || std::ranges::count(origin, '/') > 2) {
+        refuseApi(fmt::format("{} in http.api.allowed.origins is no origin; write it as https://mq.example.org",
+                              quoteShort(origin)));
+      }
     }
   }
 

@@ -14,6 +14,7 @@ inline constexpr std::string_view kListenerPrefix = "listener.name.";
 inline constexpr std::string_view kPeerPrefix = "peer.";
 inline constexpr std::string_view kHttpPrefix = "http.";
 
+std::span<const Setting> httpApiRows();
 std::span<const Setting> portRows();
 std::span<const Setting> tlsRows();
 std::span<const Setting> saslRows();

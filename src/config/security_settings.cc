@@ -206,6 +206,36 @@ template <auto Member>
 constexpr const Field* kTlsField = &SecurityField<&SecuritySettings::tls, Member>::field;
 template <auto Member>
 constexpr const Field* kSaslField = &SecurityField<&SecuritySettings::sasl, Member>::field;
+template <auto Member>
+constexpr const Field* kHttpApiField = &SecurityField<&SecuritySettings::httpApi, Member>::field;
+
+constexpr Setting kHttpApiRows[] = {
+    {.name = "http.api.enable",
+     .field = kHttpApiField<&HttpApiSettings::isEnabled>,
+     .doc = "Whether http.listen also serves the JSON API and the console. If any listener needs a login, so does the "
+            "API."},
+    {.name = "http.api.allow.insecure",
+     .field = kHttpApiField<&HttpApiSettings::allowsInsecure>,
+     .doc = "Whether the API may listen beyond loopback although it needs no login, or although http.tls is false. Set "
+            "it only if a proxy or the network protects the port."},
+    {.name = "http.api.allowed.hosts",
+     .field = kHttpApiField<&HttpApiSettings::hosts>,
+     .doc = "Host names under which clients may reach the API, without ports. IP addresses, localhost and the hosts of "
+            "http.listen, listeners and advertised.listeners are always allowed. Any other Host header gets 403."},
+    {.name = "http.api.allowed.origins",
+     .field = kHttpApiField<&HttpApiSettings::origins>,
+     .doc = "Origins under which a proxy serves the console, as in https://mq.example.org. It is needed only if the "
+            "proxy changes the Host header. Any other foreign Origin header gets 403."},
+    {.name = "http.api.request.max.bytes",
+     .field = kHttpApiField<&HttpApiSettings::requestBytesMax>,
+     .min = 1024,
+     .max = 134217728,
+     .doc = "Maximum size of the body of an API request. All bodies together may take four times this size."},
+    {.name = "http.api.request.read.timeout.ms",
+     .field = kHttpApiField<&HttpApiSettings::requestTimeoutMs>,
+     .min = 100,
+     .doc = "Time in which the body of an API request must arrive completely. After it the client gets 408."},
+};
 
 constexpr Setting kPortRows[] = {
     {.name = "listener.security.protocol.map",
@@ -394,6 +424,7 @@ SecuritySettings withOwnSettings(const SecuritySettings& general, bool inheritsC
 
 }  // namespace
 
+std::span<const Setting> httpApiRows() { return kHttpApiRows; }
 std::span<const Setting> portRows() { return kPortRows; }
 std::span<const Setting> tlsRows() { return kTlsRows; }
 std::span<const Setting> saslRows() { return kSaslRows; }

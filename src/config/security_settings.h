@@ -97,6 +97,16 @@ struct ListenerSecurity {
   bool usesSasl() const { return protocol == SecurityProtocol::saslPlaintext || protocol == SecurityProtocol::saslSsl; }
 };
 
+struct HttpApiSettings {
+  bool isEnabled = false;
+  bool allowsInsecure = false;
+  Words hosts;
+  Words origins;
+  int32_t requestBytesMax = 8388608;
+  int32_t requestTimeoutMs = 10000;
+  friend bool operator==(const HttpApiSettings&, const HttpApiSettings&) = default;
+};
+
 struct SecuritySettings {
   ProtocolMap protocols;
   TlsSettings tls;     // as given without a prefix; read it through listener(), peer() or http()
@@ -104,6 +114,7 @@ struct SecuritySettings {
   Overrides prefixed;  // the settings with a prefix, by their whole name in lower case
   PeerTls peerTls = PeerTls::off;
   bool httpTls = false;
+  HttpApiSettings httpApi;
   int32_t tlsReloadMs = 2000;
 
   // Logins.

@@ -1,0 +1,43 @@
+#include "config/http_api.h"
+
+#include <arpa/inet.h>
+
+namespace mq::config {
+namespace {
+
+bool requiresCertificate(const ListenerSecurity& listener) {
+  return listener.usesTls() && listener.tls.clientAuth == ClientAuth::required;
+}
+
+}  // namespace
+
+bool isLoopback(const std::string& host) {
+  in_addr v4{};
+  if (inet_pton(AF_INET, host.c_str(), &v4) == 1) return ntohl(v4.s_addr) >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET;
+  in6_addr v6{};
+  if (inet_pton(AF_INET6, host.c_str(), &v6) == 1) return IN6_IS_ADDR_LOOPBACK(&v6);
+  return host == "localhost";
+}
+
+bool needsLogin(const ListenerSecurity& listener) { return listener.usesSasl() || requiresCertificate(listener); }
+
+ApiLogins apiLoginsOf(const BrokerSettings& settings) {
+  const ClientAuth certificates = settings.security.httpTls ? settings.security.http().clientAuth : ClientAuth::none;
+  ApiLogins logins;
+  logins.acceptsCertificates = certificates != ClientAuth::none;
+  for (const Endpoint& endpoint : settings.listeners) {
+    ListenerSecurity listener = settings.security.listener(endpoint.listenerName());
+    if (needsLogin(listener) && !logins.isRequired()) logins.requiredBy = listener.name;
+    // A secret that this listener accepts only together with a certificate is not enough for the API either.
+    if (!listener.usesSasl() || (requiresCertificate(listener) && certificates != ClientAuth::required)) continue;
+    SaslSettings& sasl = listener.sasl;
+    if (!logins.tokens && sasl.enables(SaslMechanism::oauthBearer)) logins.tokens = listener;
+    const bool hasPlain = sasl.enables(SaslMechanism::plain);
+    const bool hasScram = sasl.enables(SaslMechanism::scramSha256) || sasl.enables(SaslMechanism::scramSha512);
+    if (!hasPlain) sasl.plugin.clear();  // the plugin checks no SCRAM login
+    if (!logins.passwords && (hasPlain || hasScram)) logins.passwords = std::move(listener);
+  }
+  return logins;
+}
+
+}  // namespace mq::config
