@@ -41,6 +41,7 @@ kj_dep = [dependency('kj', static: true), dependency('kj-async', static: true)]
 kj_http_dep = dependency('kj-http', static: true)
 capnp_dep = [dependency('capnp', static: true), dependency('capnp-rpc', static: true)]
 uv_dep = dependency('libuv')
+uring_dep = dependency('liburing', static: true)
 isal_dep = dependency('libisal')
 zstd_dep = dependency('libzstd')
 lz4_dep = dependency('liblz4')

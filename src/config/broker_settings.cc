@@ -209,8 +209,8 @@ constexpr Setting kLog[] = {
      .doc = "Rate at which closed segments are reread and checked for corruption. 0: scrubbing is off."},
     {.name = "io.uring.enable",
      .field = &kField<&B::ioUring>,
-     .unused = true,
-     .doc = "No effect: mq does not use io_uring. The setting is accepted so that existing scripts keep working."},
+     .doc = "Whether small writes of the journal use io_uring, which takes less CPU time than a thread. Where the "
+            "system refuses io_uring, as most containers do, mq uses the thread."},
     {.name = "producer.id.expiration.ms",
      .field = &kField<&B::producerIdExpirationMs>,
      .min = 1,

@@ -55,6 +55,7 @@ struct TurnStats {
 };
 
 class Shard;
+class SyncedWriter;
 
 namespace shard_detail {
 template <class Fn>
@@ -83,6 +84,7 @@ class Shard {
   virtual Logger& log() = 0;
   virtual FileSystem& files() = 0;
   virtual Network& network() = 0;
+  virtual SyncedWriter* syncedWriter() { return nullptr; }  // null: io_uring is off or not available
 
   virtual void post(uint32_t shard, Task task) = 0;  // also to itself: runs in a later turn
   // Runs the job on a pool thread, then `done` in a turn of this shard. Jobs of one pool may run at the same time and

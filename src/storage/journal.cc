@@ -12,6 +12,8 @@ constexpr uint64_t kJournalBytesLeast = 64_KiB;
 constexpr size_t kEntryBytesMax = 2_MiB;
 constexpr size_t kWaitingFramesMax = 8;  // bounds the memory when the disk is slow
 constexpr size_t kSpareFramesMax = 2;
+// Larger frames mean load. The thread then goes from frame to frame without waiting for a busy shard.
+constexpr size_t kShardFrameBytesMax = 16_KiB;
 
 // At least 4 files, so that a checkpoint frees space while others fill. A replay keeps all of them open.
 uint64_t journalFileBytes(uint64_t bytesMax) {
@@ -134,6 +136,82 @@ uint64_t Journal::beginCheckpoint() {
   return next_;
 }
 
+// --- who writes
+
+MutableBytes Journal::seal(Frame& frame) const {
+  const MutableBytes bytes(frame.memory.get(), paddedFrameBytes(frame.bytes));
+  encodeFrameHeader(id_, frame.number, bytes.first(frame.bytes));
+  std::memset(bytes.data() + frame.bytes, 0, bytes.size() - frame.bytes);
+  return bytes;
+}
+
+void Journal::noteWritten(Frame frame) {
+  progress_.written = frame.number;
+  ++figures_.frames;
+  figures_.writtenBytes += paddedFrameBytes(frame.bytes);
+  if (spare_.size() < kSpareFramesMax) spare_.push_back(std::move(frame.memory));
+}
+
+Journal::ThreadClaim Journal::newThreadClaim() {
+  ++threadClaims_;
+  return ThreadClaim(nullptr, [self = shared_from_this()](void*) {
+    const std::scoped_lock lock(self->mutex_);
+    --self->threadClaims_;
+  });
+}
+
+Journal::ThreadClaim Journal::claimForThread() {
+  const std::scoped_lock lock(mutex_);
+  return newThreadClaim();
+}
+
+bool Journal::isShardWriting() const {
+  const std::scoped_lock lock(mutex_);
+  return shardFrame_.has_value();
+}
+
+bool Journal::suitsShard() const {
+  if (!mayShardWrite_ || threadClaims_ > 0 || frames_.size() != 1 || allocated_.file == nullptr) return false;
+  const Frame& frame = frames_.front();
+  return !frame.failure && frame.bytes <= kShardFrameBytesMax && frame.file == allocated_.number &&
+         frame.position + paddedFrameBytes(frame.bytes) <= allocated_.end;
+}
+
+std::variant<Journal::Written, Journal::Busy, Journal::ShardWrite, Journal::ThreadClaim> Journal::claim(
+    uint64_t last, bool hasSyncedWriter, const Waiter& waiter) {
+  const std::scoped_lock lock(mutex_);
+  if (last <= progress_.written) return Written();
+  if (shardFrame_) {
+    waiters_.push_back(waiter);
+    return Busy();
+  }
+  if (!hasSyncedWriter || !suitsShard()) return newThreadClaim();
+  closeFrame();
+  Frame& frame = shardFrame_.emplace(std::move(frames_.front()));
+  frames_.pop_front();
+  return ShardWrite{allocated_.file, frame.position, seal(frame)};
+}
+
+void Journal::finishShardWrite(Shard& here, std::optional<kj::Exception> failure) {
+  std::unique_lock lock(mutex_);
+  Frame frame = std::exchange(shardFrame_, std::nullopt).value();
+  if (!failure) {
+    shardWritten_ = frame.number;
+    noteWritten(std::move(frame));
+  } else {
+    if (failure->getType() == kj::Exception::Type::UNIMPLEMENTED) {
+      log_.info("io-uring-off", "{}. A thread writes the journal from now on", describe(*failure));
+      mayShardWrite_ = false;
+    } else {
+      frame.failure.emplace(std::move(*failure));
+    }
+    frames_.push_front(std::move(frame));
+  }
+  const std::vector<Waiter> waiters = std::exchange(waiters_, {});
+  lock.unlock();
+  for (const Waiter& waiter : waiters) waiter(here);
+}
+
 // --- on the journal's thread
 
 // After a disk failure nothing is written again, and no frame becomes durable or void.
@@ -141,9 +219,13 @@ template <class Work>
 void Journal::useFiles(Work work) {
   if (!files_) return;
   try {
+    {
+      const std::scoped_lock lock(mutex_);
+      files_->noteWritten(shardWritten_);
+    }
     work(*files_);
   } catch (const kj::Exception& reason) {
-    if (!isNoSpace(reason)) files_.reset();
+    if (!isNoSpace(reason)) close();
     throw;
   }
 }
@@ -154,25 +236,25 @@ std::optional<Journal::Frame> Journal::takeFrame(uint64_t last) {
   if (frames_.size() == 1) closeFrame();
   Frame frame = std::move(frames_.front());
   frames_.pop_front();
+  allocated_ = {};  // until this frame is written
   return frame;
 }
 
 void Journal::writeThrough(uint64_t last) {
   while (std::optional<Frame> frame = takeFrame(last)) {
-    const MutableBytes bytes(frame->memory.get(), paddedFrameBytes(frame->bytes));
-    encodeFrameHeader(id_, frame->number, bytes.first(frame->bytes));
-    std::memset(bytes.data() + frame->bytes, 0, bytes.size() - frame->bytes);
     try {
-      useFiles([&](JournalFiles& files) { files.write(frame->number, frame->file, frame->position, bytes); });
+      useFiles([&](JournalFiles& files) {
+        // A shard's write that found no space may have failed in its sync. The frame is dropped, not synced again.
+        if (frame->failure) throw kj::Exception(*frame->failure);
+        files.write(frame->number, frame->file, frame->position, seal(*frame));
+        const std::scoped_lock lock(mutex_);
+        allocated_ = files.allocated();
+        noteWritten(std::move(*frame));
+      });
     } catch (const kj::Exception& reason) {
       if (!isNoSpace(reason)) throw;
       return suspend(reason);
     }
-    const std::scoped_lock lock(mutex_);
-    progress_.written = frame->number;
-    ++figures_.frames;
-    figures_.writtenBytes += bytes.size();
-    if (spare_.size() < kSpareFramesMax) spare_.push_back(std::move(frame->memory));
   }
 }
 
@@ -206,6 +288,10 @@ void Journal::rest() {
   spare_.clear();
 }
 
-void Journal::close() { files_.reset(); }
+void Journal::close() {
+  files_.reset();
+  const std::scoped_lock lock(mutex_);
+  allocated_ = {};
+}
 
 }  // namespace mq::storage

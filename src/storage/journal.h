@@ -2,7 +2,8 @@
 //
 // An append goes to its segment first. The shard then copies it into the open frame, which all shards share. The
 // journal's thread closes that frame, writes it and syncs it, and takes the next: there is no timer, and one frame is
-// in flight. Segments are synced later. After a crash, journal_replay.h copies the entries back into them.
+// in flight. A shard that finds the journal idle writes a small frame itself, through its SyncedWriter, which saves
+// two thread switches. Segments are synced later. After a crash, journal_replay.h copies the entries back into them.
 //
 // A checkpoint syncs every log that has entries and then stores the number of the first frame still needed. Only then
 // are files used again. Without room, add() refuses and the log syncs its own segment.
@@ -10,8 +11,11 @@
 // The functions under "on Pool::journal" block and throw disk failures. Any thread may call the others.
 #pragma once
 #include <deque>
+#include <functional>
+#include <memory>
 #include <mutex>
 #include <optional>
+#include <variant>
 #include <vector>
 
 #include "storage/journal_files.h"
@@ -19,7 +23,7 @@
 
 namespace mq::storage {
 
-class Journal {
+class Journal : public std::enable_shared_from_this<Journal> {
  public:
   struct Progress {
     uint64_t written = 0;  // frames up to this number are durable, or void
@@ -50,6 +54,26 @@ class Journal {
   // segments.
   uint64_t beginCheckpoint();
 
+  // --- who writes: the journal's thread or one shard, never both
+
+  // While one exists, no shard begins a write. A job that writes frames owns one.
+  using ThreadClaim = std::shared_ptr<void>;
+  ThreadClaim claimForThread();
+  bool isShardWriting() const;  // a job that writes frames must not begin before this is false
+
+  struct Written {};
+  struct Busy {};  // another write of a shard is in flight, and the waiter is called at its end
+  struct ShardWrite {
+    FileRef file;
+    uint64_t position;
+    Bytes bytes;
+  };
+  using Waiter = std::function<void(Shard& here)>;
+  // Decides how the frames up to `last` get written. After a ShardWrite, the caller must call finishShardWrite().
+  std::variant<Written, Busy, ShardWrite, ThreadClaim> claim(uint64_t last, bool hasSyncedWriter, const Waiter& waiter);
+  // A frame that failed goes back to the queue, and the journal's thread deals with its failure.
+  void finishShardWrite(Shard& here, std::optional<kj::Exception> failure);
+
   // --- on Pool::journal
   void writeThrough(uint64_t last);       // the waiting frames up to this number
   void finishCheckpoint(uint64_t first);  // also throws a lack of space; nothing has changed then
@@ -64,6 +88,7 @@ class Journal {
     size_t capacity;
     size_t bytes;
     FrameMemory memory;
+    std::optional<kj::Exception> failure = {};  // of a shard's write
   };
 
   // With mutex_ held.
@@ -71,7 +96,11 @@ class Journal {
   void closeFrame();
   bool nextFile();
   bool isUrgent() const;
+  bool suitsShard() const;
+  ThreadClaim newThreadClaim();
+  void noteWritten(Frame frame);
 
+  MutableBytes seal(Frame& frame) const;
   std::optional<Frame> takeFrame(uint64_t last);
   void suspend(const kj::Exception& reason);
   template <class Work>
@@ -101,6 +130,12 @@ class Journal {
   bool isWatched_ = false;
   bool isAlarmed_ = false;
   JournalFigures figures_;
+  size_t threadClaims_ = 0;
+  JournalFiles::Allocated allocated_;  // where a shard may write
+  std::optional<Frame> shardFrame_;    // in flight
+  std::vector<Waiter> waiters_;        // for its end
+  uint64_t shardWritten_ = 0;          // the last frame that a shard wrote
+  bool mayShardWrite_ = true;
 };
 
 }  // namespace mq::storage

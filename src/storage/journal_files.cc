@@ -82,6 +82,13 @@ void JournalFiles::write(uint64_t number, size_t file, uint64_t position, Bytes 
   head_.written = number;
 }
 
+JournalFiles::Allocated JournalFiles::allocated() const {
+  if (file_ == nullptr || !isDirect_) return {};
+  return {file_, openFile_, allocated_[openFile_]};
+}
+
+void JournalFiles::noteWritten(uint64_t number) { head_.written = std::max(head_.written, number); }
+
 // The file has its full size at once, without blocks, so that a replay notices when it was cut short.
 void JournalFiles::create(size_t file) {
   system_.makeDirectory(directory_);

@@ -31,6 +31,15 @@ class JournalFiles {
   // Stores which frames were written, so that a replay can tell damage to the last one from a torn write.
   void storeWritten();
 
+  // The blocks of the open file that a direct write can overwrite without changing the file system's metadata.
+  struct Allocated {
+    FileRef file;  // null: there are none
+    size_t number = 0;
+    uint64_t end = 0;
+  };
+  Allocated allocated() const;
+  void noteWritten(uint64_t number);  // of a frame that was written into those blocks
+
  private:
   void create(size_t file);
   void open(size_t file);

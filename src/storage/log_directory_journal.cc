@@ -10,6 +10,7 @@ namespace mq::storage {
 namespace {
 
 constexpr Duration kJournalTick = 1s;
+constexpr Duration kShardWritePoll = 1ms;
 constexpr uint64_t kJournalDiskShare = 20;  // the journal takes at most this fraction of the file system
 
 }  // namespace
@@ -86,7 +87,10 @@ Co<bool> LogDirectory::State::checkpoint(Journal::Status status) {
   for (auto& sync : syncs) isSynced &= co_await sync;
   if (status.isSuspended) co_await shard.after(kJournalTick);  // before the journal tries the full disk again
   if (!isSynced || keepsJournal || offline) co_return false;
-  co_await shard.run(Pool::journal, [finishing = journal, first] { finishing->finishCheckpoint(first); });
+  Journal::ThreadClaim claim = journal->claimForThread();
+  while (journal->isShardWriting()) co_await shard.after(kShardWritePoll);
+  co_await shard.run(Pool::journal,
+                     [finishing = journal, first, held = std::move(claim)] { finishing->finishCheckpoint(first); });
   for (ShardLogs* member : members) {
     if (member != nullptr) shard.post(member->shard.index(), [member] { member->journal.advance(); });
   }

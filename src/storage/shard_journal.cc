@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "runtime/synced_writer.h"
 #include "storage/log_journal.h"
 #include "storage/shard_logs.h"
 
@@ -15,7 +16,16 @@ constexpr Duration kCheckpointPoll = 2ms;
 }  // namespace
 
 ShardJournal::ShardJournal(ShardLogs& logs, std::shared_ptr<Journal> journal, std::function<void()> alarm)
-    : logs_(logs), journal_(std::move(journal)), alarm_(std::move(alarm)), tasks_(logs.shard.log(), "journal-failed") {}
+    : logs_(logs),
+      journal_(std::move(journal)),
+      alarm_(std::move(alarm)),
+      self_(std::make_shared<ShardJournal*>(this)),
+      resumeLater_([home = logs.shard.index(), self = std::weak_ptr(self_)](Shard& here) {
+        here.post(home, [self] {
+          if (const auto alive = self.lock()) (*alive)->resume();
+        });
+      }),
+      tasks_(logs.shard.log(), "journal-failed") {}
 
 std::optional<uint64_t> ShardJournal::add(LogJournal& log, const JournalEntry& entry) {
   const bool isAppend = entry.kind == JournalEntry::Kind::append;
@@ -33,16 +43,41 @@ std::optional<uint64_t> ShardJournal::add(LogJournal& log, const JournalEntry& e
 // the journal's thread then goes on without waiting for this shard.
 void ShardJournal::writeSoon() {
   if (std::exchange(writesSoon_, true)) return;
-  tasks_.add(kj::evalLast([this]() -> kj::Promise<void> {
+  tasks_.add(kj::evalLast([this] {
     writesSoon_ = false;
-    if (std::exchange(requested_, added_) == added_) {
-      if (journal_->takeAlarm()) alarm_();
-      return kj::READY_NOW;
-    }
-    return logs_.shard.run(Pool::journal, [journal = journal_, frame = added_] { journal->writeThrough(frame); })
-        .then([this] { advance(); },
-              [this](const kj::Exception& reason) { logs_.diskFailed("writing the journal", reason); });
+    if (requested_ != added_ && !isHeldBack_) return write();
+    if (journal_->takeAlarm()) alarm_();
   }));
+}
+
+void ShardJournal::write() {
+  requested_ = added_;
+  Shard& shard = logs_.shard;
+  SyncedWriter* writer = shard.syncedWriter();
+  auto claim = journal_->claim(added_, writer != nullptr, resumeLater_);
+  if (std::holds_alternative<Journal::Written>(claim)) return advance();
+  if (auto* forThread = std::get_if<Journal::ThreadClaim>(&claim)) {
+    auto job = [journal = journal_, frame = added_, held = std::move(*forThread)] { journal->writeThrough(frame); };
+    return tasks_.add(
+        shard.run(Pool::journal, std::move(job))
+            .then([this] { advance(); },
+                  [this](const kj::Exception& reason) { logs_.diskFailed("writing the journal", reason); }));
+  }
+  isHeldBack_ = true;
+  if (auto* frame = std::get_if<Journal::ShardWrite>(&claim)) {
+    writer->write(std::move(frame->file), frame->position, frame->bytes,
+                  [journal = journal_, &shard, resumeLater = resumeLater_](std::optional<kj::Exception> failure) {
+                    journal->finishShardWrite(shard, std::move(failure));
+                    resumeLater(shard);
+                  });
+  }
+}
+
+void ShardJournal::resume() {
+  isHeldBack_ = false;
+  advance();
+  requested_ = std::min(added_, progress_.written);
+  if (requested_ != added_ && !logs_.offline) writeSoon();
 }
 
 void ShardJournal::advance() {

@@ -38,18 +38,23 @@ class ShardJournal {
 
  private:
   void writeSoon();
+  void write();
+  void resume();
 
   ShardLogs& logs_;
   const std::shared_ptr<Journal> journal_;
   const std::function<void()> alarm_;
   Journal::Progress progress_;
   uint64_t added_ = 0;      // the last frame with an entry of this shard
-  uint64_t requested_ = 0;  // the last frame that the journal's thread was asked to write
+  uint64_t requested_ = 0;  // the last frame for which write() was called
   bool writesSoon_ = false;
+  bool isHeldBack_ = false;  // a shard's write is in flight, and resume() is called at its end
   uint64_t keys_ = 0;
-  std::map<uint64_t, LogJournal*> waiting_;   // for a frame, by key
-  std::map<uint64_t, LogJournal*> unsynced_;  // with entries that are not in synced segments
-  bool hasLostLog_ = false;                   // such a log was destroyed
+  std::map<uint64_t, LogJournal*> waiting_;    // for a frame, by key
+  std::map<uint64_t, LogJournal*> unsynced_;   // with entries that are not in synced segments
+  bool hasLostLog_ = false;                    // such a log was destroyed
+  const std::shared_ptr<ShardJournal*> self_;  // tells posted tasks whether this object still exists
+  const Journal::Waiter resumeLater_;
   Tasks tasks_;
 };
 

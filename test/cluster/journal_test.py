@@ -1,4 +1,5 @@
 """The journal with real processes and files. `crash.py --power DIR --partitions 100 --rounds 200` is the long version."""
+import contextlib
 import os
 import pathlib
 import subprocess
@@ -37,14 +38,15 @@ def send(node, values, partitions=1):
             assert all(produced(client.receive())[1] == 0 for _ in range(partitions))
 
 
-def crash_with_records_only_in_the_journal(node):
+def crash_with_records_only_in_the_journal(node, values=("a", "b", "c"), before_the_kill=lambda: None):
     """The segment loses everything after its last sync, as it may in a power cut."""
     node.mq("topic", "create", "t")
     send(node, ["synced"])
     assert eventually(lambda: (node.data / "partitions").exists())
     segment = node.data / "t-0" / SEGMENT
     synced = segment.stat().st_size
-    send(node, ["a", "b", "c"])
+    send(node, values)
+    before_the_kill()
     node.kill()
     os.truncate(segment, synced)
 
@@ -156,3 +158,23 @@ def test_a_damaged_journal_stops_the_start_until_the_loss_is_accepted():
         assert (node.data / "quarantine" / "journal" / "head").exists()
         node.start()
         assert node.mq("consume", "t", "-e").stdout.split() == ["synced", "a"]
+
+
+def rings_of(node):
+    rings = 0
+    for descriptor in pathlib.Path(f"/proc/{node.process.pid}/fd").iterdir():
+        with contextlib.suppress(FileNotFoundError):
+            rings += "io_uring" in os.readlink(descriptor)
+    return rings
+
+
+def test_both_ways_of_writing_frames_keep_what_was_acknowledged():
+    need_a_disk()
+    for uses_ring in False, True:
+        with Node("--set", f"io.uring.enable={str(uses_ring).lower()}") as node:
+            values, rings = [str(number) for number in range(100)], []
+            crash_with_records_only_in_the_journal(node, values, lambda node=node, rings=rings: rings.append(rings_of(node)))
+            if uses_ring and "io-uring-off" in node.log():
+                raise unittest.SkipTest("this system refuses io_uring")
+            assert bool(rings[0]) == uses_ring
+            assert node.start().mq("consume", "t", "-e").stdout.split() == ["synced", *values]

@@ -10,6 +10,7 @@ FILES = "src/storage/journal_files.cc"
 LOG = "src/storage/log_journal.cc"
 FAULTS = {
     "a frame is not synced": (FILES, "  syncOrFail(*file_);\n", ""),
+    "a failed write of a shard counts": ("src/storage/journal.cc", "  if (!failure) {", "  if (true) {"),
     "a checkpoint syncs no log": ("src/storage/shard_journal.cc", "owed.emplace_back(key, log->entries())", "owed.emplace_back(key, 0)"),
     "an entry counts behind a write that bypassed": (LOG, " || entry->offsets.first > end", ""),
     "a failed sync releases entries": (LOG, "  if (hasFailed()) return;\n", ""),

@@ -3,6 +3,7 @@
 #include <kj/debug.h>
 
 #include "base/check.h"
+#include "runtime/synced_writer.h"
 
 namespace mq::sim {
 
@@ -28,7 +29,7 @@ class SimLog final : public Logger {
 
 }  // namespace
 
-class SimShard final : public Shard {
+class SimShard final : public Shard, private SyncedWriter {
  public:
   SimShard(SimNode& node, uint32_t index, Prng random, std::unique_ptr<Network> network);
 
@@ -41,6 +42,7 @@ class SimShard final : public Shard {
   Logger& log() override;
   FileSystem& files() override;
   Network& network() override { return *network_; }
+  SyncedWriter* syncedWriter() override { return node_.options_.hasSyncedWriter ? this : nullptr; }
   void post(uint32_t shard, Task task) override;
   void offload(Pool pool, Task job, Task done) override;
   void spawn(kj::Promise<void> task) override { spawned_.add(kj::mv(task)); }
@@ -54,6 +56,7 @@ class SimShard final : public Shard {
   Shard& at(uint32_t shard) override { return node_.shard(shard); }
 
  private:
+  void write(FileRef file, uint64_t offset, Bytes bytes, Done done) override;
   const Latency& latency(Pool pool) const;
   // At `when` or after what this shard sent there before.
   void deliver(uint32_t to, Instant when, Task task);
@@ -120,6 +123,19 @@ void SimShard::post(uint32_t shard, Task task) {
   if (ended_ || *node_.process_->frozen) return;
   Duration wait = shard == index_ ? 0ns : node_.options_.mailbox.draw(fate_);
   deliver(shard, now() + wait, std::move(task));
+}
+
+void SimShard::write(FileRef file, uint64_t offset, Bytes bytes, Done done) {
+  auto failure = std::make_shared<std::optional<kj::Exception>>();
+  auto job = [file = std::move(file), offset, bytes, failure] {
+    try {
+      file->write(offset, bytes);
+      file->sync();
+    } catch (...) {
+      failure->emplace(caughtException());
+    }
+  };
+  offload(Pool::sync, std::move(job), [done = std::move(done), failure]() mutable { done(std::move(*failure)); });
 }
 
 void SimShard::offload(Pool pool, Task job, Task done) {

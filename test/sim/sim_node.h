@@ -43,7 +43,8 @@ struct NodeOptions {
   Latency read{20us, 2ms};
   Latency compute{10us, 1ms};
   Latency background{50us, 10ms};
-  Latency store{500us, 30ms};  // a call to the segment store
+  Latency store{500us, 30ms};    // a call to the segment store
+  bool hasSyncedWriter = false;  // as with io_uring
 };
 
 class SimNode {

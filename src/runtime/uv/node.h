@@ -35,6 +35,7 @@ struct UvNodeOptions {
   uint32_t uploadThreads = 4;
   uint32_t downloadThreads = 16;
   uint32_t pluginThreads = 4;
+  bool usesIoUring = true;
   uint64_t seed = 0;  // of Shard::random(); 0: the system's entropy
   // Descriptors that accepted connections leave free, as far as the limit allows (Network::isReserved).
   uint64_t storageDescriptors = 0;

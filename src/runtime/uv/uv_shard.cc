@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "runtime/uv/ring.h"
 
 namespace mq {
 
@@ -48,6 +49,11 @@ UvShard::~UvShard() noexcept(false) {
 WallMs UvShard::wallNow() const {
   auto since = std::chrono::system_clock::now().time_since_epoch();
   return WallMs(std::chrono::duration_cast<std::chrono::milliseconds>(since).count());
+}
+
+SyncedWriter* UvShard::syncedWriter() {
+  if (!ring_) ring_ = node_.options_.usesIoUring ? openRing(*this) : nullptr;
+  return ring_->get();
 }
 
 void UvShard::post(uint32_t shard, Task task) {
@@ -120,6 +126,7 @@ void UvShard::stop() {
 
 void UvShard::end() {
   ended_ = true;
+  ring_ = nullptr;
   spawned_.cancelAll();
   {
     std::lock_guard lock(mutex_);

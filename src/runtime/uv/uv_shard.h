@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "runtime/shard.h"
+#include "runtime/synced_writer.h"
 #include "runtime/tasks.h"
 #include "runtime/uv/event_port.h"
 #include "runtime/uv/network.h"
@@ -31,6 +32,7 @@ class UvShard final : public Shard, private WorkerPool::Home, private EventPort:
   Logger& log() override { return node_.log_; }
   FileSystem& files() override { return *node_.files_; }
   Network& network() override { return network_; }
+  SyncedWriter* syncedWriter() override;
   void post(uint32_t shard, Task task) override;
   void offload(Pool pool, Task job, Task done) override;
   void spawn(kj::Promise<void> task) override { spawned_.add(kj::mv(task)); }
@@ -82,6 +84,7 @@ class UvShard final : public Shard, private WorkerPool::Home, private EventPort:
   bool isEdgeTriggered_ = false;
   Prng random_;
   UvNetwork network_;
+  std::optional<std::unique_ptr<SyncedWriter>> ring_;  // opened when it is first asked for
 
   std::mutex mutex_;
   std::vector<Task> mailbox_;  // under mutex_

@@ -37,6 +37,7 @@ void Fleet::start(Broker& broker) {
   broker.stop = kj::mv(paf.fulfiller);
   ++broker.starts;
   const auto shards = static_cast<uint32_t>(random.between(1, shardsMax));
+  broker.node.options().hasSyncedWriter = (broker.node.id() + broker.starts) % 2 == 0;
   marks["many-shards"] += shards > 8;
   broker.node.start(shards, [this, &broker, stopped = kj::mv(paf.promise)](Shard& first) mutable {
     return process(broker, first, kj::mv(stopped), broker.starts);

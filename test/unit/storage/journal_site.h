@@ -30,6 +30,7 @@ class JournalSite {
   static constexpr size_t kKeys = 3;
 
   explicit JournalSite(uint64_t seed = 1) : world({.seed = seed}), node(world.addNode()), disk(node.disk()) {
+    node.options().hasSyncedWriter = seed % 2 == 1;
     options.path = "/data";
     options.tuning = {.freeBytesMin = 0, .scrubBytesPerSecond = 0, .cleanBackoff = 20ms, .cleanMapBytes = 64_KiB};
     options.reserveBytes = 0;

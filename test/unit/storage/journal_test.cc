@@ -462,6 +462,8 @@ TEST_CASE("journal: a failed sync takes the directory offline, and the next star
   for (uint64_t seed = 1; seed <= 4; ++seed) {
     Site site(seed);
     site.options.checkpointAge = 300ms;
+    // A SyncedWriter does not tell which of its two steps found no space. The next test has that case.
+    if (error == ENOSPC) site.node.options().hasSyncedWriter = false;
     // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): the lambda outlives its calls
     const std::string ended = site.live(Then::kill, [&](Site& s) -> Co<void> {
       co_await journalRecords(s);
