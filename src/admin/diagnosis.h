@@ -20,6 +20,10 @@ struct LevelRange {
   friend bool operator==(const LevelRange&, const LevelRange&) = default;
 };
 
+// Each broker reads these from its own configuration, and the cluster misbehaves if they differ.
+inline constexpr const char* kSettingsToCompare[] = {"authorizer.class.name", "allow.everyone.if.no.acl.found",
+                                                     "super.users", "remote.log.storage.url"};
+
 struct NodeFacts {
   struct Directory {
     std::string path;
@@ -35,7 +39,8 @@ struct NodeFacts {
   std::map<std::string, int16_t> finalized;
   std::vector<Directory> directories;
   bool isDrained = false;
-  std::vector<metrics::Condition> conditions;  // as the broker reports them; other kinds of brokers report none
+  std::vector<metrics::Condition> conditions;   // as the broker reports them; other kinds of brokers report none
+  std::map<std::string, std::string> settings;  // those of kSettingsToCompare that the broker shows
 };
 
 struct PartitionFacts {

@@ -1,5 +1,7 @@
 #include "admin/users.h"
 
+#include <algorithm>
+
 #include "base/escape.h"
 #include "security/user_directory.h"
 
@@ -11,6 +13,10 @@ constexpr size_t kSaltBytesMax = 1024;
 
 Failure userNamedTwice(std::string_view name) {
   return failure(Error::duplicateResource, "the request names the user {} twice", quoteShort(name));
+}
+
+Failure noSuchUser(std::string_view name) {
+  return failure(Error::resourceNotFound, "the user {} does not exist", quoteShort(name));
 }
 
 Result<void> checkUserChange(const metadata::ScramUsers& users, const UserChange& change) {
@@ -38,6 +44,47 @@ Result<void> checkUserChange(const metadata::ScramUsers& users, const UserChange
   return {};
 }
 
+// Empty if the user does not exist.
+std::map<int8_t, int32_t> iterationsOfUser(Context& context, std::string_view name) {
+  std::map<int8_t, int32_t> iterations;
+  if (const metadata::ScramCredentials* credentials = context.image().security().users->find(name))
+    for (const auto& [mechanism, stored] : *credentials) iterations[mechanism] = stored.iterations;
+  return iterations;
+}
+
+// The changes are valid, and take effect together.
+Co<Result<void>> storeUserChanges(Context& context, const std::vector<UserChange>& changes, bool validateOnly) {
+  controller::AlterSecurityRequest request{.loginSecret = security::secretBytes(security::kLoginSecretBytes),
+                                           .validateOnly = validateOnly};
+  for (const UserChange& change : changes) {
+    request.users.push_back({change.name, change.mechanism});
+    if (!change.password) continue;
+    const security::Digest digest = security::findScramMechanism(change.mechanism)->digest;
+    request.users.back().credential = security::credentialOf(digest, *change.password);
+  }
+  const auto stored = co_await context.controller().alterSecurity(std::move(request));
+  co_return stored ? Result<void>() : Result<void>(stored.failure());
+}
+
+void auditUserChange(Context& context, const Principal& principal, const UserChange& change, Error outcome) {
+  const security::ScramMechanism* mechanism = security::findScramMechanism(change.mechanism);
+  context.audit().changed(
+      principal, "AlterUserScramCredentials", std::string(security::kUserPrefix) + change.name, outcome,
+      fmt::format("{} {}", change.password ? "set" : "delete", mechanism ? mechanism->name : "an unknown mechanism"));
+}
+
+// Makes all of the changes or none.
+Co<Result<void>> changeOneUser(Context& context, const Principal& principal, std::vector<UserChange> changes,
+                               bool validateOnly) {
+  Result<void> done;
+  for (const UserChange& change : changes)
+    if (done) done = checkUserChange(*context.image().security().users, change);
+  if (done) done = co_await storeUserChanges(context, changes, validateOnly);
+  for (const UserChange& change : changes)
+    if (!validateOnly) auditUserChange(context, principal, change, done.errorCode());
+  co_return done;
+}
+
 }  // namespace
 
 Result<std::vector<UserDescription>> describeUsers(Context& context, const security::Principal& principal,
@@ -54,13 +101,12 @@ Result<std::vector<UserDescription>> describeUsers(Context& context, const secur
   std::vector<UserDescription> descriptions;
   for (const auto& [name, count] : counts) {
     UserDescription& description = descriptions.emplace_back(UserDescription{std::string(name)});
-    const metadata::ScramCredentials* credentials = users.find(name);
     if (count > 1) {
       description.iterations = userNamedTwice(name);
-    } else if (credentials == nullptr) {
-      description.iterations = failure(Error::resourceNotFound, "the user {} does not exist", quoteShort(name));
+    } else if (users.find(name) == nullptr) {
+      description.iterations = noSuchUser(name);
     } else {
-      for (const auto& [mechanism, stored] : *credentials) (*description.iterations)[mechanism] = stored.iterations;
+      description.iterations = iterationsOfUser(context, name);
     }
   }
   return descriptions;
@@ -78,26 +124,51 @@ Co<std::map<std::string, Result<void>>> alterUsers(Context& context, security::P
   }
   if (!allowed) co_return outcomes;
 
-  controller::AlterSecurityRequest request{.loginSecret = security::secretBytes(security::kLoginSecretBytes)};
-  for (const UserChange& change : changes) {
-    if (!outcomes[change.name]) continue;
-    request.users.push_back({change.name, change.mechanism});
-    if (!change.password) continue;
-    const security::Digest digest = security::findScramMechanism(change.mechanism)->digest;
-    request.users.back().credential = security::credentialOf(digest, *change.password);
-  }
-  Result<controller::AlterSecurityResponse> done;
-  if (!request.users.empty()) done = co_await context.controller().alterSecurity(std::move(request));
+  std::vector<UserChange> valid;
+  std::ranges::copy_if(changes, std::back_inserter(valid),
+                       [&](const UserChange& change) { return bool(outcomes[change.name]); });
+  Result<void> done;
+  if (!valid.empty()) done = co_await storeUserChanges(context, valid, false);
 
   for (const UserChange& change : changes) {
     Result<void>& outcome = outcomes[change.name];
-    if (outcome && !done) outcome = done.failure();
-    const security::ScramMechanism* mechanism = security::findScramMechanism(change.mechanism);
-    context.audit().changed(
-        principal, "AlterUserScramCredentials", std::string(security::kUserPrefix) + change.name, outcome.errorCode(),
-        fmt::format("{} {}", change.password ? "set" : "delete", mechanism ? mechanism->name : "an unknown mechanism"));
+    if (outcome) outcome = done;
+    auditUserChange(context, principal, change, outcome.errorCode());
   }
   co_return outcomes;
+}
+
+Co<Result<std::map<int8_t, int32_t>>> setPassword(Context& context, const Principal& principal, NewPassword change,
+                                                  bool validateOnly) {
+  if (auto allowed = context.authorize(principal, security::onCluster(Operation::alter)); !allowed)
+    co_return allowed.failure();
+  if (change.password.empty() || change.password.contains('\n') || change.password.contains('\0'))
+    co_return failure(Error::unacceptableCredential, "the password must be one line of text");
+  const std::map<int8_t, int32_t> before = iterationsOfUser(context, change.user);
+  if (change.isNewUser && !before.empty())
+    co_return failure(Error::duplicateResource, "the user {} already exists", quoteShort(change.user));
+  if (!change.isNewUser && before.empty()) co_return noSuchUser(change.user);
+
+  const auto after = security::iterationsOfNewPassword(before, change.mechanisms, change.iterations);
+  std::vector<UserChange> changes;
+  for (const auto& entry : after) {
+    auto hash = [entry, password = change.password] {
+      return security::saltPassword(security::findScramMechanism(entry.first)->digest, password, entry.second);
+    };
+    security::SaltedPassword salted = co_await context.shard().run(Pool::login, std::move(hash));
+    changes.push_back({change.user, entry.first, std::move(salted)});
+  }
+  if (auto done = co_await changeOneUser(context, principal, std::move(changes), validateOnly); !done)
+    co_return done.failure();
+  co_return after;
+}
+
+Co<Result<void>> deleteUser(Context& context, const Principal& principal, std::string user, bool validateOnly) {
+  if (auto allowed = context.authorize(principal, security::onCluster(Operation::alter)); !allowed) co_return allowed;
+  std::vector<UserChange> changes;
+  for (const auto& [mechanism, iterations] : iterationsOfUser(context, user)) changes.push_back({user, mechanism});
+  if (changes.empty()) co_return noSuchUser(user);
+  co_return co_await changeOneUser(context, principal, std::move(changes), validateOnly);
 }
 
 }  // namespace mq::admin

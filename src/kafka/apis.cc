@@ -61,6 +61,8 @@
 #include "wire/elect_leaders_response.h"
 #include "wire/end_txn_request.h"
 #include "wire/end_txn_response.h"
+#include "wire/explain_request.h"
+#include "wire/explain_response.h"
 #include "wire/fetch_request.h"
 #include "wire/find_coordinator_request.h"
 #include "wire/find_coordinator_response.h"
@@ -298,6 +300,9 @@ constexpr std::array kServed = {
                                 serve<RemoveRaftVoterRequest, removeRaftVoter>),
     // Describe is enough for the actions that only show metadata.
     row<TierRequest>("Tier", {.cluster = Op::alter}, serve<TierRequest, tierAction>),
+    // It needs the permission on its subject. A question about another client needs that on the cluster.
+    row<ExplainRequest>("Explain", {.topic = Op::describe, .group = Op::describe, .cluster = Op::describe},
+                        serve<ExplainRequest, explainSubject>),
 };
 
 static_assert(std::ranges::all_of(kServed, &Needs::isStated, &Api::needs),

@@ -48,6 +48,16 @@ Buffer withSlicesRead(const Response& response) {
   return whole;
 }
 
+void recordThrottling(const Request& request) {
+  const Session& session = request.session;
+  const auto quota = security::quotaOfClient(*request.server.image().security().quotas, request.throttledBy,
+                                             session.principal.user(), session.clientId);
+  request.server.audit().throttled(session.principal, keyOf(request.throttledBy),
+                                   {.reason = quota ? quota->toString() : "",
+                                    .longestDelay = request.throttle,
+                                    .topics = {request.throttledTopics.begin(), request.throttledTopics.end()}});
+}
+
 }  // namespace
 
 Connection::Connection(Server& server, kj::Own<Stream> stream, const ListenerOptions& listener)
@@ -63,7 +73,8 @@ Connection::Connection(Server& server, kj::Own<Stream> stream, const ListenerOpt
                      return paf.promise.fork();
                    }(),
                .login = &login_,
-               .quotas = &quotas_},
+               .quotas = &quotas_,
+               .connected = server.shard().wallNow()},
       login_(server, session_),
       reader_(server.pool(), {}),
       aborted_(nullptr),
@@ -328,6 +339,7 @@ bool Connection::start(Frame frame) {
     }
     if (session_.clientId != clientId) {
       session_.clientId = clientId;
+      session_.principal.clientId = clientId.substr(0, security::kIncidentNameBytesMax);
       quotas_.invalidate();
     }
   }
@@ -336,24 +348,22 @@ bool Connection::start(Frame frame) {
     login_.refuse(*api);
     return true;
   }
-  Duration throttle{0};
+  Request request{.server = server_,
+                  .session = session_,
+                  .api = *api,
+                  .frame = std::move(frame),
+                  .version = version,
+                  .correlationId = correlationId,
+                  .body = reader,
+                  .received = now};
   updateQuotas();
   if (quotas_.any() && login_.isOpen() && key != wire::SaslHandshakeRequest::kApiKey) {
-    throttle = quotas_.requestDelay(now);
+    request.throttleBy(security::QuotaKind::requestTime, quotas_.requestDelay(now));
     if (key == wire::ProduceRequest::kApiKey)
-      throttle = std::max(throttle, quotas_.chargeProduce(frame.bytes.size(), now));
-    if (throttle > 0s) throttledUntil_ = now + throttle;
+      request.throttleBy(security::QuotaKind::produce, quotas_.chargeProduce(request.frame.bytes.size(), now));
+    if (request.throttle > 0s) throttledUntil_ = now + request.throttle;
   }
-  serve({.server = server_,
-         .session = session_,
-         .api = *api,
-         .frame = std::move(frame),
-         .version = version,
-         .correlationId = correlationId,
-         .body = reader,
-         .received = now,
-         .throttle = throttle},
-        api->serve);
+  serve(std::move(request), api->serve);
   return true;
 }
 
@@ -392,6 +402,7 @@ void Connection::finished(Pending& pending, Response&& response) {
     throttledUntil_ = std::max(throttledUntil_.value_or(request.received), request.received + request.throttle);
     server_.metrics().quotaThrottled.add();
     server_.metrics().quotaThrottleTime.add(static_cast<uint64_t>(request.throttle.count()));
+    recordThrottling(request);
   }
   wakeReceiveIfDue();
   if (pending_.front().get() == &pending && wakeTransmit_) {

@@ -27,7 +27,13 @@ ConnectionRates::Admission ConnectionRates::admit(const std::string& host) {
   const auto meter = server_.quotas()->meterOfAddress(quotas, host, now);
   if (!meter) return {};
   const Duration debt = meter->debt(now, 1);
-  if (debt > 0s) server_.metrics().quotaConnections.add();
+  if (debt > 0s) {
+    server_.metrics().quotaConnections.add();
+    const auto quota = security::quotaOfAddress(quotas, host);
+    server_.audit().throttled(
+        {.name = "", .host = host}, keyOf(security::QuotaKind::connections),
+        {.reason = quota ? quota->toString() : "", .longestDelay = std::min(debt, kConnectionHeldAtMost)});
+  }
   if (debt <= kConnectionHeldAtMost) return {.hold = meter->charge(1, now)};
   server_.shard().log().warning("connection-refused", "{}: it exceeds its connection_creation_rate of {} per second",
                                 host, meter->rate());

@@ -16,7 +16,7 @@ kafka_lib = static_library('kafka', custom_target(kwargs: joined, input: files(
     'handlers/add_raft_voter.cc', 'handlers/alter_partition_reassignments.cc', 'handlers/alter_replica_log_dirs.cc', 'handlers/describe_quorum.cc',
     'handlers/elect_leaders.cc', 'handlers/list_partition_reassignments.cc', 'handlers/remove_raft_voter.cc',
     'handlers/create_acls.cc', 'handlers/delete_acls.cc', 'handlers/describe_acls.cc',
-    'handlers/tier.cc', 'handlers/unregister_broker.cc')),
+    'handlers/explain.cc', 'handlers/tier.cc', 'handlers/unregister_broker.cc')),
   cpp_pch: '../runtime/precompiled.h', include_directories: src_inc,
   dependencies: [base_dep, config_dep, metrics_dep, runtime_dep, record_dep, wire_dep, metadata_dep, controller_dep, replica_dep, coordinator_dep, security_dep, admin_dep])
 kafka_dep = declare_dependency(link_with: kafka_lib,

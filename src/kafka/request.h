@@ -10,6 +10,7 @@
 #include "kafka/frame_reader.h"
 #include "kafka/session.h"
 #include "runtime/coro.h"
+#include "security/quota_rules.h"
 #include "wire/codec.h"
 
 namespace mq::kafka {
@@ -28,6 +29,15 @@ struct Request {
   size_t decodedBytes = 0;  // what the decoded message holds, counted against the shard's budget until it is answered
   Instant received;
   Duration throttle{0};  // imposed by a quota: the response reports it, and the connection is not read for so long
+  security::QuotaKind throttledBy = security::QuotaKind::requestTime;
+  std::vector<std::string> throttledTopics = {};  // the first few of a throttled Produce
+
+  // The longest delay counts.
+  void throttleBy(security::QuotaKind quota, Duration delay) {
+    if (delay <= throttle) return;
+    throttle = delay;
+    throttledBy = quota;
+  }
 };
 
 // Bytes of a file that belong into a response without ever being read here. Pins the file.

@@ -88,6 +88,13 @@ void Server::serve(kj::Own<Stream> stream, const ListenerOptions& listener, kj::
                         kj::mv(ticket)));
 }
 
+std::vector<const Session*> Server::sessions() const {
+  std::vector<const Session*> open;
+  for (const auto& [id, connection] : connections_)
+    if (connection->session().login->isOpen()) open.push_back(&connection->session());
+  return open;
+}
+
 kj::Promise<void> Server::drain() {
   draining_ = true;
   std::vector<Connection*> all;

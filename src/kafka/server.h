@@ -21,6 +21,10 @@
 #include "runtime/shard.h"
 #include "runtime/tasks.h"
 
+namespace mq::wire {
+struct ExplainRequest;
+}
+
 namespace mq::kafka {
 
 class Connection;
@@ -35,6 +39,9 @@ struct ServerOptions {
   security::CredentialChecker* credentials = nullptr;
   security::QuotaLedger* quotas = nullptr;
   std::vector<tier::Tiering*> tiering = {};
+  // Returns the JSON text that answers a question of `mq explain`. Called on the given shard. May be null.
+  std::function<kj::Promise<Result<std::string>>(Shard&, const security::Principal&, wire::ExplainRequest)> explain =
+      nullptr;
 };
 
 class Server : public admin::Context {
@@ -51,6 +58,7 @@ class Server : public admin::Context {
   // Answers what is pending, long polls at once, and resolves when no connection is left. Serves nobody from then on.
   kj::Promise<void> drain();
   size_t connectionCount() const { return connections_.size(); }
+  std::vector<const Session*> sessions() const;  // of the clients that have logged in; valid until the next wait
 
   // What handlers work with.
   const ServerOptions& options() const { return options_; }

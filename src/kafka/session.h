@@ -43,6 +43,7 @@ struct Session {
   BatchesInFlight inFlight;
   Login* login = nullptr;  // the connection owns these two
   security::ClientQuotas* quotas = nullptr;
+  WallMs connected{0};
 
   // Whether batches may be sent as lz4 that the client's producer did not choose itself (compression.type=auto).
   bool decodesLz4() const;

@@ -30,14 +30,23 @@ AuditTrail::AuditTrail(Shard& shard)
 
 void AuditTrail::loginFailed(const Principal& claimed, std::string_view listener, std::string_view mechanism,
                              std::string_view reason) {
+  const std::string action = fmt::format("Login:{}", mechanism);
+  const std::string resource = fmt::format("Listener:{}", listener);
   // The source is the address alone, because a client can claim a new name with every attempt.
-  write(logins_, claimed.host,
-        {claimed, fmt::format("Login:{}", mechanism), fmt::format("Listener:{}", listener), "failed", reason});
+  write(logins_, claimed.host, {claimed, action, resource, "failed", reason});
+  incidents_.record(Incident::Kind::loginFailed, claimed, action, resource, {.reason = std::string(reason)},
+                    shard_.wallNow());
 }
 
 void AuditTrail::denied(const Principal& principal, std::string_view operation, std::string_view resource,
                         std::string_view reason) {
   write(denials_, principal.host + ' ' + principal.name, {principal, operation, resource, "denied", reason});
+  incidents_.record(Incident::Kind::denied, principal, operation, resource, {.reason = std::string(reason)},
+                    shard_.wallNow());
+}
+
+void AuditTrail::throttled(const Principal& principal, std::string_view quota, IncidentTally occurrence) {
+  incidents_.record(Incident::Kind::throttled, principal, quota, {}, std::move(occurrence), shard_.wallNow());
 }
 
 void AuditTrail::changed(const Principal& principal, std::string_view action, std::string_view resource, Error outcome,

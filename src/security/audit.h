@@ -12,6 +12,7 @@
 #include "base/error.h"
 #include "runtime/shard.h"
 #include "runtime/tasks.h"
+#include "security/incident_log.h"
 #include "security/principal.h"
 
 namespace mq::security {
@@ -29,6 +30,10 @@ class AuditTrail {
   // `detail` must hold no secret.
   void changed(const Principal& principal, std::string_view action, std::string_view resource, Error outcome,
                std::string_view detail = {});
+  // A quota has delayed a request or a connection. Only the incident log records that.
+  void throttled(const Principal& principal, std::string_view quota, IncidentTally occurrence);
+
+  IncidentLog& incidents() { return incidents_; }  // it also counts the failed logins and the denials
 
   // Whether this second has had more denials than any correct client causes.
   bool isFloodedWithDenials() const { return denials_.suppressed >= kDenialFloodLines; }
@@ -53,6 +58,7 @@ class AuditTrail {
 
   Shard& shard_;
   Budget logins_, denials_, changes_;
+  IncidentLog incidents_;
   Tasks tasks_;
 };
 

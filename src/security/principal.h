@@ -11,12 +11,13 @@ inline constexpr std::string_view kAnonymous = "User:ANONYMOUS";
 struct Principal {
   std::string name{kAnonymous};  // TYPE:NAME, as ACLs and super.users write it
   std::string host;              // the client's numeric address, without a port
+  std::string clientId = {};     // the start of the client id, for the incident log; no decision depends on it
 
   // The name without "User:", as logins and quotas write it.
   std::string_view user() const { return std::string_view(name).substr(name.find(':') + 1); }
   void setUser(std::string_view user) { name = std::string(kUserPrefix).append(user); }
 
-  friend bool operator==(const Principal&, const Principal&) = default;
+  friend bool operator==(const Principal& a, const Principal& b) { return a.name == b.name && a.host == b.host; }
 };
 
 }  // namespace mq::security

@@ -84,6 +84,8 @@ std::string entityName(const metadata::QuotaEntity& entity) {
   return text;
 }
 
+std::string AppliedQuota::toString() const { return fmt::format("{} for {}", value, entityName(entity)); }
+
 std::optional<AppliedQuota> quotaOfClient(const metadata::Quotas& quotas, QuotaKind kind, std::string_view user,
                                           std::string_view clientId) {
   for (const metadata::QuotaEntity& ofUser : coveringEntities(kUserEntity, user)) {
@@ -100,6 +102,25 @@ std::optional<AppliedQuota> quotaOfAddress(const metadata::Quotas& quotas, const
     if (auto quota = storedQuota(quotas, entity, QuotaKind::connections)) return quota;
   }
   return std::nullopt;
+}
+
+std::vector<std::pair<std::string, AppliedQuota>> quotasOf(const metadata::Quotas& quotas,
+                                                           const metadata::QuotaEntity& client) {
+  auto nameOf = [&](const char* type, const char* otherwise) {
+    const auto part = client.find(type);
+    return part == client.end() ? otherwise : part->second.value_or(otherwise);
+  };
+  std::vector<std::pair<std::string, AppliedQuota>> applied;
+  for (size_t i = 0; i < std::size(kQuotaKeys); ++i) {
+    const auto kind = static_cast<QuotaKind>(i);
+    const bool isOfAddress = kind == QuotaKind::connections;
+    if (isOfAddress != client.contains(kIpEntity)) continue;
+    const auto quota = isOfAddress
+                           ? quotaOfAddress(quotas, nameOf(kIpEntity, ""))
+                           : quotaOfClient(quotas, kind, nameOf(kUserEntity, "ANONYMOUS"), nameOf(kClientIdEntity, ""));
+    if (quota) applied.emplace_back(keyOf(kind), *quota);
+  }
+  return applied;
 }
 
 }  // namespace mq::security

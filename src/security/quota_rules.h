@@ -3,6 +3,8 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "base/error.h"
 #include "metadata/security_state.h"
@@ -27,11 +29,16 @@ std::string entityName(const metadata::QuotaEntity& entity);  // "user=alice, cl
 struct AppliedQuota {
   metadata::QuotaEntity entity;  // where it is stored
   double value = 0;
+
+  std::string toString() const;  // "1000 for user=alice"
 };
 // The most specific entry wins: the user, the default user, no user; within each, the client id, the default client
 // id, no client id.
 std::optional<AppliedQuota> quotaOfClient(const metadata::Quotas& quotas, QuotaKind kind, std::string_view user,
                                           std::string_view clientId);
 std::optional<AppliedQuota> quotaOfAddress(const metadata::Quotas& quotas, const std::string& host);
+// The quotas of a user and a client id, or those of an IP address, by key. `client` names no default.
+std::vector<std::pair<std::string, AppliedQuota>> quotasOf(const metadata::Quotas& quotas,
+                                                           const metadata::QuotaEntity& client);
 
 }  // namespace mq::security

@@ -63,6 +63,20 @@ bool matchesPassword(Digest digest, const metadata::ScramCredential& credential,
   return equalInConstantTime(hash(digest, clientKeyOf(digest, salted)), credential.storedKey);
 }
 
+std::map<int8_t, int32_t> iterationsOfNewPassword(const std::map<int8_t, int32_t>& before,
+                                                  const std::set<int8_t>& mechanisms,
+                                                  std::optional<int32_t> iterations) {
+  std::map<int8_t, int32_t> after;
+  for (const ScramMechanism& mechanism : kScramMechanisms) {
+    // A credential that was left out would still accept the old password.
+    if (const auto old = before.find(mechanism.id); old != before.end())
+      after[mechanism.id] = iterations.value_or(old->second);
+    else if (mechanisms.contains(mechanism.id) || (mechanisms.empty() && before.empty()))
+      after[mechanism.id] = iterations.value_or(kScramIterationsMin);
+  }
+  return after;
+}
+
 Result<ScramServer> ScramServer::begin(Digest digest, std::string_view message) {
   if (message.size() > kScramMessageBytesMax) return badScram("the first SCRAM message is too long");
   std::string_view rest = message;

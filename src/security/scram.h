@@ -6,7 +6,9 @@
 //   client -> c=biws,r=NONCE1NONCE2,p=PROOF
 //   server -> v=SIGNATURE
 #pragma once
+#include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -40,6 +42,12 @@ struct SaltedPassword {
 SaltedPassword saltPassword(Digest digest, std::string_view password, int32_t iterations = kScramIterationsMin);
 metadata::ScramCredential credentialOf(Digest digest, const SaltedPassword& password);
 bool matchesPassword(Digest digest, const metadata::ScramCredential& credential, std::string_view password);
+
+// The iterations, by mechanism, of the credentials that a new password gets. `before` has those of the user, and is
+// empty for a new one. A new user gets both mechanisms unless some are named.
+std::map<int8_t, int32_t> iterationsOfNewPassword(const std::map<int8_t, int32_t>& before,
+                                                  const std::set<int8_t>& mechanisms,
+                                                  std::optional<int32_t> iterations);
 
 class ScramServer {
  public:

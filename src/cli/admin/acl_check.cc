@@ -8,7 +8,7 @@
 #include "cli/client/config_admin.h"
 #include "cli/commands.h"
 #include "cli/output.h"
-#include "security/access.h"
+#include "security/acl_advice.h"
 #include "security/host_range.h"
 
 namespace mq::cli {
@@ -51,37 +51,6 @@ AccessRules readAccessRules(Client& client, const std::vector<NamedAccess>& acce
   return rules;
 }
 
-// Create and Delete on the cluster permit the same on every topic, even against a Deny on the topic.
-security::Decision decideWithAlternatives(const AccessRules& rules, const security::Principal& who,
-                                          const security::Access& access) {
-  security::Decision decision = security::decide(rules.policy, rules.acls, who, access);
-  const bool hasAlternative =
-      access.resource.type == metadata::AclResource::topic &&
-      (access.operation == security::Operation::create || access.operation == security::Operation::delete_);
-  if (decision.isAllowed() || !hasAlternative) return decision;
-  security::Decision onCluster = security::decide(rules.policy, rules.acls, who, security::onCluster(access.operation));
-  return onCluster.isAllowed() ? onCluster : decision;
-}
-
-// The commands after which the access is allowed: each Deny is removed, and an Allow is added if there is none.
-std::vector<std::string> commandsThatAllow(const Client& client, AccessRules rules, const security::Principal& who,
-                                           const security::Access& access) {
-  std::vector<std::string> commands;
-  for (;;) {
-    const security::Decision decision = security::decide(rules.policy, rules.acls, who, access);
-    if (decision.isAllowed()) return commands;
-    if (!decision.rule) break;
-    commands.push_back(client.suggest("acl remove " + aclFlagsText(*decision.rule) + " --yes"));
-    rules.acls.erase(*decision.rule);
-  }
-  const metadata::Acl allow{.resource = access.resource.type,
-                            .name = std::string(access.resource.name),
-                            .principal = who.name,
-                            .operation = access.operation};
-  commands.push_back(client.suggest("acl add " + aclFlagsText(allow)));
-  return commands;
-}
-
 void noteRulesOfOtherHosts(const AccessRules& rules, const security::Principal& who) {
   for (const auto& [acl, nothing] : rules.acls) {
     if (acl.host != metadata::kAclWildcard && (acl.principal == who.name || acl.principal == metadata::kEveryUser))
@@ -105,9 +74,10 @@ int runAclCheck(const Arguments& arguments) {
   bool isAllAllowed = true;
   for (const NamedAccess& named : accesses) {
     const security::Access access{named.operation, {named.resource, named.name}};
-    const security::Decision decision = decideWithAlternatives(rules, who, access);
-    const auto commands =
-        decision.isAllowed() ? std::vector<std::string>() : commandsThatAllow(client, rules, who, access);
+    const security::Decision decision = security::decideWithAlternatives(rules.policy, rules.acls, who, access);
+    std::vector<std::string> commands;
+    if (!decision.isAllowed()) commands = security::commandsThatAllow(rules.policy, rules.acls, who, access);
+    for (std::string& command : commands) command = client.suggest(command);
     isAllAllowed = isAllAllowed && decision.isAllowed();
     if (arguments.has("json")) {
       out.write(fmt::format(

@@ -3,9 +3,8 @@
 #include <algorithm>
 
 #include "cli/output.h"
-#include "security/access.h"
+#include "security/acl_advice.h"
 #include "security/acl_checks.h"
-#include "security/host_range.h"
 
 namespace mq::cli {
 namespace {
@@ -52,17 +51,6 @@ std::vector<NamedAccess> namedResources(const Arguments& arguments) {
   return resources;
 }
 
-// The bundles of kafka-acls.
-std::vector<AclOperation> bundledOperations(const Arguments& arguments, AclResource type) {
-  using enum AclOperation;
-  std::vector<AclOperation> operations;
-  if (arguments.has("producer") && type == AclResource::topic) operations = {write, describe, create};
-  if (arguments.has("producer") && type == AclResource::transactionalId) operations = {write, describe};
-  if (arguments.has("consumer") && type == AclResource::topic) operations.insert(operations.end(), {read, describe});
-  if (arguments.has("consumer") && type == AclResource::group) operations = {read};
-  return operations;
-}
-
 bool hasBundle(const Arguments& arguments) { return arguments.has("producer") || arguments.has("consumer"); }
 
 AclPattern patternFlag(const Arguments& arguments, AclPattern otherwise) {
@@ -97,21 +85,6 @@ std::vector<metadata::AclFilter> namedSubjects(const Arguments& arguments) {
     }
   }
   return subjects;
-}
-
-// Refuses what a broker would store but never match.
-void checkAclHasEffect(const metadata::Acl& acl) {
-  if (auto valid = security::checkAcl(acl); !valid) fail(exitUsage, "{}", valid.failure().message);
-  if (acl.host != metadata::kAclWildcard && !security::isAddressOrRange(acl.host))
-    fail(exitUsage, "the host {} is not an IP address or range; brokers do not resolve host names in ACLs",
-         quoteShort(acl.host));
-  if (acl.resource == AclResource::topic && acl.name.contains('*') &&
-      (acl.name != metadata::kAclWildcard || acl.pattern == AclPattern::prefixed)) {
-    fail(exitUsage,
-         "{} would match no topic. Use --topic '*' for all topics, or --prefix --topic TEXT for those that begin with "
-         "TEXT",
-         quoteShort(acl.name));
-  }
 }
 
 }  // namespace
@@ -161,8 +134,7 @@ std::vector<Flag> withRuleFlags(std::vector<Flag> own) {
 }
 
 std::string principalName(const std::string& word) {
-  const std::string name =
-      checkedAclText(word, "the principal").contains(':') ? word : std::string(security::kUserPrefix) + word;
+  const std::string name = security::withPrincipalType(checkedAclText(word, "the principal"));
   if (name == security::kUserPrefix) fail(exitUsage, "the principal {} has no name", name);
   return checkedAclText(name, "the principal");
 }
@@ -176,20 +148,13 @@ std::vector<NamedAccess> accessesOf(const Arguments& arguments) {
     fail(exitUsage, "name the access with --operation, --producer or --consumer");
   std::vector<NamedAccess> accesses;
   for (const NamedAccess& resource : resources) {
-    std::vector<AclOperation> operations = bundledOperations(arguments, resource.resource);
-    for (const AclOperation operation : named) {
-      if (operation != AclOperation::all &&
-          (security::operationsOf(resource.resource) & security::bitOf(operation)) == 0)
-        fail(exitUsage, "the operation {} does not apply to the resource type {}", nameOf(operation),
-             nameOf(resource.resource));
-      operations.push_back(operation);
-    }
-    if (operations.empty())
+    const auto operations =
+        security::chosenOperations({named, arguments.has("producer"), arguments.has("consumer")}, resource.resource);
+    if (!operations) fail(exitUsage, "{}", operations.failure().message);
+    if (operations->empty())
       fail(exitUsage, "the bundle has no operation on {} {}; add --operation", nameOf(resource.resource),
            quoteShort(resource.name));
-    std::ranges::sort(operations);
-    operations.erase(std::ranges::unique(operations).begin(), operations.end());
-    for (const AclOperation operation : operations) accesses.push_back({resource.resource, resource.name, operation});
+    for (const AclOperation operation : *operations) accesses.push_back({resource.resource, resource.name, operation});
   }
   return accesses;
 }
@@ -206,7 +171,7 @@ std::vector<metadata::Acl> aclsOf(const Arguments& arguments) {
       acls.push_back({access.resource, patternFor(access.resource, pattern), access.name,
                       subject.principal.value_or(""), subject.host.value_or(std::string(metadata::kAclWildcard)),
                       access.operation, subject.permission});
-      checkAclHasEffect(acls.back());
+      if (auto valid = security::checkAclHasEffect(acls.back()); !valid) fail(exitUsage, "{}", valid.failure().message);
     }
   }
   std::ranges::sort(acls);
@@ -239,16 +204,6 @@ std::vector<metadata::AclFilter> aclFiltersOf(const Arguments& arguments, AclPat
     }
   }
   return filters;
-}
-
-std::string aclFlagsText(const metadata::Acl& acl) {
-  const std::string_view prefix = acl.permission == AclPermission::allow ? "allow" : "deny";
-  // A removal without a host would select the rules of every host.
-  const bool namesHost = acl.host != metadata::kAclWildcard || acl.permission == AclPermission::deny;
-  return fmt::format("--{}-principal {}{} --operation {} {}{}", prefix, shellWord(acl.principal),
-                     namesHost ? fmt::format(" --{}-host {}", prefix, shellWord(acl.host)) : "", nameOf(acl.operation),
-                     security::flagsOf({acl.resource, acl.name}),
-                     acl.pattern == AclPattern::prefixed ? " --prefix" : "");
 }
 
 }  // namespace mq::cli

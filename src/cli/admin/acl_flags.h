@@ -27,7 +27,4 @@ std::vector<metadata::Acl> aclsOf(const Arguments& arguments);
 // What a flag leaves open matches everything. `pattern` applies unless a flag sets the pattern type.
 std::vector<metadata::AclFilter> aclFiltersOf(const Arguments& arguments, metadata::AclPattern pattern);
 
-// The flags that name exactly this ACL, quoted for a shell.
-std::string aclFlagsText(const metadata::Acl& acl);
-
 }  // namespace mq::cli

@@ -135,19 +135,8 @@ int runQuotaList(const Arguments& arguments) {
 
 int runQuotaCheck(const Arguments& arguments) {
   const metadata::QuotaEntity who = requiredQuotaEntity(arguments);
-  auto nameOf = [&](const char* type, const char* otherwise) { return who.contains(type) ? *who.at(type) : otherwise; };
   Client client(clientOptions(arguments));
-  const metadata::Quotas quotas = storedQuotas(client, {});
-  std::vector<std::pair<std::string, security::AppliedQuota>> rows;
-  for (size_t i = 0; i < std::size(security::kQuotaKeys); ++i) {
-    const auto kind = static_cast<security::QuotaKind>(i);
-    const bool isOfAddress = kind == security::QuotaKind::connections;
-    if (isOfAddress != who.contains(security::kIpEntity)) continue;
-    const auto quota = isOfAddress ? security::quotaOfAddress(quotas, nameOf(security::kIpEntity, ""))
-                                   : security::quotaOfClient(quotas, kind, nameOf(security::kUserEntity, "ANONYMOUS"),
-                                                             nameOf(security::kClientIdEntity, ""));
-    if (quota) rows.emplace_back(keyOf(kind), *quota);
-  }
+  const auto rows = security::quotasOf(storedQuotas(client, {}), who);
   if (rows.empty()) printNote("no quota applies to {}", security::entityName(who));
   return printQuotas(arguments, rows);
 }

@@ -112,7 +112,7 @@ void changeCredential(Client& client, const std::string& user, int8_t mechanism,
 
 int storePassword(const Arguments& arguments, bool isNew) {
   const std::string user = userArgument(arguments.positionals()[0]);
-  std::set<int8_t> mechanisms = chosenMechanisms(arguments);
+  const std::set<int8_t> mechanisms = chosenMechanisms(arguments);
   const auto iterations = arguments.number("iterations", security::kScramIterationsMin, security::kScramIterationsMax);
   const std::string password = newPassword(arguments, user);
 
@@ -123,17 +123,12 @@ int storePassword(const Arguments& arguments, bool isNew) {
     if (arguments.has("if-not-exists")) return exitDone;
     fail(exitConflict, "user {} already exists; to change its password see: mq help user passwd", quoteShort(user));
   }
-  if (isNew && mechanisms.empty()) mechanisms = {security::kScramSha256.id, security::kScramSha512.id};
-  // A credential that was left out would still accept the old password.
-  for (const auto& [id, count] : before) mechanisms.insert(id);
 
   std::vector<std::string> names;
-  for (const security::ScramMechanism& mechanism : security::kScramMechanisms) {
-    if (!mechanisms.contains(mechanism.id)) continue;
-    const int32_t usual = before.contains(mechanism.id) ? before.at(mechanism.id) : security::kScramIterationsMin;
-    changeCredential(client, user, mechanism.id,
-                     saltPassword(mechanism.digest, password, static_cast<int32_t>(iterations.value_or(usual))));
-    names.emplace_back(mechanism.name);
+  for (const auto& [id, count] :
+       security::iterationsOfNewPassword(before, mechanisms, std::optional<int32_t>(iterations))) {
+    changeCredential(client, user, id, saltPassword(security::findScramMechanism(id)->digest, password, count));
+    names.push_back(scramName(id));
   }
   const std::string done =
       fmt::format("{} user {} ({})", isNew ? "created" : "changed the password of", user, fmt::join(names, ", "));

@@ -550,7 +550,7 @@ Response answer(Request& request, Plan& plan) {
   }
   if (errors) request.server.metrics(request.api).errors.add();
   if (security::ClientQuotas& quotas = *request.session.quotas; quotas.any()) {
-    request.throttle = std::max(request.throttle, quotas.chargeFetch(bytes, request.server.shard().now()));
+    request.throttleBy(security::QuotaKind::fetch, quotas.chargeFetch(bytes, request.server.shard().now()));
   }
   Response frame = respond(request, response);
   frame.slices = std::move(slices);
@@ -680,7 +680,7 @@ kj::Promise<Response> fetch(Request& request, wire::FetchRequest asked) {
   todo.isDenied = std::max(asked.replicaId, asked.replicaState.replicaId) >= 0 && !authorizeCluster(request);
   const security::ClientQuotas& quotas = *request.session.quotas;
   if (const Duration delay = quotas.fetchDelay(request.received); delay > 0s) {
-    request.throttle = std::max(request.throttle, delay);
+    request.throttleBy(security::QuotaKind::fetch, delay);
     return throttleFetch(request, asked, todo);
   }
   todo.bytesMax = std::min(todo.bytesMax, quotas.fetchBytesMax(request.received));

@@ -56,6 +56,8 @@ struct ElectLeadersRequest;
 struct ElectLeadersResponse;
 struct EndTxnRequest;
 struct EndTxnResponse;
+struct ExplainRequest;
+struct ExplainResponse;
 struct FetchRequest;
 struct FindCoordinatorRequest;
 struct FindCoordinatorResponse;
@@ -157,6 +159,7 @@ Co<wire::ListPartitionReassignmentsResponse> listPartitionReassignments(Request&
                                                                         wire::ListPartitionReassignmentsRequest asked);
 Co<wire::ListTransactionsResponse> listTransactions(Request& request, wire::ListTransactionsRequest asked);
 Co<wire::MetadataResponse> metadata(Request& request, wire::MetadataRequest asked);
+Co<wire::ExplainResponse> explainSubject(Request& request, wire::ExplainRequest asked);
 Co<wire::OffsetCommitResponse> offsetCommit(Request& request, wire::OffsetCommitRequest asked);
 Co<wire::OffsetDeleteResponse> offsetDelete(Request& request, wire::OffsetDeleteRequest asked);
 Co<wire::OffsetFetchResponse> offsetFetch(Request& request, wire::OffsetFetchRequest asked);

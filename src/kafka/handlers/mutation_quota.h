@@ -1,7 +1,5 @@
 // MutationQuota: applies controller_mutation_rate to one request that creates or deletes partitions (KIP-599).
 #pragma once
-#include <algorithm>
-
 #include "admin/topics.h"
 #include "kafka/server.h"
 #include "security/client_quotas.h"
@@ -19,7 +17,7 @@ class MutationQuota {
     return [this](std::string_view topic, int32_t partitions) { return budget_.admit(topic, partitions); };
   }
   void failed(std::string_view topic) { budget_.cancel(topic); }
-  void settle() { request_.throttle = std::max(request_.throttle, budget_.settle(request_.server.shard().now())); }
+  void settle() { request_.throttleBy(security::QuotaKind::mutations, budget_.settle(request_.server.shard().now())); }
 
  private:
   Request& request_;

@@ -252,6 +252,8 @@ kj::Promise<Response> produce(Request& request, wire::ProduceRequest asked) {
     const auto known = outside.error != Error::none ? Result<metadata::TopicRef>(outside)
                        : byId                       ? findTopic(request, topic.topicId)
                                                     : findTopic(request, topic.name);
+    if (request.throttle > 0s && known && request.throttledTopics.size() < security::kIncidentTopicsMax)
+      request.throttledTopics.push_back((*known)->name);
     auto& answered = response.responses.emplace_back();
     answered.name = std::move(topic.name);
     answered.topicId = topic.topicId;

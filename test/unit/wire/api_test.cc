@@ -9,7 +9,7 @@
 using namespace mq::wire;
 
 TEST_CASE("Apis are found by key, and holes in the numbers are not") {
-  CHECK(std::size(kApis) == 80);
+  CHECK(std::size(kApis) == 81);
   for (const Api& api : kApis) CHECK(findApi(api.key) == &api);
   for (int16_t key : {-1, 4, 7, 52, 73, 95, 1000}) CHECK_FALSE(findApi(key));
   CHECK(findApi(18)->name == "ApiVersions");

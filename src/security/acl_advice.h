@@ -1,0 +1,37 @@
+// What `mq acl`, the API and `mq explain` share about ACLs: the bundles, the checks of new ACLs, and the commands that
+// would allow an access.
+#pragma once
+#include <string>
+#include <vector>
+
+#include "base/error.h"
+#include "security/access.h"
+
+namespace mq::security {
+
+// "app" is short for "User:app".
+std::string withPrincipalType(std::string_view name);
+
+// What to grant, deny or check on each resource. The two bundles are those of kafka-acls.
+struct OperationChoice {
+  std::vector<Operation> named = {};
+  bool isProducer = false;
+  bool isConsumer = false;
+};
+// Sorted, and empty if only a bundle is chosen and it has nothing for this type. Fails if a named operation has no
+// meaning for the type.
+Result<std::vector<Operation>> chosenOperations(const OperationChoice& choice, ResourceType type);
+
+// Refuses what checkAcl() refuses, and what a broker would store but never match.
+Result<void> checkAclHasEffect(const metadata::Acl& acl);
+
+// As decide(), but Create and Delete on the cluster permit the same on every topic, even against a Deny on the topic.
+Decision decideWithAlternatives(const AccessPolicy& policy, const metadata::Acls& acls, const Principal& principal,
+                                const Access& access);
+
+// The commands after which decide() allows the access, without the word "mq". They remove each Deny, and add an Allow
+// if there is none.
+std::vector<std::string> commandsThatAllow(const AccessPolicy& policy, metadata::Acls acls, const Principal& principal,
+                                           const Access& access);
+
+}  // namespace mq::security
