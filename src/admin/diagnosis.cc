@@ -1,12 +1,15 @@
 #include "admin/diagnosis.h"
 
 #include <algorithm>
+#include <ranges>
 #include <set>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include "admin/topic_order.h"
+#include "base/escape.h"
+#include "base/text_file.h"
 #include "base/wording.h"
 
 namespace mq::admin {
@@ -43,6 +46,17 @@ std::string_view adviceFor(std::string_view condition) {
   return "read the log of the named broker";
 }
 
+// One spelling for the values that mean the same.
+std::string comparableSetting(std::string_view key, std::string_view value) {
+  if (key == "authorizer.class.name" && value.ends_with(".StandardAuthorizer")) return "StandardAuthorizer";
+  if (key == "remote.log.storage.url" && value.ends_with('/')) value.remove_suffix(1);
+  if (key != "super.users") return std::string(value);
+  std::set<std::string_view> users;
+  for (const auto user : std::views::split(value, ';')) users.insert(trimBlanks(std::string_view(user)));
+  users.erase("");
+  return fmt::format("{}", fmt::join(users, ";"));
+}
+
 class Doctor {
  public:
   explicit Doctor(const Facts& facts) : facts_(facts) {
@@ -56,6 +70,7 @@ class Doctor {
     nodes();
     versions();
     clusterVersion();
+    settings();
     directories();
     partitions();
     topics();
@@ -313,6 +328,26 @@ class Doctor {
           fmt::format("{} not led by the preferred replica", counted(away.size(), "partition is", "partitions are")),
           std::move(away),
           "the controller rebalances leaders every few minutes; to do it now: " + suggest("leader balance"));
+  }
+
+  // --- settings
+
+  void settings() {
+    std::vector<std::string> items;
+    for (const char* key : kSettingsToCompare) {
+      std::map<std::string, std::vector<int32_t>> byValue;
+      for (const NodeFacts& node : facts_.nodes)
+        if (const auto shown = node.settings.find(key); shown != node.settings.end())
+          byValue[comparableSetting(key, shown->second)].push_back(node.id);
+      if (byValue.size() < 2) continue;
+      for (const auto& [value, brokers] : byValue)
+        items.push_back(fmt::format("{} is {} on broker {}", key, value.empty() ? "not set" : quoteShort(value, 200),
+                                    list(brokers)));
+    }
+    if (!items.empty())
+      problem("settings-differ",
+              "brokers differ in settings that decide who has access, or where tiered records are stored",
+              std::move(items), std::string(adviceFor("settings-disagree")));
   }
 
   // --- topics

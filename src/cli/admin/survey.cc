@@ -73,6 +73,12 @@ void requestVersions(Client& client, NodeFacts& node) {
   for (const auto& feature : response.finalizedFeatures) node.finalized[feature.name] = feature.maxVersionLevel;
 }
 
+void requestSettingsToCompare(Client& client, NodeFacts& node) {
+  const std::vector<std::string> keys(std::begin(admin::kSettingsToCompare), std::end(admin::kSettingsToCompare));
+  for (const auto& config : describeSettings(client, {kBrokerResource, std::to_string(node.id)}, keys).configs)
+    if (!config.isSensitive) node.settings[config.name] = config.value.value_or("");
+}
+
 void surveyBroker(NodeFacts& node, ClientOptions options, SurveyDepth depth) {
   options.brokers = {node.address};
   Client client(std::move(options));
@@ -96,6 +102,7 @@ void surveyBroker(NodeFacts& node, ClientOptions options, SurveyDepth depth) {
       node.directories.push_back({row.logDir, row.errorCode, row.totalBytes, row.usableBytes});
   });
   std::ignore = errorMessageOf([&] { node.isDrained = brokerSetting(client, node.id, kDrained) == "true"; });
+  std::ignore = errorMessageOf([&] { requestSettingsToCompare(client, node); });
 }
 
 // Set if every reachable broker knows that it has no quorum. DescribeQuorum would only time out then.
