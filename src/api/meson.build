@@ -3,6 +3,7 @@ api_sources = files(
   'explain/finding.cc',
   'json.cc',
   'placement.cc',
+  'quota_charge.cc',
   'routes.cc',
   'schema.cc',
   'service.cc',

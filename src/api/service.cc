@@ -2,6 +2,7 @@
 
 #include "admin/context.h"
 #include "api/placement.h"
+#include "api/quota_charge.h"
 #include "base/escape.h"
 #include "base/wording.h"
 
@@ -117,6 +118,7 @@ Reply Service::runHere(const Route& route, security::Principal principal, Json a
 }
 
 Reply Service::handle(const Route& route, security::Principal principal, Json arguments, EventSink* events) {
+  if (principal.clientId.empty()) principal.clientId = kApiClientId;
   Call call{*this, context_, std::move(principal), std::move(arguments), events};
   Result<Json> result = co_await route.handle(call);
   if (!result || route.isInternal()) co_return std::move(result);
