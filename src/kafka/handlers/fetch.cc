@@ -322,22 +322,24 @@ class Waits {
     }
   }
   kj::Promise<void> at(uint32_t shard, std::vector<replica::WaitOn> list, uint64_t bytes, Duration atMost) {
-    shards_.push_back(shard);
-    replica::Partitions& partitions = server_.partitionsOf(shard);
-    if (shard == server_.shard().index()) return partitions.waitForData(token_, std::move(list), bytes, atMost);
-    return server_.shard().call(shard, [&partitions, token = token_, list = std::move(list), bytes, atMost]() mutable {
-      return partitions.waitForData(token, std::move(list), bytes, atMost);
-    });
+    return begin(shard, [&partitions = server_.partitionsOf(shard), token = token_, list = std::move(list), bytes,
+                         atMost]() mutable { return partitions.waitForData(token, std::move(list), bytes, atMost); });
   }
   kj::Promise<void> forNewsAt(uint32_t shard, uint64_t bytes, Duration atMost) {
-    shards_.push_back(shard);
-    replica::Partitions& partitions = server_.partitionsOf(shard);
-    if (shard == server_.shard().index()) return partitions.waitForNews(token_, bytes, atMost);
-    return server_.shard().call(
-        shard, [&partitions, token = token_, bytes, atMost] { return partitions.waitForNews(token, bytes, atMost); });
+    return begin(shard, [&partitions = server_.partitionsOf(shard), token = token_, bytes, atMost] {
+      return partitions.waitForNews(token, bytes, atMost);
+    });
   }
 
  private:
+  // A wait that has ended needs no cancellation, which would wake its shard once more.
+  template <class Wait>
+  kj::Promise<void> begin(uint32_t shard, Wait wait) {
+    shards_.push_back(shard);
+    if (shard == server_.shard().index()) return wait();
+    return server_.shard().call(shard, std::move(wait)).then([this, shard] { std::erase(shards_, shard); });
+  }
+
   Server& server_;
   uint64_t token_;
   std::vector<uint32_t> shards_;
