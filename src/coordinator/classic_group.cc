@@ -136,7 +136,9 @@ Error ClassicGroup::admitCommit(const std::string& id, const std::optional<std::
   if (Error error = known(id, instance); error != Error::none) return error;
   if (generation != generation_) return Error::illegalGeneration;
   if (isPlain && state_ == State::completingRebalance) return Error::rebalanceInProgress;
-  keepAlive(members_.at(id), now);
+  Member& member = members_.at(id);
+  keepAlive(member, now);
+  member.activity.committed = now.wall;
   return Error::none;
 }
 
@@ -197,11 +199,7 @@ void ClassicGroup::becomeStable(wire::SyncGroupRequest& asked, const Now& now, E
     response.assignment = member.assignment;
     effects.answer(std::move(member.sync), std::move(response));
   }
-  if (!history_.empty()) {
-    history_.back().ended = now.wall;
-    history_.back().generation = generation_;
-    history_.back().members = members_.size();
-  }
+  endRebalance(now, effects);
   effects.notes.push_back({"group-stable", fmt::format("{}: stable at generation {} (members: {}, protocol: {})", id_,
                                                        generation_, members_.size(), protocol_.value_or("none"))});
 }
@@ -222,18 +220,20 @@ wire::LeaveGroupResponse::MemberResponse ClassicGroup::leave(const wire::LeaveGr
   }
   left.errorCode = known(id, asked.groupInstanceId);
   if (left.errorCode != Error::none) return left;
-  remove(id, Error::unknownMemberId, effects);
+  remove(id, Departure::Cause::left, now, effects, asked.reason.value_or(""));
   removed(fmt::format("member {} left{}", id, asked.reason && !asked.reason->empty() ? ": " + *asked.reason : ""), now,
           effects);
   return left;
 }
 
-void ClassicGroup::remove(const std::string& id, Error why, Effects& effects) {
+void ClassicGroup::remove(const std::string& id, Departure::Cause cause, const Now& now, Effects& effects,
+                          std::string_view reason) {
   auto found = members_.find(id);
   if (found == members_.end()) return;
   Member& member = found->second;
-  if (member.join) effects.answer(std::move(member.join), why);
-  if (member.sync) effects.answer(std::move(member.sync), why);
+  effects.groupEvents.push_back({id_, Departure{now.wall, profileOf(member), cause, std::string(reason)}});
+  if (member.join) effects.answer(std::move(member.join), Error::unknownMemberId);
+  if (member.sync) effects.answer(std::move(member.sync), Error::unknownMemberId);
   countProtocols(member, -1);
   if (member.instance) {
     auto holder = instances_.find(*member.instance);
@@ -258,6 +258,14 @@ void ClassicGroup::removed(std::string reason, const Now& now, Effects& effects)
 void ClassicGroup::enter(State state, const Now& now) {
   state_ = state;
   stateSince_ = now.wall;
+}
+
+void ClassicGroup::endRebalance(const Now& now, Effects& effects) {
+  if (history_.empty()) return;
+  history_.back().ended = now.wall;
+  history_.back().generation = generation_;
+  history_.back().members = members_.size();
+  effects.groupEvents.push_back({id_, history_.back()});
 }
 
 void ClassicGroup::prepare(std::string reason, const Now& now, Effects& effects) {
@@ -314,7 +322,7 @@ void ClassicGroup::completeJoin(const Now& now, Effects& effects) {
   for (const std::string& id : absent) {
     effects.notes.push_back(
         {"group-member-removed", fmt::format("{}: member {} did not rejoin within the rebalance timeout", id_, id)});
-    remove(id, Error::unknownMemberId, effects);
+    remove(id, Departure::Cause::missedJoin, now, effects);
   }
   initial_ = false;
   auto leader = members_.find(leader_);
@@ -332,9 +340,7 @@ void ClassicGroup::completeJoin(const Now& now, Effects& effects) {
     protocol_.reset();
     enter(State::empty, now);
     record(effects);  // if the log refuses it, the next coordinator lets the recorded sessions expire again
-    history_.back().ended = now.wall;
-    history_.back().generation = generation_;
-    history_.back().members = 0;
+    endRebalance(now, effects);
     effects.notes.push_back({"group-empty", fmt::format("{}: empty at generation {}", id_, generation_)});
     return;
   }
@@ -415,12 +421,12 @@ void ClassicGroup::expire(const Now& now, Effects& effects) {
   }
   if (!unsynced_.empty() && syncEnd_ <= now.instant) {
     std::vector<std::string> late(unsynced_.begin(), unsynced_.end());
-    for (const std::string& id : late) remove(id, Error::unknownMemberId, effects);
+    for (const std::string& id : late) remove(id, Departure::Cause::missedSync, now, effects);
     removed(fmt::format("{} did not send SyncGroup within the rebalance timeout", fmt::join(late, ", ")), now, effects);
   } else if (!gone.empty()) {
     for (const std::string& id : gone) {
       effects.notes.push_back({"group-member-removed", fmt::format("{}: the session of {} timed out", id_, id)});
-      remove(id, Error::unknownMemberId, effects);
+      remove(id, Departure::Cause::sessionTimeout, now, effects);
     }
     removed(fmt::format("the session of {} timed out", fmt::join(gone, ", ")), now, effects);
   }

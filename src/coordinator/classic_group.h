@@ -22,6 +22,7 @@
 #include <vector>
 
 #include "config/group_settings.h"
+#include "coordinator/group_status.h"
 #include "coordinator/state_machine.h"
 #include "security/access.h"
 #include "wire/describe_groups_response.h"
@@ -62,15 +63,6 @@ struct GroupSettings {
 };
 
 inline constexpr size_t kHistoryMax = 32;  // rebalances that a group remembers
-
-// One rebalance as it is told to people.
-struct Rebalance {
-  WallMs began;
-  WallMs ended = kNoTimestamp;  // not yet
-  int32_t generation = 0;       // that it led to
-  size_t members = 0;
-  std::string reason;  // the first one; later ones fall into the same rebalance
-};
 
 // Adds a rebalance to a group's history, or adds its reason to the rebalance that is still in progress.
 void noteRebalance(std::deque<Rebalance>& history, std::string_view reason, int32_t generation, WallMs now);
@@ -137,6 +129,7 @@ class ClassicGroup {
   Error admitCommit(const std::string& member, const std::optional<std::string>& instance, int32_t generation,
                     const Now& now, CommitKind kind = CommitKind::plain);
   wire::DescribeGroupsResponse::DescribedGroup describe() const;
+  void fillStatus(const Now& now, GroupStatus& status) const;  // what its summary lacks
 
   std::optional<Instant> deadline() const;
   void expire(const Now& now, Effects& effects);
@@ -148,6 +141,7 @@ class ClassicGroup {
 
   struct Member : ClassicMember {
     Instant sessionEnd;
+    MemberActivity activity;
     bool isNew = true;  // has never been answered a join
     JoinAnswer join;    // waits for everybody
     SyncAnswer sync;    // waits for the leader
@@ -181,7 +175,9 @@ class ClassicGroup {
   void joinTimeIsUp(const Now& now, Effects& effects);
   void completeJoin(const Now& now, Effects& effects);
   void becomeStable(wire::SyncGroupRequest& asked, const Now& now, Effects& effects);
-  void remove(const std::string& member, Error why, Effects& effects);
+  void remove(const std::string& member, Departure::Cause cause, const Now& now, Effects& effects,
+              std::string_view reason = {});
+  void endRebalance(const Now& now, Effects& effects);
   void removed(std::string reason, const Now& now, Effects& effects);
   void enter(State state, const Now& now);
   std::optional<std::string> select() const;
@@ -191,6 +187,7 @@ class ClassicGroup {
   Error record(Effects& effects);
 
   Error known(const std::string& member, const std::optional<std::string>& instance) const;
+  static MemberProfile profileOf(const Member& member);
   void take(ClassicMember&& member);
   void countProtocols(const Member& member, int by);
   const Bytes subscriptionOf(const Member& member) const;

@@ -163,6 +163,7 @@ void ClassicGroup::replaceStatic(Joining joining, const std::string& oldId, Join
   Buffer subscription(subscriptionOf(old).begin(), subscriptionOf(old).end());
   std::optional<std::string> protocol = protocol_;
   old.id = id;
+  old.activity = {.joined = joining.now.wall};
   if (leader_ == oldId) leader_ = id;
   instances_[*old.instance] = id;
   node.key() = id;
@@ -210,6 +211,7 @@ ClassicGroup::Member& ClassicGroup::add(Joining& joining, const std::string& id)
   Member& member = members_[id];
   member.id = id;
   member.instance = asked.groupInstanceId;
+  member.activity.joined = joining.now.wall;
   update(member, joining);
   member.sessionEnd = joining.now.instant + kNewMemberWait;
   joinedMeanwhile_ = true;

@@ -23,13 +23,15 @@ void CommittedOffsets::set(std::string_view name, const TopicId& id, int32_t par
     topic.id = id;
   }
   auto at = placeOf(topic.entries, partition);
-  if (at == topic.entries.end() || at->partition != partition) at = topic.entries.insert(at, Entry{});
+  const bool isNew = at == topic.entries.end() || at->partition != partition;
+  if (isNew) at = topic.entries.insert(at, Entry{});
+  if (isNew || at->offset != offset.offset) at->moved = offset.committed;
   at->partition = partition;
   at->leaderEpoch = offset.leaderEpoch;
   at->offset = offset.offset;
   at->committed = offset.committed;
-  at->expires = offset.expires;
-  at->metadata = offset.metadata.empty() ? nullptr : std::make_unique<const std::string>(offset.metadata);
+  const bool isPlain = offset.metadata.empty() && offset.expires == kNoTimestamp;
+  at->extra = isPlain ? nullptr : std::make_unique<const Extra>(Extra{offset.expires, offset.metadata});
 }
 
 void CommittedOffsets::remove(std::string_view name, int32_t partition) {

@@ -24,14 +24,19 @@ struct CommittedOffset {
 
 class CommittedOffsets {
  public:
+  struct Extra {
+    WallMs expires;
+    std::string metadata;
+  };
   struct Entry {
     int32_t partition = 0;
     LeaderEpoch leaderEpoch;
     Offset offset;
     WallMs committed;
-    WallMs expires;
-    std::unique_ptr<const std::string> metadata;  // null: empty
-    std::string_view metadataText() const { return metadata ? std::string_view(*metadata) : std::string_view(); }
+    WallMs moved;                        // when this offset was first committed
+    std::unique_ptr<const Extra> extra;  // null: the commit had neither
+    WallMs expires() const { return extra ? extra->expires : kNoTimestamp; }
+    std::string_view metadataText() const { return extra ? std::string_view(extra->metadata) : std::string_view(); }
   };
   struct Topic {
     TopicId id;                  // zero: committed by a version that did not say

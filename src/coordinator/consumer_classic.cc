@@ -121,6 +121,7 @@ Result<wire::JoinGroupResponse> ConsumerGroup::joinClassic(const Caller& caller,
   settleHistory(now, effects);
 
   Member& member = members_.at(id);
+  if (isNew || asked.memberId.empty()) member.activity = {.joined = now.wall};
   member.sessionEnd = now.instant + session(member, now.image);
   member.classicEnd = now.instant + std::chrono::milliseconds(wants.rebalanceTimeoutMs);  // to sync by then
   response.memberId = id;

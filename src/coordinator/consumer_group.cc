@@ -2,6 +2,7 @@
 #include "coordinator/consumer_group.h"
 
 #include <algorithm>
+#include <tuple>
 
 #include "coordinator/records.h"
 
@@ -100,6 +101,7 @@ Result<Response> ConsumerGroup::heartbeat(const Caller& caller, const wire::Cons
   Member& member = members_.at(id);
   member.sessionEnd = now.instant + session(member, now.image);
   member.classicEnd.reset();
+  if (asked.memberEpoch == kJoin) member.activity = {.joined = now.wall};
   const auto& instance = asked.instanceId;
   refresh(*changed ? fmt::format("member {}{} {}", id, instance ? " (" + *instance + ")" : "",
                                  isNew ? "joined" : "changed its subscription")
@@ -318,6 +320,7 @@ void ConsumerGroup::settleHistory(const Now& now, Effects& effects) {
   history_.back().ended = now.wall;
   history_.back().generation = epoch_;
   history_.back().members = members_.size();
+  effects.groupEvents.push_back({id_, history_.back()});
   effects.notes.push_back({at == State::empty ? "group-empty" : "group-stable",
                            fmt::format("{}: {} at epoch {} (members: {})", id_, at == State::empty ? "empty" : "stable",
                                        epoch_, members_.size())});
@@ -421,6 +424,7 @@ Result<Response> ConsumerGroup::leave(const wire::ConsumerGroupHeartbeatRequest&
   response.memberId = id;
   response.memberEpoch = asked.memberEpoch;
   response.assignment.reset();
+  noteDeparture(id, Departure::Cause::left, now, effects);
   if (asked.memberEpoch == kLeaveStatic) {  // it means to come back within its session
     Member& member = found->second;
     member.revocationEnd.reset();
@@ -446,11 +450,17 @@ Error ConsumerGroup::removeMember(const wire::LeaveGroupRequest::MemberIdentity&
   }
   if (!members_.contains(id)) return Error::unknownMemberId;
   const bool leaves = isClassic(members_.at(id));  // LeaveGroup is its own way to leave
+  noteDeparture(id, Departure::Cause::left, now, effects, asked.reason.value_or(""));
   remove(id, write);
   lost(fmt::format("member {} {}{}", id, leaves ? "left" : "was removed",
                    asked.reason && !asked.reason->empty() ? ": " + *asked.reason : ""),
        now, write, effects);
   return Error::none;
+}
+
+void ConsumerGroup::noteDeparture(const std::string& id, Departure::Cause cause, const Now& now, Effects& effects,
+                                  std::string_view reason) {
+  effects.groupEvents.push_back({id_, Departure{now.wall, profileOf(id, now.image), cause, std::string(reason)}});
 }
 
 void ConsumerGroup::remove(const std::string& id, const Write& write) {
@@ -461,19 +471,23 @@ void ConsumerGroup::remove(const std::string& id, const Write& write) {
 }
 
 void ConsumerGroup::expire(const Now& now, const Write& write, Effects& effects) {
-  std::vector<std::pair<std::string, std::string>> gone;
+  using Cause = Departure::Cause;
+  std::vector<std::tuple<std::string, Cause, std::string>> gone;
   for (const auto& [id, member] : members_) {
     if (member.isInvalid) {
-      gone.emplace_back(id, fmt::format("{} has an id or name longer than {} bytes", id, INT16_MAX));
+      gone.emplace_back(id, Cause::invalid, fmt::format("{} has an id or name longer than {} bytes", id, INT16_MAX));
     } else if (member.sessionEnd <= now.instant) {
-      gone.emplace_back(id, fmt::format("the session of {} timed out", id));
+      gone.emplace_back(id, Cause::sessionTimeout, fmt::format("the session of {} timed out", id));
     } else if (member.revocationEnd && *member.revocationEnd <= now.instant) {
-      gone.emplace_back(id, fmt::format("{} did not revoke its partitions within the rebalance timeout", id));
+      gone.emplace_back(id, Cause::missedRevocation,
+                        fmt::format("{} did not revoke its partitions within the rebalance timeout", id));
     } else if (member.classicEnd && *member.classicEnd <= now.instant) {
-      gone.emplace_back(id, fmt::format("{} did not send JoinGroup or SyncGroup within the rebalance timeout", id));
+      gone.emplace_back(id, Cause::missedJoin,
+                        fmt::format("{} did not send JoinGroup or SyncGroup within the rebalance timeout", id));
     }
   }
-  for (const auto& [id, reason] : gone) {
+  for (const auto& [id, cause, reason] : gone) {
+    noteDeparture(id, cause, now, effects);
     effects.notes.push_back({"group-member-removed", fmt::format("{}: {}", id_, reason)});
     remove(id, write);
     lost(reason, now, write, effects);

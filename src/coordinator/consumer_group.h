@@ -82,8 +82,10 @@ class ConsumerGroup {
   // Whether a commit, or a read of offsets, may be taken from that member at that epoch; -1 and no member: a tool.
   // A commit with an older epoch is valid for partitions that the member has owned since that epoch (KIP-1251).
   Error admitCommit(const std::string& member, int32_t epoch, const std::vector<TopicIdPartition>& partitions) const;
+  void noteCommit(const std::string& member, const Now& now);
   Error admitFetch(const std::optional<std::string>& member, int32_t epoch) const;
   wire::ConsumerGroupDescribeResponse::DescribedGroup describe(const metadata::Image& image) const;
+  void fillStatus(const Now& now, GroupStatus& status);  // what its summary lacks
   // The records that make the group be no more; it is empty.
   void forget(std::vector<LogRecord>& records) const;
 
@@ -110,6 +112,7 @@ class ConsumerGroup {
     std::optional<Subscriptions::Handle> subscription;  // none: the member's metadata record is not loaded yet
     bool isInvalid = false;  // loaded with a string that the protocol cannot carry; removed at once
     Instant sessionEnd;
+    MemberActivity activity;
     std::optional<Instant> revocationEnd;
     std::optional<Instant> classicEnd;  // classic: has been told to join, or to sync, by then
   };
@@ -144,6 +147,9 @@ class ConsumerGroup {
   void assign(const Now& now, const Write& write);
   void reconcile(const std::string& id, const std::optional<Assignment>& owned, const Now& now, const Write& write);
   void remove(const std::string& id, const Write& write);
+  MemberProfile profileOf(const std::string& id, const metadata::Image& image);
+  void noteDeparture(const std::string& id, Departure::Cause cause, const Now& now, Effects& effects,
+                     std::string_view reason = {});
   void settleHistory(const Now& now, Effects& effects);
 
   // The group's own settings, which AlterConfigs changes.

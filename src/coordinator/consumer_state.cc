@@ -205,6 +205,10 @@ Error ConsumerGroup::admitCommit(const std::string& member, int32_t epoch,
   return isClassic(found->second) ? Error::illegalGeneration : Error::staleMemberEpoch;
 }
 
+void ConsumerGroup::noteCommit(const std::string& member, const Now& now) {
+  if (auto found = members_.find(member); found != members_.end()) found->second.activity.committed = now.wall;
+}
+
 Error ConsumerGroup::admitFetch(const std::optional<std::string>& member, int32_t epoch) const {
   if (!member && epoch < 0) return Error::none;
   auto found = members_.find(member.value_or(""));

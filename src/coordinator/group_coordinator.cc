@@ -1,11 +1,17 @@
 #include "coordinator/group_coordinator.h"
 
+#include <algorithm>
+
 namespace mq::coordinator {
 
 GroupCoordinator::GroupCoordinator(Shard& shard, replica::Partitions& partitions, controller::MetadataFeed& feed,
                                    Options options)
     : options_(std::move(options)),
-      led_(shard, partitions, feed, {options_.node, std::string(kOffsetsTopic), options_.commitWithin},
+      led_(shard, partitions, feed,
+           {options_.node, std::string(kOffsetsTopic), options_.commitWithin,
+            [this](GroupEvent event) {
+              if (listener_) listener_(std::move(event));
+            }},
            [this](int32_t, LeaderEpoch) { return std::make_unique<Groups>(options_.settings, counters_); }) {
   subscription_ = feed.subscribe([this](const metadata::ImageRef& image, const metadata::Delta& delta) {
     const int64_t before = std::exchange(imageOffset_, image->offset());
@@ -14,6 +20,26 @@ GroupCoordinator::GroupCoordinator(Shard& shard, replica::Partitions& partitions
     for (int32_t index : led_.list())
       led_.step<Groups>(index, [](Groups& groups, const Now& now, Effects&) { groups.sweepSoon(now); });
   });
+}
+
+Error GroupCoordinator::whyNotServed(int32_t partition) const {
+  return std::ranges::count(led_.list(), partition) > 0 ? Error::coordinatorLoadInProgress : Error::notCoordinator;
+}
+
+Result<std::vector<GroupSummary>> GroupCoordinator::summaries(int32_t partition, std::optional<WallMs> activeSince) {
+  std::optional<std::vector<GroupSummary>> found;
+  led_.step<Groups>(partition, [&](Groups& groups, const Now& now, Effects&) {
+    groups.summarize(now.image, activeSince, found.emplace());
+  });
+  if (!found) return whyNotServed(partition);
+  return std::move(*found);
+}
+
+Result<GroupStatus> GroupCoordinator::status(int32_t partition, const std::string& group) {
+  std::optional<Result<GroupStatus>> found;
+  led_.step<Groups>(partition, [&](Groups& groups, const Now& now, Effects&) { found = groups.status(group, now); });
+  if (!found) return whyNotServed(partition);
+  return std::move(*found);
 }
 
 GroupCoordinator::Figures GroupCoordinator::figures() {

@@ -31,6 +31,13 @@ class GroupCoordinator {
     return led_.ask<Groups, Response>(partition, std::move(ask));
   }
 
+  // These two read the present state without waiting for its commit, so they also answer while followers stall.
+  // They fail as ask() does. For `activeSince`, see Groups::summarize.
+  Result<std::vector<GroupSummary>> summaries(int32_t partition, std::optional<WallMs> activeSince);
+  Result<GroupStatus> status(int32_t partition, const std::string& group);
+  // The listener runs inside a step, so it must not call the coordinator. Null: nobody listens.
+  void listen(GroupListener listener) { listener_ = std::move(listener); }
+
   // Of all partitions here, for requests about all groups.
   std::vector<int32_t> led() const { return led_.list(); }
 
@@ -50,7 +57,10 @@ class GroupCoordinator {
   const Groups::Counters& counters() const { return counters_; }
 
  private:
+  Error whyNotServed(int32_t partition) const;
+
   const Options options_;
+  GroupListener listener_;
   Groups::Counters counters_;
   LedPartitions led_;
   int64_t imageOffset_ = -1;  // of the last image from the feed

@@ -286,6 +286,7 @@ void Groups::commit(wire::OffsetCommitRequest asked, int16_t version, const Now&
     effects.answer(std::move(answer), error);
     return settle(id, effects);
   }
+  if (group->consumer) group->consumer->noteCommit(asked.memberId, now);
   const int64_t expires =
       asked.retentionTimeMs >= 0 ? saturatingAdd(now.wall.value(), asked.retentionTimeMs) : kNoTimestamp.value();
   auto response = recordOffsets<wire::OffsetCommitRequest, wire::OffsetCommitResponse>(asked, expires, now, effects);
@@ -628,7 +629,7 @@ void Groups::sweep(const std::string& id, Group& group, const Now& now, Effects&
     bool isGone = !topic.id.isZero() && now.image.wasDeleted(topic.id);
     for (const auto& entry : topic.entries) {
       WallMs from = isSimple || emptySince.value() < 0 ? entry.committed : emptySince;
-      bool isOld = entry.expires.value() >= 0 ? now.wall >= entry.expires : hasExpired(from);
+      bool isOld = entry.expires().value() >= 0 ? now.wall >= entry.expires() : hasExpired(from);
       bool isAwaited = pending_.has({id, name, entry.partition});
       if (!isAwaited && (isGone || (group.isEmpty() && isOld))) {
         effects.records.push_back(offsetTombstone({id, name, entry.partition}));

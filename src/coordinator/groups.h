@@ -88,6 +88,10 @@ class Groups final : public StateMachine {
   // Topics were deleted: what was committed for them goes soon.
   void sweepSoon(const Now& now) { nextSweep_ = now.instant; }
 
+  // With `activeSince`, only the groups that have members or have committed since then.
+  void summarize(const metadata::Image& image, std::optional<WallMs> activeSince,
+                 std::vector<GroupSummary>& into) const;
+  Result<GroupStatus> status(const std::string& id, const Now& now);
   const std::deque<Rebalance>* history(const std::string& group);  // null: no such group
   size_t groupCount() const { return groups_.size(); }
   size_t offsetCount() const { return offsets_; }
@@ -112,6 +116,7 @@ class Groups final : public StateMachine {
     std::optional<Instant> wake;  // its entry in wakes_
   };
 
+  static GroupSummary summaryOf(const std::string& id, const Group& group, const metadata::Image& image);
   Group* find(const std::string& id);
   Group& findOrMake(const std::string& id);
   void applyOffset(const struct OffsetKey& key, std::optional<Bytes> value, Revision revision);

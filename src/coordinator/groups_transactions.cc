@@ -23,6 +23,7 @@ void Groups::commitPending(wire::TxnOffsetCommitRequest asked, const Now& now,
     effects.answer(std::move(answer), error);
     return settle(id, effects);
   }
+  if (group->consumer) group->consumer->noteCommit(asked.memberId, now);
   auto response = recordOffsets<wire::TxnOffsetCommitRequest, wire::TxnOffsetCommitResponse>(
       asked, kNoTimestamp.value(), now, effects);
   effects.transaction = ProducerEpoch{ProducerId(asked.producerId), asked.producerEpoch};

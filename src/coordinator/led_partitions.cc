@@ -73,9 +73,10 @@ void LedPartitions::follow(const metadata::Image& image) {
     if (replica::shardOf(id, shard_.count()) != shard_.index() || partition.leader != options_.node) continue;
     if (runtimes_.contains(index)) continue;
     LeaderEpoch epoch = partition.leaderEpoch;
-    auto runtime = std::make_unique<Runtime>(shard_, partitions_, feed_, loads_,
-                                             Runtime::Options{id, {options_.topic, index}, options_.commitWithin},
-                                             [this, index, epoch] { return make_(index, epoch); });
+    auto runtime = std::make_unique<Runtime>(
+        shard_, partitions_, feed_, loads_,
+        Runtime::Options{id, {options_.topic, index}, options_.commitWithin, options_.onGroupEvent},
+        [this, index, epoch] { return make_(index, epoch); });
     runtimes_.emplace(index, Led{topic->id, epoch, std::move(runtime)});
   }
 }

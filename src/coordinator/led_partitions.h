@@ -29,6 +29,7 @@ class LedPartitions {
     NodeId node;
     std::string topic;
     Duration commitWithin = 5s;
+    GroupListener onGroupEvent = nullptr;
   };
   // A machine for that partition, as its leader of that epoch.
   using Make = std::function<std::unique_ptr<StateMachine>(int32_t partition, LeaderEpoch epoch)>;

@@ -1,7 +1,7 @@
 coordinator_lib = static_library('coordinator', custom_target(kwargs: joined, input: files('assignors.cc', 'classic_group.cc', 'classic_join.cc',
     'committed_offsets.cc', 'consumer_classic.cc', 'consumer_group.cc', 'consumer_protocol.cc', 'consumer_state.cc', 'group_coordinator.cc', 'groups.cc',
     'groups_transactions.cc', 'led_partitions.cc', 'marker_writer.cc', 'pending_offsets.cc', 'records.cc', 'runtime.cc',
-    'group_offsets.cc', 'policy_retention.cc',
+    'group_offsets.cc', 'group_status.cc', 'policy_retention.cc',
     'subscriptions.cc', 'topic_pattern.cc', 'transaction_coordinator.cc', 'transaction_gate.cc', 'transaction_records.cc', 'transactions.cc')),
   cpp_pch: '../runtime/precompiled.h', include_directories: src_inc,
   dependencies: [base_dep, config_dep, metrics_dep, runtime_dep, record_dep, wire_dep, metadata_dep, storage_dep, controller_dep,

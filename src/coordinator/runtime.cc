@@ -281,6 +281,8 @@ void Runtime::perform(Effects effects) {
     shard_.log().info(note.event, "{}{}", wire::truncated(note.text, kNoteBytesMax),
                       note.text.size() > kNoteBytesMax ? "..." : "");
   }
+  if (options_.onGroupEvent)
+    for (GroupEvent& event : effects.groupEvents) options_.onGroupEvent(std::move(event));
   Revision after = effects.after;
   if (effects.marker) {
     after = ++written_;

@@ -36,6 +36,7 @@ class Runtime {
     TopicIdPartition partition;
     TopicPartition name;
     Duration commitWithin = 5s;
+    GroupListener onGroupEvent = nullptr;
   };
   using Make = std::function<std::unique_ptr<StateMachine>()>;
 

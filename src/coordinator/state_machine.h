@@ -21,6 +21,7 @@
 #include "base/error.h"
 #include "base/random.h"
 #include "base/types.h"
+#include "coordinator/group_events.h"
 #include "metadata/image.h"
 
 namespace mq::coordinator {
@@ -119,6 +120,7 @@ struct Effects {
     std::string text;
   };
   std::vector<Note> notes;  // for the log, at once
+  std::vector<GroupEvent> groupEvents;
 
   template <class Response>
   void answer(Answer<Response> to, std::type_identity_t<Result<Response>> with) {

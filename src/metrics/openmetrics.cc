@@ -37,10 +37,7 @@ class Printer {
 
   template <class Set>
   void print(const Values<Set>& values) {
-    // A set is left out whole, so that a series does not come and go by family.
-    size_t kept = std::min(values.size(), left_);
-    left_ -= kept;
-    dropped_ += values.size() - kept;
+    const size_t kept = admit(values.size());
     if (kept == 0) return;
 
     std::vector<std::pair<std::string, const Set*>> shown;
@@ -55,6 +52,22 @@ class Printer {
     });
   }
 
+  void print(const std::vector<GroupSeries>& groups) {
+    std::vector<std::string> labels(admit(groups.size()));
+    if (labels.empty()) return;
+    for (size_t i = 0; i < labels.size(); ++i) {
+      labels[i] = fmt::format("group=\"{}\",{}", escapeLabel(groups[i].group),
+                              labelText("topic", {groups[i].topic, groups[i].partition}));
+    }
+    GroupMetrics::rows([&](const Family& family, auto member) {
+      header(family, "gauge");
+      for (size_t i = 0; i < labels.size(); ++i) {
+        const Gauge& gauge = groups[i].values.*member;
+        if (gauge.value >= 0) sample(family, labels[i], gauge);
+      }
+    });
+  }
+
   std::string finish() {
     header({"mq_metrics_dropped_series", "", "Label sets omitted from this page because of metrics.series.max."},
            "gauge");
@@ -64,6 +77,14 @@ class Printer {
 
  private:
   std::back_insert_iterator<std::string> out() { return std::back_inserter(text_); }
+
+  // How many of these sets fit. A set is left out whole, so that a series does not come and go by family.
+  size_t admit(size_t sets) {
+    const size_t kept = std::min(sets, left_);
+    left_ -= kept;
+    dropped_ += sets - kept;
+    return kept;
+  }
 
   void header(const Family& family, std::string_view type) {
     const std::string_view suffix = !isOpenMetrics_ && type == "counter" ? "_total" : "";
@@ -144,6 +165,7 @@ std::string openMetricsText(const Snapshot& snapshot, const TextOptions& options
   printer.print(std::get<Values<TlsMetrics>>(snapshot.values));
   printer.print(std::get<Values<ApiMetrics>>(snapshot.values));
   printer.print(std::get<Values<PartitionMetrics>>(snapshot.values));
+  printer.print(snapshot.groups);
   return printer.finish();
 }
 

@@ -24,6 +24,13 @@ struct Labels {
   friend auto operator<=>(const Labels&, const Labels&) = default;
 };
 
+struct GroupSeries {
+  std::string group;
+  std::string topic;
+  int32_t partition = -1;  // -1: the whole topic
+  GroupMetrics values;     // a negative value is unknown, and the page leaves it out
+};
+
 // The values of one or more shards.
 template <class Set>
 using Values = std::map<Labels, Set>;
@@ -31,6 +38,7 @@ struct Snapshot {
   std::tuple<Values<ShardMetrics>, Values<ApiMetrics>, Values<PartitionMetrics>, Values<DirectoryMetrics>,
              Values<PluginMetrics>, Values<ListenerMetrics>, Values<TlsMetrics>, Values<ProcessMetrics>>
       values;
+  std::vector<GroupSeries> groups;  // no registry has them, and merge() ignores them
   void merge(const Snapshot& other);
 };
 

@@ -4,6 +4,7 @@
 //   ShardMetrics       one per shard: Registry::shard
 //   ApiMetrics         one per request type and shard; label api
 //   PartitionMetrics   one per replica; label topic, and partition on demand
+//   GroupMetrics       one per group and topic, from a sample and not registered; label partition on demand
 //   DirectoryMetrics   one per log directory and shard; label directory
 //   PluginMetrics      one per loaded plugin; label plugin
 //   ListenerMetrics    one per client listener; label listener
@@ -78,6 +79,17 @@ struct PartitionMetrics {
   template <class Fn>
   static void rows(Fn&& fn) {
 #define MQ_PARTITION_METRIC(kind, field, name, unit, help) fn(Family{name, unit, help}, &PartitionMetrics::field);
+#include "metrics/catalog.def"
+  }
+};
+
+struct GroupMetrics {
+#define MQ_GROUP_METRIC(kind, field, name, unit, help) kind field;
+#include "metrics/catalog.def"
+
+  template <class Fn>
+  static void rows(Fn&& fn) {
+#define MQ_GROUP_METRIC(kind, field, name, unit, help) fn(Family{name, unit, help}, &GroupMetrics::field);
 #include "metrics/catalog.def"
   }
 };

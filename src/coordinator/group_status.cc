@@ -1,0 +1,155 @@
+// Fills GroupSummary and GroupStatus from a group of either protocol.
+#include "coordinator/group_status.h"
+
+#include <algorithm>
+
+#include "coordinator/consumer_protocol.h"
+#include "coordinator/groups.h"
+
+namespace mq::coordinator {
+namespace {
+
+constexpr int32_t kAwayEpoch = -2;  // of a static member that has left and means to come back
+
+void addAssigned(const Assignment& assignment, const metadata::Image& image, MemberStatus& member) {
+  for (const auto& [id, partitions] : assignment) {
+    const metadata::TopicRef topic = image.topic(id);
+    if (topic == nullptr) continue;
+    std::vector<int32_t>& assigned = member.assigned[topic->name];
+    assigned.insert(assigned.end(), partitions.begin(), partitions.end());
+    std::ranges::sort(assigned);
+  }
+}
+
+void setAwaited(MemberStatus& member, MemberStatus::Awaited what, Instant since, Instant until, const Now& now) {
+  member.awaited = what;
+  member.awaitedFor = std::max(now.instant - since, Duration::zero());
+  member.removedIn = std::max(until - now.instant, Duration::zero());
+}
+
+bool hasCommittedSince(const CommittedOffsets& offsets, WallMs since) {
+  return std::ranges::any_of(offsets.topics(), [since](const auto& topic) {
+    return std::ranges::any_of(topic.second.entries, [since](const auto& entry) { return entry.committed >= since; });
+  });
+}
+
+}  // namespace
+
+MemberProfile ClassicGroup::profileOf(const Member& member) {
+  return {.id = member.id,
+          .instance = member.instance,
+          .clientId = member.clientId,
+          .host = member.clientHost,
+          .sessionTimeout = member.sessionTimeout,
+          .rebalanceTimeout = member.rebalanceTimeout,
+          .activity = member.activity};
+}
+
+void ClassicGroup::fillStatus(const Now& now, GroupStatus& status) const {
+  using Awaited = MemberStatus::Awaited;
+  status.protocol = protocol_.value_or("");
+  status.generation = generation_;
+  status.history.assign(history_.begin(), history_.end());
+  const Instant stateBegan = now.instant - std::chrono::milliseconds(now.wall.value() - stateSince_.value());
+  for (const auto& [id, member] : members_) {
+    MemberStatus& shown = status.members.emplace_back();
+    static_cast<MemberProfile&>(shown) = profileOf(member);
+    if (!member.isWaiting()) shown.silentFor = now.instant - (member.sessionEnd - member.sessionTimeout);
+    // The timeout of a rebalance does not remove a static member.
+    if (state_ == State::preparingRebalance && !member.join)
+      setAwaited(shown, Awaited::join, stateBegan, member.instance ? member.sessionEnd : joinEnd_, now);
+    else if (unsynced_.contains(id))
+      setAwaited(shown, Awaited::sync, stateBegan, syncEnd_, now);
+    if (protocolType_ != kConsumerProtocol || member.protocols.empty()) continue;
+    if (const auto subscription = readSubscription(member.protocols.front().metadata.view()))
+      shown.subscribed.insert(subscription->topics.begin(), subscription->topics.end());
+    if (const auto assignment = readAssignment(member.assignment.view(), now.image))
+      addAssigned(*assignment, now.image, shown);
+  }
+}
+
+MemberProfile ConsumerGroup::profileOf(const std::string& id, const metadata::Image& image) {
+  const Member& member = members_.at(id);
+  return {.id = id,
+          .instance = member.wants.instanceId,
+          .clientId = member.wants.clientId,
+          .host = member.wants.clientHost,
+          .sessionTimeout = session(member, image),
+          .rebalanceTimeout = std::chrono::milliseconds(member.wants.rebalanceTimeoutMs),
+          .activity = member.activity};
+}
+
+void ConsumerGroup::fillStatus(const Now& now, GroupStatus& status) {
+  using Awaited = MemberStatus::Awaited;
+  status.protocol = preferredAssignor();
+  status.generation = epoch_;
+  status.history.assign(history_.begin(), history_.end());
+  for (const auto& [id, member] : members_) {
+    MemberStatus& shown = status.members.emplace_back();
+    static_cast<MemberProfile&>(shown) = profileOf(id, now.image);
+    const Instant heard = member.sessionEnd - shown.sessionTimeout;
+    shown.silentFor = std::max(now.instant - heard, Duration::zero());
+    if (member.epoch == kAwayEpoch)
+      setAwaited(shown, Awaited::restart, heard, member.sessionEnd, now);
+    else if (member.revocationEnd)
+      setAwaited(shown, Awaited::revocation, *member.revocationEnd - shown.rebalanceTimeout, *member.revocationEnd,
+                 now);
+    else if (member.classicEnd)
+      setAwaited(shown, Awaited::join, *member.classicEnd - shown.rebalanceTimeout, *member.classicEnd, now);
+    else if (member.epoch < epoch_)
+      setAwaited(shown, Awaited::heartbeat, std::max(heard, bumped_.value_or(heard)), member.sessionEnd, now);
+    shown.subscribed.insert(member.wants.subscribedTopicNames.begin(), member.wants.subscribedTopicNames.end());
+    addAssigned(member.assigned, now.image, shown);
+    addAssigned(member.pendingRevocation, now.image, shown);
+  }
+}
+
+GroupSummary Groups::summaryOf(const std::string& id, const Group& group, const metadata::Image& image) {
+  GroupSummary summary;
+  summary.id = id;
+  if (group.consumer) {
+    summary.state = ConsumerGroup::nameOf(group.consumer->state());
+    summary.type = "consumer";
+    summary.protocolType = kConsumerProtocol;
+    summary.memberCount = group.consumer->memberCount();
+  } else if (group.classic) {
+    summary.state = ClassicGroup::nameOf(group.classic->state());
+    summary.type = "classic";
+    summary.protocolType = group.classic->protocolType();
+    summary.memberCount = group.classic->memberCount();
+  }
+  for (const auto& [name, committed] : group.offsets.topics()) {
+    const metadata::TopicRef topic = image.topic(name);
+    if (topic == nullptr || (!committed.id.isZero() && committed.id != topic->id)) continue;
+    std::vector<GroupPosition>& positions = summary.offsets[name];
+    positions.reserve(committed.entries.size());
+    for (const CommittedOffsets::Entry& entry : committed.entries) {
+      if (entry.offset.value() >= 0) positions.push_back({entry.partition, entry.offset, entry.committed, entry.moved});
+    }
+  }
+  return summary;
+}
+
+void Groups::summarize(const metadata::Image& image, std::optional<WallMs> activeSince,
+                       std::vector<GroupSummary>& into) const {
+  for (const auto& [id, group] : groups_) {
+    if (!activeSince || !group.isEmpty() || hasCommittedSince(group.offsets, *activeSince))
+      into.push_back(summaryOf(id, group, image));
+  }
+}
+
+Result<GroupStatus> Groups::status(const std::string& id, const Now& now) {
+  Group* group = find(id);
+  if (group == nullptr) return Error::groupIdNotFound;
+  GroupStatus status;
+  static_cast<GroupSummary&>(status) = summaryOf(id, *group, now.image);
+  if (group->consumer)
+    group->consumer->fillStatus(now, status);
+  else if (group->classic)
+    group->classic->fillStatus(now, status);
+  status.loadedAt = loadedAt_;
+  status.now = now.wall;
+  return status;
+}
+
+}  // namespace mq::coordinator

@@ -1,0 +1,51 @@
+// The state of a group in one form for both protocols. It has what Kafka's responses lack: when a member was last heard
+// from, which member the group waits for, and when an offset last moved.
+#pragma once
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "coordinator/group_events.h"
+
+namespace mq::coordinator {
+
+struct GroupPosition {
+  int32_t partition = 0;
+  Offset offset;
+  WallMs committed;
+  WallMs moved;  // the first commit of this offset that the log still has
+};
+
+struct GroupSummary {
+  std::string id;
+  std::string_view state;    // a literal: "Stable"
+  std::string_view type;     // a literal: "classic" or "consumer"
+  std::string protocolType;  // "consumer", "connect"; empty: the group only has offsets
+  size_t memberCount = 0;
+  std::map<std::string, std::vector<GroupPosition>> offsets;  // only of topics that exist
+};
+
+struct MemberStatus : MemberProfile {
+  // The request that the group needs from this member.
+  enum class Awaited : uint8_t { nothing, join, sync, revocation, heartbeat, restart };
+  Awaited awaited = Awaited::nothing;
+  Duration awaitedFor{};
+  Duration removedIn{};  // if the awaited request does not come
+  Duration silentFor{};  // since its last heartbeat; zero while it waits for a response
+  std::set<std::string> subscribed;
+  std::map<std::string, std::vector<int32_t>> assigned;  // with the partitions that it has yet to revoke
+};
+
+struct GroupStatus : GroupSummary {
+  std::string protocol;    // the assignor; empty: none
+  int32_t generation = 0;  // or the group epoch
+  std::vector<MemberStatus> members;
+  std::vector<Rebalance> history;
+  WallMs loadedAt;  // by this coordinator
+  WallMs now;       // on the coordinator's clock, as all times here
+};
+
+}  // namespace mq::coordinator
