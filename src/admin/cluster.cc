@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "admin/metadata_version.h"
+#include "admin/preview.h"
 
 namespace mq::admin {
 namespace {
@@ -18,7 +19,7 @@ Co<Result<controller::QuorumState>> readQuorum(Context& context, int32_t timeout
   co_return std::get<controller::QuorumState>(std::move(answered->response));
 }
 
-Co<Result<void>> changeVoterIfNeeded(Context& context, controller::ChangeVoterRequest request, int32_t timeoutMs) {
+Co<Result<void>> checkVoterChange(Context& context, controller::ChangeVoterRequest request, int32_t timeoutMs) {
   if (request.id < NodeId(0) || request.directory.isZero())
     co_return failure(Error::invalidRequest, "the request needs a node id and a directory id");
   const auto quorum = co_await readQuorum(context, timeoutMs);
@@ -31,6 +32,11 @@ Co<Result<void>> changeVoterIfNeeded(Context& context, controller::ChangeVoterRe
                       request.directory);
   if (!isVoter && !request.isVoter)
     co_return failure(Error::voterNotFound, "node {} with directory {} is not a voter", request.id, request.directory);
+  co_return Result<void>();
+}
+
+Co<Result<void>> changeVoterIfNeeded(Context& context, controller::ChangeVoterRequest request, int32_t timeoutMs) {
+  if (auto checked = co_await checkVoterChange(context, request, timeoutMs); !checked) co_return checked;
   const auto changed = co_await context.controller().within(timeoutMs).ask(request);
   if (!changed) co_return changed.failure();
   co_return Result<void>();
@@ -83,6 +89,19 @@ Co<Result<void>> updateFeatures(Context& context, const Principal& principal, co
   co_return updated;
 }
 
+Co<Result<void>> previewVoterChange(Context& context, const Principal& principal,
+                                    controller::ChangeVoterRequest request) {
+  if (auto allowed = context.authorize(principal, security::onCluster(Operation::alter)); !allowed) co_return allowed;
+  co_return co_await checkVoterChange(context, request, 0);
+}
+
+Co<Result<void>> previewUnregistration(Context& context, const Principal& principal, NodeId broker) {
+  auto previewed = co_await previewDecision(context, principal, &controller::Planner::unregisterBroker,
+                                            controller::UnregisterBrokerRequest{broker});
+  if (!previewed) co_return previewed.failure();
+  co_return std::move(*previewed);
+}
+
 Co<Result<std::vector<controller::Event>>> listEvents(Context& context, const Principal& principal) {
   if (auto allowed = context.authorize(principal, security::onCluster(Operation::describe)); !allowed)
     co_return allowed.failure();
@@ -117,6 +136,27 @@ Co<Result<LogDirectoryUsage>> describeLogDirectory(Context& context, const Princ
   const auto repeated = std::ranges::unique(usage.replicas, {}, &replica::Partitions::Usage::name);
   usage.replicas.erase(repeated.begin(), repeated.end());
   co_return usage;
+}
+
+Co<Result<DiskSummary>> summarizeDisk(Context& context, const Principal& principal) {
+  if (auto allowed = context.authorize(principal, security::onCluster(Operation::describe)); !allowed)
+    co_return allowed.failure();
+  Shard& shard = context.shard();
+  std::vector<kj::Promise<replica::Partitions::Counts>> shards;
+  shards.reserve(shard.count());
+  for (uint32_t index = 0; index < shard.count(); ++index)
+    shards.push_back(shard.call(index, [&partitions = context.partitionsOf(index)] { return partitions.counts(); }));
+  // A compaction can occupy the background pool for minutes.
+  auto measure = [&files = shard.files(), path = context.logDirectory()] { return files.space(path); };
+  DiskSummary summary;
+  summary.space = co_await shard.run(Pool::read, std::move(measure));
+  for (auto& pending : shards) {
+    const replica::Partitions::Counts counts = co_await pending;
+    summary.replicas += counts.held;
+    summary.offlineReplicas += counts.offline;
+    summary.logBytes += counts.bytes;
+  }
+  co_return summary;
 }
 
 }  // namespace mq::admin

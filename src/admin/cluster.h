@@ -18,6 +18,11 @@ Co<Result<void>> unregisterBroker(Context& context, const Principal& principal, 
 Co<Result<void>> updateFeatures(Context& context, const Principal& principal, controller::UpdateFeaturesRequest request,
                                 int32_t timeoutMs = 0);
 
+// Each makes the checks of changeVoter() or unregisterBroker(), and changes nothing.
+Co<Result<void>> previewVoterChange(Context& context, const Principal& principal,
+                                    controller::ChangeVoterRequest request);
+Co<Result<void>> previewUnregistration(Context& context, const Principal& principal, NodeId broker);
+
 // The recent changes of the metadata, as this node applied them.
 Co<Result<std::vector<controller::Event>>> listEvents(Context& context, const Principal& principal);
 // What this node knows to be wrong with itself or the cluster.
@@ -30,5 +35,12 @@ struct LogDirectoryUsage {
 };
 // Of this node.
 Co<Result<LogDirectoryUsage>> describeLogDirectory(Context& context, const Principal& principal);
+
+struct DiskSummary {
+  DiskSpace space;
+  uint64_t replicas = 0, offlineReplicas = 0, logBytes = 0;
+};
+// The totals of describeLogDirectory(), which cost much less than its rows.
+Co<Result<DiskSummary>> summarizeDisk(Context& context, const Principal& principal);
 
 }  // namespace mq::admin

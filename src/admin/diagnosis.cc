@@ -85,7 +85,9 @@ class Doctor {
   void warning(std::string check, std::string what, std::vector<std::string> items, std::string todo) {
     warnings_.push_back({false, std::move(check), std::move(what), std::move(items), std::move(todo)});
   }
-  std::string suggest(std::string_view words) const { return fmt::format("mq {} {}", words, facts_.flags); }
+  std::string suggest(std::string_view words) const {
+    return facts_.flags.empty() ? fmt::format("mq {}", words) : fmt::format("mq {} {}", words, facts_.flags);
+  }
 
   // --- the quorum
 
@@ -196,11 +198,14 @@ class Doctor {
     std::vector<std::string> items;
     const NodeFacts* first = nullptr;
     for (const NodeFacts& node : facts_.nodes) {
-      if (node.apis.empty()) continue;
+      if (node.apis.empty() && node.version.empty()) continue;
       if (first == nullptr) first = &node;
       if (node.apis != first->apis || node.features != first->features)
         items.push_back(
             fmt::format("broker {} supports different API versions or features than broker {}", node.id, first->id));
+      else if (node.version != first->version)
+        items.push_back(
+            fmt::format("broker {} runs {}, and broker {} runs {}", node.id, node.version, first->id, first->version));
     }
     if (!items.empty())
       warning("versions-mixed", "brokers run different versions of mq", std::move(items),
@@ -402,6 +407,12 @@ class Doctor {
 };
 
 }  // namespace
+
+metrics::Condition deniedConditions() {
+  return {.name = "conditions-denied",
+          .isProblem = false,
+          .summary = "the brokers' own findings are not shown, because this user lacks Describe on the cluster"};
+}
 
 std::vector<metrics::Condition> mergedConditions(const Facts& facts) {
   std::vector<metrics::Condition> merged;

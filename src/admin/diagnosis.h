@@ -41,6 +41,7 @@ struct NodeFacts {
   bool isDrained = false;
   std::vector<metrics::Condition> conditions;   // as the broker reports them; other kinds of brokers report none
   std::map<std::string, std::string> settings;  // those of kSettingsToCompare that the broker shows
+  std::string version = {};                     // of mq; empty: not told
 };
 
 struct PartitionFacts {
@@ -88,6 +89,8 @@ struct Finding {
 
 inline constexpr std::string_view kNoQuorumCondition = "no-quorum";
 
+// Takes the place of a broker's conditions for a user who may not see them.
+metrics::Condition deniedConditions();
 // The brokers' conditions, each once with the items of all brokers. Leaves out those that repeat what Metadata shows.
 std::vector<metrics::Condition> mergedConditions(const Facts& facts);
 // By partition ("orders-3"): why it has no leader, where a broker says so.

@@ -276,6 +276,17 @@ PlanCost costOf(const Assignment& present, const Assignment& plan) {
   return cost;
 }
 
+std::map<int32_t, PlannedLoad> loadsAfter(const Assignment& present, const Assignment& plan) {
+  std::map<int32_t, PlannedLoad> loads;
+  for (const auto& [partition, now] : present) {
+    const auto planned = plan.find(partition);
+    const Replicas& replicas = planned == plan.end() ? now : planned->second;
+    if (!replicas.empty()) ++loads[replicas.front()].leads;
+    for (int32_t node : replicas) ++loads[node].holds;
+  }
+  return loads;
+}
+
 void appendPlan(std::string& into, const Assignment& plan) {
   into += "{\"version\":1,\"partitions\":[";
   bool first = true;

@@ -53,6 +53,12 @@ struct PlanCost {
 };
 PlanCost costOf(const Assignment& present, const Assignment& plan);
 
+struct PlannedLoad {
+  int64_t leads = 0, holds = 0;  // as the preferred leader; as any replica
+};
+// By broker: the loads once the plan is carried out. An empty plan gives the present ones.
+std::map<int32_t, PlannedLoad> loadsAfter(const Assignment& present, const Assignment& plan);
+
 void appendPlan(std::string& into, const Assignment& plan);
 // What is no plan is refused with the place: another version, a partition named twice, replicas that are none, repeated
 // or no broker ids, log directories other than "any". Unknown fields are ignored.

@@ -139,6 +139,13 @@ Co<controller::DeleteTopicsResponse> deleteTopics(Context& context, const Princi
   co_return response;
 }
 
+Result<void> previewTopicDeletion(Context& context, const Principal& principal, std::string topic) {
+  const bool exists = context.image().topic(topic) != nullptr;
+  Result<void> checked = checkTopicDeletion(context, principal, {.name = std::move(topic)}, nullptr).result;
+  if (checked && !exists) return Error::unknownTopicOrPartition;
+  return checked;
+}
+
 Co<controller::CreatePartitionsResponse> createPartitions(Context& context, const Principal& principal,
                                                           controller::CreatePartitionsRequest request,
                                                           TopicChangeOptions options) {

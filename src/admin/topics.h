@@ -29,6 +29,8 @@ Co<std::map<std::string, Failure>> autoCreateTopics(Context& context, const Prin
 Co<controller::DeleteTopicsResponse> deleteTopics(Context& context, const Principal& principal,
                                                   controller::DeleteTopicsRequest request,
                                                   TopicChangeOptions options = {});
+// Whether deleteTopics() would delete the topic. Changes nothing.
+Result<void> previewTopicDeletion(Context& context, const Principal& principal, std::string topic);
 // Needs Alter on the topic.
 Co<controller::CreatePartitionsResponse> createPartitions(Context& context, const Principal& principal,
                                                           controller::CreatePartitionsRequest request,

@@ -2,6 +2,7 @@ api_sources = files(
   'call.cc',
   'explain/finding.cc',
   'json.cc',
+  'partition_offsets.cc',
   'placement.cc',
   'quota_charge.cc',
   'routes.cc',

@@ -13,6 +13,7 @@ std::span<const Route* const> routes() {
         // The cluster.
 
         // Topics.
+        partitionOffsetRoutes(),
 
         // Records.
 

@@ -6,6 +6,11 @@ namespace mq::plugin {
 
 // The extension points as words, such as "segment-store:s3".
 std::vector<std::string> providedBy(const PluginInfo& info);
+// The state of a plugin's calls, as one word.
+inline std::string_view stateName(bool hasHungCalls, bool isFailing) {
+  if (hasHungCalls) return "hung";
+  return isFailing ? "failing" : "ok";
+}
 bool isValidPluginName(std::string_view name);
 
 struct PolicyChoice {

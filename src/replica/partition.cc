@@ -478,6 +478,12 @@ kj::Promise<Result<FoundOffset>> Partition::findOffset(int64_t timestamp, Isolat
   });
 }
 
+Result<ReadableOffsets> Partition::readableOffsets() const {
+  if (Error error = unserved(kNoLeaderEpoch); error != Error::none) return error;
+  if (highWatermark_ < epochStart_) return notYet();
+  return ReadableOffsets{logStart(), lastStableOffset(), highWatermark_};
+}
+
 Result<Partition::EpochEnd> Partition::epochEnd(LeaderEpoch epoch, LeaderEpoch currentLeaderEpoch) {
   if (Error error = unserved(currentLeaderEpoch); error != Error::none) return error;
   return boundaryOf(epoch);

@@ -124,6 +124,10 @@ struct FoundOffset {
   LeaderEpoch epoch = kNoLeaderEpoch;
 };
 
+struct ReadableOffsets {
+  Offset start, lastStable, highWatermark;
+};
+
 struct ActiveProducer {  // as DescribeProducers lists it
   ProducerId id;
   int16_t epoch = -1;
@@ -207,6 +211,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   Fetched fetch(const Fetch& request);
 
   kj::Promise<Result<FoundOffset>> findOffset(int64_t timestamp, Isolation isolation, LeaderEpoch currentLeaderEpoch);
+  Result<ReadableOffsets> readableOffsets() const;  // fails as findOffset() does for Position::latest
   struct EpochEnd {
     LeaderEpoch epoch = kNoLeaderEpoch;
     Offset end{-1};

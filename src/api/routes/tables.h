@@ -9,6 +9,7 @@ namespace mq::api {
 // The cluster.
 
 // Topics.
+std::span<const Route> partitionOffsetRoutes();
 
 // Records.
 

@@ -39,7 +39,7 @@ ClusterPlugins pluginsOfCluster(const Arguments& arguments) {
 }
 
 std::string pluginState(const LoadedPlugin& loaded) {
-  return loaded.hungCalls > 0 ? "hung" : loaded.isFailing ? "failing" : "ok";
+  return std::string(plugin::stateName(loaded.hungCalls > 0, loaded.isFailing));
 }
 
 std::string providesCell(const std::vector<std::string>& words) { return fmt::format("{}", fmt::join(words, ",")); }

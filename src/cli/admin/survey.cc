@@ -50,12 +50,7 @@ std::vector<metrics::Condition> requestConditions(Client& client) {
   std::vector<metrics::Condition> conditions;
   if (!isServedBy<wire::DescribeClusterRequest>(client)) return conditions;
   auto response = client.call(wire::DescribeClusterRequest{.includeConditions = true});
-  if (response.errorCode == Error::clusterAuthorizationFailed) {
-    conditions.push_back(
-        {.name = "conditions-denied",
-         .isProblem = false,
-         .summary = "the brokers' own findings are not shown, because this user lacks Describe on the cluster"});
-  }
+  if (response.errorCode == Error::clusterAuthorizationFailed) conditions.push_back(admin::deniedConditions());
   conditions.reserve(response.conditions.size());
   for (auto& told : response.conditions)
     conditions.push_back({std::move(told.name), told.isProblem, std::move(told.summary), std::move(told.items)});

@@ -3,6 +3,7 @@
 #include <set>
 #include <thread>
 
+#include "admin/recall.h"
 #include "cli/admin/tier_client.h"
 #include "cli/client/config_admin.h"
 #include "cli/client/partition_admin.h"
@@ -193,27 +194,6 @@ int runTierGc(const Arguments& arguments) {
   return objects.empty() && isForPeople(arguments) ? exitDone : printTable(table, arguments);
 }
 
-// What the recall has achieved and what it waits for; empty when it is complete.
-std::string recallProgress(const std::vector<TierPartition>& rows) {
-  size_t complete = 0;
-  int64_t offsetsLeft = 0;
-  std::string reason;
-  for (const TierPartition& row : rows) {
-    // Only the leader knows that no upload is under way any more.
-    if (row.start >= row.tieredEnd && row.state == "recalled") {
-      ++complete;
-      continue;
-    }
-    offsetsLeft += std::max<int64_t>((row.localStart < 0 ? row.tieredEnd : row.localStart) - row.start, 0);
-    if (reason.empty() && (!row.problem.empty() || row.leader < 0)) {
-      reason = fmt::format("; partition {}: {}", row.partition, row.leader < 0 ? "it has no leader" : row.problem);
-    }
-  }
-  if (complete == rows.size()) return "";
-  return fmt::format("recalled {} of {}; the leaders lack {}{}", complete, counted(rows.size(), "partition"),
-                     counted(static_cast<uint64_t>(offsetsLeft), "offset"), reason);
-}
-
 int runTierRecall(const Arguments& arguments) {
   const auto began = std::chrono::steady_clock::now();
   const std::optional<std::chrono::milliseconds> wait = secondsFlag(arguments, "wait");
@@ -232,7 +212,7 @@ int runTierRecall(const Arguments& arguments) {
   const Resource resource{kTopicResource, topic};
   changeSettings(client, resource, {{"remote.log.recall", "true"}}, false);
   StepProgress progress;
-  for (std::string state; !(state = recallProgress(tieredPartitions(client, topic))).empty();) {
+  for (std::string state; !(state = admin::recallProgress(tieredPartitions(client, topic))).empty();) {
     progress.show(state);
     if (wait && std::chrono::steady_clock::now() - began >= *wait) {
       progress.clear();

@@ -21,18 +21,6 @@ constexpr size_t kMovesAtOnce = 500;  // in one request, and so in one entry of 
 constexpr size_t kShown = 10;
 constexpr int kTries = 5;
 
-struct Load {
-  int64_t leads = 0, holds = 0;
-};
-std::map<int32_t, Load> loadsOf(const Assignment& assignment) {
-  std::map<int32_t, Load> loads;
-  for (const auto& [partition, replicas] : assignment) {
-    if (!replicas.empty()) ++loads[replicas.front()].leads;
-    for (int32_t node : replicas) ++loads[node].holds;
-  }
-  return loads;
-}
-
 // What keeps the moves from their end, as far as one can see from here.
 void explain(const Client& client, const ClusterView& view, const Moves& moves,
              const std::set<TopicPartition>& partitions) {
@@ -219,9 +207,7 @@ std::string costText(const Assignment& present, const Assignment& plan) {
 }
 
 void printLoads(const ClusterView& view, const Assignment& plan) {
-  Assignment then = view.assigned;
-  for (const auto& [partition, replicas] : plan) then[partition] = replicas;
-  auto before = loadsOf(view.assigned), after = loadsOf(then);
+  auto before = admin::loadsAfter(view.assigned, {}), after = admin::loadsAfter(view.assigned, plan);
   std::set<int32_t> ids;
   for (const auto& [id, rack] : view.alive) ids.insert(id);
   for (auto* loads : {&before, &after})

@@ -1,0 +1,135 @@
+#include "api/partition_offsets.h"
+
+#include <algorithm>
+#include <map>
+#include <span>
+
+#include "admin/context.h"
+#include "api/routes/tables.h"
+#include "api/service.h"
+
+namespace mq::api {
+namespace {
+
+// The arguments are {"topics": [{"id": ID, "partitions": [N, ...]}, ...]}. The result is {"offsets": [...]}, with four
+// numbers for each partition in that order. One flat list costs far less to build and parse than an object for each.
+constexpr std::string_view kOffsetsRoute = "partitions.leader-offsets";
+constexpr size_t kNumbersPerPartition = 4;
+constexpr PartitionOffsets kUnknownOffsets{.start = -1};
+constexpr size_t kPartitionsPerTurn = 2000;
+
+std::vector<PartitionOffsets> readOnShard(replica::Partitions& partitions, const std::vector<TopicIdPartition>& ids) {
+  std::vector<PartitionOffsets> found(ids.size(), kUnknownOffsets);
+  for (size_t i = 0; i < ids.size(); ++i) {
+    const replica::Partition* partition = partitions.find(ids[i]);
+    if (partition == nullptr) continue;
+    if (const auto offsets = partition->readableOffsets()) {
+      found[i] = {offsets->start.value(), offsets->lastStable.value(), offsets->highWatermark.value(),
+                  static_cast<int64_t>(partition->sizeBytes())};
+    }
+  }
+  return found;
+}
+
+Co<void> appendLocalOffsets(admin::Context& context, std::span<const TopicIdPartition> ids, Json& numbers) {
+  std::map<uint32_t, std::vector<TopicIdPartition>> byShard;
+  for (const TopicIdPartition& id : ids) byShard[context.shardOf(id)].push_back(id);
+  std::vector<std::pair<uint32_t, kj::Promise<std::vector<PartitionOffsets>>>> pending;
+  pending.reserve(byShard.size());
+  for (auto& owned : byShard) {
+    auto read = [&partitions = context.partitionsOf(owned.first), own = std::move(owned.second)] {
+      return readOnShard(partitions, own);
+    };
+    pending.emplace_back(owned.first, context.shard().call(owned.first, std::move(read)));
+  }
+  std::vector<std::vector<PartitionOffsets>> found(context.shard().count());
+  for (auto& reading : pending) found[reading.first] = co_await reading.second;
+
+  std::vector<size_t> taken(found.size());
+  for (const TopicIdPartition& id : ids) {
+    const uint32_t shard = context.shardOf(id);
+    const PartitionOffsets& offsets = found[shard][taken[shard]++];
+    for (const int64_t value : {offsets.start, offsets.lastStable, offsets.highWatermark, offsets.bytes})
+      numbers.push_back(value);
+  }
+}
+
+// Leaves the access check to its callers.
+Reply answerOffsets(Call& call) {
+  std::vector<TopicIdPartition> ids;
+  for (const Json& topic : call.at("topics")) {
+    const TopicId id = Uuid::parse(topic.at("id").get_ref<const std::string&>()).value_or(TopicId());
+    for (const Json& index : topic.at("partitions")) ids.push_back({id, index.get<int32_t>()});
+  }
+  Json result = Json::object();
+  Json& numbers = result["offsets"] = Json::array();
+  for (std::span<const TopicIdPartition> left(ids); !left.empty();) {
+    const size_t count = std::min(left.size(), kPartitionsPerTurn);
+    co_await appendLocalOffsets(call.context, left.first(count), numbers);
+    left = left.subspan(count);
+  }
+  co_return std::move(result);
+}
+
+struct LeaderQuestion {
+  Json topics = Json::array();
+  const metadata::Topic* lastTopic = nullptr;  // of `topics`; only compared
+  std::vector<size_t> positions;               // in the caller's list
+};
+
+std::map<NodeId, LeaderQuestion> questionsByLeader(const metadata::Image& image,
+                                                   const std::vector<TopicPartition>& partitions) {
+  std::map<NodeId, LeaderQuestion> questions;
+  metadata::TopicRef topic;
+  for (size_t position = 0; position < partitions.size(); ++position) {
+    const TopicPartition& name = partitions[position];
+    if (topic == nullptr || topic->name != name.topic) topic = image.topic(name.topic);
+    const metadata::Partition* partition = topic ? topic->partition(name.partition) : nullptr;
+    if (partition == nullptr || partition->leader == kNoNode) continue;
+    LeaderQuestion& question = questions[partition->leader];
+    if (std::exchange(question.lastTopic, topic.get()) != topic.get())
+      question.topics.emplace_back(Json::object())["id"] = topic->id.toString();
+    question.topics.back()["partitions"].push_back(name.partition);
+    question.positions.push_back(position);
+  }
+  return questions;
+}
+
+void takeAnswer(const Json& numbers, const std::vector<size_t>& positions, GatheredOffsets& into) {
+  for (size_t i = 0; i < positions.size(); ++i) {
+    auto value = [&](size_t column) { return numbers.at(i * kNumbersPerPartition + column).get<int64_t>(); };
+    if (value(0) >= 0) into.partitions[positions[i]] = PartitionOffsets{value(0), value(1), value(2), value(3)};
+  }
+}
+
+constexpr Route kPartitionOffsetRoutes[] = {{.name = kOffsetsRoute, .handle = answerOffsets}};
+
+}  // namespace
+
+Co<GatheredOffsets> gatherOffsets(Service& service, std::vector<TopicPartition> partitions) {
+  std::map<NodeId, LeaderQuestion> questions = questionsByLeader(service.context().image(), partitions);
+  std::vector<kj::Promise<Result<Json>>> pending;
+  pending.reserve(questions.size());
+  for (auto& asked : questions) {
+    Json arguments = Json::object();
+    arguments["topics"] = std::move(asked.second.topics);
+    pending.push_back(service.callBroker(asked.first, kOffsetsRoute, {}, std::move(arguments), kBrokerTimeout));
+  }
+  GatheredOffsets gathered;
+  gathered.partitions.resize(partitions.size());
+  auto reply = pending.begin();
+  for (const auto& asked : questions) {
+    const Result<Json> answer = co_await *reply++;
+    const bool isComplete = answer && answer->contains("offsets") &&
+                            answer->at("offsets").size() == asked.second.positions.size() * kNumbersPerPartition;
+    if (isComplete)
+      takeAnswer(answer->at("offsets"), asked.second.positions, gathered);
+    else
+      gathered.unavailableBrokers.push_back(asked.first);
+  }
+  co_return std::move(gathered);
+}
+
+std::span<const Route> partitionOffsetRoutes() { return kPartitionOffsetRoutes; }
+
+}  // namespace mq::api
