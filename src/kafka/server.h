@@ -64,7 +64,6 @@ class Server : public admin::Context {
   const ServerOptions& options() const { return options_; }
   BufferPool& pool() { return pool_; }
   FetchSessions& fetchSessions() { return fetchSessions_; }
-  uint64_t nextWaitToken() { return (nextWait_++ << 10) | shard().index(); }  // unique in the node
   metrics::ShardMetrics& metrics() { return metrics_; }
   metrics::ApiMetrics& metrics(const Api& api) { return apiMetrics_[indexOf(api)]; }
   void countFetched(const TopicIdPartition& id, uint64_t bytes);
@@ -101,7 +100,6 @@ class Server : public admin::Context {
   std::map<TopicIdPartition, Fetched> fetched_;
   BufferPool pool_;
   FetchSessions fetchSessions_;
-  uint64_t nextWait_ = 1;
   int64_t nextProducerId_ = 0;
   int64_t producerIdEnd_ = 0;
   kj::Maybe<kj::ForkedPromise<void>> producerIdBlock_;  // being fetched

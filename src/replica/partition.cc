@@ -156,20 +156,24 @@ std::optional<Failure> Partition::lost(uint64_t reign) const {
   return std::nullopt;
 }
 
+Result<void> Partition::admitsAppend(Acks acks) const {
+  const Error error = unserved(kNoLeaderEpoch);
+  if (error == Error::kafkaStorageError) return storageFailure(offlineReason().value_or(""));
+  if (error != Error::none) return error;
+  if (acks == Acks::all && followers_.inSync().size() < inSyncNeeded()) {
+    return failure(Error::notEnoughReplicas, "{}: {} in-sync replicas, {} needed (min.insync.replicas)", name_,
+                   followers_.inSync().size(), inSyncNeeded());
+  }
+  return {};
+}
+
 kj::Promise<Result<Produced>> Partition::append(MutableBytes batch, Acks acks, AppendOptions options) {
   // The coroutine outlives this replica's removal: it keeps the object, and after each wait looks at stopped_.
   auto self = shared_from_this();
   auto run = [](std::shared_ptr<Partition> self, MutableBytes batch, Acks acks,
                 AppendOptions options) -> Co<Result<Produced>> {
-    if (Error error = self->unserved(kNoLeaderEpoch); error != Error::none) {
-      if (error == Error::kafkaStorageError) co_return storageFailure(self->offlineReason().value_or(""));
-      co_return error;
-    }
+    if (Result<void> admitted = self->admitsAppend(acks); !admitted) co_return admitted.failure();
     auto inSync = [&] { return self->followers_.inSync().size(); };
-    if (acks == Acks::all && inSync() < self->inSyncNeeded()) {
-      co_return failure(Error::notEnoughReplicas, "{}: {} in-sync replicas, {} needed (min.insync.replicas)",
-                        self->name_, inSync(), self->inSyncNeeded());
-    }
     const uint64_t reign = self->reign_;
     Result<storage::Appended> appended =
         co_await self->log_->append({.bytes = batch,

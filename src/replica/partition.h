@@ -198,6 +198,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   //   none    once written;   leader  once durable here;   all  once the high watermark has passed it,
   // where durable means synced under durability=fsync and written under page-cache. Errors are Kafka's for Produce.
   kj::Promise<Result<Produced>> append(MutableBytes batch, Acks acks, AppendOptions options = {});
+  Result<void> admitsAppend(Acks acks) const;  // the checks that append() makes before it looks at the batch
 
   // Before a producer's first batch of a transaction here; as those of storage::Log.
   uint64_t guardTransaction(ProducerId producer, int16_t epoch);

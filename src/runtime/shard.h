@@ -41,6 +41,8 @@ enum class Pool {
   upload,      // writes to a segment store, and its listings and deletions
   download,    // reads from a segment store
   login,       // TLS handshakes, password hashes and token signatures; few threads, to leave processors free
+  browse,      // the API's reads of records, at a low priority
+  search,      // the API's searches, at a low priority
   plugin,      // the other calls into plugins
 };
 inline constexpr size_t kPoolCount = static_cast<size_t>(Pool::plugin) + 1;

@@ -69,6 +69,7 @@ kj::Promise<Result<Buffer>> Log::producerSnapshotAt(Offset end) { return parts_-
 kj::Promise<Result<Offset>> Log::deleteRecordsTo(Offset offset) { return parts_->start.deleteRecordsTo(offset); }
 void Log::limitRetention(RetentionOwner owner, RetentionLimits limits) { parts_->start.limitRetention(owner, limits); }
 void Log::enforceRetention() { parts_->start.enforceRetention(); }
+RetentionRules Log::retentionRules() const { return parts_->start.retentionRules(); }
 kj::Promise<Result<void>> Log::truncateTo(Offset offset, Removed removed) {
   return parts_->truncation.truncateTo(offset, removed);
 }

@@ -144,6 +144,9 @@ struct OlderSegment {
 };
 std::string olderSegmentPath(const std::string& directory, Offset base);  // recovery removes such a file
 
+// Whether a topic with these settings takes a client's batch. It may change the batch, as an append does. Any thread.
+Result<void> checkClientBatch(MutableBytes batch, const config::TopicSettings& settings, WallMs now);
+
 // Modules that may limit retention.
 enum class RetentionOwner : uint8_t { tier, policy };
 
@@ -258,6 +261,7 @@ class Log final {
   void limitRetention(RetentionOwner owner, RetentionLimits limits);
   // Deletes what retention.ms and retention.bytes allow now. The directory calls it regularly.
   void enforceRetention();
+  RetentionRules retentionRules() const;  // those that enforceRetention() would apply now
 
   // A reader could not use what lies at this offset: the scrubber looks there first. Cheap, and may be wrong.
   void suspect(Offset offset);

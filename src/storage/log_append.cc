@@ -99,6 +99,12 @@ std::optional<ProducerBatch> producerBatch(const record::BatchView& batch, WallM
 
 }  // namespace
 
+Result<void> checkClientBatch(MutableBytes batch, const config::TopicSettings& settings, WallMs now) {
+  record::Workspace workspace;
+  const Checked checked = checkBatch({.bytes = batch}, rulesOf(settings, Origin::client, now), workspace);
+  return checked.refused ? Result<void>(*checked.refused) : Result<void>();
+}
+
 LogAppender::LogAppender(LogParts& log, RecoveredLog& recovered)
     : log_(log),
       end_(recovered.end),

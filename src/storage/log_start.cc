@@ -179,16 +179,19 @@ Offset LogStart::keepFrom() const {
   return offset;
 }
 
+RetentionRules LogStart::retentionRules() const {
+  const auto& [tier, policy] = limits_;
+  return {.ms = tier.ms.value_or(policy.ms.value_or(log_.settings().retentionMs)),
+          .bytes = tier.bytes.value_or(policy.bytes.value_or(log_.settings().retentionBytes)),
+          .now = log_.home.wall.now(),
+          .start = start_,
+          .keepFrom = keepFrom()};
+}
+
 void LogStart::enforceRetention() {
   if (log_.unusable() || log_.truncation.isRunning() || log_.segments.empty()) return;
   if (!log_.settings().cleanup.deletes) return;
-  const auto& [tier, policy] = limits_;
-  const auto [start, rollActive] = decideRetention(
-      log_.segments.describe(), {.ms = tier.ms.value_or(policy.ms.value_or(log_.settings().retentionMs)),
-                                 .bytes = tier.bytes.value_or(policy.bytes.value_or(log_.settings().retentionBytes)),
-                                 .now = log_.home.wall.now(),
-                                 .start = start_,
-                                 .keepFrom = keepFrom()});
+  const auto [start, rollActive] = decideRetention(log_.segments.describe(), retentionRules());
   if (start <= start_) {
     // What could not be stored before (the disk was full) still holds up the files below it.
     if (storedStart_ < start_ && startStores_ == 0) storeStart({});

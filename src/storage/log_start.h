@@ -29,6 +29,7 @@ class LogStart {
   kj::Promise<Result<Offset>> deleteRecordsTo(Offset offset);
   void limitRetention(RetentionOwner owner, RetentionLimits limits) { limits_[static_cast<size_t>(owner)] = limits; }
   void enforceRetention();
+  RetentionRules retentionRules() const;
 
   std::optional<Trimmable> trimmable() const;  // the oldest segment, if a full disk may delete it early
   kj::Promise<bool> trimTo(Offset start);      // its files are unlinked at once; false: it could not be

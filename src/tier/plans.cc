@@ -37,32 +37,45 @@ bool isDueForRoll(const storage::SegmentInfo& active, const config::TopicSetting
   return localRetentionMs(settings) >= 0 && now - active.ageFrom > localRetentionMs(settings);
 }
 
+std::vector<storage::SegmentInfo> objectsAndSegments(std::span<const ObjectEntry> objects, Segments segments,
+                                                     Offset start) {
+  std::vector<storage::SegmentInfo> all;
+  for (const ObjectEntry& object : objects) {
+    if (object.offsets.end <= start) continue;
+    all.push_back(
+        {.base = object.offsets.first, .end = object.offsets.end, .bytes = object.bytes, .ageFrom = object.ageFrom});
+  }
+  const Offset tieredEnd = all.empty() ? Offset(0) : all.back().end;
+  for (storage::SegmentInfo segment : segments) {
+    if (segment.end <= std::max(tieredEnd, start)) continue;
+    // An earlier leader has uploaded a part of this segment. Counting that part twice would delete too much.
+    if (segment.base < tieredEnd) segment.bytes = std::min<uint64_t>(segment.bytes, 1);
+    all.push_back(segment);
+  }
+  return all;
+}
+
+storage::RetentionRules totalRetentionRules(OffsetRange deletable, const config::TopicSettings& settings, WallMs now) {
+  return {.ms = settings.retentionMs,
+          .bytes = settings.retentionBytes,
+          .now = now,
+          .start = deletable.first,
+          .keepFrom = deletable.end};
+}
+
 storage::RetentionDecision decideTotalRetention(std::span<const ObjectEntry> objects, Segments segments,
                                                 OffsetRange deletable, const config::TopicSettings& settings,
                                                 WallMs now) {
   if (!settings.cleanup.deletes || (settings.retentionMs < 0 && settings.retentionBytes < 0))
     return {.start = deletable.first};
-  std::vector<storage::SegmentInfo> all;
-  for (const ObjectEntry& object : objects) {
-    if (object.offsets.end <= deletable.first) continue;
-    all.push_back(
-        {.base = object.offsets.first, .end = object.offsets.end, .bytes = object.bytes, .ageFrom = object.ageFrom});
-    // The usual case, checked at every tick, must not walk all objects.
-    const bool stays = settings.retentionBytes < 0 && object.bytes > 0 && now - object.ageFrom <= settings.retentionMs;
-    if (stays && all.size() == 1) return {.start = deletable.first};
-  }
-  const Offset tieredEnd = all.empty() ? Offset(0) : all.back().end;
-  for (storage::SegmentInfo segment : segments) {
-    if (segment.end <= std::max(tieredEnd, deletable.first)) continue;
-    // An earlier leader has uploaded a part of this segment. Counting that part twice would delete too much.
-    if (segment.base < tieredEnd) segment.bytes = std::min<uint64_t>(segment.bytes, 1);
-    all.push_back(segment);
-  }
-  return storage::decideRetention(all, {.ms = settings.retentionMs,
-                                        .bytes = settings.retentionBytes,
-                                        .now = now,
-                                        .start = deletable.first,
-                                        .keepFrom = deletable.end});
+  // The usual case, checked at every tick, must not walk all objects.
+  const auto oldest =
+      std::ranges::find_if(objects, [&](const ObjectEntry& object) { return object.offsets.end > deletable.first; });
+  if (oldest != objects.end() && settings.retentionBytes < 0 && oldest->bytes > 0 &&
+      now - oldest->ageFrom <= settings.retentionMs)
+    return {.start = deletable.first};
+  return storage::decideRetention(objectsAndSegments(objects, segments, deletable.first),
+                                  totalRetentionRules(deletable, settings, now));
 }
 
 std::optional<Offset> dueForCompaction(const Manifest& manifest, const config::TopicSettings& settings, WallMs now) {

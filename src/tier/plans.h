@@ -23,6 +23,11 @@ Segments dueForUpload(Segments segments, OffsetRange pending, const config::Topi
 // Whether the active segment should be sealed although nothing is appended, so that it can be uploaded.
 bool isDueForRoll(const storage::SegmentInfo& active, const config::TopicSettings& settings, WallMs now);
 
+// What total retention looks at: the objects that reach above `start`, and the local segments that follow them.
+std::vector<storage::SegmentInfo> objectsAndSegments(std::span<const ObjectEntry> objects, Segments segments,
+                                                     Offset start);
+storage::RetentionRules totalRetentionRules(OffsetRange deletable, const config::TopicSettings& settings, WallMs now);
+
 // retention.ms and retention.bytes over the objects and the local segments that follow them. The result lies in
 // `deletable`, which begins at the log start.
 storage::RetentionDecision decideTotalRetention(std::span<const ObjectEntry> objects, Segments segments,

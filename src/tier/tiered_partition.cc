@@ -88,13 +88,33 @@ void TieredPartition::followEpoch() {
 
 // --- retention
 
+std::span<const ObjectEntry> TieredPartition::objects() const {
+  return manifest_ ? std::span(manifest_->objects) : std::span<const ObjectEntry>();
+}
+
+OffsetRange TieredPartition::deletable() const {
+  return {partition_->logStart(), std::min(partition_->highWatermark(), partition_->retentionKeepFrom())};
+}
+
+storage::RetentionRules TieredPartition::localRetentionRules(const storage::Log& log, Segments segments) const {
+  const Offset committed = std::min({partition_->tieredEnd(), partition_->highWatermark(), log.durableEnd()});
+  storage::RetentionRules rules{.now = context_.wall.now(),
+                                .start = std::max(log.start(), std::min(head().start, committed)),
+                                .keepFrom = std::min(committed, segments.back().base)};
+  if (settings().remoteRecall) return rules;
+  rules.ms = localRetentionMs(settings());
+  rules.bytes = localRetentionBytes(settings());
+  // Readers are to get the compacted records, which only the store has.
+  for (const storage::SegmentInfo& segment : segments.first(segments.size() - 1))
+    if (segment.end <= std::min(head().compactedEnd, committed)) rules.start = std::max(rules.start, segment.end);
+  return rules;
+}
+
 void TieredPartition::applyRetention(storage::Log& log) {
   if (isMovingStart_ || !hasManifest()) return;
   const Offset start = partition_->logStart();
-  const OffsetRange deletable{start, std::min(partition_->highWatermark(), partition_->retentionKeepFrom())};
-  const auto objects = manifest_ ? std::span(manifest_->objects) : std::span<const ObjectEntry>();
   const storage::RetentionDecision decision =
-      decideTotalRetention(objects, log.segments(), deletable, settings(), context_.wall.now());
+      decideTotalRetention(objects(), log.segments(), deletable(), settings(), context_.wall.now());
   if (decision.start <= start || (decision.rollsActive && !log.roll())) return;
   shard_.log().info("retention", "{}: log start moves from {} to {}", partition_->name(), start, decision.start);
   isMovingStart_ = true;
@@ -113,20 +133,7 @@ void TieredPartition::applyLocalRetention(storage::Log& log) {
     if (!log.roll()) return;  // the log reports why
     segments = log.segments();
   }
-  const Offset committed = std::min({partition_->tieredEnd(), partition_->highWatermark(), log.durableEnd()});
-  Offset start = std::max(log.start(), std::min(head().start, committed));
-  if (!settings().remoteRecall) {
-    const std::span<const storage::SegmentInfo> sealed(segments.begin(), segments.end() - 1);
-    // Readers are to get the compacted records, which only the store has.
-    for (const storage::SegmentInfo& segment : sealed)
-      if (segment.end <= std::min(head().compactedEnd, committed)) start = std::max(start, segment.end);
-    start = storage::decideRetention(segments, {.ms = localRetentionMs(settings()),
-                                                .bytes = localRetentionBytes(settings()),
-                                                .now = now,
-                                                .start = start,
-                                                .keepFrom = std::min(committed, segments.back().base)})
-                .start;
-  }
+  const Offset start = storage::decideRetention(segments, localRetentionRules(log, segments)).start;
   if (start <= log.start()) return;
   shard_.log().debug("local-retention", "{}: the local start moves from {} to {}", partition_->name(), log.start(),
                      start);

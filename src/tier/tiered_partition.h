@@ -57,12 +57,18 @@ class TieredPartition {
   void tick();
   PartitionStatus status() const;
 
+  // What retention works with.
+  bool hasManifest() const;                      // that of the head
+  std::span<const ObjectEntry> objects() const;  // of the manifest that is loaded
+  OffsetRange deletable() const;                 // by retention.ms and retention.bytes
+  // `segments` are those of the log, and not empty. Records below the result's start go whatever their age.
+  storage::RetentionRules localRetentionRules(const storage::Log& log, Segments segments) const;
+
  private:
   const config::TopicSettings& settings() const { return partition_->settings(); }
   const metadata::TierHead& head() const { return *partition_->tierHead(); }
   Folder folder() const;
-  bool isLeading() const;    // in the epoch of the job, with a log that continues the head
-  bool hasManifest() const;  // manifest_ is that of the head
+  bool isLeading() const;  // in the epoch of the job, with a log that continues the head
 
   void followEpoch();
   void applyRetention(storage::Log& log);

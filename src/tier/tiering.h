@@ -35,6 +35,11 @@ class Tiering final : private replica::Tier {
   TierReader& reader() { return reader_; }
   RestoreSource& restoreSource() { return restoreSource_; }
   std::vector<PartitionStatus> status() const;
+  // Null if the replica is not tiered, or not here. The pointer is valid until the end of the turn.
+  const TieredPartition* find(const TopicIdPartition& id) const {
+    const auto found = tiered_.find(id);
+    return found == tiered_.end() ? nullptr : found->second.get();
+  }
   // Why the objects of deleted topics cannot be removed; nullopt if nothing has failed.
   const std::optional<std::string>& purgeProblem() const { return purgeProblem_; }
 

@@ -182,6 +182,7 @@ QUIET = {
     **{name: "needs a quota: quota_test" for name in catalog() if name.startswith("mq_quota_")},
     **dict.fromkeys(["mq_journal_checkpoints", "mq_journal_replayed_bytes"], "after 30 s, or a crash: journal_test"),
     **dict.fromkeys(["mq_plugin_call_failures", "mq_plugin_calls_hung", "mq_plugin_failing"], "retention_policy_test"),
+    **{name: "needs a search: api_records_test" for name in catalog() if name.startswith("mq_search")},
     **{name: "needs a store: tier_test" for name in catalog() if name.startswith("mq_tier_")},
 }
 

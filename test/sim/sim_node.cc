@@ -103,6 +103,8 @@ const Latency& SimShard::latency(Pool pool) const {
     case Pool::sync: return node_.options_.sync;
     case Pool::read: return node_.options_.read;
     case Pool::login:
+    case Pool::browse:
+    case Pool::search:
     case Pool::compute: return node_.options_.compute;
     case Pool::upload:
     case Pool::download: return node_.options_.store;

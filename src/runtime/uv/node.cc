@@ -68,8 +68,8 @@ UvNode::UvNode(UvNodeOptions options, Logger& log) : options_(options), log_(log
   // sendfile has no flag to leave this signal out; every write checks for EPIPE anyway.
   std::signal(SIGPIPE, SIG_IGN);
   std::signal(SIGXFSZ, SIG_IGN);  // the call fails with EFBIG instead
-  auto pool = [&](Pool which, const char* name, uint32_t threads) {
-    pools_[static_cast<size_t>(which)] = std::make_unique<WorkerPool>(name, threads);
+  auto pool = [&](Pool which, const char* name, uint32_t threads, int niceness = 0) {
+    pools_[static_cast<size_t>(which)] = std::make_unique<WorkerPool>(name, threads, niceness);
   };
   pool(Pool::sync, "mq-sync", options.syncThreads);
   pool(Pool::read, "mq-read", options.readThreads);
@@ -79,6 +79,8 @@ UvNode::UvNode(UvNodeOptions options, Logger& log) : options_(options), log_(log
   pool(Pool::upload, "mq-upload", options.uploadThreads);
   pool(Pool::download, "mq-download", options.downloadThreads);
   pool(Pool::login, "mq-login", std::max<uint32_t>(usableProcessors() / 4, 1));
+  pool(Pool::browse, "mq-browse", 2, 5);
+  pool(Pool::search, "mq-search", 1, 10);
   pool(Pool::plugin, "mq-plugin", options.pluginThreads);
   resolver_ = std::make_unique<WorkerPool>("mq-resolve", kResolverThreads);
 

@@ -1,6 +1,9 @@
 #include "runtime/uv/pool.h"
 
 #include <pthread.h>
+#include <unistd.h>
+
+#include <tuple>
 
 namespace mq {
 
@@ -19,6 +22,8 @@ void WorkerPool::submit(Home& home, Task job, Task done) {
 
 void WorkerPool::serve() {
   pthread_setname_np(pthread_self(), name_.c_str());
+  // Linux applies it to this thread alone. If a sandbox refuses it, the jobs only run at the normal priority.
+  if (niceness_ > 0) std::ignore = ::nice(niceness_);
   std::unique_lock lock(mutex_);
   for (;;) {
     if (stopping_) return;

@@ -25,7 +25,9 @@ class WorkerPool {
     ~Home() = default;
   };
 
-  WorkerPool(std::string name, uint32_t threadsMax) : name_(std::move(name)), threadsMax_(threadsMax) {
+  // `niceness` lowers the priority of its threads, as nice(1) does.
+  WorkerPool(std::string name, uint32_t threadsMax, int niceness = 0)
+      : name_(std::move(name)), threadsMax_(threadsMax), niceness_(niceness) {
     ::sem_init(&wake_, 0, 0);
   }
   ~WorkerPool() {
@@ -48,6 +50,7 @@ class WorkerPool {
 
   const std::string name_;
   const uint32_t threadsMax_;
+  const int niceness_;
   std::mutex mutex_;
   sem_t wake_;  // a condition variable would cost one more system call for each job
   std::deque<Work> queue_;
