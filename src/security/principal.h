@@ -8,6 +8,11 @@ namespace mq::security {
 inline constexpr std::string_view kUserPrefix = "User:";
 inline constexpr std::string_view kAnonymous = "User:ANONYMOUS";
 
+// "User:app" and "app" name the same user.
+constexpr std::string_view withoutUserPrefix(std::string_view name) {
+  return name.starts_with(kUserPrefix) ? name.substr(kUserPrefix.size()) : name;
+}
+
 struct Principal {
   std::string name{kAnonymous};  // TYPE:NAME, as ACLs and super.users write it
   std::string host;              // the client's numeric address, without a port

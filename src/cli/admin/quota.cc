@@ -8,6 +8,7 @@
 #include "cli/commands.h"
 #include "cli/flag_values.h"
 #include "cli/output.h"
+#include "security/principal.h"
 #include "security/quota_rules.h"
 #include "wire/alter_client_quotas_request.h"
 #include "wire/alter_client_quotas_response.h"
@@ -30,7 +31,7 @@ metadata::QuotaEntity quotaEntityOf(const Arguments& arguments) {
     }
     if (auto name = arguments.text(type)) {
       if (name->size() > kStringBytesMax) fail(exitUsage, "--{} {} is too long", type, quoteShort(*name));
-      entity[type] = type == security::kUserEntity && name->starts_with("User:") ? name->substr(5) : *name;
+      entity[type] = type == security::kUserEntity ? security::withoutUserPrefix(*name) : *name;
     }
   }
   if (entity.empty()) return entity;

@@ -9,6 +9,7 @@
 #include "cli/flag_values.h"
 #include "cli/output.h"
 #include "cli/small_files.h"
+#include "security/principal.h"
 #include "security/scram.h"
 #include "wire/alter_user_scram_credentials_request.h"
 #include "wire/alter_user_scram_credentials_response.h"
@@ -23,8 +24,7 @@ constexpr size_t kPasswordBytesMax = 4096;
 using UserCredentials = std::map<int8_t, int32_t>;  // iterations by mechanism
 
 std::string userArgument(const std::string& word) {
-  constexpr std::string_view kPrincipalPrefix = "User:";
-  std::string name = word.starts_with(kPrincipalPrefix) ? word.substr(kPrincipalPrefix.size()) : word;
+  std::string name(security::withoutUserPrefix(word));
   if (name.empty() || name.size() > kStringBytesMax) fail(exitUsage, "invalid user name {}", quoteShort(word));
   return name;
 }
