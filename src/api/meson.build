@@ -1,6 +1,10 @@
 api_sources = files(
   'call.cc',
   'explain/finding.cc',
+  'history/event.cc',
+  'history/event_file.cc',
+  'history/event_search.cc',
+  'history/event_store.cc',
   'json.cc',
   'partition_offsets.cc',
   'placement.cc',

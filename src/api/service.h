@@ -14,11 +14,16 @@
 
 namespace mq::api {
 
+class EventStore;
+class Sampler;
+
 struct ServiceOptions {
   // Sends a call to another broker, and is never rejected. Null: the node has no cluster.
   std::function<kj::Promise<Result<std::string>>(NodeId, peer::ApiCall, Duration limit)> forward = nullptr;
   std::vector<metrics::Registry*> registries = {};  // by shard
   std::string version = {};
+  EventStore* events = nullptr;  // both outlive the service
+  Sampler* sampler = nullptr;
 };
 
 class Service {
@@ -38,6 +43,8 @@ class Service {
   void stop();
 
   admin::Context& context() { return context_; }
+  EventStore& events() const { return *options_.events; }
+  Sampler& sampler() const { return *options_.sampler; }
   const ServiceOptions& options() const { return options_; }
 
  private:

@@ -1,4 +1,5 @@
 // The module "api": the routes of the JSON API, for this node's HTTP port, `mq explain` and the other brokers.
+#include "api/history/event_store.h"
 #include "api/service.h"
 #include "broker/module.h"
 #include "kafka/server.h"
@@ -18,8 +19,15 @@ class ApiModule final : public Module {
     co_return;
   }
 
+  Co<void> join() override {
+    events_ = std::make_unique<api::EventStore>(node_.first, node_.id, node_.options.dataDirectory,
+                                                [this] { return !node_.directory().offlineReason(); });
+    co_await events_->load();
+    node_.controller->setEventLog(events_.get());
+  }
+
   Co<void> serve() override {
-    api::ServiceOptions options{.version = node_.options.version};
+    api::ServiceOptions options{.version = node_.options.version, .events = events_.get()};
     if (node_.neighbours) {
       options.forward = [this](NodeId broker, const peer::ApiCall& call, Duration limit) {
         return node_.neighbours->callApi(broker, call, limit);
@@ -36,6 +44,15 @@ class ApiModule final : public Module {
     if (api::Service* service = std::exchange(node_.api, nullptr)) service->stop();
     co_return;
   }
+
+  Co<void> close() override {
+    if (!events_) co_return;
+    node_.controller->setEventLog(nullptr);
+    co_await events_->close();
+  }
+
+ private:
+  std::unique_ptr<api::EventStore> events_;
 };
 
 }  // namespace

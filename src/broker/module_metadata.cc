@@ -32,7 +32,11 @@ void showCluster(const controller::Controller& replica, metrics::ShardMetrics& s
   shown.leaderless.set(leaderless);
   shown.brokersFenced.set(std::ranges::count_if(image.brokers(), [](const auto& row) { return row.second->fenced; }));
   shown.controllerActive.set(replica.isActive());
-  shown.uncleanElections.value = replica.uncleanElections();
+  shown.uncleanElections.value = replica.eventCount(controller::kUncleanElection);
+  shown.leaderElections.value = replica.eventCount("leader-moved") + shown.uncleanElections.value;
+  shown.controllerElections.value = replica.eventCount("controller-elected");
+  shown.inSyncShrinks.value = replica.eventCount("isr-shrunk");
+  shown.inSyncExpands.value = replica.eventCount("isr-expanded");
 }
 
 class MetadataModule final : public Module {

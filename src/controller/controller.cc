@@ -236,6 +236,7 @@ class Controller::Impl final : public StateMachine {
   NodeId leader() const { return driver_ ? driver_->core().leader() : kNoNode; }
   const ImageRef& committed() const { return committed_; }
   const Publisher& publisher() const { return publisher_; }
+  Publisher& publisher() { return publisher_; }
   bool isActive() const { return isLeading_; }
   const RaftLog& log() const { return *log_; }
 
@@ -863,7 +864,8 @@ void Controller::peerDied() { impl_->peerDied(); }
 NodeId Controller::leader() const { return impl_->leader(); }
 const ImageRef& Controller::image() const { return impl_->committed(); }
 std::vector<Event> Controller::events() const { return impl_->publisher().events(); }
-uint64_t Controller::uncleanElections() const { return impl_->publisher().uncleanElections(); }
+void Controller::setEventLog(EventLog* log) { impl_->publisher().setEventLog(log); }
+uint64_t Controller::eventCount(std::string_view kind) const { return impl_->publisher().eventCount(kind); }
 bool Controller::isActive() const { return impl_->isActive(); }
 const Uuid& Controller::directoryId() const { return impl_->log().directoryId(); }
 

@@ -96,9 +96,13 @@ class Controller {
   NodeId leader() const;                    // kNoNode: not known
   const metadata::ImageRef& image() const;  // the committed one; for shard 0 the same as its feed's
   const Uuid& directoryId() const;          // of this node's metadata log
-  std::vector<Event> events() const;        // the latest since publish(), oldest first
-  uint64_t uncleanElections() const;        // since then
   bool isActive() const;                    // it leads the quorum
+
+  // The log gets the events of the entries that are applied after publish(). Null detaches it.
+  void setEventLog(EventLog* log);
+  std::vector<Event> events() const;  // the latest of that log
+  // Since publish(). An event about several partitions or topics counts once for each.
+  uint64_t eventCount(std::string_view kind) const;
 
  private:
   class Impl;

@@ -15,14 +15,35 @@ using metadata::Partition;
 
 constexpr size_t kNamedMax = 8;  // in one line
 
+// A line, without what it is about.
+struct Line {
+  std::string_view kind;
+  std::string how;
+  NodeId broker = kNoNode;
+  NodeId previous = kNoNode;
+  std::string_view reason = {};
+  friend auto operator<=>(const Line&, const Line&) = default;
+};
+
 // Lines of the form "HOW: NAME, NAME and N more", in the order in which they were begun.
 class Lines {
  public:
-  void add(std::string_view kind, std::string how, const std::string& name = "") {
-    auto [at, isNew] = places_.try_emplace({kind, how}, events_.size());
-    if (isNew) events_.push_back({.kind = std::string(kind), .text = std::move(how)});
+  Event& add(const Line& line, const std::string& name = "") {
+    auto [at, isNew] = places_.try_emplace(line, events_.size());
+    if (isNew) {
+      events_.push_back({.kind = std::string(line.kind),
+                         .text = line.how,
+                         .broker = line.broker,
+                         .previous = line.previous,
+                         .reason = std::string(line.reason)});
+    }
     Event& event = events_[at->second];
     if (!name.empty() && ++event.count <= kNamedMax) event.text += (isNew ? ": " : ", ") + name;
+    return event;
+  }
+  void addTopic(const Line& line, const std::string& topic) { add(line, topic).topics.try_emplace(topic); }
+  void addPartition(const Line& line, const TopicPartition& name) {
+    add(line, fmt::format("{}-{}", name.topic, name.partition)).topics[name.topic].push_back(name.partition);
   }
 
   std::vector<Event> take(int64_t offset, WallMs now) && {
@@ -36,12 +57,12 @@ class Lines {
 
  private:
   std::vector<Event> events_;
-  std::map<std::pair<std::string_view, std::string>, size_t> places_;
+  std::map<Line, size_t> places_;
 };
 
 void tell(Lines& lines, NodeId id, const Broker* was, const Broker* is) {
   auto say = [&](std::string_view kind, std::string_view what) {
-    lines.add(kind, fmt::format("broker {} {}", id, what));
+    lines.add({kind, fmt::format("broker {} {}", id, what), id});
   };
   if (!is) return say("broker-removed", "was removed from the cluster");
   if (!was) return say("broker-started", "registered for the first time");
@@ -52,31 +73,73 @@ void tell(Lines& lines, NodeId id, const Broker* was, const Broker* is) {
   if (!is->fenced && was->fenced) say("broker-ready", "is online");
 }
 
-void tell(Lines& lines, const metadata::Image& image, const std::string& name, const Partition& was,
-          const Partition& is) {
-  auto lacks = [](const std::vector<NodeId>& nodes, NodeId node) { return std::ranges::count(nodes, node) == 0; };
+bool lacks(const std::vector<NodeId>& nodes, NodeId node) { return std::ranges::count(nodes, node) == 0; }
+
+struct PartitionChange {
+  const metadata::Image& before;
+  const metadata::Image& after;
+  const Partition& was;
+  const Partition& is;
+};
+
+// Why the broker cannot go on with the partition; empty if the metadata shows no reason.
+std::string_view whyGone(const PartitionChange& change, NodeId node) {
+  const Broker* was = change.before.broker(node);
+  const Broker* is = change.after.broker(node);
+  if (is == nullptr || lacks(change.is.replicas, node)) return "reassigned";
+  if (was != nullptr && was->incarnation != is->incarnation) return "restarted";
+  if (is->stopping) return "stopped";
+  if (Elections::isUnverified(change.was, node)) return "restarted";
+  return is->fenced ? "fenced" : "";
+}
+
+std::string_view whyLeftInSync(const PartitionChange& change, NodeId node) {
+  if (const std::string_view why = whyGone(change, node); !why.empty()) return why;
+  if (node == change.was.leader) return "withdrawn";
+  return change.is.leader == change.was.leader ? "lagging" : "election";
+}
+
+std::string_view whyLeaderChanged(const PartitionChange& change) {
+  const NodeId previous = change.was.leader;
+  if (previous == kNoNode) return "was-offline";
+  if (const std::string_view why = whyGone(change, previous); !why.empty()) return why;
+  if (lacks(change.is.isr, previous)) return "withdrawn";
+  if (isDrained(change.after, previous)) return "drained";
+  return change.is.leader == change.is.replicas.front() ? "preferred" : "moved";
+}
+
+void tell(Lines& lines, const TopicPartition& name, const PartitionChange& change) {
+  const Partition& was = change.was;
+  const Partition& is = change.is;
   if (is.replicas != was.replicas || is.adding != was.adding || is.removing != was.removing) {
     std::vector<NodeId> target = is.replicas;
     std::erase_if(target, [&](NodeId node) { return !lacks(is.removing, node); });
     const bool isOver = is.adding.empty() && is.removing.empty();
-    lines.add(isOver ? "reassignment-ended" : "reassignment-began", fmt::format("replicas {}", fmt::join(target, ",")),
-              name);
+    lines.addPartition(
+        {isOver ? "reassignment-ended" : "reassignment-began", fmt::format("replicas {}", fmt::join(target, ","))},
+        name);
   }
+  auto sayOfLeader = [&](std::string_view kind, std::string how) {
+    lines.addPartition({kind, std::move(how), is.leader, was.leader, whyLeaderChanged(change)}, name);
+  };
   if (is.leader == kNoNode) {
     if (was.leader != kNoNode || (is.isr.empty() && !was.isr.empty()))
-      lines.add("leader-lost", whyLeaderless(image, is), name);
+      sayOfLeader("leader-lost", whyLeaderless(change.after, is));
   } else if (lacks(was.isr, is.leader) && lacks(was.eligibleLeaders, is.leader) &&
              (was.leader == kNoNode || is.replicas == was.replicas)) {
-    lines.add(kUncleanElection, fmt::format("broker {} was elected and may lack acknowledged records", is.leader),
-              name);
+    sayOfLeader(kUncleanElection, fmt::format("broker {} was elected and may lack acknowledged records", is.leader));
   } else if (is.leader != was.leader) {
-    lines.add("leader-moved", fmt::format("to broker {}", is.leader), name);
+    sayOfLeader("leader-moved", fmt::format("to broker {}", is.leader));
   }
   for (NodeId node : is.replicas) {
     if (lacks(was.isr, node) == lacks(is.isr, node)) continue;
-    const bool isOut = lacks(is.isr, node);
-    lines.add(isOut ? "isr-shrunk" : "isr-expanded",
-              fmt::format("broker {} {}", node, isOut ? "left the ISR" : "joined the ISR"), name);
+    if (lacks(is.isr, node)) {
+      lines.addPartition(
+          {"isr-shrunk", fmt::format("broker {} left the ISR", node), node, kNoNode, whyLeftInSync(change, node)},
+          name);
+    } else {
+      lines.addPartition({"isr-expanded", fmt::format("broker {} joined the ISR", node), node}, name);
+    }
   }
 }
 
@@ -87,18 +150,19 @@ std::vector<Event> eventsOf(const metadata::Image& before, const metadata::Appli
   const metadata::Delta& delta = *entry.delta;
   Lines lines;
   if (after.epoch() != before.epoch())
-    lines.add("controller-elected", fmt::format("a controller was elected in term {}", after.epoch()));
+    lines.add({"controller-elected", fmt::format("a controller was elected in term {}", after.epoch())});
   if (after.voters() != before.voters())
-    for (const metadata::Voter& voter : after.voters()) lines.add("voters-changed", "voters", fmt::to_string(voter.id));
+    for (const metadata::Voter& voter : after.voters())
+      lines.add({"voters-changed", "voters"}, fmt::to_string(voter.id));
   for (NodeId id : delta.brokers) tell(lines, id, before.broker(id), after.broker(id));
-  for (const auto& topic : delta.deleted) lines.add("topic-deleted", "deleted", topic->name);
-  for (const auto& topic : delta.created) lines.add("topic-created", "created", topic->name);
+  for (const auto& topic : delta.deleted) lines.addTopic({"topic-deleted", "deleted"}, topic->name);
+  for (const auto& topic : delta.created) lines.addTopic({"topic-created", "created"}, topic->name);
   for (const metadata::ConfigResource& resource : delta.configs) {
     using enum metadata::ResourceType;
     if (resource.type == topic && before.topic(resource.name) && after.topic(resource.name))
-      lines.add("config-changed", "of topic", resource.name);
+      lines.addTopic({"config-changed", "of topic"}, resource.name);
     if (resource.type == broker)
-      lines.add("config-changed", "of broker", resource.name.empty() ? "all" : resource.name);
+      lines.add({"config-changed", "of broker"}, resource.name.empty() ? "all" : resource.name);
   }
   // A line names only a few partitions, so users' topics come before the internal ones.
   std::vector<const metadata::Delta::ChangedTopic*> topics;
@@ -107,11 +171,11 @@ std::vector<Event> eventsOf(const metadata::Image& before, const metadata::Appli
   for (const auto* topic : topics) {
     const metadata::Delta::ChangedTopic& changed = *topic;
     for (int32_t index : changed.partitions) {
-      const std::string name = fmt::format("{}-{}", changed.after->name, index);
+      const TopicPartition name{changed.after->name, index};
       if (const Partition* was = changed.before->partition(index))
-        tell(lines, after, name, *was, *changed.after->partition(index));
+        tell(lines, name, {before, after, *was, *changed.after->partition(index)});
       else
-        lines.add("partitions-added", "added", name);
+        lines.addPartition({"partitions-added", "added"}, name);
     }
   }
   return std::move(lines).take(after.offset(), now);

@@ -1,6 +1,7 @@
 // What an entry of the metadata log has done, in words for people: `mq cluster events`. Pure, so every node that
 // applies the entry tells the same of it. Partitions that fare alike share a line, however many they are.
 #pragma once
+#include <map>
 #include <string>
 #include <vector>
 
@@ -14,6 +15,20 @@ struct Event {
   std::string kind;    // a fixed word: broker-fenced, leader-moved, ...
   std::string text;
   size_t count = 0;  // of the partitions or topics that it is about
+
+  // For `mq explain`.
+  NodeId broker = kNoNode;    // the one that it is about: the new leader, or the one that left or joined the ISR
+  NodeId previous = kNoNode;  // the leader before
+  std::string reason = {};    // a fixed word: fenced, stopped, restarted, lagging, preferred, ...; may be empty
+  std::map<std::string, std::vector<int32_t>> topics = {};  // all that it is about, with their partitions if it has any
+};
+
+// Where a node keeps its events. Used on shard 0.
+class EventLog {
+ public:
+  virtual ~EventLog() noexcept(false) = default;
+  virtual void add(const Event& event) = 0;
+  virtual std::vector<Event> latest() const = 0;  // oldest first, with only the offset, the time, the kind and the text
 };
 
 inline constexpr std::string_view kUncleanElection = "unclean-election";

@@ -1,12 +1,10 @@
 #include "controller/publisher.h"
 
+#include <algorithm>
+
 #include "base/check.h"
 
 namespace mq::controller {
-
-namespace {
-constexpr size_t kEventsMax = 2000;
-}
 
 Publisher::Publisher(Shard& shard, std::vector<MetadataFeed*> feeds)
     : shard_(shard), feeds_(std::move(feeds)), tasks_(shard.log(), "publisher") {
@@ -25,15 +23,17 @@ void Publisher::publish(std::vector<metadata::Applied> updates) {
   tasks_.add(published_.addBranch());
 }
 
-void Publisher::remember(std::vector<Event> events) {
-  for (Event& event : events) {
-    if (event.kind == kUncleanElection) {
-      uncleanElections_ += event.count;
-      shard_.log().warning("unclean-election", "{}", event.text);
-    }
-    if (events_.size() == kEventsMax) events_.pop_front();
-    events_.push_back(std::move(event));
+void Publisher::remember(const std::vector<Event>& events) {
+  for (const Event& event : events) {
+    eventCounts_[event.kind] += std::max<size_t>(event.count, 1);
+    if (event.kind == kUncleanElection) shard_.log().warning("unclean-election", "{}", event.text);
+    if (eventLog_ != nullptr) eventLog_->add(event);
   }
+}
+
+uint64_t Publisher::eventCount(std::string_view kind) const {
+  const auto found = eventCounts_.find(kind);
+  return found == eventCounts_.end() ? 0 : found->second;
 }
 
 }  // namespace mq::controller

@@ -1,6 +1,7 @@
-// Publisher: takes committed images from shard 0 to the feed of every shard, in order, and remembers what they did.
+// Publisher: takes committed images from shard 0 to the feed of every shard, in order, and reports what they did.
 #pragma once
-#include <deque>
+#include <map>
+#include <string>
 #include <vector>
 
 #include "controller/events.h"
@@ -17,15 +18,16 @@ class Publisher {
   void publish(std::vector<metadata::Applied> updates);
   kj::Promise<void> published() { return published_.addBranch(); }  // all so far, on every shard
 
-  void remember(std::vector<Event> events);  // the oldest make room
-  std::vector<Event> events() const { return {events_.begin(), events_.end()}; }
-  uint64_t uncleanElections() const { return uncleanElections_; }
+  void setEventLog(EventLog* log) { eventLog_ = log; }
+  void remember(const std::vector<Event>& events);
+  std::vector<Event> events() const { return eventLog_ != nullptr ? eventLog_->latest() : std::vector<Event>(); }
+  uint64_t eventCount(std::string_view kind) const;
 
  private:
   Shard& shard_;
   std::vector<MetadataFeed*> feeds_;
-  std::deque<Event> events_;
-  uint64_t uncleanElections_ = 0;
+  EventLog* eventLog_ = nullptr;
+  std::map<std::string, uint64_t, std::less<>> eventCounts_;                     // by kind
   kj::ForkedPromise<void> published_ = kj::Promise<void>(kj::READY_NOW).fork();  // the latest; ends after those before
   Tasks tasks_;
 };

@@ -102,4 +102,10 @@ Snapshot Registry::snapshot(Detail detail) const {
   return snapshot(detail, cursor, partitions_.size());
 }
 
+const ApiMetrics* Registry::api(std::string_view name) const {
+  for (const auto& [key, slot] : std::get<Slots<ApiMetrics>>(slots_))
+    if (slot.labels.value == name) return slot.set;
+  return nullptr;
+}
+
 }  // namespace mq::metrics

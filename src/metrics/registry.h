@@ -102,6 +102,8 @@ class Registry {
   // else comes with the first part.
   Snapshot snapshot(Detail detail, Cursor& cursor, size_t partitionsMax) const;
   Snapshot snapshot(Detail detail) const;  // all at once
+  // The set of one request type, such as "Produce", without the cost of a snapshot. Null: none is registered.
+  const ApiMetrics* api(std::string_view name) const;
 
  private:
   template <class Set>

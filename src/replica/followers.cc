@@ -114,6 +114,13 @@ Offset Followers::durableEnd(Offset own) const {
   return least;
 }
 
+NodeId Followers::slowest() const {
+  NodeId found = kNoNode;
+  for (const auto& [node, other] : others_)
+    if (isInSync(node) && (found == kNoNode || other.durable < others_.at(found).durable)) found = node;
+  return found;
+}
+
 void Followers::setCompacted(NodeId node, Offset end) {
   if (auto found = others_.find(node); found != others_.end()) found->second.compacted = end;
 }
@@ -165,7 +172,10 @@ void Followers::answered(int32_t partitionEpoch, Outcome outcome) {
 
 std::vector<Followers::Row> Followers::rows() const {
   std::vector<Row> rows;
-  for (const auto& [node, other] : others_) rows.push_back({node, other.position, other.durable, isInSync(node)});
+  for (const auto& [node, other] : others_) {
+    rows.push_back({node, other.position, other.durable, isInSync(node), other.isLive,
+                    isCurrent(other) ? std::nullopt : std::optional(other.caughtUp)});
+  }
   return rows;
 }
 

@@ -14,6 +14,7 @@
 //   A partition epoch above that of the proposal ends all of it: nothing of an earlier one can be taken any more.
 #pragma once
 #include <map>
+#include <optional>
 #include <set>
 #include <vector>
 
@@ -56,6 +57,8 @@ class Followers {
   bool isAlone() const { return others_.empty(); }
   // The least durable end over all that count, `own` being ours; -1 while one of them has not been heard of.
   Offset durableEnd(Offset own) const;
+  // The in-sync follower with the least durable end; kNoNode if there is none.
+  NodeId slowest() const;
   // The lowest compacted offset over all replicas, in sync or not. A replica that has not reported counts as 0.
   Offset compactedEnd(Offset own) const;
   // The replicas, in sync or not, that have not reported that their log holds all tiered records.
@@ -96,6 +99,8 @@ class Followers {
     Offset position;
     Offset durable;
     bool isInSync;
+    bool isConnected;
+    std::optional<Instant> behindSince;  // unset: it is connected and holds the whole log
   };
   std::vector<Row> rows() const;
 

@@ -108,6 +108,7 @@ void Partition::setSettings(const config::TopicSettings& settings) {
 }
 
 void Partition::show(metrics::Registry& registry) {
+  shardMetrics_ = &registry.shard;
   shown_ = registry.add(log_->metrics(), {.value = name_.topic, .partition = name_.partition},
                         [this] { log_->refreshMetrics(); });
 }
@@ -116,6 +117,7 @@ void Partition::stop(const Failure& why) {
   if (stopped_) return;
   stopped_ = why;
   shown_ = {};
+  shardMetrics_ = nullptr;
   if (log_) log_->observe(nullptr);
   log_ = nullptr;
   nextAssignment_.reset();
@@ -188,8 +190,8 @@ kj::Promise<Result<Produced>> Partition::append(MutableBytes batch, Acks acks, A
       self->appendFailed(appended.failure());
       co_return appended.failure();
     }
-    self->bytesIn_.add(batch.size(), self->shard_.now());
-    self->noteActive();
+    Timing timing{.written = self->shard_.now()};
+    self->countAppend(*appended, batch.size(), options.received, timing.written);
     if (options.onWritten) options.onWritten();
     Produced produced{appended->offsets.first, appended->logAppendTime, self->logStart()};
     if (acks == Acks::none) co_return produced;
@@ -197,10 +199,13 @@ kj::Promise<Result<Produced>> Partition::append(MutableBytes batch, Acks acks, A
 
     if (acks == Acks::leader) {
       co_await self->log_->whenDurable(appended->offsets.end);
+      if (options.received) self->countWait(timing, acks);
     } else {
-      kj::Promise<void> committed = self->whenHighWatermark(appended->offsets.end);
+      kj::Promise<void> committed = self->whenHighWatermark(appended->offsets.end, &timing);
       if (options.timeout) committed = committed.exclusiveJoin(self->shard_.after(*options.timeout));
       co_await committed;
+      if (self->highWatermark_ < appended->offsets.end) timing.lastFollower = self->followers_.slowest();
+      if (options.received) self->countWait(timing, acks);
       if (!self->lost(reign) && self->highWatermark_ < appended->offsets.end) {
         co_return failure(Error::requestTimedOut, "{}: written, but not replicated within the request's timeout",
                           self->name_);
@@ -250,7 +255,9 @@ kj::Promise<Result<void>> Partition::whenCommitted(Offset end) {
   });
 }
 
-kj::Promise<void> Partition::whenHighWatermark(Offset end) {
+kj::Promise<void> Partition::whenHighWatermark(Offset end, Timing* timing) {
+  const bool isDurable = log_ != nullptr && end <= log_->durableEnd();
+  if (isDurable && timing != nullptr) timing->durable = timing->written;
   if (end <= highWatermark_) return kj::READY_NOW;
   while (!waiting_.empty() && !waiting_.front().passed->isWaiting()) waiting_.pop_front();  // timed out
   const Instant now = shard_.now();
@@ -260,7 +267,7 @@ kj::Promise<void> Partition::whenHighWatermark(Offset end) {
   auto promise = kj::newPromiseAndFulfiller<void>();
   auto at = std::upper_bound(waiting_.begin(), waiting_.end(), end,
                              [](Offset wanted, const Waiting& waiting) { return wanted < waiting.end; });
-  waiting_.insert(at, Waiting{end, kj::mv(promise.fulfiller)});
+  waiting_.insert(at, Waiting{end, kj::mv(promise.fulfiller), timing, isDurable});
   return kj::mv(promise.promise);
 }
 
@@ -277,24 +284,65 @@ void Partition::noteActive() {
   if (!stopped_ && !std::exchange(isActive_, true)) watcher_.active(*this);
 }
 
+void Partition::countAppend(const storage::Appended& appended, size_t bytes, std::optional<Instant> received,
+                            Instant now) {
+  bytesIn_.add(bytes, now);
+  noteActive();
+  if (!appended.duplicate) {
+    activity_.bytesIn += bytes;
+    activity_.recordsIn += static_cast<uint64_t>(appended.offsets.end - appended.offsets.first);
+  }
+  if (!received || shardMetrics_ == nullptr) return;
+  activity_.queue.add(now - *received);
+  shardMetrics_->produceQueue.observe(now - *received);
+}
+
+// A wait that has timed out counts too, against the stage in which it was.
+void Partition::countWait(const Timing& timing, Acks acks) {
+  if (shardMetrics_ == nullptr || !isLeader()) return;
+  const Instant now = shard_.now();
+  const Instant durableAt = timing.durable.value_or(now);
+  noteActive();
+  activity_.sync.add(durableAt - timing.written);
+  shardMetrics_->produceSync.observe(durableAt - timing.written);
+  if (acks != Acks::all || followers_.isAlone()) return;
+  activity_.replication.add(now - durableAt);
+  shardMetrics_->produceReplication.observe(now - durableAt);
+  if (timing.lastFollower != kNoNode) activity_.follower(timing.lastFollower).add(now - durableAt);
+}
+
+// Without followers the wait ends now, so countWait() needs no second time.
+void Partition::noteDurable(Offset end) {
+  if (followers_.isAlone()) return;
+  auto waiting = std::ranges::partition_point(waiting_, &Waiting::isDurable);
+  if (waiting == waiting_.end()) return;
+  const Instant now = shard_.now();
+  for (; waiting != waiting_.end() && waiting->end <= end; ++waiting) {
+    waiting->isDurable = true;
+    if (waiting->timing != nullptr && waiting->passed->isWaiting()) waiting->timing->durable = now;
+  }
+}
+
 bool Partition::isStillActive() {
   const Instant now = shard_.now();
-  isActive_ = waitingSince_ || bytesIn_.perSecond(now) + bytesOut_.perSecond(now) > 0;
+  isActive_ = waitingSince_ || !activity_.isEmpty() || bytesIn_.perSecond(now) + bytesOut_.perSecond(now) > 0;
   return isActive_;
 }
 
-void Partition::advanceHighWatermark() {
+void Partition::advanceHighWatermark(NodeId reporter) {
   // While fewer are in sync than min.insync.replicas asks for, the high watermark stands still (KIP-966).
   if (!log_ || !isLeader() || needsTierSeed_ || followers_.inSync().size() < inSyncNeeded()) return;
   Offset next = followers_.durableEnd(log_->durableEnd());
-  if (next > highWatermark_) setHighWatermark(next);
+  if (next > highWatermark_) setHighWatermark(next, reporter);
 }
 
-void Partition::setHighWatermark(Offset next) {
+void Partition::setHighWatermark(Offset next, NodeId reporter) {
   highWatermark_ = next;
   log_->setHighWatermark(next);
   while (!waiting_.empty() && waiting_.front().end <= highWatermark_) {
-    waiting_.front().passed->fulfill();
+    const Waiting& waiting = waiting_.front();
+    if (waiting.timing != nullptr && waiting.passed->isWaiting()) waiting.timing->lastFollower = reporter;
+    waiting.passed->fulfill();
     waiting_.pop_front();
   }
   waitingSince_ = waiting_.empty() ? std::nullopt : std::optional(shard_.now());
@@ -311,8 +359,9 @@ void Partition::written(Offset end) {
   watcher_.written(*this);
 }
 
-void Partition::durable(Offset) {
+void Partition::durable(Offset end) {
   if (isLeader()) {
+    noteDurable(end);
     advanceHighWatermark();
   } else if (isFollower()) {
     watcher_.durableHere(*this);
@@ -413,6 +462,7 @@ Fetched Partition::fetch(const Fetch& request) {
     fetched.aborted = std::move(*aborted);
   }
   bytesOut_.add(slice->length, shard_.now());
+  activity_.bytesOut += slice->length;
   noteActive();
   fetched.file = std::move(slice->file);
   fetched.position = slice->position;

@@ -29,6 +29,7 @@
 #include "metadata/image.h"
 #include "metrics/registry.h"
 #include "record/validate.h"
+#include "replica/activity.h"
 #include "replica/followers.h"
 #include "replica/rate.h"
 #include "replica/replication.h"
@@ -55,6 +56,8 @@ struct AppendOptions {                               // as in storage::AppendReq
   // Bounds the wait of acks=all for followers (REQUEST_TIMED_OUT), not the leader's own write and sync.
   std::optional<Duration> timeout = std::nullopt;
   bool startsAtSequenceZero = false;  // Produce v12 and later: a producer's first batch must have sequence 0
+  // When a client's request was read. Only appends that have it count in the times of a produce.
+  std::optional<Instant> received = std::nullopt;
 };
 
 struct Produced {
@@ -186,6 +189,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   const Rate& bytesOut() const { return bytesOut_; }  // to consumers, as stored
   // Whether it has had traffic or waiting producers lately. After false, the next activity calls Watcher::active().
   bool isStillActive();
+  Activity takeActivity() { return std::exchange(activity_, {}); }  // since the last call
   // For how long the high watermark has stood still under waiting producers; zero if none waits.
   Duration stalledFor() const;
   // Set: every call answers KAFKA_STORAGE_ERROR, for this reason.
@@ -322,9 +326,17 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   void stop(const Failure& why);
 
  private:
+  // The wait of a produced batch. Its append owns it.
+  struct Timing {
+    Instant written;
+    std::optional<Instant> durable = std::nullopt;  // on this node
+    NodeId lastFollower = kNoNode;                  // whose report ended the wait
+  };
   struct Waiting {
     Offset end;
     mutable kj::Own<kj::PromiseFulfiller<void>> passed;  // or over for another reason: who waits looks
+    Timing* timing = nullptr;                            // valid only while passed->isWaiting()
+    bool isDurable = false;                              // on this node
   };
 
   void written(Offset end) override;
@@ -336,6 +348,9 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   void compacted() override;
   void advanceCompacted();
   void noteActive();
+  void countAppend(const storage::Appended& appended, size_t bytes, std::optional<Instant> received, Instant now);
+  void countWait(const Timing& timing, Acks acks);
+  void noteDurable(Offset end);
   storage::Removed fateOf(Offset from);
 
   // none, or why a client cannot be served with its idea of the leader epoch (-1: it has none).
@@ -353,14 +368,14 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   NodeId nearerReplica(const Fetch& request) const;
   void lookAtFollowers(bool mayEnter);
   OffsetRange wantedOfFollowers() const;
-  void setHighWatermark(Offset next);
+  void setHighWatermark(Offset next, NodeId reporter = kNoNode);
   void followHighWatermark();
   void followStart();
   void cutTo(Offset end);
   void beginAt(Offset start, storage::Removed removed = storage::Removed::discard);
   void cutDone(const Result<void>& outcome);
-  void advanceHighWatermark();
-  kj::Promise<void> whenHighWatermark(Offset end);
+  void advanceHighWatermark(NodeId reporter = kNoNode);  // the follower whose news is the occasion
+  kj::Promise<void> whenHighWatermark(Offset end, Timing* timing = nullptr);
   kj::Promise<void> whenAllBeginAt(Offset start);
   void releaseDeletions();
   Failure notYet() const;
@@ -432,6 +447,8 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   std::deque<Waiting> waiting_;  // by end, ascending
   std::deque<Waiting> deletions_;
   Rate bytesIn_, bytesOut_;
+  Activity activity_;
+  metrics::ShardMetrics* shardMetrics_ = nullptr;  // between show() and stop()
   bool isActive_ = false;
   std::optional<Instant> waitingSince_;  // producers have waited since then, and the high watermark has not moved
   Instant lastWait_;

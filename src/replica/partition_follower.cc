@@ -85,6 +85,10 @@ kj::Promise<Partition::Next> Partition::replicate(Followed news, std::shared_ptr
                          name_, leader_, leaderEpoch_, log_->end());
     return Next::later;
   }
+  if (isInSync_) {
+    activity_.bytesCopied += news.bytes.size();
+    noteActive();
+  }
   auto outcome = kj::newPromiseAndFulfiller<Next>();
   auto done = [self = shared_from_this(), epoch = leaderEpoch_](const Result<storage::Appended>& appended) {
     if (!self->isFollower() || self->leaderEpoch_ != epoch) return Next::stay;

@@ -61,7 +61,7 @@ Followed Partition::follow(const FollowerId& who, const FollowPlace& place, bool
     followers_.setCompacted(who.node, place.compacted);
     followers_.setRecalled(who.node, place.isRecalled);
     advanceCompacted();
-    advanceHighWatermark();
+    advanceHighWatermark(who.node);
     releaseDeletions();
     lookAtFollowers(true);
     news.highWatermark = highWatermark_;
@@ -85,7 +85,7 @@ void Partition::report(const FollowerId& who, const DurableReport& report) {
   if (!followers_.reported(who, {report.logStart, report.durable}, shard_.now())) return;
   followers_.setCompacted(who.node, report.compacted);
   advanceCompacted();
-  advanceHighWatermark();
+  advanceHighWatermark(who.node);
   releaseDeletions();
   lookAtFollowers(true);
 }

@@ -333,6 +333,17 @@ controller::BrokerLoad Partitions::load() {
   return load;
 }
 
+std::vector<Partitions::Active> Partitions::takeActivity() {
+  std::vector<Active> taken;
+  std::erase_if(active_, [&](const TopicIdPartition& id) {
+    Partition* partition = find(id);
+    if (partition == nullptr) return true;
+    if (Activity activity = partition->takeActivity(); !activity.isEmpty()) taken.push_back({id, std::move(activity)});
+    return !partition->isStillActive();
+  });
+  return taken;
+}
+
 Partitions::Troubles Partitions::troubles() const {
   constexpr Duration kStalledAfter = 5s;
   Troubles troubles{.stalled = {}, .setAside = logs_.setAside(), .offline = {}, .refusesWrites = logs_.refusesWrites()};

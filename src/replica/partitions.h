@@ -108,6 +108,12 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
   };
   std::vector<Usage> usage() const;
   controller::BrokerLoad load();  // this shard's part of it
+  struct Active {
+    TopicIdPartition id;
+    Activity activity;
+  };
+  // What the replicas have done since the last call. Idle ones are left out, and cost nothing.
+  std::vector<Active> takeActivity();
   // For health reports. Each line begins with the name of a partition.
   struct Troubles {
     std::vector<std::string> stalled;   // producers wait, and the high watermark has not moved for several seconds

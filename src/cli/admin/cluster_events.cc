@@ -1,4 +1,4 @@
-// `mq cluster events`: what has happened to the cluster, put together from what each broker has seen since its start.
+// `mq cluster events`: what has happened to the cluster, put together from what each broker has recorded.
 #include <map>
 
 #include "cli/client/client.h"
@@ -42,7 +42,7 @@ int runEvents(const Arguments& arguments) {
   for (const auto& [offset, ofEntry] : all)
     for (const Event& event : ofEntry)
       if (event.kind.contains(kind)) events.push_back(event);
-  if (events.empty()) fail(exitNothing, "no matching event since the brokers started");
+  if (events.empty()) fail(exitNothing, "the brokers have recorded no matching event");
   if (events.size() > last) events.erase(events.begin(), events.end() - static_cast<ptrdiff_t>(last));
   Table table({"TIME", "ENTRY", "EVENT", "WHAT"}, {false, true, false, false});
   for (const Event& event : events)
@@ -57,7 +57,7 @@ Command eventsCommand() {
           .summary = "Show recent changes to brokers, leaders, replicas and topics",
           .details =
               "Events with the same ENTRY belong to one controller decision, and the first of them is the cause. Each "
-              "broker keeps its last 2,000 events in memory. The command merges the events of all brokers.",
+              "broker keeps its recent events across restarts. The command merges the last 2,000 of each broker.",
           .flags = withBrokerFlags(withTableFlags(
               {{.name = "last",
                 .shortNames = "n",
