@@ -7,7 +7,7 @@ cli_sources = files(
   'client/group_admin.cc', 'client/group_lag.cc', 'client/kafka_client.cc', 'client/offset_range.cc',
   'client/partition_admin.cc', 'client/security.cc', 'client/tls_properties.cc', 'client/topic_layout.cc',
   'client/txn_admin.cc', 'client/sasl_client.cc', 'client/token_source.cc',
-  'formats/base64.cc', 'formats/decode.cc', 'formats/format.cc', 'formats/format_print.cc', 'formats/format_scan.cc',
+  'formats/decode.cc', 'formats/format.cc', 'formats/format_print.cc', 'formats/format_scan.cc',
   'formats/input.cc', 'formats/input_warnings.cc',
   'formats/json_record.cc', 'formats/json_value.cc', 'formats/record_text.cc',
   'pipes/bench.cc', 'pipes/child.cc', 'pipes/classic_member.cc', 'pipes/consume.cc', 'pipes/fetcher.cc',
@@ -21,7 +21,7 @@ subdir('admin')
 subdir('help')
 cli_lib = static_library('cli', custom_target(kwargs: joined, input: cli_sources), cli_admin_sources, cli_help_sources, version_header,
   cpp_pch: '../base/precompiled.h', include_directories: src_inc,
-  dependencies: [admin_dep, base_dep, broker_dep, config_dep, runtime_dep, runtime_uv_dep, tls_dep, security_dep, wire_dep, kj_dep, rdkafka_dep, json_dep, kj_http_dep, re2_dep, toml_dep,
+  dependencies: [admin_dep, base_dep, broker_dep, config_dep, formats_dep, runtime_dep, runtime_uv_dep, tls_dep, security_dep, wire_dep, kj_dep, rdkafka_dep, json_dep, kj_http_dep, re2_dep, toml_dep,
                  simdjson_dep, cli11_dep.partial_dependency(includes: true, compile_args: true)])
 cli_dep = declare_dependency(link_with: cli_lib, include_directories: src_inc,
   dependencies: [base_dep, config_dep, runtime_dep, wire_dep, rdkafka_dep])

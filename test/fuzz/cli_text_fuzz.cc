@@ -11,12 +11,12 @@
 #include "cli/client/group_admin.h"
 #include "cli/client/offset_range.h"
 #include "cli/command.h"
-#include "cli/formats/base64.h"
 #include "cli/formats/input.h"
 #include "cli/formats/json_record.h"
 #include "cli/output.h"
 #include "cli/profiles.h"
 #include "cli/secrets.h"
+#include "formats/base64.h"
 #include "fuzz.h"
 
 namespace mq::fuzz {

@@ -6,8 +6,8 @@
 #include <nlohmann/json.hpp>
 
 #include "base/text_file.h"
-#include "cli/formats/base64.h"
 #include "cli/output.h"
+#include "formats/base64.h"
 #include "security/acl_checks.h"
 
 namespace mq::cli {

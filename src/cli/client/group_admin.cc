@@ -6,8 +6,8 @@
 #include <nlohmann/json.hpp>
 
 #include "base/escape.h"
-#include "cli/formats/base64.h"
 #include "cli/formats/json_record.h"
+#include "formats/base64.h"
 #include "wire/consumer_group_describe_request.h"
 #include "wire/consumer_group_describe_response.h"
 #include "wire/consumer_protocol_assignment.h"

@@ -3,8 +3,8 @@
 #include <kj/encoding.h>
 
 #include "base/escape.h"
-#include "cli/formats/base64.h"
 #include "cli/formats/json_value.h"
+#include "formats/base64.h"
 
 namespace mq::cli {
 namespace {

@@ -4,9 +4,9 @@
 #include <algorithm>
 #include <charconv>
 
-#include "cli/formats/base64.h"
 #include "cli/formats/format.h"
 #include "cli/formats/json_value.h"
+#include "formats/base64.h"
 
 namespace mq::cli {
 namespace {

@@ -1,111 +1,28 @@
 #include "cli/formats/json_record.h"
 
-#include <simdjson.h>
-
 #include "cli/client/offset_range.h"
-#include "cli/formats/base64.h"
-#include "cli/formats/json_value.h"
 
 namespace mq::cli {
 namespace {
-using Json = simdjson::dom::element;
 
-Failure wrong(std::string_view field, std::string_view what) {
-  return failure(Error::invalidRecord, "\"{}\": {}", field, what);
+RecordJson& recordJsonOfThread() {
+  thread_local RecordJson json([](std::string_view text) { return parseTimeMs(text, 0); });
+  return json;
 }
 
-Result<void> readBytes(std::string_view field, Json json, MaybeBytes& into) {
-  std::string_view text;
-  if (json.is_null()) {
-    into.reset();
-  } else if (!json.get(text)) {
-    (into ? *into : into.emplace()).assign(asBytes(text).begin(), asBytes(text).end());
-  } else if (simdjson::dom::object object; !json.get(object) && object.size() == 1 && !object["base64"].get(text)) {
-    into = decodeBase64(text);
-    if (!into) return wrong(field, "invalid base64");
-  } else {
-    return wrong(field, "must be a string, null or {\"base64\":\"...\"}; write nested JSON as a string");
-  }
-  return {};
-}
-
-Result<void> addHeader(Json name, std::optional<Json> value, JsonRecord& record) {
-  MaybeBytes nameBytes, valueBytes;
-  if (auto done = readBytes("headers", name, nameBytes); !done) return done;
-  if (auto done = value ? readBytes("headers", *value, valueBytes) : Result<void>(); !done) return done;
-  if (!nameBytes) return wrong("headers", "a name cannot be null");
-  record.headers.emplace_back(asText(*nameBytes), std::move(valueBytes));
-  return {};
-}
-
-std::optional<Json> fieldOf(Json json, std::string_view name) {
-  Json field;
-  if (json[name].get(field)) return std::nullopt;
-  return field;
-}
-
-// mq: [["a","1"]]. kcat: ["a","1"], or {"a":"1"} in its older versions. rpk: [{"key":"a","value":"1"}].
-Result<void> readHeaders(Json json, JsonRecord& record) {
-  constexpr std::string_view kShape =
-      R"(must be [["name","value"],...], ["name","value",...] or [{"key":"name","value":"value"},...])";
-  if (simdjson::dom::object object; !json.get(object)) {
-    for (auto [name, value] : object) {
-      if (auto done = readBytes("headers", value, record.headers.emplace_back(name, std::nullopt).second); !done)
-        return done;
-    }
-    return {};
-  }
-  simdjson::dom::array list, pair;
-  if (json.get(list)) return wrong("headers", kShape);
-  for (auto at = list.begin(); at != list.end(); ++at) {
-    const Json item = *at;
-    Result<void> done;
-    if (!item.get(pair)) {
-      if (pair.size() != 2) return wrong("headers", kShape);
-      done = addHeader(*pair.begin(), *++pair.begin(), record);
-    } else if (auto name = fieldOf(item, "key")) {
-      done = addHeader(*name, fieldOf(item, "value"), record);
-    } else {
-      if (++at == list.end()) return wrong("headers", kShape);
-      done = addHeader(item, *at, record);
-    }
-    if (!done) return done;
-  }
-  return {};
-}
-
-// rpk writes milliseconds; other tools write them, or RFC 3339, as a string.
-void readForeignTimestamp(Json json, JsonRecord& record) {
-  std::string_view text;
-  if (int64_t number = 0; !json.get(number))
-    record.timestamp = number;
-  else if (!json.get(text) && !text.starts_with('-') && !text.starts_with('+'))
-    record.timestamp = parseTimeMs(text, 0);
-  record.hasUnreadableTimestamp = !record.timestamp && !json.is_null();
-}
-
-Result<void> readField(std::string_view name, Json json, JsonRecord& record) {
-  if (name == "value") return readBytes(name, json, record.value);
-  if (name == "key") return readBytes(name, json, record.key);
-  if (json.is_null()) return {};
-  if (name == "headers") return readHeaders(json, record);
-  std::string_view text;
-  int64_t number = 0;
-  if (name == "topic") {
-    if (json.get(text)) return wrong(name, "must be a string");
-    record.topic = text;
-  } else if (name == "partition") {
-    if (json.get(number) || number < 0 || number > INT32_MAX) return wrong(name, "must be a partition number");
-    record.partition = static_cast<int32_t>(number);
-  } else if (name == "ts") {
-    if (json.get(number)) return wrong(name, "must be a whole number of milliseconds since 1970");
-    record.timestamp = number;
-  } else if (name == "tstype") {
-    record.logAppendTime = !json.get(text) && (text == "append" || text == "logappend");
-  }
-  return {};
-}
 }  // namespace
+
+void appendJsonRecord(std::string& into, const PrintedRecord& record, unsigned fields) {
+  recordJsonOfThread().appendRecord(into, record, fields);
+}
+
+void appendJsonString(std::string& into, std::string_view text, JsonEscapes escapes) {
+  recordJsonOfThread().appendString(into, text, escapes);
+}
+
+void appendJsonBytes(std::string& into, Bytes bytes, JsonEscapes escapes) {
+  recordJsonOfThread().appendBytes(into, bytes, escapes);
+}
 
 Result<JsonRecord> parseJsonRecord(std::string_view line) {
   JsonRecord record;
@@ -114,116 +31,7 @@ Result<JsonRecord> parseJsonRecord(std::string_view line) {
 }
 
 Result<void> parseJsonRecord(std::string_view line, JsonRecord& record) {
-  thread_local simdjson::dom::parser parser;  // keeps its buffers from line to line
-  Json json;
-  auto error = line.empty() ? simdjson::EMPTY : parser.parse(line.data(), line.size()).get(json);
-  if (error == simdjson::DEPTH_ERROR && !parser.allocate(line.size(), line.size() / 2 + 2))
-    error = parser.parse(line.data(), line.size()).get(json);
-  if (error == simdjson::NUMBER_ERROR) error = parser.parse(withHugeNumbersRounded(line)).get(json);
-  if (error == simdjson::UTF8_ERROR)
-    return Failure(Error::invalidRecord,
-                   R"(not valid JSON: the line is not UTF-8; write binary data as {"base64":"..."})");
-  if (line.starts_with('[') && (error || json.is_array()))
-    return Failure(Error::invalidRecord, "not a JSON object; convert an array to lines with: jq -c '.[]'");
-  if (error) return Failure(Error::invalidRecord, "not valid JSON");
-  simdjson::dom::object object;
-  if (json.get(object)) return Failure(Error::invalidRecord, "not a JSON object");
-  record.topic.reset();
-  record.partition.reset();
-  record.timestamp.reset();
-  record.headers.clear();
-  record.logAppendTime = record.hasUnreadableTimestamp = record.lacksValue = false;
-  std::optional<Json> payload, timestamp;
-  bool hasKey = false, hasValue = false;
-  for (auto [name, field] : object) {
-    if (auto done = readField(name, field, record); !done) return done.failure();
-    hasKey |= name == "key";
-    hasValue |= name == "value";
-    if (name == "payload") payload = field;
-    if (name == "timestamp") timestamp = field;
-  }
-  if (timestamp && !record.timestamp) readForeignTimestamp(*timestamp, record);
-  if (!hasValue && payload) {
-    if (auto done = readBytes("payload", *payload, record.value); !done) return done;
-  } else if (!hasValue) {
-    // With --meta-only, rpk writes "value_size" in place of a value that exists.
-    record.lacksValue = timestamp && fieldOf(json, "offset") && !fieldOf(json, "value_size");
-    if (!record.lacksValue)
-      return Failure(Error::invalidRecord, R"("value" is missing (write "value":null for a tombstone))");
-    record.value.reset();
-  }
-  if (!hasKey) record.key.reset();
-  return {};
-}
-
-bool isUtf8(Bytes bytes) { return bytes.empty() || simdjson::validate_utf8(asText(bytes)); }
-
-void appendJsonString(std::string& into, std::string_view text, JsonEscapes escapes) {
-  // simdjson's own serializer, which allocates nothing per string.
-  thread_local simdjson::internal::mini_formatter formatter;
-  formatter.clear();
-  formatter.string(text);
-  size_t at = into.size();
-  std::string_view quoted = formatter.str();
-  if (escapes != JsonEscapes::kcat) {
-    // JSON allows DEL as it is, but it is a control character on a terminal.
-    for (size_t del = 0; (del = quoted.find('\x7f')) != quoted.npos; quoted.remove_prefix(del + 1))
-      into.append(quoted.substr(0, del)).append("\\u007f");
-    into += quoted;
-    return;
-  }
-  into += quoted;
-  for (; (at = into.find('\\', at)) != into.npos; at += 2) {
-    if (into[at + 1] == 'u') into[at + 5] = static_cast<char>(std::toupper(into[at + 5]));  // the last digit
-  }
-}
-
-void appendJsonRecord(std::string& into, const PrintedRecord& record, unsigned fields) {
-  auto bytes = [&](const std::optional<Bytes>& given) { given ? appendJsonBytes(into, *given) : void(into += "null"); };
-  auto number = [&](int64_t given) { into += fmt::format_int(given).c_str(); };
-  auto name = [&](std::string_view text) { into.append(into.back() == '{' ? "\"" : ",\"").append(text).append("\":"); };
-  // Each call is about the next of kJsonFieldNames.
-  auto opens = [&, index = 0](bool isKnown = true) mutable {
-    const bool isWanted = isKnown && (fields >> index & 1);
-    if (isWanted) name(kJsonFieldNames[index]);
-    ++index;
-    return isWanted;
-  };
-  into += '{';
-  if (opens()) appendJsonString(into, record.topic);
-  if (opens()) number(record.partition);
-  if (opens()) number(record.offset);
-  if (opens(record.timestamp.has_value())) number(*record.timestamp);
-  if (opens(record.timestamp.has_value())) into += record.logAppendTime ? "\"append\"" : "\"create\"";
-  if (opens(record.leaderEpoch.has_value())) number(*record.leaderEpoch);
-  if (opens(!record.headers.empty())) {
-    for (size_t i = 0; i < record.headers.size(); ++i) {
-      into += i ? ",[" : "[[";
-      appendJsonBytes(into, record.headers[i].first);
-      into += ',';
-      bytes(record.headers[i].second);
-      into += ']';
-    }
-    into += ']';
-  }
-  if (record.control.empty()) {
-    if (opens()) bytes(record.key);
-    if (opens()) bytes(record.value);
-  } else {  // without a value, so that no copy takes a marker for data
-    name("control");
-    appendJsonString(into, record.control);
-  }
-  into += "}\n";
-}
-
-void appendJsonBytes(std::string& into, Bytes bytes, JsonEscapes escapes) {
-  if (isUtf8(bytes)) {
-    appendJsonString(into, asText(bytes), escapes);
-  } else {
-    into += "{\"base64\":\"";
-    appendBase64(into, bytes);
-    into += "\"}";
-  }
+  return recordJsonOfThread().parse(line, record);
 }
 
 }  // namespace mq::cli

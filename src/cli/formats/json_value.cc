@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "cli/output.h"
+#include "formats/json_record.h"
 
 namespace mq::cli {
 namespace {
@@ -18,13 +19,6 @@ simdjson::simdjson_result<simdjson::dom::element> parse(std::string_view json) {
   return parsed.error() == simdjson::NUMBER_ERROR ? parser.parse(withHugeNumbersRounded(json)) : parsed;
 }
 }  // namespace
-
-std::string withHugeNumbersRounded(std::string_view json) {
-  bool isTooDeep = false;  // for dump(), which recurses
-  auto keeps = [&](int depth, auto, auto&) { return !(isTooDeep |= depth > simdjson::DEFAULT_MAX_DEPTH); };
-  auto value = nlohmann::ordered_json::parse(json, keeps, false);
-  return isTooDeep || value.is_discarded() || json.contains('\0') ? "" : value.dump();
-}
 
 JsonPath::JsonPath(std::string_view path) {
   bool isBetween = true;

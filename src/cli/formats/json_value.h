@@ -23,8 +23,6 @@ class JsonPath {
 std::string jsonPairs(std::string_view json);
 bool appendCompactJson(std::string& into, std::string_view json);  // false, and nothing appended: it is no JSON
 std::string indentedJson(std::string_view validJson);
-// For simdjson, which refuses them: whole numbers beyond 64 bits become floating ones. Empty: it is no JSON.
-std::string withHugeNumbersRounded(std::string_view json);
 // Bytes up to the end of the JSON value that the text begins with; 0: the text ends first.
 Result<size_t> jsonPrefixSize(std::string_view text);
 

@@ -1,20 +1,19 @@
 // Which records `mq consume` shows, each judged by itself: --key, --header, --grep, --jq-lite and --not.
 #pragma once
-#include <functional>
-
 #include "cli/command.h"
 #include "cli/formats/record.h"
+#include "formats/record_matcher.h"
 
 namespace mq::cli {
 
 class RecordFilter {
  public:
   explicit RecordFilter(const Arguments& arguments);  // a bad pattern is a usage error
-  bool isEmpty() const { return tests_.empty(); }
+  bool isEmpty() const { return tests_.isEmpty(); }
   bool matches(const Record& record) const;
 
  private:
-  std::vector<std::function<bool(const Record&)>> tests_;
+  RecordMatcher tests_;
   bool isInverted_;
 };
 

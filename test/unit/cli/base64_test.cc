@@ -1,4 +1,4 @@
-#include "cli/formats/base64.h"
+#include "formats/base64.h"
 
 #include <doctest/doctest.h>
 

@@ -1,8 +1,8 @@
-#include "cli/formats/base64.h"
+#include "formats/base64.h"
 
 #include <kj/encoding.h>
 
-namespace mq::cli {
+namespace mq {
 
 void appendBase64(std::string& into, Bytes bytes) {
   if (bytes.empty()) return;
@@ -21,4 +21,4 @@ std::optional<Buffer> decodeBase64(std::string_view text) {
   return Buffer(bytes.begin(), bytes.end());
 }
 
-}  // namespace mq::cli
+}  // namespace mq

@@ -6,9 +6,9 @@
 
 #include "base/bytes.h"
 
-namespace mq::cli {
+namespace mq {
 
 void appendBase64(std::string& into, Bytes bytes);
 std::optional<Buffer> decodeBase64(std::string_view text);  // nullopt: not exactly base64
 
-}  // namespace mq::cli
+}  // namespace mq

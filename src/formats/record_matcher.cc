@@ -1,0 +1,102 @@
+#include "formats/record_matcher.h"
+
+#include <re2/re2.h>
+
+#include <algorithm>
+#include <memory>
+
+namespace mq {
+namespace {
+
+// Searches text by characters and anything else by bytes. Null matches nothing.
+class Pattern {
+ public:
+  static Result<Pattern> compile(const std::string& expression) {
+    Pattern pattern;
+    RE2::Options options(RE2::Quiet);
+    pattern.text_ = std::make_shared<RE2>(expression, options);
+    options.set_encoding(RE2::Options::EncodingLatin1);
+    pattern.bytes_ = std::make_shared<RE2>(expression, options);
+    if (!pattern.text_->ok() && !pattern.bytes_->ok()) return Failure(Error::invalidRequest, pattern.text_->error());
+    if (!pattern.text_->ok()) pattern.text_ = pattern.bytes_;
+    if (!pattern.bytes_->ok()) pattern.bytes_ = pattern.text_;
+    return pattern;
+  }
+  bool finds(const std::optional<Bytes>& in) const {
+    return in && RE2::PartialMatch({asText(*in).data(), in->size()}, isUtf8(*in) ? *text_ : *bytes_);
+  }
+  int programSize() const { return text_->ProgramSize(); }
+
+ private:
+  std::shared_ptr<RE2> text_, bytes_;
+};
+
+// "re:EXPRESSION", or a glob. fnmatch() would stop at the first NUL of a key.
+std::string expressionOf(const std::string& glob) {
+  if (glob.starts_with("re:")) return glob.substr(3);
+  std::string expression = "(?s)^";
+  for (size_t i = 0; i < glob.size(); ++i) {
+    if (glob[i] == '*' || glob[i] == '?') {
+      expression += glob[i] == '*' ? ".*" : ".";
+    } else if (size_t close = glob.find(']', i + 2); glob[i] == '[' && close != glob.npos) {
+      std::string set = glob.substr(i, close + 1 - i);
+      if (set[1] == '!') set[1] = '^';
+      expression += set;
+      i = close;
+    } else {
+      if (glob[i] == '\\' && i + 1 < glob.size()) ++i;
+      expression += RE2::QuoteMeta(glob.substr(i, 1));
+    }
+  }
+  return expression + '$';
+}
+
+}  // namespace
+
+Result<void> RecordMatcher::addKey(const std::string& glob) {
+  const Result<Pattern> compiled = Pattern::compile(expressionOf(glob));
+  if (!compiled) return compiled.failure();
+  programSize_ += compiled->programSize();
+  add([pattern = *compiled](const PrintedRecord& record) { return pattern.finds(record.key); });
+  return {};
+}
+
+Result<void> RecordMatcher::addHeader(const std::string& text) {
+  const std::string name = text.substr(0, text.find('='));
+  std::optional<Pattern> pattern;
+  if (name != text) {
+    const Result<Pattern> compiled = Pattern::compile(expressionOf(text.substr(name.size() + 1)));
+    if (!compiled) return compiled.failure();
+    programSize_ += compiled->programSize();
+    pattern = *compiled;
+  }
+  add([name, pattern](const PrintedRecord& record) {
+    return std::ranges::any_of(record.headers, [&](const auto& header) {
+      return asText(header.first) == name && (!pattern || pattern->finds(header.second));
+    });
+  });
+  return {};
+}
+
+Result<void> RecordMatcher::addValue(const std::string& expression) {
+  const Result<Pattern> compiled = Pattern::compile(expression);
+  if (!compiled) return compiled.failure();
+  programSize_ += compiled->programSize();
+  add([pattern = *compiled](const PrintedRecord& record) { return pattern.finds(record.value); });
+  return {};
+}
+
+bool RecordMatcher::matches(const PrintedRecord& record) const {
+  return std::ranges::all_of(tests_, [&](const Test& test) { return test(record); });
+}
+
+std::string globOfLiteral(std::string_view text) {
+  std::string glob = text.starts_with("re:") ? "\\" : "";
+  for (const char character : text) {
+    if (std::string_view("*?[\\").contains(character)) glob += '\\';
+    glob += character;
+  }
+  return glob;
+}
+
+}  // namespace mq

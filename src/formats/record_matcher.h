@@ -1,0 +1,33 @@
+// RecordMatcher: tests of a record's key, headers and value. A record matches if it passes all of them.
+#pragma once
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "formats/json_record.h"
+
+namespace mq {
+
+class RecordMatcher {
+ public:
+  using Test = std::function<bool(const PrintedRecord&)>;
+
+  // Each fails with INVALID_REQUEST and RE2's message if its pattern is not valid.
+  Result<void> addKey(const std::string& glob);          // GLOB, or re:EXPRESSION
+  Result<void> addHeader(const std::string& text);       // NAME, NAME=GLOB or NAME=re:EXPRESSION
+  Result<void> addValue(const std::string& expression);  // the value contains a match
+  void add(Test test) { tests_.push_back(std::move(test)); }
+
+  bool isEmpty() const { return tests_.empty(); }
+  bool matches(const PrintedRecord& record) const;
+  // The instructions of all patterns. In the worst case a test takes that many steps for each byte.
+  int programSize() const { return programSize_; }
+
+ private:
+  std::vector<Test> tests_;
+  int programSize_ = 0;
+};
+
+std::string globOfLiteral(std::string_view text);  // matches only this text
+
+}  // namespace mq
