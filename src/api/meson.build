@@ -17,8 +17,6 @@ api_uses = [admin_dep, json_dep]
 # Building JSON inlines much code that no hot path runs, so this folder is optimized for size.
 api_options = get_option('optimization') == '2' ? ['optimization=s'] : []
 api_lib = static_library('api', custom_target(kwargs: joined, input: api_sources),
-  cpp_pch: 'precompiled.h', cpp_args: cpp.get_supported_arguments('-fpch-instantiate-templates'), override_options: api_options,
-  include_directories: src_inc, dependencies: [api_uses, formats_dep, record_dep, re2_dep, wire_dep])
   cpp_pch: 'pch/precompiled.h', cpp_args: cpp.get_supported_arguments('-fpch-instantiate-templates'), override_options: api_options,
-  include_directories: src_inc, dependencies: [api_uses, record_dep, re2_dep, wire_dep])
+  include_directories: src_inc, dependencies: [api_uses, formats_dep, record_dep, re2_dep, wire_dep])
 api_dep = declare_dependency(link_with: api_lib, include_directories: src_inc, dependencies: api_uses)
