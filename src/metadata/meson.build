@@ -14,7 +14,8 @@ foreach generated : metadata_generated.to_list()
   endif
 endforeach
 
-metadata_lib = static_library('metadata', files('acl.cc', 'image.cc', 'print.cc', 'record.cc', 'security_records.cc'), metadata_generated,
+metadata_lib = static_library('metadata', metadata_generated,
+  custom_target(kwargs: joined, input: files('acl.cc', 'image.cc', 'print.cc', 'record.cc', 'security_records.cc')),
   include_directories: src_inc, dependencies: wire_dep)
 metadata_dep = declare_dependency(link_with: metadata_lib, sources: metadata_headers, include_directories: src_inc,
   dependencies: wire_dep)
