@@ -4,6 +4,8 @@
 
 #include "admin/coordinators.h"
 #include "admin/lookup.h"
+#include "admin/transaction_abort.h"
+#include "base/escape.h"
 #include "coordinator/marker_writer.h"
 #include "coordinator/topic_pattern.h"
 
@@ -25,6 +27,29 @@ Co<Result<ListedTransactions>> listTransactionsOfShard(coordinator::TransactionC
     std::ranges::move(*listed, std::back_inserter(all));
   }
   co_return all;
+}
+
+Co<Result<ListedTransactions>> listTransactionsOfNode(Context& context, wire::ListTransactionsRequest filter) {
+  std::vector<kj::Promise<Result<ListedTransactions>>> shards;
+  shards.reserve(context.shard().count());
+  for (uint32_t shard = 0; shard < context.shard().count(); ++shard) {
+    shards.push_back(context.shard().call(
+        shard, [&there = context.transactionsOf(shard), filter] { return listTransactionsOfShard(there, filter); }));
+  }
+  ListedTransactions all;
+  for (auto& shard : shards) {
+    auto listed = co_await shard;
+    if (!listed) co_return listed.failure();
+    std::ranges::move(*listed, std::back_inserter(all));
+  }
+  co_return all;
+}
+
+kj::Promise<Result<TransactionDescription>> describeUnchecked(Context& context, const std::string& id) {
+  return atTransaction<TransactionDescription>(context, id,
+                                               [id](auto& transactions, const auto&, auto answer, auto& effects) {
+                                                 transactions.describe(id, std::move(answer), effects);
+                                               });
 }
 
 kj::Promise<Error> writeOneMarker(Context& context, const wire::WriteTxnMarkersRequest::WritableTxnMarker& marker,
@@ -62,21 +87,9 @@ Co<wire::ListTransactionsResponse> listTransactions(Context& context, const Prin
     }
     pattern = std::move(*compiled);
   }
-  std::vector<kj::Promise<Result<ListedTransactions>>> shards;
-  shards.reserve(context.shard().count());
-  for (uint32_t shard = 0; shard < context.shard().count(); ++shard) {
-    shards.push_back(context.shard().call(
-        shard, [&there = context.transactionsOf(shard), filter] { return listTransactionsOfShard(there, filter); }));
-  }
-  for (auto& shard : shards) {
-    auto listed = co_await shard;
-    if (listed) {
-      std::ranges::move(*listed, std::back_inserter(response.transactionStates));
-    } else {
-      response.errorCode = listed.failure().error;
-    }
-  }
-  if (response.errorCode != Error::none) response.transactionStates.clear();
+  auto all = co_await listTransactionsOfNode(context, std::move(filter));
+  response.errorCode = all.errorCode();
+  if (all) response.transactionStates = std::move(*all);
   std::erase_if(response.transactionStates, [&](const auto& listed) {
     return !context.allows(principal, security::onTransaction(Operation::describe, listed.transactionalId)) ||
            (pattern && !pattern->matches(listed.transactionalId));
@@ -88,16 +101,56 @@ Co<Result<TransactionDescription>> describeTransaction(Context& context, const P
   if (auto allowed = context.authorize(principal, security::onTransaction(Operation::describe, id)); !allowed)
     co_return allowed.failure();
   if (id.empty()) co_return Error::invalidRequest;
-  auto described = co_await atTransaction<TransactionDescription>(
-      context, id, [id](auto& transactions, const auto&, auto answer, auto& effects) {
-        transactions.describe(id, std::move(answer), effects);
-      });
+  auto described = co_await describeUnchecked(context, id);
   if (described) {
     std::erase_if(described->topics, [&](const auto& topic) {
       return !context.allows(principal, security::onTopic(Operation::describe, topic.topic));
     });
   }
   co_return described;
+}
+
+Co<Result<std::vector<TransactionView>>> transactionsOfProducers(Context& context, std::vector<int64_t> producerIds) {
+  std::vector<TransactionView> views;
+  if (producerIds.empty()) co_return views;
+  wire::ListTransactionsRequest filter;
+  filter.producerIdFilters = std::move(producerIds);
+  const auto listed = co_await listTransactionsOfNode(context, std::move(filter));
+  if (!listed) co_return listed.failure();
+  for (const auto& transaction : *listed) {
+    const auto described = co_await describeUnchecked(context, transaction.transactionalId);
+    if (described.errorCode() == Error::transactionalIdNotFound) continue;  // it has just expired
+    if (!described) co_return described.failure();
+    views.push_back(viewOf(*described, context.node().value()));
+  }
+  co_return views;
+}
+
+Co<Result<void>> abortTransaction(Context& context, const Principal& principal, TransactionView transaction) {
+  const security::Access access = security::onTransaction(Operation::write, transaction.id);
+  if (auto allowed = context.authorize(principal, access); !allowed) co_return allowed;
+  // Naming the epoch keeps the abort from hitting a later producer of the same id.
+  const coordinator::Transactions::Init init{
+      .id = transaction.id,
+      .timeoutMs = transaction.timeoutMs,
+      .expected = coordinator::ProducerEpoch{ProducerId(transaction.producerId), transaction.epoch},
+      .fresh = std::nullopt};
+  const auto given = co_await atTransaction<coordinator::GivenProducer>(
+      context, transaction.id, [init](auto& transactions, const auto& now, auto answer, auto& effects) {
+        transactions.init(init, now, std::move(answer), effects);
+      });
+  // CONCURRENT_TRANSACTIONS says that the transaction is ending. Its producer may have been faster with a commit.
+  Error error = given ? Error::invalidTxnState : given.errorCode();
+  if (error == Error::producerFenced) error = Error::invalidTxnState;
+  if (error == Error::concurrentTransactions) {
+    const auto after = co_await describeUnchecked(context, transaction.id);
+    error = after && after->transactionState.ends_with("Commit") ? Error::invalidTxnState : after.errorCode();
+  }
+  context.audit().changed(principal, "InitProducerId", access.resource.toString(), error, "abort");
+  if (error == Error::invalidTxnState)
+    co_return failure(error, "The transaction of {} ended before it could be aborted.", quoteShort(transaction.id));
+  if (error != Error::none) co_return error;
+  co_return Result<void>();
 }
 
 Co<wire::WriteTxnMarkersResponse> writeMarkers(Context& context, const Principal& principal,

@@ -1,6 +1,7 @@
 // `mq group seek|reset|delete|delete-offsets|export|import|clone|kick`: changing groups, and saving their offsets.
 #include <algorithm>
 
+#include "admin/group_members.h"
 #include "cli/admin/offsets_file.h"
 #include "cli/client/group_admin.h"
 #include "cli/client/offset_range.h"
@@ -264,17 +265,17 @@ int runKick(const Arguments& arguments) {
   const std::string name = *arguments.positional(0), id = *arguments.positional(1);
   Client client(clientOptions(arguments));
   GroupView group = describeGroup(client, name);
-  auto member =
-      std::ranges::find_if(group.members, [&](const GroupMember& one) { return one.id == id || one.instance == id; });
-  if (member == group.members.end())
+  const GroupMember* member = admin::findMember(group.members, id);
+  if (member == nullptr)
     fail(exitNotFound, "group {} has no member {}; see: {}", quoteShort(name), quoteShort(id),
          client.suggest("group members " + shellWord(name)));
-  const std::string what = fmt::format("{} from group {}", nameOf(*member), quoteShort(name));
+  const std::string what = fmt::format("{} from group {}", admin::nameOfMember(*member), quoteShort(name));
   if (arguments.has("dry-run")) return printLine("would remove " + what);
   confirm(arguments, fmt::format("remove {}?", what));
   wire::LeaveGroupRequest request{
       .groupId = name,
-      .members = {{.memberId = member->id, .groupInstanceId = member->instance, .reason = "mq group kick"}}};
+      .members = {
+          {.memberId = member->id, .groupInstanceId = member->instance, .reason = std::string(admin::kKickReason)}}};
   auto response = client.callCoordinator(name, request, [](const auto& answer) { return answer.errorCode; });
   Outcome outcome;
   outcome.add(what, response.members.empty() ? response.errorCode : response.members[0].errorCode, std::nullopt);

@@ -113,7 +113,7 @@ int runHanging(const Arguments& arguments) {
   Client client(clientOptions(arguments));
   Outcome outcome;
   const int64_t olderThan =
-      secondsFlag(arguments, "older-than").value_or(std::chrono::seconds(kHangingAfterSeconds)).count();
+      secondsFlag(arguments, "older-than").value_or(std::chrono::seconds(admin::kHangingAfterSeconds)).count();
   auto hanging = findHanging(client, selectionsOf(arguments), olderThan, outcome);
   Output out;
   Table table({"TOPIC", "PARTITION", "PRODUCER", "EPOCH", "LAST", "OPEN FROM", "ID"},

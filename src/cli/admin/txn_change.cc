@@ -41,7 +41,7 @@ int abortIds(const Arguments& arguments) {
   for (const std::string& id : arguments.positionals()) {
     auto view = findTransaction(client, id);
     if (!view) noSuchTransaction(client, id);
-    if (view->state != "Ongoing")
+    if (!view->isOngoing())
       fail(exitConflict, "transactional id {} has no open transaction; its state is {}", quoteShort(id), view->state);
     text += fmt::format("{}{} ({})", text.empty() ? "" : ", ", quoteShort(id),
                         counted(view->partitions.size(), "partition"));
@@ -80,7 +80,7 @@ int abortOnPartitions(const Arguments& arguments, int64_t producerId) {
       auto view = findTransaction(client, listed.id);
       if (!view) continue;
       for (const ProducerView& producer : producers) {
-        if (std::binary_search(view->partitions.begin(), view->partitions.end(), producer.at))
+        if (view->includes(producer.at))
           fail(exitConflict,
                "{} is part of a transaction of {} that the coordinator still tracks (--force overrides this check); "
                "abort it with: {}",
@@ -98,13 +98,8 @@ int abortOnPartitions(const Arguments& arguments, int64_t producerId) {
   }
   confirm(arguments, fmt::format("write abort markers for producer {} to {}?", producerId, text));
   for (const ProducerView& producer : producers) {
-    wire::WriteTxnMarkersRequest request;
-    auto& marker = request.markers.emplace_back();
-    marker.producerId = producerId;
-    marker.producerEpoch = static_cast<int16_t>(producer.state.producerEpoch);
-    marker.transactionResult = false;
-    marker.coordinatorEpoch = std::max(producer.state.coordinatorEpoch, 0);
-    marker.topics = {{.name = producer.at.topic, .partitionIndexes = {producer.at.partition}}};
+    const auto request = admin::abortMarkerRequest(producer.at, producerId, producer.state.producerEpoch,
+                                                   producer.state.coordinatorEpoch);
     for (const auto& told : client.call(request, producer.leader, 1).markers)
       for (const auto& topic : told.topics)
         for (const auto& partition : topic.partitions)

@@ -5,6 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "admin/group_members.h"
 #include "base/escape.h"
 #include "cli/formats/json_record.h"
 #include "formats/base64.h"
@@ -231,18 +232,11 @@ StoredOffsets storeOffsets(Client& client, const std::string& group, const Store
   return done;
 }
 
-std::string nameOf(const GroupMember& member) {
-  return fmt::format("{} ({} at {})", member.instance ? *member.instance : member.id, member.clientId, member.host);
-}
-
 void refuseMembers(const GroupView& group, std::string_view doing) {
-  constexpr size_t kNamed = 5;
   if (group.members.empty()) return;
-  std::string names;
-  for (size_t i = 0; i < group.members.size() && i < kNamed; ++i) names += (i ? ", " : "") + nameOf(group.members[i]);
-  if (group.members.size() > kNamed) names += fmt::format(" and {} more", group.members.size() - kNamed);
   fail(exitConflict, "cannot {} group {} while it has members ({} {}): {}; stop them first", doing,
-       quoteShort(group.name), kafkaName(Error::nonEmptyGroup), static_cast<int>(Error::nonEmptyGroup), names);
+       quoteShort(group.name), kafkaName(Error::nonEmptyGroup), static_cast<int>(Error::nonEmptyGroup),
+       admin::namesOfMembers(group.members));
 }
 
 TopicSelection parseSelection(std::string_view text, std::string_view where) {

@@ -61,7 +61,6 @@ StoredOffsets storeOffsets(Client& client, const std::string& group, const Store
 
 // Ends the command with 6 and the names of the members while there are any: they would not notice, and commit over it.
 void refuseMembers(const GroupView& group, std::string_view doing);
-std::string nameOf(const GroupMember& member);  // "i1 (consumer-1-ab.. at /127.0.0.1)"
 
 // "TOPIC" or "TOPIC:0,3"; no partitions: all of them. Ends the command with a usage error that names `where`.
 struct TopicSelection {

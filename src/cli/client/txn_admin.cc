@@ -63,17 +63,7 @@ std::optional<TransactionView> findTransaction(Client& client, const std::string
   if (told.errorCode != Error::none)
     fail(exitCodeOf(told.errorCode), "transactional id {}: {}", quoteShort(id),
          describeError(told.errorCode, std::nullopt));
-  TransactionView view{.id = id,
-                       .state = told.transactionState,
-                       .producerId = told.producerId,
-                       .epoch = told.producerEpoch,
-                       .timeoutMs = told.transactionTimeoutMs,
-                       .startedMs = told.transactionStartTimeMs,
-                       .coordinator = client.coordinatorOf(id, Client::Kind::transaction)};
-  for (const auto& topic : told.topics)
-    for (int32_t partition : topic.partitions) view.partitions.push_back({topic.topic, partition});
-  std::sort(view.partitions.begin(), view.partitions.end());
-  return view;
+  return admin::viewOf(told, client.coordinatorOf(id, Client::Kind::transaction));
 }
 
 void noSuchTransaction(const Client& client, const std::string& id) {
@@ -145,10 +135,7 @@ std::vector<Hanging> findHanging(Client& client, const std::vector<TopicSelectio
   std::vector<Hanging> hanging;
   for (ProducerView& producer : open) {
     auto found = known.find(producer.state.producerId);
-    // A coordinator that has the partition in an open or ending transaction will end it.
-    if (found != known.end() && found->second.epoch >= producer.state.producerEpoch &&
-        std::binary_search(found->second.partitions.begin(), found->second.partitions.end(), producer.at))
-      continue;
+    if (found != known.end() && found->second.willEnd(producer.at, producer.state.producerEpoch)) continue;
     hanging.push_back({std::move(producer), found == known.end() ? "" : found->second.id});
   }
   return hanging;

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "admin/transaction_view.h"
 #include "cli/client/group_admin.h"
 #include "wire/describe_producers_response.h"
 #include "wire/list_transactions_request.h"
@@ -22,16 +23,7 @@ struct ListedTransaction {
 // Of all brokers, sorted by id. An age or a pattern that a broker is too old to look at ends the command.
 std::vector<ListedTransaction> listTransactions(Client& client, const wire::ListTransactionsRequest& filter);
 
-struct TransactionView {
-  std::string id;
-  std::string state;
-  int64_t producerId = -1;
-  int16_t epoch = -1;
-  int32_t timeoutMs = 0;
-  int64_t startedMs = -1;  // -1: none is open
-  int32_t coordinator = -1;
-  std::vector<TopicPartition> partitions;
-};
+using admin::TransactionView;
 std::optional<TransactionView> findTransaction(Client& client, const std::string& id);
 [[noreturn]] void noSuchTransaction(const Client& client, const std::string& id);
 
@@ -45,9 +37,6 @@ struct ProducerView {
 // Of these topics; empty: of all. In order of partition and producer id.
 std::vector<ProducerView> listProducers(Client& client, const std::vector<TopicSelection>& selections,
                                         Outcome& outcome);
-
-// The longest that a transaction may be open, by Kafka's default (transaction.max.timeout.ms).
-inline constexpr int64_t kHangingAfterSeconds = 900;
 
 // An open transaction on a partition that no coordinator will end.
 struct Hanging {
