@@ -10,6 +10,7 @@ api_sources = files(
   'placement.cc',
   'quota_charge.cc',
   'routes.cc',
+  'routes/session.cc',
   'schema.cc',
   'service.cc',
 )

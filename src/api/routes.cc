@@ -20,6 +20,7 @@ std::span<const Route* const> routes() {
         // Groups and transactions.
 
         // Security.
+        sessionRoutes(),
 
         // Monitoring and explanations.
     };

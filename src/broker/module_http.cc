@@ -1,4 +1,4 @@
-// The module "http": liveness, readiness and metrics.
+// The module "http": liveness, readiness and metrics, and the JSON API with the console.
 #include "broker/module.h"
 #include "http/server.h"
 #include "security/tls_ports.h"
@@ -13,7 +13,9 @@ class HttpModule final : public Module {
                           .version = node.options.version,
                           .seriesMax = static_cast<size_t>(node.settings.metricsSeriesMax)};
     if (node.settings.security.httpTls) options.tls = node.tlsPorts.at(std::string(security::kHttpPort));
+    if (hasApi()) options.api = &node.settings;
     http::Providers providers;
+    providers.api = [this] { return node_.api; };
     providers.readiness = [this] { return readiness(); };
     providers.conditions = [this] { return node_.conditions(node_.first); };
     providers.registries = [this] {
@@ -27,6 +29,7 @@ class HttpModule final : public Module {
 
   Co<void> describe(Serving& serving) override {
     serving.http = server_->local().toString();
+    serving.hasApi = hasApi();
     co_return;
   }
 
@@ -36,6 +39,8 @@ class HttpModule final : public Module {
   }
 
  private:
+  bool hasApi() const { return node_.settings.security.httpApi.isEnabled && node_.settings.roles.broker; }
+
   std::vector<http::Check> readiness() const {
     std::string reason;
     switch (node_.phase) {

@@ -35,6 +35,7 @@ struct Serving {
   std::vector<std::string> listening;   // "NAME=HOST:PORT", with real ports
   std::vector<std::string> advertised;  // "" where it is the address that the client connects to
   std::string http;                     // empty: off
+  bool hasApi = false;                  // `http` also serves the API and the console
   size_t offlinePartitions = 0;
   std::string peers;  // where other nodes reach it; empty: alone
 };

@@ -24,10 +24,12 @@ bool needsLogin(const ListenerSecurity& listener) { return listener.usesSasl() |
 ApiLogins apiLoginsOf(const BrokerSettings& settings) {
   const ClientAuth certificates = settings.security.httpTls ? settings.security.http().clientAuth : ClientAuth::none;
   ApiLogins logins;
-  logins.acceptsCertificates = certificates != ClientAuth::none;
   for (const Endpoint& endpoint : settings.listeners) {
     ListenerSecurity listener = settings.security.listener(endpoint.listenerName());
     if (needsLogin(listener) && !logins.isRequired()) logins.requiredBy = listener.name;
+    // Beside SASL, a certificate names no user.
+    if (listener.protocol == SecurityProtocol::ssl && listener.tls.clientAuth != ClientAuth::none)
+      logins.acceptsCertificates = certificates != ClientAuth::none;
     // A secret that this listener accepts only together with a certificate is not enough for the API either.
     if (!listener.usesSasl() || (requiresCertificate(listener) && certificates != ClientAuth::required)) continue;
     SaslSettings& sasl = listener.sasl;
@@ -37,6 +39,7 @@ ApiLogins apiLoginsOf(const BrokerSettings& settings) {
     if (!hasPlain) sasl.plugin.clear();  // the plugin checks no SCRAM login
     if (!logins.passwords && (hasPlain || hasScram)) logins.passwords = std::move(listener);
   }
+  if (!logins.isRequired()) logins.acceptsCertificates = certificates != ClientAuth::none;
   return logins;
 }
 

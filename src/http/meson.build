@@ -1,6 +1,21 @@
 subdir('console')
 
+http_sources = files(
+  'api_front.cc',
+  'bodies.cc',
+  'console_pages.cc',
+  'event_stream.cc',
+  'exchange.cc',
+  'logins.cc',
+  'openapi.cc',
+  'probes.cc',
+  'problem.cc',
+  'routing.cc',
+  'server.cc',
+  'site_guard.cc',
+)
 # kj-http is included by server.cc alone.
-http_lib = static_library('http', files('server.cc'), console_files_source,
-  include_directories: src_inc, dependencies: [runtime_dep, tls_dep, metrics_dep, kj_http_dep, json_dep])
+http_lib = static_library('http', custom_target(kwargs: joined, input: http_sources), console_files_source,
+  override_options: api_options, include_directories: src_inc,
+  dependencies: [api_dep, record_dep, runtime_dep, tls_dep, metrics_dep, kj_http_dep, json_dep])
 http_dep = declare_dependency(link_with: http_lib, include_directories: src_inc, dependencies: [runtime_dep, metrics_dep])

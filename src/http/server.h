@@ -1,15 +1,8 @@
-// Server: the HTTP port for machines that watch mq.
+// Server: the HTTP port. It serves the probes and metrics (probes.h) and, if Options::api is set, the JSON API and the
+// console (api_front.h).
 //
-//   /livez             200 as long as the loop turns
-//   /readyz            200, or 503 while something is not ready; ?verbose: JSON with the reasons
-//   /metrics           OpenMetrics, or Prometheus's text format by Accept; ?detail=partition: one series per partition
-//
-// GET and HEAD only, no authentication, nothing that changes anything. Lives on one shard and is bounded there: in
-// connections, in the size and time of a request's head (KJ reads at most some 64 KiB of it), and in the time of a
-// connection, so that a reader that has fallen asleep holds nothing for long.
-//
-// A scrape asks each shard for its values in a turn of that shard and formats them in a pool: the data path waits for
-// neither. kj-http is included in this folder only.
+// Lives on one shard and is bounded there: in connections, in the size and time of a request's head (KJ reads at most
+// some 64 KiB of it), and in the time of a connection, so that a reader that has fallen asleep holds nothing for long.
 #pragma once
 #include <cstddef>
 #include <functional>
@@ -22,17 +15,26 @@
 #include "runtime/shard.h"
 #include "runtime/tls_context.h"
 
+namespace mq::api {
+class Service;
+}
+
+namespace mq::config {
+struct BrokerSettings;
+}
+
 namespace mq::http {
 
 struct Options {
   Address listen;
-  std::string version;                     // shown in mq_build_info
-  size_t connectionsMax = 64;              // one more is closed at once
-  size_t seriesMax = 50000;                // metrics.series.max
-  Duration headTimeout = 10s;              // for the head of a request, from the connection or its first byte
-  Duration idleTimeout = 5s;               // between requests
-  Duration connectionTimeout = 60s;        // then it is cut; from half of it on, answers end it
-  std::shared_ptr<TlsPort> tls = nullptr;  // null: plaintext
+  std::string version;                          // shown in mq_build_info
+  size_t connectionsMax = 64;                   // one more is closed at once
+  size_t seriesMax = 50000;                     // metrics.series.max
+  Duration headTimeout = 10s;                   // for the head of a request, from the connection or its first byte
+  Duration idleTimeout = 5s;                    // between requests
+  Duration connectionTimeout = 60s;             // then it is cut; from half of it on, answers end it
+  std::shared_ptr<TlsPort> tls = nullptr;       // null: plaintext
+  const config::BrokerSettings* api = nullptr;  // the settings of the API, which outlive the server; null: it is off
 };
 
 // Something that must be so before clients should come.
@@ -48,6 +50,8 @@ struct Providers {
   std::function<std::vector<metrics::Registry*>()> registries;  // by shard, as far as they exist; they stay
   // What is wrong with the node or its cluster, for /readyz?verbose. Does not change the status. May be null.
   std::function<kj::Promise<std::vector<metrics::Condition>>()> conditions = nullptr;
+  // Called for each request of the API. Returns null while the node starts or stops. The service outlives the server.
+  std::function<api::Service*()> api = nullptr;
 };
 
 class Server {

@@ -16,6 +16,7 @@ std::span<const Route> partitionOffsetRoutes();
 // Groups and transactions.
 
 // Security.
+std::span<const Route> sessionRoutes();
 
 // Monitoring and explanations.
 

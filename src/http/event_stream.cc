@@ -1,0 +1,48 @@
+#include "http/event_stream.h"
+
+#include "base/escape.h"
+#include "http/bodies.h"
+
+namespace mq::http {
+namespace {
+
+constexpr Duration kKeepAliveInterval = 15s;
+
+}  // namespace
+
+EventStream::EventStream(Shard& shard, Exchange& exchange, Answer head)
+    : shard_(shard), exchange_(exchange), head_(std::move(head)), written_(kj::Promise<void>(kj::READY_NOW).fork()) {}
+
+// KJ sends the head only with the first bytes of the body.
+kj::Promise<void> EventStream::open() { return isOpen() ? written_.addBranch() : enqueue(": open\n\n"); }
+
+kj::Promise<void> EventStream::send(std::string_view event, api::Json data, std::string id) {
+  return sendEvent(std::string(event), std::move(data), std::move(id));
+}
+
+Co<void> EventStream::sendEvent(std::string event, api::Json data, std::string id) {
+  const std::string text = co_await printJson(shard_, std::move(data));
+  const std::string idLine = id.empty() ? "" : fmt::format("id: {}\n", escapeText(id));
+  co_await enqueue(fmt::format("event: {}\n{}data: {}\n\n", event, idLine, text));
+}
+
+Co<void> EventStream::keepAlive() {
+  while (true) {
+    co_await shard_.after(kKeepAliveInterval);
+    co_await enqueue(": keep-alive\n\n");
+  }
+}
+
+kj::Promise<void> EventStream::enqueue(std::string text) {
+  if (!isOpen()) output_ = exchange_.sendHead(head_);
+  written_ = writeAfter(written_.addBranch(), std::move(text)).fork();
+  return written_.addBranch();
+}
+
+Co<void> EventStream::writeAfter(kj::Promise<void> earlier, std::string text) {
+  co_await earlier;
+  co_await output_->write(text.data(), text.size());
+  exchange_.renewDeadline();  // so the connection ends only when its reader stops reading
+}
+
+}  // namespace mq::http

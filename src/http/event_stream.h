@@ -1,0 +1,39 @@
+// EventStream: a response of server-sent events. The result follows as the event `end`, and a failure as `error`.
+#pragma once
+#include <string>
+
+#include "api/route.h"
+#include "http/exchange.h"
+#include "runtime/shard.h"
+
+namespace mq::http {
+
+inline constexpr std::string_view kEventStreamType = "text/event-stream";
+
+class EventStream final : public api::EventSink {
+ public:
+  // `head` has the status and the headers of the response.
+  EventStream(Shard& shard, Exchange& exchange, Answer head);
+  ~EventStream() noexcept override = default;
+
+  kj::Promise<void> open() override;
+  kj::Promise<void> send(std::string_view event, api::Json data, std::string id = {}) override;
+
+  bool isOpen() const { return output_.get() != nullptr; }
+  // Sends comments, so that proxies keep a quiet stream open. Never resolves.
+  Co<void> keepAlive();
+
+ private:
+  Co<void> sendEvent(std::string event, api::Json data, std::string id);
+  // Writes stay in order, and a caller that is cancelled leaves no half event.
+  kj::Promise<void> enqueue(std::string text);
+  Co<void> writeAfter(kj::Promise<void> earlier, std::string text);
+
+  Shard& shard_;
+  Exchange& exchange_;
+  const Answer head_;
+  kj::Own<kj::AsyncOutputStream> output_;
+  kj::ForkedPromise<void> written_;
+};
+
+}  // namespace mq::http

@@ -1,0 +1,19 @@
+// The pages for machines that watch mq. They need no login and change nothing.
+//
+//   /livez             200 as long as the loop turns
+//   /readyz            200, or 503 while something is not ready; ?verbose: JSON with the reasons
+//   /metrics           OpenMetrics, or Prometheus's text format by Accept; ?detail=partition: one series per partition
+//
+// A scrape asks each shard for its values in a turn of that shard and formats them in a pool: the data path waits for
+// neither.
+#pragma once
+#include "http/exchange.h"
+#include "http/server.h"
+
+namespace mq::http {
+
+bool isProbe(const Request& request);
+// The arguments must outlive the promise.
+Co<Answer> answerProbe(Shard& shard, const Options& options, const Providers& providers, const Request& request);
+
+}  // namespace mq::http
