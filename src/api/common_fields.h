@@ -5,7 +5,10 @@
 #include <string>
 #include <vector>
 
+#include <fmt/ranges.h>
+
 #include "api/route.h"
+#include "base/bytes.h"
 
 namespace mq::api {
 
@@ -40,6 +43,8 @@ inline bool isListed(const Call& call, std::string_view name) {
 
 // A key for pageOf() that sorts as the number does. The number must not be negative.
 inline std::string numberKey(int64_t number) { return fmt::format("{:019}", number); }
+// A key for pageOf() that sorts as the bytes do, and that JSON and URLs carry unchanged.
+inline std::string bytesKey(std::string_view bytes) { return fmt::format("{:02x}", fmt::join(asBytes(bytes), "")); }
 
 // Returns the page that the call asks for. Sets `total` and `next` of `result`, and makes `items` an empty list.
 // `items` are sorted by keyOf(item), a unique string. So a page stays right when items come and go between requests.

@@ -1,6 +1,10 @@
 api_sources = files(
   'call.cc',
+  'explain/client.cc',
+  'explain/client_evidence.cc',
   'explain/finding.cc',
+  'explain/question.cc',
+  'history/client_history.cc',
   'history/event.cc',
   'history/event_file.cc',
   'history/event_search.cc',
@@ -11,6 +15,10 @@ api_sources = files(
   'quota_charge.cc',
   'routes.cc',
   'routes/session.cc',
+  'routes/acls.cc',
+  'routes/clients.cc',
+  'routes/quotas.cc',
+  'routes/users.cc',
   'schema.cc',
   'service.cc',
 )

@@ -21,6 +21,10 @@ std::span<const Route* const> routes() {
 
         // Security.
         sessionRoutes(),
+        userRoutes(),
+        aclRoutes(),
+        quotaRoutes(),
+        clientRoutes(),
 
         // Monitoring and explanations.
     };

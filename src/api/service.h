@@ -14,6 +14,8 @@
 
 namespace mq::api {
 
+struct ClientConnection;
+class ClientHistory;
 class EventStore;
 class Sampler;
 
@@ -24,6 +26,9 @@ struct ServiceOptions {
   std::string version = {};
   EventStore* events = nullptr;  // both outlive the service
   Sampler* sampler = nullptr;
+  ClientHistory* clients = nullptr;
+  // The connections of a shard. Called on that shard.
+  std::function<std::vector<ClientConnection>(uint32_t shard)> connections = nullptr;
 };
 
 class Service {

@@ -1,4 +1,5 @@
 // The module "api": the routes of the JSON API, for this node's HTTP port, `mq explain` and the other brokers.
+#include "api/history/client_history.h"
 #include "api/history/event_store.h"
 #include "api/service.h"
 #include "broker/module.h"
@@ -6,6 +7,18 @@
 
 namespace mq::broker {
 namespace {
+
+std::vector<api::ClientConnection> connectionsOf(const kafka::Server& server) {
+  std::vector<api::ClientConnection> connections;
+  for (const kafka::Session* session : server.sessions()) {
+    const std::string software = fmt::format("{:.100} {:.100}", session->softwareName, session->softwareVersion);
+    connections.push_back({.principal = session->principal,
+                           .listener = session->listener.name,
+                           .software = session->softwareName.empty() ? "" : software,
+                           .since = session->connected});
+  }
+  return connections;
+}
 
 class ApiModule final : public Module {
  public:
@@ -34,6 +47,9 @@ class ApiModule final : public Module {
       };
     }
     for (ShardBase* base : node_.shards) options.registries.push_back(&base->metrics);
+    co_await startClientHistory();
+    options.clients = clients_;
+    options.connections = [servers = node_.servers](uint32_t shard) { return connectionsOf(*servers[shard]); };
     auto service = std::make_unique<api::Service>(*node_.servers[0], std::move(options));
     node_.api = service.get();
     node_.first.atEnd([service = std::move(service)] {});
@@ -47,11 +63,23 @@ class ApiModule final : public Module {
 
   Co<void> close() override {
     if (!events_) co_return;
+    if (clients_ != nullptr) co_await clients_->close();
     node_.controller->setEventLog(nullptr);
     co_await events_->close();
   }
 
  private:
+  Co<void> startClientHistory() {
+    std::vector<security::IncidentLog*> logs;
+    logs.reserve(node_.servers.size());
+    for (kafka::Server* server : node_.servers) logs.push_back(&server->audit().incidents());
+    auto history = std::make_unique<api::ClientHistory>(node_.first, std::move(logs), *events_);
+    clients_ = history.get();
+    node_.first.atEnd([history = std::move(history)] {});
+    return clients_->start();
+  }
+
+  api::ClientHistory* clients_ = nullptr;
   std::unique_ptr<api::EventStore> events_;
 };
 

@@ -1,4 +1,5 @@
 // The module "kafka": the listeners and request handlers, and the registration that makes the node a broker.
+#include "api/explain/question.h"
 #include "base/saturating.h"
 #include "broker/incarnation_file.h"
 #include "broker/module.h"
@@ -38,6 +39,10 @@ class KafkaModule final : public Module {
       options.credentials = node_.credentials;
       options.quotas = node_.quotas;
       options.tiering = node_.tiering;
+      options.explain = [this](Shard& from, const security::Principal& principal,
+                               const wire::ExplainRequest& question) {
+        return from.call(0, [this, principal, question] { return explain(principal, question); });
+      };
       return std::make_unique<kafka::Server>(shard, std::move(options), base.feed,
                                              controller::ControllerClient(shard, *node_.controller), node_.coordinators,
                                              base.metrics);
@@ -81,6 +86,11 @@ class KafkaModule final : public Module {
   }
 
  private:
+  kj::Promise<Result<std::string>> explain(const security::Principal& principal, const wire::ExplainRequest& question) {
+    if (node_.api != nullptr) return api::answerQuestion(*node_.api, principal, question);
+    return Result<std::string>(failure(Error::brokerNotAvailable, "Broker {} is starting or stopping.", node_.id));
+  }
+
   void storeIncarnation(bool isStopped) {
     writeIncarnation(node_.first.files(), node_.options.dataDirectory, node_.incarnation, isStopped);
   }

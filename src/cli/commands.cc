@@ -16,7 +16,7 @@ const std::vector<Command>& allCommands() {
           featureCommands(),  groupCommands(), groupChangeCommands(), leaderCommands(),    logCommands(),
           reassignCommands(), topicCommands(), topicRecordCommands(), txnChangeCommands(), txnCommands(),
           debugCommands(),    diskCommands(),  pluginCommands(),      profileCommands(),   trimCommands(),
-          quotaCommands(),    userCommands(),  securityCommands(),    tierCommands()})
+          quotaCommands(),    userCommands(),  securityCommands(),    tierCommands(),      explainCommands()})
       all.insert(all.end(), group.begin(), group.end());
     std::sort(all.begin(), all.end(), [](const Command& a, const Command& b) { return a.path < b.path; });
     return all;

@@ -25,6 +25,10 @@ Co<void> explainStableOffset(Call& call, TopicScope scope, Explanation& into);
 Co<void> explainHotKeys(Call& call, TopicScope scope, Explanation& into);
 Co<void> explainRetention(Call& call, TopicScope scope, Explanation& into);
 
+// Whether quotas delay the producers.
+Co<void> explainTopicQuotas(Call& call, TopicScope scope, Explanation& into);
+Co<void> explainBrokerQuotas(Call& call, NodeId broker, Explanation& into);
+
 // Where a record is. The query has a key, or an offset and a partition.
 struct RecordQuery {
   std::optional<int64_t> offset;

@@ -17,7 +17,12 @@ std::span<const Route> partitionOffsetRoutes();
 
 // Security.
 std::span<const Route> sessionRoutes();
+std::span<const Route> userRoutes();
+std::span<const Route> aclRoutes();
+std::span<const Route> quotaRoutes();
+std::span<const Route> clientRoutes();
 
 // Monitoring and explanations.
+std::span<const Route> explainRoutes();
 
 }  // namespace mq::api

@@ -1,0 +1,23 @@
+// One broker's evidence about its clients. A principal without Describe on the cluster sees only its own.
+#pragma once
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "api/history/client_history.h"
+#include "api/route.h"
+
+namespace mq::api {
+
+bool seesAllClients(Call& call);
+
+Co<std::vector<ClientConnection>> visibleConnections(Call& call);
+
+// The handler of the internal route "clients.evidence". It takes the argument `client` for all incidents of a client.
+// Otherwise it returns the throttled Produce requests, to the argument `topic` if that is given.
+//
+// The result has `incidents`, `connections` and `last_dropped_ms`. Each incident also has `cure`: the command that ends
+// it. That is null if the ACLs or quotas have ended it already.
+Reply clientEvidence(Call& call);
+
+}  // namespace mq::api

@@ -1,0 +1,22 @@
+#include "api/explain/question.h"
+
+#include "base/escape.h"
+
+namespace mq::api {
+
+Co<Result<std::string>> answerQuestion(Service& service, security::Principal principal, wire::ExplainRequest question) {
+  const Route* route = findRoute("explain." + question.subject);
+  if (route == nullptr || !route->path.starts_with("/explain/"))
+    co_return failure(Error::invalidRequest, "This broker cannot explain a {}.", quoteShort(question.subject));
+  Json arguments = Json::object();
+  if (question.subject != "broker")
+    arguments[question.subject == "partition" ? "topic" : question.subject] = question.name;
+  if (question.subject == "broker" || question.subject == "partition") arguments[question.subject] = question.number;
+  if (question.key) arguments["key"] = *question.key;
+  if (question.offset >= 0) arguments["offset"] = question.offset;
+  const Result<Json> result = co_await service.call(*route, std::move(principal), std::move(arguments));
+  if (!result) co_return result.failure();
+  co_return jsonText(*result);
+}
+
+}  // namespace mq::api

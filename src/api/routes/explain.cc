@@ -1,0 +1,210 @@
+// The routes of `mq explain`. Each checks its subject, runs the rules of explain/ side by side, and joins their
+// findings.
+#include <deque>
+#include <set>
+
+#include "admin/lookup.h"
+#include "api/common_fields.h"
+#include "api/explain/rules.h"
+#include "api/routes/tables.h"
+#include "base/escape.h"
+#include "runtime/tasks.h"
+
+namespace mq::api {
+namespace {
+
+constexpr Duration kRuleTimeout = 15s;
+
+constexpr Field kExplainKeyArgument =
+    optional("key", text(0, kNameBytesMax), "Find the record with this key, instead of running the other rules.");
+constexpr Field kExplainOffsetArgument =
+    optional("offset", integer(0), "Find the record at this offset, instead of running the other rules.");
+
+constexpr Field kExplainGroupArguments[] = {kGroupArgument};
+constexpr Field kExplainTopicArguments[] = {kTopicArgument, kExplainKeyArgument, kExplainOffsetArgument};
+constexpr Field kExplainPartitionArguments[] = {kTopicArgument, kPartitionArgument, kExplainKeyArgument,
+                                                kExplainOffsetArgument};
+constexpr Field kExplainBrokerArguments[] = {kBrokerArgument};
+constexpr Field kExplainClientArguments[] = {
+    field("client", text(1, kNameBytesMax), "A client id, a user as app or User:app, or an IP address."),
+};
+constexpr Field kExplanationResult[] = {
+    field("subject", text(), "What was explained, such as: partition orders:3"),
+    field("findings", listOf(object("Finding", kFindingFields)),
+          "The most severe first. Nothing is wrong if all have the severity info."),
+    kUnavailableResult,
+};
+
+// The rules that run for one subject. A rule that fails or takes too long keeps what it has found so far.
+class Inquiry {
+ public:
+  explicit Inquiry(Call& call) : call_(call) {}
+
+  // Starts rule(call, subject..., explanation). `matter` completes "The check of ...".
+  template <class Rule, class... Subject>
+  void start(std::string_view matter, Rule rule, const Subject&... subject) {
+    running_.push_back(watch(matter, rule(call_, subject..., parts_.emplace_back())));
+  }
+
+  Reply finish(std::string subject) {
+    for (kj::Promise<void>& rule : running_) co_await rule;
+    std::vector<Finding> findings;
+    std::set<NodeId> unavailable;
+    for (Explanation& part : parts_) {
+      std::ranges::move(part.findings, std::back_inserter(findings));
+      unavailable.insert(part.unavailableBrokers.begin(), part.unavailableBrokers.end());
+    }
+    for (const NodeId broker : unavailable) gaps_.push_back(fmt::format("Broker {} did not answer.", broker));
+    if (!gaps_.empty())
+      findings.push_back({.cause = "evidence-missing",
+                          .severity = Severity::warning,
+                          .summary = "Some evidence is missing, so there may be other causes.",
+                          .evidence = gaps_,
+                          .next = "mq doctor"});
+    std::ranges::stable_sort(findings, {}, &Finding::severity);
+
+    Json result = {{"subject", std::move(subject)},
+                   {"findings", Json::array()},
+                   {"unavailable_brokers", nodeList({unavailable.begin(), unavailable.end()})}};
+    for (const Finding& finding : findings) result["findings"].push_back(jsonOf(finding));
+    co_return result;
+  }
+
+ private:
+  Co<void> watch(std::string_view matter, kj::Promise<void> rule) {
+    Shard& shard = call_.context.shard();
+    const Instant deadline = shard.now() + kRuleTimeout;
+    try {
+      co_await shard.within(kRuleTimeout, kj::mv(rule));
+    } catch (...) {
+      const std::string why = describe(caughtException());
+      if (shard.now() < deadline) shard.log().error("api-failed", "the check of {} failed: {}", matter, why);
+      gaps_.push_back(fmt::format("The check of {} did not finish: {}.", matter, why));
+    }
+  }
+
+  Call& call_;
+  std::deque<Explanation> parts_;  // one for each rule, so that the order of the findings does not depend on timing
+  std::vector<std::string> gaps_;
+  std::vector<kj::Promise<void>> running_;  // last: the rules use the rest
+};
+
+Reply answerAboutGroup(Call& call) {
+  const std::string& group = call.text("group");
+  const auto allowed = call.context.authorize(call.principal, security::onGroup(admin::Operation::describe, group));
+  if (!allowed) co_return allowed.failure();
+  Inquiry inquiry(call);
+  inquiry.start("the group", explainGroup, group);
+  // Any other failure is the rule's to explain.
+  const Result<Json> status = co_await call.ask("groups.status", call.arguments);
+  if (status.errorCode() == Error::groupIdNotFound) co_return status.failure();
+  co_return co_await inquiry.finish("group " + group);
+}
+
+Result<TopicScope> explainedScope(Call& call) {
+  TopicScope scope{.topic = call.text("topic")};
+  const auto topic = admin::findTopic(call.context, call.principal, admin::Operation::describe, scope.topic);
+  if (topic.errorCode() == Error::unknownTopicOrPartition)
+    return failure(Error::unknownTopicOrPartition, "The topic {} does not exist.", quoteShort(scope.topic));
+  if (!topic) return topic.failure();
+  const int32_t count = (*topic)->partitionCount();
+  if (call.has("partition")) scope.partition = call.integer32("partition");
+  if (scope.partition >= count)
+    return failure(Error::unknownTopicOrPartition, "The topic {} has no partition {}. Its last partition is {}.",
+                   quoteShort(scope.topic), *scope.partition, count - 1);
+  if (call.has("key") && call.has("offset")) return failure(Error::invalidRequest, "Set only one of key and offset.");
+  if (call.has("offset") && count == 1) scope.partition = 0;
+  if (call.has("offset") && !scope.partition)
+    return failure(Error::invalidRequest, "The topic {} has {} partitions. Name the one that has the offset.",
+                   quoteShort(scope.topic), count);
+  return scope;
+}
+
+Reply answerAboutTopic(Call& call) {
+  const Result<TopicScope> scope = explainedScope(call);
+  if (!scope) co_return scope.failure();
+  RecordQuery query;
+  if (call.has("key")) query.key = call.text("key");
+  if (call.has("offset")) query.offset = call.integer("offset");
+
+  Inquiry inquiry(call);
+  if (query.key || query.offset) {
+    inquiry.start("the record", explainRecord, *scope, query);
+  } else {
+    inquiry.start("replication", explainReplication, *scope);
+    inquiry.start("quotas", explainTopicQuotas, *scope);
+    inquiry.start("the last stable offset", explainStableOffset, *scope);
+    inquiry.start("hot keys", explainHotKeys, *scope);
+    inquiry.start("retention", explainRetention, *scope);
+  }
+  co_return co_await inquiry.finish(scope->partition ? fmt::format("partition {}:{}", scope->topic, *scope->partition)
+                                                     : "topic " + scope->topic);
+}
+
+Reply answerAboutBroker(Call& call) {
+  const NodeId broker(call.integer32("broker"));
+  if (auto allowed = call.context.authorize(call.principal, security::onCluster(admin::Operation::describe)); !allowed)
+    co_return allowed.failure();
+  if (call.context.image().broker(broker) == nullptr)
+    co_return failure(Error::brokerIdNotRegistered, "The cluster has no broker {}.", broker);
+  Inquiry inquiry(call);
+  inquiry.start("the broker", explainBroker, broker);
+  inquiry.start("quotas", explainBrokerQuotas, broker);
+  co_return co_await inquiry.finish(fmt::format("broker {}", broker));
+}
+
+Reply answerAboutClient(Call& call) {
+  const std::string& client = call.text("client");
+  const security::Access seeingAll = security::onCluster(admin::Operation::describe);
+  Inquiry inquiry(call);
+  inquiry.start("the client", explainClient, client);
+  Result<Json> result = co_await inquiry.finish("client " + client);
+  // The rule finds nothing if the client is another principal's, and this principal may see only its own.
+  if (result->at("findings").empty())
+    if (auto allowed = call.context.authorize(call.principal, seeingAll); !allowed) co_return allowed.failure();
+  co_return std::move(result);
+}
+
+constexpr Route kExplainRoutes[] = {
+    {.name = "explain.group",
+     .path = "/explain/group/{group}",
+     .summary = "Explain why a group lags, rebalances or is stuck.",
+     .needs = "Describe on the group",
+     .arguments = kExplainGroupArguments,
+     .result = kExplanationResult,
+     .handle = answerAboutGroup},
+    {.name = "explain.topic",
+     .path = "/explain/topic/{topic}",
+     .summary = "Explain a topic's replication, speed, hot keys and retention, or find a record.",
+     .needs = "Describe on the topic; Read to see keys and records",
+     .arguments = kExplainTopicArguments,
+     .result = kExplanationResult,
+     .handle = answerAboutTopic},
+    {.name = "explain.partition",
+     .path = "/explain/partition/{topic}/{partition}",
+     .summary = "Explain the same for one partition.",
+     .needs = "Describe on the topic; Read to see keys and records",
+     .arguments = kExplainPartitionArguments,
+     .result = kExplanationResult,
+     .handle = answerAboutTopic},
+    {.name = "explain.broker",
+     .path = "/explain/broker/{broker}",
+     .summary = "Explain why a broker is down or slow, and when its disk is full.",
+     .needs = "Describe on the cluster",
+     .arguments = kExplainBrokerArguments,
+     .result = kExplanationResult,
+     .handle = answerAboutBroker},
+    {.name = "explain.client",
+     .path = "/explain/client/{client}",
+     .summary = "Explain why a client was denied or throttled.",
+     .needs = "Describe on the cluster, unless the client is the principal's own",
+     .arguments = kExplainClientArguments,
+     .result = kExplanationResult,
+     .handle = answerAboutClient},
+};
+
+}  // namespace
+
+std::span<const Route> explainRoutes() { return kExplainRoutes; }
+
+}  // namespace mq::api

@@ -1,0 +1,225 @@
+// The routes of client quotas. Their arguments follow the flags of `mq quota`.
+#include "admin/quotas.h"
+
+#include <array>
+
+#include "api/common_fields.h"
+#include "api/routes/tables.h"
+#include "base/escape.h"
+#include "security/quota_rules.h"
+
+namespace mq::api {
+namespace {
+
+using QuotaRow = std::pair<std::string, security::AppliedQuota>;  // with the quota's key
+
+struct QuotaEntityPart {
+  const char* type;
+  const char* argument;
+  const char* defaultArgument;
+};
+constexpr std::array<QuotaEntityPart, 3> kQuotaEntityParts = {{
+    {security::kUserEntity, "user", "default_user"},
+    {security::kClientIdEntity, "client_id", "default_client_id"},
+    {security::kIpEntity, "ip", "default_ip"},
+}};
+
+constexpr Type kQuotaKeyType =
+    oneOf("producer_byte_rate|consumer_byte_rate|request_percentage|controller_mutation_rate|connection_creation_rate");
+
+constexpr Field kQuotaUser =
+    optional("user", text(1, kNameBytesMax), "This user. ANONYMOUS is a client without a login.");
+constexpr Field kQuotaClient = optional("client_id", text(1, kNameBytesMax), "This client id, alone or with a user.");
+constexpr Field kQuotaAddress = optional("ip", text(1, 64), "This IP address.");
+constexpr Field kQuotaDefaultUser = optional("default_user", boolean(), "Each user that has no quota of its own.");
+constexpr Field kQuotaDefaultClient =
+    optional("default_client_id", boolean(), "Each client id that has no quota of its own.");
+constexpr Field kQuotaDefaultAddress =
+    optional("default_ip", boolean(), "Each IP address that has no quota of its own.");
+
+constexpr Field kQuotaEntityFields[] = {
+    optional("user", text().orNull(), "Null stands for the default user."),
+    optional("client_id", text().orNull(), "Null stands for the default client id."),
+    optional("ip", text().orNull(), "Null stands for the default address."),
+};
+constexpr Field kQuotaFields[] = {
+    field("entity", object("QuotaEntity", kQuotaEntityFields), "Whose quota it is. It has only the parts that apply."),
+    field("quota", kQuotaKeyType, "The name of the quota."),
+    field("value", number(), "The limit on each broker."),
+};
+constexpr Type kQuotaListType = listOf(object("Quota", kQuotaFields));
+constexpr Field kQuotaValueFields[] = {
+    optional("producer_byte_rate", number(), "Bytes per second, a whole number."),
+    optional("consumer_byte_rate", number(), "Bytes per second, a whole number."),
+    optional("request_percentage", number(), "The time for requests. 100 is one thread."),
+    optional("controller_mutation_rate", number(), "Partitions that are created or deleted per second."),
+    optional("connection_creation_rate", number(), "Connections per second. It is the only quota of an IP address."),
+};
+
+constexpr Field kListQuotasArguments[] = {kQuotaUser,          kQuotaClient,         kQuotaAddress,  kQuotaDefaultUser,
+                                          kQuotaDefaultClient, kQuotaDefaultAddress, kLimitArgument, kAfterArgument};
+constexpr Field kListQuotasResult[] = {field("items", kQuotaListType, "The quotas, by entity."), kTotalResult,
+                                       kNextResult};
+constexpr Field kSetQuotasArguments[] = {
+    kQuotaUser,
+    kQuotaClient,
+    kQuotaAddress,
+    kQuotaDefaultUser,
+    kQuotaDefaultClient,
+    kQuotaDefaultAddress,
+    field("values", object(kQuotaValueFields), "The quotas to set. The entity keeps its other quotas."),
+    kDryRunArgument,
+};
+constexpr Field kDeleteQuotasArguments[] = {
+    kQuotaUser,
+    kQuotaClient,
+    kQuotaAddress,
+    kQuotaDefaultUser,
+    kQuotaDefaultClient,
+    kQuotaDefaultAddress,
+    optional("quotas", listOf(kQuotaKeyType, 1, 5), "The quotas to delete. The default is all."),
+    kDryRunArgument,
+};
+constexpr Field kChangedQuotasResult[] = {field("quotas", kQuotaListType, "The quotas that were set or deleted."),
+                                          kDryRunResult};
+constexpr Field kCheckQuotasArguments[] = {kQuotaUser, kQuotaClient, kQuotaAddress};
+constexpr Field kCheckQuotasResult[] = {field("quotas", kQuotaListType, "The most specific entry of each quota.")};
+
+Json quotasJson(std::span<const QuotaRow> rows) {
+  Json list = Json::array();
+  for (const auto& [key, quota] : rows) {
+    Json entity = Json::object();
+    for (const QuotaEntityPart& part : kQuotaEntityParts)
+      if (quota.entity.contains(part.type)) entity[part.argument] = orNull(quota.entity.at(part.type));
+    list.push_back({{"entity", std::move(entity)}, {"quota", key}, {"value", quota.value}});
+  }
+  return list;
+}
+
+// Sorts by entity, as the image does, and then by quota.
+std::string quotaRowKey(const QuotaRow& row) {
+  std::string key;
+  for (const auto& [type, name] : row.second.entity) key += fmt::format("{}.{}.", type, bytesKey(name.value_or("")));
+  return key + '-' + row.first;
+}
+
+// Empty if the call names none.
+Result<metadata::QuotaEntity> namedQuotaEntity(const Call& call) {
+  metadata::QuotaEntity entity;
+  for (const QuotaEntityPart& part : kQuotaEntityParts) {
+    if (call.has(part.argument) && call.flag(part.defaultArgument))
+      return failure(Error::invalidRequest, "Set only one of {} and {}.", part.argument, part.defaultArgument);
+    if (call.flag(part.defaultArgument)) entity[part.type] = std::nullopt;
+    if (call.has(part.argument)) entity[part.type] = call.text(part.argument);
+  }
+  if (call.has("user")) entity[security::kUserEntity] = security::withoutUserPrefix(call.text("user"));
+  return entity.empty() ? entity : security::normalized(entity);
+}
+
+Result<metadata::QuotaEntity> requiredQuotaEntity(const Call& call, security::Operation operation) {
+  if (auto allowed = call.context.authorize(call.principal, security::onCluster(operation)); !allowed)
+    return allowed.failure();
+  auto entity = namedQuotaEntity(call);
+  if (entity && entity->empty()) return failure(Error::invalidRequest, "Set user, client_id or ip.");
+  return entity;
+}
+
+Reply listQuotas(Call& call) {
+  using Match = admin::QuotaFilter::Match;
+  const auto entity = namedQuotaEntity(call);
+  if (!entity) co_return entity.failure();
+  admin::QuotaFilter filter;
+  for (const auto& [type, name] : *entity) filter.parts.push_back({type, name ? Match::name : Match::theDefault, name});
+  const auto entries = admin::describeQuotas(call.context, call.principal, filter);
+  if (!entries) co_return entries.failure();
+  std::vector<QuotaRow> rows;
+  for (const auto& [owner, values] : *entries)
+    for (const auto& [key, value] : values) rows.push_back({key, {owner, value}});
+  Json result;
+  const std::span<const QuotaRow> page = pageOf(call, rows, quotaRowKey, result);
+  result["items"] = quotasJson(page);
+  co_return result;
+}
+
+Reply changeQuotas(Call& call, metadata::QuotaEntity entity, metadata::QuotaValues values, bool isDeletion) {
+  std::vector<admin::QuotaChange> changes = {{.entity = {entity.begin(), entity.end()}}};
+  std::vector<QuotaRow> rows;
+  for (const auto& [key, value] : values) {
+    changes.front().values.emplace_back(key, isDeletion ? std::nullopt : std::optional(value));
+    rows.push_back({key, {entity, value}});
+  }
+  const auto outcomes = co_await admin::alterQuotas(call.context, call.principal, std::move(changes), call.isDryRun());
+  if (!outcomes.at(0)) co_return outcomes.at(0).failure();
+  const Json result = {{"quotas", quotasJson(rows)}, {"dry_run", call.isDryRun()}};
+  co_return result;
+}
+
+Reply setQuotas(Call& call) {
+  const auto entity = requiredQuotaEntity(call, security::Operation::alterConfigs);
+  if (!entity) co_return entity.failure();
+  if (call.at("values").empty()) co_return failure(Error::invalidRequest, "The field 'values' names no quota.");
+  co_return co_await changeQuotas(call, *entity, call.at("values").get<metadata::QuotaValues>(), false);
+}
+
+Reply deleteQuotas(Call& call) {
+  const auto entity = requiredQuotaEntity(call, security::Operation::alterConfigs);
+  if (!entity) co_return entity.failure();
+  const auto missing = [&](std::string_view what) {
+    return failure(Error::resourceNotFound, "{} has no {}. GET /quotas lists the quotas.",
+                   quoteShort(security::entityName(*entity)), what);
+  };
+  const metadata::QuotaValues* stored = call.context.image().security().quotas->find(*entity);
+  if (stored == nullptr) co_return missing("quota");
+  metadata::QuotaValues values;
+  for (const std::string& key : call.arguments.value("quotas", std::vector<std::string>())) {
+    if (!stored->contains(key)) co_return missing(key);
+    values[key] = stored->at(key);
+  }
+  co_return co_await changeQuotas(call, *entity, values.empty() ? *stored : values, true);
+}
+
+Reply checkQuotas(Call& call) {
+  const auto client = requiredQuotaEntity(call, security::Operation::describeConfigs);
+  if (!client) co_return client.failure();
+  const Json result = {{"quotas", quotasJson(security::quotasOf(*call.context.image().security().quotas, *client))}};
+  co_return result;
+}
+
+constexpr Route kQuotaRoutes[] = {
+    {.name = "quotas.list",
+     .path = "/quotas",
+     .summary = "List the quotas, or those whose entity has the given parts.",
+     .needs = "DescribeConfigs on the cluster",
+     .arguments = kListQuotasArguments,
+     .result = kListQuotasResult,
+     .handle = listQuotas},
+    {.name = "quotas.set",
+     .method = Method::patch,
+     .path = "/quotas",
+     .summary = "Set quotas of a user, a client id or an IP address.",
+     .needs = "AlterConfigs on the cluster",
+     .arguments = kSetQuotasArguments,
+     .result = kChangedQuotasResult,
+     .handle = setQuotas},
+    {.name = "quotas.delete",
+     .method = Method::remove,
+     .path = "/quotas",
+     .summary = "Delete quotas of a user, a client id or an IP address.",
+     .needs = "AlterConfigs on the cluster",
+     .arguments = kDeleteQuotasArguments,
+     .result = kChangedQuotasResult,
+     .handle = deleteQuotas},
+    {.name = "quotas.check",
+     .path = "/quotas/check",
+     .summary = "Show which quotas apply to a client.",
+     .needs = "DescribeConfigs on the cluster",
+     .arguments = kCheckQuotasArguments,
+     .result = kCheckQuotasResult,
+     .handle = checkQuotas},
+};
+
+}  // namespace
+
+std::span<const Route> quotaRoutes() { return kQuotaRoutes; }
+
+}  // namespace mq::api

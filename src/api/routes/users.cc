@@ -1,0 +1,128 @@
+// The routes of SCRAM users. No response, message or log line has a password, a salt or a hash.
+#include "admin/users.h"
+
+#include "api/common_fields.h"
+#include "api/routes/tables.h"
+
+namespace mq::api {
+namespace {
+
+constexpr Type kMechanismType = oneOf("SCRAM-SHA-256|SCRAM-SHA-512");
+constexpr Field kUserArgument = field("user", text(1, kNameBytesMax), "The name of the user.");
+constexpr Field kPasswordArgument = field("password", text(1, 4096), "One line of text. The broker stores a hash.");
+constexpr Field kIterationsArgument =
+    optional("iterations", integer(security::kScramIterationsMin, security::kScramIterationsMax),
+             "PBKDF2 iterations. A credential keeps its number, and a new one has 4096.");
+
+constexpr Field kCredentialFields[] = {
+    field("mechanism", kMechanismType, "The SASL mechanism. PLAIN and HTTP logins work with either."),
+    field("iterations", integer(), "PBKDF2 iterations."),
+};
+constexpr Field kCredentialsResult =
+    field("credentials", listOf(object("Credential", kCredentialFields)), "One for each mechanism.");
+constexpr Field kUserFields[] = {kUserArgument, kCredentialsResult};
+
+constexpr Field kListUsersArguments[] = {kContainsArgument, kLimitArgument, kAfterArgument};
+constexpr Field kListUsersResult[] = {
+    field("items", listOf(object("User", kUserFields)), "The users, by name."),
+    kTotalResult,
+    kNextResult,
+};
+constexpr Field kAddUserArguments[] = {
+    kUserArgument,
+    kPasswordArgument,
+    optional("mechanisms", listOf(kMechanismType, 1, 2), "The user's mechanisms. The default is both."),
+    kIterationsArgument,
+    kDryRunArgument,
+};
+constexpr Field kSetPasswordArguments[] = {
+    kUserArgument,
+    kPasswordArgument,
+    optional("mechanisms", listOf(kMechanismType, 1, 2), "Mechanisms to add to those that the user has."),
+    kIterationsArgument,
+    kDryRunArgument,
+};
+constexpr Field kPasswordResult[] = {kUserArgument, kCredentialsResult, kDryRunResult};
+constexpr Field kDeleteUserArguments[] = {kUserArgument, kDryRunArgument};
+constexpr Field kDeleteUserResult[] = {kUserArgument, kDryRunResult};
+
+Json userJson(std::string_view name, const std::map<int8_t, int32_t>& iterations) {
+  Json credentials = Json::array();
+  for (const security::ScramMechanism& mechanism : security::kScramMechanisms)
+    if (const auto stored = iterations.find(mechanism.id); stored != iterations.end())
+      credentials.push_back({{"mechanism", mechanism.name}, {"iterations", stored->second}});
+  return {{"user", name}, {"credentials", std::move(credentials)}};
+}
+
+Reply listUsers(Call& call) {
+  auto users = admin::describeUsers(call.context, call.principal, {});
+  if (!users) co_return users.failure();
+  std::erase_if(*users, [&](const admin::UserDescription& user) { return !isListed(call, user.name); });
+  Json result;
+  const auto keyOf = [](const admin::UserDescription& user) { return bytesKey(user.name); };
+  for (const admin::UserDescription& user : pageOf(call, *users, keyOf, result))
+    result["items"].push_back(userJson(user.name, *user.iterations));
+  co_return result;
+}
+
+Reply storePassword(Call& call, bool isNewUser) {
+  const std::string user(security::withoutUserPrefix(call.text("user")));
+  admin::NewPassword change{.user = user, .password = call.text("password"), .isNewUser = isNewUser};
+  if (call.has("iterations")) change.iterations = call.integer32("iterations");
+  for (const Json& name : call.arguments.value("mechanisms", Json::array()))
+    change.mechanisms.insert(security::findScramMechanism(name.get<std::string>())->id);
+  const auto stored = co_await admin::setPassword(call.context, call.principal, std::move(change), call.isDryRun());
+  if (!stored) co_return stored.failure();
+  Json result = userJson(user, *stored);
+  result["dry_run"] = call.isDryRun();
+  co_return result;
+}
+
+Reply removeUser(Call& call) {
+  const std::string user(security::withoutUserPrefix(call.text("user")));
+  const Result<void> done = co_await admin::deleteUser(call.context, call.principal, user, call.isDryRun());
+  if (!done) co_return done.failure();
+  const Json result = {{"user", user}, {"dry_run", call.isDryRun()}};
+  co_return result;
+}
+
+constexpr Route kUserRoutes[] = {
+    {.name = "users.list",
+     .path = "/users",
+     .summary = "List the users who log in with a password.",
+     .needs = "Describe on the cluster",
+     .arguments = kListUsersArguments,
+     .result = kListUsersResult,
+     .handle = listUsers},
+    {.name = "users.add",
+     .method = Method::post,
+     .path = "/users",
+     .summary = "Create a user, who has no rights until an ACL grants some.",
+     .needs = "Alter on the cluster",
+     .arguments = kAddUserArguments,
+     .result = kPasswordResult,
+     .status = 201,
+     .handle = [](Call& call) { return storePassword(call, true); }},
+    {.name = "users.password",
+     .method = Method::put,
+     .path = "/users/{user}/password",
+     .summary = "Change the password for all of a user's mechanisms; open Kafka connections stay logged in.",
+     .needs = "Alter on the cluster",
+     .arguments = kSetPasswordArguments,
+     .result = kPasswordResult,
+     .handle = [](Call& call) { return storePassword(call, false); }},
+    {.name = "users.delete",
+     .method = Method::remove,
+     .path = "/users/{user}",
+     .summary = "Delete a user; its ACLs and quotas stay.",
+     .needs = "Alter on the cluster",
+     .arguments = kDeleteUserArguments,
+     .result = kDeleteUserResult,
+     .handle = removeUser},
+};
+
+}  // namespace
+
+std::span<const Route> userRoutes() { return kUserRoutes; }
+
+}  // namespace mq::api
