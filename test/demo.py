@@ -39,7 +39,7 @@ def pick_port(wanted):
     while not (is_free(port) and is_free(port + 1)):
         port += 2
         if port > wanted + 200:
-            sys.exit("dev: no free port near 9092")
+            sys.exit(f"dev: no free port near {wanted}")
     if port != wanted:
         say(f"port {wanted} is in use; using port {port}")
     return port
@@ -56,12 +56,16 @@ def digest(data):
 
 class Nodes:
     """1: a node alone, in mq-data/; more: a cluster, in mq-cluster/n1, n2, ..."""
+    scheme = "http"
 
     def __init__(self, count, settings):
         self.settings = settings
         self.ports = [pick_port(9092)]
         while len(self.ports) < count:
             self.ports.append(pick_port(self.ports[-1] + 10))
+        self.http_ports = [pick_port(9644)]
+        while len(self.http_ports) < count:
+            self.http_ports.append(pick_port(self.http_ports[-1] + 10))
         self.data = DATA if count == 1 else ROOT / "mq-cluster"
         self.running = {}
         for number in range(1, count + 1):
@@ -71,9 +75,12 @@ class Nodes:
     def brokers(self):
         return ",".join(f"127.0.0.1:{port}" for port in self.ports)
 
+    def flags(self, number):
+        return [f"--http-listen=127.0.0.1:{self.http_ports[number - 1]}", "--set=http.api.enable=true", *self.settings]
+
     def start(self, number):
         port = self.ports[number - 1]
-        command = [MQ, "serve", "--listen", f"127.0.0.1:{port}", "--peer-listen", f"127.0.0.1:{port + 1}", *self.settings]
+        command = [MQ, "serve", "--listen", f"127.0.0.1:{port}", "--peer-listen", f"127.0.0.1:{port + 1}", *self.flags(number)]
         if len(self.ports) == 1:
             command += ["--data-dir", DATA]
         else:
@@ -132,6 +139,8 @@ def main():
             show_failover(nodes)
         if options.tiered:
             show_tiering(nodes)
+        url = f"{nodes.scheme}://127.0.0.1:{nodes.http_ports[0]}"
+        say(f"\nThe console is at {url}/console/, and the JSON API at {url} (build/mq help api).")
         if once:
             say(f"\nStopping. The data stays in {place}.")
         else:

@@ -12,6 +12,7 @@ FILES = ROOT / "mq-secure"
 
 class SecureNodes(Nodes):
     """Each run makes a new cluster in mq-secure/. Its profile is kept there too, so the user's own profiles stay as they are."""
+    scheme = "https"
 
     def start(self, number):
         if not self.running:
@@ -19,9 +20,9 @@ class SecureNodes(Nodes):
             shutil.rmtree(FILES, ignore_errors=True)
             os.environ["XDG_CONFIG_HOME"] = str(FILES / "config")
             run(f"mq security init -d {FILES.name} {self.brokers.replace(',', ' ')}", check=True)
+        command = [MQ, "serve", "--config", FILES / f"node-{number}/mq.toml", "--set=http.tls=true", *self.flags(number)]
         with open(FILES / f"node-{number}.log", "ab") as log:
-            self.running[number] = subprocess.Popen([MQ, "serve", "--config", FILES / f"node-{number}/mq.toml", *self.settings],
-                                                    stdin=subprocess.DEVNULL, stderr=log, start_new_session=True)
+            self.running[number] = subprocess.Popen(command, stdin=subprocess.DEVNULL, stderr=log, start_new_session=True)
 
 
 def refused(command):
@@ -58,4 +59,5 @@ def show_security(nodes):
 What to try next:
   build/mq topic list --command-config {FILES.name}/admin.properties
   kcat -F {FILES.name}/admin.conf -L
+  curl --cacert {FILES.name}/ca.pem -u "$(cat {FILES.name}/node-1/first-admin)" https://127.0.0.1:{nodes.http_ports[0]}/topics
   build/mq help security""")

@@ -3,6 +3,7 @@
 #include "api/history/event_store.h"
 #include "api/service.h"
 #include "broker/module.h"
+#include "config/http_api.h"
 #include "kafka/server.h"
 
 namespace mq::broker {
@@ -26,6 +27,12 @@ class ApiModule final : public Module {
 
   Co<void> build() override {
     node_.peerHandlers.callApi = [this](peer::ApiCall call) -> kj::Promise<Result<std::string>> {
+      if (lacksLogin(call)) {
+        return Result<std::string>(failure(
+            Error::clusterAuthorizationFailed,
+            "Broker {} needs a login on every listener, and the broker that forwarded this request asked for none.",
+            node_.id));
+      }
       if (node_.api != nullptr) return node_.api->answerPeer(std::move(call));
       return Result<std::string>(failure(Error::brokerNotAvailable, "Broker {} is starting or stopping.", node_.id));
     };
@@ -69,6 +76,14 @@ class ApiModule final : public Module {
   }
 
  private:
+  // A broker without logins must not open the data of one that has them. A broker's own calls have no client host.
+  bool lacksLogin(const peer::ApiCall& call) const {
+    if (call.principal != security::kAnonymous || call.host.empty()) return false;
+    return std::ranges::all_of(node_.settings.listeners, [this](const config::Endpoint& endpoint) {
+      return config::needsLogin(node_.settings.security.listener(endpoint.listenerName()));
+    });
+  }
+
   Co<void> startClientHistory() {
     std::vector<security::IncidentLog*> logs;
     logs.reserve(node_.servers.size());

@@ -21,6 +21,7 @@
 #include "cli/output.h"
 #include "cli/small_files.h"
 #include "config/broker_settings.h"
+#include "config/http_api.h"
 #include "plugin/loader.h"
 #include "runtime/process.h"
 #include "runtime/tasks.h"
@@ -119,8 +120,27 @@ Co<void> extendStartTimeout(Shard& shard) {
   }
 }
 
-config::BrokerConfig loadConfig(const Arguments& arguments, const std::string& temporary,
-                                std::vector<config::Given>& lowered) {
+// The configuration with the API that --dev adds at `address`. None if the given settings rule that out: --dev never
+// opens the API beyond loopback, and never makes a start fail.
+std::optional<config::BrokerConfig> withDevApi(config::StartInput input, const config::BrokerConfig& given,
+                                               const char* address) {
+  const config::BrokerSettings& settings = given.settings();
+  if (!given.isSet("http.api.enable")) input.flags.push_back({"http.api.enable", "true", "--dev"});
+  if (!given.isSet("http.listen")) input.flags.push_back({"http.listen", address, "--dev"});
+  auto loaded = config::BrokerConfig::load(input);
+  if (!loaded || !settings.roles.broker || !loaded->settings().security.httpApi.isEnabled) return std::nullopt;
+  const std::vector<config::Endpoint>& http = loaded->settings().httpListen;
+  if (http.empty() || !config::isLoopback(http.front().address.host)) return std::nullopt;
+  return std::move(*loaded);
+}
+
+struct ServeConfig {
+  config::BrokerConfig config;
+  std::vector<config::Given> lowered;
+  std::optional<config::BrokerConfig> ifPortTaken;  // --dev: the same with any free port for HTTP
+};
+
+ServeConfig loadConfig(const Arguments& arguments, const std::string& temporary) {
   config::StartInput input;
   if (auto path = arguments.text("config")) {
     input.tomlPath = *path;
@@ -151,11 +171,16 @@ config::BrokerConfig loadConfig(const Arguments& arguments, const std::string& t
     }
     input.flags.push_back({set.substr(0, equals), set.substr(equals + 1), "--set"});
   }
-  config::BrokerConfig loaded = loadOrComplain(input);
-  lowered = budgetsWithinLimits(loaded);
-  if (lowered.empty()) return loaded;
-  input.flags.insert(input.flags.end(), lowered.begin(), lowered.end());
-  return loadOrComplain(input);
+  ServeConfig loaded{.config = loadOrComplain(input)};
+  loaded.lowered = budgetsWithinLimits(loaded.config);
+  input.flags.insert(input.flags.end(), loaded.lowered.begin(), loaded.lowered.end());
+  if (!loaded.lowered.empty()) loaded.config = loadOrComplain(input);
+  if (arguments.has("dev")) {
+    loaded.ifPortTaken = withDevApi(input, loaded.config, "127.0.0.1:0");
+    loaded.config =
+        withDevApi(input, loaded.config, "127.0.0.1:9644").value_or(loaded.ifPortTaken.value_or(loaded.config));
+  }
+  return loaded;
 }
 
 LogLevel levelOf(config::LogDetail detail) {
@@ -177,15 +202,13 @@ LogStyle styleOf(config::LogFormat format) {
   return LogStyle::byTerminal;
 }
 
-bool isLoopback(const std::string& host) { return host == "localhost" || host == "::1" || host.starts_with("127."); }
-
 std::string joined(const std::vector<std::string>& items) {
   std::string text;
   for (const std::string& item : items) text += (text.empty() ? "" : ", ") + item;
   return text;
 }
 
-// What a person sees when it serves: at most eight lines on a terminal, one JSON object otherwise.
+// What a person sees when it serves: a few lines on a terminal, one JSON object otherwise.
 class Announcement {
  public:
   Announcement(const config::BrokerSettings& settings, std::string directory, bool isThrownAway)
@@ -211,6 +234,9 @@ class Announcement {
     if (address.starts_with("[::]:")) address = "[::1]" + address.substr(4);
     return address;
   }
+  std::string httpUrl(const broker::Serving& serving, std::string_view path) const {
+    return fmt::format("{}://{}{}", settings_.security.httpTls ? "https" : "http", serving.http, path);
+  }
   static std::string advertisedText(const broker::Serving& serving) {
     std::vector<std::string> items;
     for (const std::string& item : serving.advertised)
@@ -229,13 +255,15 @@ class Announcement {
     out += fmt::format("data       {} ({}{}{})\n", directory_, state,
                        serving.wasClean || serving.newDirectory ? "" : ", recovered",
                        isThrownAway_ ? "; --dev: deleted on exit" : "");
-    std::string http = serving.http.empty() ? "" : fmt::format("; http://{}/metrics", serving.http);
+    std::string http = serving.http.empty() ? "" : "; " + httpUrl(serving, "/metrics");
     if (!isBroker) {
       out += fmt::format("listening  {} for the other nodes{}\nready in {} ms\n", serving.peers, http, milliseconds);
       return out;
     }
     out += fmt::format("listening  {}; clients are sent to {}{}\n", joined(serving.listening), advertisedText(serving),
                        http);
+    if (serving.hasApi)
+      out += fmt::format("console    {}; for the API, see mq-api(7)\n", httpUrl(serving, "/console/"));
     out += durability() == "fsync" ? "durability fsync: acknowledged records are synced to disk\n"
                                    : "durability page-cache: acknowledged records can be lost in a power failure\n";
     if (serving.offlinePartitions > 0)
@@ -268,6 +296,8 @@ class Announcement {
     list(serving.plugins);
     out += "],\"http\":";
     serving.http.empty() ? void(out += "null") : appendJsonBytes(out, asBytes(serving.http));
+    out += ",\"console\":";
+    serving.hasApi ? appendJsonBytes(out, asBytes(httpUrl(serving, "/console/"))) : void(out += "null");
     out += ",\"peers\":";
     serving.peers.empty() ? void(out += "null") : appendJsonBytes(out, asBytes(serving.peers));
     out += fmt::format(",\"roles\":[{}{}{}]", settings_.roles.broker ? "\"broker\"" : "",
@@ -299,14 +329,26 @@ std::shared_ptr<plugin::PluginSet> loadNodePlugins(const config::BrokerConfig& c
   return *plugins;
 }
 
+// A failure that the port has not caused repeats in the second attempt.
+broker::Node buildNode(Shard& first, broker::NodeOptions options,
+                       const std::optional<config::BrokerConfig>& ifPortTaken) {
+  try {
+    return {first, options};
+  } catch (const kj::Exception&) {
+    if (!ifPortTaken) throw;
+  }
+  options.config = *ifPortTaken;
+  return {first, std::move(options)};
+}
+
 int runServe(const Arguments& arguments) {
   auto begin = std::chrono::steady_clock::now();
   std::optional<TemporaryDirectory> temporary;
   if (arguments.has("dev") && !arguments.has("check-config") && !arguments.has("print-config"))
     temporary.emplace("mq-dev");
   raiseDescriptorLimit();
-  std::vector<config::Given> lowered;
-  config::BrokerConfig loaded = loadConfig(arguments, temporary ? temporary->path() : ".", lowered);
+  const ServeConfig start = loadConfig(arguments, temporary ? temporary->path() : ".");
+  const config::BrokerConfig& loaded = start.config;
   if (arguments.has("print-config") || arguments.has("check-config")) {
     for (const std::string& notice : loaded.notices()) complain(notice);
   }
@@ -328,7 +370,7 @@ int runServe(const Arguments& arguments) {
   bool isThrownAway = temporary && directory == temporary->path();  // --dev with a --data-dir keeps that one
   auto log = stderrLogger(levelOf(settings.logDetail), styleOf(settings.logFormat));
   for (const std::string& notice : loaded.notices()) log->warning("config-notice", "{}", notice);
-  for (const config::Given& given : lowered)
+  for (const config::Given& given : start.lowered)
     log->info("budget-lowered", "{} is lowered to {} because of {}", given.name, given.value, given.where);
   std::vector<std::string> open;
   for (const auto* listeners : {&settings.listeners, &settings.httpListen}) {
@@ -337,7 +379,7 @@ int runServe(const Arguments& arguments) {
       const config::ListenerSecurity own = settings.security.listener(listener.listenerName());
       const bool checksCertificates = own.usesTls() && own.tls.clientAuth == config::ClientAuth::required;
       if (isForClients && (!settings.roles.broker || own.usesSasl() || checksCertificates)) continue;
-      if (!isLoopback(listener.address.host)) open.push_back(listener.toString());
+      if (!config::isLoopback(listener.address.host)) open.push_back(listener.toString());
     }
   }
   if (!open.empty())
@@ -350,7 +392,7 @@ int runServe(const Arguments& arguments) {
   world.run([&](Shard& first) -> Co<void> {
     std::string stopped;        // why it ends, when it is not a signal
     KJ_DEFER(plugins->stop());  // also after a stop that timed out: the pools end only when their calls have
-    broker::Node node(first, {loaded, directory, MQ_VERSION, processUsage, plugins});
+    broker::Node node = buildNode(first, {loaded, directory, MQ_VERSION, processUsage, plugins}, start.ifPortTaken);
     first.spawn(systemd::feedWatchdog(first));
     systemd::notify(settings.controllers.empty() ? "STATUS=starting" : "STATUS=waiting for a quorum of controllers");
     kj::Promise<void> extending = extendStartTimeout(first).eagerlyEvaluate(nullptr);
@@ -444,14 +486,15 @@ Command serveCommand() {
                      .help = "address to listen on for other nodes (default 127.0.0.1:9093)"},
                     {.name = "http-listen",
                      .value = "HOST:PORT",
-                     .help = "address for liveness, readiness and metrics (default off)"},
+                     .help = "address for liveness, readiness and metrics, and for the API if it is on (default off)"},
                     {.name = "controllers",
                      .value = "ID@HOST:PORT,...",
                      .help = "the controllers of the cluster (default this node)"},
                     {.name = "check-config", .help = "validate the settings and exit"},
                     {.name = "print-config", .help = "print each setting with its source and exit"},
                     {.name = "dev",
-                     .help = "use a temporary directory that is deleted on exit, and create topics on first use"}},
+                     .help = "use a temporary directory that is deleted on exit, create topics on first use, and serve "
+                             "the API and the console on 127.0.0.1:9644"}},
           .examples = {{"mq serve", "a durable node on 127.0.0.1:9092"},
                        {"mq serve --dev --listen 127.0.0.1:19092", "a temporary node for experiments"},
                        {"mq serve --listen 0.0.0.0:9092 --advertise broker.example.org:9092",

@@ -1,9 +1,8 @@
 #include "http/site_guard.h"
 
-#include <arpa/inet.h>
-
 #include "base/escape.h"
 #include "config/text.h"
+#include "runtime/certificates.h"
 
 namespace mq::http {
 namespace {
@@ -13,11 +12,6 @@ std::string hostOfAuthority(const std::string& authority) {
   const bool hasPort = authority.contains(':') && !authority.ends_with(']');
   const Result<Address> address = Address::parse(hasPort ? authority : authority + ":80");
   return address ? address->host : "";
-}
-
-bool isIpAddress(const std::string& host) {
-  in6_addr parsed{};
-  return inet_pton(host.contains(':') ? AF_INET6 : AF_INET, host.c_str(), &parsed) == 1;
 }
 
 std::unexpected<Problem> forbidden(std::string_view header, std::string_view value, std::string hint) {

@@ -274,6 +274,7 @@ def test_users_quotas_and_plugins():
         sh.follow(f"echo secret-two | mq user add u --password-stdin {at}", 6)
         sh.follow("mq plugin info absent", 5)
         sh.follow("mq tier restore", 2)
+        sh.follow("mq serve --check-config --http-listen 0.0.0.0:9644 --set http.api.enable=true", 2)
         build = sh.run("mq plugin new sample", 0)[1].splitlines()[-1]
         pasted.append(build)  # plugin_test.py builds such a plugin against the installed header
         refusal = sh.run(f"mq serve --dev --listen 127.0.0.1:{free_port()} --set sasl.enabled.mechanisms=PLAIN "

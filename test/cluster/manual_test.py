@@ -65,6 +65,10 @@ def test_running_a_cluster():
     run_session(page_lines("cluster"))
 
 
+def test_the_api():
+    run_session(page_lines("api"))
+
+
 def test_upgrading():
     with Node() as node, Shell(node.address) as sh:
         lines = page_lines("upgrading")

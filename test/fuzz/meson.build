@@ -10,6 +10,7 @@ fuzz_targets = [
   ['sasl_fuzz', [security_dep]],
   ['token_fuzz', [security_dep]],
   ['frame_fuzz', [kafka_dep]],
+  ['api_request_fuzz', [api_dep, http_dep]],
   ['wire_request_fuzz', [wire_dep]],
   ['storage_files_fuzz', [storage_dep]],
   ['storage_log_fuzz', [storage_dep]],

@@ -55,6 +55,21 @@ def check_service(machine):
     assert "ready in" in machine("mq debug bundle -o - | tar xzO mq-bundle/log.txt")
 
 
+def serves_api(machine):
+    request = r"GET /session HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n"
+    return "200 OK" in machine(f"(exec 3<>/dev/tcp/127.0.0.1/9644 && printf '{request}' >&3 && cat <&3) || true")
+
+
+def upgrade_keeps_the_api_off(machine):
+    """Released packages had mq.toml as a conffile. dpkg would replace that file, because nobody has edited it."""
+    machine("""dpkg-deb -R /mq_*.deb /old; sed -i 's/^Version: .*/&~1/' /old/DEBIAN/control; mkdir -p /old/etc/mq
+               grep -v '^http' /old/usr/share/mq/mq.toml > /old/etc/mq/mq.toml; echo /etc/mq/mq.toml > /old/DEBIAN/conffiles
+               dpkg-deb -Znone -b /old /old.deb; systemctl reset-failed; dpkg -i /old.deb; dpkg -i /mq_*.deb
+               cmp /old/etc/mq/mq.toml /etc/mq/mq.toml""")
+    assert unit(machine, "ActiveState") == "active" and not serves_api(machine)
+    machine("dpkg --purge mq; test ! -e /etc/mq")
+
+
 def check_plugins(machine, prefix):
     """The service has loaded the shipped plugins, the S3 store finds libcurl, and the interface is installed."""
     assert [json.loads(line)["name"] for line in machine("mq plugin list -J").splitlines()] == ["retention-consumed", "tiered-storage"]
@@ -96,9 +111,11 @@ def test_the_deb_and_then_the_tarball():
     with Machine(scratch / "root") as machine:
         install_as_the_readme_says(machine)
         check_service(machine)
+        assert serves_api(machine)
         check_plugins(machine, "/usr")
         check_watchdog(machine)
         upgrade_remove_purge(machine)
+        upgrade_keeps_the_api_off(machine)
         shutil.copy(tarball, machine.root)
         machine(f"""userdel mq; systemctl reset-failed; tar xf {tarball.name} -C /usr/local --strip-components=1
                     apt-get satisfy -y "$(cat /usr/local/share/doc/mq/libraries)"

@@ -12,11 +12,14 @@
 
 namespace {
 
-bool fresh(const std::string& path, const std::string& content) {
-  std::ifstream in(path, std::ios::binary);
+std::string contentOf(const std::string& path) {
   std::stringstream held;
-  held << in.rdbuf();
-  if (in && held.str() == content) return true;
+  held << std::ifstream(path, std::ios::binary).rdbuf();
+  return held.str();
+}
+
+bool fresh(const std::string& path, const std::string& content) {
+  if (contentOf(path) == content) return true;
   const char* update = std::getenv("MQ_UPDATE_GOLDEN");
   if (update != nullptr && std::string(update) == "1") {
     std::ofstream out(path, std::ios::binary);
@@ -41,6 +44,7 @@ int main(int argc, char** argv) {
   bool good = fresh(root + "/etc/mq.toml", mq::config::exampleToml());
   auto pages = mq::cli::manualPages();
   pages["mq.toml.5.scd"] = mq::config::manualScdoc();
+  pages["mq-api.7.scd"] = mq::cli::withApiRoutes(contentOf(root + "/man/mq-api.7.scd"));
   for (const auto& [name, content] : pages) good = fresh(root + "/man/" + name, content) && good;
   for (const auto& entry : std::filesystem::directory_iterator(root + "/man")) {
     std::string name = entry.path().filename();

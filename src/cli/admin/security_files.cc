@@ -108,8 +108,14 @@ peer.listen = "{peerListen}"
 peer.tls = "require"
 peer.ssl.keystore.location = {peer}
 peer.ssl.truststore.location = {peerAuthority}
+
+# These lines turn on the JSON API and the console, with TLS and the same logins. Each node of a host needs its own port.
+# http.listen = "{httpListen}"
+# http.tls = true
+# http.api.enable = true
 )",
                       fmt::arg("listen", Address{bindHost, node.port}.toString()),
+                      fmt::arg("httpListen", Address{bindHost, 9644}.toString()),
                       fmt::arg("advertised", Address{node.host, node.port}.toString()),
                       fmt::arg("server", path("server.pem")), fmt::arg("authority", path("ca.pem")),
                       fmt::arg("admin", input.admin), fmt::arg("adminFile", path("first-admin")),

@@ -12,6 +12,7 @@ namespace {
 struct EmbeddedPage {
   std::string_view name, source;
 };
+#pragma GCC diagnostic ignored "-Woverlength-strings"  // mq-api(7) is longer than the standard's minimum of 64 KiB
 constexpr EmbeddedPage kEmbeddedPages[] = {
 #include "cli/help/guide_pages.inc"
 };

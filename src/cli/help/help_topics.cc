@@ -95,7 +95,8 @@ const std::vector<Command>& helpTopics() {
                   "copy share/mq/mq.toml to /etc/mq, run systemd-sysusers, and enable the service.",
        .positionals = {{"/etc/mq/mq.toml",
                         "the configuration, which upgrades keep. Validate it with 'mq config lint', and restart the "
-                        "service to apply it"},
+                        "service to apply it. A new install copies it from /usr/share/mq/mq.toml, which lists every "
+                        "setting and turns on the API and the console at 127.0.0.1:9644"},
                        {"/var/lib/mq",
                         "the data directory, and the only writable path. For another data.dir, add ReadWritePaths= "
                         "with systemctl edit"},

@@ -5,10 +5,8 @@
 #include "cli/help/help_text.h"
 
 namespace mq::cli {
-namespace {
 
-// scdoc takes these for markup.
-std::string escaped(std::string_view text) {
+std::string scdocText(std::string_view text) {
   std::string out = text.starts_with('-') || text.starts_with('.') ? "\\" : "";
   for (char c : text) {
     if (c == '*' || c == '_' || c == '\\' || c == '<' || c == '[' || c == '#' || c == '`') out += '\\';
@@ -16,6 +14,8 @@ std::string escaped(std::string_view text) {
   }
   return out;
 }
+
+namespace {
 
 std::string pageName(std::string_view path) {
   std::string name = path.empty() ? "mq" : fmt::format("mq-{}", path);
@@ -27,7 +27,7 @@ std::string paragraphs(std::string_view text) {
   std::string out;
   while (!text.empty()) {
     size_t end = std::min(text.find('\n'), text.size());
-    out += escaped(text.substr(0, end)) + "\n";
+    out += scdocText(text.substr(0, end)) + "\n";
     text.remove_prefix(std::min(end + 1, text.size()));
   }
   return out;
@@ -36,18 +36,18 @@ std::string paragraphs(std::string_view text) {
 std::string flagTerm(const Flag& flag) {
   std::string term;
   for (char c : flag.shortNames) term += fmt::format("*-{}*, ", c);
-  term += fmt::format("*--{}*", escaped(flag.name));
+  term += fmt::format("*--{}*", scdocText(flag.name));
   for (std::string_view rest = flag.aliases; !rest.empty();) {
     size_t end = std::min(rest.find(' '), rest.size());
-    term += fmt::format(", *--{}*", escaped(rest.substr(0, end)));
+    term += fmt::format(", *--{}*", scdocText(rest.substr(0, end)));
     rest.remove_prefix(std::min(end + 1, rest.size()));
   }
-  if (!flag.value.empty()) term += " " + escaped(flag.value);
+  if (!flag.value.empty()) term += " " + scdocText(flag.value);
   return term;
 }
 
 std::string entry(const Command& command, int chapter) {
-  return fmt::format("*{}*({})\n\t{}.\n\n", pageName(command.path), chapter, escaped(command.summary));
+  return fmt::format("*{}*({})\n\t{}.\n\n", pageName(command.path), chapter, scdocText(command.summary));
 }
 
 std::string listed(std::string_view path) {
@@ -59,7 +59,7 @@ std::string listed(std::string_view path) {
 std::string terms(const Command& command) {
   std::string out;
   for (const Positional& p : command.positionals)
-    out += fmt::format("\n_{}_\n\t{}\n", escaped(p.name), escaped(p.help));
+    out += fmt::format("\n_{}_\n\t{}\n", scdocText(p.name), scdocText(p.help));
   return out;
 }
 
@@ -68,12 +68,12 @@ std::string pageOf(const Command& command, int chapter) {
   std::string name = pageName(command.path);
   std::string summary(command.summary);
   summary[0] = static_cast<char>(std::tolower(static_cast<unsigned char>(summary[0])));
-  std::string page = fmt::format("{}({})\n\n# NAME\n\n{} - {}\n", name, chapter, name, escaped(summary));
+  std::string page = fmt::format("{}({})\n\n# NAME\n\n{} - {}\n", name, chapter, name, scdocText(summary));
   if (command.run != nullptr) {
     page += fmt::format("\n# SYNOPSIS\n\n*mq {}*", command.path);
     if (!command.flags.empty()) page += " \\[options]";
     for (const Positional& p : command.positionals) {
-      std::string word = fmt::format("_{}_{}", escaped(p.name), p.repeats ? "..." : "");
+      std::string word = fmt::format("_{}_{}", scdocText(p.name), p.repeats ? "..." : "");
       page += p.required ? " " + word : fmt::format(" \\[{}]", word);
     }
     page += "\n";
@@ -85,13 +85,13 @@ std::string pageOf(const Command& command, int chapter) {
     page += "\n# OPTIONS\n";
     for (const Flag& flag : command.flags) {
       page +=
-          fmt::format("\n{}\n\t{}{}\n", flagTerm(flag), escaped(flag.help), flag.repeats ? " (may be repeated)" : "");
+          fmt::format("\n{}\n\t{}{}\n", flagTerm(flag), scdocText(flag.help), flag.repeats ? " (may be repeated)" : "");
     }
   }
   if (!command.examples.empty()) {
     page += "\n# EXAMPLES\n";
     for (const auto& [line, what] : command.examples)
-      page += fmt::format("\n*{}*\n\t{}\n", escaped(line), escaped(what));
+      page += fmt::format("\n*{}*\n\t{}\n", scdocText(line), scdocText(what));
   }
   std::string also = "*mq*(1)";
   if (size_t space = command.path.rfind(' '); space != std::string_view::npos)
