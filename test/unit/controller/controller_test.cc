@@ -6,6 +6,7 @@
 
 #include <kj/debug.h>
 
+#include "../seeds.h"
 #include "metadata/print.h"
 #include "sim_world.h"
 
@@ -247,7 +248,7 @@ TEST_CASE("Producer ids are never handed out twice, whatever happens in between"
 }
 
 TEST_CASE("Crashes at random moments: what was answered is there, names are unique, counts add up") {
-  for (uint64_t seed = 1; seed <= 15; ++seed) {
+  for (uint64_t seed = 1; seed <= seedsToRun(15); ++seed) {
     CAPTURE(seed);
     Machine machine(seed);
     Prng random(seed);

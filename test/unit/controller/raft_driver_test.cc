@@ -7,6 +7,7 @@
 #include <cstdlib>
 #include <map>
 
+#include "../seeds.h"
 #include "peer/raft_links.h"
 #include "peer/server.h"
 #include "raft/membership.h"
@@ -361,8 +362,7 @@ TEST_CASE("RaftDriver: quorums under kill, power cuts and cut networks keep what
   const char* only = std::getenv("MQ_SEED");
   size_t acknowledged = 0, installed = 0;
   const uint64_t first = only == nullptr ? 1 : std::strtoull(only, nullptr, 10);
-  // A sanitizer build is 25 times slower. The release build runs every seed.
-  const uint64_t seeds = __has_feature(address_sanitizer) ? 10 : 25;
+  const uint64_t seeds = seedsToRun(25);
   for (uint64_t seed = first; seed <= (only == nullptr ? seeds : first); ++seed) {
     INFO("repeat with MQ_SEED=", seed);
     Prng random(seed);
@@ -422,6 +422,7 @@ TEST_CASE("RaftDriver: quorums under kill, power cuts and cut networks keep what
     });
     acknowledged += quorum.acknowledged.size();
   }
-  if (only == nullptr) CHECK(acknowledged > 40 * seeds);
-  if (only == nullptr) CHECK(installed > seeds * 2 / 5);
+  if (only != nullptr || !kRunsAllSeeds) return;
+  CHECK(acknowledged > 40 * seeds);
+  CHECK(installed > seeds * 2 / 5);
 }

@@ -7,6 +7,7 @@
 
 #include <kj/debug.h>
 
+#include "../seeds.h"
 #include "base/crc32c.h"
 #include "sim_disk.h"
 
@@ -687,7 +688,7 @@ TEST_CASE("Power cut at every disk operation of a life: acknowledged entries and
 }
 
 TEST_CASE("Random lives with power cuts, kills, full disks and crashes while recovering") {
-  for (uint64_t seed = 1; seed <= 60; ++seed) {
+  for (uint64_t seed = 1; seed <= seedsToRun(60); ++seed) {
     CAPTURE(seed);
     Rig rig(seed);
     Prng random(seed * 77);

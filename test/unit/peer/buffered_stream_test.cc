@@ -9,6 +9,7 @@
 #include <deque>
 #include <functional>
 
+#include "../seeds.h"
 #include "base/random.h"
 
 using namespace mq;
@@ -75,7 +76,7 @@ TEST_CASE("BufferedStream: what is written in one turn is one write") {
 }
 
 TEST_CASE("BufferedStream: any sizes keep their order, and the end comes last") {
-  for (uint64_t seed = 1; seed <= 200; ++seed) {
+  for (uint64_t seed = 1; seed <= seedsToRun(200); ++seed) {
     INFO("seed ", seed);
     Loop loop;
     Prng random(seed);
@@ -108,7 +109,7 @@ TEST_CASE("BufferedStream: any sizes keep their order, and the end comes last") 
 }
 
 TEST_CASE("BufferedStream: reads give the bytes in order, at least as many as asked, with few reads below") {
-  for (uint64_t seed = 1; seed <= 200; ++seed) {
+  for (uint64_t seed = 1; seed <= seedsToRun(200); ++seed) {
     INFO("seed ", seed);
     Loop loop;
     Prng random(seed);

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "../seeds.h"
 #include "peer/replication_links.h"
 #include "peer/server.h"
 #include "runtime/uv/node.h"
@@ -238,7 +239,7 @@ TEST_CASE("Replication: bytes of the leader's files arrive as they are, from mem
 }
 
 TEST_CASE("Replication: a connection that ends while its leader reads from the disk") {
-  for (uint64_t seed = 1; seed <= 30; ++seed) {
+  for (uint64_t seed = 1; seed <= seedsToRun(30); ++seed) {
     Site site(seed);
     site.first.options().read = {20ms, 50ms};
     site.led[0].answer = [&](const replica::FollowRequest&) {

@@ -13,6 +13,7 @@
 #include <map>
 #include <set>
 
+#include "../seeds.h"
 #include "base/random.h"
 #include "log_fixture.h"
 #include "record/batch.h"
@@ -436,7 +437,7 @@ TEST_CASE("compaction: hundreds of lives with kills, power cuts and disks that s
   uint64_t cleans = 0, missing = 0, unfinished = 0;
   const char* only = std::getenv("MQ_SEED");
   const char* count = std::getenv("MQ_SEEDS");
-  const uint64_t seeds = count != nullptr ? std::strtoull(count, nullptr, 10) : 60;
+  const uint64_t seeds = count != nullptr ? std::strtoull(count, nullptr, 10) : seedsToRun(60);
   for (uint64_t seed = 1; seed <= seeds; ++seed) {
     if (only != nullptr && seed != std::strtoull(only, nullptr, 10)) continue;
     INFO("repeat with MQ_SEED=", seed);
@@ -446,7 +447,7 @@ TEST_CASE("compaction: hundreds of lives with kills, power cuts and disks that s
     missing += driver.missing;
     unfinished += driver.unfinished;
   }
-  if (only != nullptr) return;
+  if (only != nullptr || !kRunsAllSeeds) return;
   CHECK(cleans > 100);
   CHECK(missing > 1000);
   CHECK(unfinished > 0);

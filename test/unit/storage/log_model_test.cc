@@ -12,6 +12,7 @@
 #include <memory>
 #include <set>
 
+#include "../seeds.h"
 #include "base/random.h"
 #include "log_fixture.h"
 #include "record/batch.h"
@@ -500,7 +501,7 @@ class Driver {
 TEST_CASE("Log: hundreds of lives with crashes, power cuts and full disks agree with a naive model") {
   int64_t appended = 0;
   const char* only = std::getenv("MQ_SEED");
-  const uint64_t seeds = 100;
+  const uint64_t seeds = seedsToRun(100);
   for (uint64_t seed = 1; seed <= seeds; ++seed) {
     if (only != nullptr && seed != std::strtoull(only, nullptr, 10)) continue;
     INFO("repeat with MQ_SEED=", seed);
@@ -514,7 +515,7 @@ TEST_CASE("Log: hundreds of lives with crashes, power cuts and full disks agree 
 // What a start has counted may sit in the page cache only: bytes, and the names of files that are younger than the
 // mark.
 TEST_CASE("Log: what a start after kill -9 has counted survives a power cut right behind it") {
-  for (uint64_t seed = 1; seed <= 40; ++seed) {
+  for (uint64_t seed = 1; seed <= seedsToRun(40); ++seed) {
     INFO("seed ", seed);
     sim::SimWorld world({.seed = seed});
     sim::SimNode& node = world.addNode();
