@@ -36,6 +36,14 @@ inline constexpr Field kNextResult = field("next", text().orNull(), "Pass it as 
 inline constexpr Field kUnavailableResult =
     field("unavailable_brokers", listOf(integer()), "The brokers that did not answer. Their part is missing.");
 
+// The value of `unavailable_brokers` for the replies of Call::askBrokers().
+inline Json failedBrokers(const std::vector<BrokerReply>& replies) {
+  Json brokers = Json::array();
+  for (const BrokerReply& reply : replies)
+    if (!reply.result) brokers.push_back(reply.broker.value());
+  return brokers;
+}
+
 // Whether the name passes the argument `contains`.
 inline bool isListed(const Call& call, std::string_view name) {
   return !call.has("contains") || name.find(call.text("contains")) != std::string_view::npos;

@@ -1,4 +1,5 @@
 api_sources = files(
+  'broker_survey.cc',
   'call.cc',
   'explain/client.cc',
   'explain/client_evidence.cc',
@@ -10,10 +11,22 @@ api_sources = files(
   'history/event_search.cc',
   'history/event_store.cc',
   'json.cc',
+  'metadata_change.cc',
   'partition_offsets.cc',
   'placement.cc',
   'quota_charge.cc',
+  'replica_moves.cc',
   'routes.cc',
+  'routes/brokers.cc',
+  'routes/cluster.cc',
+  'routes/health.cc',
+  'routes/leaders.cc',
+  'routes/partitions.cc',
+  'routes/plugins.cc',
+  'routes/reassignments.cc',
+  'routes/settings.cc',
+  'routes/tiers.cc',
+  'routes/topics.cc',
   'routes/session.cc',
   'routes/acls.cc',
   'routes/clients.cc',
@@ -21,6 +34,7 @@ api_sources = files(
   'routes/users.cc',
   'schema.cc',
   'service.cc',
+  'topic_lookup.cc',
 )
 api_uses = [admin_dep, json_dep]
 # Building JSON inlines much code that no hot path runs, so this folder is optimized for size.

@@ -1,7 +1,7 @@
 #include "api/placement.h"
 
 #include "admin/coordinators.h"
-#include "admin/lookup.h"
+#include "api/topic_lookup.h"
 #include "base/escape.h"
 
 namespace mq::api {
@@ -11,13 +11,10 @@ Result<NodeId> leaderOf(admin::Context& context, const security::Principal& prin
   const auto name = arguments.at("topic").get<std::string>();
   const auto index = arguments.at("partition").get<int32_t>();
   const auto topic = admin::findTopic(context, principal, admin::Operation::describe, name);
-  if (topic.errorCode() == Error::unknownTopicOrPartition)
-    return failure(Error::unknownTopicOrPartition, "The topic {} does not exist.", quoteShort(name));
+  if (topic.errorCode() == Error::unknownTopicOrPartition) return unknownTopic(name);
   if (!topic) return topic.failure();
   const metadata::Partition* partition = (*topic)->partition(index);
-  if (partition == nullptr)
-    return failure(Error::unknownTopicOrPartition, "The topic {} has no partition {}. Its last partition is {}.",
-                   quoteShort(name), index, (*topic)->partitionCount() - 1);
+  if (partition == nullptr) return unknownPartition(**topic, index);
   if (partition->leader == kNoNode)
     return failure(Error::leaderNotAvailable, "The partition {}:{} has no leader.", name, index);
   return partition->leader;

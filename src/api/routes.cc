@@ -11,20 +11,18 @@ std::span<const Route* const> routes() {
   static const std::vector<const Route*> kAll = [] {
     const std::vector<std::span<const Route>> tables = {
         // The cluster.
+        clusterRoutes(), healthRoutes(), brokerRoutes(), leaderRoutes(), reassignmentRoutes(), tierRoutes(),
+        pluginRoutes(), brokerSurveyRoutes(), metadataChangeRoutes(),
 
         // Topics.
-        partitionOffsetRoutes(),
+        topicRoutes(), partitionRoutes(), settingsRoutes(), partitionOffsetRoutes(),
 
         // Records.
 
         // Groups and transactions.
 
         // Security.
-        sessionRoutes(),
-        userRoutes(),
-        aclRoutes(),
-        quotaRoutes(),
-        clientRoutes(),
+        sessionRoutes(), userRoutes(), aclRoutes(), quotaRoutes(), clientRoutes(),
 
         // Monitoring and explanations.
     };

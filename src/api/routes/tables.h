@@ -7,8 +7,20 @@
 namespace mq::api {
 
 // The cluster.
+std::span<const Route> clusterRoutes();
+std::span<const Route> healthRoutes();
+std::span<const Route> brokerRoutes();
+std::span<const Route> leaderRoutes();
+std::span<const Route> reassignmentRoutes();
+std::span<const Route> tierRoutes();
+std::span<const Route> pluginRoutes();
+std::span<const Route> brokerSurveyRoutes();
+std::span<const Route> metadataChangeRoutes();
 
 // Topics.
+std::span<const Route> topicRoutes();
+std::span<const Route> partitionRoutes();
+std::span<const Route> settingsRoutes();
 std::span<const Route> partitionOffsetRoutes();
 
 // Records.

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <future>
 
+#include "admin/quorum_loss.h"
 #include "admin/topic_order.h"
 #include "cli/client/cluster_admin.h"
 #include "cli/client/config_admin.h"
@@ -100,18 +101,6 @@ void surveyBroker(NodeFacts& node, ClientOptions options, SurveyDepth depth) {
   std::ignore = errorMessageOf([&] { requestSettingsToCompare(client, node); });
 }
 
-// Set if every reachable broker knows that it has no quorum. DescribeQuorum would only time out then.
-std::optional<std::string> reportedQuorumLoss(const Facts& facts) {
-  std::optional<std::string> reason;
-  for (const NodeFacts& node : facts.nodes) {
-    if (node.unreachable) continue;
-    auto lost = std::ranges::find(node.conditions, admin::kNoQuorumCondition, &metrics::Condition::name);
-    if (lost == node.conditions.end() || lost->items.empty()) return std::nullopt;
-    if (!reason) reason = lost->items.front();
-  }
-  return reason;
-}
-
 void requestMinInSync(Client& client, std::span<TopicFacts> topics) {
   wire::DescribeConfigsRequest request;
   for (const TopicFacts& topic : topics) {
@@ -162,7 +151,7 @@ void surveyBrokers(const ClientOptions& options, SurveyDepth depth, Facts& facts
 }
 
 void surveyQuorum(const ClientOptions& options, Facts& facts) try {
-  facts.noQuorum = reportedQuorumLoss(facts);
+  facts.noQuorum = admin::reportedQuorumLoss(facts);
   if (facts.noQuorum) return;
   // The active controller responds only after a majority has confirmed it, so this notices a loss that no broker knows
   // of yet. The client is its own, since the response may come late or never.

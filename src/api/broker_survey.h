@@ -1,0 +1,32 @@
+// Asks brokers for what only they know about themselves. A part that the principal may not see is left out.
+#pragma once
+#include <optional>
+#include <vector>
+
+#include "admin/cluster.h"
+#include "admin/diagnosis.h"
+#include "api/route.h"
+
+namespace mq::api {
+
+// The version and the supported features always come.
+struct SurveyParts {
+  bool conditions = false;
+  bool disk = false;
+  bool settings = false;  // those that `mq doctor` compares
+};
+
+struct SurveyedBroker {
+  admin::NodeFacts facts;  // with what the metadata says, also if the broker did not answer
+  std::optional<admin::DiskSummary> disk;
+  bool hasAnswered = false;
+};
+
+// The broker must be registered. A fenced one is not asked.
+Co<SurveyedBroker> surveyBroker(Call& call, NodeId id, SurveyParts parts);
+// All registered brokers at once, by id.
+Co<std::vector<SurveyedBroker>> surveyBrokers(Call& call, SurveyParts parts);
+
+Json silentBrokers(std::span<const SurveyedBroker> brokers);  // for `unavailable_brokers`
+
+}  // namespace mq::api

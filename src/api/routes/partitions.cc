@@ -1,0 +1,376 @@
+// The partitions of a topic: their replicas and offsets, the offsets of a time, and trimming.
+#include "admin/partitions.h"
+
+#include <map>
+#include <numeric>
+
+#include "api/cluster_access.h"
+#include "api/common_fields.h"
+#include "api/partition_offsets.h"
+#include "api/routes/tables.h"
+#include "api/topic_lookup.h"
+
+namespace mq::api {
+namespace {
+
+constexpr std::string_view kFindTimeRoute = "partitions.leader-find-time";
+constexpr std::string_view kTrimRoute = "partitions.leader-trim";
+constexpr Duration kLeaderWorkWithin = 10s;  // a search in tiered storage, or a deletion on all replicas
+
+std::vector<int32_t> indexesOf(const metadata::Topic& topic) {
+  std::vector<int32_t> indexes(topic.partitions.size());
+  std::iota(indexes.begin(), indexes.end(), 0);
+  return indexes;
+}
+
+std::vector<int32_t> pageOfIndexes(const Call& call, const metadata::Topic& topic, Json& result) {
+  const std::vector<int32_t> all = indexesOf(topic);
+  const auto page = pageOf(call, all, numberKey, result);
+  return {page.begin(), page.end()};
+}
+
+Co<GatheredOffsets> offsetsInTopic(Call& call, const metadata::Topic& topic, const std::vector<int32_t>& indexes) {
+  std::vector<TopicPartition> names;
+  names.reserve(indexes.size());
+  for (const int32_t index : indexes) names.push_back({topic.name, index});
+  return gatherOffsets(call.service, std::move(names));
+}
+
+// --- replicas and offsets
+
+Json partitionRow(const metadata::Topic& topic, int32_t index, const std::optional<PartitionOffsets>& offsets,
+                  bool mayShowBytes) {
+  const metadata::Partition& partition = *topic.partition(index);
+  Json row = Json::object();
+  row["partition"] = index;
+  row["leader"] = nodeOrNull(partition.leader);
+  row["epoch"] = partition.leaderEpoch.value();
+  row["replicas"] = nodeList(partition.replicas);
+  row["in_sync"] = nodeList(partition.isr);
+  row["eligible"] = nodeList(partition.eligibleLeaders);
+  row["adding"] = nodeList(partition.adding);
+  row["removing"] = nodeList(partition.removing);
+  row["start"] = offsets ? Json(offsets->start) : Json();
+  row["last_stable"] = offsets ? Json(offsets->lastStable) : Json();
+  row["end"] = offsets ? Json(offsets->highWatermark) : Json();
+  row["records"] = offsets ? Json(offsets->highWatermark - offsets->start) : Json();
+  row["bytes"] = offsets && mayShowBytes ? Json(offsets->bytes) : Json();
+  return row;
+}
+
+Reply getPartitions(Call& call) {
+  const auto topic = describableTopic(call, call.text("topic"));
+  if (!topic) co_return topic.failure();
+  Json result = Json::object();
+  const std::vector<int32_t> page = pageOfIndexes(call, **topic, result);
+  const GatheredOffsets gathered = co_await offsetsInTopic(call, **topic, page);
+  const bool mayShowBytes = isAllowedOnCluster(call, admin::Operation::describe);
+  for (size_t i = 0; i < page.size(); ++i)
+    result["items"].push_back(partitionRow(**topic, page[i], gathered.partitions[i], mayShowBytes));
+  result["unavailable_brokers"] = nodeList(gathered.unavailableBrokers);
+  co_return std::move(result);
+}
+
+Reply getPartition(Call& call) {
+  const auto topic = describableTopic(call, call.text("topic"));
+  if (!topic) co_return topic.failure();
+  const int32_t index = call.integer32("partition");
+  if ((*topic)->partition(index) == nullptr) co_return unknownPartition(**topic, index);
+  const std::vector<int32_t> indexes(1, index);
+  const GatheredOffsets gathered = co_await offsetsInTopic(call, **topic, indexes);
+  co_return partitionRow(**topic, index, gathered.partitions[0], isAllowedOnCluster(call, admin::Operation::describe));
+}
+
+// --- work at the leaders
+//
+// The arguments of both internal routes are `topic` and `partitions`, a list of [partition, time or offset]. Their
+// result is `partitions`, with an object for each: what was found, or `error` and `message`.
+
+using PartitionValues = std::map<int32_t, int64_t>;
+
+template <class T, class ToJson>
+Json leaderReply(const std::vector<Result<T>>& results, ToJson toJson) {
+  Json reply = Json::object();
+  Json& rows = reply["partitions"] = Json::array();
+  for (const Result<T>& result : results) {
+    Json& row = rows.emplace_back(Json::object());
+    if (result) {
+      toJson(*result, row);
+      continue;
+    }
+    row["error"] = static_cast<int16_t>(result.errorCode());
+    row["message"] = result.failure().message;
+  }
+  return reply;
+}
+
+Reply findTimeAtLeader(Call& call) {
+  std::vector<admin::OffsetQuery> queries;
+  for (const auto& [index, time] : call.at("partitions").get<PartitionValues>())
+    queries.push_back({.partition = index, .timestamp = time});
+  const auto found = co_await admin::findOffsets(call.context, call.principal, call.text("topic"), std::move(queries),
+                                                 static_cast<int32_t>(kLeaderWorkWithin / 1ms));
+  co_return leaderReply(found, [](const replica::FoundOffset& record, Json& row) {
+    row["offset"] = record.offset.value();
+    row["timestamp_ms"] = record.timestamp.value();
+  });
+}
+
+Reply trimAtLeader(Call& call) {
+  std::vector<admin::RecordDeletion> deletions;
+  for (const auto& [index, before] : call.at("partitions").get<PartitionValues>())
+    deletions.push_back({index, Offset(before)});
+  const auto starts = co_await admin::deleteRecords(call.context, call.principal, call.text("topic"),
+                                                    std::move(deletions), kLeaderWorkWithin);
+  co_return leaderReply(starts, [](Offset start, Json& row) { row["start"] = start.value(); });
+}
+
+struct LeaderAnswers {
+  std::map<int32_t, Result<Json>> partitions;
+  std::vector<NodeId> unavailableBrokers;
+};
+
+Result<Json> answerAt(const Result<Json>& reply, size_t position) {
+  if (!reply) return reply.failure();
+  const Json& row = reply->at("partitions").at(position);
+  if (!row.contains("error")) return row;
+  const auto error = static_cast<Error>(row.at("error").get<int16_t>());
+  const auto& message = row.at("message").get_ref<const std::string&>();
+  return Failure(error, message.empty() ? std::string(meaningOf(error)) : message);
+}
+
+// One call for each leader. Every partition of `values` must have one.
+Co<LeaderAnswers> askLeaders(Call& call, std::string_view route, metadata::TopicRef topic, PartitionValues values) {
+  std::map<NodeId, PartitionValues> byLeader;
+  for (const auto& [index, value] : values) byLeader[topic->partition(index)->leader][index] = value;
+  std::vector<kj::Promise<Result<Json>>> pending;
+  pending.reserve(byLeader.size());
+  for (const auto& [leader, led] : byLeader) {
+    Json arguments = Json::object();
+    arguments["topic"] = topic->name;
+    arguments["partitions"] = led;
+    pending.push_back(call.askBroker(leader, route, std::move(arguments), kLeaderWorkWithin + kBrokerTimeout));
+  }
+  LeaderAnswers answers;
+  auto next = pending.begin();
+  for (const auto& asked : byLeader) {
+    const Result<Json> reply = co_await *next++;
+    if (!reply) answers.unavailableBrokers.push_back(asked.first);
+    size_t position = 0;
+    for (const auto& led : asked.second) answers.partitions.emplace(led.first, answerAt(reply, position++));
+  }
+  co_return std::move(answers);
+}
+
+// --- the offsets of a time
+
+struct TimedOffset {
+  int64_t offset = 0;
+  std::optional<int64_t> timestamp;  // none: no record is that new, and the offset is the end
+};
+
+// `ends` must have been gathered before the search. A record that arrives in between is then at or after the offset.
+Result<TimedOffset> timedOffsetOf(const Result<Json>& answer, const PartitionOffsets& ends) {
+  if (!answer) return answer.failure();
+  const auto offset = answer->at("offset").get<int64_t>();
+  if (offset < 0) return TimedOffset{ends.highWatermark, std::nullopt};
+  return TimedOffset{offset, answer->at("timestamp_ms").get<int64_t>()};
+}
+
+Reply getOffsetsOfTime(Call& call) {
+  const auto topic = describableTopic(call, call.text("topic"));
+  if (!topic) co_return topic.failure();
+  Json result = Json::object();
+  const std::vector<int32_t> page = pageOfIndexes(call, **topic, result);
+  const GatheredOffsets gathered = co_await offsetsInTopic(call, **topic, page);
+  PartitionValues times;
+  for (size_t i = 0; i < page.size(); ++i)
+    if (gathered.partitions[i]) times[page[i]] = call.integer("time_ms");
+  LeaderAnswers answers = co_await askLeaders(call, kFindTimeRoute, *topic, times);
+
+  for (size_t i = 0; i < page.size(); ++i) {
+    Result<TimedOffset> found = failure(Error::leaderNotAvailable, "No leader reported the partition's offsets.");
+    if (gathered.partitions[i]) found = timedOffsetOf(answers.partitions.at(page[i]), *gathered.partitions[i]);
+    Json& row = result["items"].emplace_back(Json::object());
+    row["partition"] = page[i];
+    row["offset"] = found ? Json(found->offset) : Json();
+    row["timestamp_ms"] = found ? orNull(found->timestamp) : Json();
+    row["problem"] = found ? Json() : Json(found.failure().message);
+  }
+  std::vector<NodeId>& unavailable = answers.unavailableBrokers;
+  unavailable.insert(unavailable.end(), gathered.unavailableBrokers.begin(), gathered.unavailableBrokers.end());
+  result["unavailable_brokers"] = nodeList(unavailable);
+  co_return std::move(result);
+}
+
+// --- trimming
+
+using OffsetsByIndex = std::map<int32_t, PartitionOffsets>;
+
+Co<Result<OffsetsByIndex>> offsetsToTrim(Call& call, metadata::TopicRef topic) {
+  const auto indexes = call.has("partitions") ? call.at("partitions").get<std::vector<int32_t>>() : indexesOf(*topic);
+  for (const int32_t index : indexes)
+    if (topic->partition(index) == nullptr) co_return unknownPartition(*topic, index);
+  const GatheredOffsets gathered = co_await offsetsInTopic(call, *topic, indexes);
+  OffsetsByIndex offsets;
+  for (size_t i = 0; i < indexes.size(); ++i) {
+    if (!gathered.partitions[i])
+      co_return failure(Error::leaderNotAvailable, "No leader reported the offsets of {}:{}. Nothing was deleted.",
+                        topic->name, indexes[i]);
+    offsets[indexes[i]] = *gathered.partitions[i];
+  }
+  co_return offsets;
+}
+
+Co<Result<PartitionValues>> startsAtTime(Call& call, metadata::TopicRef topic, const OffsetsByIndex& offsets) {
+  PartitionValues starts;
+  for (const auto& partition : offsets) starts[partition.first] = call.integer("before_ms");
+  const LeaderAnswers answers = co_await askLeaders(call, kFindTimeRoute, topic, starts);
+  for (auto& [index, start] : starts) {
+    const Result<TimedOffset> found = timedOffsetOf(answers.partitions.at(index), offsets.at(index));
+    if (!found)
+      co_return failure(found.errorCode(), "Nothing was deleted, because the search in {}:{} failed: {}", topic->name,
+                        index, found.failure().message);
+    start = std::max(found->offset, offsets.at(index).start);
+  }
+  co_return starts;
+}
+
+Co<Result<PartitionValues>> wantedStarts(Call& call, metadata::TopicRef topic, const OffsetsByIndex& offsets) {
+  if (call.has("before_ms")) co_return co_await startsAtTime(call, topic, offsets);
+  PartitionValues starts;
+  for (const auto& [index, now] : offsets) {
+    const int64_t start =
+        call.has("before_offset") ? call.integer("before_offset") : now.highWatermark - call.integer("keep_records");
+    if (start > now.highWatermark)
+      co_return failure(Error::offsetOutOfRange, "{}:{} ends at offset {}, which is before {}. Nothing was deleted.",
+                        topic->name, index, now.highWatermark, start);
+    starts[index] = std::max(start, now.start);
+  }
+  co_return starts;
+}
+
+Reply postTrim(Call& call) {
+  const auto topic = admin::previewRecordDeletion(call.context, call.principal, call.text("topic"));
+  if (topic.errorCode() == Error::unknownTopicOrPartition) co_return unknownTopic(call.text("topic"));
+  if (!topic) co_return topic.failure();
+  if (call.has("before_offset") + call.has("before_ms") + call.has("keep_records") != 1)
+    co_return failure(Error::invalidRequest, "Give exactly one of 'before_offset', 'before_ms' and 'keep_records'.");
+  const auto offsets = co_await offsetsToTrim(call, *topic);
+  if (!offsets) co_return offsets.failure();
+  const auto starts = co_await wantedStarts(call, *topic, *offsets);
+  if (!starts) co_return starts.failure();
+
+  Json result = Json::object();
+  PartitionValues moved;
+  int64_t records = 0;
+  for (const auto& [index, start] : *starts) {
+    const int64_t oldStart = offsets->at(index).start;
+    if (start > oldStart) moved[index] = start;
+    records += start - oldStart;
+    Json& row = result["partitions"].emplace_back(Json::object());
+    row["partition"] = index;
+    row["old_start"] = oldStart;
+    row["new_start"] = start;
+  }
+  result["records"] = records;
+  result["dry_run"] = call.isDryRun();
+  if (call.isDryRun()) co_return std::move(result);
+
+  const LeaderAnswers answers = co_await askLeaders(call, kTrimRoute, *topic, std::move(moved));
+  for (const auto& [index, answer] : answers.partitions) {
+    if (!answer)
+      co_return failure(answer.errorCode(), "Some partitions may have been trimmed, but {}:{} failed: {}",
+                        (*topic)->name, index, answer.failure().message);
+  }
+  co_return std::move(result);
+}
+
+// --- the table
+
+constexpr Field kIndexResult = field("partition", integer(0), "The number of the partition.");
+constexpr Field kPartitionRow[] = {
+    kIndexResult,
+    field("leader", integer(0).orNull(), "The broker that leads; null while the partition is offline."),
+    field("epoch", integer(), "The leader epoch, which grows with each new leader."),
+    field("replicas", listOf(integer()), "The brokers that hold a replica. The first is the preferred leader."),
+    field("in_sync", listOf(integer()), "The in-sync replicas."),
+    field("eligible", listOf(integer()), "The replicas that are out of sync but hold all committed records."),
+    field("adding", listOf(integer()), "The replicas that a reassignment adds."),
+    field("removing", listOf(integer()), "The replicas that a reassignment removes."),
+    field("start", integer().orNull(), "The first offset. All offsets are null if no leader reported them."),
+    field("last_stable", integer().orNull(), "The end for read_committed consumers."),
+    field("end", integer().orNull(), "The high watermark: the offset after the last committed record."),
+    field("records", integer().orNull(), "The end minus the start."),
+    field("bytes", integer(0).orNull(), "The size of the leader's local log. Needs Describe on the cluster."),
+};
+constexpr Field kPartitionListArguments[] = {kTopicArgument, kLimitArgument, kAfterArgument};
+constexpr Field kPartitionListResult[] = {
+    field("items", listOf(object("Partition", kPartitionRow)), "The partitions, by number."), kTotalResult, kNextResult,
+    kUnavailableResult};
+constexpr Field kOnePartitionArguments[] = {kTopicArgument, kPartitionArgument};
+
+constexpr Field kTimedOffsetRow[] = {
+    kIndexResult,
+    field("offset", integer().orNull(), "The first record at or after the time, or the end if there is none."),
+    field("timestamp_ms", integer().orNull(), "The timestamp of that record; null at the end."),
+    field("problem", text().orNull(), "Why the offset is null."),
+};
+constexpr Field kTimedOffsetArguments[] = {kTopicArgument,
+                                           field("time_ms", integer(0), "The time, in milliseconds since the epoch."),
+                                           kLimitArgument, kAfterArgument};
+constexpr Field kTimedOffsetResult[] = {field("items", listOf(object(kTimedOffsetRow)), "The partitions, by number."),
+                                        kTotalResult, kNextResult, kUnavailableResult};
+
+constexpr Field kTrimArguments[] = {
+    kTopicArgument,
+    optional("partitions", listOf(integer(0, INT32_MAX), 1, 10'000), "The partitions to trim. The default is all."),
+    optional("before_offset", integer(0), "The first offset to keep. Give this field or one of the next two."),
+    optional("before_ms", integer(0), "Keep the first record at or after this time, and all that follow it."),
+    optional("keep_records", integer(0), "Keep this many offsets at the end of each partition; 0 empties them."),
+    kDryRunArgument,
+};
+constexpr Field kTrimmedRow[] = {kIndexResult, field("old_start", integer(), "The first offset before the request."),
+                                 field("new_start", integer(), "The first offset afterwards.")};
+constexpr Field kTrimResult[] = {field("partitions", listOf(object(kTrimmedRow)), "The partitions, by number."),
+                                 field("records", integer(0), "How many offsets were deleted in all."), kDryRunResult};
+
+constexpr Route kPartitionRoutes[] = {
+    {.name = "topics.partitions",
+     .path = "/topics/{topic}/partitions",
+     .summary = "List the partitions of a topic with their replicas and offsets.",
+     .needs = "Describe on the topic",
+     .arguments = kPartitionListArguments,
+     .result = kPartitionListResult,
+     .handle = getPartitions},
+    {.name = "topics.partition",
+     .path = "/topics/{topic}/partitions/{partition}",
+     .summary = "Show the replicas and offsets of one partition.",
+     .needs = "Describe on the topic",
+     .arguments = kOnePartitionArguments,
+     .result = kPartitionRow,
+     .handle = getPartition},
+    {.name = "topics.offsets",
+     .path = "/topics/{topic}/offsets",
+     .summary = "Find the offset of a time in each partition.",
+     .needs = "Describe on the topic",
+     .arguments = kTimedOffsetArguments,
+     .result = kTimedOffsetResult,
+     .handle = getOffsetsOfTime},
+    {.name = "topics.trim",
+     .method = Method::post,
+     .path = "/topics/{topic}/trim",
+     .summary = "Delete the oldest records of a topic, or all of them.",
+     .needs = "Delete on the topic",
+     .arguments = kTrimArguments,
+     .result = kTrimResult,
+     .handle = postTrim},
+    {.name = kFindTimeRoute, .handle = findTimeAtLeader},
+    {.name = kTrimRoute, .method = Method::post, .handle = trimAtLeader},
+};
+
+}  // namespace
+
+std::span<const Route> partitionRoutes() { return kPartitionRoutes; }
+
+}  // namespace mq::api

@@ -1,0 +1,304 @@
+// Lists, plans, starts and cancels reassignments.
+#include "admin/reassignments.h"
+
+#include <set>
+
+#include "admin/topic_order.h"
+#include "api/cluster_access.h"
+#include "api/common_fields.h"
+#include "api/metadata_change.h"
+#include "api/replica_moves.h"
+#include "api/routes/tables.h"
+#include "api/topic_lookup.h"
+
+namespace mq::api {
+namespace {
+
+constexpr std::string_view kReplicaSizesRoute = "reassignments.replica-sizes";
+
+// --- progress
+
+// For `partitions`, a list of [topic, partition], `bytes` has the size of this broker's replica of each, or -1.
+Reply answerReplicaSizes(Call& call) {
+  if (const auto allowed = authorizeOnCluster(call, admin::Operation::describe); !allowed) co_return allowed.failure();
+  std::vector<kj::Promise<int64_t>> pending;
+  for (const Json& name : call.at("partitions")) {
+    const metadata::TopicRef topic = call.context.image().topic(name.at(0).get_ref<const std::string&>());
+    const TopicIdPartition id{topic ? topic->id : TopicId(), name.at(1).get<int32_t>()};
+    pending.push_back(admin::atOwner(call.context, id, [id](replica::Partitions& partitions) -> kj::Promise<int64_t> {
+      const replica::Partition* partition = partitions.find(id);
+      return partition != nullptr ? static_cast<int64_t>(partition->sizeBytes()) : int64_t{-1};
+    }));
+  }
+  Json result = Json::object();
+  Json& sizes = result["bytes"] = Json::array();
+  for (auto& size : pending) {
+    const int64_t bytes = co_await size;
+    sizes.push_back(bytes);
+  }
+  co_return std::move(result);
+}
+
+// The smallest replica among `brokers` of the partition at that position; nullopt if one of them is unknown.
+std::optional<int64_t> smallestReplica(const std::vector<BrokerReply>& replies, const std::vector<NodeId>& brokers,
+                                       size_t position) {
+  std::optional<int64_t> smallest;
+  for (const NodeId broker : brokers) {
+    const auto reply = std::ranges::find(replies, broker, &BrokerReply::broker);
+    if (reply == replies.end() || !reply->result) return std::nullopt;
+    const auto bytes = reply->result->at("bytes").at(position).get<int64_t>();
+    if (bytes < 0) return std::nullopt;
+    smallest = std::min(smallest.value_or(bytes), bytes);
+  }
+  return smallest;
+}
+
+std::string movingKey(const admin::Reassignment& move) {
+  const TopicPartition& name = move.partition;
+  // Internal topics come last, and a blank sorts before every character of a topic's name.
+  return fmt::format("{}{} {}", admin::isInternal(name.topic) ? "~" : "", name.topic, numberKey(name.partition));
+}
+
+Reply getReassignments(Call& call) {
+  auto moving = co_await admin::listReassignments(call.context, call.principal, std::nullopt);
+  if (!moving) co_return moving.failure();
+  admin::moveInternalLast(*moving, [](const auto& move) { return admin::isInternal(move.partition.topic); });
+  Json result = Json::object();
+  const auto page = pageOf(call, *moving, movingKey, result);
+  std::vector<BrokerReply> replies;
+  if (!page.empty()) {
+    Json arguments = Json::object();
+    for (const admin::Reassignment& move : page)
+      arguments["partitions"].push_back(Json::array({move.partition.topic, move.partition.partition}));
+    replies = co_await call.askBrokers(kReplicaSizesRoute, std::move(arguments));
+  }
+  for (size_t i = 0; i < page.size(); ++i) {
+    const metadata::Partition& state = *page[i].state;
+    Json& row = result["items"].emplace_back(Json::object());
+    row["topic"] = page[i].partition.topic;
+    row["partition"] = page[i].partition.partition;
+    row["replicas"] = nodeList(state.replicas);
+    row["adding"] = nodeList(state.adding);
+    row["removing"] = nodeList(state.removing);
+    row["in_sync"] = nodeList(state.isr);
+    row["bytes"] = orNull(smallestReplica(replies, {state.leader}, i));
+    row["copied_bytes"] = orNull(smallestReplica(replies, state.adding, i));
+  }
+  result["unavailable_brokers"] = failedBrokers(replies);
+  co_return std::move(result);
+}
+
+// --- plans
+
+Result<admin::PlanWish> planWishOf(Call& call) {
+  admin::PlanWish wish;
+  if (call.has("away")) wish.away = call.at("away").get<std::set<int32_t>>();
+  if (call.has("to")) wish.to = call.at("to").get<std::set<int32_t>>();
+  if (call.has("replicas")) wish.replicas = static_cast<size_t>(call.integer("replicas"));
+  wish.balance = call.flag("balance") || wish.to || (wish.away.empty() && !wish.replicas);
+  for (const int32_t id : wish.to.value_or(std::set<int32_t>())) {
+    const metadata::Broker* broker = call.context.image().broker(NodeId(id));
+    if (broker == nullptr || !broker->mayHold())
+      return failure(Error::invalidReplicaAssignment, "Broker {} in 'to' is not online.", id);
+  }
+  if (!call.has("topics")) return wish;
+  wish.chosen.emplace();
+  for (const std::string& name : call.at("topics").get<std::set<std::string>>()) {
+    const auto topic = describableTopic(call, name);
+    if (!topic) return topic.failure();
+    for (int32_t index = 0; index < (*topic)->partitionCount(); ++index) wish.chosen->insert({name, index});
+  }
+  return wish;
+}
+
+Json plannedRows(const admin::Assignment& changes) {
+  Json rows = Json::array();
+  for (const auto& [name, replicas] : changes) {
+    Json& row = rows.emplace_back(Json::object());
+    row["topic"] = name.topic;
+    row["partition"] = name.partition;
+    row["replicas"] = replicas;
+  }
+  return rows;
+}
+
+Reply getPlan(Call& call) {
+  if (const auto allowed = authorizeOnCluster(call, admin::Operation::describe); !allowed) co_return allowed.failure();
+  auto wish = planWishOf(call);
+  if (!wish) co_return wish.failure();
+  auto plan = co_await planMoves(call, describableTopics(call), std::move(*wish), DrainedBrokers::used);
+  if (!plan) co_return plan.failure();
+  auto print = [changes = std::move(plan->changes)] { return plannedRows(changes); };
+  Json rows = co_await call.context.shard().run(Pool::compute, std::move(print));
+  Json result = Json::object();
+  result["partitions"] = std::move(rows);
+  result["summary"] = std::move(plan->summary);
+  co_return std::move(result);
+}
+
+// --- changes
+
+Co<Result<void>> setThrottle(Call& call) {
+  if (!call.arguments.contains("throttle")) co_return Result<void>();
+  std::optional<std::string> rate;
+  if (call.has("throttle")) rate = std::to_string(call.integer("throttle"));
+  std::vector<config::Alteration> changes;
+  changes.push_back(alterationOf("leader.replication.throttled.rate", rate));
+  changes.push_back(alterationOf("follower.replication.throttled.rate", rate));
+  const metadata::ConfigResource allBrokers{metadata::ResourceType::broker, ""};
+  co_return co_await changeSettings(call, allBrokers, std::move(changes));
+}
+
+Reply carryOut(Call& call, MovePlan plan) {
+  const std::vector<ReplicaMove> moves = movesOf(plan.changes);
+  Result<void> done = co_await checkMoves(call, moves);
+  if (done) done = co_await setThrottle(call);
+  if (done) done = co_await startMoves(call, moves);
+  if (!done) co_return done.failure();
+  Json result = Json::object();
+  result["summary"] = std::move(plan.summary);
+  result["dry_run"] = call.isDryRun();
+  co_return std::move(result);
+}
+
+Reply postReassignments(Call& call) {
+  if (const auto allowed = authorizeOnCluster(call, admin::Operation::alter); !allowed) co_return allowed.failure();
+  admin::Assignment wanted;
+  for (const Json& row : call.at("partitions")) {
+    const TopicPartition name{row.at("topic").get<std::string>(), row.at("partition").get<int32_t>()};
+    if (!wanted.emplace(name, row.at("replicas").get<admin::Replicas>()).second)
+      co_return failure(Error::invalidRequest, "Partition {} of the topic {} is listed twice.", name.partition,
+                        quoteShort(name.topic));
+  }
+  MovePlan plan = co_await summarizeMoves(call, std::move(wanted));
+  co_return co_await carryOut(call, std::move(plan));
+}
+
+Reply postBalance(Call& call) {
+  if (const auto allowed = authorizeOnCluster(call, admin::Operation::alter); !allowed) co_return allowed.failure();
+  admin::PlanWish wish;
+  wish.balance = true;
+  auto plan = co_await planMoves(call, allTopics(call.context.image()), std::move(wish), DrainedBrokers::avoided);
+  if (!plan) co_return plan.failure();
+  co_return co_await carryOut(call, std::move(*plan));
+}
+
+Reply postCancel(Call& call) {
+  if (const auto allowed = authorizeOnCluster(call, admin::Operation::alter); !allowed) co_return allowed.failure();
+  if (call.has("partitions") == call.flag("all"))
+    co_return failure(Error::invalidRequest, "Give either 'partitions' or 'all'.");
+  std::optional<std::vector<TopicPartition>> named;
+  if (call.has("partitions")) {
+    auto chosen = chosenPartitions(call);
+    if (!chosen) co_return chosen.failure();
+    named = std::move(*chosen);
+  }
+  const auto moving = co_await admin::listReassignments(call.context, call.principal, std::move(named));
+  if (!moving) co_return moving.failure();
+  std::vector<ReplicaMove> moves;
+  for (const admin::Reassignment& move : *moving) moves.push_back({move.partition, std::nullopt});
+  Result<void> done = co_await checkMoves(call, moves);
+  if (done) done = co_await startMoves(call, moves);
+  if (!done) co_return done.failure();
+  Json result = Json::object();
+  result["cancelled"] = moves.size();
+  result["dry_run"] = call.isDryRun();
+  co_return std::move(result);
+}
+
+// --- the table
+
+constexpr Type kBrokerIds = listOf(integer(0, INT32_MAX), 1, 1000);
+
+constexpr Field kReassignmentRow[] = {
+    kTopicArgument,
+    kPartitionArgument,
+    field("replicas", listOf(integer()), "The old and the new replicas."),
+    field("adding", listOf(integer()), "The new replicas. The reassignment ends when they are in sync."),
+    field("removing", listOf(integer()), "The replicas that are removed then."),
+    field("in_sync", listOf(integer()), "The in-sync replicas."),
+    field("bytes", integer(0).orNull(), "The size of the leader's local log."),
+    field("copied_bytes", integer(0).orNull(), "The size of the smallest new replica."),
+};
+constexpr Field kReassignmentListArguments[] = {kLimitArgument, kAfterArgument};
+constexpr Field kReassignmentListResult[] = {
+    field("items", listOf(object("Reassignment", kReassignmentRow)), "The partitions that are being reassigned."),
+    kTotalResult, kNextResult, kUnavailableResult};
+
+constexpr Field kPlannedPartition[] = {
+    kTopicArgument, kPartitionArgument,
+    field("replicas", kBrokerIds, "The brokers that should hold a replica. The first is the preferred leader.")};
+constexpr Field kPlannedPartitions = field("partitions", listOf(object("PlannedPartition", kPlannedPartition)),
+                                           "The partitions that change, with their new replicas.");
+constexpr Field kPlanArguments[] = {
+    optional("topics", listOf(text(1, 249), 1, 1000), "Change only these topics."),
+    optional("away", kBrokerIds, "Move all replicas off these brokers."),
+    optional("to", kBrokerIds, "Spread the replicas evenly over these brokers only."),
+    optional("replicas", integer(1, 1000), "Change the replication factor to this."),
+    optional("balance", boolean(), "With `away` or `replicas`: also balance the other replicas.", "false"),
+};
+constexpr Field kPlanResult[] = {kPlannedPartitions, kMoveSummaryResult};
+
+constexpr Field kThrottleArgument =
+    optional("throttle", integer(1).orNull(),
+             "Limit replication to this many bytes per second and broker, until that is changed; null removes the "
+             "limit. Needs AlterConfigs on the cluster.");
+constexpr Field kApplyArguments[] = {kPlannedPartitions, kThrottleArgument, kDryRunArgument};
+constexpr Field kBalanceArguments[] = {kThrottleArgument, kDryRunArgument};
+constexpr Field kApplyResult[] = {kMoveSummaryResult, kDryRunResult};
+
+constexpr Field kCancelArguments[] = {
+    optional("partitions", kPartitionChoices, "Cancel the reassignments of these partitions, where there are any."),
+    optional("all", boolean(), "Cancel all reassignments instead.", "false"),
+    kDryRunArgument,
+};
+constexpr Field kCancelResult[] = {field("cancelled", integer(0), "The number of cancelled reassignments."),
+                                   kDryRunResult};
+
+constexpr Route kReassignmentRoutes[] = {
+    {.name = "reassignments.list",
+     .path = "/reassignments",
+     .summary = "List the reassignments in progress, and how much they have copied.",
+     .needs = "Describe on the cluster",
+     .arguments = kReassignmentListArguments,
+     .result = kReassignmentListResult,
+     .handle = getReassignments},
+    {.name = "reassignments.plan",
+     .path = "/reassignments/plan",
+     .summary = "Plan reassignments; without arguments, the plan spreads all replicas and leaders evenly.",
+     .needs = "Describe on the cluster and on each planned topic",
+     .arguments = kPlanArguments,
+     .result = kPlanResult,
+     .handle = getPlan},
+    {.name = "reassignments.start",
+     .method = Method::post,
+     .path = "/reassignments",
+     .summary = "Start the reassignments of a plan, or none if one of them is invalid.",
+     .needs = "Alter on the cluster",
+     .arguments = kApplyArguments,
+     .result = kApplyResult,
+     .handle = postReassignments},
+    {.name = "reassignments.balance",
+     .method = Method::post,
+     .path = "/reassignments/balance",
+     .summary = "Start the reassignments that spread all replicas evenly over the brokers that are not drained.",
+     .needs = "Alter on the cluster",
+     .arguments = kBalanceArguments,
+     .result = kApplyResult,
+     .handle = postBalance},
+    {.name = "reassignments.cancel",
+     .method = Method::post,
+     .path = "/reassignments/cancel",
+     .summary = "Cancel reassignments and restore the previous replicas.",
+     .needs = "Alter on the cluster",
+     .arguments = kCancelArguments,
+     .result = kCancelResult,
+     .handle = postCancel},
+    {.name = kReplicaSizesRoute, .handle = answerReplicaSizes},
+};
+
+}  // namespace
+
+std::span<const Route> reassignmentRoutes() { return kReassignmentRoutes; }
+
+}  // namespace mq::api

@@ -1,0 +1,344 @@
+// Lists, describes, creates and deletes topics, and adds partitions to them.
+#include "admin/topics.h"
+
+#include "admin/enforced_configs.h"
+#include "api/cluster_access.h"
+#include "api/common_fields.h"
+#include "api/metadata_change.h"
+#include "api/partition_offsets.h"
+#include "api/quota_charge.h"
+#include "api/routes/tables.h"
+#include "api/topic_lookup.h"
+#include "security/client_quotas.h"
+
+namespace mq::api {
+namespace {
+
+constexpr size_t kTopicsPerTurn = 200;
+
+// --- reading
+
+// Adds what the metadata says about the topic.
+void addTopicState(Call& call, const metadata::Topic& topic, const config::TopicSettings& defaults, Json& row) {
+  const config::TopicSettings settings = config::resolveTopic(defaults, *call.context.image().topicConfigs(topic.name));
+  int64_t offline = 0, underReplicated = 0, underMinInSync = 0;
+  for (const metadata::PartitionRef& partition : topic.partitions) {
+    const bool isLed = partition->leader != kNoNode;
+    offline += !isLed;
+    underReplicated += isLed && partition->isr.size() < partition->replicationFactor();
+    underMinInSync += isLed && partition->isr.size() < config::inSyncNeeded(settings, partition->replicationFactor());
+  }
+  const size_t factor = topic.partitions.front()->replicationFactor();
+  row["name"] = topic.name;
+  row["id"] = topic.id.toString();
+  row["internal"] = admin::isInternal(topic.name);
+  row["partitions"] = topic.partitionCount();
+  row["replication_factor"] = factor;
+  row["offline_partitions"] = offline;
+  row["under_replicated_partitions"] = underReplicated;
+  row["under_min_isr_partitions"] = underMinInSync;
+
+  const bool mayShow =
+      call.context.allows(call.principal, security::onTopic(admin::Operation::describeConfigs, topic.name));
+  const char* compacting = settings.cleanup.deletes ? "compact,delete" : "compact";
+  const char* policy = settings.cleanup.compacts ? compacting : settings.cleanup.deletes ? "delete" : "";
+  row["cleanup_policy"] = mayShow ? Json(policy) : Json();
+  row["retention_ms"] = mayShow ? Json(settings.retentionMs) : Json();
+  row["min_insync_replicas"] = mayShow ? Json(config::inSyncNeeded(settings, factor)) : Json();
+  row["tiered"] = mayShow ? Json(settings.remoteStorage) : Json();
+}
+
+// A sum that lacks a partition would mislead, so it is null.
+void addTopicSize(std::span<const std::optional<PartitionOffsets>> partitions, bool mayShowBytes, Json& row) {
+  int64_t records = 0, bytes = 0;
+  bool isKnown = true;
+  for (const std::optional<PartitionOffsets>& offsets : partitions) {
+    isKnown = isKnown && offsets;
+    if (!isKnown) break;
+    records += offsets->highWatermark - offsets->start;
+    bytes += offsets->bytes;
+  }
+  row["records"] = isKnown ? Json(records) : Json();
+  row["bytes"] = isKnown && mayShowBytes ? Json(bytes) : Json();
+}
+
+// Fills `items` and `unavailable_brokers`.
+Co<void> addTopicRows(Call& call, std::span<const metadata::TopicRef> topics, Json& result) {
+  std::vector<TopicPartition> partitions;
+  for (const metadata::TopicRef& topic : topics)
+    for (int32_t index = 0; index < topic->partitionCount(); ++index) partitions.push_back({topic->name, index});
+  const GatheredOffsets gathered = co_await gatherOffsets(call.service, std::move(partitions));
+  result["unavailable_brokers"] = nodeList(gathered.unavailableBrokers);
+
+  const config::TopicSettings defaults = admin::describedTopicDefaults(call.context);
+  const bool mayShowBytes = isAllowedOnCluster(call, admin::Operation::describe);
+  Shard& shard = call.context.shard();
+  Json& rows = result["items"];
+  std::span<const std::optional<PartitionOffsets>> offsets(gathered.partitions);
+  for (const metadata::TopicRef& topic : topics) {
+    Json& row = rows.emplace_back(Json::object());
+    addTopicState(call, *topic, defaults, row);
+    addTopicSize(offsets.first(topic->partitions.size()), mayShowBytes, row);
+    offsets = offsets.subspan(topic->partitions.size());
+    if (rows.size() % kTopicsPerTurn == 0) co_await shard.call(shard.index(), [] {});
+  }
+}
+
+// No topic name has a character above '~'.
+std::string usersFirstKey(const metadata::TopicRef& topic) {
+  return admin::isInternal(topic->name) ? "~" + topic->name : topic->name;
+}
+
+Reply getTopics(Call& call) {
+  std::vector<metadata::TopicRef> topics = describableTopics(call);
+  std::erase_if(topics, [&](const metadata::TopicRef& topic) {
+    return !isListed(call, topic->name) || (admin::isInternal(topic->name) && !call.flag("internal"));
+  });
+  Json result = Json::object();
+  const auto page = pageOf(call, topics, usersFirstKey, result);
+  co_await addTopicRows(call, page, result);
+  co_return std::move(result);
+}
+
+Reply getTopic(Call& call) {
+  const auto topic = describableTopic(call, call.text("topic"));
+  if (!topic) co_return topic.failure();
+  Json list = Json::object();
+  co_await addTopicRows(call, std::span(&*topic, 1), list);
+  Json result = std::move(list["items"][0]);
+  result["unavailable_brokers"] = std::move(list["unavailable_brokers"]);
+  co_return std::move(result);
+}
+
+// --- changing
+
+// Applies controller_mutation_rate to the change of one topic.
+class TopicMutation {
+ public:
+  explicit TopicMutation(Call& call) : call_(call), budget_(meterOf(call), /*isStrict=*/true, now()) {}
+
+  admin::TopicChangeOptions options() {
+    return {.admit = [this](std::string_view topic, int32_t partitions) { return budget_.admit(topic, partitions); }};
+  }
+
+  void settle(std::string_view topic, Error outcome) {
+    if (outcome != Error::none) budget_.cancel(topic);
+    const Duration delay = budget_.settle(now());
+    if (delay == Duration(0)) return;
+    const auto quota =
+        security::quotaOfClient(*call_.context.image().security().quotas, kKind, call_.principal.user(), kApiClientId);
+    call_.context.audit().throttled(call_.principal, keyOf(kKind),
+                                    {.reason = quota ? quota->toString() : "", .longestDelay = delay});
+  }
+
+ private:
+  static constexpr security::QuotaKind kKind = security::QuotaKind::mutations;
+
+  static std::shared_ptr<security::QuotaMeter> meterOf(Call& call) {
+    admin::Context& context = call.context;
+    if (context.quotas() == nullptr) return nullptr;
+    return context.quotas()->meterOfClient(*context.image().security().quotas, kKind, call.principal.user(),
+                                           kApiClientId, context.shard().now());
+  }
+  Instant now() const { return call_.context.shard().now(); }
+
+  Call& call_;
+  security::MutationBudget budget_;
+};
+
+Result<controller::NewTopic> wantedTopic(const Call& call) {
+  constexpr std::pair<const char*, const char*> kShortcuts[] = {{"retention_ms", "retention.ms"},
+                                                                {"min_insync_replicas", "min.insync.replicas"},
+                                                                {"cleanup_policy", "cleanup.policy"}};
+  controller::NewTopic topic{.name = call.text("name")};
+  if (call.has("partitions")) topic.partitions = call.integer32("partitions");
+  if (call.has("replication_factor"))
+    topic.replicationFactor = static_cast<int16_t>(call.integer("replication_factor"));
+  const Json& settings = call.at("settings");
+  for (const auto& [key, value] : settings.get_ref<const Json::object_t&>())
+    topic.configs.push_back({key, config::withoutUnit(key, value.get_ref<const std::string&>())});
+  for (const auto& [argument, key] : kShortcuts) {
+    if (!call.has(argument)) continue;
+    if (settings.contains(key))
+      return failure(Error::invalidRequest,
+                     "The field '{}' and '{}' in 'settings' are the same setting. Give only one.", argument, key);
+    const bool isText = call.at(argument).is_string();
+    topic.configs.push_back({key, isText ? call.text(argument) : std::to_string(call.integer(argument))});
+  }
+  return topic;
+}
+
+Reply postTopic(Call& call) {
+  auto wanted = wantedTopic(call);
+  if (!wanted) co_return wanted.failure();
+  controller::CreateTopicsRequest request{.validateOnly = call.isDryRun()};
+  request.topics.push_back(std::move(*wanted));
+  TopicMutation mutation(call);
+  const auto response =
+      co_await admin::createTopics(call.context, call.principal, std::move(request), mutation.options());
+  const Result<controller::CreatedTopic>& created = response.topics.at(0).result;
+  mutation.settle(call.text("name"), created.errorCode());
+  if (!created) co_return created.failure();
+  co_await whenBrokersCaughtUp(call);
+
+  // As in Kafka, the defaults that the topic got are settings.
+  const bool mayShow =
+      call.context.allows(call.principal, security::onTopic(admin::Operation::describeConfigs, call.text("name")));
+  Json result = Json::object();
+  result["name"] = call.text("name");
+  result["id"] = call.isDryRun() ? Json() : Json(created->id.toString());
+  result["partitions"] = mayShow || call.has("partitions") ? Json(created->partitions) : Json();
+  result["replication_factor"] = mayShow || call.has("replication_factor") ? Json(created->replicationFactor) : Json();
+  result["dry_run"] = call.isDryRun();
+  co_return std::move(result);
+}
+
+Co<Result<void>> deleteNamedTopic(Call& call, std::string name) {
+  if (call.isDryRun()) co_return admin::previewTopicDeletion(call.context, call.principal, name);
+  controller::DeleteTopicsRequest request;
+  request.topics.push_back({.name = name});
+  TopicMutation mutation(call);
+  const auto response =
+      co_await admin::deleteTopics(call.context, call.principal, std::move(request), mutation.options());
+  mutation.settle(name, response.topics.at(0).result.errorCode());
+  co_return response.topics.at(0).result;
+}
+
+Reply deleteTopic(Call& call) {
+  const std::string& name = call.text("topic");
+  const Result<void> deleted = co_await deleteNamedTopic(call, name);
+  if (deleted.errorCode() == Error::unknownTopicOrPartition) co_return unknownTopic(name);
+  if (!deleted) co_return deleted.failure();
+  co_await whenBrokersCaughtUp(call);
+  Json result = Json::object();
+  result["name"] = name;
+  result["dry_run"] = call.isDryRun();
+  co_return std::move(result);
+}
+
+Reply postPartitions(Call& call) {
+  const std::string& name = call.text("topic");
+  controller::CreatePartitionsRequest request{.validateOnly = call.isDryRun()};
+  request.topics.push_back({.topic = name, .count = call.integer32("partitions")});
+  TopicMutation mutation(call);
+  const auto response =
+      co_await admin::createPartitions(call.context, call.principal, std::move(request), mutation.options());
+  const Result<void>& grown = response.topics.at(0).result;
+  mutation.settle(name, grown.errorCode());
+  if (grown.errorCode() == Error::unknownTopicOrPartition) co_return unknownTopic(name);
+  if (!grown) co_return grown.failure();
+  co_await whenBrokersCaughtUp(call);
+  Json result = Json::object();
+  result["name"] = name;
+  result["partitions"] = call.integer("partitions");
+  result["dry_run"] = call.isDryRun();
+  co_return std::move(result);
+}
+
+// --- the table
+
+constexpr Field kTopicNameResult = field("name", text(), "The name of the topic.");
+
+// The last field belongs to the description of one topic only.
+constexpr Field kTopicDescription[] = {
+    kTopicNameResult,
+    field("id", text(), "The id. A topic that is created again gets another one."),
+    field("internal", boolean(), "Whether the topic holds the state of groups or transactions."),
+    field("partitions", integer(1), "The number of partitions."),
+    field("replication_factor", integer(0), "The number of replicas of the first partition."),
+    field("offline_partitions", integer(0), "The partitions without a leader."),
+    field("under_replicated_partitions", integer(0), "The partitions that have a leader and a replica out of sync."),
+    field("under_min_isr_partitions", integer(0), "Those of them that reject acks=all."),
+    field("records", integer().orNull(),
+          "The end offsets minus the start offsets, so compacted records and transaction markers count. Null if a "
+          "leader did not report its offsets."),
+    field("bytes", integer(0).orNull(), "The size of the leaders' local logs. Needs Describe on the cluster."),
+    field("cleanup_policy", text().orNull(), "The setting cleanup.policy. It and the next three need DescribeConfigs."),
+    field("retention_ms", integer().orNull(), "The setting retention.ms; -1 is forever."),
+    field("min_insync_replicas", integer(1).orNull(), "How many replicas must be in sync for acks=all."),
+    field("tiered", boolean().orNull(), "The setting remote.storage.enable."),
+    kUnavailableResult,
+};
+constexpr auto kTopicRow = std::span<const Field>(kTopicDescription).first(std::size(kTopicDescription) - 1);
+
+constexpr Field kTopicListArguments[] = {
+    kContainsArgument, optional("internal", boolean(), "Also list the internal topics, after all others.", "false"),
+    kLimitArgument, kAfterArgument};
+constexpr Field kTopicListResult[] = {field("items", listOf(object("Topic", kTopicRow)), "The topics, by name."),
+                                      kTotalResult, kNextResult, kUnavailableResult};
+constexpr Field kTopicOnly[] = {kTopicArgument};
+
+constexpr Field kTopicCreateArguments[] = {
+    field("name", text(1, 249), "The name: letters, digits, '.', '_' and '-'."),
+    optional("partitions", integer(1, INT32_MAX), "The number of partitions. The default is num.partitions."),
+    optional("replication_factor", integer(1, INT16_MAX),
+             "The number of replicas of each partition. The default is default.replication.factor."),
+    optional("retention_ms", integer(-1), "The setting retention.ms: how long records are kept; -1 is forever."),
+    optional("min_insync_replicas", integer(1, INT32_MAX), "The setting min.insync.replicas."),
+    optional("cleanup_policy", oneOf("delete|compact|compact,delete|delete,compact"), "The setting cleanup.policy."),
+    optional("settings", mapOf(text(0, kNameBytesMax), 0, 200),
+             "Other topic settings, by their Kafka names. Times and sizes may have a unit, as in 7d or 1GiB.", "{}"),
+    kDryRunArgument,
+};
+constexpr Field kTopicCreateResult[] = {
+    kTopicNameResult,
+    field("id", text().orNull(), "The id of the new topic; null in a dry run."),
+    field("partitions", integer(1).orNull(), "The number of partitions. A default needs DescribeConfigs to be shown."),
+    field("replication_factor", integer(1).orNull(), "The number of replicas. The same holds for its default."),
+    kDryRunResult,
+};
+
+constexpr Field kTopicDeleteArguments[] = {kTopicArgument, kDryRunArgument};
+constexpr Field kTopicDeleteResult[] = {kTopicNameResult, kDryRunResult};
+
+constexpr Field kTotalPartitions = field("partitions", integer(1, INT32_MAX), "The new total number of partitions.");
+constexpr Field kTopicGrowArguments[] = {kTopicArgument, kTotalPartitions, kDryRunArgument};
+constexpr Field kTopicGrowResult[] = {kTopicNameResult, kTotalPartitions, kDryRunResult};
+
+constexpr Route kTopicRoutes[] = {
+    {.name = "topics.list",
+     .path = "/topics",
+     .summary = "List the topics with their health and size.",
+     .needs = "Describe on each listed topic",
+     .arguments = kTopicListArguments,
+     .result = kTopicListResult,
+     .handle = getTopics},
+    {.name = "topics.create",
+     .method = Method::post,
+     .path = "/topics",
+     .summary = "Create a topic.",
+     .needs = "Create on the topic or the cluster",
+     .arguments = kTopicCreateArguments,
+     .result = kTopicCreateResult,
+     .status = 201,
+     .handle = postTopic},
+    {.name = "topics.describe",
+     .path = "/topics/{topic}",
+     .summary = "Show the health and size of a topic.",
+     .needs = "Describe on the topic",
+     .arguments = kTopicOnly,
+     .result = kTopicDescription,
+     .handle = getTopic},
+    {.name = "topics.delete",
+     .method = Method::remove,
+     .path = "/topics/{topic}",
+     .summary = "Delete a topic and its records.",
+     .needs = "Delete on the topic or the cluster",
+     .arguments = kTopicDeleteArguments,
+     .result = kTopicDeleteResult,
+     .handle = deleteTopic},
+    {.name = "topics.add-partitions",
+     .method = Method::post,
+     .path = "/topics/{topic}/partitions",
+     .summary = "Raise the number of partitions, after which most keys map to another partition.",
+     .needs = "Alter on the topic",
+     .arguments = kTopicGrowArguments,
+     .result = kTopicGrowResult,
+     .handle = postPartitions},
+};
+
+}  // namespace
+
+std::span<const Route> topicRoutes() { return kTopicRoutes; }
+
+}  // namespace mq::api
