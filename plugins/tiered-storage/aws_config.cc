@@ -13,6 +13,7 @@ namespace mq::stores {
 namespace {
 
 constexpr size_t kSmallFileBytesMax = 1 << 20;
+constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
 
 std::optional<std::string> readSharedFile(const AwsConfig& config, std::string_view variable, std::string_view name) {
   if (const std::string path = config.variable(variable); !path.empty()) return readSmallFile(path);
@@ -65,7 +66,7 @@ std::optional<Values> parseProfileSection(std::string_view text, std::string_vie
   std::optional<Values> values;
   bool isInside = false, isNested = false;
   while (!text.empty()) {
-    const std::string_view whole = text.substr(0, text.find('\n'));
+    const std::string_view whole = text.substr(0, text.find_first_of("\r\n"));
     text.remove_prefix(std::min(whole.size() + 1, text.size()));
     const std::string_view line = trimmed(whole.substr(0, std::min(whole.find(" #"), whole.find(" ;"))));
     if (line.empty() || line[0] == '#' || line[0] == ';') continue;
@@ -79,7 +80,7 @@ std::optional<Values> parseProfileSection(std::string_view text, std::string_vie
     const size_t equals = line.find('=');
     if (!isInside || equals == std::string_view::npos || (isNested && whole[0] != line[0])) continue;
     const std::string_view value = trimmed(line.substr(equals + 1));
-    (*values)[std::string(trimmed(line.substr(0, equals)))] = value;
+    (*values)[lowerCase(trimmed(line.substr(0, equals)))] = value;
     isNested = value.empty();
   }
   return values;
@@ -93,6 +94,8 @@ std::optional<std::string> readSmallFile(const std::string& path) {
   if (!file || std::ferror(file.get()) != 0)
     fail(MQ_REFUSED, "cannot read {}: {}", path, std::generic_category().message(errno));
   if (text.size() > kSmallFileBytesMax) fail(MQ_REFUSED, "{} is longer than {} bytes", path, kSmallFileBytesMax);
+  if (text.contains('\0')) fail(MQ_REFUSED, "{} is UTF-16 or is not text; save it as UTF-8", path);
+  if (text.starts_with(kByteOrderMark)) text.erase(0, kByteOrderMark.size());
   return text;
 }
 

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <exception>
 
 #include "libcurl.h"
@@ -41,9 +40,7 @@ struct Transfer {
     curl().easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &response.status);
     const size_t colon = line.find(':');
     if (colon != std::string_view::npos && response.headers.size() < kHeadersMax) {
-      std::string name(line.substr(0, colon));
-      for (char& c : name) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-      response.headers[name] = trimmed(line.substr(colon + 1));
+      response.headers[lowerCase(line.substr(0, colon))] = trimmed(line.substr(colon + 1));
     }
     return line.size();
   }

@@ -13,6 +13,7 @@ using Time = std::chrono::system_clock::time_point;
 // Returns whether `text` began with the prefix.
 bool removePrefix(std::string_view& text, std::string_view prefix);
 std::string_view trimmed(std::string_view text);
+std::string lowerCase(std::string_view text);
 std::optional<uint64_t> parseNumber(std::string_view text);
 
 // Encodes every byte except RFC 3986's unreserved characters and those in `keep`, as Signature Version 4 requires.

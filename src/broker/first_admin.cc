@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "base/text_file.h"
 #include "security/principal.h"
 #include "security/user_directory.h"
 
@@ -131,13 +132,17 @@ std::optional<FirstAdmin::Account> FirstAdmin::read(FileSystem& files, const std
   } catch (const kj::Exception& exception) {
     throw badAdminFile(path, describe(exception));
   }
+  Result<std::string> decoded = decodeTextFile(text, InvalidUtf8::keep);
+  if (!decoded) throw badAdminFile(path, "the file " + decoded.failure().message);
+  text = std::move(*decoded);
   while (text.ends_with('\n') || text.ends_with('\r')) text.pop_back();
   const size_t colon = text.find(':');
-  if (colon == std::string::npos || colon + 1 == text.size() || text.contains('\n') || text.contains('\0') ||
-      !security::checkUserName(text.substr(0, colon))) {
-    throw badAdminFile(path, "the file must contain one line, USER:PASSWORD");
+  const std::string user = text.substr(0, colon);
+  if (colon == std::string::npos || colon + 1 == text.size() || text.contains('\n') || !security::checkUserName(user) ||
+      trimBlanks(user) != user) {
+    throw badAdminFile(path, "the file must contain one line, USER:PASSWORD, with no spaces around USER");
   }
-  return Account{text.substr(0, colon), text.substr(colon + 1)};
+  return Account{user, text.substr(colon + 1)};
 }
 
 void FirstAdmin::write(FileSystem& files, const std::string& path, const Account& account) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/saturating.h"
+#include "base/text_file.h"
 #include "runtime/http_request.h"
 
 namespace mq::security {
@@ -19,7 +20,9 @@ Result<std::string> readJwks(FileSystem& files, const HttpRequest& request) {
   if (!path.starts_with("file:")) return perform(request);
   path.remove_prefix(path.starts_with("file://") ? 7 : 5);
   try {
-    return files.readFile(std::string(path), request.responseBytesMax);
+    Result<std::string> text = decodeTextFile(files.readFile(std::string(path), request.responseBytesMax));
+    if (!text) return failure(Error::invalidConfig, "it {}", text.failure().message);
+    return text;
   } catch (const kj::Exception& exception) {
     return Failure(Error::invalidConfig, describe(exception));
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/escape.h"
+#include "base/text_file.h"
 #include "runtime/certificates.h"
 #include "runtime/tasks.h"
 #include "security/principal_rules.h"
@@ -34,8 +35,10 @@ std::vector<PortSettings> tlsPortsOf(const config::BrokerSettings& settings) {
 
 Result<TlsPorts::Files> readTlsFiles(const config::TlsSettings& tls, FileSystem& files) {
   auto read = [&](const std::string& path, const config::Secret& inlineText, const char* inlineName) {
-    return path.empty() ? Pem{rewrappedPem(inlineText.text), inlineName}
-                        : Pem{files.readFile(path, kPemFileBytesMax), path};
+    if (path.empty()) return Pem{rewrappedPem(inlineText.text), inlineName};
+    const std::string bytes = files.readFile(path, kPemFileBytesMax);
+    // TlsContext says what is wrong with a file that is not text.
+    return Pem{decodeTextFile(bytes, InvalidUtf8::keep).value_or(bytes), path};
   };
   try {
     TlsPorts::Files pems{.key = read(tls.keystoreLocation, tls.keystoreKey, "ssl.keystore.key")};

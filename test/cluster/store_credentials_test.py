@@ -122,6 +122,17 @@ def test_a_named_profile_gives_the_key_and_the_region():
         assert "/eu-north-1/s3/" in cloud.s3.requests[-1].headers["authorization"]
 
 
+def test_a_credentials_file_from_another_editor_does_not_yield_to_the_next_source():
+    with Cloud() as cloud:
+        text = "[default]\nAWS_ACCESS_KEY_ID = file\nAWS_SECRET_ACCESS_KEY = secret\n"
+        for content in text.encode("utf-8-sig"), text.replace("\n", "\r").encode():
+            (cloud.folder / "credentials").write_bytes(content)
+            assert cloud.key_used_by(cloud.open("file", "instance")) == "file", content
+        (cloud.folder / "credentials").write_bytes(text.encode("utf-16"))
+        with fails(REFUSED, "save it as UTF-8"):
+            cloud.open("file", "instance").remove("k")
+
+
 def test_rejected_credentials_are_replaced_within_the_call():
     with Cloud() as cloud:
         store = cloud.open("container")
