@@ -16,6 +16,7 @@ from records import Client
 from security_test import PASSWORD, PLAIN, guarded
 from shell import Shell, Terminal
 from tier_test import Store
+from tiered import wait_tiered
 from transactional import Producer, forget_transactions
 from wire import eventually
 
@@ -304,7 +305,7 @@ def test_tiered_storage():
         sh.follow(f"mq tier status t {at}", 5)
         for _ in range(4):
             sh(f"seq 250 | mq produce t {at}")
-        assert eventually(lambda: len(store.objects("*.log")) >= 2, 30), node.log()
+        wait_tiered(node, "t")
         paste_at_broker(sh.refuses(f"mq config set -t t remote.storage.enable=false {at}", 1))
         paste_at_broker(sh.refuses(f"mq cluster finalize cluster.version=1 --downgrade --yes {at}", 1))
         missing, damaged = store.objects("*.meta")[:2]
@@ -315,7 +316,11 @@ def test_tiered_storage():
         pasted.append("".join(sh.run(f"mq tier verify {at}", 10)))
         for path, content in kept.items():
             path.write_bytes(content)
-        sh.follow(f"mq tier recall t --wait 0 {at}", 3)
+        rate = "remote.log.manager.fetch.max.bytes.per.second"
+        sh(f"mq config set --broker 1 {rate}=1 {at}")  # or the recall could end before the command looks
+        unfinished = sh.run(f"mq tier recall t --wait 0 {at}", 3)[1]
+        sh(f"mq config set --broker 1 {rate}=1000000000 {at}")
+        sh.paste(unfinished)
 
 
 def test_pointers_to_the_help_in_messages_about_damaged_nodes():

@@ -42,7 +42,8 @@ def crash_with_records_only_in_the_journal(node, values=("a", "b", "c"), before_
     """The segment loses everything after its last sync, as it may in a power cut."""
     node.mq("topic", "create", "t")
     send(node, ["synced"])
-    assert eventually(lambda: (node.data / "partitions").exists())
+    listed = node.data / "partitions"  # a partition is listed after its first sync
+    assert eventually(lambda: listed.exists() and "\nt 0 " in listed.read_text(), 60)
     segment = node.data / "t-0" / SEGMENT
     synced = segment.stat().st_size
     send(node, values)
@@ -80,7 +81,7 @@ def test_acknowledgements_share_the_syncs_of_the_journal():
         assert not (node.data / "journal").exists()
         node.mq("topic", "create", "t", "-p", "100")
         send(node, ["first"], 100)
-        assert eventually(lambda: metric(http, "mq_log_syncs") >= 200)  # each segment and its partition.metadata
+        assert eventually(lambda: metric(http, "mq_log_syncs") >= 200, 60)  # each segment and its partition.metadata
         send(node, map(str, range(10)), 100)
         assert metric(http, "mq_log_syncs") < 500 and metric(http, "mq_journal_bypassed_bytes") == 0
         assert eventually(lambda: metric(http, "mq_journal_syncs") > 10) and format_of(node) == "2"

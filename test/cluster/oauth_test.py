@@ -49,9 +49,10 @@ def test_cve_class_jwt_not_verified_every_flaw_of_a_token_is_named_on_both_sides
 def test_the_connection_of_an_expired_token_closes_at_its_next_request():
     with Issuer() as issuer, SaslNode(issuer.settings()) as node, node.client() as stays, node.client() as renews:
         expiry = time.time() + 3
+        token = issuer.token(exp=expiry)
         for client in (stays, renews):
-            assert client.bearer(issuer.token(exp=expiry)) == 0 and 0 < client.lifetime_ms <= 3000 and client.is_served()
-        time.sleep(expiry + 0.2 - time.time())
+            assert client.bearer(token) == 0 and 0 < client.lifetime_ms <= 3000 and client.is_served()
+        time.sleep(max(expiry + 0.2 - time.time(), 0))
         assert not stays.is_served()
         assert renews.bearer(issuer.token()) == 0 and renews.is_served()
         assert renews.bearer(issuer.token(sub="bob")) == SASL_AUTHENTICATION_FAILED and not renews.is_served()
@@ -78,7 +79,7 @@ def test_an_unknown_key_id_fetches_the_jwks_again_but_not_every_time():
 def test_a_jwks_file_is_read_again_and_garbage_keeps_the_old_keys():
     with Issuer(start=False) as issuer, SaslNode(start=False) as node:
         path = node.base / "jwks.json"
-        path.write_text(issuer.jwks())
+        path.write_text(issuer.jwks(), "utf-8-sig")  # with a byte order mark
         node.settings.update(issuer.settings(**{"jwks.endpoint.url": f"file://{path}", "jwks.endpoint.refresh.ms": 1000}))
         node.start()
         token = issuer.token()

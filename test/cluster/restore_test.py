@@ -241,8 +241,11 @@ def test_a_restored_sole_voter_does_not_use_a_term_twice():
         cluster[1].stop()
         restore(cluster[1], backup)
         cluster[1].start()
-        terms = re.findall(r"active controller in term (\d+)", cluster[1].log())
-        assert len(terms) == len(set(terms)) == 3, terms
+
+        def terms():
+            return re.findall(r"active controller in term (\d+)", cluster[1].log_path.read_text())
+
+        assert eventually(lambda: len(terms()) == 3, 30) and len(set(terms())) == 3, terms()
 
 
 def test_the_commands_of_the_recovery_page():

@@ -115,12 +115,18 @@ def test_a_login_expires_unless_the_client_logs_in_again():
         assert stays.lifetime_ms == 2000
         node.mq("topic", "create", "t")
         command = [node.binary, "consume", "t", "-b", node.address, "-n", "1", "-v", *password_flags(*ADMIN)]
-        with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as consumer:
-            time.sleep(3)
+        requests = node.base / "requests"
+
+        def has_logged_in_again():
+            text = requests.read_text()
+            return text.count("SaslHandshake") > text.count("ApiVersions")
+
+        with requests.open("w") as errors, subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=errors) as consumer:
+            time.sleep(2.1)  # until the logins of both clients have expired
+            eventually(has_logged_in_again, 30)
             assert renews.scram(*ADMIN) == 0
             renews.produce("t", 0)
-            _, requests = consumer.communicate(timeout=30)
-        assert consumer.returncode == 0 and requests.count("SaslHandshake") > requests.count("ApiVersions"), requests
+            assert consumer.wait(30) == 0 and has_logged_in_again(), requests.read_text()
         assert not stays.is_served() and "the login has expired" in node.whole_log()
         assert renews.plain(*ADMIN) == ILLEGAL_SASL_STATE and not renews.is_served()
 
@@ -152,8 +158,15 @@ def test_the_first_admin_is_generated_once():
         assert outcome(node, lambda client: client.scram(*admin)) == REFUSED
 
 
+def test_the_admin_file_may_come_from_windows():
+    for encoding in "utf-8-sig", "utf-16":
+        with SaslNode(start=False) as node:
+            node.admin_file.write_bytes("admin:admin-secret\r\n".encode(encoding))
+            node.start().mq("topic", "list")
+
+
 def test_half_configured_logins_stop_the_start():
-    for settings, admin, expected in [({}, ("no password",), "USER:PASSWORD"),
+    for settings, admin, expected in [({}, ("no password",), "USER:PASSWORD"), ({}, ("admin ", " pw"), "no spaces around USER"),
                                       ({"sasl.authenticator.plugin": "ldap"}, ADMIN, "no loaded plugin of that name")]:
         with SaslNode(settings, start=False, admin=admin) as node:
             assert node.spawn().process.wait(30) != 0 and expected in node.log() and not node.is_ready(), node.log()

@@ -41,6 +41,8 @@ class SecureCluster:
         self.sh(f"echo {name}-secret | mq user add {name}")
         for flags in rights:
             self.sh(f"mq acl add --allow-principal {name} {flags}")
+        # Each broker applies the user and its ACLs by itself, and clients do not repeat what a broker has refused.
+        assert eventually(lambda: len({self.sh(f"mq acl export -b {node.address}") for node in self.nodes.values()}) == 1, 30)
 
     def login_flags(self, name, mechanism="SCRAM-SHA-256"):
         """For kcat and mq."""

@@ -215,7 +215,7 @@ def test_s3_calls_end_at_their_deadline():
         for call in (store.list, lambda: store.get("k"), lambda: store.remove("k"), lambda: store.put("k", b"x")):
             with fails(TRY_AGAIN, "timed out"):
                 call()
-        bucket.fault, store.timeout = None, 60
+        bucket.fault, store.timeout = lambda request: CUT if request.method == "PUT" else None, 60  # the put may arrive late
         assert store.list() == []
 
 

@@ -1,5 +1,6 @@
 """Reading tiered records from the directory store, and mq tier status, list, verify, gc and recall."""
 import concurrent.futures
+import contextlib
 import random
 import shutil
 
@@ -122,11 +123,16 @@ def test_readers_share_downloads_and_take_turns_in_a_small_cache():
             for reader in readers:
                 reader.result()
         cache = node.data / "tier-cache"
-        assert eventually(lambda: 0 < sum(path.stat().st_size for path in cache.iterdir()) <= 1 << 20)
+
+        def is_within_budget():
+            with contextlib.suppress(FileNotFoundError):  # evicted files are removed in the background
+                return 0 < sum(path.stat().st_size for path in cache.iterdir()) <= 1 << 20
+
+        assert eventually(is_within_budget, WITHIN)
         assert not (cache / "7-0.chunk").exists()
 
         for path in cache.iterdir():
-            path.unlink()
+            path.unlink(missing_ok=True)
         read_from(0)
 
 
@@ -219,6 +225,7 @@ def test_gc_deletes_only_the_garbage_of_this_cluster():
         create(node, "t", **TIERED)
         fill(node, "t", 0, 300)
         wait_tiered(node, "t")
+        assert eventually(lambda: not rows(node, "tier", "gc", "--dry-run"), WITHIN)  # the leader deletes its previous manifest
         cluster, topic, _, _, attempt, name = store.files("*.log")[0].relative_to(store.path).parts
         folder = store.path / cluster / topic / "0/data"
         garbage = {late, folder / (attempt[:-16] + "0" * 16) / name}

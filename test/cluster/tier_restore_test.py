@@ -77,7 +77,7 @@ def test_a_cluster_comes_back_twice_and_adopts_its_objects():
             fill(leader, "t", end, 600)
             end = wait_tiered(leader, "t")[0]["tieredEnd"]
             assert set(before) < set(store.files("*.log"))
-            node.mq("tier", "gc", "--yes")  # removes the old cluster's copies, so that it is no source any more
+            leader.mq("tier", "gc", "--yes")  # removes the old cluster's copies, so that it is no source any more
 
         with Node(*store.arguments) as node, Reader(node) as reader:
             restore(node, "--cluster", "--adopt")

@@ -215,6 +215,7 @@ def test_uploads_resume_after_the_store_was_full_away_or_hanging():
         problem(node, "tier-failing", bucket.url, "timed out")
         assert node.stop() == 0  # while requests hang
         bucket.fault = lambda _: CUT
+        node.arguments.remove("--set=remote.log.request.timeout.ms=1000")  # moto may need longer on a busy machine
         node.start()
         assert_kept_locally(node, "t", text)
         bucket.fault = None

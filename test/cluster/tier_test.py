@@ -1,13 +1,12 @@
 """The write side of tiered storage with the directory store: uploads, retention, new replicas, elections, the way back."""
 import json
-import pathlib
 import shutil
-import tempfile
 import time
 
 from node import Node
 from quorum import Quorum
 from records import Client, batch, keyed, keyed_records, produce, produced
+from tiered import new_store_base, rows, stored_files, wait_tiered
 from transactional import Producer, fetch
 from watch_test import Watched
 from wire import Raw, eventually
@@ -20,7 +19,7 @@ OUT_OF_RANGE, INVALID_CONFIG, STORAGE_ERROR = 1, 40, 56
 
 class Store:
     def __init__(self):
-        self.base = pathlib.Path(tempfile.mkdtemp(prefix="mq-store-"))
+        self.base = new_store_base()
         self.path = self.base / "store"
         self.path.mkdir()
         settings = {"remote.log.storage.url": f"file://{self.path}", "remote.log.manager.task.interval.ms": 50,
@@ -31,26 +30,23 @@ class Store:
 
     def objects(self, pattern="*"):
         """Those of topics, without the copies of the cluster's metadata."""
-        while True:
-            try:
-                return sorted(path for path in self.path.rglob(pattern) if path.is_file() and path.parent.name != "cluster")
-            except FileNotFoundError:  # a folder was removed during the walk
-                pass
+        return sorted(path for path in stored_files(self.path, pattern) if path.parent.name != "cluster")
 
     def bases(self):
         return sorted(int(path.stem) for path in self.objects("*.log"))
 
     def records(self):
         """Of one partition, in order. An object that a sweep has missed shows as a repeated offset."""
-        return [record for path in sorted(self.objects("*.log"), key=lambda path: path.name)
-                for _, records in keyed_records(path.read_bytes()) for record in records]
+        while True:
+            try:
+                return [record for path in sorted(self.objects("*.log"), key=lambda path: path.name)
+                        for _, records in keyed_records(path.read_bytes()) for record in records]
+            except FileNotFoundError:  # compaction or a sweep has removed it
+                pass
 
     def is_tidy(self):
         """One partition has one manifest and one snapshot, and objects that do not overlap."""
-        try:
-            offsets = [offset for offset, _, _ in self.records()]
-        except FileNotFoundError:
-            return False
+        offsets = [offset for offset, _, _ in self.records()]
         manifests = [path for path in self.objects() if path.parent.name == "manifest"]
         return len(manifests) == len(self.objects("*.snapshot")) == 1 and offsets == sorted(set(offsets))
 
@@ -287,7 +283,7 @@ def test_a_wiped_replica_copies_only_the_tail_and_knows_the_producers():
         first = batch([value(n) for n in range(5)], int(time.time() * 1000), producer, epoch, 0)
         assert send(leader, first) == 0
         fill(leader, 5, 300)
-        assert eventually(lambda: max(store.bases(), default=0) >= 250 and store.is_tidy(), WITHIN)
+        assert eventually(lambda: rows(leader, "tier", "status", "t")[0]["tieredEnd"] >= 250 and store.is_tidy(), WITHIN)
 
         follower.kill()
         shutil.rmtree(follower.data)
@@ -324,9 +320,10 @@ def test_an_unclean_leader_continues_after_the_tiered_records():
         fill(leader, 12, 102)
         assert not store.objects("*.log"), "open transactions hold the upload back"
         assert aborting.end(False) == 0 and committing.end(True) == 0
-        assert eventually(lambda: store.is_tidy() and local_base(leader) > 60, WITHIN), leader.log()
-        time.sleep(0.5)
-        end = local_base(leader)  # the markers lie after it, and are lost with this node
+        with Client(leader.port) as client:
+            assert eventually(lambda: client.offset("t", 0, -1) == (0, 104), WITHIN)
+        end = wait_tiered(leader, "t")[0]["tieredEnd"]  # the markers lie after it, and are lost with this node
+        assert end > 60 and eventually(store.is_tidy, WITHIN), leader.log()
         leader.kill()
 
         behind.start()
@@ -425,7 +422,7 @@ def test_a_disk_from_before_a_recall_gets_the_recalled_records():
         fill(leader, 0, 150)
         wait_local_base(follower, 100)
         follower.stop()
-        copy = shutil.copytree(follower.data, store.base / "copy")
+        copy = shutil.copytree(follower.data, follower.base / "copy")
         follower.start()
         cluster.mq("tier", "recall", "t")
         follower.stop()

@@ -1,5 +1,6 @@
 """For tests that read tiered topics: a directory store, and raw requests whose answers can be compared between topics."""
 import json
+import os
 import pathlib
 import shutil
 import struct
@@ -18,9 +19,23 @@ def settings(**values):
     return [item for name, value in values.items() for item in ("--set", f"{name.replace('_', '.')}={value}")]
 
 
+def new_store_base():
+    """In memory: a put syncs six times, and on a busy disk a stopping node would give up on its last copies."""
+    return pathlib.Path(tempfile.mkdtemp(prefix="mq-store-", dir="/dev/shm" if os.access("/dev/shm", os.W_OK) else None))
+
+
+def stored_files(folder, pattern):
+    """Without the temporary files of puts."""
+    while True:
+        try:
+            return [path for path in folder.rglob(pattern) if path.is_file() and not path.name.startswith(".tmp-")]
+        except FileNotFoundError:  # a folder was removed during the walk
+            pass
+
+
 class DirectoryStore:
     def __init__(self, chunk_bytes=1500, object_bytes=6000):
-        self.base = pathlib.Path(tempfile.mkdtemp(prefix="mq-store-"))
+        self.base = new_store_base()
         self.path = self.base / "store"
         self.path.mkdir()
         self.arguments = settings(
@@ -30,11 +45,7 @@ class DirectoryStore:
 
     def files(self, pattern="*"):
         """Sorted by name, which for data objects is their first offset."""
-        while True:
-            try:
-                return sorted((path for path in self.path.rglob(pattern) if path.is_file()), key=lambda path: (path.name, path))
-            except FileNotFoundError:  # a folder was removed during the walk
-                pass
+        return sorted(stored_files(self.path, pattern), key=lambda path: (path.name, path))
 
     def __enter__(self):
         return self

@@ -70,7 +70,7 @@ class Site:
 
 
 def expect_log(node, text):
-    assert eventually(lambda: text in node.log_path.read_text()), f"no {text!r} in:\n{node.log()}"
+    assert eventually(lambda: text in node.log_path.read_text(), 30), f"no {text!r} in:\n{node.log()}"
 
 
 def certificate_flags(path):
@@ -164,6 +164,7 @@ def test_client_certificates_become_users():
 
 def test_a_requested_certificate_is_optional():
     with Site() as site:
+        site.keystore.write_text(site.keystore.read_text(), "utf-16", newline="\r\n")  # as PowerShell redirects it
         site.start({**ACLS_ON, "ssl.client.auth": "requested", "ssl.truststore.location": site.authority.path, "super.users": "User:CN=ann"})
         site.sh(f"mq topic create a {site.flags} {certificate_flags(site.authority.issue('/CN=ann'))}")
         site.sh.refuses(f"mq topic create b {site.flags}", 4, "AUTHORIZATION_FAILED")
