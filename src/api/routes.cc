@@ -25,6 +25,11 @@ std::span<const Route* const> routes() {
         sessionRoutes(), userRoutes(), aclRoutes(), quotaRoutes(), clientRoutes(),
 
         // Monitoring and explanations.
+        eventRoutes(),
+        sampleRoutes(),
+        heatMapRoutes(),
+        brokerRuleRoutes(),
+        leaderReportRoutes(),
     };
     std::vector<const Route*> all;
     for (std::span<const Route> table : tables)

@@ -1,6 +1,7 @@
 // The module "api": the routes of the JSON API, for this node's HTTP port, `mq explain` and the other brokers.
 #include "api/history/client_history.h"
 #include "api/history/event_store.h"
+#include "api/history/sampler.h"
 #include "api/service.h"
 #include "broker/module.h"
 #include "config/http_api.h"
@@ -57,6 +58,12 @@ class ApiModule final : public Module {
     co_await startClientHistory();
     options.clients = clients_;
     options.connections = [servers = node_.servers](uint32_t shard) { return connectionsOf(*servers[shard]); };
+    auto sampler = std::make_unique<api::Sampler>(*node_.servers[0], options.registries, [this] {
+      const storage::DirectoryUsage usage = node_.directory().usage();
+      return DiskSpace{.total = usage.totalBytes, .available = usage.availableBytes};
+    });
+    options.sampler = sampler.get();
+    node_.first.atEnd([sampler = std::move(sampler)] {});
     auto service = std::make_unique<api::Service>(*node_.servers[0], std::move(options));
     node_.api = service.get();
     node_.first.atEnd([service = std::move(service)] {});

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "controller/outage.h"
+
 namespace mq::controller {
 
 std::optional<Instant> BrokerSessions::refusedAt(NodeId node) const {
@@ -57,7 +59,7 @@ std::map<NodeId, std::string> BrokerSessions::gone(const metadata::Image& image,
     if (broker->fenced) continue;
     const Instant heard = heard_.try_emplace(id, now).first->second;
     if (refusedAt(id) > heard) {
-      gone[id] = "its process has ended";
+      gone[id] = kProcessEnded;
     } else if (now - heard > timeout_) {
       gone[id] = fmt::format("no heartbeat for {} ms", (now - heard) / 1ms);
     }

@@ -6,6 +6,7 @@
 #include <map>
 
 #include "controller/elections.h"
+#include "controller/outage.h"
 
 namespace mq::controller {
 namespace {
@@ -88,9 +89,8 @@ std::string_view whyGone(const PartitionChange& change, NodeId node) {
   const Broker* is = change.after.broker(node);
   if (is == nullptr || lacks(change.is.replicas, node)) return "reassigned";
   if (was != nullptr && was->incarnation != is->incarnation) return "restarted";
-  if (is->stopping) return "stopped";
-  if (Elections::isUnverified(change.was, node)) return "restarted";
-  return is->fenced ? "fenced" : "";
+  if (!is->mayHold()) return outageOf(*is);
+  return Elections::isUnverified(change.was, node) ? "restarted" : "";
 }
 
 std::string_view whyLeftInSync(const PartitionChange& change, NodeId node) {

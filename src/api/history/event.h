@@ -41,7 +41,8 @@ struct Event {
 struct EventQuery {
   std::vector<std::string> kinds = {};  // empty: all
   std::optional<std::string> subject = std::nullopt;
-  // Only events about this topic, or this partition of it. Their `topics` then has nothing else.
+  // Only events about this topic, or this partition of it. Their `topics` then has nothing else. Without a topic,
+  // `topics` is cut at 100 partitions.
   std::optional<std::string> topic = std::nullopt;
   std::optional<int32_t> partition = std::nullopt;
   WallMs since{0}, until{INT64_MAX};  // both inclusive

@@ -12,7 +12,9 @@ constexpr uint64_t kReadBytesMax = 64_MiB;
 uint64_t writeLines(File& file, uint64_t position, const std::vector<PackedEventRef>& events) {
   std::string chunk;
   for (size_t i = 0; i < events.size(); ++i) {
-    chunk += jsonText(jsonOf(events[i]->unpacked()));
+    Event event = events[i]->withoutTopics();
+    event.topics = events[i]->event.topics;
+    chunk += jsonText(jsonOf(event));
     chunk += '\n';
     if (chunk.size() < kChunkBytes && i + 1 < events.size()) continue;
     file.write(position, asBytes(chunk));
@@ -34,10 +36,15 @@ PackedEvent::PackedEvent(Event whole) : event(std::move(whole)), details(jsonTex
   for (const auto& row : event.topics) bytes += sizeof(row) + row.first.size() + row.second.size() * sizeof(int32_t);
 }
 
-Event PackedEvent::unpacked() const {
-  Event whole = event;
-  whole.details = parseJson(details).value_or(Json::object());
-  return whole;
+Event PackedEvent::withoutTopics() const {
+  return {.time = event.time,
+          .kind = event.kind,
+          .subject = event.subject,
+          .summary = event.summary,
+          .details = parseJson(details).value_or(Json::object()),
+          .recorder = event.recorder,
+          .entry = event.entry,
+          .number = event.number};
 }
 
 EventFileState readEventFile(FileSystem& files, const std::string& path, const std::function<void(Event)>& take) {

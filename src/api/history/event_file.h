@@ -13,7 +13,7 @@ namespace mq::api {
 // An event at rest. Its details are text, which takes a fraction of the memory of a Json.
 struct PackedEvent {
   explicit PackedEvent(Event whole);
-  Event unpacked() const;
+  Event withoutTopics() const;  // which may be many
 
   Event event;  // without details
   std::string details;

@@ -7,41 +7,57 @@ namespace {
 
 constexpr size_t kKindsMax = 40;  // more than mq has; bounds what a foreign file can bring
 constexpr size_t kLatestMax = 2000;
+constexpr size_t kPartitionsShownMax = 100;
 constexpr uint64_t kFileSlackBytes = 1_MiB;
 constexpr Duration kSavePause = 250ms;
-constexpr Duration kRetryPause = 10s;
-constexpr Duration kCloseTimeout = 2s;
+constexpr Duration kSaveRetryPause = 10s;
+constexpr Duration kLastSaveTimeout = 2s;
 
-using Found = std::vector<const PackedEvent*>;
+using PackedEvents = std::vector<const PackedEvent*>;
 
-const std::vector<int32_t>* partitionsOf(const Event& event, const std::string& topic) {
+const std::vector<int32_t>* partitionsOfTopic(const Event& event, const std::string& topic) {
   const auto found = std::ranges::lower_bound(event.topics, topic, {}, &TopicPartitions::value_type::first);
   return found != event.topics.end() && found->first == topic ? &found->second : nullptr;
 }
 
-bool matches(const Event& event, const EventQuery& query) {
+bool matchesQuery(const Event& event, const EventQuery& query) {
   if (event.time < query.since || event.time > query.until) return false;
   if (event.place() >= (event.entry ? query.changesBefore : query.othersBefore)) return false;
   if (query.subject && event.subject != *query.subject) return false;
   if (!query.topic) return true;
-  const std::vector<int32_t>* partitions = partitionsOf(event, *query.topic);
+  const std::vector<int32_t>* partitions = partitionsOfTopic(event, *query.topic);
   if (partitions == nullptr) return false;
   return !query.partition || partitions->empty() || std::ranges::binary_search(*partitions, *query.partition);
 }
 
-void keepNewest(Found& found, size_t limit) {
+void keepNewest(PackedEvents& found, size_t limit) {
   const auto end = found.begin() + static_cast<ptrdiff_t>(std::min(limit, found.size()));
   std::ranges::partial_sort(found, end, std::greater(), [](const PackedEvent* each) { return each->event.place(); });
   found.erase(end, found.end());
 }
 
-std::vector<Event> newestOf(Found found, const EventQuery& query) {
+TopicPartitions firstPartitions(const TopicPartitions& topics) {
+  TopicPartitions first;
+  size_t left = kPartitionsShownMax;
+  for (const auto& [topic, partitions] : topics) {
+    if (left == 0) break;
+    const size_t count = std::min(left, partitions.size());
+    first.emplace_back(topic, std::vector(partitions.begin(), partitions.begin() + static_cast<ptrdiff_t>(count)));
+    left -= std::max<size_t>(count, 1);
+  }
+  return first;
+}
+
+std::vector<Event> newestOf(PackedEvents found, const EventQuery& query) {
   keepNewest(found, query.limit);
   std::vector<Event> events;
   for (const PackedEvent* packed : found) {
-    Event& event = events.emplace_back(packed->unpacked());
-    if (!query.topic) continue;
-    std::vector<int32_t> partitions = *partitionsOf(event, *query.topic);
+    Event& event = events.emplace_back(packed->withoutTopics());
+    if (!query.topic) {
+      event.topics = firstPartitions(packed->event.topics);
+      continue;
+    }
+    std::vector<int32_t> partitions = *partitionsOfTopic(packed->event, *query.topic);
     if (query.partition && !partitions.empty()) partitions = {*query.partition};
     event.topics = {{*query.topic, std::move(partitions)}};
   }
@@ -98,7 +114,7 @@ Co<void> EventStore::load() {
 Co<void> EventStore::close() {
   isClosed_ = true;
   if (hurry_) hurry_->fulfill();
-  co_await tasks_.onEmpty().exclusiveJoin(shard_.after(kCloseTimeout));
+  co_await tasks_.onEmpty().exclusiveJoin(shard_.after(kLastSaveTimeout));
 }
 
 void EventStore::record(std::string kind, std::string subject, std::string summary, Json details) {
@@ -129,6 +145,7 @@ void EventStore::add(const controller::Event& change) {
               .recorder = node_,
               .entry = change.offset,
               .number = lastChange_.number};
+  if (change.count > 0) event.details["count"] = change.count;
   if (change.broker != kNoNode) event.details["broker"] = change.broker.value();
   if (change.previous != kNoNode) event.details["previous_leader"] = change.previous.value();
   if (!change.reason.empty()) event.details["reason"] = change.reason;
@@ -154,7 +171,7 @@ Co<void> EventStore::saveWhileNeeded() {
     if (!isClosed_) {
       auto hurried = kj::newPromiseAndFulfiller<void>();
       hurry_ = kj::mv(hurried.fulfiller);
-      co_await hurried.promise.exclusiveJoin(shard_.after(isFailing_ ? kRetryPause : kSavePause));
+      co_await hurried.promise.exclusiveJoin(shard_.after(isFailing_ ? kSaveRetryPause : kSavePause));
     }
     if (mayWrite_()) co_await save();
     if (isClosed_ && isFailing_) break;
@@ -186,12 +203,12 @@ Co<void> EventStore::save() {
 }
 
 std::pair<std::vector<Event>, std::vector<Event>> EventStore::findApart(const EventQuery& query) const {
-  Found changes;
-  Found others;
+  PackedEvents changes;
+  PackedEvents others;
   for (const auto& [name, kind] : kinds_) {
     if (!query.kinds.empty() && std::ranges::count(query.kinds, name) == 0) continue;
     for (const PackedEventRef& each : kind.events)
-      if (matches(each->event, query)) (each->event.entry ? changes : others).push_back(each.get());
+      if (matchesQuery(each->event, query)) (each->event.entry ? changes : others).push_back(each.get());
   }
   return {newestOf(std::move(changes), query), newestOf(std::move(others), query)};
 }
@@ -202,7 +219,7 @@ std::vector<Event> EventStore::find(const EventQuery& query) const {
 }
 
 std::vector<controller::Event> EventStore::latest() const {
-  Found found;
+  PackedEvents found;
   for (const auto& [name, kind] : kinds_)
     for (const PackedEventRef& each : kind.events)
       if (each->event.entry) found.push_back(each.get());

@@ -35,6 +35,11 @@ std::span<const Route> quotaRoutes();
 std::span<const Route> clientRoutes();
 
 // Monitoring and explanations.
+std::span<const Route> eventRoutes();
+std::span<const Route> sampleRoutes();
+std::span<const Route> heatMapRoutes();
+std::span<const Route> brokerRuleRoutes();
+std::span<const Route> leaderReportRoutes();
 std::span<const Route> explainRoutes();
 
 }  // namespace mq::api

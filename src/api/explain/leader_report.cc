@@ -1,0 +1,163 @@
+#include "api/explain/leader_report.h"
+
+#include <numeric>
+#include <set>
+
+#include "admin/context.h"
+#include "api/explain/slow_produce.h"
+#include "api/history/reasons.h"
+#include "api/routes/tables.h"
+#include "base/wording.h"
+
+namespace mq::api {
+namespace {
+
+constexpr std::string_view kLeaderReportRoute = "explain.own-partitions";
+constexpr Duration kLeaderReportTimeout = 4s;
+constexpr Duration kProduceStalledAfter = 3s;
+
+// One partition's view of a follower outside the ISR.
+struct FollowerLag {
+  int32_t partition = 0;
+  replica::Followers::Row row;
+  Offset leaderEnd;
+  Duration behindFor{0};
+};
+
+struct ProduceStall {
+  int32_t partition = 0;
+  NodeId awaited = kNoNode;  // a follower, or the leader if its own sync is missing
+  Duration since{0};
+};
+
+struct LedPartitionsView {
+  std::vector<FollowerLag> lags;
+  std::vector<ProduceStall> stalls;
+};
+
+LedPartitionsView viewOfLed(replica::Partitions& partitions, const std::vector<TopicIdPartition>& ids, Instant now) {
+  LedPartitionsView view;
+  for (const TopicIdPartition& id : ids) {
+    const replica::Partition* partition = partitions.find(id);
+    if (partition == nullptr || !partition->isLeader()) continue;
+    NodeId awaited = partition->self();
+    for (const replica::Followers::Row& row : partition->followers().rows()) {
+      if (!row.isInSync)
+        view.lags.push_back({id.partition, row, partition->logEnd(), now - row.behindSince.value_or(now)});
+      else if (row.durable <= partition->highWatermark())
+        awaited = row.node;
+    }
+    // Below min.insync.replicas the high watermark stands still by design, which is another finding.
+    const bool mayAdvance = partition->followers().inSync().size() >= partition->inSyncNeeded();
+    if (mayAdvance && partition->stalledFor() >= kProduceStalledAfter)
+      view.stalls.push_back({id.partition, awaited, partition->stalledFor()});
+  }
+  return view;
+}
+
+std::string lagSentence(const std::string& topic, NodeId leader, const FollowerLag& lag) {
+  const replica::Followers::Row& row = lag.row;
+  if (!row.isConnected)
+    return fmt::format("It has no replication session with broker {}, which leads {}:{}.", leader, topic,
+                       lag.partition);
+  return fmt::format("In {}:{} it has {} left to fetch and {} left to sync, and has been behind for {}.", topic,
+                     lag.partition, counted(static_cast<uint64_t>(lag.leaderEnd - row.position), "record"),
+                     row.position - row.durable, humanDuration(static_cast<uint64_t>(lag.behindFor / 1ms)));
+}
+
+// The worst partition of each follower.
+Json lagEvidence(const std::string& topic, NodeId leader, const std::vector<FollowerLag>& lags) {
+  std::map<NodeId, const FollowerLag*> worst;
+  for (const FollowerLag& lag : lags) {
+    const FollowerLag*& known = worst[lag.row.node];
+    if (known == nullptr || lag.behindFor > known->behindFor) known = &lag;
+  }
+  Json lines = Json::array();
+  for (const auto& [follower, lag] : worst)
+    lines.push_back({{"broker", follower.value()}, {"evidence", lagSentence(topic, leader, *lag)}});
+  return lines;
+}
+
+void addStalls(const std::string& topic, NodeId leader, const std::vector<ProduceStall>& stalls,
+               std::vector<Finding>& findings) {
+  std::map<NodeId, std::pair<std::vector<int32_t>, Duration>> byAwaited;
+  for (const ProduceStall& stall : stalls) {
+    auto& [partitions, longest] = byAwaited[stall.awaited];
+    partitions.push_back(stall.partition);
+    longest = std::max(longest, stall.since);
+  }
+  for (const auto& [awaited, stalled] : byAwaited) {
+    const std::string what = awaited == leader ? "its own disk" : fmt::format("follower {}", awaited);
+    findings.push_back({.cause = "produce-stalled",
+                        .summary = fmt::format("Producers get no answer because broker {} waits for {}.", leader, what),
+                        .evidence = {fmt::format("The high watermark of {} has stood still for {} s.",
+                                                 partitionList(topic, stalled.first), stalled.second / 1s)},
+                        .next = fmt::format("mq explain broker {}", awaited)});
+  }
+}
+
+// Leaves the access check to its caller.
+Reply reportAsLeader(Call& call) {
+  TopicScope scope{.topic = call.text("topic")};
+  if (call.has("partition")) scope.partition = call.integer32("partition");
+  std::map<uint32_t, std::vector<TopicIdPartition>> byShard;
+  if (const metadata::TopicRef topic = call.context.image().topic(scope.topic)) {
+    for (const int32_t index : partitionsIn(*topic, scope))
+      byShard[call.context.shardOf({topic->id, index})].push_back({topic->id, index});
+  }
+  LedPartitionsView all;
+  for (auto& owned : byShard) {
+    auto look = [&partitions = call.context.partitionsOf(owned.first), ids = std::move(owned.second)](Shard& there) {
+      return viewOfLed(partitions, ids, there.now());
+    };
+    const LedPartitionsView view = co_await call.context.shard().call(owned.first, std::move(look));
+    all.lags.insert(all.lags.end(), view.lags.begin(), view.lags.end());
+    all.stalls.insert(all.stalls.end(), view.stalls.begin(), view.stalls.end());
+  }
+  std::vector<Finding> findings = co_await explainOwnProduce(call.service, scope);
+  if (!all.stalls.empty()) std::erase_if(findings, [](const Finding& each) { return each.severity == Severity::info; });
+  addStalls(scope.topic, call.context.node(), all.stalls, findings);
+  Json result = {{"followers", lagEvidence(scope.topic, call.context.node(), all.lags)}, {"findings", Json::array()}};
+  for (const Finding& finding : findings) result["findings"].push_back(jsonOf(finding));
+  co_return std::move(result);
+}
+
+constexpr Route kLeaderReportRoutes[] = {{.name = kLeaderReportRoute, .handle = reportAsLeader}};
+
+}  // namespace
+
+std::vector<int32_t> partitionsIn(const metadata::Topic& topic, const TopicScope& scope) {
+  if (scope.partition)
+    return topic.partition(*scope.partition) ? std::vector{*scope.partition} : std::vector<int32_t>();
+  std::vector<int32_t> all(topic.partitions.size());
+  std::iota(all.begin(), all.end(), 0);
+  return all;
+}
+
+Co<FollowerEvidence> askLeaders(Call& call, metadata::TopicRef topic, TopicScope scope, Explanation& into) {
+  std::set<NodeId> leaders;
+  for (const int32_t index : partitionsIn(*topic, scope)) leaders.insert(topic->partition(index)->leader);
+  leaders.erase(kNoNode);
+  const Json arguments = {{"topic", scope.topic}, {"partition", orNull(scope.partition)}};
+  std::vector<std::pair<NodeId, kj::Promise<Result<Json>>>> pending;
+  pending.reserve(leaders.size());
+  for (const NodeId leader : leaders)
+    pending.emplace_back(leader, call.askBroker(leader, kLeaderReportRoute, arguments, kLeaderReportTimeout));
+
+  FollowerEvidence evidence;
+  for (auto& asked : pending) {
+    const Result<Json> report = co_await asked.second;
+    if (!report) {
+      into.unavailableBrokers.push_back(asked.first);
+      continue;
+    }
+    for (const Json& finding : report->at("findings")) into.findings.push_back(findingOf(finding));
+    for (const Json& line : report->at("followers"))
+      evidence[NodeId(line.at("broker").get<int32_t>())].push_back(line.at("evidence").get<std::string>());
+  }
+  co_return std::move(evidence);
+}
+
+std::span<const Route> leaderReportRoutes() { return kLeaderReportRoutes; }
+
+}  // namespace mq::api

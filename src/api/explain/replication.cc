@@ -1,0 +1,260 @@
+// Explains the replication of a topic: partitions that are offline, why the ISR shrank, and who leads and why.
+#include <map>
+
+#include <fmt/ranges.h>
+
+#include "admin/context.h"
+#include "api/explain/leader_report.h"
+#include "api/history/event_search.h"
+#include "api/history/reasons.h"
+#include "base/wording.h"
+#include "controller/elections.h"
+#include "controller/outage.h"
+
+namespace mq::api {
+namespace {
+
+constexpr size_t kTimelineEventsRead = 200;
+constexpr size_t kEvidenceLinesMax = 8;
+constexpr int64_t kRecentChangeMs = 86'400'000;
+
+using PartitionNumbers = std::vector<int32_t>;
+
+bool hasNode(const std::vector<NodeId>& nodes, NodeId node) { return std::ranges::count(nodes, node) > 0; }
+
+const PartitionNumbers& partitionsOfEvent(const Event& event) { return event.topics.at(0).second; }
+
+void cutEvidence(std::vector<std::string>& evidence) {
+  if (evidence.size() <= kEvidenceLinesMax) return;
+  const size_t more = evidence.size() - kEvidenceLinesMax;
+  evidence.resize(kEvidenceLinesMax);
+  evidence.push_back(fmt::format("There are {} more.", more));
+}
+
+// `outage` is the state of the follower's broker now, and `reason` is why it left the ISR.
+Finding followerFinding(NodeId follower, std::string_view outage, std::string_view reason, const std::string& names) {
+  const auto with = [&](Finding finding, std::string_view why) {
+    finding.severity = Severity::warning;
+    finding.summary = fmt::format("Broker {} is outside the ISR of {} because {}.", follower, names, why);
+    finding.next = fmt::format("mq explain broker {}", follower);
+    return finding;
+  };
+  if (outage == "died") return with({.cause = "follower-dead"}, "its process has ended");
+  if (outage == "stopped") return with({.cause = "follower-stopped"}, "it was shut down");
+  if (outage == "unresponsive") return with({.cause = "follower-unresponsive"}, "it sends no heartbeats");
+  if (outage == "restarted" || reason == "restarted" || reason == "died" || reason == "stopped")
+    return with({.cause = "follower-restarted"}, "it has restarted and not caught up yet");
+  if (reason == "lagging") return with({.cause = "follower-slow"}, "it does not keep up with the leader");
+  return with({.cause = "follower-catching-up"}, "it has not caught up yet");
+}
+
+Finding leaderFinding(const metadata::Partition& partition, const Event* election, WallMs now) {
+  const auto with = [](Finding finding, Severity severity, std::string_view why) {
+    finding.severity = severity;
+    finding.summary = why;  // the caller puts the partitions in front
+    return finding;
+  };
+  const std::string reason = election != nullptr ? reasonIn(*election) : "";
+  if (election != nullptr && election->kind == controller::kUncleanElection && now - election->time < kRecentChangeMs)
+    return with({.cause = "leader-unclean"}, Severity::warning, "an unclean election chose it, so records may be lost");
+  if (partition.leader == partition.replicas.front())
+    return with({.cause = "leader-preferred"}, Severity::info, "it is the preferred replica");
+  if (reason == "moved" || reason == "drained" || reason == "reassigned")
+    return with({.cause = "leader-moved"}, Severity::info, "leadership was moved to it");
+  return with({.cause = "leader-failover"}, Severity::info, "it took over while the preferred replica could not lead");
+}
+
+class ReplicationRules {
+ public:
+  ReplicationRules(admin::Context& context, metadata::ImageRef image, metadata::TopicRef topic, const TopicScope& scope,
+                   Explanation& into)
+      : image_(std::move(image)),
+        topic_(std::move(topic)),
+        indexes_(partitionsIn(*topic_, scope)),
+        elections_(*image_, context.settings()),
+        now_(context.shard().wallNow()),
+        describe_("mq topic describe " + shellWord(topic_->name)),
+        findings_(into.findings) {}
+
+  void findOffline(const std::vector<Event>& elections) {
+    std::map<std::string, PartitionNumbers> byReason;
+    for (const int32_t index : indexes_)
+      if (at(index).leader == kNoNode) byReason[controller::whyLeaderless(*image_, at(index))].push_back(index);
+    for (const auto& [why, offline] : byReason) {
+      Finding finding{.cause = "partition-offline",
+                      .summary = fmt::format("No broker leads {}: {}.", names(offline), why),
+                      .evidence = {replicasOf(offline.front())},
+                      .next = nextForMissing(at(offline.front()))};
+      if (const Event* lost = latestAbout(elections, offline.front()))
+        finding.evidence.push_back(datedSentenceOf(*lost, now_));
+      findings_.push_back(std::move(finding));
+    }
+  }
+
+  void findUnderMinInSync() {
+    std::map<size_t, size_t> needed;  // by replication factor
+    PartitionNumbers under;
+    for (const int32_t index : indexes_) {
+      const size_t factor = at(index).replicationFactor();
+      if (!needed.contains(factor)) needed[factor] = elections_.rulesOf(*topic_, factor).minInSync;
+      if (at(index).leader != kNoNode && at(index).isr.size() < needed[factor]) under.push_back(index);
+    }
+    if (under.empty()) return;
+    const metadata::Partition& first = at(under.front());
+    findings_.push_back(
+        {.cause = "under-min-isr",
+         .summary = fmt::format("Produce with acks=all is refused for {}: too few replicas are in sync.", names(under)),
+         .evidence = {replicasOf(under.front()),
+                      fmt::format("min.insync.replicas asks for {}.", needed[first.replicationFactor()])},
+         .next = nextForMissing(first)});
+  }
+
+  void findFollowers(const std::vector<Event>& shrinks, const FollowerEvidence& fromLeaders) {
+    std::map<NodeId, PartitionNumbers> outside;
+    for (const int32_t index : indexes_) {
+      for (const NodeId node : at(index).replicas)
+        if (!hasNode(at(index).isr, node) && !hasNode(at(index).adding, node)) outside[node].push_back(index);
+    }
+    for (const auto& [follower, missed] : outside) {
+      const metadata::Broker* broker = image_->broker(follower);
+      const Event* shrink = latestAbout(shrinks, missed.front(), follower);
+      Finding finding = followerFinding(follower, broker != nullptr ? controller::outageOf(*broker) : "",
+                                        shrink != nullptr ? reasonIn(*shrink) : "", names(missed));
+      if (shrink != nullptr) finding.evidence.push_back(datedSentenceOf(*shrink, now_));
+      if (const auto lines = fromLeaders.find(follower); lines != fromLeaders.end())
+        finding.evidence.insert(finding.evidence.end(), lines->second.begin(), lines->second.end());
+      finding.evidence.push_back(replicasOf(missed.front()));
+      findings_.push_back(std::move(finding));
+    }
+  }
+
+  // The followers that have left the ISR and are back.
+  void findEarlierShrinks(const std::vector<Event>& shrinks) {
+    std::vector<std::string> evidence;
+    for (const Event& shrink : shrinks) {
+      PartitionNumbers back = partitionsOfEvent(shrink);
+      std::erase_if(back, [&](int32_t index) {
+        return topic_->partition(index) == nullptr || !hasNode(at(index).isr, nodeIn(shrink, "broker"));
+      });
+      if (!back.empty() && now_ - shrink.time < kRecentChangeMs)
+        evidence.push_back(fmt::format("{} ({})", datedSentenceOf(shrink, now_), names(back)));
+    }
+    if (evidence.empty()) return;
+    const std::string times = counted(evidence.size(), "time");
+    cutEvidence(evidence);
+    findings_.push_back(
+        {.cause = "isr-shrank-earlier",
+         .severity = Severity::info,
+         .summary = fmt::format("The ISR shrank {} in the last day, and those followers are back.", times),
+         .evidence = std::move(evidence),
+         .next = "mq cluster events --kind isr"});
+  }
+
+  // One finding for each cause, with a line for the partitions that one election gave to one broker.
+  void findLeaders(const std::vector<Event>& elections) {
+    struct Led {
+      Finding finding;
+      PartitionNumbers all;
+      std::map<std::pair<NodeId, ptrdiff_t>, PartitionNumbers> byElection;  // its place in `elections`, or -1
+    };
+    std::map<std::string, Led> byCause;
+    for (const int32_t index : indexes_) {
+      const NodeId leader = at(index).leader;
+      if (leader == kNoNode) continue;
+      const Event* election = latestAbout(elections, index);
+      if (election != nullptr && nodeIn(*election, "broker") != leader) election = nullptr;
+      const Finding finding = leaderFinding(at(index), election, now_);
+      Led& led = byCause.try_emplace(finding.cause, finding).first->second;
+      led.all.push_back(index);
+      led.byElection[{leader, election != nullptr ? election - elections.data() : -1}].push_back(index);
+    }
+    for (auto& [cause, led] : byCause) {
+      Finding& finding = led.finding;
+      const NodeId first = led.byElection.begin()->first.first;
+      const bool hasOneLeader = first == led.byElection.rbegin()->first.first;
+      finding.summary = hasOneLeader
+                            ? fmt::format("Broker {} leads {} because {}.", first, names(led.all), finding.summary)
+                            : fmt::format("Each of {} has its leader because {}.", names(led.all), finding.summary);
+      for (const auto& [key, partitions] : led.byElection) {
+        const std::string how = key.second < 0 ? "No election is on record."
+                                               : datedSentenceOf(elections[static_cast<size_t>(key.second)], now_);
+        finding.evidence.push_back(fmt::format("Broker {} leads {}. {}", key.first, names(partitions), how));
+      }
+      cutEvidence(finding.evidence);
+      if (led.all.size() == 1) finding.evidence.push_back(replicasOf(led.all.front()));
+      finding.next = describe_;
+      findings_.push_back(std::move(finding));
+    }
+  }
+
+ private:
+  const metadata::Partition& at(int32_t index) const { return *topic_->partition(index); }
+  std::string names(const PartitionNumbers& partitions) const { return partitionList(topic_->name, partitions); }
+
+  std::string replicasOf(int32_t index) const {
+    const std::string inSync = fmt::format("{}", fmt::join(at(index).isr, ","));
+    return fmt::format("{}:{} has the replicas {} and the ISR {}.", topic_->name, index,
+                       fmt::join(at(index).replicas, ","), inSync.empty() ? "(none)" : inSync);
+  }
+
+  std::string nextForMissing(const metadata::Partition& partition) const {
+    const std::vector<NodeId> wanted =
+        partition.leader == kNoNode ? controller::Elections::candidatesOf(partition) : partition.replicas;
+    for (const NodeId node : wanted) {
+      const metadata::Broker* broker = image_->broker(node);
+      if (broker != nullptr && (!broker->mayHold() || !hasNode(partition.isr, node)))
+        return fmt::format("mq explain broker {}", node);
+    }
+    return describe_;
+  }
+
+  static const Event* latestAbout(const std::vector<Event>& events, int32_t index, NodeId broker = kNoNode) {
+    const auto found = std::ranges::find_if(events, [&](const Event& event) {
+      return std::ranges::binary_search(partitionsOfEvent(event), index) &&
+             (broker == kNoNode || nodeIn(event, "broker") == broker);
+    });
+    return found == events.end() ? nullptr : &*found;
+  }
+
+  const metadata::ImageRef image_;
+  const metadata::TopicRef topic_;
+  const PartitionNumbers indexes_;
+  const controller::Elections elections_;
+  const WallMs now_;
+  const std::string describe_;
+  std::vector<Finding>& findings_;
+};
+
+// Leaves out the events of an earlier topic with the same name.
+std::vector<Event> sinceCreation(std::vector<Event> events) {
+  events.erase(std::ranges::find(events, "topic-created", &Event::kind), events.end());
+  return events;
+}
+
+}  // namespace
+
+Co<void> explainReplication(Call& call, TopicScope scope, Explanation& into) {
+  const metadata::ImageRef image = call.context.feed().image();
+  const metadata::TopicRef topic = image->topic(scope.topic);
+  if (topic == nullptr) co_return;
+  EventQuery query{.kinds = kindsIn("leader-moved|leader-lost|unclean-election|topic-created"),
+                   .topic = scope.topic,
+                   .partition = scope.partition,
+                   .limit = kTimelineEventsRead,
+                   .changesBefore = {image->offset() + 1}};
+  Co<FoundEvents> findingElections = findEvents(call, query);
+  query.kinds = kindsIn("isr-shrunk|topic-created");
+  Co<FoundEvents> findingShrinks = findEvents(call, query);
+  const FollowerEvidence fromLeaders = co_await askLeaders(call, topic, scope, into);
+  const std::vector<Event> elections = sinceCreation((co_await findingElections).events);
+  const std::vector<Event> shrinks = sinceCreation((co_await findingShrinks).events);
+
+  ReplicationRules rules(call.context, image, topic, scope, into);
+  rules.findOffline(elections);
+  rules.findUnderMinInSync();
+  rules.findFollowers(shrinks, fromLeaders);
+  rules.findLeaders(elections);
+  rules.findEarlierShrinks(shrinks);
+}
+
+}  // namespace mq::api

@@ -1,0 +1,197 @@
+// The routes that list the cluster's events, and the timeline of leaders and ISRs.
+#include <charconv>
+
+#include "admin/context.h"
+#include "api/common_fields.h"
+#include "api/history/event_search.h"
+#include "api/history/reasons.h"
+#include "api/routes/tables.h"
+
+namespace mq::api {
+namespace {
+
+// The brokers record more kinds. Those of clients name principals, and have their own routes.
+constexpr std::string_view kListedEventKinds =
+    "controller-elected|voters-changed|broker-started|broker-ready|broker-stopping|broker-fenced|broker-removed|"
+    "topic-created|topic-deleted|partitions-added|config-changed|reassignment-began|reassignment-ended|leader-moved|"
+    "leader-lost|unclean-election|isr-shrunk|isr-expanded|group-rebalanced|group-member-left";
+constexpr std::string_view kGroupSubject = "group:";
+
+constexpr Field kEventTopicArgument = optional("topic", text(1, 249), "List only the events about this topic.");
+constexpr Field kEventPartitionArgument =
+    optional("partition", integer(0, INT32_MAX), "List only the events about this partition of `topic`.");
+constexpr Field kEventSinceArgument = optional("since_ms", integer(0), "List only the events from this time on.");
+constexpr Field kEventUntilArgument = optional("until_ms", integer(0), "List only the events up to this time.");
+constexpr Field kEventSubjectArgument =
+    optional("subject", text(1, kNameBytesMax), "List only the events about this subject: broker:ID or group:NAME.");
+
+constexpr Field kEventsArguments[] = {
+    optional("kind", listOf(oneOf(kListedEventKinds), 1, 100), "List only these kinds."),
+    kEventSubjectArgument,
+    kEventTopicArgument,
+    kEventPartitionArgument,
+    kEventSinceArgument,
+    kEventUntilArgument,
+    kLimitArgument,
+    kAfterArgument,
+};
+constexpr Field kTimelineArguments[] = {kEventSubjectArgument, kEventTopicArgument, kEventPartitionArgument,
+                                        kEventSinceArgument,   kEventUntilArgument, kLimitArgument,
+                                        kAfterArgument};
+
+constexpr Field kEventTopicFields[] = {
+    field("topic", text(), "The name of the topic."),
+    field("partitions", listOf(integer()), "Its partitions that the event is about. Empty for the whole topic."),
+};
+constexpr Field kEventTimeField = field("time_ms", integer(), "When the first broker recorded it.");
+constexpr Field kEventTopicsField =
+    field("topics", listOf(object("EventTopic", kEventTopicFields)),
+          "What it is about. With the argument `topic` only that topic; otherwise at most 100 partitions.");
+
+constexpr Field kEventFields[] = {
+    kEventTimeField,
+    field("kind", oneOf(kListedEventKinds), "What happened."),
+    field("subject", text().orNull(), "The broker or group that it is about, as broker:ID or group:NAME."),
+    field("summary", text(), "The event in one line."),
+    field("entry", integer().orNull(), "The entry of the metadata log. Its events belong to one decision."),
+    kEventTopicsField,
+    field("details", mapOf(anything()), "Further facts, by kind, such as `reason`."),
+};
+constexpr Field kTimelineFields[] = {
+    kEventTimeField,
+    field("kind", oneOf(kTimelineKinds), "What changed."),
+    field("broker", integer().orNull(), "The new leader, or the broker that left or joined the ISR."),
+    field("previous_leader", integer().orNull(), "The leader before a change of the leader."),
+    field("reason", text().orNull(),
+          "Why: died, unresponsive, stopped, restarted, lagging, withdrawn, reassigned, drained, preferred, moved, "
+          "election or was-offline."),
+    field("summary", text(), "The change and its reason in one sentence."),
+    field("partition_count", integer(0), "The number of partitions that changed in this way, of `topic` if it is set."),
+    kEventTopicsField,
+};
+constexpr Field kEventsResult[] = {field("items", listOf(object("Event", kEventFields)), "Newest first."), kNextResult,
+                                   kUnavailableResult};
+constexpr Field kTimelineResult[] = {field("items", listOf(object("TimelineChange", kTimelineFields)), "Newest first."),
+                                     kNextResult, kUnavailableResult};
+
+// The places that a page has reached in the two orders of events, as six numbers.
+std::string eventCursorOf(const EventQuery& query) {
+  const EventPlace& changes = query.changesBefore;
+  const EventPlace& others = query.othersBefore;
+  return fmt::format("{}.{}.{}.{}.{}.{}.", changes.order, changes.broker, changes.number, others.order, others.broker,
+                     others.number);
+}
+
+bool readEventCursor(std::string_view cursor, EventQuery& query) {
+  for (EventPlace* place : {&query.changesBefore, &query.othersBefore}) {
+    for (int64_t* number : {&place->order, &place->broker, &place->number}) {
+      const size_t dot = cursor.find('.');
+      if (dot == std::string_view::npos) return false;
+      const auto [end, error] = std::from_chars(cursor.data(), cursor.data() + dot, *number);
+      if (error != std::errc() || end != cursor.data() + dot) return false;
+      cursor.remove_prefix(dot + 1);
+    }
+  }
+  return cursor.empty();
+}
+
+Result<EventQuery> requestedEvents(const Call& call, std::string_view allKinds) {
+  EventQuery query{.kinds = call.has("kind") ? call.at("kind").get<std::vector<std::string>>() : kindsIn(allKinds),
+                   .limit = static_cast<size_t>(call.integer("limit"))};
+  if (call.has("partition") && !call.has("topic")) return failure(Error::invalidRequest, "partition needs topic.");
+  if (call.has("subject")) query.subject = call.text("subject");
+  if (call.has("topic")) query.topic = call.text("topic");
+  if (call.has("partition")) query.partition = call.integer32("partition");
+  if (call.has("since_ms")) query.since = WallMs(call.integer("since_ms"));
+  if (call.has("until_ms")) query.until = WallMs(call.integer("until_ms"));
+  if (call.has("after") && !readEventCursor(call.text("after"), query))
+    return failure(Error::invalidRequest, "after must be the value of next from the previous page.");
+  return query;
+}
+
+Json topicsOfEvent(const Event& event) {
+  Json topics = Json::array();
+  for (const auto& [topic, partitions] : event.topics) topics.push_back({{"topic", topic}, {"partitions", partitions}});
+  return topics;
+}
+
+// Null if the principal may not see it.
+Json eventItem(Call& call, const Event& event) {
+  if (event.subject.starts_with(kGroupSubject)) {
+    const std::string_view group = std::string_view(event.subject).substr(kGroupSubject.size());
+    if (!call.context.allows(call.principal, security::onGroup(admin::Operation::describe, group))) return nullptr;
+  }
+  return {{"time_ms", event.time.value()},
+          {"kind", event.kind},
+          {"subject", event.subject.empty() ? Json() : Json(event.subject)},
+          {"summary", event.summary},
+          {"entry", orNull(event.entry)},
+          {"topics", topicsOfEvent(event)},
+          {"details", event.details}};
+}
+
+Json timelineItem(Call& call, const Event& event) {
+  const std::string reason = reasonIn(event);
+  const bool isOfOneTopic = call.has("topic") && !event.topics.empty();
+  return {{"time_ms", event.time.value()},
+          {"kind", event.kind},
+          {"broker", nodeOrNull(nodeIn(event, "broker"))},
+          {"previous_leader", nodeOrNull(nodeIn(event, "previous_leader"))},
+          {"reason", reason.empty() ? Json() : Json(reason)},
+          {"summary", sentenceOf(event)},
+          {"partition_count", isOfOneTopic ? event.topics.front().second.size() : event.details.value("count", 0UL)},
+          {"topics", topicsOfEvent(event)}};
+}
+
+Reply pageOfEvents(Call& call, security::Access needed, std::string_view allKinds,
+                   Json (*itemOf)(Call&, const Event&)) {
+  if (auto allowed = call.context.authorize(call.principal, needed); !allowed) co_return allowed.failure();
+  Result<EventQuery> query = requestedEvents(call, allKinds);
+  if (!query) co_return query.failure();
+  const size_t limit = query->limit++;  // one more shows whether a page follows
+  FoundEvents found = co_await findEvents(call, *query);
+  const bool hasMore = found.events.size() > limit;
+  if (hasMore) found.events.pop_back();
+  Json items = Json::array();
+  for (const Event& event : found.events) {
+    (event.entry ? query->changesBefore : query->othersBefore) = event.place();
+    if (Json item = itemOf(call, event); !item.is_null()) items.push_back(std::move(item));
+  }
+  co_return Json{{"items", std::move(items)},
+                 {"next", hasMore ? Json(eventCursorOf(*query)) : Json()},
+                 {"unavailable_brokers", nodeList(found.unavailableBrokers)}};
+}
+
+Reply listClusterEvents(Call& call) {
+  return pageOfEvents(call, security::onCluster(admin::Operation::describe), kListedEventKinds, eventItem);
+}
+
+Reply listTimeline(Call& call) {
+  const security::Access needed = call.has("topic") ? security::onTopic(admin::Operation::describe, call.text("topic"))
+                                                    : security::onCluster(admin::Operation::describe);
+  return pageOfEvents(call, needed, kTimelineKinds, timelineItem);
+}
+
+constexpr Route kEventRoutes[] = {
+    {.name = "monitoring.events",
+     .path = "/events",
+     .summary = "List what has happened to brokers, topics, partitions and groups.",
+     .needs = "Describe on the cluster; Describe on a group for its events",
+     .arguments = kEventsArguments,
+     .result = kEventsResult,
+     .handle = listClusterEvents},
+    {.name = "monitoring.timeline",
+     .path = "/cluster/timeline",
+     .summary = "List the changes of leaders and ISRs with their reasons.",
+     .needs = "Describe on the topic, or on the cluster if no topic is named",
+     .arguments = kTimelineArguments,
+     .result = kTimelineResult,
+     .handle = listTimeline},
+    {.name = "events.recorded", .handle = recordedEvents},
+};
+
+}  // namespace
+
+std::span<const Route> eventRoutes() { return kEventRoutes; }
+
+}  // namespace mq::api

@@ -1,0 +1,19 @@
+// Why a broker is out of service, as one fixed word. Events and `mq explain` use it.
+#pragma once
+#include <string_view>
+
+#include "metadata/image.h"
+
+namespace mq::controller {
+
+inline constexpr std::string_view kProcessEnded = "its process has ended";  // a value of Broker::whyFenced
+
+// "stopped", "died", "unresponsive" or "restarted". Empty if the broker is in service.
+inline std::string_view outageOf(const metadata::Broker& broker) {
+  if (broker.stopping) return "stopped";
+  if (!broker.fenced) return "";
+  if (broker.whyFenced.empty()) return "restarted";
+  return broker.whyFenced == kProcessEnded ? "died" : "unresponsive";
+}
+
+}  // namespace mq::controller
