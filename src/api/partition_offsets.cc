@@ -106,14 +106,14 @@ constexpr Route kPartitionOffsetRoutes[] = {{.name = kOffsetsRoute, .handle = an
 
 }  // namespace
 
-Co<GatheredOffsets> gatherOffsets(Service& service, std::vector<TopicPartition> partitions) {
+Co<GatheredOffsets> gatherOffsets(Service& service, std::vector<TopicPartition> partitions, Duration limit) {
   std::map<NodeId, LeaderQuestion> questions = questionsByLeader(service.context().image(), partitions);
   std::vector<kj::Promise<Result<Json>>> pending;
   pending.reserve(questions.size());
   for (auto& asked : questions) {
     Json arguments = Json::object();
     arguments["topics"] = std::move(asked.second.topics);
-    pending.push_back(service.callBroker(asked.first, kOffsetsRoute, {}, std::move(arguments), kBrokerTimeout));
+    pending.push_back(service.callBroker(asked.first, kOffsetsRoute, {}, std::move(arguments), limit));
   }
   GatheredOffsets gathered;
   gathered.partitions.resize(partitions.size());

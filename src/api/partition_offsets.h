@@ -16,10 +16,11 @@ struct GatheredOffsets {
   // In the order of the request. Nullopt: the partition does not exist, has no leader, or its leader does not know the
   // offsets yet or did not answer.
   std::vector<std::optional<PartitionOffsets>> partitions;
-  std::vector<NodeId> unavailableBrokers;  // the leaders that did not answer within kBrokerTimeout, ascending
+  std::vector<NodeId> unavailableBrokers;  // the leaders that did not answer within the limit, ascending
 };
 
 // Checks no access: the caller names only topics that its principal may describe. Runs on shard 0; never rejected.
-Co<GatheredOffsets> gatherOffsets(Service& service, std::vector<TopicPartition> partitions);
+Co<GatheredOffsets> gatherOffsets(Service& service, std::vector<TopicPartition> partitions,
+                                  Duration limit = kBrokerTimeout);
 
 }  // namespace mq::api

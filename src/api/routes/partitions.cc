@@ -29,11 +29,12 @@ std::vector<int32_t> pageOfIndexes(const Call& call, const metadata::Topic& topi
   return {page.begin(), page.end()};
 }
 
-Co<GatheredOffsets> offsetsInTopic(Call& call, const metadata::Topic& topic, const std::vector<int32_t>& indexes) {
+Co<GatheredOffsets> offsetsInTopic(Call& call, const metadata::Topic& topic, const std::vector<int32_t>& indexes,
+                                   Duration limit = kBrokerTimeout) {
   std::vector<TopicPartition> names;
   names.reserve(indexes.size());
   for (const int32_t index : indexes) names.push_back({topic.name, index});
-  return gatherOffsets(call.service, std::move(names));
+  return gatherOffsets(call.service, std::move(names), limit);
 }
 
 // --- replicas and offsets
@@ -211,7 +212,7 @@ Co<Result<OffsetsByIndex>> offsetsToTrim(Call& call, metadata::TopicRef topic) {
   const auto indexes = call.has("partitions") ? call.at("partitions").get<std::vector<int32_t>>() : indexesOf(*topic);
   for (const int32_t index : indexes)
     if (topic->partition(index) == nullptr) co_return unknownPartition(*topic, index);
-  const GatheredOffsets gathered = co_await offsetsInTopic(call, *topic, indexes);
+  const GatheredOffsets gathered = co_await offsetsInTopic(call, *topic, indexes, kLeaderWorkWithin);
   OffsetsByIndex offsets;
   for (size_t i = 0; i < indexes.size(); ++i) {
     if (!gathered.partitions[i])
