@@ -79,6 +79,16 @@ A route with events sends server-sent events to a client that accepts text/event
 curl -sN -H 'Accept: text/event-stream' "$api/topics/orders/search?key=k" | grep -c '^event: end'     #=> 1
 ```
 
+## Missing brokers
+
+A result that joins the parts of several brokers names those that did not answer in *unavailable\_brokers*, and their fields are null. A fenced broker is not asked. Another one has 2 s, or 5 s for /health and /doctor. A change of topics, settings or replicas waits up to 2 s for the other brokers, so the next request sees it at any of them.
+
+## Long operations
+
+No request waits for data to move. Poll /reassignments after you start one, and /brokers/ID after a drain. Repeat a decommission or a recall until its result says that it is done; both keep no state. A verification or garbage collection of tiered storage takes one request for each step.
+
+Only the CLI restores from tiered storage, compares replicas, lists the versions of Kafka's requests, and works on the files of a node.
+
 # LOGINS
 
 If any Kafka listener of the broker needs a login, so does the API, also on loopback. ACLs and the audit trail apply as on the Kafka port. GET /session shows who the caller is.
