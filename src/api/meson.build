@@ -6,6 +6,9 @@ api_sources = files(
   'explain/client_evidence.cc',
   'explain/finding.cc',
   'explain/leader_report.cc',
+  'explain/hot_keys.cc',
+  'explain/record.cc',
+  'explain/retention.cc',
   'explain/question.cc',
   'explain/replication.cc',
   'explain/slow_produce.cc',
@@ -35,6 +38,21 @@ api_sources = files(
   'routes/settings.cc',
   'routes/tiers.cc',
   'routes/topics.cc',
+  'records/leaders.cc',
+  'records/page.cc',
+  'records/partition_reader.cc',
+  'records/record_form.cc',
+  'records/retention_forecast.cc',
+  'records/scan.cc',
+  'records/segment_map.cc',
+  'records/tail.cc',
+  'records/topic_reader.cc',
+  'routes.cc',
+  'routes/keys.cc',
+  'routes/produce.cc',
+  'routes/records.cc',
+  'routes/search.cc',
+  'routes/segments.cc',
   'routes/session.cc',
   'routes/acls.cc',
   'routes/clients.cc',
@@ -53,5 +71,5 @@ api_uses = [admin_dep, json_dep]
 api_options = get_option('optimization') == '2' ? ['optimization=s'] : []
 api_lib = static_library('api', custom_target(kwargs: joined, input: api_sources),
   cpp_pch: 'pch/precompiled.h', cpp_args: cpp.get_supported_arguments('-fpch-instantiate-templates'), override_options: api_options,
-  include_directories: src_inc, dependencies: [api_uses, formats_dep, record_dep, re2_dep, wire_dep])
+  include_directories: src_inc, dependencies: [api_uses, formats_dep, rdkafka_dep, record_dep, re2_dep, wire_dep])
 api_dep = declare_dependency(link_with: api_lib, include_directories: src_inc, dependencies: api_uses)

@@ -18,6 +18,12 @@ std::span<const Route* const> routes() {
         topicRoutes(), partitionRoutes(), settingsRoutes(), partitionOffsetRoutes(),
 
         // Records.
+        produceRoutes(),
+        recordRoutes(),
+        searchRoutes(),
+        scanRoutes(),
+        keyRoutes(),
+        segmentRoutes(),
 
         // Groups and transactions.
 

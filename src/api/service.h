@@ -11,6 +11,7 @@
 #include "metrics/registry.h"
 #include "peer/api_call.h"
 #include "runtime/tasks.h"
+#include "tier/slots.h"
 
 namespace mq::api {
 
@@ -50,6 +51,7 @@ class Service {
   admin::Context& context() { return context_; }
   EventStore& events() const { return *options_.events; }
   Sampler& sampler() const { return *options_.sampler; }
+  tier::Slots& pageSlots() { return pageSlots_; }  // they bound the memory of pages of records
   const ServiceOptions& options() const { return options_; }
 
  private:
@@ -63,6 +65,7 @@ class Service {
   admin::Context& context_;
   const ServiceOptions options_;
   bool isStopped_ = false;
+  tier::Slots pageSlots_{8};
   kj::Canceler calls_;
   Tasks changes_;  // they outlive their clients
 };

@@ -24,6 +24,12 @@ std::span<const Route> settingsRoutes();
 std::span<const Route> partitionOffsetRoutes();
 
 // Records.
+std::span<const Route> produceRoutes();
+std::span<const Route> recordRoutes();
+std::span<const Route> searchRoutes();
+std::span<const Route> scanRoutes();
+std::span<const Route> keyRoutes();
+std::span<const Route> segmentRoutes();
 
 // Groups and transactions.
 

@@ -1,0 +1,222 @@
+#include "api/records/partition_reader.h"
+
+#include <algorithm>
+#include <atomic>
+#include <set>
+
+#include "api/quota_charge.h"
+#include "api/service.h"
+
+namespace mq::api {
+
+// Turns fetched slices into records. Only `isInterrupted` is shared between the loop and a running job.
+struct SliceDecoder {
+  ReadProgress decode(replica::Fetched slice, OffsetRange range, RecordVisitor& visitor);
+  Result<bool> visitBatch(record::BatchView batch, OffsetRange range, RecordVisitor& visitor, ReadProgress& progress);
+  Result<bool> isHidden(record::BatchView batch, std::vector<replica::AbortedTransaction>& aborted,
+                        std::set<ProducerId>& aborting);
+  void show(const record::RecordView& stored);
+
+  std::string topic;
+  bool withMarkers = false;
+  std::atomic<bool> isInterrupted = false;
+  PrintedRecord shown;
+  record::Workspace workspace;
+};
+
+namespace {
+
+// Slices grow, because a page often needs only a few records of a partition.
+constexpr uint32_t kFirstSliceBytes = 32_KiB;
+constexpr uint32_t kSliceBytesMax = 1_MiB;
+constexpr int kFetchAttemptsMax = 16;
+
+// Runs on the shard of the partition. Waits for the disk, a download or an index check, but not beyond `deadline`.
+Co<replica::Fetched> fetchSlice(Shard& shard, replica::Partitions& partitions, TopicIdPartition id,
+                                replica::Fetch request, uint64_t token, Instant deadline) {
+  for (int attempt = 1, loads = 0;; ++attempt) {
+    replica::Partition* partition = partitions.find(id);
+    if (partition == nullptr) co_return replica::Fetched{.error = partitions.whyMissing(id).error};
+    request.disk = loads < storage::kLoadsMax ? storage::Disk::avoid : storage::Disk::await;
+    replica::Fetched fetched = partition->fetch(request);
+    if (fetched.cold.file) {
+      std::vector<storage::ColdRange> cold{std::move(fetched.cold)};
+      const bool isLoaded = co_await storage::load(shard, std::move(cold));
+      loads += isLoaded ? 1 : storage::kLoadsMax;
+      continue;
+    }
+    if (fetched.error != Error::none || fetched.length > 0 || attempt >= kFetchAttemptsMax || shard.now() >= deadline)
+      co_return std::move(fetched);
+    const bool isCommittedOnly = request.isolation == replica::Isolation::readCommitted;
+    std::vector<replica::WaitOn> awaited{
+        {id, isCommittedOnly ? fetched.lastStableOffset : fetched.highWatermark, request.isolation, fetched.downloads}};
+    co_await partitions.waitForData(token, std::move(awaited), 1, deadline - shard.now());
+  }
+}
+
+Failure unreadableAt(std::string_view topic, int32_t partition, Offset offset, Error error, std::string_view why) {
+  return failure(error, "{}:{} cannot be read at offset {}: {}.", topic, partition, offset, why);
+}
+
+}  // namespace
+
+ReadProgress SliceDecoder::decode(replica::Fetched slice, OffsetRange range, RecordVisitor& visitor) {
+  ReadProgress progress{.next = range.first};
+  Buffer bytes(slice.length);
+  bytes.resize(slice.file->read(slice.position, bytes));
+  std::ranges::sort(slice.aborted, std::greater(), &replica::AbortedTransaction::first);
+  std::set<ProducerId> aborting;
+  Bytes rest = bytes;
+  do {
+    const record::NextBatch next = record::nextBatch(rest);
+    if (next.kind != record::NextBatch::Kind::whole || !record::BatchView(next.batch).crcOk()) {
+      progress.failure =
+          unreadableAt(topic, shown.partition, progress.next, Error::corruptMessage, "the batch is damaged");
+      break;
+    }
+    rest = rest.subspan(next.sizeBytes);
+    progress.bytes += next.sizeBytes;
+    const record::BatchView batch(next.batch);
+    Result<bool> isDone = isHidden(batch, slice.aborted, aborting);
+    if (isDone && !*isDone) isDone = visitBatch(batch, range, visitor, progress);
+    if (!isDone) {
+      const Failure& why = isDone.failure();
+      progress.failure = unreadableAt(topic, shown.partition, progress.next, why.error, why.message);
+    }
+    if (!isDone.value_or(false)) break;
+    progress.next = std::clamp(batch.nextOffset(), progress.next, range.end);
+  } while (!rest.empty() && progress.next < range.end && !visitor.isFull() && !isInterrupted);
+  return progress;
+}
+
+// Follows the aborted transactions as a consumer does. `aborted` has the earliest last.
+Result<bool> SliceDecoder::isHidden(record::BatchView batch, std::vector<replica::AbortedTransaction>& aborted,
+                                    std::set<ProducerId>& aborting) {
+  for (; !aborted.empty() && aborted.back().first < batch.nextOffset(); aborted.pop_back())
+    aborting.insert(aborted.back().producer);
+  shown.control = {};
+  if (batch.recordCount() == 0) return true;  // compaction leaves such batches
+  if (!batch.isControl()) return batch.isTransactional() && aborting.contains(batch.producerId());
+  const Result<record::ControlRecord> marker = record::readControlRecord(batch, workspace);
+  if (!marker) return marker.failure();
+  const bool isAbort = marker->type == record::ControlType::abort;
+  if (isAbort) aborting.erase(batch.producerId());
+  shown.control = isAbort ? "abort" : "commit";
+  return !withMarkers;
+}
+
+// Returns whether it has visited the whole batch. It visits at least one record, so that every job makes progress.
+Result<bool> SliceDecoder::visitBatch(record::BatchView batch, OffsetRange range, RecordVisitor& visitor,
+                                      ReadProgress& progress) {
+  Result<record::RecordReader> records = record::openRecords(batch, workspace);
+  if (!records) return records.failure();
+  shown.logAppendTime = batch.isLogAppendTime();
+  shown.leaderEpoch = batch.leaderEpoch().value() < 0 ? std::nullopt : std::optional(batch.leaderEpoch().value());
+  for (record::RecordView stored; records->next(stored);) {
+    if (stored.offset < range.first) continue;
+    if (stored.offset >= range.end) return true;
+    if (visitor.isFull() || (isInterrupted && progress.records > 0)) return false;
+    show(stored);
+    if (Result<void> visited = visitor.visit(shown, stored); !visited) return visited.failure();
+    progress.next = stored.offset + 1;
+    ++progress.records;
+  }
+  if (!records->ok()) return Failure(Error::corruptMessage, std::string(records->problem()));
+  return true;
+}
+
+void SliceDecoder::show(const record::RecordView& stored) {
+  shown.offset = stored.offset.value();
+  shown.timestamp = stored.timestamp.value();
+  shown.key = stored.key;
+  shown.value = stored.value;
+  shown.headers.clear();
+  for (const record::HeaderView header : stored.headers) {
+    if (shown.headers.size() == kHeadersMax) break;
+    shown.headers.emplace_back(asBytes(header.key), header.value);
+  }
+}
+
+PartitionReader::PartitionReader(Call& call, metadata::TopicRef topic, ReadOptions options)
+    : call_(call),
+      topic_(std::move(topic)),
+      options_(options),
+      deadline_(call.context.shard().now() + options.timeMax),
+      decoder_(std::make_shared<SliceDecoder>()),
+      throttle_(chargeQuota(call, security::QuotaKind::fetch, 0, topic_->name)),
+      timer_(call.context.shard()
+                 .after(options.timeMax)
+                 .then([this] { decoder_->isInterrupted = true; })
+                 .eagerlyEvaluate(nullptr)) {
+  decoder_->topic = topic_->name;
+  decoder_->shown.topic = decoder_->topic;
+  decoder_->withMarkers = options.withMarkers;
+}
+
+PartitionReader::~PartitionReader() noexcept(false) { decoder_->isInterrupted = true; }
+
+bool PartitionReader::isSpent() const {
+  return throttle_ > 0s || bytesRead_ >= options_.bytesMax || decoder_->isInterrupted;
+}
+
+Co<ReadProgress> PartitionReader::read(int32_t partition, OffsetRange range, std::shared_ptr<RecordVisitor> visitor) {
+  ReadProgress progress{.next = range.first};
+  decoder_->shown.partition = partition;
+  for (uint32_t bytesMax = kFirstSliceBytes;
+       progress.next < range.end && !progress.failure && !visitor->isFull() && !isSpent();
+       bytesMax = std::min(4 * bytesMax, kSliceBytesMax)) {
+    replica::Fetched slice = co_await fetch(partition, progress.next, bytesMax);
+    if (slice.error == Error::offsetOutOfRange && slice.logStart > progress.next) {
+      progress.next = std::min(slice.logStart, range.end);  // retention has deleted those records
+      continue;
+    }
+    if (slice.error != Error::none)
+      progress.failure = unreadableAt(topic_->name, partition, progress.next, slice.error, meaningOf(slice.error));
+    if (slice.length == 0) break;
+
+    auto job = [decoder = decoder_, slice = std::move(slice), rest = OffsetRange{progress.next, range.end},
+                visitor]() mutable -> ReadProgress {
+      try {
+        return decoder->decode(std::move(slice), rest, *visitor);
+      } catch (const kj::Exception& reason) {
+        return {.next = rest.first, .failure = Failure(Error::kafkaStorageError, describe(reason))};
+      }
+    };
+    ReadProgress step = co_await call_.context.shard().run(options_.pool, std::move(job));
+    charge(partition, step.bytes);
+    progress = {step.next, progress.bytes + step.bytes, progress.records + step.records, std::move(step.failure)};
+  }
+  co_return std::move(progress);
+}
+
+kj::Promise<replica::Fetched> PartitionReader::fetch(int32_t partition, Offset from, uint32_t bytesMax) {
+  admin::Context& context = call_.context;
+  const TopicIdPartition id{topic_->id, partition};
+  const uint32_t owner = context.shardOf(id);
+  const replica::Fetch request{
+      .from = from,
+      .bytesMax = bytesMax,
+      .firstBatchWhole = true,
+      .isolation = options_.isCommittedOnly ? replica::Isolation::readCommitted : replica::Isolation::readUncommitted};
+  return context.shard().call(owner,
+                              [&partitions = context.partitionsOf(owner), id, request, token = context.nextWaitToken(),
+                               deadline = deadline_](Shard& there) -> kj::Promise<replica::Fetched> {
+                                return fetchSlice(there, partitions, id, request, token, deadline);
+                              });
+}
+
+void PartitionReader::charge(int32_t partition, uint64_t bytes) {
+  bytesRead_ += bytes;
+  throttle_ = chargeQuota(call_, security::QuotaKind::fetch, bytes, topic_->name);
+  metrics::Registry& registry = *call_.service.options().registries.at(0);
+  if (options_.pool == Pool::search) {
+    registry.shard.searchScannedBytes.add(bytes);
+  } else if (call_.context.image().topic(topic_->id) != nullptr) {
+    // The registry keeps the counters of a partition when their registration ends.
+    metrics::PartitionMetrics counters;
+    const metrics::Registration shown = registry.add(counters, {.value = topic_->name, .partition = partition});
+    counters.fetchedBytes.add(bytes);
+  }
+}
+
+}  // namespace mq::api

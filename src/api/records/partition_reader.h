@@ -1,0 +1,67 @@
+// PartitionReader: reads the partitions that this broker leads, for one call and within a budget.
+//
+// It fetches as a consumer does, so it reads tiered records too, and it charges the fetch quota. A pool reads the
+// files, decompresses the batches and runs the visitor.
+#pragma once
+#include <memory>
+#include <optional>
+
+#include "admin/context.h"
+#include "api/route.h"
+#include "formats/json_record.h"
+#include "record/records.h"
+
+namespace mq::api {
+
+// Its functions run on a pool thread, one at a time.
+class RecordVisitor {
+ public:
+  virtual ~RecordVisitor() = default;
+  virtual bool isFull() const = 0;
+  // `record` has at most kHeadersMax of the headers of `stored`. A failure ends the read before this record.
+  virtual Result<void> visit(const PrintedRecord& record, const record::RecordView& stored) = 0;
+};
+inline constexpr size_t kHeadersMax = 100'000;
+
+struct ReadOptions {
+  bool isCommittedOnly = true;
+  bool withMarkers = false;  // of transactions
+  Pool pool = Pool::browse;
+  uint64_t bytesMax = 0;  // as stored
+  Duration timeMax{0};
+};
+
+struct ReadProgress {
+  Offset next;  // every record before it was visited
+  uint64_t bytes = 0, records = 0;
+  std::optional<Failure> failure = std::nullopt;  // why nothing can be read from `next` on
+};
+
+struct SliceDecoder;
+
+class PartitionReader {
+ public:
+  PartitionReader(Call& call, metadata::TopicRef topic, ReadOptions options);
+  ~PartitionReader() noexcept(false);
+  KJ_DISALLOW_COPY(PartitionReader);
+
+  // Ends early if the visitor is full, the budget is spent, or the principal has exceeded its quota.
+  Co<ReadProgress> read(int32_t partition, OffsetRange range, std::shared_ptr<RecordVisitor> visitor);
+  Duration throttle() const { return throttle_; }  // how long the principal must wait before it reads again
+
+ private:
+  bool isSpent() const;
+  kj::Promise<replica::Fetched> fetch(int32_t partition, Offset from, uint32_t bytesMax);
+  void charge(int32_t partition, uint64_t bytes);
+
+  Call& call_;
+  const metadata::TopicRef topic_;
+  const ReadOptions options_;
+  const Instant deadline_;
+  const std::shared_ptr<SliceDecoder> decoder_;  // a running job shares it
+  uint64_t bytesRead_ = 0;
+  Duration throttle_;
+  kj::Promise<void> timer_;  // interrupts the running job at the deadline
+};
+
+}  // namespace mq::api

@@ -1,0 +1,51 @@
+// A record in the API's results: the form of mq-json(7), whole or cut for display.
+#pragma once
+#include <optional>
+
+#include "api/schema.h"
+#include "formats/json_record.h"
+#include "record/records.h"
+
+namespace mq::api {
+
+inline constexpr Field kRecordKeyField =
+    field("key", anything(), R"(A string, null, or {"base64": "..."} for bytes that are not UTF-8.)");
+inline constexpr Field kRecordValueField = field("value", anything(), "As the key. Null is a tombstone.");
+inline constexpr Field kRecordHeadersField =
+    optional("headers", listOf(anything()), "Pairs of [name, value] in order, each in the form of a key.");
+
+inline constexpr Field kRecordCutFields[] = {
+    field("key_bytes", integer(0).orNull(), "The size of the whole key, if it is cut."),
+    field("value_bytes", integer(0).orNull(), "The size of the whole value, if it is cut."),
+    field("header_count", integer(0).orNull(), "The number of all headers, if any is cut or left out."),
+    field("header_bytes", integer(0).orNull(), "The size of all headers, if any is cut or left out."),
+};
+inline constexpr Field kRecordFields[] = {
+    field("topic", text(), "The name of the topic."),
+    field("partition", integer(0), "The number of the partition."),
+    field("offset", integer(0), "The offset of the record."),
+    field("ts", integer(), "The timestamp in milliseconds since the epoch, or -1 for none."),
+    field("tstype", oneOf("create|append"), "Whether the producer or the broker set the timestamp."),
+    optional("leaderEpoch", integer(0), "The epoch of the leader that appended the record."),
+    kRecordHeadersField,
+    kRecordKeyField,
+    kRecordValueField,
+    optional("cut", object("RecordCut", kRecordCutFields), "Present only if cut_bytes has shortened the record."),
+};
+inline constexpr Type kRecordType = object("Record", kRecordFields);
+
+inline constexpr Field kCutBytesArgument =
+    optional("cut_bytes", integer(0, INT32_MAX),
+             "For display: cut keys and values to this size, and show 100 headers of 256 bytes at most.");
+
+struct ShownRecord {
+  Json json;
+  size_t bytes = 0;  // of its text
+};
+// Fails with MESSAGE_TOO_LARGE if the text would take too much memory.
+Result<ShownRecord> showRecord(RecordJson& writer, const PrintedRecord& record, const record::RecordView& stored,
+                               std::optional<size_t> cutBytes);
+
+Bytes cutAtCharacter(Bytes bytes, size_t bytesMax);  // UTF-8 stays UTF-8
+
+}  // namespace mq::api

@@ -1,0 +1,235 @@
+#include "api/records/scan.h"
+
+#include <map>
+
+#include "admin/lookup.h"
+#include "admin/partitions.h"
+#include "api/records/leaders.h"
+#include "api/records/partition_reader.h"
+#include "api/records/record_form.h"
+#include "api/routes/tables.h"
+
+namespace mq::api {
+namespace {
+
+// --- bounds
+
+constexpr Duration kBoundsWait = 2s;
+constexpr Duration kFailedBoundsWait = 200ms;  // nothing announces that a partition is served again
+
+// `end` is where the readable records end.
+struct PartitionBounds {
+  Offset start;
+  replica::WaitOn end;
+};
+using BoundsList = std::vector<Result<PartitionBounds>>;
+
+replica::Isolation isolationOf(const Call& call) {
+  return call.flag("committed") ? replica::Isolation::readCommitted : replica::Isolation::readUncommitted;
+}
+
+Result<PartitionBounds> boundsOnShard(replica::Partitions& partitions, const TopicIdPartition& id,
+                                      replica::Isolation isolation) {
+  const replica::Partition* partition = partitions.find(id);
+  if (partition == nullptr) return partitions.whyMissing(id);
+  const Result<replica::ReadableOffsets> offsets = partition->readableOffsets();
+  if (!offsets) return offsets.failure();
+  const Offset end = isolation == replica::Isolation::readCommitted ? offsets->lastStable : offsets->highWatermark;
+  return PartitionBounds{offsets->start, {id, end, isolation, partition->downloads()}};
+}
+
+Co<BoundsList> readBounds(Call& call, TopicId topic) {
+  std::vector<kj::Promise<Result<PartitionBounds>>> pending;
+  for (const Json& item : call.at("partitions")) {
+    const TopicIdPartition id{topic, item.at("partition").get<int32_t>()};
+    pending.push_back(admin::atOwner(
+        call.context, id,
+        [id, isolation = isolationOf(call)](replica::Partitions& partitions) -> kj::Promise<Result<PartitionBounds>> {
+          return boundsOnShard(partitions, id, isolation);
+        }));
+  }
+  BoundsList bounds;
+  bounds.reserve(pending.size());
+  for (auto& promise : pending) bounds.push_back(co_await promise);
+  co_return std::move(bounds);
+}
+
+kj::Promise<void> whenBeyondPositions(Call& call, const BoundsList& bounds) {
+  admin::Context& context = call.context;
+  std::map<uint32_t, std::vector<replica::WaitOn>> byShard;
+  Duration atMost = kBoundsWait;
+  for (size_t i = 0; i < bounds.size(); ++i) {
+    if (!bounds[i]) {
+      atMost = kFailedBoundsWait;
+      continue;
+    }
+    const replica::WaitOn& end = bounds[i]->end;
+    if (end.end.value() > call.at("partitions").at(i).value("position", int64_t{-1})) return kj::READY_NOW;
+    byShard[context.shardOf(end.partition)].push_back(end);
+  }
+  const uint64_t token = context.nextWaitToken();
+  kj::Promise<void> first = context.shard().after(atMost);
+  for (auto& [owner, ends] : byShard) {
+    replica::Partitions& partitions = context.partitionsOf(owner);
+    auto wait = [&partitions, token, awaited = std::move(ends), atMost]() mutable {
+      return partitions.waitForData(token, std::move(awaited), 1, atMost);
+    };
+    // A dropped call goes on, so the shards that have no news must be told.
+    auto cancel = [&shard = context.shard(), &partitions, token, index = owner] {
+      shard.post(index, [&partitions, token] { partitions.cancelWait(token); });
+    };
+    first = first.exclusiveJoin(context.shard().call(owner, std::move(wait)).attach(kj::defer(std::move(cancel))));
+  }
+  return first;
+}
+
+Json boundsJson(const Result<PartitionBounds>& bounds, const Result<replica::FoundOffset>* atTime) {
+  if (!bounds) return failureJson(bounds.failure());
+  if (atTime != nullptr && !*atTime) return failureJson(atTime->failure());
+  const int64_t end = bounds->end.end.value();
+  Json item = {{"start", bounds->start.value()}, {"end", end}};
+  if (atTime != nullptr) item["at"] = (*atTime)->offset.value() < 0 ? end : (*atTime)->offset.value();
+  return item;
+}
+
+Reply answerBounds(Call& call) {
+  const Result<metadata::TopicRef> topic = topicAtLeader(call, admin::Operation::describe);
+  if (!topic) co_return topic.failure();
+  BoundsList bounds = co_await readBounds(call, (*topic)->id);
+  if (call.flag("wait")) {
+    co_await whenBeyondPositions(call, bounds);
+    bounds = co_await readBounds(call, (*topic)->id);
+  }
+  // After the ends, so that a record which arrives meanwhile is not before the offset of "no record is that young".
+  std::vector<Result<replica::FoundOffset>> times;
+  if (call.has("time_ms")) {
+    std::vector<admin::OffsetQuery> queries;
+    for (const Json& item : call.at("partitions"))
+      queries.push_back({item.at("partition").get<int32_t>(), call.integer("time_ms"), isolationOf(call)});
+    times = co_await admin::findOffsets(call.context, call.principal, (*topic)->name, std::move(queries));
+  }
+  Json result;
+  for (size_t i = 0; i < bounds.size(); ++i)
+    result["partitions"].push_back(boundsJson(bounds[i], times.empty() ? nullptr : &times[i]));
+  co_return std::move(result);
+}
+
+// --- scan
+
+constexpr int64_t kScanBytesMax = 8_MiB;
+constexpr Duration kScanTimeMax = 500ms;
+constexpr size_t kScanResultBytesMax = 4_MiB;  // the last record may pass it
+constexpr size_t kScanResultRecordsMax = 2000;
+constexpr int kFilterProgramSizeMax = 10'000;
+
+Result<RecordMatcher> matcherOf(const Json& filter) {
+  RecordMatcher patterns;
+  const auto invalid = [](std::string_view name, const Result<void>& added) {
+    return failure(Error::invalidRequest, "The field '{}' is not a valid pattern: {}.", name, added.failure().message);
+  };
+  if (filter.contains("key"))
+    if (auto added = patterns.addKey(filter.at("key").get<std::string>()); !added) return invalid("key", added);
+  for (const Json& header : filter.value("header", Json::array()))
+    if (auto added = patterns.addHeader(header.get<std::string>()); !added) return invalid("header", added);
+  if (filter.contains("grep"))
+    if (auto added = patterns.addValue(filter.at("grep").get<std::string>()); !added) return invalid("grep", added);
+  if (patterns.programSize() > kFilterProgramSizeMax)
+    return failure(Error::invalidRequest, "The patterns have {} instructions, and the limit is {}. Simplify them.",
+                   patterns.programSize(), kFilterProgramSizeMax);
+  const bool isInverted = filter.value("not", false);
+  if (isInverted && patterns.isEmpty())
+    return Failure(Error::invalidRequest, "The field 'not' needs a filter: key, header or grep.");
+
+  RecordMatcher matcher;
+  if (filter.contains("time_ms"))
+    matcher.add([from = filter.at("time_ms").get<int64_t>()](const auto& record) { return record.timestamp >= from; });
+  if (filter.contains("until_ms"))
+    matcher.add([end = filter.at("until_ms").get<int64_t>()](const auto& record) { return record.timestamp < end; });
+  matcher.add([patterns, isInverted](const PrintedRecord& record) { return patterns.matches(record) != isInverted; });
+  return matcher;
+}
+
+// Keeps the matching records of one partition at a time.
+class RecordCollector final : public RecordVisitor {
+ public:
+  RecordCollector(RecordMatcher matcher, std::optional<size_t> cutBytes)
+      : matcher_(std::move(matcher)), cutBytes_(cutBytes) {}
+
+  void begin(size_t limit) {
+    limit_ = limit;
+    records_ = Json::array();
+    sizes_ = Json::array();
+  }
+  bool isFull() const override {
+    return records_.size() >= limit_ || allBytes_ >= kScanResultBytesMax || allRecords_ >= kScanResultRecordsMax;
+  }
+  Result<void> visit(const PrintedRecord& record, const record::RecordView& stored) override {
+    if (!matcher_.matches(record)) return {};
+    Result<ShownRecord> shown = showRecord(writer_, record, stored, cutBytes_);
+    if (!shown) return shown.failure();
+    records_.push_back(std::move(shown->json));
+    sizes_.push_back(shown->bytes);
+    allBytes_ += shown->bytes;
+    ++allRecords_;
+    return {};
+  }
+  Json finish(const ReadProgress& progress, Duration throttle) {
+    Json item = {{"next", progress.next.value()},
+                 {"scanned_bytes", progress.bytes},
+                 {"scanned_records", progress.records},
+                 {"throttle_ms", throttle / 1ms}};
+    item["records"] = std::move(records_);
+    item["sizes"] = std::move(sizes_);
+    return item;
+  }
+
+ private:
+  const RecordMatcher matcher_;
+  const std::optional<size_t> cutBytes_;
+  RecordJson writer_;
+  size_t limit_ = 0, allBytes_ = 0, allRecords_ = 0;
+  Json records_, sizes_;
+};
+
+Reply answerScan(Call& call) {
+  const Result<metadata::TopicRef> topic = topicAtLeader(call, admin::Operation::read);
+  if (!topic) co_return topic.failure();
+  Result<RecordMatcher> matcher;
+  if (call.has("filter")) matcher = co_await compileFilter(call.context.shard(), call.at("filter"));
+  if (!matcher) co_return matcher.failure();
+  const auto collector = std::make_shared<RecordCollector>(
+      std::move(*matcher), call.has("cut_bytes") ? std::optional<size_t>(call.integer("cut_bytes")) : std::nullopt);
+  PartitionReader reader(
+      call, *topic,
+      {.isCommittedOnly = call.flag("committed"),
+       .withMarkers = call.flag("markers"),
+       .pool = call.has("filter") ? Pool::search : Pool::browse,
+       .bytesMax = static_cast<uint64_t>(std::min(call.arguments.value("bytes_max", kScanBytesMax), kScanBytesMax)),
+       .timeMax = kScanTimeMax});
+  Json result;
+  for (const Json& item : call.at("partitions")) {
+    const OffsetRange range{Offset(item.at("from").get<int64_t>()), Offset(item.at("to").get<int64_t>())};
+    collector->begin(item.at("limit").get<size_t>());
+    const ReadProgress progress = co_await reader.read(item.at("partition").get<int32_t>(), range, collector);
+    // The records before a failure are returned. The next scan meets the failure again.
+    const bool hasFailed = progress.failure && progress.next == range.first;
+    result["partitions"].push_back(hasFailed ? failureJson(*progress.failure)
+                                             : collector->finish(progress, reader.throttle()));
+  }
+  co_return std::move(result);
+}
+
+constexpr Route kScanRoutes[] = {
+    {.name = kBoundsRoute, .handle = answerBounds},
+    {.name = kScanRoute, .handle = answerScan},
+};
+
+}  // namespace
+
+kj::Promise<Result<RecordMatcher>> compileFilter(Shard& shard, Json filter) {
+  return shard.run(Pool::search, [filter = std::move(filter)] { return matcherOf(filter); });
+}
+
+std::span<const Route> scanRoutes() { return kScanRoutes; }
+
+}  // namespace mq::api

@@ -1,0 +1,21 @@
+// The leader's side of reading: the internal routes that TopicReader calls. Both follow the convention of leaders.h.
+#pragma once
+#include "api/route.h"
+#include "formats/record_matcher.h"
+
+namespace mq::api {
+
+// Needs Describe on the topic. Arguments: committed, time_ms (optional), and wait. An item may have a position. With
+// `wait` the answer comes when a partition is readable beyond its position, or after two seconds.
+// Items of the result: start, end, and with time_ms the offset of that time as `at`.
+inline constexpr std::string_view kBoundsRoute = "records.bounds";
+
+// Needs Read on the topic. Reads for a short time, so the caller repeats it. Arguments: committed, and optionally
+// cut_bytes, filter, markers and bytes_max. Items: from, to, and limit, which is the most records to return.
+// Items of the result: next, records, sizes (of their texts), scanned_bytes, scanned_records and throttle_ms.
+inline constexpr std::string_view kScanRoute = "records.scan";
+
+// The filter has the arguments of a search: key, header, grep, not, time_ms and until_ms. Runs in a pool.
+kj::Promise<Result<RecordMatcher>> compileFilter(Shard& shard, Json filter);
+
+}  // namespace mq::api

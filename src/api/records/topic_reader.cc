@@ -1,0 +1,184 @@
+#include "api/records/topic_reader.h"
+
+#include <algorithm>
+#include <charconv>
+#include <numeric>
+#include <ranges>
+
+#include <fmt/ranges.h>
+
+#include "api/records/scan.h"
+#include "base/escape.h"
+#include "base/saturating.h"
+
+namespace mq::api {
+namespace {
+
+constexpr Duration kScanCallLimit = 20s;  // one record may be very large
+
+}  // namespace
+
+TopicReader::TopicReader(Call& call, metadata::TopicRef topic, std::optional<int32_t> partition, bool isCommittedOnly,
+                         ReadStart start)
+    : call_(call), topic_(std::move(topic)), partition_(partition), isCommittedOnly_(isCommittedOnly), start_(start) {
+  if (partition) lanes_.push_back({.partition = *partition});
+  for (int32_t index = 0; !partition && index < topic_->partitionCount(); ++index)
+    lanes_.push_back({.partition = index});
+}
+
+void TopicReader::addNewPartitions(const metadata::Topic& current) {
+  for (auto index = static_cast<int32_t>(lanes_.size()); !partition_ && index < current.partitionCount(); ++index)
+    lanes_.push_back({.partition = index, .position = 0});
+}
+
+std::vector<int64_t> TopicReader::positions() const {
+  std::vector<int64_t> all;
+  all.reserve(lanes_.size());
+  for (const Lane& lane : lanes_) all.push_back(lane.position);
+  return all;
+}
+
+// A cursor is TOPIC-ID.PARTITION.POSITION or TOPIC-ID.all.POSITION.POSITION...
+std::string TopicReader::cursorPrefix() const {
+  return fmt::format("{}.{}.", topic_->id, partition_ ? std::to_string(*partition_) : "all");
+}
+
+std::string TopicReader::cursorAt(const std::vector<int64_t>& positions) const {
+  return fmt::format("{}{}", cursorPrefix(), fmt::join(positions, "."));
+}
+
+Result<void> TopicReader::resume(std::string_view cursor) {
+  const Failure foreign =
+      failure(Error::invalidRequest,
+              "The cursor {} is not from a read of these partitions of {}. The topic may have been created again.",
+              quoteShort(cursor), quoteShort(topic_->name));
+  const std::string prefix = cursorPrefix();
+  if (!cursor.starts_with(prefix) || cursor.size() == prefix.size()) return foreign;
+  for (Lane& lane : lanes_) lane.position = 0;  // the partitions that were added since
+  auto lane = lanes_.begin();
+  for (const auto part : std::views::split(cursor.substr(prefix.size()), '.')) {
+    if (lane == lanes_.end()) return foreign;
+    const std::string_view number(part.begin(), part.end());
+    const auto [end, error] = std::from_chars(number.data(), number.data() + number.size(), lane->position);
+    if (error != std::errc() || end != number.data() + number.size() || lane->position < kNoPosition) return foreign;
+    ++lane;
+  }
+  return {};
+}
+
+Co<void> TopicReader::locate() {
+  std::vector<size_t> all(lanes_.size());
+  std::iota(all.begin(), all.end(), size_t{0});
+  return askBounds(std::move(all), false);
+}
+
+Co<void> TopicReader::awaitRecords(std::vector<size_t> lanes) { return askBounds(std::move(lanes), true); }
+
+Co<void> TopicReader::askBounds(std::vector<size_t> lanes, bool waits) {
+  LeaderRequest request{.route = kBoundsRoute, .patience = patience};
+  request.arguments["committed"] = isCommittedOnly_;
+  request.arguments["wait"] = waits;
+  for (const size_t index : lanes) {
+    Json& item = request.partitions.emplace_back();
+    item["partition"] = lanes_[index].partition;
+    item["position"] = lanes_[index].position;
+    if (lanes_[index].position == kNoPosition && start_.kind == ReadStart::Kind::time)
+      request.arguments["time_ms"] = start_.value;
+  }
+  const std::vector<Result<Json>> answers = co_await askLeaders(call_, topic_, std::move(request));
+  for (size_t i = 0; i < lanes.size(); ++i) {
+    Lane& lane = lanes_[lanes[i]];
+    const Result<Json>& answer = answers[i];
+    lane.failure = answer ? std::nullopt : std::optional(answer.failure());
+    if (!answer) continue;
+    lane.start = answer->at("start").get<int64_t>();
+    lane.end = answer->at("end").get<int64_t>();
+    if (lane.position == kNoPosition)
+      lane.position = start_.kind == ReadStart::Kind::offset ? start_.value : answer->value("at", lane.end);
+    lane.position = std::max(lane.position, lane.start);
+  }
+}
+
+Co<std::vector<Scanned>> TopicReader::scan(std::vector<ScanRange> ranges) {
+  LeaderRequest request{.route = kScanRoute, .arguments = scanArguments, .limit = kScanCallLimit, .patience = patience};
+  request.arguments["committed"] = isCommittedOnly_;
+  for (const ScanRange& range : ranges) {
+    Json& item = request.partitions.emplace_back();
+    item["partition"] = lanes_[range.lane].partition;
+    item["from"] = range.from;
+    item["to"] = range.to;
+    item["limit"] = range.limit;
+  }
+  std::vector<Result<Json>> answers = co_await askLeaders(call_, topic_, std::move(request));
+  throttle_ = 0s;
+  std::vector<Scanned> scanned;
+  scanned.reserve(ranges.size());
+  for (size_t i = 0; i < ranges.size(); ++i) scanned.push_back(takeScanned(ranges[i], answers[i]));
+  co_return std::move(scanned);
+}
+
+Scanned TopicReader::takeScanned(const ScanRange& range, Result<Json>& answer) {
+  if (!answer) {
+    lanes_[range.lane].failure = answer.failure();
+    return {.next = range.from};
+  }
+  Scanned scanned{.next = answer->at("next").get<int64_t>()};
+  scannedBytes_ += answer->at("scanned_bytes").get<uint64_t>();
+  scannedRecords_ += answer->at("scanned_records").get<uint64_t>();
+  for (Json& record : answer->at("records")) {
+    scanned.records.push_back({.lane = range.lane,
+                               .offset = record.at("offset").get<int64_t>(),
+                               .timestamp = record.at("ts").get<int64_t>(),
+                               .bytes = answer->at("sizes").at(scanned.records.size()).get<size_t>(),
+                               .json = std::move(record)});
+  }
+  if (const auto pause = answer->at("throttle_ms").get<int64_t>(); pause > 0 && scanned.next == range.from) {
+    throttle_ = std::max(throttle_, durationOfMs(pause));
+    lanes_[range.lane].failure = fetchQuotaFailure(call_, durationOfMs(pause));
+  }
+  return scanned;
+}
+
+void TopicReader::addUnavailableLeaders(std::vector<NodeId>& brokers) const {
+  for (const Lane& lane : lanes_) {
+    const metadata::Partition* partition = call_.context.image().partition({topic_->id, lane.partition});
+    if (lane.failure && partition != nullptr && partition->leader != kNoNode) brokers.push_back(partition->leader);
+  }
+}
+
+Json TopicReader::errors() const {
+  Json list = Json::array();
+  for (const Lane& lane : lanes_)
+    if (lane.failure) list.push_back(partitionErrorJson(lane.partition, *lane.failure));
+  return list;
+}
+
+std::optional<Failure> TopicReader::overallFailure() const {
+  for (const Lane& lane : lanes_)
+    if (lane.failure && lane.failure->error == Error::throttlingQuotaExceeded) return lane.failure;
+  const bool haveAllFailed = std::ranges::all_of(lanes_, [](const Lane& lane) { return lane.failure.has_value(); });
+  return haveAllFailed ? lanes_.front().failure : std::nullopt;
+}
+
+Result<TopicReader> openReader(Call& call, ReadStart defaultStart) {
+  const std::optional<int32_t> partition = partitionArgument(call);
+  const Result<metadata::TopicRef> topic = findTopicOf(call, admin::Operation::read, call.text("topic"), partition);
+  if (!topic) return topic.failure();
+  if (call.has("offset") && call.has("time_ms"))
+    return Failure(Error::invalidRequest, "The fields 'offset' and 'time_ms' exclude each other.");
+  ReadStart start = defaultStart;
+  if (call.has("offset")) start = {ReadStart::Kind::offset, call.integer("offset")};
+  if (call.has("time_ms")) start = {ReadStart::Kind::time, call.integer("time_ms")};
+  TopicReader reader(call, *topic, partition, call.text("isolation") == "read_committed", start);
+  if (call.has("cut_bytes")) reader.scanArguments["cut_bytes"] = call.integer("cut_bytes");
+  if (call.has("cursor"))
+    if (const Result<void> resumed = reader.resume(call.text("cursor")); !resumed) return resumed.failure();
+  return reader;
+}
+
+TopicReader readerOfRecent(Call& call, metadata::TopicRef topic, std::optional<int32_t> partition) {
+  const WallMs since = call.context.shard().wallNow() - kRecentTime / 1ms;
+  return {call, std::move(topic), partition, false, {ReadStart::Kind::time, std::max<int64_t>(since.value(), 0)}};
+}
+
+}  // namespace mq::api

@@ -1,0 +1,114 @@
+// TopicReader: a position in each partition of a topic, or in one, on the broker that answers the client.
+//
+// The leaders keep no state between its calls, so a read survives their changes and ends when its reader is dropped.
+#pragma once
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "api/records/leaders.h"
+
+namespace mq::api {
+
+// Where a partition without a position begins.
+struct ReadStart {
+  enum class Kind : uint8_t { offset, time, end } kind = Kind::offset;
+  int64_t value = 0;
+};
+
+inline constexpr int64_t kNoPosition = -1;  // the partition's leader has not answered yet
+
+struct Lane {
+  int32_t partition = 0;
+  int64_t position = kNoPosition;
+  int64_t start = 0, end = 0;                     // of the readable records, as of the last locate()
+  std::optional<Failure> failure = std::nullopt;  // of the last locate(), or of a later scan()
+
+  int64_t unread() const { return failure || position == kNoPosition ? 0 : std::max<int64_t>(end - position, 0); }
+};
+
+struct ScanRange {
+  size_t lane = 0;
+  int64_t from = 0, to = 0;
+  size_t limit = 0;  // of records
+};
+
+struct FoundRecord {
+  size_t lane = 0;
+  int64_t offset = 0, timestamp = 0;
+  size_t bytes = 0;  // of its text
+  Json json;
+};
+
+struct Scanned {
+  int64_t next = 0;  // where the rest of the range begins
+  std::vector<FoundRecord> records = {};
+};
+
+class TopicReader {
+ public:
+  // The caller has authorized the principal. The leaders do so again.
+  TopicReader(Call& call, metadata::TopicRef topic, std::optional<int32_t> partition, bool isCommittedOnly,
+              ReadStart start = {});
+
+  Call& call() { return call_; }
+  const metadata::TopicRef& topic() const { return topic_; }
+  std::vector<Lane>& lanes() { return lanes_; }
+  void addNewPartitions(const metadata::Topic& current);  // they are read from their start
+
+  std::vector<int64_t> positions() const;
+  std::string cursorAt(const std::vector<int64_t>& positions) const;
+  Result<void> resume(std::string_view cursor);
+
+  // Learns the bounds of the lanes, and the positions that are unknown.
+  Co<void> locate();
+  // The same for some lanes, once one of them has more to read, or after a few seconds.
+  Co<void> awaitRecords(std::vector<size_t> lanes);
+
+  Json scanArguments = Json::object();  // the optional ones of kScanRoute
+  Duration patience = kLeaderPatience;
+  // One result for each range, which may cover only its beginning or nothing. It moves no position. A lane whose
+  // leader asks for a pause fails with THROTTLING_QUOTA_EXCEEDED.
+  Co<std::vector<Scanned>> scan(std::vector<ScanRange> ranges);
+  uint64_t scannedBytes() const { return scannedBytes_; }
+  uint64_t scannedRecords() const { return scannedRecords_; }
+  Duration throttle() const { return throttle_; }  // the pause that the last scan() was asked for
+
+  void addUnavailableLeaders(std::vector<NodeId>& brokers) const;  // of the lanes that have failed
+  Json errors() const;                                             // for kPartitionErrorsResult
+  // Why a result without records would mislead: all lanes have failed, or the principal must wait.
+  std::optional<Failure> overallFailure() const;
+
+ private:
+  Co<void> askBounds(std::vector<size_t> lanes, bool waits);
+  Scanned takeScanned(const ScanRange& range, Result<Json>& answer);
+  std::string cursorPrefix() const;
+
+  Call& call_;
+  const metadata::TopicRef topic_;
+  const std::optional<int32_t> partition_;
+  const bool isCommittedOnly_;
+  const ReadStart start_;
+  std::vector<Lane> lanes_;
+  uint64_t scannedBytes_ = 0, scannedRecords_ = 0;
+  Duration throttle_{0};
+};
+
+inline constexpr Field kReadPartitionArgument =
+    optional("partition", integer(0, INT32_MAX), "Read only this partition.");
+inline constexpr Field kReadOffsetArgument =
+    optional("offset", integer(0), "Begin at this offset in each partition, or at the log start if that is later.");
+inline constexpr Field kReadCursorArgument =
+    optional("cursor", text(), "Continue at the cursor of an earlier result. It takes precedence over other starts.");
+inline constexpr Field kIsolationArgument = optional(
+    "isolation", oneOf("read_committed|read_uncommitted"),
+    "With read_uncommitted, the records of open and aborted transactions are read too.", R"("read_committed")");
+
+// A reader for the arguments above, `topic`, `time_ms` and `cut_bytes`. Needs Read on the topic.
+Result<TopicReader> openReader(Call& call, ReadStart defaultStart);
+
+// After locate(), the unread offsets of its lanes are those of the records that were written lately.
+inline constexpr Duration kRecentTime = 15min;
+TopicReader readerOfRecent(Call& call, metadata::TopicRef topic, std::optional<int32_t> partition);
+
+}  // namespace mq::api

@@ -1,0 +1,196 @@
+// Search. The broker that gets the request asks the leaders for one short scan after another, so nothing goes on for
+// long after the client has left.
+#include <algorithm>
+
+#include "api/common_fields.h"
+#include "api/records/page.h"
+#include "api/records/record_form.h"
+#include "api/records/scan.h"
+#include "api/routes/tables.h"
+#include "api/service.h"
+#include "base/saturating.h"
+
+namespace mq::api {
+namespace {
+
+constexpr int64_t kSearchesMax = 4;         // that one broker answers at a time
+constexpr Duration kDocumentTimeMax = 20s;  // within kCallTimeout
+constexpr size_t kSearchLanesPerScan = 256;
+
+class Search {
+ public:
+  Search(Call& call, TopicReader& reader);
+  Reply run();
+
+ private:
+  std::string_view stopReason() const;  // empty: it goes on
+  std::vector<ScanRange> nextRanges();
+  Co<void> takeHits(ScanRange range, Scanned scanned);
+  Co<void> awaitQuota();
+  Json cost() const;
+
+  Call& call_;
+  TopicReader& reader_;
+  Shard& shard_;
+  const Instant began_;
+  Instant deadline_;
+  size_t scans_ = 0;
+  int64_t hits_ = 0;
+  Json kept_ = Json::array();  // the hits, if there is no stream
+  size_t keptBytes_ = 0;
+};
+
+Search::Search(Call& call, TopicReader& reader)
+    : call_(call), reader_(reader), shard_(call.context.shard()), began_(shard_.now()) {
+  const Duration timeout = durationOfMs(call.integer("timeout_ms"));
+  deadline_ = began_ + (call.events != nullptr ? timeout : std::min(timeout, kDocumentTimeMax));
+}
+
+Reply Search::run() {
+  if (call_.events != nullptr) co_await call_.events->open();
+  while (stopReason().empty()) {
+    reader_.scanArguments["bytes_max"] = call_.integer("max_bytes") - static_cast<int64_t>(reader_.scannedBytes());
+    const std::vector<ScanRange> ranges = nextRanges();
+    std::vector<Scanned> scanned = co_await reader_.scan(ranges);
+    for (size_t i = 0; i < ranges.size(); ++i) co_await takeHits(ranges[i], std::move(scanned[i]));
+    if (call_.events != nullptr) co_await call_.events->send("progress", cost(), reader_.cursorAt(reader_.positions()));
+    if (reader_.throttle() > 0s) co_await awaitQuota();
+  }
+  if (const std::optional<Failure> failed = reader_.overallFailure(); failed && reader_.scannedBytes() == 0)
+    co_return *failed;
+  Json result = cost();
+  result["stopped"] = stopReason();
+  result["records"] = std::move(kept_);
+  result["errors"] = reader_.errors();
+  co_return std::move(result);
+}
+
+std::string_view Search::stopReason() const {
+  if (std::ranges::none_of(reader_.lanes(), &Lane::unread)) return "end";
+  if (hits_ >= call_.integer("limit") || keptBytes_ >= kPageBytesMax) return "hits";
+  if (std::cmp_greater_equal(reader_.scannedBytes(), call_.integer("max_bytes"))) return "bytes";
+  return scans_ > 0 && shard_.now() >= deadline_ ? "time" : "";
+}
+
+// A leader spends its budget on the first partitions that it is asked for, so each scan begins with another one.
+std::vector<ScanRange> Search::nextRanges() {
+  std::vector<ScanRange> ranges;
+  for (size_t index = 0; index < reader_.lanes().size(); ++index) {
+    const Lane& lane = reader_.lanes()[index];
+    if (lane.unread() > 0)
+      ranges.push_back({index, lane.position, lane.end, static_cast<size_t>(call_.integer("limit") - hits_)});
+  }
+  std::rotate(ranges.begin(), ranges.begin() + static_cast<ptrdiff_t>(scans_++ % ranges.size()), ranges.end());
+  ranges.resize(std::min(ranges.size(), kSearchLanesPerScan));
+  return ranges;
+}
+
+Co<void> Search::takeHits(ScanRange range, Scanned scanned) {
+  Lane& lane = reader_.lanes()[range.lane];
+  for (FoundRecord& hit : scanned.records) {
+    if (hits_ >= call_.integer("limit") || keptBytes_ >= kPageBytesMax) {
+      lane.position = hit.offset;
+      co_return;
+    }
+    ++hits_;
+    if (call_.events != nullptr) {
+      co_await call_.events->send("record", std::move(hit.json));
+    } else {
+      keptBytes_ += hit.bytes;
+      kept_.push_back(std::move(hit.json));
+    }
+  }
+  lane.position = scanned.next;
+}
+
+Co<void> Search::awaitQuota() {
+  for (Lane& lane : reader_.lanes())
+    if (lane.failure && lane.failure->error == Error::throttlingQuotaExceeded) lane.failure.reset();
+  co_await shard_.after(std::min(reader_.throttle(), deadline_ - shard_.now()));
+}
+
+Json Search::cost() const {
+  int64_t remaining = 0;
+  for (const Lane& lane : reader_.lanes()) remaining = saturatingAdd(remaining, lane.unread());
+  return {{"hits", hits_},
+          {"scanned_bytes", reader_.scannedBytes()},
+          {"scanned_records", reader_.scannedRecords()},
+          {"remaining_offsets", remaining},
+          {"elapsed_ms", (shard_.now() - began_) / 1ms},
+          {"cursor", reader_.cursorAt(reader_.positions())}};
+}
+
+Reply searchRecords(Call& call) {
+  Result<TopicReader> reader = openReader(call, {});
+  if (!reader) co_return reader.failure();
+  metrics::Gauge& running = call.service.options().registries.at(0)->shard.searchesRunning;
+  if (running.value >= kSearchesMax)
+    co_return failure(Error::throttlingQuotaExceeded,
+                      "Broker {} is answering {} searches, which is the limit. Try again, or ask another broker.",
+                      call.context.node(), kSearchesMax);
+  running.add();
+  KJ_DEFER(running.subtract());
+
+  Json& filter = reader->scanArguments["filter"] = Json::object();
+  for (const char* name : {"key", "header", "grep", "not", "time_ms", "until_ms"})
+    if (call.has(name)) filter[name] = call.at(name);
+  if (const Result<RecordMatcher> valid = co_await compileFilter(call.context.shard(), filter); !valid)
+    co_return valid.failure();
+  co_await reader->locate();
+  if (const std::optional<Failure> failed = reader->overallFailure()) co_return *failed;
+  Search search(call, *reader);
+  co_return co_await search.run();
+}
+
+constexpr int64_t kPatternBytesMax = 2048;
+constexpr Field kSearchArguments[] = {
+    kTopicArgument,
+    optional("key", text(0, kPatternBytesMax), "The whole key matches this glob, or a part of it matches re:RE2."),
+    optional("header", listOf(text(0, kPatternBytesMax), 0, 8),
+             "The record has each of these headers: NAME, NAME=GLOB or NAME=re:RE2."),
+    optional("grep", text(0, kPatternBytesMax), "The value contains a match of this RE2 expression."),
+    optional("not", boolean(), "Find the records that do not pass all of key, header and grep.", "false"),
+    optional("time_ms", integer(0), "The timestamp is not before this time. The search begins there."),
+    optional("until_ms", integer(0), "The timestamp is before this time."),
+    kReadPartitionArgument,
+    kReadOffsetArgument,
+    kReadCursorArgument,
+    optional("limit", integer(1, 1000), "Stop after this many hits.", "100"),
+    optional("max_bytes", integer(1, 1024_GiB), "Stop after reading about this many bytes, as stored.", "1073741824"),
+    optional("timeout_ms", integer(1, 600'000), "Stop after this time. Without a stream, 20 s is the most.", "10000"),
+    kIsolationArgument,
+    kCutBytesArgument,
+};
+// The first six are also those of the event `progress`.
+constexpr Field kSearchResult[] = {
+    field("hits", integer(0), "The number of records found."),
+    field("scanned_bytes", integer(0), "The bytes read, as stored."),
+    field("scanned_records", integer(0), "The records tested."),
+    field("remaining_offsets", integer(0), "The offsets left until the end that the topic had at the beginning."),
+    field("elapsed_ms", integer(0), "The time spent."),
+    field("cursor", text(), "Pass it as `cursor`, with the same filters, to continue the search."),
+    field("stopped", oneOf("end|hits|bytes|time"), "Whether the search reached the end, or which limit stopped it."),
+    field("records", listOf(kRecordType), "The hits, in order within each partition. Empty in a stream."),
+    kPartitionErrorsResult,
+};
+constexpr Field kSearchEvents[] = {
+    field("record", kRecordType, "A hit."),
+    field("progress", object(std::span(kSearchResult).first(6)), "The cost so far, at least once a second or so."),
+};
+
+constexpr Route kSearchRoutes[] = {
+    {.name = "records.search",
+     .path = "/topics/{topic}/search",
+     .summary = "Find records by key, header, value and time, within a budget and at a low priority.",
+     .needs = "Read on the topic",
+     .arguments = kSearchArguments,
+     .result = kSearchResult,
+     .events = kSearchEvents,
+     .handle = searchRecords},
+};
+
+}  // namespace
+
+std::span<const Route> searchRoutes() { return kSearchRoutes; }
+
+}  // namespace mq::api
