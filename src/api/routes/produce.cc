@@ -1,4 +1,6 @@
 // Produce. The broker that gets the request builds one batch for each partition, and the leaders append them.
+#include <algorithm>
+#include <array>
 #include <map>
 
 #include "admin/lookup.h"
@@ -233,13 +235,11 @@ Reply produceMany(Call& call) {
   co_return std::move(result);
 }
 
-constexpr std::string_view kIgnored = "Ignored. A record that was read has it.";
 constexpr Field kAcksArgument = optional(
     "acks", anything(), R"(Whose write to wait for: "all" in-sync replicas, 1 for the leader, or 0.)", R"("all")");
-// The first two are of the request, and the rest are of a record.
-constexpr Field kProduceArguments[] = {
-    kAcksArgument,
-    kDryRunArgument,
+constexpr std::string_view kIgnored = "Ignored. A record that was read has it.";
+constexpr std::array kNewRecordFields = {
+    optional("topic", text(), kIgnored),
     optional("key", anything(), kRecordKeyField.description),
     kRecordValueField,
     kRecordHeadersField,
@@ -250,11 +250,19 @@ constexpr Field kProduceArguments[] = {
     optional("offset", integer(), kIgnored),
     optional("tstype", text(), kIgnored),
     optional("leaderEpoch", integer(), kIgnored),
-    optional("topic", text(1, 249), "The name of the topic. The path takes precedence."),
 };
+// Those of a record, with the topic of the path in place of its own.
+constexpr auto kProduceArguments = [] {
+  std::array<Field, kNewRecordFields.size() + 2> fields;
+  std::ranges::copy(kNewRecordFields, fields.begin());
+  fields.front() = kTopicArgument;
+  fields[kNewRecordFields.size()] = kAcksArgument;
+  fields.back() = kDryRunArgument;
+  return fields;
+}();
 constexpr Field kProduceBatchArguments[] = {
     kTopicArgument,
-    field("records", listOf(object("NewRecord", std::span(kProduceArguments).subspan(2)), 1, 10'000),
+    field("records", listOf(object("NewRecord", kNewRecordFields), 1, 10'000),
           "Those of one partition are appended as one batch, which max.message.bytes limits."),
     kAcksArgument,
     kDryRunArgument,
