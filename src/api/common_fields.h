@@ -54,6 +54,11 @@ inline std::string numberKey(int64_t number) { return fmt::format("{:019}", numb
 // A key for pageOf() that sorts as the bytes do, and that JSON and URLs carry unchanged.
 inline std::string bytesKey(std::string_view bytes) { return fmt::format("{:02x}", fmt::join(asBytes(bytes), "")); }
 
+// A key that sorts by topic and then by partition. The space sorts before every character of a topic's name.
+inline std::string partitionKey(const std::string& topic, int32_t partition) {
+  return topic + ' ' + numberKey(std::max(partition, 0));
+}
+
 // Returns the page that the call asks for. Sets `total` and `next` of `result`, and makes `items` an empty list.
 // `items` are sorted by keyOf(item), a unique string. So a page stays right when items come and go between requests.
 template <class Item, class KeyOf>

@@ -11,11 +11,21 @@ std::span<const Route* const> routes() {
   static const std::vector<const Route*> kAll = [] {
     const std::vector<std::span<const Route>> tables = {
         // The cluster.
-        clusterRoutes(), healthRoutes(), brokerRoutes(), leaderRoutes(), reassignmentRoutes(), tierRoutes(),
-        pluginRoutes(), brokerSurveyRoutes(), metadataChangeRoutes(),
+        clusterRoutes(),
+        healthRoutes(),
+        brokerRoutes(),
+        leaderRoutes(),
+        reassignmentRoutes(),
+        tierRoutes(),
+        pluginRoutes(),
+        brokerSurveyRoutes(),
+        metadataChangeRoutes(),
 
         // Topics.
-        topicRoutes(), partitionRoutes(), settingsRoutes(), partitionOffsetRoutes(),
+        topicRoutes(),
+        partitionRoutes(),
+        settingsRoutes(),
+        partitionOffsetRoutes(),
 
         // Records.
         produceRoutes(),
@@ -26,9 +36,19 @@ std::span<const Route* const> routes() {
         segmentRoutes(),
 
         // Groups and transactions.
+        groupRoutes(),
+        groupChangeRoutes(),
+        transactionRoutes(),
+        openTransactionRoutes(),
+        recordTimeRoutes(),
+        explainGroupRoutes(),
 
         // Security.
-        sessionRoutes(), userRoutes(), aclRoutes(), quotaRoutes(), clientRoutes(),
+        sessionRoutes(),
+        userRoutes(),
+        aclRoutes(),
+        quotaRoutes(),
+        clientRoutes(),
 
         // Monitoring and explanations.
         eventRoutes(),

@@ -1,6 +1,7 @@
 #include "api/service.h"
 
 #include "admin/context.h"
+#include "api/groups/group_watch.h"
 #include "api/placement.h"
 #include "api/quota_charge.h"
 #include "base/escape.h"
@@ -35,12 +36,15 @@ Failure noSuchRoute(NodeId broker, std::string_view name) {
 }  // namespace
 
 Service::Service(admin::Context& context, ServiceOptions options)
-    : context_(context), options_(std::move(options)), changes_(context.shard().log(), "api") {}
+    : context_(context), options_(std::move(options)), changes_(context.shard().log(), "api") {
+  groups_ = std::make_unique<GroupWatch>(*this);
+}
 
 Service::~Service() noexcept(false) = default;
 
 void Service::stop() {
   isStopped_ = true;
+  groups_->stop();
   calls_.cancel("the broker is stopping");
 }
 

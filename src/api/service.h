@@ -18,6 +18,7 @@ namespace mq::api {
 struct ClientConnection;
 class ClientHistory;
 class EventStore;
+class GroupWatch;
 class Sampler;
 
 struct ServiceOptions {
@@ -52,6 +53,7 @@ class Service {
   EventStore& events() const { return *options_.events; }
   Sampler& sampler() const { return *options_.sampler; }
   tier::Slots& pageSlots() { return pageSlots_; }  // they bound the memory of pages of records
+  GroupWatch& groups() const { return *groups_; }
   const ServiceOptions& options() const { return options_; }
 
  private:
@@ -67,6 +69,7 @@ class Service {
   bool isStopped_ = false;
   tier::Slots pageSlots_{8};
   kj::Canceler calls_;
+  std::unique_ptr<GroupWatch> groups_;
   Tasks changes_;  // they outlive their clients
 };
 

@@ -5,6 +5,8 @@
 
 #include <nlohmann/json.hpp>
 
+#include "api/groups/group_watch.h"
+#include "api/service.h"
 #include "metrics/openmetrics.h"
 
 namespace mq::http {
@@ -80,7 +82,11 @@ Co<Answer> metricsPage(Shard& shard, const Options& options, const Providers& pr
       co_return Answer{400, kPlainType, "detail must be topic or partition\n"};
     }
   }
+  // The lag is sampled while the shards are asked.
+  kj::Promise<std::vector<metrics::GroupSeries>> lag = std::vector<metrics::GroupSeries>();
+  if (api::Service* service = providers.api ? providers.api() : nullptr) lag = service->groups().series(detail);
   metrics::Snapshot all = co_await gatherMetrics(shard, providers.registries(), detail);
+  all.groups = co_await lag;
   const metrics::TextFormat format = formatFor(request.header("accept"));
   metrics::TextOptions text{.seriesMax = options.seriesMax, .version = options.version, .format = format};
   Answer answer;

@@ -35,6 +35,9 @@ inline constexpr Field kFindingFields[] = {
     field("next", text(), "The command to run next."),
 };
 
+// Names as the last words of a command. "--" precedes them if one could pass for a flag.
+std::string operandWords(const std::vector<std::string>& names);
+
 Json jsonOf(const Finding& finding);
 Finding findingOf(const Json& json);
 

@@ -32,6 +32,12 @@ std::span<const Route> keyRoutes();
 std::span<const Route> segmentRoutes();
 
 // Groups and transactions.
+std::span<const Route> groupRoutes();
+std::span<const Route> groupChangeRoutes();
+std::span<const Route> transactionRoutes();
+std::span<const Route> openTransactionRoutes();
+std::span<const Route> recordTimeRoutes();
+std::span<const Route> explainGroupRoutes();
 
 // Security.
 std::span<const Route> sessionRoutes();

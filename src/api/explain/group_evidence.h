@@ -1,0 +1,37 @@
+// What the rules about a group look at. group.cc gathers it, and the rules are pure functions of it.
+#pragma once
+#include <map>
+#include <string>
+#include <vector>
+
+#include "api/explain/finding.h"
+#include "api/groups/group_history.h"
+#include "api/groups/group_view.h"
+#include "api/groups/lag_curve.h"
+#include "base/wording.h"
+
+namespace mq::api {
+
+struct GroupEvidence {
+  GroupView view;
+  GroupHistory history;
+  LagCurve curve;
+  // The time of the last record, for some of the assigned partitions that have records and no committed offset.
+  std::map<TopicPartition, int64_t> lastRecordMs;
+
+  const coordinator::GroupStatus& status() const { return view.status; }
+  int64_t ageOf(WallMs time) const { return status().now.value() - time.value(); }
+};
+
+inline std::string spanText(int64_t ms) { return humanDuration(static_cast<uint64_t>(std::max<int64_t>(ms, 0))); }
+inline std::string spanText(Duration span) { return spanText(span / 1ms); }
+
+void explainLag(const GroupEvidence& group, std::vector<Finding>& into);         // group_lag.cc
+void explainRebalances(const GroupEvidence& group, std::vector<Finding>& into);  // group_rebalances.cc
+
+// Commands that several findings suggest.
+std::string lagCommand(const GroupEvidence& group);
+std::string historyCommand(const GroupEvidence& group);
+std::string kickCommand(const GroupEvidence& group, const coordinator::MemberStatus& member);
+
+}  // namespace mq::api

@@ -1,0 +1,145 @@
+// What blocks the last stable offset: the oldest open transaction of each partition.
+#include <map>
+
+#include "admin/context.h"
+#include "api/explain/rules.h"
+#include "api/transactions/open_transactions.h"
+#include "base/escape.h"
+#include "base/wording.h"
+
+namespace mq::api {
+namespace {
+
+constexpr int64_t kUsuallyOpenMs = 10'000;  // a transaction that is open for longer gets a warning
+constexpr size_t kBlockersShown = 10, kBlockedShown = 5;
+
+// A producer, and the partitions where its transaction is the oldest.
+struct Blocker {
+  const OpenTransaction* first = nullptr;
+  std::vector<const BlockedPartition*> partitions;
+};
+
+std::string blockedName(const TopicPartition& partition) {
+  return fmt::format("{}:{}", partition.topic, partition.partition);
+}
+
+std::string spanUntil(int64_t fromMs, int64_t untilMs) {
+  return humanDuration(static_cast<uint64_t>(std::max<int64_t>(untilMs - fromMs, 0)));
+}
+
+std::vector<std::string> blockedEvidence(const std::vector<const BlockedPartition*>& partitions) {
+  std::vector<std::string> evidence;
+  for (size_t i = 0; i < partitions.size() && i < kBlockedShown; ++i) {
+    const PartitionOffsets& offsets = partitions[i]->offsets;
+    evidence.push_back(
+        fmt::format("The last stable offset of {} is {}, and read_committed consumers cannot read the {} from there.",
+                    blockedName(partitions[i]->partition), offsets.lastStable,
+                    counted(static_cast<uint64_t>(offsets.highWatermark - offsets.lastStable), "record")));
+  }
+  if (partitions.size() > kBlockedShown)
+    evidence.push_back(
+        fmt::format("The same holds for {}.", counted(partitions.size() - kBlockedShown, "more partition")));
+  return evidence;
+}
+
+std::string producersCommand(const TopicPartition& partition) {
+  return fmt::format("mq txn producers --open {}", operandWords({blockedName(partition)}));
+}
+
+Finding hangingFinding(const OpenTransaction& open, const std::string& who) {
+  return {.cause = "transaction-hanging",
+          .severity = Severity::problem,
+          .summary = fmt::format("A hanging transaction of {} blocks the last stable offset of {}.", who,
+                                 blockedName(open.partition)),
+          .evidence = {"No coordinator tracks the transaction on this partition, so it never times out."},
+          .next = fmt::format("mq txn abort --producer {} {}", open.producer.id,
+                              operandWords({blockedName(open.partition)}))};
+}
+
+Finding openFinding(const OpenTransaction& open, const std::string& who, int64_t nowMs) {
+  Finding finding{.cause = "transaction-open",
+                  .severity = Severity::warning,
+                  .summary = fmt::format("An open transaction of {} blocks the last stable offset of {}.", who,
+                                         blockedName(open.partition)),
+                  .evidence = {},
+                  .next = producersCommand(open.partition)};
+  if (!open.transaction) {
+    finding.evidence.emplace_back("A transaction coordinator did not answer, so the transaction's state is unknown.");
+    return finding;
+  }
+  const admin::TransactionView& transaction = *open.transaction;
+  if (nowMs - transaction.startedMs < kUsuallyOpenMs) finding.severity = Severity::info;
+  if (!open.maySeeId) return finding;
+  finding.evidence.push_back(
+      fmt::format("The transaction has been open for {}.", spanUntil(transaction.startedMs, nowMs)));
+  if (!transaction.isOngoing()) {
+    finding.evidence.push_back(
+        fmt::format("Its state is {}: broker {} is writing its markers.", transaction.state, transaction.coordinator));
+    return finding;
+  }
+  finding.evidence.push_back(fmt::format(
+      "It times out in {}, and broker {} then aborts it (transaction.timeout.ms={}).",
+      spanUntil(nowMs, transaction.startedMs + transaction.timeoutMs), transaction.coordinator, transaction.timeoutMs));
+  finding.next = fmt::format("mq txn abort {}", operandWords({transaction.id}));
+  return finding;
+}
+
+Finding blockerFinding(const Blocker& blocker, int64_t nowMs) {
+  const OpenTransaction& open = *blocker.first;
+  std::string who = fmt::format("producer {}", open.producer.id);
+  if (open.maySeeId) who = fmt::format("{} ({}, epoch {})", quoteShort(open.transaction->id), who, open.producer.epoch);
+  Finding finding =
+      open.fate == OpenTransaction::Fate::hanging ? hangingFinding(open, who) : openFinding(open, who, nowMs);
+  if (open.producer.lastTimestamp.value() >= 0)
+    finding.evidence.push_back(fmt::format("The producer's last record in {} is {} old.", blockedName(open.partition),
+                                           spanUntil(open.producer.lastTimestamp.value(), nowMs)));
+  std::ranges::move(blockedEvidence(blocker.partitions), std::back_inserter(finding.evidence));
+  return finding;
+}
+
+std::vector<TopicPartition> scopePartitions(const metadata::Image& image, const TopicScope& scope) {
+  std::vector<TopicPartition> partitions;
+  const metadata::TopicRef topic = image.topic(scope.topic);
+  for (int32_t index = 0; topic != nullptr && index < topic->partitionCount(); ++index)
+    if (scope.partition.value_or(index) == index) partitions.push_back({scope.topic, index});
+  return partitions;
+}
+
+}  // namespace
+
+Co<void> explainStableOffset(Call& call, TopicScope scope, Explanation& into) {
+  const auto blocked =
+      co_await findBlockedPartitions(call, scopePartitions(call.context.image(), scope), into.unavailableBrokers);
+  if (blocked.empty()) co_return;
+  if (!call.context.allows(call.principal, security::onTopic(admin::Operation::read, scope.topic))) {
+    into.findings.push_back({.cause = "transaction-open",
+                             .severity = Severity::info,
+                             .summary = "A transaction is open. Showing its producer needs Read on the topic.",
+                             .evidence = blockedEvidence({&blocked.front()}),
+                             .next = producersCommand(blocked.front().partition)});
+    co_return;
+  }
+  const OpenTransactions found = co_await findOpenTransactions(call, partitionsOf(blocked));
+  std::ranges::copy(found.unavailableBrokers, std::back_inserter(into.unavailableBrokers));
+
+  std::map<std::pair<OpenTransaction::Fate, ProducerId>, Blocker> blockers;
+  for (const BlockedPartition& partition : blocked) {
+    const auto open = std::ranges::equal_range(found.open, partition.partition, {}, &OpenTransaction::partition);
+    const auto oldest =
+        std::ranges::min_element(open, {}, [](const OpenTransaction& one) { return one.producer.transactionStart; });
+    // A transaction that has ended meanwhile blocks nothing.
+    if (oldest == open.end() || oldest->producer.transactionStart.value() > partition.offsets.lastStable) continue;
+    Blocker& blocker = blockers[{oldest->fate, oldest->producer.id}];
+    if (blocker.first == nullptr) blocker.first = &*oldest;
+    blocker.partitions.push_back(&partition);
+  }
+  std::vector<Finding> findings;
+  findings.reserve(blockers.size());
+  for (const auto& entry : blockers)
+    findings.push_back(blockerFinding(entry.second, call.context.shard().wallNow().value()));
+  std::ranges::stable_sort(findings, {}, &Finding::severity);
+  findings.resize(std::min(findings.size(), kBlockersShown));
+  std::ranges::move(findings, std::back_inserter(into.findings));
+}
+
+}  // namespace mq::api

@@ -1,0 +1,50 @@
+// GroupWatch: samples the lag of the groups that this broker coordinates, and records their events. Lives on shard 0.
+#pragma once
+#include <map>
+#include <string>
+#include <vector>
+
+#include "api/groups/lag_curve.h"
+#include "api/groups/lag_reading.h"
+#include "metrics/registry.h"
+#include "runtime/tasks.h"
+
+namespace mq::api {
+
+class GroupWatch {
+ public:
+  explicit GroupWatch(Service& service);
+  KJ_DISALLOW_COPY(GroupWatch);
+  void stop();
+
+  // For /metrics. Asks for a new sample, and returns the previous one if that takes too long. Never rejected.
+  Co<std::vector<metrics::GroupSeries>> series(metrics::Detail detail);
+  // The present lags, for a client that waits. They are not kept, so they may leave topics out.
+  Co<LagReading> measure(std::vector<GroupLag> groups);
+  LagCurve curveOf(const std::string& group) const;  // empty before the group's first sample
+
+ private:
+  struct Watched {
+    GroupLag lag;
+    LagCurve curve;
+  };
+  enum class Scope : bool { active, all };
+
+  void listenToCoordinators();
+  Co<void> sampleForever();
+  Co<void> sample(Scope scope);
+  void addEarlierTimes(GroupLag& group) const;
+
+  Service& service_;
+  Shard& shard_;
+  bool isStopped_ = false;
+  std::map<std::string, Watched> groups_;
+  size_t offsets_ = 0;        // of all groups
+  size_t activeOffsets_ = 0;  // in the last periodic sample
+  Instant allSampledAt_;
+  kj::Own<kj::PromiseFulfiller<void>> wake_;
+  std::vector<kj::Own<kj::PromiseFulfiller<void>>> scrapes_;  // they wait for a sample that has not begun
+  Tasks tasks_;
+};
+
+}  // namespace mq::api

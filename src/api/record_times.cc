@@ -1,0 +1,164 @@
+#include "api/record_times.h"
+
+#include <array>
+#include <map>
+
+#include "admin/context.h"
+#include "api/routes/tables.h"
+#include "api/service.h"
+#include "record/batch.h"
+#include "storage/cold_range.h"
+
+namespace mq::api {
+namespace {
+
+// The arguments are {"budget_ms": N, "places": [TOPIC_ID, PARTITION, OFFSET, ...]}. The result is {"times": [...]}.
+constexpr std::string_view kTimesRoute = "partitions.record-times";
+constexpr size_t kValuesPerPlace = 3;
+constexpr int64_t kTimeUnknown = -1, kOnlyMarkersLeft = -2, kTimeNotReady = -3;
+constexpr size_t kLookupsPerTurn = 100;
+constexpr int kMarkersSkippedMax = 64;
+constexpr Duration kNotReadyPause = 10ms;
+
+// A fetch would count as a consumer's traffic, so it is used only where the local log cannot help.
+Result<storage::LogSlice> firstBatchAt(replica::Partition& partition, Offset from, Offset end) {
+  storage::Log* log = partition.tieredLog();
+  if (log != nullptr && from >= partition.localStart()) return log->read(from, 1, end, true, storage::Disk::avoid);
+  replica::Fetched fetched =
+      partition.fetch({.from = from, .bytesMax = 1, .firstBatchWhole = true, .disk = storage::Disk::avoid});
+  if (fetched.error != Error::none) return fetched.error;
+  return storage::LogSlice{.file = std::move(fetched.file), .position = fetched.position, .cold = fetched.cold};
+}
+
+// Never waits for the disk. What the page cache lacks is added to `cold`.
+int64_t lookUpTime(replica::Partition& partition, Offset from, std::vector<storage::ColdRange>& cold) {
+  const auto offsets = partition.readableOffsets();
+  if (!offsets) return kTimeUnknown;
+  const Offset end = offsets->highWatermark;
+  for (int skipped = 0; skipped < kMarkersSkippedMax; ++skipped) {
+    auto slice = firstBatchAt(partition, from, end);
+    if (!slice) return kTimeUnknown;
+    if (slice->cold.file) cold.push_back(std::move(slice->cold));
+    if (!slice->file) return kTimeNotReady;
+    std::array<uint8_t, record::Layout::kHeaderBytes> header{};
+    if (slice->file->read(slice->position, header) != header.size()) return kTimeUnknown;
+    const admin::FirstTime first = admin::timeOfFirst(header, from.value(), end.value());
+    if (first.nothingLeft) return kOnlyMarkersLeft;
+    const record::BatchView batch(header);
+    if (!batch.isControl()) return first.ms.value_or(kTimeUnknown);
+    from = batch.nextOffset();
+  }
+  return kTimeUnknown;
+}
+
+Co<std::vector<int64_t>> timesOnShard(Shard& shard, replica::Partitions& partitions, std::vector<RecordPlace> places,
+                                      Duration budget) {
+  const Instant deadline = shard.now() + budget;
+  std::vector<int64_t> times(places.size(), kTimeNotReady);
+  for (int pass = 0; pass <= storage::kLoadsMax && std::ranges::count(times, kTimeNotReady) > 0; ++pass) {
+    std::vector<storage::ColdRange> cold;
+    size_t lookups = 0;
+    for (size_t i = 0; i < places.size() && (lookups == 0 || shard.now() < deadline); ++i) {
+      if (times[i] != kTimeNotReady) continue;
+      replica::Partition* partition = partitions.find(places[i].partition);
+      times[i] = partition ? lookUpTime(*partition, Offset(places[i].offset), cold) : kTimeUnknown;
+      if (++lookups % kLookupsPerTurn == 0) co_await shard.call(shard.index(), [] {});
+    }
+    if (shard.now() >= deadline) break;
+    // Without a cold range, a lookup waits for an index or for a download from tiered storage.
+    if (!cold.empty())
+      co_await storage::load(shard, std::move(cold));
+    else if (std::ranges::count(times, kTimeNotReady) > 0)
+      co_await shard.after(kNotReadyPause);
+  }
+  co_return times;
+}
+
+// The places that one shard or broker is asked about, and where they are in the whole list.
+struct PlaceGroup {
+  std::vector<RecordPlace> places;
+  std::vector<size_t> positions;
+};
+
+// Leaves the access check to its callers.
+Reply answerTimes(Call& call) {
+  const Json& values = call.at("places");
+  const size_t count = values.size() / kValuesPerPlace;
+  std::map<uint32_t, PlaceGroup> byShard;
+  for (size_t i = 0; i < count; ++i) {
+    const auto value = [&](size_t column) -> const Json& { return values.at(i * kValuesPerPlace + column); };
+    const TopicIdPartition id{Uuid::parse(value(0).get_ref<const std::string&>()).value_or(TopicId()),
+                              value(1).get<int32_t>()};
+    PlaceGroup& group = byShard[call.context.shardOf(id)];
+    group.places.push_back({id, value(2).get<int64_t>()});
+    group.positions.push_back(i);
+  }
+  const Duration budget = std::chrono::milliseconds(call.integer("budget_ms"));
+  std::vector<kj::Promise<std::vector<int64_t>>> pending;
+  pending.reserve(byShard.size());
+  for (auto& owned : byShard) {
+    auto lookUp = [&partitions = call.context.partitionsOf(owned.first), places = std::move(owned.second.places),
+                   budget](Shard& there) mutable { return timesOnShard(there, partitions, std::move(places), budget); };
+    pending.push_back(call.context.shard().call(owned.first, std::move(lookUp)));
+  }
+  std::vector<int64_t> times(count);
+  auto reply = pending.begin();
+  for (const auto& owned : byShard) {
+    const std::vector<int64_t> found = co_await *reply++;
+    for (size_t i = 0; i < found.size(); ++i) times[owned.second.positions[i]] = found[i];
+  }
+  Json result = Json::object();
+  result["times"] = times;
+  co_return std::move(result);
+}
+
+Json timesQuestion(const std::vector<RecordPlace>& places, Duration budget) {
+  Json arguments = Json::object();
+  arguments["budget_ms"] = budget / 1ms;
+  Json& values = arguments["places"] = Json::array();
+  for (const RecordPlace& place : places) {
+    values.push_back(place.partition.topic.toString());
+    values.push_back(place.partition.partition);
+    values.push_back(place.offset);
+  }
+  return arguments;
+}
+
+constexpr Route kRecordTimeRoutes[] = {{.name = kTimesRoute, .handle = answerTimes}};
+
+}  // namespace
+
+Co<std::vector<admin::FirstTime>> gatherRecordTimes(Service& service, std::vector<RecordPlace> places,
+                                                    Duration budget) {
+  std::map<NodeId, PlaceGroup> byLeader;
+  for (size_t i = 0; i < places.size(); ++i) {
+    const metadata::TopicRef topic = service.context().image().topic(places[i].partition.topic);
+    const metadata::Partition* partition = topic ? topic->partition(places[i].partition.partition) : nullptr;
+    if (partition == nullptr || partition->leader == kNoNode) continue;
+    byLeader[partition->leader].places.push_back(places[i]);
+    byLeader[partition->leader].positions.push_back(i);
+  }
+  std::vector<kj::Promise<Result<Json>>> pending;
+  pending.reserve(byLeader.size());
+  for (const auto& [leader, group] : byLeader)
+    pending.push_back(service.callBroker(leader, kTimesRoute, {}, timesQuestion(group.places, budget), kBrokerTimeout));
+
+  std::vector<admin::FirstTime> times(places.size());
+  auto reply = pending.begin();
+  for (const auto& asked : byLeader) {
+    const Result<Json> answer = co_await *reply++;
+    const std::vector<size_t>& positions = asked.second.positions;
+    if (!answer || !answer->contains("times") || answer->at("times").size() != positions.size()) continue;
+    const Json& found = answer->at("times");
+    for (size_t i = 0; i < positions.size(); ++i) {
+      const auto time = found.at(i).get<int64_t>();
+      times[positions[i]].nothingLeft = time == kOnlyMarkersLeft;
+      if (time >= 0) times[positions[i]].ms = time;
+    }
+  }
+  co_return times;
+}
+
+std::span<const Route> recordTimeRoutes() { return kRecordTimeRoutes; }
+
+}  // namespace mq::api

@@ -1,0 +1,363 @@
+// The routes for a group's committed offsets, and those that delete a group or remove a member. All run at the group's
+// coordinator.
+#include <map>
+
+#include "admin/group_members.h"
+#include "admin/group_status.h"
+#include "admin/groups.h"
+#include "admin/lookup.h"
+#include "api/common_fields.h"
+#include "api/groups/offset_reset.h"
+#include "api/routes/tables.h"
+#include "base/escape.h"
+
+namespace mq::api {
+namespace {
+
+using admin::Operation;
+using coordinator::GroupStatus;
+
+constexpr size_t kOffsetsPerRequestMax = 10'000;
+
+// The group's status for a principal who may perform the operation on it.
+Co<Result<GroupStatus>> groupToChange(Call& call, Operation operation) {
+  if (auto allowed = call.context.authorize(call.principal, security::onGroup(operation, call.text("group"))); !allowed)
+    co_return allowed.failure();
+  auto status = co_await admin::uncheckedGroupStatus(call.context, call.text("group"));
+  if (status) admin::hideDeniedTopics(call.context, call.principal, *status);
+  co_return std::move(status);
+}
+
+Result<void> refuseLiveGroup(const GroupStatus& group) {
+  if (group.members.empty()) return {};
+  return failure(Error::nonEmptyGroup, "The group {} has members: {}. Stop them first.", quoteShort(group.id),
+                 escapeText(admin::namesOfMembers(group.members)));
+}
+
+Json groupChangeResult(const Call& call) {
+  Json result = Json::object();
+  result["group"] = call.text("group");
+  result["dry_run"] = call.isDryRun();
+  return result;
+}
+
+// Checks what the coordinator's operations check for each partition.
+Result<void> checkReadable(Call& call, const TopicPartition& partition) {
+  const auto topic = admin::findTopic(call.context, call.principal, Operation::read, partition.topic);
+  const Error error = admin::locate(topic, partition.partition).error;
+  if (error == Error::unknownTopicOrPartition)
+    return failure(error, "The partition {}:{} does not exist.", escapeText(partition.topic), partition.partition);
+  if (!topic) return topic.failure();
+  return {};
+}
+
+template <class Response>
+Result<void> firstRefusedPartition(const Response& response) {
+  for (const auto& topic : response.topics)
+    for (const auto& partition : topic.partitions)
+      if (partition.errorCode != Error::none)
+        return failure(partition.errorCode, "The offset of {}:{} was not changed: {}.", topic.name,
+                       partition.partitionIndex, meaningOf(partition.errorCode));
+  return {};
+}
+
+// Adds a partition to a request whose partitions come in order.
+template <class Request>
+auto& appendPartition(Request& request, const TopicPartition& partition) {
+  if (request.topics.empty() || request.topics.back().name != partition.topic)
+    request.topics.emplace_back().name = partition.topic;
+  auto& added = request.topics.back().partitions.emplace_back();
+  added.partitionIndex = partition.partition;
+  return added;
+}
+
+Json offsetMoveJson(const TopicPartition& partition, const GroupOffsets& before, std::optional<int64_t> to) {
+  const auto from = before.find(partition);
+  Json json = Json::object();
+  json["topic"] = partition.topic;
+  json["partition"] = partition.partition;
+  json["from"] = from == before.end() ? Json() : Json(from->second.offset);
+  json["to"] = orNull(to);
+  return json;
+}
+
+constexpr Field kChangedGroup = field("group", text(), "The id of the group.");
+constexpr Field kOffsetMove[] = {
+    field("topic", text(), "The name of the topic."),
+    field("partition", integer(), "The number of the partition."),
+    field("from", integer().orNull(), "The committed offset before."),
+    field("to", integer().orNull(), "The committed offset afterwards."),
+};
+constexpr Field kOffsetMovesResult[] = {
+    kChangedGroup,
+    field("offsets", listOf(object("OffsetMove", kOffsetMove)), "The changed offsets."),
+    kDryRunResult,
+};
+
+// --- list
+
+Reply listGroupOffsets(Call& call) {
+  const auto group = co_await groupToChange(call, Operation::describe);
+  if (!group) co_return group.failure();
+  admin::OffsetsQuery query;
+  query.groupId = group->id;
+  query.memberId.reset();
+  query.topics.reset();
+  const admin::GroupOffsets fetched =
+      co_await admin::fetchOffsets(call.context, call.principal, std::move(query), admin::TopicsBy::name, false);
+  if (fetched.errorCode != Error::none) co_return fetched.errorCode;
+  using Row = std::pair<const std::string*, const wire::OffsetFetchResponse::OffsetFetchResponsePartitions*>;
+  std::vector<Row> rows;
+  for (const auto& topic : fetched.topics)
+    for (const auto& partition : topic.partitions) rows.emplace_back(&topic.name, &partition);
+  const auto keyOf = [](const Row& row) { return partitionKey(*row.first, row.second->partitionIndex); };
+  Json result = Json::object();
+  for (const auto& [topic, stored] : pageOf(call, rows, keyOf, result)) {
+    Json& item = result["items"].emplace_back(Json::object());
+    item["topic"] = *topic;
+    item["partition"] = stored->partitionIndex;
+    item["offset"] = stored->committedOffset;
+    item["leader_epoch"] = stored->committedLeaderEpoch < 0 ? Json() : Json(stored->committedLeaderEpoch);
+    item["metadata"] = stored->metadata.value_or("");
+  }
+  co_return std::move(result);
+}
+
+constexpr Field kStoredOffset[] = {
+    field("topic", text(1, 249), "The name of the topic."),
+    field("partition", integer(0, INT32_MAX), "The number of the partition."),
+    field("offset", integer(), "The next offset that the group reads."),
+    optional("leader_epoch", integer(0, INT32_MAX).orNull(), "The leader epoch of the record before it."),
+    optional("metadata", text(0, kNameBytesMax), "The text that the client stored with it."),
+};
+constexpr Field kListOffsetsArguments[] = {kGroupArgument, kLimitArgument, kAfterArgument};
+constexpr Field kListOffsetsResult[] = {
+    field("items", listOf(object("CommittedOffset", kStoredOffset)), "The offsets, by topic and partition."),
+    kTotalResult,
+    kNextResult,
+};
+
+// --- set and reset
+
+Reply commitGroupOffsets(Call& call, GroupOffsets before, GroupOffsets wanted) {
+  wire::OffsetCommitRequest request;
+  request.groupId = call.text("group");
+  Json moves = Json::array();
+  for (const auto& [partition, stored] : wanted) {
+    if (auto readable = checkReadable(call, partition); !readable) co_return readable.failure();
+    auto& added = appendPartition(request, partition);
+    added.committedOffset = stored.offset;
+    added.committedLeaderEpoch = stored.leaderEpoch;
+    added.committedMetadata = stored.metadata;
+    moves.push_back(offsetMoveJson(partition, before, stored.offset));
+  }
+  if (!call.isDryRun()) {
+    const auto response =
+        co_await admin::commitOffsets(call.context, call.principal, std::move(request), {.isReset = true});
+    const auto committed = firstRefusedPartition(response);
+    if (committed.errorCode() == Error::unknownMemberId)
+      co_return failure(Error::nonEmptyGroup, "A member has just joined the group. Stop it first.");
+    if (!committed) co_return committed.failure();
+  }
+  Json result = groupChangeResult(call);
+  result["offsets"] = std::move(moves);
+  co_return std::move(result);
+}
+
+Reply setGroupOffsets(Call& call) {
+  auto group = co_await groupToChange(call, Operation::read);
+  if (group.errorCode() == Error::groupIdNotFound) group = GroupStatus();
+  if (!group) co_return group.failure();
+  if (auto idle = refuseLiveGroup(*group); !idle) co_return idle.failure();
+  GroupOffsets wanted;
+  for (const Json& item : call.at("offsets")) {
+    GroupOffset& stored = wanted[{item.at("topic").get<std::string>(), item.at("partition").get<int32_t>()}];
+    stored = {.offset = item.at("offset").get<int64_t>(), .metadata = item.value("metadata", "")};
+    if (const Json epoch = item.value("leader_epoch", Json()); !epoch.is_null())
+      stored.leaderEpoch = epoch.get<int32_t>();
+    if (stored.offset < 0) co_return failure(Error::invalidRequest, "An offset must not be negative.");
+    if (const auto max = call.context.settings().offsetMetadataBytesMax; std::cmp_greater(stored.metadata.size(), max))
+      co_return failure(Error::offsetMetadataTooLarge, "The metadata of an offset has more than {} bytes.", max);
+  }
+  co_return co_await commitGroupOffsets(call, offsetsOf(*group), std::move(wanted));
+}
+
+Reply resetGroupOffsets(Call& call) {
+  const auto group = co_await groupToChange(call, Operation::read);
+  if (!group) co_return group.failure();
+  if (auto idle = refuseLiveGroup(*group); !idle) co_return idle.failure();
+  GroupOffsets before = offsetsOf(*group);
+  auto wanted = co_await planReset(call, before);
+  if (!wanted) co_return wanted.failure();
+  co_return co_await commitGroupOffsets(call, std::move(before), std::move(*wanted));
+}
+
+constexpr Field kSetOffsetsArguments[] = {
+    kGroupArgument,
+    field("offsets", listOf(object("CommittedOffset", kStoredOffset), 1, kOffsetsPerRequestMax),
+          "The offsets to commit. They are not compared with the partitions' ranges."),
+    kDryRunArgument,
+};
+constexpr Field kResetArguments[] = {
+    kGroupArgument,
+    field("to", oneOf("earliest|latest|offset|time|shift"),
+          "The new position. One outside a partition's range becomes its start or its end."),
+    optional("offset", integer(0), "With to=offset: the offset."),
+    optional("time_ms", integer(0), "With to=time: move to the first record at or after this time."),
+    optional("shift", integer(), "With to=shift: add this to each committed offset; it may be negative."),
+    optional("topic", text(1, 249), "Reset only this topic. Without it, every committed offset is reset."),
+    optional("partitions", listOf(integer(0, INT32_MAX), 1, kOffsetsPerRequestMax),
+             "Reset only these partitions of the topic."),
+    kDryRunArgument,
+};
+
+// --- delete
+
+bool isSubscribed(const GroupStatus& group, const std::string& topic) {
+  return std::ranges::any_of(group.members, [&](const coordinator::MemberStatus& member) {
+    return member.subscribed.contains(topic) || member.assigned.contains(topic);
+  });
+}
+
+Reply deleteGroupOffsets(Call& call) {
+  const auto group = co_await groupToChange(call, Operation::delete_);
+  if (!group) co_return group.failure();
+  const std::string& topic = call.text("topic");
+  const int32_t only = call.has("partition") ? call.integer32("partition") : -1;
+  if (auto readable = checkReadable(call, {topic, std::max(only, 0)}); !readable) co_return readable.failure();
+  if (auto idle = refuseLiveGroup(*group); !idle && group->protocolType != "consumer") co_return idle.failure();
+  if (isSubscribed(*group, topic))
+    co_return failure(Error::groupSubscribedToTopic, "A member of the group {} subscribes to the topic {}.",
+                      quoteShort(group->id), quoteShort(topic));
+  const GroupOffsets before = offsetsOf(*group);
+  wire::OffsetDeleteRequest request;
+  request.groupId = group->id;
+  Json moves = Json::array();
+  for (const auto& entry : before) {
+    if (entry.first.topic != topic || (only >= 0 && entry.first.partition != only)) continue;
+    appendPartition(request, entry.first);
+    moves.push_back(offsetMoveJson(entry.first, before, std::nullopt));
+  }
+  if (moves.empty())
+    co_return failure(Error::resourceNotFound, "The group {} has no such offset of the topic {}.",
+                      quoteShort(group->id), quoteShort(topic));
+  if (!call.isDryRun()) {
+    const auto response = co_await admin::deleteOffsets(call.context, call.principal, std::move(request));
+    if (response.errorCode != Error::none) co_return response.errorCode;
+    if (auto deleted = firstRefusedPartition(response); !deleted) co_return deleted.failure();
+  }
+  Json result = groupChangeResult(call);
+  result["offsets"] = std::move(moves);
+  co_return std::move(result);
+}
+
+Reply deleteWholeGroup(Call& call) {
+  const auto group = co_await groupToChange(call, Operation::delete_);
+  if (!group) co_return group.failure();
+  if (auto idle = refuseLiveGroup(*group); !idle) co_return idle.failure();
+  if (!call.isDryRun()) {
+    const auto deleted = co_await admin::deleteGroup(call.context, call.principal, group->id);
+    if (!deleted) co_return deleted.failure();
+  }
+  Json result = groupChangeResult(call);
+  result["offset_count"] = offsetsOf(*group).size();
+  co_return std::move(result);
+}
+
+Reply removeGroupMember(Call& call) {
+  const auto group = co_await groupToChange(call, Operation::read);
+  if (!group) co_return group.failure();
+  const coordinator::MemberStatus* member = admin::findMember(group->members, call.text("member"));
+  if (member == nullptr)
+    co_return failure(Error::unknownMemberId, "The group {} has no member {}.", quoteShort(group->id),
+                      quoteShort(call.text("member")));
+  if (!call.isDryRun()) {
+    const auto removed = co_await admin::removeMember(call.context, call.principal, group->id, *member);
+    if (!removed) co_return removed.failure();
+  }
+  Json result = groupChangeResult(call);
+  result["member"] = member->id;
+  co_return std::move(result);
+}
+
+constexpr Field kDeleteOffsetsArguments[] = {
+    kGroupArgument,
+    kTopicArgument,
+    optional("partition", integer(0, INT32_MAX), "Delete only the offset of this partition."),
+    kDryRunArgument,
+};
+constexpr Field kDeleteGroupArguments[] = {kGroupArgument, kDryRunArgument};
+constexpr Field kDeleteGroupResult[] = {
+    kChangedGroup,
+    field("offset_count", integer(), "The number of committed offsets that are deleted with it."),
+    kDryRunResult,
+};
+constexpr Field kRemoveMemberArguments[] = {
+    kGroupArgument,
+    field("member", text(1, kNameBytesMax), "A member id or a group instance id."),
+    kDryRunArgument,
+};
+constexpr Field kRemoveMemberResult[] = {kChangedGroup, field("member", text(), "The member id."), kDryRunResult};
+
+constexpr std::string_view kCommitNeeds = "Read on the group and on each topic";
+constexpr Route kGroupChangeRoutes[] = {
+    {.name = "groups.offsets",
+     .path = "/groups/{group}/offsets",
+     .summary = "List the committed offsets of a group with their metadata.",
+     .needs = "Describe on the group. Topics without Describe are left out.",
+     .arguments = kListOffsetsArguments,
+     .result = kListOffsetsResult,
+     .place = Place::group,
+     .handle = listGroupOffsets},
+    {.name = "groups.set-offsets",
+     .method = Method::patch,
+     .path = "/groups/{group}/offsets",
+     .summary = "Commit offsets for a group without members, and create the group if necessary.",
+     .needs = kCommitNeeds,
+     .arguments = kSetOffsetsArguments,
+     .result = kOffsetMovesResult,
+     .place = Place::group,
+     .handle = setGroupOffsets},
+    {.name = "groups.reset",
+     .method = Method::post,
+     .path = "/groups/{group}/reset",
+     .summary = "Move the offsets of a group without members to one position.",
+     .needs = kCommitNeeds,
+     .arguments = kResetArguments,
+     .result = kOffsetMovesResult,
+     .place = Place::group,
+     .handle = resetGroupOffsets},
+    {.name = "groups.delete-offsets",
+     .method = Method::remove,
+     .path = "/groups/{group}/offsets",
+     .summary = "Delete a group's offsets for a topic that no member subscribes to.",
+     .needs = "Delete on the group and Read on the topic",
+     .arguments = kDeleteOffsetsArguments,
+     .result = kOffsetMovesResult,
+     .place = Place::group,
+     .handle = deleteGroupOffsets},
+    {.name = "groups.delete",
+     .method = Method::remove,
+     .path = "/groups/{group}",
+     .summary = "Delete a group without members, and its offsets.",
+     .needs = "Delete on the group",
+     .arguments = kDeleteGroupArguments,
+     .result = kDeleteGroupResult,
+     .place = Place::group,
+     .handle = deleteWholeGroup},
+    {.name = "groups.remove-member",
+     .method = Method::remove,
+     .path = "/groups/{group}/members/{member}",
+     .summary = "Remove a member without waiting for its session timeout. A member that still runs joins again.",
+     .needs = "Read on the group",
+     .arguments = kRemoveMemberArguments,
+     .result = kRemoveMemberResult,
+     .place = Place::group,
+     .handle = removeGroupMember},
+};
+
+}  // namespace
+
+std::span<const Route> groupChangeRoutes() { return kGroupChangeRoutes; }
+
+}  // namespace mq::api

@@ -1,0 +1,417 @@
+// The routes that show consumer groups. group_changes.cc has those that change them.
+#include "admin/group_status.h"
+#include "api/common_fields.h"
+#include "api/groups/group_history.h"
+#include "api/groups/group_view.h"
+#include "api/groups/group_watch.h"
+#include "api/joined_page.h"
+#include "api/routes/tables.h"
+#include "api/service.h"
+
+namespace mq::api {
+namespace {
+
+using coordinator::GroupSummary;
+using coordinator::MemberStatus;
+
+constexpr std::string_view kCoordinatedGroupsRoute = "groups.coordinated";
+constexpr std::string_view kDescribeGroupNeeds = "Describe on the group. Topics without Describe are left out.";
+constexpr size_t kDeparturesShown = 100;
+
+Json secondsOrNull(std::optional<int64_t> ms) { return ms ? Json(static_cast<double>(*ms) / 1000) : Json(); }
+
+// --- a group in a list
+
+constexpr Field kGroupId = field("group", text(), "The id of the group.");
+constexpr Field kGroupState =
+    field("state", text(), "Empty, PreparingRebalance, CompletingRebalance, Assigning, Reconciling or Stable.");
+constexpr Field kGroupType = field("type", oneOf("classic|consumer"), "The group protocol.");
+constexpr Field kGroupProtocolType =
+    field("protocol_type", text(), "Such as consumer or connect. It is empty if the group only has offsets.");
+constexpr Field kGroupCoordinator = field("coordinator", integer(), "The broker that coordinates the group.");
+constexpr Field kGroupTopics = field("topics", listOf(text()), "The topics that the group has offsets for.");
+constexpr Field kGroupLag =
+    field("lag", integer().orNull(), "The records that are not committed yet, in the partitions whose lag is known.");
+constexpr Field kGroupLagSeconds =
+    field("lag_seconds", number().orNull(), "The age of the oldest record that is not committed yet, or 0.");
+constexpr Field kGroupUnknown = field("unknown_partitions", integer(), "The partitions whose lag is not known.");
+
+constexpr Field kListedGroup[] = {
+    kGroupId,
+    kGroupState,
+    kGroupType,
+    kGroupProtocolType,
+    kGroupCoordinator,
+    field("member_count", integer().orNull(), "The number of members; null without Describe on the group."),
+    kGroupTopics,
+    kGroupLag,
+    kGroupLagSeconds,
+    kGroupUnknown,
+};
+
+Json groupHeadJson(const GroupSummary& group, const admin::Lags& lags, NodeId coordinator) {
+  const admin::TotalLag total = admin::totalOf(lags);
+  Json json = Json::object();
+  json["group"] = group.id;
+  json["state"] = group.state;
+  json["type"] = group.type;
+  json["protocol_type"] = group.protocolType;
+  json["coordinator"] = coordinator.value();
+  json["member_count"] = group.memberCount;
+  Json& topics = json["topics"] = Json::array();
+  for (const auto& topic : group.offsets) topics.push_back(topic.first);
+  json["lag"] = total.unknown < lags.size() ? Json(total.records) : Json();
+  json["lag_seconds"] = secondsOrNull(total.ms);
+  json["unknown_partitions"] = total.unknown;
+  return json;
+}
+
+bool mayDescribeGroup(Call& call, const std::string& group) {
+  return call.context.allows(call.principal, security::onGroup(admin::Operation::describe, group));
+}
+
+bool readsAskedTopic(Call& call, const GroupSummary& group) {
+  if (!call.has("topic")) return true;
+  const std::string& topic = call.text("topic");
+  return group.offsets.contains(topic) && mayDescribeGroup(call, group.id) &&
+         call.context.allows(call.principal, security::onTopic(admin::Operation::describe, topic));
+}
+
+// This broker's part of the list.
+Reply listCoordinatedGroups(Call& call) {
+  admin::GroupSummaries all = co_await admin::summarizeGroups(call.context, std::nullopt);
+  const bool seesAll = call.context.allows(call.principal, security::onCluster(admin::Operation::describe));
+  std::vector<GroupSummary*> listed;
+  for (GroupSummary& group : all.groups) {
+    if (!isListed(call, group.id) || (call.has("state") && group.state != call.text("state"))) continue;
+    if (readsAskedTopic(call, group) && (seesAll || mayDescribeGroup(call, group.id))) listed.push_back(&group);
+  }
+  Json result = Json::object();
+  const auto page = pageOf(call, listed, [](const GroupSummary* group) { return std::string_view(group->id); }, result);
+  std::vector<GroupLag> lags;
+  for (GroupSummary* group : page) {
+    if (!mayDescribeGroup(call, group->id)) group->offsets.clear();
+    admin::hideDeniedTopics(call.context, call.principal, *group);
+    lags.push_back(committedOf(*group));
+  }
+  const LagReading reading = co_await call.service.groups().measure(std::move(lags));
+  for (size_t i = 0; i < page.size(); ++i) {
+    Json item = groupHeadJson(*page[i], reading.groups[i].lags, call.context.node());
+    if (!mayDescribeGroup(call, page[i]->id)) item["member_count"] = nullptr;
+    result["items"].push_back(std::move(item));
+  }
+  result["complete"] = all.isComplete;
+  co_return std::move(result);
+}
+
+Reply listAllGroups(Call& call) { return joinedPage(call, kCoordinatedGroupsRoute, "group"); }
+
+constexpr Field kListGroupsArguments[] = {
+    kContainsArgument,
+    optional("state", oneOf("Empty|PreparingRebalance|CompletingRebalance|Assigning|Reconciling|Stable"),
+             "List only the groups in this state."),
+    optional("topic", text(1, 249), "List only the groups that have offsets for this topic."),
+    kLimitArgument,
+    kAfterArgument,
+};
+constexpr Field kListGroupsResult[] = {
+    field("items", listOf(object("ListedGroup", kListedGroup)), "The groups, by id."),
+    kTotalResult,
+    kNextResult,
+    kUnavailableResult,
+};
+
+// --- one group
+
+constexpr Field kAssignedTopic[] = {
+    field("topic", text(), "The name of the topic."),
+    field("partitions", listOf(integer()), "Its partitions."),
+};
+constexpr Field kGroupMember[] = {
+    field("id", text(), "The member id."),
+    field("instance", text().orNull(), "The group.instance.id of a static member."),
+    field("client_id", text(), "The client id."),
+    field("host", text(), "The address of the client."),
+    field("subscribed", listOf(text()), "The topics that it subscribes to by name."),
+    field("assigned", listOf(object("AssignedTopic", kAssignedTopic)), "The partitions that it owns."),
+    field("session_timeout_ms", integer(), "It is removed after this long without a heartbeat."),
+    field("rebalance_timeout_ms", integer(), "For a consumer, its max.poll.interval.ms."),
+    field("joined_ms", integer().orNull(), "When it joined; null if that was before this coordinator took over."),
+    field("heartbeat_ms", integer(), "When the coordinator last heard from it."),
+    field("awaited", oneOf("join|sync|revocation|heartbeat|restart").orNull(), "What the group waits for it to do."),
+};
+
+Json awaitedJson(MemberStatus::Awaited awaited) {
+  switch (awaited) {
+    case MemberStatus::Awaited::nothing: break;
+    case MemberStatus::Awaited::join: return "join";
+    case MemberStatus::Awaited::sync: return "sync";
+    case MemberStatus::Awaited::revocation: return "revocation";
+    case MemberStatus::Awaited::heartbeat: return "heartbeat";
+    case MemberStatus::Awaited::restart: return "restart";
+  }
+  return nullptr;
+}
+
+Json groupMemberJson(const MemberStatus& member, WallMs now) {
+  Json json = Json::object();
+  json["id"] = member.id;
+  json["instance"] = orNull(member.instance);
+  json["client_id"] = member.clientId;
+  json["host"] = member.host;
+  json["subscribed"] = member.subscribed;
+  Json& assigned = json["assigned"] = Json::array();
+  for (const auto& [topic, partitions] : member.assigned) {
+    Json& item = assigned.emplace_back(Json::object());
+    item["topic"] = topic;
+    item["partitions"] = partitions;
+  }
+  json["session_timeout_ms"] = member.sessionTimeout / 1ms;
+  json["rebalance_timeout_ms"] = member.rebalanceTimeout / 1ms;
+  json["joined_ms"] = timeOrNull(member.activity.joined);
+  json["heartbeat_ms"] = now.value() - member.silentFor / 1ms;
+  json["awaited"] = awaitedJson(member.awaited);
+  return json;
+}
+
+Reply describeOneGroup(Call& call) {
+  const auto view = co_await viewGroup(call, call.text("group"));
+  if (!view) co_return view.failure();
+  const coordinator::GroupStatus& status = view->status;
+  Json result = groupHeadJson(status, view->lags(), call.context.node());
+  result["protocol"] = status.protocol.empty() ? Json() : Json(status.protocol);
+  result["generation"] = status.generation;
+  Json members = Json::array();
+  for (const MemberStatus& member : status.members) members.push_back(groupMemberJson(member, status.now));
+  result["members"] = std::move(members);
+
+  const LagPoint present = LagPoint::of(view->lags(), view->reading.time);
+  const std::optional<LagRates> rates = call.service.groups().curveOf(status.id).rates(present);
+  result["produce_rate"] = rates ? Json(rates->produced) : Json();
+  result["consume_rate"] = rates ? Json(rates->consumed) : Json();
+  result["catch_up_seconds"] = secondsOrNull(rates ? rates->catchUpMs(present.records) : std::nullopt);
+  result["unavailable_brokers"] = nodeList(view->reading.unavailableBrokers);
+  co_return std::move(result);
+}
+
+// For the routes that only need to know that the group exists.
+Reply checkGroupExists(Call& call) {
+  if (auto allowed =
+          call.context.authorize(call.principal, security::onGroup(admin::Operation::describe, call.text("group")));
+      !allowed)
+    co_return allowed.failure();
+  const auto status = co_await admin::uncheckedGroupStatus(call.context, call.text("group"));
+  if (!status) co_return status.failure();
+  co_return Json::object();
+}
+
+constexpr Field kOneGroupArguments[] = {kGroupArgument};
+constexpr Field kDescribeGroupResult[] = {
+    kGroupId,
+    kGroupState,
+    kGroupType,
+    kGroupProtocolType,
+    field("protocol", text().orNull(), "The assignor in use."),
+    field("generation", integer(), "The generation, or the group epoch."),
+    kGroupCoordinator,
+    field("member_count", integer(), "The number of members."),
+    field("members", listOf(object("GroupMember", kGroupMember)), "The members, by id."),
+    kGroupTopics,
+    kGroupLag,
+    kGroupLagSeconds,
+    kGroupUnknown,
+    field("produce_rate", number().orNull(), "Records per second that its partitions got in the last 5 to 30 s."),
+    field("consume_rate", number().orNull(), "Records per second that it committed in that time."),
+    field("catch_up_seconds", number().orNull(), "When the lag is gone at these rates; null if it does not shrink."),
+    kUnavailableResult,
+};
+
+// --- its lag
+
+constexpr Field kGroupPartition[] = {
+    field("topic", text(), "The name of the topic."),
+    field("partition", integer(), "The number of the partition."),
+    field("committed", integer().orNull(), "The committed offset."),
+    field("committed_ms", integer().orNull(), "The time of the last commit."),
+    field("start", integer().orNull(), "The first offset of the partition."),
+    field("end", integer().orNull(), "The high watermark."),
+    field("lag", integer().orNull(), "The records from the committed offset to the end, with transaction markers."),
+    field("lag_seconds", number().orNull(), "The age of the first record that is not committed, or 0."),
+    field("member", text().orNull(), "The instance id or member id of the partition's owner."),
+    field("problem", text().orNull(), "Why the lag is not known."),
+};
+
+Reply listGroupLag(Call& call) {
+  const auto view = co_await viewGroup(call, call.text("group"));
+  if (!view) co_return view.failure();
+  std::vector<const TopicPartition*> listed;
+  for (const auto& entry : view->lags())
+    if (!call.has("topic") || entry.first.topic == call.text("topic")) listed.push_back(&entry.first);
+  const auto owners = view->owners();
+  const auto positions = view->positions();
+  Json result = Json::object();
+  for (const TopicPartition* partition : pageOf(
+           call, listed, [](const TopicPartition* one) { return partitionKey(one->topic, one->partition); }, result)) {
+    const admin::PartitionLag& lag = view->lags().at(*partition);
+    const std::optional<PartitionOffsets>& offsets = view->reading.offsets.at(*partition);
+    const auto owner = owners.find(*partition);
+    const auto position = positions.find(*partition);
+    Json& item = result["items"].emplace_back(Json::object());
+    item["topic"] = partition->topic;
+    item["partition"] = partition->partition;
+    item["committed"] = orNull(lag.committed);
+    item["committed_ms"] = position == positions.end() ? Json() : timeOrNull(position->second->committed);
+    item["start"] = offsets ? Json(offsets->start) : Json();
+    item["end"] = orNull(lag.end);
+    item["lag"] = orNull(lag.records);
+    item["lag_seconds"] = secondsOrNull(lag.ms);
+    item["member"] = owner == owners.end() ? Json() : Json(owner->second->instance.value_or(owner->second->id));
+    item["problem"] = lag.problem.empty() ? Json() : Json(lag.problem);
+  }
+  result["unavailable_brokers"] = nodeList(view->reading.unavailableBrokers);
+  co_return std::move(result);
+}
+
+constexpr Field kGroupLagArguments[] = {
+    kGroupArgument,
+    optional("topic", text(1, 249), "List only the partitions of this topic."),
+    kLimitArgument,
+    kAfterArgument,
+};
+constexpr Field kGroupLagResult[] = {
+    field("items", listOf(object("GroupPartition", kGroupPartition)), "The committed and the assigned partitions."),
+    kTotalResult,
+    kNextResult,
+    kUnavailableResult,
+};
+
+Reply showLagCurve(Call& call) {
+  const auto view = co_await viewGroup(call, call.text("group"));
+  if (!view) co_return view.failure();
+  auto whole = co_await admin::uncheckedGroupStatus(call.context, call.text("group"));
+  if (!whole) co_return whole.failure();
+  if (admin::hideDeniedTopics(call.context, call.principal, *whole))
+    co_return failure(Error::topicAuthorizationFailed,
+                      "The curve includes a topic on which the permission Describe is missing.");
+  const LagPoint present = LagPoint::of(view->lags(), view->reading.time);
+  std::vector<LagPoint> points = call.service.groups().curveOf(call.text("group")).points();
+  std::erase_if(points, [&](const LagPoint& point) { return point.timeMs >= present.timeMs; });
+  points.push_back(present);
+  Json result = Json::object();
+  Json& items = result["points"] = Json::array();
+  for (const LagPoint& point : points) {
+    Json& item = items.emplace_back(Json::object());
+    item["time_ms"] = point.timeMs;
+    item["lag"] = point.partitions > 0 ? Json(point.records) : Json();
+    item["lag_seconds"] = point.lagMs >= 0 ? secondsOrNull(point.lagMs) : Json();
+  }
+  co_return std::move(result);
+}
+
+constexpr Field kLagCurvePoint[] = {field("time_ms", integer(), "The time of the sample."), kGroupLag,
+                                    kGroupLagSeconds};
+constexpr Field kLagCurveResult[] = {
+    field("points", listOf(object("LagPoint", kLagCurvePoint)),
+          "Oldest first, at uneven intervals; the last is the present. They begin when this coordinator took over."),
+};
+
+// --- its history
+
+Reply showGroupHistory(Call& call) {
+  const auto status = co_await admin::groupStatus(call.context, call.principal, call.text("group"));
+  if (!status) co_return status.failure();
+  GroupHistory history = co_await findGroupHistory(call, *status);
+  std::ranges::reverse(history.rebalances);
+  std::ranges::reverse(history.departures);
+  const auto newestFirst = [](const coordinator::Rebalance& rebalance) {
+    return numberKey(INT64_MAX - std::max<int64_t>(rebalance.began.value(), 0)) +
+           numberKey(INT32_MAX - std::max(rebalance.generation, 0));
+  };
+  Json result = Json::object();
+  for (const coordinator::Rebalance& rebalance : pageOf(call, history.rebalances, newestFirst, result))
+    result["items"].push_back(jsonOf(rebalance));
+  Json& departures = result["departures"] = Json::array();
+  for (size_t i = 0; i < history.departures.size() && i < kDeparturesShown; ++i)
+    departures.push_back(jsonOf(history.departures[i]));
+  result["unavailable_brokers"] = nodeList(history.unavailableBrokers);
+  co_return std::move(result);
+}
+
+constexpr Field kRebalanceFields[] = {
+    field("began_ms", integer(), "When it began."),
+    field("ended_ms", integer().orNull(), "When it ended; null while it is in progress."),
+    field("generation", integer(), "The generation or group epoch that it led to."),
+    field("members", integer().orNull(), "The number of members afterwards."),
+    field("reason", text(), "Why it began."),
+};
+constexpr Field kDepartureFields[] = {
+    field("time_ms", integer(), "When the member left."),
+    field("member", text(), "The member id."),
+    field("instance", text().orNull(), "The group.instance.id of a static member."),
+    field("client_id", text(), "The client id."),
+    field("host", text(), "The address of the client."),
+    field("cause", oneOf(kDepartureCauses), "Whether it left by a request, or which timeout removed it."),
+    field("reason", text().orNull(), "The reason in its request."),
+    field("session_timeout_ms", integer(), "Its session timeout."),
+    field("rebalance_timeout_ms", integer(), "For a consumer, its max.poll.interval.ms."),
+    field("joined_ms", integer().orNull(), "When it had joined."),
+    field("committed_ms", integer().orNull(), "When it had last committed."),
+};
+constexpr Field kGroupHistoryArguments[] = {kGroupArgument, kLimitArgument, kAfterArgument};
+constexpr Field kGroupHistoryResult[] = {
+    field("items", listOf(object("Rebalance", kRebalanceFields)), "The rebalances, newest first."),
+    kTotalResult,
+    kNextResult,
+    field("departures", listOf(object("Departure", kDepartureFields)), "The last 100 members that left, newest first."),
+    kUnavailableResult,
+};
+
+constexpr Route kGroupRoutes[] = {
+    {.name = "groups.list",
+     .path = "/groups",
+     .summary = "List the consumer groups with their state, members and lag.",
+     .needs = "Describe on a group or on the cluster. Topics without Describe are left out.",
+     .arguments = kListGroupsArguments,
+     .result = kListGroupsResult,
+     .handle = listAllGroups},
+    {.name = kCoordinatedGroupsRoute, .handle = listCoordinatedGroups},
+    {.name = "groups.describe",
+     .path = "/groups/{group}",
+     .summary = "Show a group with its members, their partitions, its lag and its rates.",
+     .needs = kDescribeGroupNeeds,
+     .arguments = kOneGroupArguments,
+     .result = kDescribeGroupResult,
+     .place = Place::group,
+     .handle = describeOneGroup},
+    {.name = "groups.status", .place = Place::group, .handle = checkGroupExists},
+    {.name = "groups.lag",
+     .path = "/groups/{group}/lag",
+     .summary = "Show the lag of a group by partition, in records and in seconds.",
+     .needs = kDescribeGroupNeeds,
+     .arguments = kGroupLagArguments,
+     .result = kGroupLagResult,
+     .place = Place::group,
+     .handle = listGroupLag},
+    {.name = "groups.curve",
+     .path = "/groups/{group}/curve",
+     .summary = "Show the total lag of a group over the last hour.",
+     .needs = "Describe on the group and on all its topics",
+     .arguments = kOneGroupArguments,
+     .result = kLagCurveResult,
+     .place = Place::group,
+     .handle = showLagCurve},
+    {.name = "groups.history",
+     .path = "/groups/{group}/history",
+     .summary = "Show the recent rebalances of a group, and the members that left it.",
+     .needs = "Describe on the group",
+     .arguments = kGroupHistoryArguments,
+     .result = kGroupHistoryResult,
+     .place = Place::group,
+     .handle = showGroupHistory},
+};
+
+}  // namespace
+
+std::span<const Route> groupRoutes() { return kGroupRoutes; }
+
+}  // namespace mq::api

@@ -1,0 +1,231 @@
+#include "api/transactions/open_transactions.h"
+
+#include <map>
+#include <set>
+
+#include "admin/partitions.h"
+#include "admin/transaction_abort.h"
+#include "api/routes/tables.h"
+#include "coordinator/transaction_coordinator.h"
+
+namespace mq::api {
+namespace {
+
+constexpr std::string_view kOpenProducersRoute = "transactions.open-producers";
+constexpr std::string_view kOfProducersRoute = "transactions.of-producers";
+
+Json nullIfNegative(int64_t number) { return number < 0 ? Json() : Json(number); }
+
+int64_t minusOneIfNull(const Json& json, std::string_view name) {
+  return json.at(name).is_null() ? -1 : json.at(name).get<int64_t>();
+}
+
+TopicPartition namedPartition(const Json& json) {
+  return {json.at("topic").get<std::string>(), json.at("partition").get<int32_t>()};
+}
+
+OpenTransaction openTransactionOf(const Json& json) {
+  return {.partition = namedPartition(json),
+          .producer = {.id = ProducerId(json.at("producer").get<int64_t>()),
+                       .epoch = json.at("epoch").get<int16_t>(),
+                       .lastSequence = static_cast<int32_t>(minusOneIfNull(json, "last_sequence")),
+                       .lastTimestamp = WallMs(minusOneIfNull(json, "last_ms")),
+                       .coordinatorEpoch = static_cast<int32_t>(minusOneIfNull(json, "coordinator_epoch")),
+                       .transactionStart = Offset(minusOneIfNull(json, "open_from"))}};
+}
+
+admin::TransactionView transactionViewOf(const Json& json) {
+  admin::TransactionView view;
+  view.id = json.at("id").get<std::string>();
+  view.state = json.at("state").get<std::string>();
+  view.producerId = json.at("producer").get<int64_t>();
+  view.epoch = json.at("epoch").get<int16_t>();
+  view.timeoutMs = json.at("timeout_ms").get<int32_t>();
+  view.startedMs = minusOneIfNull(json, "started_ms");
+  view.coordinator = json.at("coordinator").get<int32_t>();
+  for (const Json& partition : json.at("partitions")) view.partitions.push_back(namedPartition(partition));
+  return view;
+}
+
+// At a leader. The argument `topics` maps names to lists of partitions.
+Reply answerOpenProducers(Call& call) {
+  Json open = Json::array();
+  for (const auto& topic : call.at("topics").items()) {
+    const auto partitions = topic.value().get<std::vector<int32_t>>();
+    const auto described = co_await admin::describeProducers(call.context, call.principal, topic.key(), partitions);
+    for (size_t i = 0; i < partitions.size(); ++i) {
+      if (described[i].errorCode() == Error::unknownTopicOrPartition) continue;
+      if (!described[i]) co_return described[i].failure();
+      for (const replica::ActiveProducer& producer : *described[i])
+        if (producer.transactionStart.value() >= 0) open.push_back(jsonOf({topic.key(), partitions[i]}, producer));
+    }
+  }
+  Json result = Json::object();
+  result["open"] = std::move(open);
+  co_return std::move(result);
+}
+
+// At each coordinator. Leaves the access check to its callers.
+Reply answerOfProducers(Call& call) {
+  const auto views =
+      co_await admin::transactionsOfProducers(call.context, call.at("producers").get<std::vector<int64_t>>());
+  if (!views) co_return views.failure();
+  Json result = Json::object();
+  Json& transactions = result["transactions"] = Json::array();
+  for (const admin::TransactionView& view : *views) transactions.push_back(jsonOf(view));
+  co_return std::move(result);
+}
+
+Co<OpenTransactions> askLeadersForOpen(Call& call, std::vector<TopicPartition> partitions) {
+  std::map<NodeId, Json> questions;
+  for (const TopicPartition& name : partitions) {
+    const metadata::TopicRef topic = call.context.image().topic(name.topic);
+    const metadata::Partition* partition = topic ? topic->partition(name.partition) : nullptr;
+    if (partition == nullptr || partition->leader == kNoNode) continue;
+    if (call.context.allows(call.principal, security::onTopic(admin::Operation::read, name.topic)))
+      questions[partition->leader]["topics"][name.topic].push_back(name.partition);
+  }
+  std::vector<std::pair<NodeId, kj::Promise<Result<Json>>>> pending;
+  pending.reserve(questions.size());
+  for (auto& [leader, arguments] : questions)
+    pending.emplace_back(leader, call.askBroker(leader, kOpenProducersRoute, std::move(arguments)));
+  OpenTransactions found;
+  for (auto& asked : pending) {
+    const Result<Json> answer = co_await asked.second;
+    if (!answer) {
+      found.unavailableBrokers.push_back(asked.first);
+      continue;
+    }
+    for (const Json& item : answer->at("open")) found.open.push_back(openTransactionOf(item));
+  }
+  std::ranges::sort(found.open, {},
+                    [](const OpenTransaction& one) { return std::tie(one.partition, one.producer.id); });
+  co_return std::move(found);
+}
+
+bool hasEveryCoordinator(const metadata::Image& image, const std::set<NodeId>& brokers) {
+  const metadata::TopicRef topic = image.topic(coordinator::kTransactionsTopic);
+  for (int32_t index = 0; topic != nullptr && index < topic->partitionCount(); ++index)
+    if (!brokers.contains(topic->partition(index)->leader)) return false;
+  return true;
+}
+
+Co<void> askCoordinatorsForFates(Call& call, OpenTransactions& found) {
+  std::set<int64_t> producers;
+  for (const OpenTransaction& open : found.open) producers.insert(open.producer.id.value());
+  Json arguments = Json::object();
+  arguments["producers"] = producers;
+  const metadata::TopicRef coordinatorsBefore = call.context.image().topic(coordinator::kTransactionsTopic);
+  const std::vector<BrokerReply> replies = co_await call.askBrokers(kOfProducersRoute, std::move(arguments));
+  std::map<int64_t, admin::TransactionView> known;
+  std::set<NodeId> answered;
+  for (const BrokerReply& reply : replies) {
+    if (!reply.result) continue;
+    answered.insert(reply.broker);
+    for (const Json& item : reply.result->at("transactions"))
+      known[item.at("producer").get<int64_t>()] = transactionViewOf(item);
+  }
+  // A transaction whose coordinator has just moved may be missing from every answer.
+  const bool isComplete = hasEveryCoordinator(call.context.image(), answered) &&
+                          coordinatorsBefore == call.context.image().topic(coordinator::kTransactionsTopic);
+  for (const BrokerReply& reply : replies)
+    if (!reply.result && !isComplete) found.unavailableBrokers.push_back(reply.broker);
+
+  for (OpenTransaction& open : found.open) {
+    const auto view = known.find(open.producer.id.value());
+    if (view == known.end()) {
+      if (isComplete) open.fate = OpenTransaction::Fate::hanging;
+      continue;
+    }
+    const bool willEnd = view->second.willEnd(open.partition, open.producer.epoch);
+    open.fate = willEnd ? OpenTransaction::Fate::tracked : OpenTransaction::Fate::hanging;
+    open.transaction = view->second;
+    open.maySeeId =
+        call.context.allows(call.principal, security::onTransaction(admin::Operation::describe, view->second.id));
+  }
+}
+
+// A transaction that ended between the two questions looks hanging. It hangs only if it is still open afterwards.
+Co<void> confirmHanging(Call& call, OpenTransactions& found) {
+  std::set<TopicPartition> suspects;
+  for (const OpenTransaction& open : found.open)
+    if (open.fate == OpenTransaction::Fate::hanging) suspects.insert(open.partition);
+  if (suspects.empty()) co_return;
+  const OpenTransactions again = co_await askLeadersForOpen(call, {suspects.begin(), suspects.end()});
+  std::set<std::pair<TopicPartition, Offset>> stillOpen;
+  for (const OpenTransaction& open : again.open) stillOpen.emplace(open.partition, open.producer.transactionStart);
+  std::erase_if(found.open, [&](const OpenTransaction& open) {
+    return open.fate == OpenTransaction::Fate::hanging &&
+           !stillOpen.contains({open.partition, open.producer.transactionStart});
+  });
+  std::ranges::copy(again.unavailableBrokers, std::back_inserter(found.unavailableBrokers));
+}
+
+constexpr Route kOpenTransactionRoutes[] = {
+    {.name = kOpenProducersRoute, .handle = answerOpenProducers},
+    {.name = kOfProducersRoute, .handle = answerOfProducers},
+};
+
+}  // namespace
+
+Json jsonOf(const admin::TransactionView& transaction) {
+  Json json = Json::object();
+  json["id"] = transaction.id;
+  json["state"] = transaction.state;
+  json["producer"] = transaction.producerId;
+  json["epoch"] = transaction.epoch;
+  json["timeout_ms"] = transaction.timeoutMs;
+  json["started_ms"] = nullIfNegative(transaction.startedMs);
+  json["coordinator"] = transaction.coordinator;
+  Json& partitions = json["partitions"] = Json::array();
+  for (const TopicPartition& partition : transaction.partitions) {
+    Json& item = partitions.emplace_back(Json::object());
+    item["topic"] = partition.topic;
+    item["partition"] = partition.partition;
+  }
+  return json;
+}
+
+Json jsonOf(const TopicPartition& partition, const replica::ActiveProducer& producer) {
+  Json json = Json::object();
+  json["topic"] = partition.topic;
+  json["partition"] = partition.partition;
+  json["producer"] = producer.id.value();
+  json["epoch"] = producer.epoch;
+  json["last_sequence"] = nullIfNegative(producer.lastSequence);
+  json["last_ms"] = nullIfNegative(producer.lastTimestamp.value());
+  json["open_from"] = nullIfNegative(producer.transactionStart.value());
+  json["coordinator_epoch"] = nullIfNegative(producer.coordinatorEpoch);
+  return json;
+}
+
+Co<OpenTransactions> findOpenTransactions(Call& call, std::vector<TopicPartition> partitions) {
+  OpenTransactions found = co_await askLeadersForOpen(call, std::move(partitions));
+  if (found.open.empty()) co_return std::move(found);
+  co_await askCoordinatorsForFates(call, found);
+  co_await confirmHanging(call, found);
+  co_return std::move(found);
+}
+
+Co<std::vector<BlockedPartition>> findBlockedPartitions(Call& call, std::vector<TopicPartition> partitions,
+                                                        std::vector<NodeId>& unavailableBrokers) {
+  const GatheredOffsets gathered = co_await gatherOffsets(call.service, partitions);
+  std::ranges::copy(gathered.unavailableBrokers, std::back_inserter(unavailableBrokers));
+  std::vector<BlockedPartition> blocked;
+  for (size_t i = 0; i < partitions.size(); ++i) {
+    const std::optional<PartitionOffsets>& offsets = gathered.partitions[i];
+    if (offsets && offsets->lastStable < offsets->highWatermark) blocked.push_back({partitions[i], *offsets});
+  }
+  co_return blocked;
+}
+
+std::vector<TopicPartition> partitionsOf(const std::vector<BlockedPartition>& blocked) {
+  std::vector<TopicPartition> partitions;
+  partitions.reserve(blocked.size());
+  for (const BlockedPartition& one : blocked) partitions.push_back(one.partition);
+  return partitions;
+}
+
+std::span<const Route> openTransactionRoutes() { return kOpenTransactionRoutes; }
+
+}  // namespace mq::api

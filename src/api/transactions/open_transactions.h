@@ -1,0 +1,46 @@
+// The transactions that are open on partitions, compared with what their coordinators know (KIP-664).
+#pragma once
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "admin/transaction_view.h"
+#include "api/partition_offsets.h"
+#include "replica/partition.h"
+
+namespace mq::api {
+
+struct OpenTransaction {
+  enum class Fate : uint8_t {
+    tracked,  // a coordinator will end it
+    hanging,
+    unknown,  // a coordinator did not answer
+  };
+  TopicPartition partition;
+  replica::ActiveProducer producer;
+  Fate fate = Fate::unknown;
+  std::optional<admin::TransactionView> transaction = std::nullopt;  // of that producer, if a coordinator knows one
+  bool maySeeId = false;                                             // the principal may describe `transaction`
+};
+
+struct OpenTransactions {
+  std::vector<OpenTransaction> open;  // by partition and producer id
+  std::vector<NodeId> unavailableBrokers;
+};
+
+// `partitions` are sorted. Leaves out those that the principal may not read.
+Co<OpenTransactions> findOpenTransactions(Call& call, std::vector<TopicPartition> partitions);
+
+struct BlockedPartition {
+  TopicPartition partition;
+  PartitionOffsets offsets;
+};
+// Those of `partitions` whose last stable offset is below the high watermark. Adds the leaders that did not answer.
+Co<std::vector<BlockedPartition>> findBlockedPartitions(Call& call, std::vector<TopicPartition> partitions,
+                                                        std::vector<NodeId>& unavailableBrokers);
+std::vector<TopicPartition> partitionsOf(const std::vector<BlockedPartition>& blocked);
+
+Json jsonOf(const admin::TransactionView& transaction);
+Json jsonOf(const TopicPartition& partition, const replica::ActiveProducer& producer);
+
+}  // namespace mq::api
