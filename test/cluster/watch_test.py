@@ -149,6 +149,8 @@ QUIET = {
     "mq_cluster_fenced_brokers": "several nodes: replicas_test",
     "mq_cluster_leaderless_partitions": "several nodes: replicas_test",
     "mq_cluster_unclean_elections": "several nodes: replicas_test",
+    **dict.fromkeys(["mq_cluster_leader_elections", "mq_cluster_controller_elections", "mq_cluster_isr_shrinks", "mq_cluster_isr_expands",
+                     "mq_produce_replication_seconds"], "several nodes: prometheus_test"),
     "mq_partitions_under_min_isr": "several nodes: replicas_test",
     "mq_partitions_under_replicated": "several nodes: replicas_test",
     "mq_replica_mended_batches": "several nodes: replicas_test",

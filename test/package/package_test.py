@@ -39,7 +39,7 @@ def install_as_the_readme_says(machine):
     for line, shown in steps:
         said = machine(line.replace("sudo apt", "apt -y").replace("amd64", "*") if line.startswith("sudo") else f"runuser -u nobody -- sh -c '{line}'")
         assert all(part.strip() in said for part in re.split(r"\n|\.\.\.", shown)), (line, said)
-    machine("cd /usr/share; ls man/man1/mq-topic-trim.1.gz man/man5/mq.toml.5.gz man/man7/mq-service.7.gz "
+    machine("cd /usr/share; ls man/man1/mq-topic-trim.1.gz man/man5/mq.toml.5.gz man/man7/mq-service.7.gz mq/alerts.yml mq/grafana.json "
             "bash-completion/completions/mq zsh/vendor-completions/_mq fish/vendor_completions.d/mq.fish")
 
 
