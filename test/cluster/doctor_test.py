@@ -95,3 +95,14 @@ def test_features_are_shown_and_changed():
         assert levels()["transaction.version"][0] == 2
         for wish, code in (("transaction.version=9", 1), ("no.such=1", 1), ("group.version=x", 2), ("group.version", 2)):
             assert cluster.mq("cluster", "finalize", wish, check=False).returncode == code, wish
+
+
+def test_brokers_that_differ_in_access_settings_are_named():
+    def prepare(number, node):
+        users = ("User:ANONYMOUS;User:a", "User:a; User:ANONYMOUS", "User:ANONYMOUS")[number - 1]
+        package = "org.apache.kafka.metadata.authorizer." if number == 1 else ""
+        node.arguments += ["--set", f"super.users={users}", "--set", f"authorizer.class.name={package}StandardAuthorizer"]
+
+    with Quorum(3, prepare=prepare) as cluster:
+        items = ["super.users is 'User:ANONYMOUS' on broker 3", "super.users is 'User:ANONYMOUS;User:a' on broker 1,2"]
+        assert eventually(lambda: doctor(cluster).get("settings-differ", {}).get("items") == items, 30), doctor(cluster)

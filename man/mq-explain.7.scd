@@ -1,0 +1,95 @@
+mq-explain(7)
+
+# NAME
+
+mq-explain - find the cause of lag, denials, slow writes and full disks
+
+# DESCRIPTION
+
+Start with the subject that someone complains about, and follow the command under *next*.
+
+A consumer falls behind, rebalances or stands still
+	mq explain group GROUP
+
+A client gets authorization errors, cannot log in, or is slowed down
+	mq explain client CLIENT
+
+Writes are slow or fail, the load is uneven, or records are gone or not visible
+	mq explain topic TOPIC++
+mq explain partition TOPIC:N
+
+A record is wanted
+	mq explain topic TOPIC --key KEY++
+mq explain partition TOPIC:N --offset OFFSET
+
+A broker is down or slow, or its disk fills up
+	mq explain broker ID
+
+For a check of the whole cluster, run *mq doctor*.
+
+Any broker answers for the whole cluster. The commands use the Kafka port with the usual profile and login, so they work without *http.listen*. They do not work with Apache Kafka. The HTTP API has the same answers under /explain/, and so has the console.
+
+# FINDINGS
+
+Each finding has a severity, a summary, the id of its cause, the evidence, and the command to run next. Read that command before you run it: it may change an ACL, a quota or a setting.
+
+problem
+	Something fails or stands still.
+
+warning
+	Something works, but badly or not for long.
+
+info
+	The answer to a question that a healthy cluster has too, such as who leads a partition.
+
+The exit code is 0 if all findings are info, and 10 if there is a problem or a warning. It is 4 without permission, and 5 if the subject does not exist. With *-J* the output is the JSON object of the HTTP API, with *subject*, *findings* and *unavailable_brokers*. Scripts can rely on *cause* and *severity*. The other texts are for people, and may change.
+
+# PERMISSIONS
+
+A question needs Describe on its group or topic. A question about a broker needs Describe on the cluster. Evidence that needs more is left out; a key, for example, needs Read on the topic.
+
+Every user may ask about the requests of its own principal. Other clients, failed logins and the ACL behind a denial need Describe on the cluster.
+
+# EVIDENCE
+
+Each broker keeps its newest events in the file events.jsonl of its data directory, up to 2,000 events or 1 MiB of each kind. They survive a restart. Rates are measured in memory, and begin again after a restart.
+
+A broker remembers 500 different incidents of clients, and at most 50 of one kind from one principal and address. It keeps the first 255 bytes of each name. After a crash, the count of an incident may lack its last minute. An incident that is older than 15 minutes has the severity info. All HTTP clients have the client id mq-api.
+
+# CAUSES OF ANY SUBJECT
+
+*evidence-missing* (warning)
+	A broker did not answer, or a check did not finish. The other findings are true, but there may be more.
+
+# CAUSES OF A CLIENT
+
+*access-denied* (problem)
+	The principal lacks a permission. The evidence has the ACL that decided, and the next command allows the operation.
+
+*access-restored* (info)
+	The principal was denied, and the present ACLs allow the operation.
+
+*login-failed* (problem)
+	A login failed. The evidence has the reason, which the client itself is not told.
+
+*login-restored* (info)
+	A login failed, and the same client has logged in since.
+
+*throttled* (warning)
+	A quota delayed the client. The next command doubles the quota. Topics and brokers report their throttled producers with this cause too.
+
+*quota-changed* (info)
+	The client was throttled by a quota that has since been changed or deleted.
+
+*incidents-dropped* (warning)
+	In the last 15 minutes, a broker had more different incidents in one second than it counts.
+
+*client-seen* (info)
+	The number of the client's open connections.
+
+*client-not-seen* (info)
+	No broker has a connection or an incident of this client. Check the spelling.
+
+# SEE ALSO
+
+*mq-explain*(1), *mq-doctor*(1), *mq-api*(7), *mq-security*(7)
