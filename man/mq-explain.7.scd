@@ -61,6 +61,101 @@ A broker remembers 500 different incidents of clients, and at most 50 of one kin
 *evidence-missing* (warning)
 	A broker did not answer, or a check did not finish. The other findings are true, but there may be more.
 
+# CAUSES OF LEADERS AND REPLICAS
+
+*partition-offline* (problem)
+	A partition has no leader.
+
+*under-min-isr* (problem)
+	Fewer than min.insync.replicas replicas are in sync, so writes with acks=all are refused.
+
+*follower-dead* (warning)
+	A follower left the ISR because its process ended without a shutdown.
+
+*follower-stopped* (warning)
+	A follower left the ISR because it was shut down.
+
+*follower-unresponsive* (warning)
+	A follower left the ISR because it sends no heartbeats.
+
+*follower-restarted* (warning)
+	A follower has restarted and has not caught up yet.
+
+*follower-slow* (warning)
+	A follower was behind for longer than replica.lag.time.max.ms.
+
+*follower-catching-up* (warning)
+	A follower is outside the ISR for another reason, and is copying.
+
+*isr-shrank-earlier* (info)
+	Why followers that are back in the ISR left it within the last day.
+
+*leader-preferred* (info)
+	The first replica leads.
+
+*leader-failover* (info)
+	Another replica took over while the first one could not lead.
+
+*leader-moved* (info)
+	An administrator, a drain, a reassignment or the balancer moved the leadership.
+
+*leader-unclean* (warning)
+	An unclean election within the last day chose the leader, so records may be lost.
+
+# CAUSES OF SLOW WRITES
+
+Topics, partitions and brokers have these causes. A stage is slow if at least five of the recent batches, and at least half of them, spent 100 ms in it.
+
+*produce-stalled* (problem)
+	Producers wait, and the high watermark has not moved for 3 seconds.
+
+*produce-slow-disk* (warning)
+	The leader's disk syncs slowly.
+
+*produce-slow-follower* (warning)
+	Writes with acks=all wait for the named follower.
+
+*produce-slow-queue* (warning)
+	Batches wait before the leader writes them.
+
+*produce-slow-memory* (warning)
+	The broker pauses connections, because queued.max.request.bytes is used up.
+
+*produce-time* (info)
+	The mean time of each stage.
+
+# CAUSES OF A BROKER
+
+*broker-dead* (problem)
+	Its process ended without a shutdown.
+
+*broker-unresponsive* (problem)
+	It is fenced for missing heartbeats. It hangs or cannot be reached.
+
+*broker-stopped* (problem)
+	It was shut down.
+
+*broker-starting* (warning)
+	It has registered and is opening its logs.
+
+*broker-out-of-sync* (warning)
+	It is online, but outside the ISR of some partitions.
+
+*broker-online* (info)
+	It is online and in sync.
+
+*broker-condition* (problem or warning)
+	It reports one of the conditions of *mq-health*(7).
+
+*disk-full* (problem)
+	It refuses writes for lack of space.
+
+*disk-filling* (warning)
+	At the recent rates, and with retention, its disk is full within 7 days.
+
+*disk-space* (info)
+	The free space, and how long it lasts.
+
 # CAUSES OF A CLIENT
 
 *access-denied* (problem)

@@ -7,7 +7,6 @@ from api import quoted
 from api_users import api_of, can_log_in, cluster_with_users, connect, login_of
 from logins import Client, flags
 from node import ROOT, Node
-from proxy import Proxy, Session, with_versions
 from shell import Shell
 from wire import eventually, frame
 
@@ -111,12 +110,6 @@ def test_throttling_failed_logins_and_floods():
         assert "quota-changed" in api.causes("client/User:app") and "login-failed" in api.causes("client/User:twin")
 
 
-class WithoutExplain(Session):
-    def answer(self, api, version, request):
-        answer = super().answer(api, version, request)
-        return with_versions(answer, {EXPLAIN: (1, 1)}) if api == 18 else answer
-
-
 def test_the_command_without_the_http_port():
     with Node(*flags({"offsets.topic.num.partitions": 1})) as node, Shell(node.address) as sh:
         sh("mq topic create orders -p 2 && echo k=v | mq produce orders -K = && mq group seek g orders=end")
@@ -139,10 +132,6 @@ def test_the_command_without_the_http_port():
             for subject in b"../users.list", b"", b"status":
                 body = b"\0" + bytes([len(subject) + 1]) + subject + b"\2x" + bytes(4) + b"\xff" * 8 + b"\0\0"
                 assert b"cannot explain" in client.call(EXPLAIN, 0, body)
-
-    with Node(start=False) as node, Proxy(node, WithoutExplain) as proxy, Shell(proxy.address) as sh:
-        node.start()
-        sh.refuses("mq explain broker 1", 1, "it is Apache Kafka, another kind of broker or an older mq")
 
 
 def test_the_guide_lists_every_cause():

@@ -51,5 +51,11 @@ def hints(source):
             lead = text
 
 
+def is_in_findings(path):
+    """The tests of `mq explain` stage its findings and run their commands."""
+    return "api/explain/" in str(path) or path.match("api/routes/explain.cc")
+
+
 def all_hints():
-    return [(path.name, hint) for path, source in sources().items() if path.name not in HELP_FILES for hint in hints(source)]
+    return [(path.name, hint) for path, source in sources().items() if path.name not in HELP_FILES and not is_in_findings(path)
+            for hint in hints(source)]

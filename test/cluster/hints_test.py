@@ -259,6 +259,18 @@ def test_an_upgrade_that_is_not_finalized():
         sh.paste(advice(node.start(), "upgrade-not-finalized"))
 
 
+class WithoutExplain(Session):
+    def answer(self, api, version, request):
+        answer = super().answer(api, version, request)
+        return with_versions(answer, {23001: (1, 1)}) if api == 18 else answer
+
+
+def test_a_broker_without_explanations():
+    with Node(start=False) as node, Proxy(node, WithoutExplain) as proxy, Reader() as sh:
+        node.start()
+        sh.follow(f"mq explain broker 1 -b {proxy.address}", 1)
+
+
 def test_a_quorum_that_is_lost():
     with Quorum(2) as cluster, Reader() as sh:
         cluster[2].kill()
