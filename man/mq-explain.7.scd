@@ -156,6 +156,136 @@ Topics, partitions and brokers have these causes. A stage is slow if at least fi
 *disk-space* (info)
 	The free space, and how long it lasts.
 
+# CAUSES OF LOAD AND TRANSACTIONS
+
+*hot-key* (warning)
+	One key has at least 30 % of the records of a hot partition.
+
+*hot-partition* (warning)
+	A partition gets three times the mean of the others, and at least 1,000 records in 15 minutes. No key dominates it, or the user may not read its keys.
+
+*transaction-open* (warning or info)
+	An open transaction holds the last stable offset. It is a warning after 10 seconds.
+
+*transaction-hanging* (problem)
+	A transaction that no coordinator will end holds the last stable offset.
+
+# CAUSES OF RETENTION
+
+These findings need DescribeConfigs on the topic.
+
+*retention-time* (info)
+	The next segment is deleted by retention.ms.
+
+*retention-size* (info)
+	The next segment is deleted by retention.bytes.
+
+*retention-policy* (info)
+	The plugin of retention.policy decides, or holds records back.
+
+*retention-local* (info)
+	Which local copy of tiered records is deleted next.
+
+*retention-awaits-upload* (warning)
+	Local retention waits, because nothing is uploaded.
+
+*retention-compaction* (info)
+	Compaction removes the older values of each key.
+
+*retention-none* (info)
+	Nothing is deleted, and why.
+
+# CAUSES OF A RECORD
+
+*record-found* (info)
+	It is committed and readable. The evidence has its file and its brokers.
+
+*record-located* (info)
+	It is in the log. More needs Read on the topic.
+
+*record-deleted* (info)
+	The offset is below the start of the log.
+
+*record-compacted* (info)
+	Compaction has removed it.
+
+*record-aborted* (info)
+	It belongs to an aborted transaction.
+
+*record-marker* (info)
+	The offset is the marker of a transaction.
+
+*record-not-stable* (warning)
+	It is in or after an open transaction, so read_committed consumers do not see it yet.
+
+*record-not-replicated* (warning)
+	It is above the high watermark, so no consumer sees it yet.
+
+*record-not-written* (info)
+	The offset is beyond the end of the log.
+
+*record-unknown* (warning)
+	The look-up failed.
+
+*key-not-found* (info)
+	No record has the key.
+
+# CAUSES OF A GROUP
+
+*consumer-absent* (problem)
+	The group has lag and no members.
+
+*consumer-hung* (problem)
+	Records wait, but a member has committed no progress for 10 seconds, or for twice the group's usual pause.
+
+*consumer-slow* (problem or warning)
+	The group commits, but is more than 10 seconds of work behind. The evidence has both rates. It is a warning, with the time that it needs, if the group is catching up.
+
+*no-commits* (warning or info)
+	Assigned partitions have records but no committed offset.
+
+*partitions-unassigned* (warning)
+	The group lags on partitions that no member owns.
+
+*partitions-unavailable* (problem)
+	Partitions of the group have no leader that answers.
+
+*offset-out-of-range* (warning)
+	A committed offset is before the start or after the end of its partition.
+
+*blocked-by-transaction* (problem)
+	The group stands at the last stable offset.
+
+*too-little-evidence* (info)
+	The group has lag, but there are too few samples for a verdict.
+
+*group-keeps-up* (info)
+	The group has little or no lag.
+
+*rebalance-stuck* (problem)
+	A rebalance has waited for the named member for more than 5 seconds, or 7 in the consumer protocol.
+
+*rebalance-running* (info)
+	A rebalance is in progress, and no member is late.
+
+*poll-interval-exceeded* (warning or problem)
+	A member exceeded max.poll.interval.ms and lost its partitions. It is a problem if it repeats.
+
+*session-timed-out* (warning or problem)
+	A member stopped sending heartbeats within the last 5 minutes. It is a problem if it repeats.
+
+*members-come-and-go* (warning)
+	Members joined and left three times within 5 minutes.
+
+*rebalances-frequent* (warning)
+	The group rebalanced five times within 5 minutes, although its members stay.
+
+*last-rebalance* (info)
+	When and why the group last rebalanced.
+
+*group-unavailable* (problem or warning)
+	The coordinator did not answer, or refused.
+
 # CAUSES OF A CLIENT
 
 *access-denied* (problem)

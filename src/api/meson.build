@@ -43,6 +43,7 @@ api_sources = files(
   'routes/acls.cc',
   'routes/brokers.cc',
   'routes/clients.cc',
+  'routes/explain.cc',
   'routes/cluster.cc',
   'routes/events.cc',
   'routes/group_changes.cc',

@@ -51,6 +51,7 @@ std::span<const Route* const> routes() {
         clientRoutes(),
 
         // Monitoring and explanations.
+        explainRoutes(),
         eventRoutes(),
         sampleRoutes(),
         heatMapRoutes(),
