@@ -125,7 +125,8 @@ constexpr int kFilterProgramSizeMax = 10'000;
 Result<RecordMatcher> matcherOf(const Json& filter) {
   RecordMatcher patterns;
   const auto invalid = [](std::string_view name, const Result<void>& added) {
-    return failure(Error::invalidRequest, "The field '{}' is not a valid pattern: {}.", name, added.failure().message);
+    return failure(Error::invalidRegularExpression, "The field '{}' is not a valid pattern: {}.", name,
+                   added.failure().message);
   };
   if (filter.contains("key"))
     if (auto added = patterns.addKey(filter.at("key").get<std::string>()); !added) return invalid("key", added);
@@ -134,8 +135,9 @@ Result<RecordMatcher> matcherOf(const Json& filter) {
   if (filter.contains("grep"))
     if (auto added = patterns.addValue(filter.at("grep").get<std::string>()); !added) return invalid("grep", added);
   if (patterns.programSize() > kFilterProgramSizeMax)
-    return failure(Error::invalidRequest, "The patterns have {} instructions, and the limit is {}. Simplify them.",
-                   patterns.programSize(), kFilterProgramSizeMax);
+    return failure(Error::invalidRegularExpression,
+                   "The patterns have {} instructions, and the limit is {}. Simplify them.", patterns.programSize(),
+                   kFilterProgramSizeMax);
   const bool isInverted = filter.value("not", false);
   if (isInverted && patterns.isEmpty())
     return Failure(Error::invalidRequest, "The field 'not' needs a filter: key, header or grep.");
