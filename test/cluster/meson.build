@@ -25,7 +25,6 @@ foreach name, args : {
   'journal power losses': [files('crash.py'), '--rounds', '200', '--power', powerloss_dir, '--partitions', '100'],
   'exactly once': [files('eos_loop.py'), '--seconds', '600', '--worker', eos_worker.full_path()],
   'java reads a restored cluster': [files('run.py', 'tier_s3_test.py'), 'java_reads_a_restored_cluster'],
-  'lint javascript': [files('run.py', '../tidy/lint_test.py'), 'eslint_finds_an_undefined_name'],
 }
   test('long ' + name, python, args: args, suite: 'long', env: cluster_env, depends: cluster_depends, timeout: 3600, is_parallel: false)
 endforeach

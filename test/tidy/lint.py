@@ -5,6 +5,7 @@
     lint.py PATH...          the new files at or below these paths
 
 clang-tidy checks C and C++, ruff Python, mypy Python outside test/, shellcheck shell scripts and ESLint JavaScript.
+TypeScript's tsc checks the JSDoc types of the console.
 Tools that Debian lacks are installed into build-tools/, which also holds the cache of clean results.
 """
 import argparse
@@ -16,11 +17,13 @@ import re
 import shutil
 import subprocess
 import sys
+import tempfile
 
 import lint_cpp
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 TOOLS = ROOT / "build-tools"
+CONSOLE = pathlib.Path("src/http/console")
 RUFF = "ruff==0.17.8"
 ESLINT = ["eslint@9.39.1", "@eslint/js@9.39.1", "globals@16.5.0"]
 ESLINT_CONFIG = """import js from "@eslint/js";
@@ -107,6 +110,16 @@ def eslint_folder():
     return installed("eslint", " ".join([*ESLINT, ESLINT_CONFIG]), install)
 
 
+def console_packages():
+    """TypeScript and the libraries of the console, in the versions of its lock file."""
+    def install(folder):
+        for name in ("package.json", "package-lock.json"):
+            shutil.copy(ROOT / CONSOLE / name, folder)
+        subprocess.run(["npm", "ci", "--include=dev", "--silent", "--ignore-scripts", "--no-audit", "--no-fund"], cwd=folder, check=True)
+
+    return installed("typescript", (ROOT / CONSOLE / "package-lock.json").read_text(), install) / "node_modules"
+
+
 def ruff(paths, root, state):
     return run([ruff_program(), "check", "--quiet", "--output-format=concise", "--cache-dir", state / "ruff-cache",
                 "--config", root / "ruff.toml", *paths], root)
@@ -132,13 +145,25 @@ def eslint(paths, root, state):
                 "--cache-strategy=content", "--cache-location", state / "eslint-cache", *paths], root)
 
 
+def tsc(_, root, __):
+    """It checks a copy of the whole console, because it finds libraries only in a node_modules above the source."""
+    packages = console_packages()
+    with tempfile.TemporaryDirectory() as directory:
+        copy = pathlib.Path(directory)
+        shutil.copytree(root / CONSOLE, copy / CONSOLE)
+        (copy / "node_modules").symlink_to(packages)
+        return run([packages / ".bin/tsc", "--project", CONSOLE, "--pretty", "false"], copy)
+
+
 def lint(root, build, state, below=(), jobs=1):
     """The problems of the new files at or below these paths (default: all)."""
     files = {kind: [path for path in paths if not below or any(path.is_relative_to(top) for top in below)]
              for kind, paths in new_files(root).items()}
     typed = [path for path in files["python"] if not path.is_relative_to(root / "test")]
+    console = [path for path in files["javascript"] if path.is_relative_to(root / CONSOLE)]
     problems = []
-    for linter, paths in ((ruff, files["python"]), (mypy, typed), (shellcheck, files["shell"]), (eslint, files["javascript"])):
+    for linter, paths in ((ruff, files["python"]), (mypy, typed), (shellcheck, files["shell"]), (eslint, files["javascript"]),
+                          (tsc, console)):
         if paths:
             problems += linter(paths, root, state)
     if files["c++"]:
@@ -152,15 +177,10 @@ def main():
     parser.add_argument("paths", nargs="*", type=lambda text: pathlib.Path(text).resolve(), metavar="PATH")
     parser.add_argument("--build", type=pathlib.Path, default=ROOT / "build", help="a configured build directory")
     parser.add_argument("--jobs", "-j", type=int, default=len(os.sched_getaffinity(0)))
-    parser.add_argument("--list", choices=sorted(set(LANGUAGES.values())), help="print the new files of a language instead")
     given = parser.parse_args()
     for path in given.paths:
         if not path.exists():
             parser.error(f"{path} does not exist")
-    if given.list:
-        for path in new_files(ROOT)[given.list]:
-            print(path.relative_to(ROOT))
-        return 0
     problems = lint(ROOT, given.build.resolve(), TOOLS, given.paths, given.jobs)
     for problem in problems:
         print(problem.replace(f"{ROOT}/", ""))

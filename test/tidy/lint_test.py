@@ -16,6 +16,7 @@ class Project:
         for name in (".clang-tidy", "ruff.toml"):
             shutil.copy(lint.ROOT / name, root)
         self.write("test/tidy/old_files.txt", "")
+        self.write(lint.CONSOLE / "tsconfig.json", (lint.ROOT / lint.CONSOLE / "tsconfig.json").read_text())
         unity = "src/part/libpart.a.p/part-unity0.cc"
         self.write(f"build/{unity}", f"#include<{root}/src/part/a.cc>\n")
         entry = {"directory": str(root / "build"), "file": unity, "output": f"{unity}.o",
@@ -107,10 +108,10 @@ def test_shellcheck_finds_an_unquoted_variable_in_a_script_without_suffix():
     expect_found("etc/tool", '#!/bin/sh\nls "$1"\n', "#!/bin/sh\nls $1\n", "SC2086")
 
 
-def eslint_finds_an_undefined_name():
-    """ESLint is installed only for a project that has JavaScript. Until then `./dev test long` runs this by name."""
+def test_eslint_finds_an_undefined_name():
     expect_found("src/a.js", "console.log(1);\n", "console.log(missing);\n", "no-undef")
 
 
-if lint.new_files(lint.ROOT)["javascript"]:
-    test_eslint_finds_an_undefined_name = eslint_finds_an_undefined_name
+def test_tsc_finds_a_wrong_argument_for_a_library_of_the_console():
+    code = 'import { createScanner } from "jsonc-parser";\ncreateScanner(%s);\n'
+    expect_found(str(lint.CONSOLE / "a.js"), code % '"1"', code % "1", "TS2345")

@@ -1,0 +1,116 @@
+// Calls of the JSON API. /openapi.json describes the arguments and results.
+import { createParser } from "eventsource-parser";
+import { remembered, Store } from "./store.js";
+
+/** @typedef {Record<string, any>} Fields An object of the API. */
+
+/** The Authorization header. It is gone when the tab closes. */
+export const credentials = remembered("sessionStorage", "login", "");
+/** @type {Store<Fields | null>} The result of GET /session. */
+export const session = new Store(/** @type {Fields | null} */ (null));
+
+/** A call that failed. Its status is 0 if the broker did not answer. */
+export class Problem extends Error {
+  /** @param {{status: number, detail: string, error?: string, hint?: string | null}} fields */
+  constructor({ status, detail, error, hint }) {
+    super(detail);
+    this.status = status;
+    this.error = error;
+    this.hint = hint;
+  }
+}
+
+const unreachable = () =>
+  new Problem({ status: 0, detail: `The broker at ${location.host} does not answer.`, hint: "Check that it runs, or open the console of another broker." });
+
+/**
+ * JSON.parse would round an integer beyond 2^53, such as a very large timestamp. Such an integer becomes a string of digits.
+ * @param {string} text
+ */
+function parse(text) {
+  if (!/[:,[]-?\d{16}/.test(text)) return JSON.parse(text);
+  /** @type {(key: string, value: unknown, context?: {source?: string}) => unknown} */
+  const keepDigits = (_, value, context) => (Number.isInteger(value) && !Number.isSafeInteger(value) && context?.source) || value;
+  return JSON.parse(text, keepDigits);
+}
+
+/**
+ * Puts each argument into the path, the query or the body. Undefined ones are left out.
+ * @param {string} route As in the manual: "GET /topics/{topic}".
+ * @param {Fields} fields
+ */
+function requestOf(route, fields) {
+  const [method, pattern] = route.split(" ");
+  const rest = Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
+  const query = new URLSearchParams();
+  const path = pattern.replace(/{(\w+)}/g, (_, name) => {
+    const value = String(rest[name]);
+    delete rest[name];
+    if (![".", "..", "-"].includes(value)) return encodeURIComponent(value);
+    query.set(name, value); // a browser would resolve the dots, so the API takes "-" and the name in the query
+    return "-";
+  });
+  const hasBody = ["POST", "PUT", "PATCH"].includes(method);
+  for (const [name, value] of hasBody ? [] : Object.entries(rest)) {
+    for (const item of [value].flat()) query.append(name, item);
+  }
+  const search = query.toString().replaceAll("+", "%20");
+  return { method, url: `..${path}${search && "?"}${search}`, body: hasBody ? JSON.stringify(rest) : undefined };
+}
+
+/**
+ * @param {string} route
+ * @param {Fields} fields
+ * @param {{signal?: AbortSignal, accept?: string, login?: string}} options
+ */
+async function send(route, fields, { signal, accept = "application/json", login = credentials.value }) {
+  const { method, url, body } = requestOf(route, fields);
+  const headers = new Headers({ Accept: accept, "X-Requested-With": "mq-console" }); // keeps the browser's login dialog away
+  if (login) headers.set("Authorization", login);
+  if (body) headers.set("Content-Type", "application/json");
+  const response = await fetch(url, { method, headers, body, signal, cache: "no-store" });
+  if (response.ok) return response;
+  if (response.status === 401 && login && login === credentials.value) credentials.set("");
+  const isProblem = response.headers.get("Content-Type")?.includes("json");
+  throw new Problem(isProblem ? await response.json() : { status: response.status, detail: `${response.status} ${response.statusText}` });
+}
+
+/** @param {unknown} error */
+function rethrow(error) {
+  throw error instanceof TypeError ? unreachable() : error;
+}
+
+/**
+ * @param {string} route As in the manual: "GET /topics/{topic}".
+ * @param {Fields} [fields]
+ * @param {{signal?: AbortSignal, login?: string}} [options]
+ * @returns {Promise<Fields>}
+ */
+export const call = (route, fields = {}, options = {}) =>
+  send(route, fields, options)
+    .then((response) => response.text())
+    .then(parse, rethrow);
+
+/**
+ * Calls a route that sends events. It resolves to the route's result; aborting the signal stops the broker's work.
+ * @param {string} route
+ * @param {Fields} fields
+ * @param {AbortSignal} signal
+ * @param {(event: string, data: Fields) => void} onEvent
+ * @returns {Promise<Fields>}
+ */
+export async function stream(route, fields, signal, onEvent) {
+  /** @type {{event: string, data: any} | undefined} */
+  let last;
+  const parser = createParser({
+    onEvent({ event = "", data }) {
+      if (event === "end" || event === "error") last = { event, data: parse(data) };
+      else onEvent(event, parse(data));
+    },
+  });
+  await send(route, fields, { signal, accept: "text/event-stream" })
+    .then((response) => response.body?.pipeThrough(new TextDecoderStream()).pipeTo(new WritableStream({ write: parser.feed })))
+    .catch(rethrow);
+  if (last?.event === "end") return last.data;
+  throw last ? new Problem(last.data) : unreachable();
+}

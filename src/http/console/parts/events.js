@@ -1,0 +1,40 @@
+// What has happened in the cluster.
+import { html } from "../lib/html.js";
+import { Status, Time } from "../ui/basics.js";
+import { column, List } from "../ui/table.js";
+
+/** The tone of each kind of event. */
+export const EVENT_KINDS = {
+  "broker-started": "plain",
+  "broker-ready": "good",
+  "broker-stopping": "warn",
+  "broker-fenced": "bad",
+  "broker-removed": "plain",
+  "controller-elected": "info",
+  "voters-changed": "info",
+  "leader-moved": "info",
+  "leader-lost": "bad",
+  "unclean-election": "bad",
+  "isr-shrunk": "warn",
+  "isr-expanded": "good",
+  "reassignment-began": "plain",
+  "reassignment-ended": "plain",
+  "topic-created": "plain",
+  "topic-deleted": "plain",
+  "partitions-added": "plain",
+  "config-changed": "plain",
+  "group-rebalanced": "plain",
+  "group-member-left": "plain",
+};
+
+/** @param {{kind: string}} props */
+export const EventKind = ({ kind }) => html`<${Status} tone=${EVENT_KINDS[kind] ?? "plain"}>${kind}<//>`;
+
+const COLUMNS = [
+  column("Time", ({ time_ms }) => html`<${Time} ms=${time_ms} />`),
+  column("Event", ({ kind }) => html`<${EventKind} kind=${kind} />`),
+  column("Summary", ({ summary }) => summary, "wide"),
+];
+
+/** @param {{fields?: import("../lib/api.js").Fields, limit?: number}} props */
+export const EventList = ({ fields, limit }) => html`<${List} route="GET /events" fields=${fields} limit=${limit} columns=${COLUMNS} empty="No events" />`;

@@ -1,0 +1,105 @@
+// The heat map: the busiest partitions over time, and the keys of the chosen one.
+import { Flame } from "lucide";
+import { mq } from "../lib/command.js";
+import { byteRate, bytes, counted, percent, rate, sum } from "../lib/format.js";
+import { html } from "../lib/html.js";
+import { useQuery } from "../lib/query.js";
+import { link, setQuery, usePlace } from "../lib/router.js";
+import { useStore } from "../lib/store.js";
+import { clock, zone } from "../lib/time.js";
+import { Brief } from "../records/value.js";
+import { Command, Meter, Muted } from "../ui/basics.js";
+import { Switch } from "../ui/form.js";
+import { Card } from "../ui/layout.js";
+import { Empty, Loaded } from "../ui/states.js";
+import { column, figure, Table } from "../ui/table.js";
+import { TimeAxis } from "../ui/timeline.js";
+import { useWindow, WindowSwitch } from "../ui/window.js";
+import { SAMPLE_MS, SAMPLE_WINDOWS } from "./traffic.js";
+
+/** @typedef {import("../lib/api.js").Fields} Fields */
+
+const LEVELS = 8; // of style/maps.css, beside the level 0 for no traffic
+const MEASURES = {
+  in: { label: "Bytes in", field: "bytes_in_per_second", format: byteRate },
+  records: { label: "Records in", field: "records_in_per_second", format: rate },
+  out: { label: "Bytes out", field: "bytes_out_per_second", format: byteRate },
+};
+const MEASURE_LABELS = Object.fromEntries(Object.entries(MEASURES).map(([key, { label }]) => [key, label]));
+
+/** @param {Fields} row */
+const nameOf = ({ topic, partition }) => `${topic}:${partition}`;
+
+/** @param {{values: number[], most: number, describe: (index: number) => string}} props The scale is a square root, so that small rates show. */
+function Cells({ values, most, describe }) {
+  const point = ({ currentTarget, offsetX }) => {
+    currentTarget.title = describe(Math.min(Math.floor((offsetX / currentTarget.clientWidth) * values.length), values.length - 1));
+  };
+  return html`<span class="cells" onMouseMove=${point}>
+    <svg viewBox="0 0 ${values.length} 1" preserveAspectRatio="none" aria-hidden="true">
+      ${values.map((value, x) => html`<rect x=${x} width="0.9" height="1" class="level-${Math.ceil(Math.sqrt(value / most) * LEVELS)}" />`)}
+    </svg>
+  </span>`;
+}
+
+/** @param {{map: Fields, measure: (typeof MEASURES)["in"], chosen: string}} props */
+function Grid({ map: { items, times_ms, step_ms }, measure: { field, format }, chosen }) {
+  useStore(zone);
+  const most = Math.max(1, ...items.flatMap((row) => row[field]));
+  return html`<div class="heat">
+    ${items.map((row) => {
+      const values = row[field];
+      return html`<button type="button" class="lane" aria-pressed=${nameOf(row) === chosen} onClick=${() => setQuery({ partition: nameOf(row) })}>
+        <span class="label">${nameOf(row)}</span>
+        <${Cells} values=${values} most=${most} describe=${(index) => `${clock(times_ms[index])}: ${format(values[index])}`} />
+        <span class="now">${format(values.at(-2) ?? values.at(-1))}</span>
+      </button>`;
+    })}
+    <${TimeAxis} from=${times_ms[0]} to=${times_ms.at(-1) + step_ms} />
+    <div class="scale muted">0 ${Array.from({ length: LEVELS + 1 }, (_, level) => html`<i class="level-${level}" />`)} ${format(most)}</div>
+  </div>`;
+}
+
+/** @type {(topic: string, use: Fields) => string | undefined} The link to a key's records, if a search can name the key. */
+const searchLink = (topic, { key, key_bytes, partition }) =>
+  typeof key === "string" && key_bytes <= 256
+    ? link(["topics", topic, "messages"], { partition, key: /^[\w.@/-]+$/.test(key) ? key : `re:^${key.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&")}$` })
+    : undefined;
+
+/** @param {{topic: string, partition?: number}} props */
+function Keys({ topic, partition }) {
+  const query = useQuery("GET /topics/{topic}/keys", { topic, partition }, { everyMs: 15000 });
+  const columns = [
+    column("Key", (use) => html`<a href=${searchLink(topic, use)}><${Brief} value=${use.key} /></a>`, "wide"),
+    figure("Partition", "partition"),
+    figure("Records", "records"),
+    figure("Size", "bytes", bytes),
+    column("Share", ({ share }) => html`${percent(share)} <${Meter} share=${share} tone=${share >= 0.3 && "warn"} />`, "number"),
+  ];
+  const name = partition === undefined ? topic : `${topic}:${partition}`;
+  const note = query.data && `in a sample of ${counted(query.data.sampled_records, "recent record")}`;
+  const details = partition !== undefined && html`<a class="more" href=${link(["topics", topic, "partitions", partition])}>Open the partition</a>`;
+  return html`<${Card} title="Top keys of ${name}" note=${note} actions=${details}>
+    <${Loaded} query=${query}>${({ items }) => html`<${Table} columns=${columns} rows=${items} empty="No recent record has a key" />`}<//>
+    <${Command} text=${mq("topic keys", [name], { "-o": "-10000" })} />
+  <//>`;
+}
+
+/** @param {{topic?: string}} props Without a topic, it shows all. */
+export function HeatMap({ topic }) {
+  const { query } = usePlace();
+  const measure = Object.hasOwn(MEASURES, query.measure) ? query.measure : "in";
+  const map = useQuery("GET /cluster/heat-map", { topic, window_ms: useWindow(SAMPLE_WINDOWS), limit: 24 }, { everyMs: SAMPLE_MS, keepsRows: true });
+  const rows = map.data?.items.toSorted((a, b) => sum(b[MEASURES[measure].field]) - sum(a[MEASURES[measure].field])) ?? [];
+  const chosen = query.partition ?? (rows.length ? nameOf(rows[0]) : topic);
+  const [keyTopic, partition] = chosen?.split(":") ?? [];
+  const actions = html`<${Switch} label="Measure" options=${MEASURE_LABELS} value=${measure} onChange=${(measure) => setQuery({ measure })} />
+    <${WindowSwitch} choices=${SAMPLE_WINDOWS} />`;
+  const idle = html`<${Empty} icon=${Flame} title="No traffic in this time"><${Muted}>Partitions appear here while clients write or read them.<//><//>`;
+  return html`
+    <${Card} title="Busiest partitions" note="Choose one to see its keys." actions=${actions}>
+      <${Loaded} query=${map}>${(data) => (rows.length ? html`<${Grid} map=${{ ...data, items: rows }} measure=${MEASURES[measure]} chosen=${chosen} />` : idle)}<//>
+    <//>
+    ${(map.data || map.problem) && keyTopic && html`<${Keys} topic=${keyTopic} partition=${partition && Number(partition)} />`}
+  `;
+}

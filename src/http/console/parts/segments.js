@@ -1,0 +1,66 @@
+// The map of a partition's segments: where each one is, and which retention deletes next.
+import { bytes, count, counted, sum } from "../lib/format.js";
+import { classes, html } from "../lib/html.js";
+import { usePages } from "../lib/query.js";
+import { Badge, Muted, Time } from "../ui/basics.js";
+import { Card, Legend } from "../ui/layout.js";
+import { Loaded } from "../ui/states.js";
+import { column, figure, Pager, Table } from "../ui/table.js";
+
+/** @typedef {import("../lib/api.js").Fields} Fields */
+
+const PAGE_SEGMENTS = 300;
+const PLACES = { local: "Local", both: "Local and remote", remote: "Remote" };
+const LEGEND = { Local: "local", "Local and remote": "both", Remote: "remote", "Deleted next": "local doomed", Damaged: "bad" };
+
+/** @param {Fields} segment */
+const offsetsOf = ({ start_offset, end_offset }) => (end_offset > start_offset ? `${count(start_offset)} to ${count(end_offset - 1)}` : "no records");
+
+/** @param {Fields} segment The tone of each word that applies. */
+const marksOf = ({ active, compacted, damaged, deleted_next }) =>
+  [
+    active && ["active", "good"],
+    compacted && ["compacted", "plain"],
+    damaged && ["damaged", "bad"],
+    deleted_next && [deleted_next === "records" ? "deleted next" : "local copy deleted next", "warn"],
+  ].filter(Boolean);
+
+/** @param {{segments: Fields[]}} props The width of a block grows with its size. */
+function Blocks({ segments }) {
+  const total = sum(segments.map((segment) => segment.bytes)) || 1;
+  const block = (segment) =>
+    html`<i class=${classes(segment.damaged ? "bad" : segment.place, segment.deleted_next && "doomed")} style=${{ flexGrow: (100 * segment.bytes) / total }}
+      title=${[offsetsOf(segment), bytes(segment.bytes), PLACES[segment.place], ...marksOf(segment).map(([word]) => word)].join(", ")} />`;
+  return html`<div class="segments">
+    <div class="blocks" role="img" aria-label=${counted(segments.length, "segment")}>${segments.map(block)}</div>
+    <div class="ends muted"><span>offset ${count(segments[0]?.start_offset)}</span><span>${count(segments.at(-1)?.end_offset)}</span></div>
+  </div>`;
+}
+
+const COLUMNS = [
+  column("Offsets", offsetsOf),
+  column("Place", ({ place }) => PLACES[place]),
+  column("State", (segment) => html`<div class="row">${marksOf(segment).map(([word, tone]) => html`<${Badge} tone=${tone}>${word}<//>`)}</div>`, "wide"),
+  figure("Size", "bytes", bytes),
+  column("Newest record", ({ max_timestamp_ms }) => html`<${Time} ms=${max_timestamp_ms} />`, "number"),
+  column("Expires", ({ expires_ms }) => html`<${Time} ms=${expires_ms} />`, "number"),
+];
+
+/** @param {{label: string, deletion: Fields | null}} props */
+const Deletion = ({ label, deletion }) => deletion && html`<p><${Muted}>${label}:<//> ${deletion.summary}</p>`;
+
+/** @param {{topic: string, partition: number}} props */
+export function Segments({ topic, partition }) {
+  const pages = usePages("GET /topics/{topic}/partitions/{partition}/segments", { topic, partition }, PAGE_SEGMENTS);
+  const note = pages.data && `${count(pages.data.total)} on broker ${pages.data.leader}`;
+  return html`<${Card} title="Segments" note=${note} actions=${html`<${Legend} entries=${LEGEND} />`}>
+    <${Loaded} query=${pages}>
+      ${({ items, retention, local_retention }) => html`
+        <${Blocks} segments=${items} />
+        <${Deletion} label="Retention" deletion=${retention} /><${Deletion} label="Local retention" deletion=${local_retention} />
+        <details><summary>Show the segments as a table</summary><${Table} columns=${COLUMNS} rows=${items} /></details>
+      `}
+    <//>
+    <${Pager} pages=${pages} />
+  <//>`;
+}

@@ -1,0 +1,82 @@
+// The settings of a topic or a broker, with the source of each value.
+import { Lock, Pencil, Undo2 } from "lucide";
+import { mq } from "../lib/command.js";
+import { bytes, duration } from "../lib/format.js";
+import { html } from "../lib/html.js";
+import { setQuery, usePlace } from "../lib/router.js";
+import { Badge, Button, Muted } from "../ui/basics.js";
+import { Action, DialogButton } from "../ui/dialog.js";
+import { Input, Switch, useForm } from "../ui/form.js";
+import { Card } from "../ui/layout.js";
+import { column, FilterBox, List, Table, tools, useFilter } from "../ui/table.js";
+
+/** @typedef {import("../lib/api.js").Fields} Fields */
+/** @typedef {{path: string, fields: Fields, options: Fields}} Owner The path of its settings, and its options for `mq config`. */
+
+/** @param {Fields} setting A large time or size in a readable unit. */
+function inUnits({ key, value }) {
+  const number = Number(value);
+  if (!(number >= 1000 && Number.isSafeInteger(number))) return null;
+  return key.endsWith(".ms") ? duration(number) : key.includes("bytes") ? bytes(number) : null;
+}
+
+/** @param {Fields} setting */
+function valueOf(setting) {
+  if (!setting.value) return html`<${Muted}>${setting.secret ? "secret" : "empty"}<//>`;
+  return html`<code>${setting.value}</code> <${Muted}>${inUnits(setting)}<//>`;
+}
+
+/** @param {Fields} layer */
+const sourceOf = ({ source, where }) =>
+  html`${source === "default" ? html`<${Muted}>default<//>` : html`<${Badge} tone="info">${source}<//>`} <${Muted}>${where}<//>`;
+
+const LAYER_COLUMNS = [column("Layer", sourceOf), column("Setting", ({ key }) => html`<code>${key}</code>`), column("Value", valueOf, "wide")];
+const Layers = ({ setting }) => setting.layers.length > 0 && html`<div class="preview wide"><${Table} columns=${LAYER_COLUMNS} rows=${setting.layers} /></div>`;
+
+/** @param {{owner: Owner, setting: Fields}} props */
+function Change({ owner, setting }) {
+  const { key } = setting;
+  const [{ value }, bind] = useForm({ value: setting.value ?? "" });
+  const deletes = /retention|cleanup\.policy/.test(key);
+  return html`<${Action} title="Change ${key}" verb="Change" destructive=${deletes} route="PATCH ${owner.path}" done="Changed ${key}."
+    fields=${{ ...owner.fields, settings: { [key]: value } }} command=${mq("config set", [`${key}=${setting.secret ? "VALUE" : value}`], owner.options)}>
+    <p>${setting.documentation} ${deletes && html`<b>Records that fall outside the new value are deleted.</b>`}</p>
+    <${Input} wide label="Value" type=${setting.secret ? "password" : "text"} hint=${setting.allowed} ...${bind("value")} />
+    <${Layers} setting=${setting} />
+  <//>`;
+}
+
+/** @param {{owner: Owner, setting: Fields}} props */
+const Unset = ({ owner, setting }) =>
+  html`<${Action} destructive title="Unset ${setting.key}?" verb="Unset" route="PATCH ${owner.path}" done="Unset ${setting.key}."
+    fields=${{ ...owner.fields, settings: { [setting.key]: null } }} command=${mq("config unset", [setting.key], owner.options)}>
+    <p>The value of the next layer applies then.</p>
+    <${Layers} setting=${setting} />
+  <//>`;
+
+/** @param {Owner} owner */
+const columnsOf = (owner) => [
+  column("Setting", ({ key, documentation }) => html`<code title=${documentation}>${key}</code>`),
+  column("Value", valueOf, "wide"),
+  column("Source", (setting) => sourceOf({ ...setting, where: setting.layers[0]?.where })),
+  column("Default", (setting) => setting.source !== "default" && html`<code class="muted">${setting.default}</code>`),
+  tools((setting) => {
+    if (setting.read_only) return html`<${Button} disabled kind="quiet" icon=${Lock} label="A change of ${setting.key} needs a restart" />`;
+    const props = { owner, setting };
+    return html`
+      ${setting.overridden && html`<${DialogButton} kind="quiet" icon=${Undo2} label="Unset ${setting.key}" dialog=${html`<${Unset} ...${props} />`} />`}
+      <${DialogButton} kind="quiet" icon=${Pencil} label="Change ${setting.key}" dialog=${html`<${Change} ...${props} />`} />
+    `;
+  }),
+];
+
+/** @param {Owner} owner */
+export function Settings(owner) {
+  const { show = "all" } = usePlace().query;
+  const actions = html`<${Switch} label="Show" options=${{ all: "All", changed: "Changed" }} value=${show} onChange=${(show) => setQuery({ show })} />
+    <${FilterBox} label="Filter settings" />`;
+  return html`<${Card} title="Settings" actions=${actions}>
+    <${List} route="GET ${owner.path}" fields=${{ ...owner.fields, contains: useFilter(), changed: show === "changed" }}
+      columns=${columnsOf(owner)} empty="Every setting has its default" />
+  <//>`;
+}

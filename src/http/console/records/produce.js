@@ -1,0 +1,25 @@
+// The dialog that writes one record.
+import { mq, shellWord } from "../lib/command.js";
+import { html } from "../lib/html.js";
+import { Action } from "../ui/dialog.js";
+import { Input, numberOf, pairsOf, Select, useForm } from "../ui/form.js";
+
+const FORMS = { text: "Text", base64: "Bytes in base64", none: "Null (a tombstone)" };
+
+/** @param {{topic: string}} props */
+export function Produce({ topic }) {
+  const [form, bind] = useForm({ key: "", value: "", form: "text", headers: "", partition: "" });
+  const value = { text: form.value, base64: { base64: form.value.replace(/\s/g, "") }, none: null }[form.form];
+  const headers = pairsOf(form.headers);
+  const record = { key: form.key || undefined, value, headers: headers.length ? headers : undefined };
+  return html`<${Action} title="Produce to ${topic}" verb="Produce" route="POST /topics/{topic}/records" destructive=${value === null}
+    fields=${{ topic, ...record, partition: numberOf(form.partition) }}
+    command="printf '%s\\n' ${shellWord(JSON.stringify(record))} | ${mq("produce", [topic], { "-J": true, "-p": form.partition })}"
+    done=${({ partition, offset }) => `Wrote offset ${offset} of partition ${partition}.`}>
+    <${Input} label="Key" placeholder="null" ...${bind("key")} />
+    <${Input} label="Partition" type="number" min="0" placeholder="by the key" ...${bind("partition")} />
+    ${value !== null && html`<${Input} wide label="Value" rows="6" ...${bind("value")} />`}
+    <${Select} label="The value is" options=${FORMS} ...${bind("form")} />
+    <${Input} wide label="Headers" rows="2" hint="One NAME=VALUE on each line" ...${bind("headers")} />
+  <//>`;
+}

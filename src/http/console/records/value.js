@@ -1,0 +1,53 @@
+// A key or a value: as one line in a table, and in full as JSON, text or hex.
+import { Download } from "lucide";
+import { useMemo, useState } from "preact/hooks";
+import { bytesOf, hex, hexDump, indentedJson, visible } from "../lib/bytes.js";
+import { bytes, counted } from "../lib/format.js";
+import { html } from "../lib/html.js";
+import { Badge, Button, CopyButton, Muted } from "../ui/basics.js";
+import { Switch } from "../ui/form.js";
+
+/** @typedef {import("../lib/bytes.js").Bytes} Bytes */
+
+/** @param {{value: Bytes | null, wholeBytes?: number | null}} props wholeBytes: its size, if the broker has cut it */
+export function Brief({ value, wholeBytes }) {
+  if (value === null || value === "") return html`<i class="muted">${value === null ? "null" : "empty"}</i>`;
+  const isText = typeof value === "string";
+  return html`<span class="brief">
+    ${!isText && html`<${Badge} tone="warn" title="It is not UTF-8">binary<//>`}
+    <code>${isText ? visible(value) : hex(bytesOf(value))}</code>
+    ${wholeBytes && html`<${Badge} title="The whole size">${bytes(wholeBytes)}<//>`}
+  </span>`;
+}
+
+/** @param {Bytes} value The ways to show it, the best first. */
+function viewsOf(value) {
+  const json = typeof value === "string" ? indentedJson(value) : null;
+  return {
+    ...(json && { JSON: () => json.map(({ text, kind }) => (kind ? html`<span class="json-${kind}">${visible(text)}</span>` : text)) }),
+    ...(typeof value === "string" && { Text: () => visible(value) }),
+    Hex: () => hexDump(bytesOf(value)),
+    ...(typeof value !== "string" && { Base64: () => value.base64 }),
+  };
+}
+
+/** @param {{label: string, value: Bytes, wholeBytes?: number | null, onDownload: () => void}} props */
+export function Viewer({ label, value, wholeBytes, onDownload }) {
+  const views = useMemo(() => viewsOf(value), [value]);
+  const [view, setView] = useState(Object.keys(views)[0]);
+  const size = bytesOf(value).length;
+  const isText = typeof value === "string";
+  return html`<section class="viewer" aria-label=${label}>
+    <header>
+      <h3>${label}</h3>
+      <${Muted}>${counted(wholeBytes ?? size, "byte")}<//>
+      ${wholeBytes && html`<${Badge} tone="warn">cut after ${bytes(size)}<//>`} ${!isText && html`<${Badge} tone="warn">not UTF-8<//>`}
+      <div class="actions">
+        <${Switch} label="View" options=${Object.keys(views)} value=${view} onChange=${setView} />
+        ${isText && !wholeBytes && html`<${CopyButton} text=${value} />`}
+        <${Button} kind="quiet" icon=${Download} label="Download the exact bytes" onClick=${onDownload} />
+      </div>
+    </header>
+    <pre tabindex="0" class=${view === "Hex" ? "hex" : ""}>${views[view]()}</pre>
+  </section>`;
+}

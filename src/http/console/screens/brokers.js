@@ -1,0 +1,117 @@
+// The brokers, the controller quorum, and the work that moves or stores their data.
+import { Cloud, MoveRight, Puzzle, Scale, X } from "lucide";
+import { mq } from "../lib/command.js";
+import { bytes, count, counted } from "../lib/format.js";
+import { html } from "../lib/html.js";
+import { usePages, useQuery } from "../lib/query.js";
+import { DiskUse } from "../parts/disks.js";
+import { IsrTimeline } from "../parts/isr.js";
+import { Badge, Broker, Meter, Muted, Name, Status, Time } from "../ui/basics.js";
+import { Action, DialogButton } from "../ui/dialog.js";
+import { Card, Page, Tabs } from "../ui/layout.js";
+import { Empty, Loaded } from "../ui/states.js";
+import { column, figure, List, Pager, Table, tools } from "../ui/table.js";
+import { BrokerPage, BrokerState } from "./broker.js";
+import { replicasOf } from "./partition.js";
+
+const BROKER_COLUMNS = [
+  column("Broker", ({ id }) => html`<${Name} to=${["brokers", id]}>Broker ${id}<//>`),
+  column("State", (broker) => html`<div class="row"><${BrokerState} broker=${broker} /></div>`),
+  column("Address", ({ listeners, rack }) => html`${listeners?.map(({ host, port }) => `${host ?? ""}:${port}`).join(", ")} <${Muted}>${rack}<//>`, "wide"),
+  column("Version", ({ version }) => version),
+  figure("Leads", "leads"),
+  figure("Replicas", "replicas"),
+  column("Out of sync", ({ replicas_out_of_sync: out }) => html`<span class=${out ? "toned bad" : "muted"}>${count(out)}</span>`, "number"),
+  column("Disk", ({ disk }) => disk && html`<${DiskUse} ...${disk} />`),
+];
+
+const QUORUM_COLUMNS = [
+  column("Node", ({ node }) => html`<span class="name">Node ${node}</span>`),
+  column("Role", ({ role }) => html`<${Badge} tone=${role === "leader" ? "info" : "plain"}>${role}<//>`),
+  column("Directory", ({ directory }) => html`<code class="muted">${directory}</code>`, "wide"),
+  figure("Entries behind", "lag"),
+  column("Last contact", ({ last_contact_ms }) => html`<${Time} ms=${last_contact_ms} />`, "number"),
+];
+
+function Quorum() {
+  const query = useQuery("GET /cluster/quorum");
+  return html`<${Card} title="Controller quorum" note=${query.data && `term ${query.data.term}, ${count(query.data.committed)} committed entries`}>
+    <${Loaded} query=${query}>${({ members }) => html`<${Table} columns=${QUORUM_COLUMNS} rows=${members} />`}<//>
+  <//>`;
+}
+
+function BrokerList() {
+  const pages = usePages("GET /brokers");
+  return html`
+    <${Card}>
+      <${Loaded} query=${pages}>${({ items }) => html`<${Table} columns=${BROKER_COLUMNS} rows=${items} empty="No broker is registered" />`}<//>
+      <${Pager} pages=${pages} />
+    <//>
+    <${Quorum} />
+    ${pages.data && html`<${IsrTimeline} rows=${pages.data.items} />`}
+  `;
+}
+
+const partitionColumn = column(
+  "Partition",
+  ({ topic, partition }) => html`<${Name} to=${["topics", topic, "partitions", partition]}>${topic}:${partition}<//>`,
+  "wide",
+);
+
+const CancelMove = ({ topic, partition }) =>
+  html`<${Action} destructive title="Cancel the reassignment of ${topic}:${partition}?" verb="Cancel the reassignment" route="POST /reassignments/cancel"
+    fields=${{ partitions: [{ topic, partition }] }} command=${mq("reassign cancel", [`${topic}:${partition}`])} done="Cancelled the reassignment.">
+    <p>The partition keeps its old replicas, and the new ones are deleted.</p>
+  <//>`;
+
+const MOVE_COLUMNS = [
+  partitionColumn,
+  column("Replicas", replicasOf),
+  column("Copied", (move) => html`${bytes(move.copied_bytes)} of ${bytes(move.bytes)} <${Meter} share=${move.copied_bytes / (move.bytes || 1)} />`, "number"),
+  tools((move) => html`<${DialogButton} kind="quiet" icon=${X} label="Cancel the reassignment" dialog=${html`<${CancelMove} ...${move} />`} />`),
+];
+
+const TIER_COLUMNS = [
+  partitionColumn,
+  column("Leader", ({ leader }) => html`<${Broker} id=${leader} />`),
+  column("State", ({ state, problem }) => html`<${Status} tone=${problem || state === "offline" ? "bad" : "good"}>${state}<//> <${Muted}>${problem}<//>`, "wide"),
+  figure("In the store", "tiered_bytes", bytes),
+  figure("Local", "local_bytes", bytes),
+  figure("Waiting for upload", "lag_bytes", bytes),
+];
+
+const PLUGIN_COLUMNS = [
+  column("Plugin", ({ name, version }) => html`<span class="name">${name}</span> <${Muted}>${version}<//>`),
+  column("Broker", ({ broker }) => html`<${Broker} id=${broker} />`),
+  column("Provides", ({ provides }) => provides.join(", "), "wide"),
+  column("State", ({ state, last_error }) => html`<${Status} tone=${state === "ok" ? "good" : "bad"}>${state}<//> <${Muted}>${last_error}<//>`, "wide"),
+  figure("Calls", "calls"),
+  figure("Failures", "failures"),
+];
+
+const listView = (route, columns, icon, title) => () =>
+  html`<${Card}><${List} route=${route} columns=${columns} empty=${html`<${Empty} icon=${icon} title=${title} />`} /><//>`;
+
+const TABS = {
+  all: { label: "Brokers and quorum", command: "broker list", view: BrokerList },
+  reassignments: { label: "Reassignments", command: "reassign status", view: listView("GET /reassignments", MOVE_COLUMNS, MoveRight, "No replica is moving") },
+  tiers: { label: "Tiered storage", command: "tier status", view: listView("GET /tiers", TIER_COLUMNS, Cloud, "No topic is tiered") },
+  plugins: { label: "Plugins", command: "plugin list", view: listView("GET /plugins", PLUGIN_COLUMNS, Puzzle, "No plugin is loaded") },
+};
+
+const showElection = ({ elected, failed }) =>
+  html`<p><b>${counted(elected.length, "partition")} would get the preferred leader.</b> ${failed.length > 0 && `${failed.length} cannot: ${failed[0].message}`}</p>`;
+
+const ElectLeaders = () =>
+  html`<${Action} title="Elect the preferred leaders" verb="Elect" route="POST /leaders/elect" fields=${{ all: true }} preview=${showElection}
+    command=${mq("leader elect", [], { "--all": true })} done=${({ elected }) => `Moved ${counted(elected.length, "leader")}.`} />`;
+
+/** @param {{path: string[]}} props */
+export function Brokers({ path: [first = "all", tab] }) {
+  if (!Object.hasOwn(TABS, first)) return html`<${BrokerPage} broker=${first} tab=${tab} />`;
+  const elect = html`<${DialogButton} icon=${Scale} dialog=${html`<${ElectLeaders} />`}>Elect preferred leaders<//>`;
+  return html`<${Page} title="Brokers" actions=${elect} command=${mq(TABS[first].command)}>
+    <${Tabs} base=${["brokers"]} tabs=${TABS} current=${first} />
+    <${TABS[first].view} />
+  <//>`;
+}

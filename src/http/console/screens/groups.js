@@ -1,0 +1,51 @@
+// The list of consumer groups.
+import { UsersRound } from "lucide";
+import { mq } from "../lib/command.js";
+import { count, seconds } from "../lib/format.js";
+import { html } from "../lib/html.js";
+import { link } from "../lib/router.js";
+import { Broker, Muted, Name, Status } from "../ui/basics.js";
+import { Card, Page } from "../ui/layout.js";
+import { Empty } from "../ui/states.js";
+import { column, figure, FilterBox, List, useFilter } from "../ui/table.js";
+
+/** @typedef {import("../lib/api.js").Fields} Fields */
+
+const TOPICS_SHOWN = 3;
+const LATE_SECONDS = 60;
+
+/** @param {{state: string}} props */
+export const GroupState = ({ state }) => html`<${Status} tone=${{ Stable: "good", Empty: "plain" }[state] ?? "warn"}>${state}<//>`;
+
+/** @param {Fields} row A group or one of its partitions. */
+export const isLate = (row) => row.lag_seconds >= LATE_SECONDS;
+
+export const LAG_COLUMNS = [
+  column("Lag", ({ lag }) => html`<span class=${lag ? "" : "muted"}>${count(lag)}</span>`, "number"),
+  column("Behind by", (row) => html`<span class=${isLate(row) ? "toned warn" : row.lag ? "" : "muted"}>${seconds(row.lag_seconds)}</span>`, "number"),
+];
+
+/** @param {Fields} group */
+const topicsOf = ({ topics }) =>
+  html`<div class="row">
+    ${topics.slice(0, TOPICS_SHOWN).map((topic) => html`<a href=${link(["topics", topic])}>${topic}</a>`)}
+    ${topics.length > TOPICS_SHOWN && html`<${Muted}>and ${topics.length - TOPICS_SHOWN} more<//>`}
+  </div>`;
+
+const COLUMNS = [
+  column("Group", ({ group }) => html`<${Name} to=${["groups", group]} />`, "wide"),
+  column("State", ({ state }) => html`<${GroupState} state=${state} />`),
+  column("Topics", topicsOf, "wide"),
+  column("Coordinator", ({ coordinator }) => html`<${Broker} id=${coordinator} />`),
+  figure("Members", "member_count"),
+  ...LAG_COLUMNS,
+];
+const NONE = html`<${Empty} icon=${UsersRound} title="No groups"><p>A group appears when a consumer joins it or commits an offset.</p><//>`;
+
+/** @param {{fields: Fields}} props */
+export const GroupList = ({ fields }) => html`<${List} route="GET /groups" fields=${fields} columns=${COLUMNS} empty=${NONE} />`;
+
+export const Groups = () =>
+  html`<${Page} title="Groups" actions=${html`<${FilterBox} label="Filter groups" />`} command=${mq("group list")}>
+    <${Card}><${GroupList} fields=${{ contains: useFilter() }} /><//>
+  <//>`;

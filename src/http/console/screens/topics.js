@@ -1,0 +1,78 @@
+// The list of topics, and the creation of one.
+import { Layers, Plus } from "lucide";
+import { assignments, mq } from "../lib/command.js";
+import { bytes, duration } from "../lib/format.js";
+import { html } from "../lib/html.js";
+import { go, link, setQuery, usePlace } from "../lib/router.js";
+import { Badge, Name, Status } from "../ui/basics.js";
+import { Action, DialogButton } from "../ui/dialog.js";
+import { Checkbox, Input, numberOf, pairsOf, Select, useForm } from "../ui/form.js";
+import { Card, Page } from "../ui/layout.js";
+import { Empty } from "../ui/states.js";
+import { column, figure, FilterBox, List, useFilter } from "../ui/table.js";
+
+/** @typedef {import("../lib/api.js").Fields} Fields */
+
+function CreateTopic() {
+  const [form, bind] = useForm({ name: "", partitions: "", replicas: "", retention: "", minIsr: "", policy: "", others: "" });
+  const common = { "retention.ms": form.retention, "min.insync.replicas": form.minIsr, "cleanup.policy": form.policy };
+  const settings = Object.fromEntries([...Object.entries(common).filter(([, value]) => value), ...pairsOf(form.others)]);
+  const fields = { name: form.name, partitions: numberOf(form.partitions), replication_factor: numberOf(form.replicas), settings };
+  const number = { type: "number", min: 1, placeholder: "default" };
+  return html`<${Action} title="Create a topic" verb="Create" route="POST /topics" fields=${form.name ? fields : null}
+    command=${mq("topic create", [form.name || "TOPIC"], { "-p": form.partitions, "-r": form.replicas, "-c": assignments(settings) })}
+    done="Created the topic ${form.name}." onDone=${() => go(link(["topics", form.name]))}>
+    <${Input} wide label="Name" hint="Letters, digits, '.', '_' and '-'" ...${bind("name")} />
+    <${Input} label="Partitions" ...${number} ...${bind("partitions")} />
+    <${Input} label="Replication factor" ...${number} ...${bind("replicas")} />
+    <${Input} label="Retention" placeholder="default, or such as 7d" ...${bind("retention")} />
+    <${Input} label="Minimum in-sync replicas" ...${number} ...${bind("minIsr")} />
+    <${Select} wide label="Cleanup policy" ...${bind("policy")}
+      options=${{ "": "default", delete: "delete old records", compact: "keep the newest record of each key", "compact,delete": "both" }} />
+    <${Input} wide label="Other settings" rows="2" hint="One KEY=VALUE on each line" ...${bind("others")} />
+  <//>`;
+}
+
+/** @param {{topic: Fields}} props */
+export function TopicHealth({ topic }) {
+  const [tone, text] = topic.offline_partitions
+    ? ["bad", `${topic.offline_partitions} offline`]
+    : topic.under_min_isr_partitions
+      ? ["bad", `${topic.under_min_isr_partitions} below min ISR`]
+      : topic.under_replicated_partitions
+        ? ["warn", `${topic.under_replicated_partitions} under-replicated`]
+        : ["good", "In sync"];
+  return html`<${Status} tone=${tone}>${text}<//>`;
+}
+
+/** @param {{topic: Fields}} props */
+export const TopicBadges = ({ topic }) =>
+  Object.entries({ internal: topic.internal, compacted: topic.cleanup_policy?.includes("compact"), tiered: topic.tiered })
+    .filter(([, applies]) => applies)
+    .map(([name]) => html`<${Badge}>${name}<//>`);
+
+/** @param {Fields} topic */
+export const retentionOf = (topic) => (topic.cleanup_policy === "compact" ? "by key" : topic.retention_ms < 0 ? "forever" : duration(topic.retention_ms));
+
+const COLUMNS = [
+  column("Topic", (topic) => html`<div class="row"><${Name} to=${["topics", topic.name]} /><${TopicBadges} topic=${topic} /></div>`, "wide"),
+  column("Replicas", (topic) => html`<${TopicHealth} topic=${topic} />`),
+  figure("Partitions", "partitions"),
+  figure("Replication", "replication_factor"),
+  figure("Records", "records"),
+  figure("Size", "bytes", bytes),
+  column("Retention", retentionOf, "number"),
+];
+
+export function Topics() {
+  const internal = usePlace().query.internal === "true";
+  const actions = html`
+    <${Checkbox} label="Internal topics" value=${internal} onChange=${(isOn) => setQuery({ internal: isOn || null })} />
+    <${FilterBox} label="Filter topics" />
+    <${DialogButton} kind="primary" icon=${Plus} dialog=${html`<${CreateTopic} />`}>Create topic<//>
+  `;
+  const empty = html`<${Empty} icon=${Layers} title="No topics"><p>None exists yet, or you may not describe any.</p><//>`;
+  return html`<${Page} title="Topics" actions=${actions} command=${mq("topic list")}>
+    <${Card}><${List} route="GET /topics" fields=${{ contains: useFilter(), internal }} columns=${COLUMNS} empty=${empty} /><//>
+  <//>`;
+}

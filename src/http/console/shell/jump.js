@@ -1,0 +1,66 @@
+// The box that finds a screen, a topic or a group by its name.
+import { useLayoutEffect, useState } from "preact/hooks";
+import { html } from "../lib/html.js";
+import { useQuery, useSettled } from "../lib/query.js";
+import { go, link } from "../lib/router.js";
+import { Icon, Muted } from "../ui/basics.js";
+import { closeDialog, Dialog } from "../ui/dialog.js";
+import { SCREENS } from "./screens.js";
+
+/**
+ * @param {"topics" | "groups"} section
+ * @param {string} field The field that has the name.
+ * @param {string} text
+ */
+function useMatches(section, field, text) {
+  const contains = useSettled(text, 100);
+  const { data } = useQuery(contains ? `GET /${section}` : null, { contains, limit: 8 }, { everyMs: 0, keepsRows: true });
+  /** @type {string[]} */
+  const names = text && data ? data.items.map((item) => item[field]).filter((name) => name.includes(text)) : [];
+  return names.map((name) => ({ name, kind: SCREENS[section].title, icon: SCREENS[section].icon, path: [section, name] }));
+}
+
+export function Jump() {
+  const [text, setText] = useState("");
+  const [cursor, setCursor] = useState(0);
+  const screens = Object.entries(SCREENS)
+    .filter(([, { title }]) => title.toLowerCase().includes(text.toLowerCase()))
+    .map(([key, { title, icon }]) => ({ name: title, kind: "Screen", icon, path: [key] }));
+  const choices = [...screens, ...useMatches("topics", "name", text), ...useMatches("groups", "group", text)];
+  const selected = Math.min(cursor, choices.length - 1);
+  useLayoutEffect(() => void document.getElementById(`choice-${selected}`)?.scrollIntoView({ block: "nearest" }), [selected]);
+
+  const choose = ({ path }) => {
+    closeDialog();
+    go(link(path));
+  };
+  const submit = (event) => {
+    event.preventDefault();
+    if (choices.length) choose(choices[selected]);
+  };
+  const move = (event) => {
+    const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
+    if (!step || !choices.length) return;
+    event.preventDefault();
+    setCursor((selected + step + choices.length) % choices.length);
+  };
+  const type = (event) => {
+    setText(event.target.value);
+    setCursor(0);
+  };
+
+  return html`<${Dialog} title="Jump to">
+    <form onSubmit=${submit}>
+      <input role="combobox" aria-label="A screen, topic or group" placeholder="A screen, topic or group" aria-expanded="true"
+        aria-controls="choices" aria-activedescendant="choice-${selected}" spellcheck=${false} value=${text} onInput=${type} onKeyDown=${move} />
+      <ul id="choices" class="choices" role="listbox">
+        ${choices.map(
+          (choice, at) => html`<li id="choice-${at}" role="option" aria-selected=${at === selected} onClick=${() => choose(choice)}>
+            <${Icon} shape=${choice.icon} />${choice.name}<${Muted}>${choice.kind}<//>
+          </li>`,
+        )}
+      </ul>
+      ${!choices.length && html`<${Muted}>Nothing matches.<//>`}
+    </form>
+  <//>`;
+}

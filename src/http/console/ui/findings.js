@@ -1,0 +1,40 @@
+// The answers of `mq explain`.
+import { CircleAlert, CircleCheck, Info, TriangleAlert } from "lucide";
+import { html } from "../lib/html.js";
+import { useQuery } from "../lib/query.js";
+import { Badge, Command, Icon, Muted } from "./basics.js";
+import { Card } from "./layout.js";
+import { Loaded } from "./states.js";
+
+/** @typedef {import("../lib/api.js").Fields} Fields */
+
+const EXPLAIN_EVERY_MS = 10000; // the rules ask every broker
+const LOOKS = { problem: ["bad", CircleAlert], warning: ["warn", TriangleAlert], info: ["info", Info] };
+
+/** @param {{finding: Fields}} props */
+export function Finding({ finding: { severity, summary, cause, evidence, next } }) {
+  const [tone, icon] = LOOKS[severity];
+  return html`<li class=${tone}>
+    <${Icon} shape=${icon} />
+    <h3>${summary} <${Badge} tone=${tone} title=${severity}>${cause}<//></h3>
+    ${evidence.length > 0 && html`<ul class="evidence">${evidence.map((fact) => html`<li>${fact}</li>`)}</ul>`}
+    ${next && html`<${Command} text=${next} />`}
+  </li>`;
+}
+
+/** @param {{children: import("../lib/html.js").Content}} props */
+export const AllWell = ({ children }) => html`<li class="good"><${Icon} shape=${CircleCheck} /><h3>${children}</h3></li>`;
+
+/** @param {{route: string, fields: Fields, command: string}} props */
+export function Findings({ route, fields, command }) {
+  const query = useQuery(route, fields, { everyMs: EXPLAIN_EVERY_MS });
+  return html`<${Card} title="Findings" actions=${html`<${Muted}><code class="selectable">${command}</code><//>`}>
+    <${Loaded} query=${query}>
+      ${({ findings }) =>
+        html`<ul class="findings">
+          ${findings.every(({ severity }) => severity === "info") && html`<${AllWell}>No problem was found.<//>`}
+          ${findings.map((finding) => html`<${Finding} finding=${finding} />`)}
+        </ul>`}
+    <//>
+  <//>`;
+}
