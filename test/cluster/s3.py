@@ -12,7 +12,6 @@ import base64
 import contextlib
 import dataclasses
 import email.utils
-import fcntl
 import functools
 import hashlib
 import hmac
@@ -34,7 +33,8 @@ import time
 import urllib.parse
 import xml.etree.ElementTree
 
-from node import MQ, free_port
+from node import free_port
+from pypi import environment_with
 from wire import eventually
 
 MOTO = ["moto[s3]==5.2.7", "flask==3.1.3", "flask-cors==6.0.5"]
@@ -48,19 +48,7 @@ ISOLATED = {"AWS_EC2_METADATA_DISABLED": "true", "AWS_CONFIG_FILE": os.devnull, 
 
 
 def moto_program():
-    folder = pathlib.Path(MQ).resolve().parent / "moto"
-    folder.mkdir(exist_ok=True)
-    with open(folder / "installed", "a+") as stamp:
-        fcntl.flock(stamp, fcntl.LOCK_EX)  # test files run side by side
-        stamp.seek(0)
-        if stamp.read() != " ".join(MOTO):
-            print(f"installing moto into {folder}", file=sys.stderr, flush=True)
-            subprocess.run([sys.executable, "-m", "venv", "--clear", folder / "venv"], check=True, timeout=120)
-            subprocess.run([folder / "venv/bin/python", "-m", "pip", "install", "--quiet", "--disable-pip-version-check", *MOTO],
-                           check=True, timeout=480)
-            stamp.truncate(0)
-            stamp.write(" ".join(MOTO))
-    return [folder / "venv/bin/python", "-m", "moto.server"]
+    return [environment_with("moto", MOTO) / "bin/python", "-m", "moto.server"]
 
 
 def exchange(port, method, target, headers, body=b""):
