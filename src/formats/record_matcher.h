@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "formats/json_record.h"
+#include "formats/record_json.h"
 
 namespace mq {
 

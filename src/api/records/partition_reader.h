@@ -8,7 +8,7 @@
 
 #include "admin/context.h"
 #include "api/route.h"
-#include "formats/json_record.h"
+#include "formats/record_json.h"
 #include "record/records.h"
 
 namespace mq::api {

@@ -3,7 +3,7 @@
 #include <optional>
 
 #include "api/schema.h"
-#include "formats/json_record.h"
+#include "formats/record_json.h"
 #include "record/records.h"
 
 namespace mq::api {

@@ -1,6 +1,6 @@
 // The functions of RecordJson (formats/json_record.h), with buffers that each thread keeps.
 #pragma once
-#include "formats/json_record.h"
+#include "formats/record_json.h"
 
 namespace mq::cli {
 

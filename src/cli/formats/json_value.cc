@@ -7,7 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "cli/output.h"
-#include "formats/json_record.h"
+#include "formats/record_json.h"
 
 namespace mq::cli {
 namespace {

@@ -1,4 +1,4 @@
-#include "formats/json_record.h"
+#include "formats/record_json.h"
 
 #include <simdjson.h>
 
