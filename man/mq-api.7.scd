@@ -23,7 +23,7 @@ POST, PUT and PATCH take their arguments as a JSON object with the Content-Type 
 ```
 api=http://127.0.0.1:9644
 curl -s $api/topics --json '{"name": "orders", "partitions": 3}' | jq -r .name     #=> orders
-curl -s $api/topics/orders/records --json '{"key": "k", "payload": "hello", "partition": 0}' | jq .offset     #=> 0
+curl -s $api/topics/orders/records --json '{"key": "k", "value": "hello", "partition": 0}' | jq .offset     #=> 0
 ```
 
 A name in a path is percent-encoded. Clients remove the segments . and .. from a path, so such a name goes into the query, and - takes its place: /groups/-?group=..
