@@ -193,7 +193,7 @@ def check_lag(node, hung):
         expect_healthy(node, f"group/fast-{name}", "group-keeps-up")
     expect(node, "group/catching-up", "consumer-slow", "catches up in", severity="warning")
     expect_healthy(node, "group/by-hand", "group-keeps-up")
-    follow(node, expect(node, "group/never", "no-commits", "Records came", severity="warning"))
+    follow(node, expect(node, "group/never", "no-commits", "never:0", severity="warning"))
 
 
 def check_stable_offset(node):
@@ -232,8 +232,7 @@ def test_incidents_and_their_twins():
             backlog = stage.member(ClassicMember, "catching-up", stage.topic("backlog", 5000)).join()
             offsets = iter(range(5000))
             stage.repeat(lambda: backlog.commit({0: next(offsets)}))
-            never = stage.member(ClassicMember, "never", stage.topic("never")).join()
-            stage.repeat(lambda: (stage.produce("never", 1), never.heartbeat()))
+            stage_hung(stage, ClassicMember, "never", None)
             stage_transactions(stage)
             stage_rebalances(stage)
             stage_poll_loops(stage)

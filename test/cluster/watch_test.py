@@ -218,6 +218,7 @@ def test_every_metric_is_fed():
             subprocess.run(["kcat", "-b", node.address, "-q", "-e", "-X", "auto.offset.reset=earliest", "-G", f"readers-of-{topic}", topic],
                            capture_output=True, timeout=30, check=True)
         node.mq("topic", "delete", "gone", "--yes")
+        node.mq("group", "seek", "behind", "t=start")
         # A compacted log: records without a key from before it was one; then more that is not compacted yet.
         keyed = ("produce", "keyed", "-k", "key", "--chunk", "500K")
         node.mq("topic", "create", "keyed", "-c", "segment.bytes=1048576", "-c", "min.cleanable.dirty.ratio=0.9")

@@ -1,9 +1,7 @@
 // Why a group lags, rebalances or is stuck. Its coordinator gathers the evidence and applies the rules.
-#include "admin/context.h"
 #include "api/explain/group_evidence.h"
 #include "api/explain/rules.h"
 #include "api/groups/group_watch.h"
-#include "api/record_times.h"
 #include "api/routes/tables.h"
 #include "api/service.h"
 #include "base/escape.h"
@@ -12,26 +10,6 @@ namespace mq::api {
 namespace {
 
 constexpr std::string_view kExplainGroupRoute = "groups.explain";
-constexpr size_t kLastRecordsMax = 1000;
-constexpr Duration kLastRecordsBudget = 100ms;
-
-Co<std::map<TopicPartition, int64_t>> lastRecordTimes(Call& call, const GroupView& view) {
-  std::vector<TopicPartition> partitions;
-  std::vector<RecordPlace> places;
-  for (const auto& [partition, lag] : view.lags()) {
-    const std::optional<PartitionOffsets>& offsets = view.reading.offsets.at(partition);
-    const metadata::TopicRef topic = call.context.image().topic(partition.topic);
-    if (lag.committed || !offsets || offsets->highWatermark <= offsets->start || topic == nullptr) continue;
-    if (places.size() == kLastRecordsMax) break;
-    partitions.push_back(partition);
-    // The last offset may be a transaction marker.
-    places.push_back({{topic->id, partition.partition}, std::max(offsets->start, offsets->highWatermark - 2)});
-  }
-  const auto times = co_await gatherRecordTimes(call.service, std::move(places), kLastRecordsBudget);
-  std::map<TopicPartition, int64_t> found;
-  for (size_t i = 0; i < times.size(); ++i) found[partitions[i]] = times[i].ms.value_or(-1);
-  co_return found;
-}
 
 Reply explainAtCoordinator(Call& call) {
   auto view = co_await viewGroup(call, call.text("group"));
@@ -39,7 +17,6 @@ Reply explainAtCoordinator(Call& call) {
   GroupEvidence group;
   group.view = std::move(*view);
   group.curve = call.service.groups().curveOf(group.status().id);
-  group.lastRecordMs = co_await lastRecordTimes(call, group.view);
   group.history = co_await findGroupHistory(call, group.status());
 
   std::vector<Finding> findings;
@@ -58,6 +35,15 @@ constexpr Route kExplainGroupRoutes[] = {
     {.name = kExplainGroupRoute, .place = Place::group, .handle = explainAtCoordinator}};
 
 }  // namespace
+
+std::vector<TopicPartition> GroupEvidence::uncommitted() const {
+  std::vector<TopicPartition> partitions;
+  for (const auto& [partition, lag] : view.lags()) {
+    const std::optional<PartitionOffsets>& offsets = view.reading.offsets.at(partition);
+    if (!lag.committed && offsets && offsets->highWatermark > offsets->start) partitions.push_back(partition);
+  }
+  return partitions;
+}
 
 std::string lagCommand(const GroupEvidence& group) {
   return fmt::format("mq group lag {}", operandWords({group.status().id}));

@@ -1,6 +1,5 @@
 // What the rules about a group look at. group.cc gathers it, and the rules are pure functions of it.
 #pragma once
-#include <map>
 #include <string>
 #include <vector>
 
@@ -16,11 +15,10 @@ struct GroupEvidence {
   GroupView view;
   GroupHistory history;
   LagCurve curve;
-  // The time of the last record, for some of the assigned partitions that have records and no committed offset.
-  std::map<TopicPartition, int64_t> lastRecordMs;
 
   const coordinator::GroupStatus& status() const { return view.status; }
   int64_t ageOf(WallMs time) const { return status().now.value() - time.value(); }
+  std::vector<TopicPartition> uncommitted() const;  // assigned partitions with records but no committed offset
 };
 
 inline std::string spanText(int64_t ms) { return humanDuration(static_cast<uint64_t>(std::max<int64_t>(ms, 0))); }

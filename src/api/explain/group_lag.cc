@@ -1,5 +1,6 @@
 // Why a group lags: its consumers are absent, hung or slow, or they cannot read.
 #include <ranges>
+#include <set>
 
 #include "api/explain/group_evidence.h"
 #include "base/escape.h"
@@ -236,26 +237,26 @@ class LagRules {
 
   // Without a committed offset there is no lag, but a member may hang before its first commit.
   void explainUncommitted() {
-    if (group_.lastRecordMs.empty()) return;
-    const auto newest =
-        std::ranges::max_element(group_.lastRecordMs, {}, [](const auto& entry) { return entry.second; });
-    const MemberStatus& member = *group_.view.owners().at(newest->first);
-    // A consumer that began at the end has nothing to commit until a record comes.
-    const bool hasNewRecords = group_.ageOf(WallMs(newest->second)) < assignedMs_;
-    const bool isLate = assignedMs_ >= patienceMs_ && member.activity.committed == kNoTimestamp;
+    const std::vector<TopicPartition> partitions = group_.uncommitted();
+    if (partitions.empty()) return;
+    const auto owners = group_.view.owners();
+    std::set<const MemberStatus*> committing;
+    for (const auto& [partition, owner] : owners)
+      if (group_.view.lags().at(partition).committed) committing.insert(owner);
+    const auto idle =
+        std::ranges::find_if(partitions, [&](const auto& one) { return !committing.contains(owners.at(one)); });
+    const TopicPartition& shown = idle == partitions.end() ? partitions.front() : *idle;
+    const MemberStatus& member = *owners.at(shown);
     into_.push_back(
         {.cause = "no-commits",
-         .severity = isLate && hasNewRecords ? Severity::warning : Severity::info,
+         .severity = idle != partitions.end() && assignedMs_ >= patienceMs_ ? Severity::warning : Severity::info,
          .summary = fmt::format("The group has committed no offset for {} with records, so their lag is unknown.",
-                                counted(group_.lastRecordMs.size(), "partition")),
-         .evidence =
-             {fmt::format("Member {} has owned {} for {}.", shortNameOf(member), laggingName(newest->first),
-                          spanText(assignedMs_)),
-              heartbeatText(member),
-              hasNewRecords
-                  ? "Records came in that time. The member hangs, has yet to commit, or stores its offsets elsewhere."
-                  : "No record came in that time. The member began at the end, hangs, or stores its offsets "
-                    "elsewhere."},
+                                counted(partitions.size(), "partition")),
+         .evidence = {fmt::format("Member {} has owned {} for {}.", shortNameOf(member), laggingName(shown),
+                                  spanText(assignedMs_)),
+                      heartbeatText(member),
+                      "It hangs on its first records, began at the end and has had none since, or stores its offsets "
+                      "elsewhere."},
          .next = lagCommand(group_)});
   }
 

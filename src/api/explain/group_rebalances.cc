@@ -103,7 +103,7 @@ bool isLikelyPollTimeout(const Departure& departure) {
 
 bool hasUnreadRecords(const GroupEvidence& group) {
   return std::ranges::any_of(group.view.lags(), [](const auto& entry) { return entry.second.ms.value_or(0) > 0; }) ||
-         !group.lastRecordMs.empty();
+         !group.uncommitted().empty();
 }
 
 struct RecentDepartures {
