@@ -7,6 +7,7 @@
 #include "api/groups/lag_curve.h"
 #include "api/groups/lag_reading.h"
 #include "metrics/registry.h"
+#include "runtime/shard.h"
 #include "runtime/tasks.h"
 
 namespace mq::api {
