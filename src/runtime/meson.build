@@ -1,11 +1,10 @@
 # The interfaces, which are all that folders above may see; TLS; and the real implementation behind the interfaces.
-runtime_lib = static_library('runtime', 'http_request.cc',
-  custom_target(kwargs: joined, input: files('coro.cc', 'file.cc', 'logger.cc', 'shard.cc', 'socket.cc', 'tasks.cc')),
+runtime_lib = static_library('runtime', files('coro.cc', 'file.cc', 'http_request.cc', 'logger.cc', 'shard.cc', 'socket.cc', 'tasks.cc'),
   include_directories: src_inc, dependencies: [curl_dep.partial_dependency(compile_args: true), base_dep, metrics_dep, kj_dep])
 runtime_dep = declare_dependency(link_with: runtime_lib, dependencies: [base_dep, metrics_dep, kj_dep])
 
 # TLS is apart, so that only its users link OpenSSL.
-tls_lib = static_library('tls', custom_target(kwargs: joined, input: files('certificates.cc', 'tls_context.cc', 'tls_session.cc', 'tls_stream.cc')),
+tls_lib = static_library('tls', files('certificates.cc', 'tls_context.cc', 'tls_session.cc', 'tls_stream.cc'),
   include_directories: src_inc, dependencies: [runtime_dep, ssl_dep])
 tls_dep = declare_dependency(link_with: tls_lib, dependencies: [runtime_dep, ssl_dep])
 
