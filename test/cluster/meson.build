@@ -25,6 +25,8 @@ foreach name, args : {
   'journal power losses': [files('crash.py'), '--rounds', '200', '--power', powerloss_dir, '--partitions', '100'],
   'exactly once': [files('eos_loop.py'), '--seconds', '600', '--worker', eos_worker.full_path()],
   'java reads a restored cluster': [files('run.py', 'tier_s3_test.py'), 'java_reads_a_restored_cluster'],
+  'schemathesis': [files('run.py', 'api_schema_test.py'), 'many_generated_requests'],
+  'quiet stream': [files('run.py', 'api_http_test.py'), 'a_quiet_stream_outlives_the_limit_of_a_connection'],
 }
   test('long ' + name, python, args: args, suite: 'long', env: cluster_env, depends: cluster_depends, timeout: 3600, is_parallel: false)
 endforeach
