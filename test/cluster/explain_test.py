@@ -136,6 +136,6 @@ def test_the_command_without_the_http_port():
 
 def test_the_guide_lists_every_cause():
     sources = "".join(path.read_text() for path in (ROOT / "src/api").rglob("*.cc"))
-    in_sources = {cause for value in re.findall(r"\.cause =([^,;]*)", sources) for cause in re.findall(r'"([a-z-]+)"', value)}
+    in_sources = set(re.findall(r'\.cause = "([a-z-]+)"', sources))
     in_guide = set(re.findall(r"^\*([a-z-]+)\* \(", (ROOT / "man/mq-explain.7.scd").read_text(), re.M))
     assert len(in_sources) > 20 and in_sources == in_guide, in_sources ^ in_guide

@@ -4,7 +4,7 @@
 
 #include <fmt/ranges.h>
 
-#include "admin/context.h"
+#include "api/cluster_access.h"
 #include "api/service.h"
 #include "base/wording.h"
 #include "security/acl_advice.h"
@@ -101,9 +101,7 @@ Json evidenceOf(Call& call, const Incident& incident, const IncidentTally& tally
 
 }  // namespace
 
-bool seesAllClients(Call& call) {
-  return call.context.allows(call.principal, security::onCluster(security::Operation::describe));
-}
+bool seesAllClients(Call& call) { return isAllowedOnCluster(call, security::Operation::describe); }
 
 Co<std::vector<ClientConnection>> visibleConnections(Call& call) {
   Shard& shard = call.context.shard();

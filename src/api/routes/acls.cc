@@ -3,7 +3,9 @@
 
 #include <set>
 
+#include "api/cluster_access.h"
 #include "api/common_fields.h"
+#include "api/metadata_change.h"
 #include "api/routes/tables.h"
 #include "base/escape.h"
 #include "security/acl_advice.h"
@@ -215,6 +217,7 @@ Reply addAcls(Call& call) {
   const auto outcomes = co_await admin::createAcls(call.context, call.principal, *acls, call.isDryRun());
   for (const Result<void>& outcome : outcomes)
     if (!outcome) co_return outcome.failure();
+  co_await whenBrokersCaughtUp(call);
   co_return changedAcls(call, *acls);
 }
 
@@ -227,6 +230,7 @@ Reply removeAcls(Call& call) {
   const Result<std::vector<Acl>>& removed = outcomes.at(0);
   if (!removed) co_return removed.failure();
   if (removed->empty()) co_return failure(Error::resourceNotFound, "No ACL matches. GET /acls lists them.");
+  co_await whenBrokersCaughtUp(call);
   co_return changedAcls(call, *removed);
 }
 
@@ -246,8 +250,7 @@ Json decisionJson(const security::AccessPolicy& policy, const metadata::Acls& ac
 
 Reply checkAcls(Call& call) {
   using security::Operation;
-  if (auto allowed = call.context.authorize(call.principal, security::onCluster(Operation::describe)); !allowed)
-    co_return allowed.failure();
+  if (auto allowed = authorizeOnCluster(call, Operation::describe); !allowed) co_return allowed.failure();
   const security::Principal who{.name = security::withPrincipalType(call.text("principal")),
                                 .host = call.arguments.value("host", "")};
   if (call.has("host") && (who.host.contains('/') || !security::isAddressOrRange(who.host)))
@@ -257,7 +260,7 @@ Reply checkAcls(Call& call) {
   if (std::ranges::count(*accesses, Operation::all, &security::Access::operation) > 0)
     co_return failure(Error::invalidRequest, "No request needs the operation All. Name the operations to check.");
 
-  const bool seesSettings = call.context.allows(call.principal, security::onCluster(Operation::describeConfigs));
+  const bool seesSettings = isAllowedOnCluster(call, Operation::describeConfigs);
   const auto policy = seesSettings ? call.context.authorizer().policy() : security::AccessPolicy{.isOn = true};
   Json result = {
       {"principal", who.name}, {"allowed", true}, {"decisions", Json::array()}, {"acls_only", !seesSettings}};

@@ -3,10 +3,11 @@
 #include <deque>
 #include <set>
 
-#include "admin/lookup.h"
+#include "api/cluster_access.h"
 #include "api/common_fields.h"
 #include "api/explain/rules.h"
 #include "api/routes/tables.h"
+#include "api/topic_lookup.h"
 #include "base/escape.h"
 #include "runtime/tasks.h"
 
@@ -103,15 +104,11 @@ Reply answerAboutGroup(Call& call) {
 
 Result<TopicScope> explainedScope(Call& call) {
   TopicScope scope{.topic = call.text("topic")};
-  const auto topic = admin::findTopic(call.context, call.principal, admin::Operation::describe, scope.topic);
-  if (topic.errorCode() == Error::unknownTopicOrPartition)
-    return failure(Error::unknownTopicOrPartition, "The topic {} does not exist.", quoteShort(scope.topic));
+  const auto topic = describableTopic(call, scope.topic);
   if (!topic) return topic.failure();
   const int32_t count = (*topic)->partitionCount();
   if (call.has("partition")) scope.partition = call.integer32("partition");
-  if (scope.partition >= count)
-    return failure(Error::unknownTopicOrPartition, "The topic {} has no partition {}. Its last partition is {}.",
-                   quoteShort(scope.topic), *scope.partition, count - 1);
+  if (scope.partition >= count) return unknownPartition(**topic, *scope.partition);
   if (call.has("key") && call.has("offset")) return failure(Error::invalidRequest, "Set only one of key and offset.");
   if (call.has("offset") && count == 1) scope.partition = 0;
   if (call.has("offset") && !scope.partition)
@@ -142,26 +139,23 @@ Reply answerAboutTopic(Call& call) {
 }
 
 Reply answerAboutBroker(Call& call) {
-  const NodeId broker(call.integer32("broker"));
-  if (auto allowed = call.context.authorize(call.principal, security::onCluster(admin::Operation::describe)); !allowed)
-    co_return allowed.failure();
-  if (call.context.image().broker(broker) == nullptr)
-    co_return failure(Error::brokerIdNotRegistered, "The cluster has no broker {}.", broker);
+  if (auto allowed = authorizeOnCluster(call, admin::Operation::describe); !allowed) co_return allowed.failure();
+  const Result<NodeId> broker = registeredBroker(call);
+  if (!broker) co_return broker.failure();
   Inquiry inquiry(call);
-  inquiry.start("the broker", explainBroker, broker);
-  inquiry.start("quotas", explainBrokerQuotas, broker);
-  co_return co_await inquiry.finish(fmt::format("broker {}", broker));
+  inquiry.start("the broker", explainBroker, *broker);
+  inquiry.start("quotas", explainBrokerQuotas, *broker);
+  co_return co_await inquiry.finish(fmt::format("broker {}", *broker));
 }
 
 Reply answerAboutClient(Call& call) {
   const std::string& client = call.text("client");
-  const security::Access seeingAll = security::onCluster(admin::Operation::describe);
   Inquiry inquiry(call);
   inquiry.start("the client", explainClient, client);
   Result<Json> result = co_await inquiry.finish("client " + client);
   // The rule finds nothing if the client is another principal's, and this principal may see only its own.
   if (result->at("findings").empty())
-    if (auto allowed = call.context.authorize(call.principal, seeingAll); !allowed) co_return allowed.failure();
+    if (auto allowed = authorizeOnCluster(call, admin::Operation::describe); !allowed) co_return allowed.failure();
   co_return std::move(result);
 }
 

@@ -3,7 +3,9 @@
 
 #include <array>
 
+#include "api/cluster_access.h"
 #include "api/common_fields.h"
+#include "api/metadata_change.h"
 #include "api/routes/tables.h"
 #include "base/escape.h"
 #include "security/quota_rules.h"
@@ -116,9 +118,8 @@ Result<metadata::QuotaEntity> namedQuotaEntity(const Call& call) {
   return entity.empty() ? entity : security::normalized(entity);
 }
 
-Result<metadata::QuotaEntity> requiredQuotaEntity(const Call& call, security::Operation operation) {
-  if (auto allowed = call.context.authorize(call.principal, security::onCluster(operation)); !allowed)
-    return allowed.failure();
+Result<metadata::QuotaEntity> requiredQuotaEntity(Call& call, security::Operation operation) {
+  if (auto allowed = authorizeOnCluster(call, operation); !allowed) return allowed.failure();
   auto entity = namedQuotaEntity(call);
   if (entity && entity->empty()) return failure(Error::invalidRequest, "Set user, client_id or ip.");
   return entity;
@@ -150,6 +151,7 @@ Reply changeQuotas(Call& call, metadata::QuotaEntity entity, metadata::QuotaValu
   }
   const auto outcomes = co_await admin::alterQuotas(call.context, call.principal, std::move(changes), call.isDryRun());
   if (!outcomes.at(0)) co_return outcomes.at(0).failure();
+  co_await whenBrokersCaughtUp(call);
   const Json result = {{"quotas", quotasJson(rows)}, {"dry_run", call.isDryRun()}};
   co_return result;
 }

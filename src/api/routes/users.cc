@@ -2,6 +2,7 @@
 #include "admin/users.h"
 
 #include "api/common_fields.h"
+#include "api/metadata_change.h"
 #include "api/routes/tables.h"
 
 namespace mq::api {
@@ -73,6 +74,7 @@ Reply storePassword(Call& call, bool isNewUser) {
     change.mechanisms.insert(security::findScramMechanism(name.get<std::string>())->id);
   const auto stored = co_await admin::setPassword(call.context, call.principal, std::move(change), call.isDryRun());
   if (!stored) co_return stored.failure();
+  co_await whenBrokersCaughtUp(call);
   Json result = userJson(user, *stored);
   result["dry_run"] = call.isDryRun();
   co_return result;
@@ -82,6 +84,7 @@ Reply removeUser(Call& call) {
   const std::string user(security::withoutUserPrefix(call.text("user")));
   const Result<void> done = co_await admin::deleteUser(call.context, call.principal, user, call.isDryRun());
   if (!done) co_return done.failure();
+  co_await whenBrokersCaughtUp(call);
   const Json result = {{"user", user}, {"dry_run", call.isDryRun()}};
   co_return result;
 }
