@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <kj/debug.h>
+
 #include "api/routes/session.h"
 #include "base/escape.h"
 #include "base/wording.h"
