@@ -1,7 +1,7 @@
 """clang-tidy on C and C++ files, with the compiler flags of a configured build directory.
 
-Most of clang-tidy's time goes into the headers that every file includes. So the files of one build target are checked
-as one translation unit, and a file is checked again only when it, a project header that it includes, or its flags change.
+Most of clang-tidy's time goes into the headers that every file includes. So many files are checked as one
+translation unit, and a file is checked again only when it, a project header that it includes, or its flags change.
 """
 import concurrent.futures
 import functools
@@ -11,9 +11,15 @@ import pathlib
 import re
 import shlex
 import subprocess
+import sys
 import tempfile
 
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "etc"))
+import unity
+
 TOOL = "clang-tidy-19"
+BATCH_LINES_MAX = 6000  # larger batches save little more, and keep fewer cores busy
+ENTRY_POINTS = {"main", "fuzzOne"}
 INCLUDE = re.compile(r'^\s*#\s*include\s*[<"]([^>"]+)[>"]', re.M)
 DIAGNOSTIC = re.compile(r"^(?:(\S+?):\d+:\d+: )?(warning|error): ", re.M)
 
@@ -45,12 +51,14 @@ class Target:
             if word == "-isystem":
                 flags.append(word + next(words))
             elif word == "-include":
-                flags += [word, next(words)]
+                flags.append(f"--include={next(words)}")
             elif word == "-include-pch":
-                flags += ["-include", str((self.directory / self.source_of[next(words)]).resolve())]
+                flags.append(f"--include={(self.directory / self.source_of[next(words)]).resolve()}")
             elif word.startswith("-I"):
-                if not word.endswith(".p"):
-                    flags.append(f"-I{(self.directory / word[2:]).resolve()}")
+                # Batches join the flags of several targets, so a folder's link.h must not hide the system's <link.h>.
+                folder = (self.directory / word[2:]).resolve()
+                if folder.suffix != ".p":
+                    flags.append(f"-I{folder}" if folder.name == "include" or word.startswith("-I/usr/") else f"-iquote{folder}")
             elif word.startswith(("-D", "-U", "-std=", "-isystem", "-pthread", "-m")):
                 flags.append(word)
         return tuple(flags)
@@ -67,7 +75,7 @@ def flags_of(path, root, targets):
 
 
 def search_path(flags):
-    return tuple(pathlib.Path(flag[2:]) for flag in flags if flag.startswith("-I") and not flag.startswith("-I/usr/"))
+    return tuple(pathlib.Path(found[1]) for flag in flags if (found := re.fullmatch(r"(?:-iquote|-I(?!/usr/))(.*)", flag)))
 
 
 @functools.cache
@@ -88,8 +96,48 @@ def dependencies(path, flags):
     return sorted(found)
 
 
+def lines_of(paths):
+    return sum(unity.read(path).lines for path in paths if path.suffix != ".h")
+
+
+def area_of(path, root):
+    """Files of one area may share a batch. In src/config, quoted() would mean std::quoted once another file includes that."""
+    return "config" if path.is_relative_to(root / "src/config") else path.relative_to(root).parts[0]
+
+
+def fits(path, batch, root):
+    """Whether this source file can join the batch without a clash of names."""
+    if {path.suffix, batch[0].suffix} != {".cc"} or area_of(path, root) != area_of(batch[0], root):
+        return False
+    source = unity.read(path)
+    return lines_of([path, *batch]) <= BATCH_LINES_MAX and not any(
+        unity.disturbs(source, other) or unity.disturbs(other, source) or source.declared & other.declared & ENTRY_POINTS
+        for other in map(unity.read, batch))
+
+
+def batches_of(flags, root):
+    """Divides the files of `flags` (file -> its flags) into translation units, the largest first."""
+    batches = []
+    for path in (path for path in flags if path.suffix != ".h"):
+        if batch := next((batch for batch in batches if fits(path, batch, root)), None):
+            batch.append(path)
+        else:
+            batches.append([path])
+    # A header joins its own source file, or another file that includes it anyway.
+    batch_of = {header: batch for batch in reversed(batches) if batch[0].suffix != ".c"
+                for path in batch for header in dependencies(path, flags[path])}
+    batch_of |= {path.with_suffix(".h"): batch for batch in batches for path in batch if path.suffix != ".c"}
+    for header in (path for path in flags if path.suffix == ".h"):
+        if header in batch_of:
+            batch_of[header].append(header)
+        else:
+            batches.append([header])
+    return sorted(batches, key=lines_of, reverse=True)
+
+
 def run_batch(paths, flags, root):
     """The findings in these files by file, and the compiler's errors."""
+    flags = list(dict.fromkeys(flag for path in paths for flag in flags[path]))
     is_c = paths[0].suffix == ".c"
     if is_c:
         flags = [flag for flag in flags if not flag.startswith("-std=c++")]
@@ -116,14 +164,16 @@ def run_batch(paths, flags, root):
 
 
 def check_batch(paths, flags, root):
-    """file -> its problems. Files that do not compile together, such as two with a main(), are checked in halves."""
+    """file -> its problems. If files do not compile together after all, those that the errors name are checked apart."""
     findings, errors = run_batch(paths, flags, root)
     if not errors:
         return {path: findings.get(path, []) for path in paths}
     if len(paths) == 1:
         return {paths[0]: errors}
-    half = len(paths) // 2
-    return check_batch(paths[:half], flags, root) | check_batch(paths[half:], flags, root)
+    apart = [path for path in paths if any(f"{path}:" in error for error in errors)]
+    if len(apart) in (0, len(paths)):
+        apart = paths[:len(paths) // 2]
+    return check_batch(apart, flags, root) | check_batch([path for path in paths if path not in apart], flags, root)
 
 
 def check(paths, root, build, cache, jobs):
@@ -134,15 +184,15 @@ def check(paths, root, build, cache, jobs):
     source_of = {entry["output"]: entry["file"] for entry in entries}
     targets = [Target(entry, source_of) for entry in entries if not entry["output"].endswith(".pch")]
     version = subprocess.run([TOOL, "--version"], capture_output=True, text=True, check=True).stdout
-    batches, keys = {}, {}
+    unchecked, keys = {}, {}
     for path in paths:
         flags = flags_of(path, root, targets)
         keys[path] = cache.key([version, *flags], [root / ".clang-tidy", pathlib.Path(__file__), *dependencies(path, flags)])
         if not cache.is_clean(keys[path]):
-            batches.setdefault((flags, path.suffix == ".c"), []).append(path)
+            unchecked[path] = flags
     problems = []
     with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
-        running = [pool.submit(check_batch, batch, flags, root) for (flags, _), batch in batches.items()]
+        running = [pool.submit(check_batch, batch, unchecked, root) for batch in batches_of(unchecked, root)]
         for done, future in enumerate(concurrent.futures.as_completed(running), 1):
             for path, found in future.result().items():
                 problems += found

@@ -88,10 +88,20 @@ def test_a_changed_header_invalidates_the_cached_result():
 
 def test_files_that_do_not_compile_together_are_checked_apart():
     with project() as tree:
-        tree.write("src/part/a.cc", "int main() { return 0; }\n")
-        tree.write("src/part/b.cc", "int main() { int* p = nullptr; return *p; }\n")
+        tree.write("src/part/a.cc", "int twice() { return 0; }\n")
+        tree.write("src/part/b.cc", "int twice() { int* p = nullptr; return *p; }\n")
         problems = tree.problems()
         assert "NullDereference" in problems and "redefinition" not in problems, problems
+
+
+def test_folders_share_a_batch_unless_their_names_clash():
+    with project() as tree:
+        texts = {"src/a/a.cc": '#include "a.h"\nstatic int one;\n', "src/a/a.h": "", "src/b/b.cc": "static int two;\n",
+                 "src/b/clash.cc": "static int one;\n", "src/b/unused.h": "", "src/b/c.c": "int three;\n"}
+        for name, text in texts.items():
+            tree.write(name, text)
+        batches = lint.lint_cpp.batches_of({tree.root / name: () for name in texts}, tree.root)
+        assert sorted([path.name for path in batch] for batch in batches) == [["a.cc", "b.cc", "a.h"], ["c.c"], ["clash.cc"], ["unused.h"]]
 
 
 def test_ruff_finds_an_undefined_name():
