@@ -1,5 +1,6 @@
 """The events that brokers keep, and the samples behind the console's charts."""
 import json
+import os
 import time
 
 from api import api_cluster, api_node
@@ -85,7 +86,7 @@ def test_any_broker_has_the_history_of_the_cluster():
         place(cluster[1], "t", [2, 1, 3], [3, 1, 2], [1, 2, 3])
         cluster.create("idle", partitions=20)
         cluster.wait_in_sync("t")
-        hot = eventually(lambda: send(cluster.leader("t", 0), "t", 0, batches=20, value=bytes(5000)), 30)
+        hot = eventually(lambda: send(cluster.leader("t", 0), "t", 0, batches=20, value=os.urandom(5000)), 30)
         warm = eventually(lambda: send(cluster.leader("t", 1), "t", 1), 30)
         with Client(cluster.leader("t", 0).port) as client:
             fetched = len(client.fetch("t", 0, 0)[2])

@@ -105,11 +105,14 @@ def test_when_the_disk_is_full():
             return node.api.get("/cluster/disk-forecast")["items"][0]
         node.mq("topic", "create", "bounded", "-c", "retention.bytes=2000000", "-c", "segment.bytes=1048576")
         node.mq("topic", "create", "endless", "-c", "retention.ms=-1")
-        send(node, "bounded", value=bytes(100_000))
+        send(node, "bounded", value=os.urandom(100_000))
         expect(node, "broker/1", "disk-space", "does not fill up", "bounded", "Retention ends that")
-        assert forecast()["days_left"] is None and 1_000_000 < forecast()["growth_left_bytes"] < 3_000_000, forecast()
+        assert forecast()["days_left"] is None and 2_000_000 < forecast()["growth_left_bytes"] < 2_100_000, forecast()
 
-        send(node, "endless", batches=20, value=bytes(100_000))
+        send(node, "endless", batches=50, value=bytes(100_000))  # the broker compresses these to almost nothing
+        send(node, "endless", batches=20, value=os.urandom(100_000))
+        assert eventually(lambda: forecast()["topics"][0]["topic"] == "endless", 30)
+        assert forecast()["topics"][0]["bytes_per_second"] < 2.5 * forecast()["topics"][1]["bytes_per_second"], forecast()
         expect(node, "broker/1", "disk-filling", "endless", "Retention does not limit it")
         now = forecast()
         room = now["free_bytes"] - now["floor_bytes"]
@@ -162,15 +165,16 @@ def test_why_the_isr_shrank_and_who_leads():
 
         one.mq("config", "set", "-t", "twin", "follower.replication.throttled.replicas=*", "min.insync.replicas=1")
         one.mq("config", "set", "--all-brokers", "follower.replication.throttled.rate=1")
-        assert eventually(lambda: send(one, "twin", value=bytes(500_000)), 30)
+        assert eventually(lambda: send(one, "twin", value=os.urandom(500_000)), 30)
         two.start()
         expect(one, "topic/twin", "follower-restarted", "Broker 2", "was shut down", "left to fetch")
         one.mq("config", "unset", "--all-brokers", "follower.replication.throttled.rate")
         cluster.wait_in_sync("t", 60)
         expect(three, "partition/t/0", "isr-shrank-earlier", "broker 2 was shut down", "broker 3 stayed behind")
 
-        one.mq("leader", "transfer", "t:0", "--to", "3")
-        expect(one, "partition/t/0", "leader-moved", "Broker 3", "from broker 1")
+        one.mq("broker", "drain", "1")
+        expect(one, "partition/t/0", "leader-moved", "broker 1 is drained")
+        one.mq("broker", "resume", "1")
 
         two.process.send_signal(signal.SIGSTOP)
         expect(one, "broker/2", "broker-unresponsive", "no heartbeat")

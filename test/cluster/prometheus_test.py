@@ -107,7 +107,7 @@ def test_prometheus_scrapes_a_cluster():
         # Prometheus accepts a rule about a metric that does not exist. This cluster has no TLS.
         known = {*prometheus.get("label/__name__/values"), "mq_tls_certificate_expiry_seconds"}
         named = set(re.findall(r"\b(?:mq|process)_\w+", RULES.read_text() + (ROOT / "man/mq-monitoring.7.scd").read_text()))
-        assert named <= known, named - known
+        assert not [name for name in named if name not in known and f"{name}_count" not in known]
         rules = prometheus.get("rules")["groups"][0]["rules"]
         assert not any(rule["health"] == "err" or rule["state"] == "firing" and rule["labels"]["severity"] == "critical" for rule in rules), rules
         for command in {rule["annotations"]["next"] for rule in rules}:

@@ -22,7 +22,7 @@ constexpr ReasonWords kReasonWords[] = {
     {"withdrawn", "broker {} gave up a replica that was damaged or had no disk space"},
     {"reassigned", "a reassignment took the replica from broker {}"},
     {"drained", "broker {} is drained"},
-    {"preferred", "leadership returned from broker {} to the preferred replica"},
+    {"preferred", "leadership moved from broker {} to the preferred replica"},
     {"moved", "an administrator or the load balancer moved leadership from broker {}"},
     {"election", "the new leader could not count on broker {}"},
     {"was-offline", "the partition had no leader"},

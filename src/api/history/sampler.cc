@@ -21,12 +21,17 @@ constexpr size_t kActivitiesPerTurn = 500;
 
 struct ShardSample {
   std::vector<replica::Partitions::Active> active;
+  std::vector<uint64_t> appendedTotals = {};  // of their logs, as stored
   metrics::Histogram produce = {}, fetch = {};
   uint64_t memoryPauses = 0;
 };
 
 ShardSample sampleShard(replica::Partitions& partitions, const metrics::Registry& registry) {
   ShardSample sample{.active = partitions.takeActivity(), .memoryPauses = registry.shard.requestMemoryPauses.value};
+  for (const replica::Partitions::Active& active : sample.active) {
+    storage::Log* log = partitions.find(active.id)->tieredLog();
+    sample.appendedTotals.push_back(log != nullptr ? log->metrics().appendedBytes.value : 0);
+  }
   if (const metrics::ApiMetrics* produce = registry.api("Produce")) sample.produce = produce->latency;
   if (const metrics::ApiMetrics* fetch = registry.api("Fetch")) sample.fetch = fetch->latency;
   return sample;
@@ -97,8 +102,8 @@ Co<void> Sampler::collect() {
     totals.produce += part.produce;
     totals.fetch += part.fetch;
     totals.memoryPauses += part.memoryPauses;
-    for (const replica::Partitions::Active& active : part.active) {
-      count(active.id, active.activity);
+    for (size_t i = 0; i < part.active.size(); ++i) {
+      count(part.active[i].id, part.active[i].activity, part.appendedTotals[i]);
       if (++seen % kActivitiesPerTurn == 0) co_await shard.after(1ms);
     }
   }
@@ -111,7 +116,7 @@ Co<void> Sampler::collect() {
   advance(wall, now);
 }
 
-void Sampler::count(const TopicIdPartition& id, const replica::Activity& activity) {
+void Sampler::count(const TopicIdPartition& id, const replica::Activity& activity, uint64_t appendedTotal) {
   const Traffic traffic{activity.bytesIn, activity.recordsIn, activity.bytesOut};
   if (traffic.bytes() > 0) {
     samples_.back().traffic += traffic;
@@ -119,8 +124,15 @@ void Sampler::count(const TopicIdPartition& id, const replica::Activity& activit
     coarseHeat_.add(id, traffic);
   }
   if (activity.queue.batches + activity.sync.batches > 0) periods_.front().partitions[id] += activity;
-  if (const uint64_t bytes = activity.bytesIn + activity.bytesCopied; bytes > 0)
-    appended_[id] += static_cast<double>(bytes);
+  if (activity.bytesIn + activity.bytesCopied == 0) return;
+  // A leader may compress what it gets, so only its log knows the stored size. A follower's log also counts catching
+  // up.
+  Appended& appended = appended_[id];
+  const std::optional<uint64_t> before = std::exchange(appended.total, appendedTotal);
+  uint64_t stored = activity.bytesCopied;
+  if (activity.bytesIn > 0)
+    stored = before && *before <= appendedTotal ? appendedTotal - *before : std::min(appendedTotal, activity.bytesIn);
+  appended.bytes += static_cast<double>(stored);
 }
 
 void Sampler::advance(WallMs wall, Instant now) {
@@ -137,9 +149,9 @@ void Sampler::advance(WallMs wall, Instant now) {
 
   if (now - agedAt_ < kAgeEvery) return;
   const double factor = std::exp((std::exchange(agedAt_, now) - now) / kAppendMemory);
-  for (auto& [id, bytes] : appended_) bytes *= factor;
+  for (auto& [id, appended] : appended_) appended.bytes *= factor;
   std::erase_if(appended_, [&](const auto& row) {
-    return row.second < kAppendedBytesMin || context_.image().partition(row.first) == nullptr;
+    return row.second.bytes < kAppendedBytesMin || context_.image().partition(row.first) == nullptr;
   });
 }
 
@@ -149,7 +161,8 @@ std::vector<std::pair<TopicIdPartition, double>> Sampler::appendRates() const {
   const double weightedSeconds = kAppendMemory.count() * (1 - std::exp(-observed / kAppendMemory));
   std::vector<std::pair<TopicIdPartition, double>> rates;
   rates.reserve(appended_.size());
-  for (const auto& [id, bytes] : appended_) rates.emplace_back(id, bytes / weightedSeconds);
+  for (const auto& [id, appended] : appended_)
+    if (appended.bytes > 0) rates.emplace_back(id, appended.bytes / weightedSeconds);
   return rates;
 }
 

@@ -6,6 +6,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <optional>
 #include <vector>
 
 #include "api/history/heat.h"
@@ -53,7 +54,7 @@ class Sampler {
   // The one with the finest columns that covers the window.
   const Heat& heat(int64_t windowMs) const { return windowMs <= Heat::kColumns * kSampleMs ? fineHeat_ : coarseHeat_; }
   const std::deque<ProducePeriod>& periods() const { return periods_; }  // the last three, newest first
-  // The bytes per second that each replica has appended. Older bytes count less: by a factor of e for each hour.
+  // The bytes per second that each replica has stored. Older bytes count less: by a factor of e for each hour.
   std::vector<std::pair<TopicIdPartition, double>> appendRates() const;
   DiskSpace diskSpace() const { return diskSpace_(); }
   Duration uptime() const { return collectedAt_ - startedAt_; }
@@ -64,10 +65,15 @@ class Sampler {
     uint64_t memoryPauses = 0;
   };
 
+  struct Appended {
+    double bytes = 0;                              // as stored, weighted by age as of agedAt_
+    std::optional<uint64_t> total = std::nullopt;  // the log's counter at the last collection
+  };
+
   Co<void> run();
   Co<void> collect();
   void advance(WallMs wall, Instant now);
-  void count(const TopicIdPartition& id, const replica::Activity& activity);
+  void count(const TopicIdPartition& id, const replica::Activity& activity, uint64_t appendedTotal);
 
   admin::Context& context_;
   const std::vector<metrics::Registry*> registries_;
@@ -80,7 +86,7 @@ class Sampler {
   Heat fineHeat_{kSampleMs};
   Heat coarseHeat_{kSampledMs / Heat::kColumns};
   std::deque<ProducePeriod> periods_;
-  std::map<TopicIdPartition, double> appended_;  // weighted by age as of agedAt_
+  std::map<TopicIdPartition, Appended> appended_;
   Instant agedAt_;
 
   kj::Own<kj::PromiseFulfiller<void>> wake_;

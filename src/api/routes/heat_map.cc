@@ -22,9 +22,9 @@ constexpr Field kHeatMapArguments[] = {
 constexpr Field kHeatRowFields[] = {
     field("topic", text(), "The name of the topic."),
     field("partition", integer(0), "The number of the partition."),
-    field("bytes_in_per_second", listOf(number()), "Appended bytes, by column."),
+    field("bytes_in_per_second", listOf(number()), "Appended bytes as producers sent them, by column."),
     field("records_in_per_second", listOf(number()), "Appended records, by column."),
-    field("bytes_out_per_second", listOf(number()), "Bytes sent to consumers, by column."),
+    field("bytes_out_per_second", listOf(number()), "Bytes that consumers read, as stored, by column."),
 };
 constexpr Field kHeatMapResult[] = {
     field("step_ms", integer(), "The time of a column."),

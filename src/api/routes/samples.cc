@@ -21,9 +21,9 @@ constexpr Field kSamplesArguments[] = {
 };
 constexpr Field kSamplePointFields[] = {
     field("time_ms", integer(), "The start of the step."),
-    field("bytes_in_per_second", number(), "Bytes that leaders appended."),
+    field("bytes_in_per_second", number(), "Bytes that leaders appended, as producers sent them."),
     field("records_in_per_second", number(), "Records that leaders appended."),
-    field("bytes_out_per_second", number(), "Bytes sent to consumers."),
+    field("bytes_out_per_second", number(), "Bytes that consumers read, as stored."),
     field("produces_per_second", number(), "Produce requests."),
     field("fetches_per_second", number(), "Fetch requests of consumers."),
     field("produce_p50_ms", number().orNull(), "The median time of a Produce request. Null without requests."),
