@@ -142,7 +142,9 @@ def test_clients_of_all_brokers():
 # Values that pass a route's own checks, so that only the access check can refuse the request.
 NAMES = {"topic": "classified-topic", "name": "classified-topic", "group": "classified-group", "transaction": "classified-txn",
          "user": "classified-user", "principal": "User:classified-user", "client": "classified-client", "broker": 1, "node": 1,
-         "topics": ["classified-topic"], "operations": ["Read"], "values": {"producer_byte_rate": 1}}
+         "topics": ["classified-topic"], "operations": ["Read"], "values": {"producer_byte_rate": 1},
+         "settings": {"retention.ms": "1"}, "levels": {"cluster.version": 1}}
+OPTIONAL_BUT_NEEDED = {"acls.add": ("topics", "operations"), "acls.remove": ("principal",), "acls.check": ("topics", "operations")}
 
 
 def sample(name, schema, document):
@@ -165,25 +167,24 @@ def requests_of(document):
     """(method, path, body, query) for each route."""
     for template, operations in document["paths"].items():
         for method, operation in operations.items():
-            parameters = [row for row in operation.get("parameters", ()) if row.get("required") or row["name"] in EXTRA.get(operation["operationId"], ())]
+            extra = OPTIONAL_BUT_NEEDED.get(operation["operationId"], ())
+            parameters = [row for row in operation.get("parameters", ()) if row.get("required") or row["name"] in extra]
             query = {row["name"]: sample(row["name"], row["schema"], document) for row in parameters}
             path = re.sub(r"\{(\w+)\}", lambda found: str(query.pop(found[1])), template)
             schema = operation.get("requestBody", {}).get("content", {}).get("application/json", {}).get("schema")
-            body = schema and sample("", schema, document) | EXTRA.get(operation["operationId"], {})
+            body = schema and sample("", schema, document) | {name: NAMES[name] for name in extra}
             yield method.upper(), path, body, query
 
 
-EXTRA = {}
-
-
 def test_no_route_serves_a_user_without_rights():
-    with cluster_with_users(1, "nobody", "classified-user") as cluster, Shell(cluster.brokers) as sh:
+    with cluster_with_users(1, "nobody", "viewer", "classified-user") as cluster, Shell(cluster.brokers) as sh:
         node = cluster[1]
         sh("""set -e
             mq topic create classified-topic -p 2
             echo classified-key=classified-value | mq produce classified-topic -p 0 -K = -H classified-header=1
             mq group seek classified-group classified-topic=start
             mq acl add --allow-principal classified-user --operation Describe --topic classified-topic
+            mq acl add --allow-principal viewer --operation Describe --topic '*' --group '*' --transactional-id '*' --cluster
             mq quota set --user classified-user consumer_byte_rate=1M""")
         producer = Producer(node, "classified-txn").init()
         assert producer.add("classified-topic", [1]) == 0 and producer.write("classified-topic", 1, [b"classified-value"]) == 0
@@ -194,7 +195,7 @@ def test_no_route_serves_a_user_without_rights():
                 mq group export classified-group; mq user list; mq txn list; mq config list -t classified-topic; mq cluster features""")
 
         before = state()
-        nobody = api_of(node, "nobody")
+        nobody, viewer = api_of(node, "nobody"), api_of(node, "viewer")
         requests = list(requests_of(nobody.get("/openapi.json")))
         assert len(requests) > 40
         wrong = []
@@ -205,7 +206,11 @@ def test_no_route_serves_a_user_without_rights():
                 shown = {name for name in re.findall(r"classified-\w+", response.body.decode()) if response.status == 200 or name not in sent}
                 if shown or response.status not in ((200, 403) if method == "GET" else (403,)):
                     wrong.append((method, path, body, query, response.status, response.body[:300]))
+                # Describe shows names, but it neither shows records nor changes anything.
+                response = viewer.request(method, path, body, **query)
+                if re.search(rb"classified-(key|value|header)", response.body) or (method != "GET" and response.status != 403):
+                    wrong.append(("viewer", method, path, body, query, response.status, response.body[:300]))
         assert not wrong, "\n".join(map(str, wrong))
         assert state() == before
         changes = [json.loads(line) for line in node.log_path.read_text().splitlines() if "audit-change" in line]
-        assert changes and all(line["principal"] != "User:nobody" for line in changes)
+        assert changes and all(line["principal"] not in ("User:nobody", "User:viewer") for line in changes)

@@ -1,7 +1,9 @@
 """Clusters with ACLs, users and the API. ANONYMOUS is a super user at the plain listener; users log in at a second one."""
 import contextlib
+import tempfile
 
 from api import Api, assert_no_api_fault, with_api
+from certificates import Authority
 from logins import Client, flags, password_flags
 from node import free_port
 from quorum import Quorum
@@ -20,7 +22,10 @@ def password_of(user):
 def with_logins(number, node):
     with_api(number, node)
     node.sasl_port = free_port()
-    node.arguments += ["--listen", f"SASL_PLAINTEXT=127.0.0.1:{node.sasl_port}"]
+    admin = node.base / "admin"
+    admin.touch(0o600)
+    admin.write_text(f"admin:{password_of('admin')}\n")
+    node.arguments += ["--listen", f"SASL_PLAINTEXT=127.0.0.1:{node.sasl_port}", "--set", f"bootstrap.admin.file={admin}"]
     node.api = api_of(node, "admin")
 
 
@@ -45,10 +50,18 @@ def can_log_in(node, user, password, mechanism="SCRAM-SHA-256"):
 
 
 @contextlib.contextmanager
+def peer_tls():
+    """The flags without which the nodes of a cluster refuse ACLs and logins."""
+    with tempfile.TemporaryDirectory(prefix="mq-peers-") as directory:
+        authority = Authority(directory)
+        yield flags({"peer.tls": "require", "peer.ssl.keystore.location": authority.issue(), "peer.ssl.truststore.location": authority.path})
+
+
+@contextlib.contextmanager
 def cluster_with_users(count, *users):
     """node.api is logged in as the super user admin. Every node knows the users when it is returned."""
-    with Quorum(count, *flags(SETTINGS), prepare=with_logins) as cluster:
-        for user in ("admin", *users):
+    with peer_tls() as peers, Quorum(count, *flags(SETTINGS), *peers, prepare=with_logins) as cluster:
+        for user in users:
             cluster.mq("user", "add", user, input=password_of(user))
         for node in cluster.nodes.values():
             assert eventually(lambda: node.mq("user", "list", "admin", *users, check=False).returncode == 0, 30), node.log()

@@ -4,6 +4,7 @@ import re
 import shlex
 import subprocess
 
+from api_users import peer_tls
 from node import MQ, Node, free_port
 from quorum import Quorum
 from wire import eventually
@@ -103,6 +104,6 @@ def test_brokers_that_differ_in_access_settings_are_named():
         package = "org.apache.kafka.metadata.authorizer." if number == 1 else ""
         node.arguments += ["--set", f"super.users={users}", "--set", f"authorizer.class.name={package}StandardAuthorizer"]
 
-    with Quorum(3, prepare=prepare) as cluster:
+    with peer_tls() as peers, Quorum(3, *peers, prepare=prepare) as cluster:
         items = ["super.users is 'User:ANONYMOUS' on broker 3", "super.users is 'User:ANONYMOUS;User:a' on broker 1,2"]
         assert eventually(lambda: doctor(cluster).get("settings-differ", {}).get("items") == items, 30), doctor(cluster)
