@@ -15,12 +15,10 @@ A client gets authorization errors, cannot log in, or is slowed down
 	mq explain client CLIENT
 
 Writes are slow or fail, the load is uneven, or records are gone or not visible
-	mq explain topic TOPIC++
-mq explain partition TOPIC:N
+	mq explain topic TOPIC, or mq explain partition TOPIC:N
 
 A record is wanted
-	mq explain topic TOPIC --key KEY++
-mq explain partition TOPIC:N --offset OFFSET
+	mq explain topic TOPIC --key KEY, or mq explain partition TOPIC:N --offset OFFSET
 
 A broker is down or slow, or its disk fills up
 	mq explain broker ID
@@ -288,8 +286,8 @@ These findings need DescribeConfigs on the topic.
 
 # CAUSES OF A CLIENT
 
-*access-denied* (problem)
-	The principal lacks a permission. The evidence has the ACL that decided, and the next command allows the operation.
+*access-denied* (problem or warning)
+	The principal lacks a permission. The evidence has the ACL that decided, and the next command allows the operation. A denial of DescribeConfigs is a warning, because some clients work without it.
 
 *access-restored* (info)
 	The principal was denied, and the present ACLs allow the operation.

@@ -105,7 +105,8 @@ def run_page(page):
                 assert terminal.shows(sign), f"{line}\n{terminal.text}"
                 terminal.type("\x03")
             code = terminal.agree()
-            assert code == 0 or (sign and code == 130), f"{line}: exit {code}\n{terminal.text[-600:]}"
+            has_findings = name.startswith("mq-explain") and code == 10
+            assert code == 0 or has_findings or (sign and code == 130), f"{line}: exit {code}\n{terminal.text[-600:]}"
 
 
 def run_apart(page):

@@ -2,10 +2,11 @@
 import json
 import re
 import shlex
+import struct
 
 from api import quoted
 from api_users import api_of, can_log_in, cluster_with_users, connect, login_of
-from logins import Client, flags
+from logins import Client, flags, string
 from node import ROOT, Node
 from shell import Shell
 from wire import eventually, frame
@@ -132,6 +133,32 @@ def test_the_command_without_the_http_port():
             for subject in b"../users.list", b"", b"status":
                 body = b"\0" + bytes([len(subject) + 1]) + subject + b"\2x" + bytes(4) + b"\xff" * 8 + b"\0\0"
                 assert b"cannot explain" in client.call(EXPLAIN, 0, body)
+
+
+def test_each_kind_of_quota_is_named():
+    with Node(*flags({"quota.window.num": 2})) as node, Shell(node.address) as sh:
+        def throttled(client, quota):
+            findings = json.loads(node.mq("explain", "client", client, "-J", check=False).stdout or '{"findings": []}')["findings"]
+            return next((row["next"] for row in findings if row["cause"] == "throttled" and quota in row["summary"]), None)
+
+        sh("""set -e; mq topic create t; mq quota set --client-id reader consumer_byte_rate=1000
+            mq quota set --client-id busy request_percentage=0.001; mq quota set --client-id maker controller_mutation_rate=0.01""")
+        with Client(node.port) as writer, Client(node.port, "reader") as reader, Client(node.port, "busy") as busy, Client(node.port, "maker") as maker:
+            writer.produce("t", 100_000)
+            assert reader.fetch("t", 0)[0] > 0
+            assert eventually(lambda: busy.call(3, 3, b"\xff" * 4)[:4] != bytes(4), 30, 0)
+            maker.call(19, 4, struct.pack(">i", 1) + string("new") + struct.pack(">ihiiib", 3, 1, 0, 0, 30000, 0))
+        assert throttled("reader", "consumer_byte_rate") == "mq quota set --client-id reader consumer_byte_rate=2000"
+        assert throttled("busy", "request_percentage") == "mq quota set --client-id busy request_percentage=0.002"
+        assert throttled("maker", "controller_mutation_rate") and not throttled("raw", "")
+
+        sh("mq quota set --default-ip connection_creation_rate=2")
+
+        def burst():
+            for client in [Client(node.port) for _ in range(5)]:
+                client.close()
+            return eventually(lambda: throttled("127.0.0.1", "connection_creation_rate"), 5, 1)
+        assert eventually(burst, 60) == "mq quota set --ip 127.0.0.1 connection_creation_rate=4"
 
 
 def test_the_guide_lists_every_cause():

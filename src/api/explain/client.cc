@@ -92,6 +92,10 @@ Finding describeDenial(const ClientTrouble& trouble) {
   if (incident.action == "Describe" && !incident.resource.starts_with("Cluster:"))
     finding.evidence.emplace_back(
         "A client asks for Describe first. A consumer then needs Read, and a producer Write.");
+  if (incident.action == "DescribeConfigs") {
+    finding.severity = Severity::warning;
+    finding.evidence.emplace_back("Some clients ask for the settings, and work without them.");
+  }
   return finding;
 }
 
@@ -156,7 +160,9 @@ Finding findingOfPresence(Call& call, const ClientEvidence& evidence, const std:
             .next = "mq help explain client"};
   Finding finding{.cause = "client-seen",
                   .severity = Severity::info,
-                  .summary = fmt::format("The client has {} now.", counted(evidence.connections, "open connection")),
+                  .summary = evidence.connections == 0
+                                 ? "The client is not connected now."
+                                 : fmt::format("The client has {}.", counted(evidence.connections, "open connection")),
                   .next = "mq help explain client"};
   if (evidence.troubles.empty()) finding.evidence.emplace_back("No request was denied or throttled.");
   if (!seesAllClients(call))

@@ -14,7 +14,7 @@ enum class Severity : uint8_t {
 };
 
 struct Finding {
-  std::string cause;  // an id that scripts may rely on, such as "consumer-hung"; mq-explain(1) lists all
+  std::string cause;  // an id that scripts may rely on, such as "consumer-hung"; mq-explain(7) lists all
   Severity severity = Severity::problem;
   std::string summary;                // one sentence
   std::vector<std::string> evidence;  // what was observed, with its figures; one fact each
@@ -28,7 +28,7 @@ struct Explanation {
 };
 
 inline constexpr Field kFindingFields[] = {
-    field("cause", text(), "The id of the cause. mq-explain(1) lists all."),
+    field("cause", text(), "The id of the cause. mq-explain(7) lists all."),
     field("severity", oneOf("problem|warning|info"), "Whether something fails, works badly, or is as it should be."),
     field("summary", text(), "The finding in one sentence."),
     field("evidence", listOf(text()), "What was observed."),

@@ -181,6 +181,8 @@ Reply postTierGc(Call& call) {
 
 // Keeps no state: each call starts the recall, or ends it once all partitions are recalled.
 Reply postRecall(Call& call) {
+  const security::Access access = security::onTopic(admin::Operation::alterConfigs, call.text("topic"));
+  if (auto allowed = call.context.authorize(call.principal, access); !allowed) co_return allowed.failure();
   const auto topic = describableTopic(call, call.text("topic"));
   if (!topic) co_return topic.failure();
   auto status = co_await ownTierStatus(call);

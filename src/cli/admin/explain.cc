@@ -120,7 +120,7 @@ std::vector<Command> explainCommands() {
        .summary = "Explain why a group lags, rebalances or is stuck",
        .positionals = {{.name = "GROUP", .help = "the id of the group"}},
        .flags = withBrokerFlags({kJson}),
-       .examples = {{"mq explain group billing || echo needs attention", "find out why billing falls behind"}},
+       .examples = {{"mq explain group billing", "find out why billing falls behind"}},
        .run = runExplain},
       {.path = "explain topic",
        .summary = "Explain a topic's replication, speed, hot keys and retention",
