@@ -53,7 +53,7 @@ curl -s -X DELETE "$api/topics/orders?dry_run=true" | jq .dry_run     #=> true
 A failure is a problem in the form of RFC 9457. *error* is Kafka's name for it, *detail* says what went wrong, and *hint* says what to try.
 
 ```
-curl -s $api/topics --json '{"name": "orders"}' | jq -r '"\\(.status) \\(.error)"'     #=> 409 TOPIC_ALREADY_EXISTS
+curl -s $api/topics --json '{"name": "orders"}' | jq -r .error     #=> TOPIC_ALREADY_EXISTS
 ```
 
 *400*, *405*, *408*, *413*, *415*
@@ -114,6 +114,7 @@ A request gets 403 if its Host header is foreign, or if its Origin header differ
 
 # LIMITS
 
+- The URL and the headers together may have 64 KiB.
 - A body may have 8 MiB (*http.api.request.max.bytes*), 32 levels and 200,000 values. It must arrive within 10 s (*http.api.request.read.timeout.ms*).
 - A broker serves 128 requests at a time, of which 64 may be streams. It answers further ones with 429.
 - A request may take 30 s, and a stream 24 hours. A stream ends when its client has read nothing for a minute.

@@ -17,7 +17,7 @@
 namespace mq::http {
 namespace {
 
-// A client that is still sending a refused body would lose the response if the connection closed at once.
+// A client that is still sending a refused request would lose the response if the connection closed at once.
 constexpr size_t kDiscardedBytesMax = 64_MiB;
 constexpr Duration kDiscardTime = 2s;
 
@@ -50,7 +50,13 @@ class Connection final : private kj::HttpService,
         cutAt_(site.shard.now() + site.options.connectionTimeout),
         server_(site.shard.timer(), site.headerTable, *this, settings()) {}
 
-  kj::Promise<void> run() { return server_.listenHttpCleanDrain(*stream_).ignoreResult().exclusiveJoin(expire()); }
+  Co<void> run() {
+    co_await server_.listenHttpCleanDrain(*stream_).ignoreResult().exclusiveJoin(expire());
+    if (!isHeadRefused_ || !site_.api) co_return;
+    stream_->shutdownWrite();
+    kj::Promise<void> discarding = discardInput();
+    co_await site_.shard.within(kDiscardTime, kj::mv(discarding));
+  }
 
  private:
   kj::HttpServerSettings settings() {
@@ -64,6 +70,12 @@ class Connection final : private kj::HttpService,
       settings.canceledUploadGracePeriod = kjDuration(kDiscardTime);
     }
     return settings;
+  }
+
+  Co<void> discardInput() {
+    char block[16_KiB];
+    for (size_t left = kDiscardedBytesMax; left > 0; left -= sizeof block)
+      if (co_await stream_->tryRead(block, sizeof block, sizeof block) < sizeof block) break;
   }
 
   Co<void> expire() {
@@ -102,6 +114,7 @@ class Connection final : private kj::HttpService,
 
   kj::Promise<void> handleClientProtocolError(kj::HttpHeaders::ProtocolError error, Response& response) override {
     response_ = &response;
+    isHeadRefused_ = true;
     if (!site_.api) return send({error.statusCode, kPlainType, fromKj(error.description) + "\n"});
     // KJ answers an unknown method with 501, but it is the client's mistake.
     const unsigned status = error.statusCode == 501 ? 400 : error.statusCode;
@@ -115,6 +128,7 @@ class Connection final : private kj::HttpService,
       response_ = unanswered;
       if (request_) return send({500, kPlainType, "the request failed; see the node's log\n"});
       // KJ has thrown while it read the head.
+      isHeadRefused_ = true;
       return send(problemAnswer(Failure(Error::invalidRequest,
                                         "The head of the request is larger than 64 KiB, or its Content-Length or "
                                         "Transfer-Encoding is not valid.")));
@@ -155,6 +169,7 @@ class Connection final : private kj::HttpService,
   const Instant retireAt_;
   Instant cutAt_;
   bool isClosing_ = false;
+  bool isHeadRefused_ = false;
   std::optional<Request> request_;  // while it is being answered
   kj::AsyncInputStream* body_ = nullptr;
   Response* response_ = nullptr;

@@ -72,8 +72,7 @@ def test_a_start_that_would_open_the_api_to_others_is_refused():
 
 def test_dev_mode_turns_the_api_on_unless_that_would_break_a_start():
     def settings(flags):
-        rows = map(json.loads, sh(f"mq serve --dev --print-config -J {flags}").splitlines())
-        values = {row["key"]: row["value"] for row in rows}
+        values = dict(re.findall(r"^(http\S+) +(\S*) +\S+$", sh(f"mq serve --dev --print-config {flags}"), re.M))
         return values["http.listen"], values["http.api.enable"]
 
     with Shell() as sh:
@@ -143,9 +142,9 @@ def check_framing(node):
     chunked = head(node, post, JSON, "Transfer-Encoding: chunked")
     assert raw(node, chunked + b'5\r\n{"nam\r\n7\r\ne":"a"}\r\n0\r\n\r\n')[0] == 200
     for request in [chunked + b"zz\r\n{}\r\n", head(node, post, JSON, "Content-Length: x"), head(node, post, "Transfer-Encoding: gzip"),
-                    head(node, "BREW /topics"), head(node, "GET /topics", "no colon")]:
+                    head(node, "BREW /topics"), head(node, "GET /topics", "no colon"), head(node, "GET /topics?contains=" + "x" * 4_000_000)]:
         status, body = raw(node, request)
-        assert status == json.loads(body)["status"] == 400, request
+        assert status == json.loads(body)["status"] == 400, request[:200]
     with connect(node) as connection:
         connection.sendall(head(node, post, JSON, "Content-Length: 12", "Expect: 100-continue"))
         assert connection.recv(100) == b"HTTP/1.1 100 Continue\r\n\r\n"
@@ -237,7 +236,7 @@ def tail(api, **headers):
 
 
 def next_record(response):
-    return next(data["payload"] for event, data in server_sent_events(response) if event == "record")
+    return next(data["value"] for event, data in server_sent_events(response) if event == "record")
 
 
 def test_streams_resume_have_a_bound_and_end_with_their_client_or_broker():
@@ -248,7 +247,7 @@ def test_streams_resume_have_a_bound_and_end_with_their_client_or_broker():
         with tail(api) as first:
             assert first.headers["Content-Type"] == "text/event-stream"
             last_id = next(line for line in first if line.startswith(b"id: "))[4:].strip().decode()
-        api.post("/topics/t/records", {"payload": "missed"})
+        api.post("/topics/t/records", {"value": "missed"})
         with tail(api, **{"Last-Event-ID": last_id}) as resumed:
             assert next_record(resumed) == "missed"
         with api.events("/topics/t/search", grep="missed") as events:
@@ -276,5 +275,5 @@ def a_quiet_stream_outlives_the_limit_of_a_connection():
         with tail(node.api) as stream:
             for _ in range(5):
                 assert next(line for line in stream if line == b": keep-alive\n")
-            node.api.post("/topics/t/records", {"payload": "late"})
+            node.api.post("/topics/t/records", {"value": "late"})
             assert next_record(stream) == "late"

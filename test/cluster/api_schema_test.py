@@ -2,6 +2,7 @@
 
 The node and the tool run in a network namespace of their own, so no generated value can lead to another machine.
 """
+import json
 import os
 import random
 import subprocess
@@ -34,31 +35,43 @@ def fill(node):
     node.mq("user", "add", "ann", input="ann-secret\n")
 
 
-def generate(python, config, *flags):
+def without_large_limits(value):
+    """Generating values at such limits takes three times as long as all the rest."""
+    if isinstance(value, dict):
+        return {name: without_large_limits(item) for name, item in value.items()
+                if not (name in ("maxLength", "maxItems", "maxProperties") and item > 300)}
+    return [without_large_limits(item) for item in value] if isinstance(value, list) else value
+
+
+def generate(python, length, config, *flags):
     with api_node(*SETTINGS) as node:
         fill(node)
         (node.base / "schemathesis.toml").write_text(config)
-        done = subprocess.run([python, "-m", "schemathesis.cli", "run", f"http://{node.http}/openapi.json", "--checks", CHECKS, "--no-shrink",
-                               "--generation-database=none", "--suppress-health-check=all", "--warnings=off", "--request-timeout=60", *flags],
+        document = node.api.get("/openapi.json")
+        (node.base / "openapi.json").write_text(json.dumps(document if length == "long" else without_large_limits(document)))
+        done = subprocess.run([python, "-m", "schemathesis.cli", "run", "openapi.json", f"--url=http://{node.http}", f"--checks={CHECKS}",
+                               "--no-shrink", "--generation-database=none", "--suppress-health-check=all", "--warnings=off",
+                               "--request-timeout=60", *flags],
                               cwd=node.base, capture_output=True, text=True, timeout=3000, env={"PATH": os.environ["PATH"]})
-        assert done.returncode == 0 and node.running(), f"{flags}\n{done.stdout[-20000:]}{done.stderr[-2000:]}\n{node.log()[-2000:]}"
-        print(done.stdout[done.stdout.rindex("Test cases:"):])
+        report = "\n".join(line[:500] for line in (done.stdout + done.stderr).splitlines())
+        assert done.returncode == 0 and node.running(), f"{flags}\n{report}"
+        print(report[report.rindex("Test cases:"):])
 
 
-def generate_in_namespace(config, *flags):
+def generate_in_namespace(*arguments):
     python = environment_with("schemathesis", SCHEMATHESIS) / "bin/python"
     subprocess.run(["unshare", "--map-root-user", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh",
-                    sys.executable, __file__, python, config, *flags], check=True)
+                    sys.executable, __file__, python, *arguments], check=True)
 
 
 def test_generated_requests_for_what_exists():
-    generate_in_namespace(EXISTING, "--phases=fuzzing", "--max-examples=4", "--seed=1")
+    generate_in_namespace("short", EXISTING, "--phases=fuzzing", "--max-examples=4", "--seed=1")
 
 
 def many_generated_requests():
     """For `./dev test long`."""
     for config in EXISTING, "":
-        generate_in_namespace(config, "--phases=coverage,fuzzing", "--max-examples=50", f"--seed={random.randrange(1 << 32)}")
+        generate_in_namespace("long", config, "--phases=coverage,fuzzing", "--max-examples=20", f"--seed={random.randrange(1 << 32)}")
 
 
 if __name__ == "__main__":

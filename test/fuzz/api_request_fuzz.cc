@@ -42,7 +42,7 @@ std::vector<Buffer> fuzzSeeds() {
            "GET /topics/t/search?header=a&header=b&key=k",
            "DELETE /topics/t?dry_run",
            "POST /topics?dry_run=true\n{\"name\": \"t\", \"partitions\": 3.0, \"retention_ms\": -1}",
-           "POST /topics/t/records\n{\"key\": \"\\u00e4\", \"payload\": null, \"headers\": [[\"a\", \"b\"]]}",
+           "POST /topics/t/records\n{\"key\": \"\\u00e4\", \"value\": null, \"headers\": [[\"a\", \"b\"]]}",
        })
     seeds.emplace_back(text.begin(), text.end());
   return seeds;
