@@ -169,7 +169,9 @@ Finding keyNotFound(const TopicScope& scope, const std::string& key, const KeySe
           .evidence = {fmt::format("{} searched.", counted(search.scannedRecords, "record was", "records were")),
                        search.isComplete ? "The key was never written, or retention or compaction has removed it."
                                          : "The search has spent its budget before it reached the log start."},
-          .next = fmt::format("mq consume {} -e -J --key {}", shellWord(scope.topic), shellWord(globOfLiteral(key)))};
+          .next = search.isComplete ? fmt::format("mq topic keys {} -o -10000", shellWord(scope.topic))
+                                    : fmt::format("mq consume {} -e -J --key {}", shellWord(scope.topic),
+                                                  shellWord(globOfLiteral(key)))};
 }
 
 Co<Finding> explainKey(Call& call, metadata::TopicRef topic, TopicScope scope, std::string key) {

@@ -26,7 +26,7 @@ class Search {
   std::string_view stopReason() const;  // empty: it goes on
   std::vector<ScanRange> nextRanges();
   Co<void> takeHits(ScanRange range, Scanned scanned);
-  Co<void> awaitQuota();
+  void forgiveThrottling();
   Json cost() const;
 
   Call& call_;
@@ -53,8 +53,9 @@ Reply Search::run() {
     const std::vector<ScanRange> ranges = nextRanges();
     std::vector<Scanned> scanned = co_await reader_.scan(ranges);
     for (size_t i = 0; i < ranges.size(); ++i) co_await takeHits(ranges[i], std::move(scanned[i]));
+    forgiveThrottling();
     if (call_.events != nullptr) co_await call_.events->send("progress", cost(), reader_.cursorAt(reader_.positions()));
-    if (reader_.throttle() > 0s) co_await awaitQuota();
+    if (reader_.throttle() > 0s) co_await shard_.after(std::min(reader_.throttle(), deadline_ - shard_.now()));
   }
   if (const std::optional<Failure> failed = reader_.overallFailure(); failed && reader_.scannedBytes() == 0)
     co_return *failed;
@@ -103,10 +104,10 @@ Co<void> Search::takeHits(ScanRange range, Scanned scanned) {
   lane.position = scanned.next;
 }
 
-Co<void> Search::awaitQuota() {
+// A search waits for its quota instead of failing.
+void Search::forgiveThrottling() {
   for (Lane& lane : reader_.lanes())
     if (lane.failure && lane.failure->error == Error::throttlingQuotaExceeded) lane.failure.reset();
-  co_await shard_.after(std::min(reader_.throttle(), deadline_ - shard_.now()));
 }
 
 Json Search::cost() const {
@@ -175,7 +176,7 @@ constexpr Field kSearchResult[] = {
 };
 constexpr Field kSearchEvents[] = {
     field("record", kRecordType, "A hit."),
-    field("progress", object(std::span(kSearchResult).first(6)), "The cost so far, at least once a second or so."),
+    field("progress", object(std::span(kSearchResult).first(6)), "The cost so far. Its id continues the search."),
 };
 
 constexpr Route kSearchRoutes[] = {
