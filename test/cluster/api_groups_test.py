@@ -98,8 +98,9 @@ def check_resets(node, began):
 
 def check_members(node):
     api = node.api
-    for name, member in (("classic", ClassicMember(node, "classic", "t").join((0, 1))), ("consumer", ConsumerMember(node, "consumer", "t").join())):
+    for name in ("classic", "consumer"):
         path = f"/groups/{name}"
+        member = ClassicMember(node, name, "t").join((0, 1)) if name == "classic" else ConsumerMember(node, name, "t").join()
         member.commit({0: 4})
         group = api.get(path)
         assert (group["state"], group["type"], group["lag"], group["unknown_partitions"]) == ("Stable", name, 16, 1), group

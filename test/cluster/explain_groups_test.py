@@ -4,8 +4,10 @@ A verdict on lag needs about ten seconds of evidence, so all incidents run side 
 """
 import contextlib
 import json
+import pathlib
 import shlex
 import subprocess
+import sys
 import threading
 import time
 
@@ -48,10 +50,8 @@ class Stage(contextlib.ExitStack):
         self.callback(thread.join)
         self.callback(self.stopped.set)
 
-    def run(self, *command, **options):
-        process = self.enter_context(subprocess.Popen(command, stdin=subprocess.DEVNULL, stderr=subprocess.DEVNULL, **options))
-        self.callback(process.kill)
-        return process
+    def run(self, *command):
+        self.callback(self.enter_context(subprocess.Popen(command, stdin=subprocess.DEVNULL, stderr=subprocess.DEVNULL)).kill)
 
 
 def findings(node, subject):
@@ -123,14 +123,8 @@ def stage_stuck(stage, kind, name):
 
 
 def stage_poll_loops(stage):
-    # librdkafka leaves without a reason. kcat does not poll while its output is blocked.
-    stage.topic("big")
-    stage.node.mq("produce", "big", input=("x" * 100_000 + "\n") * 200)
-    timeouts = ("max.poll.interval.ms=1000", "session.timeout.ms=1000", "heartbeat.interval.ms=100", "auto.offset.reset=earliest")
-    kcat = stage.run("kcat", "-b", stage.node.address, "-q", "-u", *(word for one in timeouts for word in ("-X", one)), "-G", "poll-kcat", "big",
-                     stdout=subprocess.PIPE)
-    stage.repeat(lambda: kcat.stdout.read(100_001), every=3)
-    stage.callback(kcat.kill)
+    # librdkafka leaves without a reason.
+    stage.run(sys.executable, pathlib.Path(__file__).with_name("rare_poller.py"), stage.node.address, "poll-librdkafka", stage.topic("big", 100))
 
     java = stage.member(ClassicMember, "poll-java", "big")
     for _ in range(2):
@@ -191,7 +185,7 @@ def check_lag(node, hung):
         expect(node, f"group/hung-{name}", "consumer-absent", "mq group kick")
         follow(node, expect(node, f"group/slow-{name}", "consumer-slow", "records/s were produced", "never catches up"))
         expect_healthy(node, f"group/fast-{name}", "group-keeps-up")
-    expect(node, "group/catching-up", "consumer-slow", "catches up in", severity="warning")
+    expect(node, "group/catching-up", "consumer-slow", "catches up in", "backlog:1", severity="warning")
     expect_healthy(node, "group/by-hand", "group-keeps-up")
     follow(node, expect(node, "group/never", "no-commits", "never:0", severity="warning"))
 
@@ -229,7 +223,9 @@ def test_incidents_and_their_twins():
                 stage_reader(stage, kind, f"slow-{name}", 0.1)
                 stage_reader(stage, kind, f"fast-{name}", 1)
             stage_reader(stage, Outsider, "by-hand", 1)
-            backlog = stage.member(ClassicMember, "catching-up", stage.topic("backlog", 5000)).join()
+            # It works through one partition at a time, so the other stands still although the member does not hang.
+            backlog = stage.member(ClassicMember, "catching-up", stage.topic("backlog", 5000, partitions=2)).join((0, 1)).commit({1: 0})
+            append(node, "backlog", 1, 10, int(time.time() * 1000))
             offsets = iter(range(5000))
             stage.repeat(lambda: backlog.commit({0: next(offsets)}))
             stage_hung(stage, ClassicMember, "never", None)
@@ -241,7 +237,7 @@ def test_incidents_and_their_twins():
             for name in PROTOCOLS:
                 follow(node, expect(node, f"group/stuck-{name}", "rebalance-stuck", f"stuck on member '{stuck[name].id}'", "still runs"))
                 assert stuck[name].id not in [member["id"] for member in node.api.get(f"/groups/stuck-{name}")["members"]]
-            for name in ("kcat", "consumer"):
+            for name in ("librdkafka", "consumer"):
                 follow(node, expect(node, f"group/poll-{name}", "poll-interval-exceeded", "max.poll.interval.ms of 1.0 s"))
             check_lag(node, hung)
             check_stable_offset(node)

@@ -186,13 +186,17 @@ class LagRules {
   void explainStalled() {
     LaggingList blocked, unowned;
     std::map<std::string, LaggingList> byMember;
+    // A member that works through the backlog of one partition may leave its other partitions waiting. It is slow.
+    std::set<const MemberStatus*> busy;
+    for (const Lagging& one : lagging_)
+      if (one.movedAgoMs < patienceMs_ && one.lag->ms.value_or(0) >= patienceMs_) busy.insert(one.owner);
     for (const Lagging& one : lagging_) {
       if (one.stalledMs < patienceMs_) continue;
       if (*one.lag->committed >= one.offsets.lastStable)
         blocked.push_back(&one);
       else if (one.owner == nullptr)
         unowned.push_back(&one);
-      else
+      else if (!busy.contains(one.owner))
         byMember[one.owner->id].push_back(&one);
     }
     for (const auto& entry : byMember | std::views::take(kLaggingShown)) explainHung(entry.second);
@@ -247,16 +251,20 @@ class LagRules {
         std::ranges::find_if(partitions, [&](const auto& one) { return !committing.contains(owners.at(one)); });
     const TopicPartition& shown = idle == partitions.end() ? partitions.front() : *idle;
     const MemberStatus& member = *owners.at(shown);
+    const bool isLate = idle != partitions.end() && assignedMs_ >= patienceMs_;
+    std::vector<std::string> evidence = {fmt::format("The lag of {} with records is unknown, such as that of {}.",
+                                                     counted(partitions.size(), "partition"), laggingName(shown)),
+                                         heartbeatText(member)};
+    if (isLate)
+      evidence.emplace_back("A consumer that began at the end, or that stores its offsets elsewhere, looks the same.");
     into_.push_back(
         {.cause = "no-commits",
-         .severity = idle != partitions.end() && assignedMs_ >= patienceMs_ ? Severity::warning : Severity::info,
-         .summary = fmt::format("The group has committed no offset for {} with records, so their lag is unknown.",
-                                counted(partitions.size(), "partition")),
-         .evidence = {fmt::format("Member {} has owned {} for {}.", shortNameOf(member), laggingName(shown),
-                                  spanText(assignedMs_)),
-                      heartbeatText(member),
-                      "It hangs on its first records, began at the end and has had none since, or stores its offsets "
-                      "elsewhere."},
+         .severity = isLate ? Severity::warning : Severity::info,
+         .summary = isLate ? fmt::format("Member {} has committed nothing in {}, so it may hang on its first records.",
+                                         shortNameOf(member), spanText(assignedMs_))
+                           : fmt::format("Member {} has not committed an offset for {} yet.", shortNameOf(member),
+                                         laggingName(shown)),
+         .evidence = std::move(evidence),
          .next = lagCommand(group_)});
   }
 

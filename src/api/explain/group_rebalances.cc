@@ -112,8 +112,11 @@ struct RecentDepartures {
 
 RecentDepartures recentDepartures(const GroupEvidence& group) {
   RecentDepartures recent;
-  // A consumer without work neither commits nor exceeds its interval.
-  const bool hasWork = hasUnreadRecords(group);
+  // A consumer without work neither commits nor exceeds its interval. Between two rounds of a loop, a group that has
+  // never committed has no partitions to look at, so only the repetition tells.
+  const auto likely = std::ranges::count_if(group.history.departures, isLikelyPollTimeout);
+  const bool hasWork =
+      group.view.lags().empty() ? std::cmp_greater_equal(likely, kTimeoutsForLoop) : hasUnreadRecords(group);
   for (const Departure& departure : std::views::reverse(group.history.departures)) {
     const int64_t ageMs = group.ageOf(departure.at);
     if (isSurePollTimeout(departure) || (hasWork && isLikelyPollTimeout(departure))) {
