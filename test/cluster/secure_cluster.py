@@ -42,7 +42,8 @@ class SecureCluster:
         for flags in rights:
             self.sh(f"mq acl add --allow-principal {name} {flags}")
         # Each broker applies the user and its ACLs by itself, and clients do not repeat what a broker has refused.
-        assert eventually(lambda: len({self.sh(f"mq acl export -b {node.address}") for node in self.nodes.values()}) == 1, 30)
+        exports = [f"mq acl export --profile secure -b {node.address}" for node in self.nodes.values()]
+        assert eventually(lambda: len(set(map(self.sh, exports))) == 1, 30)
 
     def login_flags(self, name, mechanism="SCRAM-SHA-256"):
         """For kcat and mq."""

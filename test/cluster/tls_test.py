@@ -1,10 +1,12 @@
 """TLS on the ports of a node: real clients, refused certificates, renewal, bad input and incomplete settings."""
 import contextlib
+import itertools
 import json
 import os
 import re
 import socket
 import ssl
+import statistics
 import struct
 import time
 import urllib.request
@@ -238,8 +240,9 @@ def test_an_idle_connection_costs_less_than_30_kb():
                 assert raw.receive()
             return site.node.rss_kb()
 
-        before = open_some(200)
-        each = (open_some(500) - before) * 1024 / 500
+        # The median, because the node's background work may grow the heap during any one step.
+        sizes = [open_some(100) for _ in range(6)]
+        each = statistics.median(after - before for before, after in itertools.pairwise(sizes)) * 1024 / 100
         print(f"{each:.0f} bytes for each idle connection")
         assert each < 30_000
 
