@@ -1,5 +1,6 @@
 """The API's routes for topics, partitions and settings, asked at brokers that do not lead and compared with the CLI."""
 from api import Api, api_cluster, assert_no_api_fault, quoted, with_api
+from certificates import self_signed
 from logins import ADMIN, SaslNode
 from records import batch
 from tiered import rows, send, settings
@@ -137,7 +138,6 @@ def check_settings(cluster):
     assert (row["value"], row["read_only"], row["source"]) == ("3", True, "static broker") and row["layers"][0]["where"], row
     changed = api.items("/brokers/3/settings", changed=True)
     assert changed and all(row["source"] != "default" for row in changed)
-    assert setting(api, "/brokers/3", "ssl.key.password")["secret"] and "hunter2" not in str(changed)
     api.patch("/brokers/3/settings", {"settings": {"node.id": "4"}}, status=400)
     api.get("/brokers/9/settings", status=404)
     api.patch("/brokers/9/settings", change, status=404)
@@ -167,13 +167,23 @@ def check_growth_and_deletion(cluster):
 
 
 def test_topics_at_any_broker():
-    with api_cluster(*SMALL, *STEADY, *settings(ssl_key_password="hunter2")) as cluster:
+    with api_cluster(*SMALL, *STEADY) as cluster:
         check_creation(cluster)
         check_offsets(cluster)
         check_trimming(cluster)
         check_lists(cluster)
         check_settings(cluster)
         check_growth_and_deletion(cluster)
+
+
+def test_a_secret_is_never_shown():
+    node = SaslNode({"listener.security.protocol.map": "CLIENT:SASL_SSL", "ssl.key.password": "hunter2"}, start=False)
+    node.settings["ssl.keystore.location"] = self_signed(node.base)
+    with with_api(1, node).start():
+        admin = Api(node, *ADMIN)
+        row = setting(admin, "/brokers/1", "ssl.key.password")
+        assert (row["secret"], row["value"], row["source"], row["layers"][0]["value"]) == (True, None, "static broker", None), row
+        assert "hunter2" not in str(admin.items("/brokers/1/settings"))
 
 
 def test_rights_and_the_mutation_quota():
