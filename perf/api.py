@@ -25,13 +25,15 @@ from wire import eventually  # noqa: E402
 
 SUBJECTS = {"topic": "t0", "partition": "0", "group": "g0", "broker": "1"}
 NOT_TIMED = ("/search", "/verify", "/objects", "/plan", "/openapi.json")  # they scan data or plan, or need a tiered topic
+# The overview of the console, and its two largest lists as well.
 CONSOLE = ("/cluster", "/health", "/brokers", "/cluster/samples", "/cluster/disk-forecast", "/topics", "/groups")
-CONSOLE_EVERY, SCRAPE_EVERY = 2.0, 5.0
+CONSOLE_EVERY, SCRAPE_EVERY = 3.0, 5.0
 
 
 def measure_idle(seconds: float) -> None:
     with api_node() as node:
         node.api.get("/cluster")
+        time.sleep(2)  # the work of the start is not idle work
         before = cpu_seconds([node.process.pid])
         time.sleep(seconds)
         share = (cpu_seconds([node.process.pid]) - before) / seconds

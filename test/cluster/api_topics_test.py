@@ -163,7 +163,8 @@ def check_growth_and_deletion(cluster):
     for dry_run in (True, False):
         api.delete("/topics/orders", status=404, dry_run=dry_run)
     assert api.post("/topics", {"name": "orders", "partitions": 3})["id"] != old["id"]
-    assert [row["end"] for row in complete(api, "/topics/orders/partitions")["items"]] == [0, 0, 0]
+    # The new topic takes records at once, also where another broker leads.
+    assert [api.post("/topics/orders/records", {"value": "v", "partition": index})["offset"] for index in range(3)] == [0, 0, 0]
 
 
 def test_topics_at_any_broker():
