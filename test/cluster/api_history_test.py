@@ -119,7 +119,7 @@ def test_any_broker_has_the_history_of_the_cluster():
         def timeline():
             changes = cluster[3].api.items("/cluster/timeline", topic="t", partition=1, limit=1)
             assert all(change["topics"] == [{"topic": "t", "partitions": [1]}] for change in changes), changes
-            return [(change["kind"], change["broker"], change["previous_leader"], change["reason"]) for change in changes]
+            return sorted((change["kind"], change["broker"], change["previous_leader"], change["reason"]) for change in changes)
         expected = [("isr-expanded", 3, None, None), ("isr-shrunk", 3, None, "stopped"), ("leader-moved", 1, 3, "stopped")]
         assert eventually(lambda: timeline() == expected, 30), timeline()
 

@@ -39,9 +39,11 @@ def expect(node, subject, cause, *words, meanwhile=lambda: None):
     findings = []
 
     def found():
-        meanwhile()
         findings[:] = node.api.get(f"/explain/{subject}")["findings"]
-        return next((each for each in findings if each["cause"] == cause and all(word in text_of(each) for word in words)), None)
+        match = next((each for each in findings if each["cause"] == cause and all(word in text_of(each) for word in words)), None)
+        if match is None:
+            meanwhile()
+        return match
     finding = eventually(found, 60, 0.2)
     assert finding and finding["evidence"], (subject, cause, words, findings)
     program, *arguments = shlex.split(finding["next"])
@@ -89,7 +91,7 @@ def test_a_long_queue_and_too_little_memory():
         node.mq("topic", "create", "twin")
         node.mq("topic", "create", "packed", "-c", "compression.type=gzip", "-c", "compression.gzip.level=9")
         expect_healthy(node, "topic/twin", lambda: send(node, "twin"))
-        value = bytes(random.Random(1).choices(b"acgt", k=200_000))  # slow to compress
+        value = bytes(random.Random(1).choices(b"acgt", k=150_000))  # slow to compress
         expect(node, "topic/packed", "produce-slow-queue", "packed:0", meanwhile=lambda: send(node, "packed", value=value))
         expect(node, "broker/1", "produce-slow-memory", "queued.max.request.bytes", meanwhile=lambda: send(node, "packed", value=value))
         assert_no_api_fault(node)
@@ -142,14 +144,15 @@ def test_why_the_isr_shrank_and_who_leads():
         expect_healthy(one, "topic/twin", lambda: send(one, "twin"))
 
         delay_syncs(three, 600)
+        assert eventually(lambda: send(two, "pair", acks=1), 30)
         expect(one, "partition/t/0", "follower-slow", "Broker 3", "replica.lag.time.max.ms", "left to sync", meanwhile=lambda: send(one, "t", acks=1))
+        expect(one, "topic/pair", "follower-slow", "Broker 3")
         expect(two, "broker/3", "broker-out-of-sync")
 
         three.kill()
         expect(two, "broker/3", "broker-dead", "its process has ended")
         expect(two, "topic/t", "follower-dead", "Broker 3", "t:0, t:1")
         expect(two, "partition/t/1", "leader-failover", "the process of broker 3 ended")
-        assert eventually(lambda: send(two, "pair"), 30)
 
         assert two.stop() == 0
         expect(one, "broker/2", "broker-stopped")

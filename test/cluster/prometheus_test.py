@@ -88,8 +88,9 @@ def test_prometheus_scrapes_a_cluster():
         cluster.create("t", partitions=3)
         cluster.wait_in_sync("t")
         prometheus.expect("sum(up) == 3")
-        cluster.mq("produce", "t", input="first\n")
+        assert eventually(lambda: send(cluster.leader("t", 0), "t"), 30)
         cluster.mq("consume", "t", "-e", "-g", "readers")
+        assert eventually(lambda: send(cluster.leader("t", 0), "t"), 30)
         for expression in dashboard_queries():
             def has_values(expression=expression):
                 if prometheus.values(expression):
