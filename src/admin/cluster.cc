@@ -32,6 +32,8 @@ Co<Result<void>> checkVoterChange(Context& context, controller::ChangeVoterReque
                       request.directory);
   if (!isVoter && !request.isVoter)
     co_return failure(Error::voterNotFound, "node {} with directory {} is not a voter", request.id, request.directory);
+  if (isVoter && quorum->voters.size() == 1)
+    co_return failure(Error::invalidRequest, "the last voter cannot be removed");
   co_return Result<void>();
 }
 

@@ -1,5 +1,7 @@
 #include "api/json.h"
 
+#include <set>
+
 #include "base/escape.h"
 
 namespace mq::api {
@@ -18,11 +20,17 @@ class LimitCheck final : public nlohmann::json_sax<Json> {
   bool number_float(number_float_t, const string_t&) override { return count(); }
   bool string(string_t&) override { return count(); }
   bool binary(binary_t&) override { return count(); }
-  bool key(string_t&) override { return true; }
   bool start_object(size_t) override { return enter(); }
   bool start_array(size_t) override { return enter(); }
   bool end_object() override { return leave(); }
   bool end_array() override { return leave(); }
+
+  // The members of the outermost object are arguments. The library would silently keep the last of two.
+  bool key(string_t& name) override {
+    if (depth_ > 1 || outerKeys_.insert(name).second) return true;
+    problem_ = fmt::format("The field {} is given twice.", quoteShort(name));
+    return false;
+  }
 
   bool parse_error(size_t position, const std::string&, const Json::exception& error) override {
     // The library's text ends with the last token, which may be long or secret.
@@ -52,12 +60,16 @@ class LimitCheck final : public nlohmann::json_sax<Json> {
   const JsonLimits limits_;
   int depth_ = 0;
   size_t values_ = 0;
+  std::set<std::string> outerKeys_;
   std::string problem_;
 };
 
 }  // namespace
 
 Result<Json> parseJson(std::string_view text, JsonLimits limits) {
+  // The library takes a NUL for the end of the text, and would ignore what follows.
+  if (const size_t nul = text.find('\0'); nul != std::string_view::npos)
+    return failure(Error::invalidRequest, "The JSON is not valid at byte {}: it contains a NUL.", nul + 1);
   LimitCheck check(limits);
   if (!Json::sax_parse(text, static_cast<nlohmann::json_sax<Json>*>(&check)))
     return Failure(Error::invalidRequest, check.problem());

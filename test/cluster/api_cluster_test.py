@@ -213,6 +213,7 @@ def check_voters(api):
     for dry_run in (True, False):
         api.post("/cluster/quorum/voters", {"node": 1}, status=409, dry_run=dry_run)
         api.delete("/cluster/quorum/voters/3", status=404, dry_run=dry_run)
+        assert "last voter" in api.delete("/cluster/quorum/voters/1", status=400, dry_run=dry_run)["detail"]
     assert api.post("/cluster/quorum/voters", {"node": 3}, dry_run=True)["voters"] == 2 and roles()[3] == "observer"
     # An observer that has not caught up is refused.
     wait_for(lambda: api.request("POST", "/cluster/quorum/voters", {"node": 3}).status in (200, 409), roles)

@@ -133,6 +133,8 @@ def check_that_a_wrong_dry_run_changes_nothing(api):
         problem(api.request("POST", f"/topics?{query}", {"name": "a"}), 400)
     problem(api.request("DELETE", "/topics/t", {"dry_run": True}), 400, "takes no body")
     problem(api.request("POST", "/topics", {"name": "a", "dry_run": False}, dry_run=True), 400, "twice")
+    problem(api.request("POST", "/topics", b'{"name": "a", "dry_run": true, "dry_run": false}'), 400, "twice")
+    problem(api.request("POST", "/topics", b'{"name": "a"}\0, "dry_run": true}'), 400, "NUL")
     assert api.delete("/topics/t?dry_run")["dry_run"] and api.post("/topics", {"name": "a", "dry_run": True}, status=200)["dry_run"]
     assert [topic["name"] for topic in api.items("/topics")] == ["t"]
 
