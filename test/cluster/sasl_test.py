@@ -220,7 +220,7 @@ def test_mq_user():
         assert outcome(node, lambda client: client.plain("bob", old)) == ACCEPTED
         assert outcome(node, lambda client: client.scram("bob", old)) == REFUSED
 
-        (node.base / "password").write_bytes(b" new one \r\n")
+        (node.base / "password").write_bytes(b" new one \r\n\r\n")
         node.mq("user", "passwd", "bob", "--password-file", str(node.base / "password"), "--mechanism", "SCRAM-SHA-256")
         assert users() == [("bob", "SCRAM-SHA-256", 4096), ("bob", "SCRAM-SHA-512", 5000)]
         assert outcome(node, lambda client: client.plain("bob", old)) == REFUSED

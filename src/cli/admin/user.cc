@@ -83,7 +83,7 @@ std::string newPassword(const Arguments& arguments, const std::string& user) {
   const std::string path = arguments.text("password-file", "-");
   std::string password =
       path == "-" && isatty(STDIN_FILENO) ? promptForPassword(user) : readTextFile(path, kPasswordBytesMax);
-  if (password.ends_with('\n')) password.pop_back();
+  while (password.ends_with('\n')) password.pop_back();
   if (password.empty()) {
     fail(exitUsage, "the password is empty; pipe it to stdin, or use --password-file or --generate");
   }
