@@ -21,8 +21,19 @@ def concerns(api, subject):
     return {finding["cause"]: finding for finding in answer["findings"] if finding["severity"] != "info"}
 
 
-def next_command(printed):
-    return re.search(r"^  next +(.*)", printed, re.M)[1]
+def printed(sh, words, code):
+    """What mq explain prints once all brokers answer."""
+    def attempt():
+        process = sh.start(f"mq explain {words}")
+        text = process.communicate(timeout=90)[0]
+        return "evidence-missing" not in text and (process.returncode, text)
+    answer = eventually(attempt, 60)
+    assert answer and answer[0] == code, answer
+    return answer[1]
+
+
+def next_command(text):
+    return re.search(r"^  next +(.*)", text, re.M)[1]
 
 
 def kcat_produces(sh, node, user, client_id):
@@ -44,7 +55,7 @@ def test_a_denial_is_explained_at_any_broker_and_after_a_restart():
         assert kcat_produces(sh, cluster[1], "twin", "twin-1") and not kcat_produces(sh, cluster[1], "app", "app-1")
 
         assert concerns(cluster[1].api, "client/twin-1") == concerns(cluster[1].api, "client/User:twin") == {}
-        assert sh(f"mq explain client twin-1 {at}").startswith("client twin-1: nothing is wrong\n")
+        assert printed(sh, f"client twin-1 {at}", 0).startswith("client twin-1: nothing is wrong\n")
         for name in "app-1", "User:app", "app", "127.0.0.1":
             finding = concerns(cluster[2].api, f"client/{name}")["access-denied"]
             assert finding["summary"] == "User:app was denied Write on Topic:orders." and finding["severity"] == "problem", finding
@@ -56,7 +67,7 @@ def test_a_denial_is_explained_at_any_broker_and_after_a_restart():
         assert "Deny User:app" in sh(f"{own['next']} {at}", 4)
         for name in "app-1", "User:app", "never-seen":
             assert eventually(lambda: api_of(cluster[1], "twin").request("GET", f"/explain/client/{name}").status == 403, 60)
-        assert "access-denied" in sh(f"mq explain client app-1 {shlex.join(login_of(cluster[2], 'app'))}", 10)
+        assert "access-denied" in printed(sh, f"client app-1 {shlex.join(login_of(cluster[2], 'app'))}", 10)
 
         # The broker with the evidence is away, so the answer must not be that nothing is wrong.
         cluster[3].stop()
@@ -65,9 +76,9 @@ def test_a_denial_is_explained_at_any_broker_and_after_a_restart():
         cluster[3].start()
         assert "access-denied" in concerns(cluster[1].api, "client/app-1")
 
-        sh(next_command(sh(f"mq explain client app-1 {at}", 10)))
+        sh(next_command(printed(sh, f"client app-1 {at}", 10)))
         assert eventually(lambda: concerns(cluster[1].api, "client/app-1") == {}, 30)
-        assert "access-restored" in cluster[3].api.causes("client/app-1")
+        assert eventually(lambda: "access-restored" in cluster[3].api.causes("client/app-1"), 30)
         assert kcat_produces(sh, cluster[3], "app", "app-1")
 
 
