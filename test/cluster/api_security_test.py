@@ -186,7 +186,7 @@ def test_no_route_serves_a_user_without_rights():
             mq acl add --allow-principal classified-user --operation Describe --topic classified-topic
             mq acl add --allow-principal viewer --operation Describe --topic '*' --group '*' --transactional-id '*' --cluster
             mq quota set --user classified-user consumer_byte_rate=1M""")
-        producer = Producer(node, "classified-txn").init()
+        producer = Producer(node, "classified-txn", 600_000).init()
         assert producer.add("classified-topic", [1]) == 0 and producer.write("classified-topic", 1, [b"classified-value"]) == 0
         node.mq("topic", "delete", "classified-topic", "--yes", *login_of(node, "classified-user"), check=False)
 
