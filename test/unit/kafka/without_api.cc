@@ -1,0 +1,18 @@
+// These tests link a broker without api/ and http/, which the process tests and the simulation cover.
+#include "api/explain/question.h"
+#include "broker/module.h"
+
+namespace mq::broker {
+
+std::unique_ptr<Module> makeApiModule(NodeParts& node) { return std::make_unique<Module>(node); }
+std::unique_ptr<Module> makeHttpModule(NodeParts& node) { return std::make_unique<Module>(node); }
+
+}  // namespace mq::broker
+
+namespace mq::api {
+
+Co<Result<std::string>> answerQuestion(Service&, security::Principal, wire::ExplainRequest) {
+  co_return Error::unsupportedVersion;
+}
+
+}  // namespace mq::api
