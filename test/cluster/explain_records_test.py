@@ -5,7 +5,7 @@ import time
 from api import Api, api_cluster, api_node, assert_no_api_fault, with_api
 from api_records_test import SMALL, STEADY, WITHIN, create, post_all
 from logins import ADMIN, SaslNode
-from tiered import DirectoryStore, fill, settings
+from tiered import DirectoryStore, fill, settings, wait_tiered
 from transactional import Producer
 from wire import eventually
 
@@ -150,7 +150,7 @@ def check_tiered_retention(node, store):
     create(node.api, "tiered", remote_storage_enable="true", internal_segment_bytes=4096, local_retention_bytes=1,
            local_retention_ms=-1, retention_ms=-1, retention_bytes=10**6, compression_type="producer")
     fill(node, "tiered", 0, 100)
-    assert eventually(lambda: segments(node, "tiered")["items"][0]["place"] == "remote", WITHIN)
+    wait_tiered(node, "tiered")
     assert "offsets 0 to" in expect(node, "topic/tiered", "retention-size")["summary"]
     assert "local.retention.bytes" in expect(node, "topic/tiered", "retention-local")["summary"]
     assert "retention-awaits-upload" not in retention_causes(node, "topic/tiered")
