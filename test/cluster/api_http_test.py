@@ -91,7 +91,7 @@ def test_dev_mode_turns_the_api_on_unless_that_would_break_a_start():
                       echo $console $(curl -sS ${console%console/}session | jq -r .listener.address)
                     done"""
         served = dict(line.split() for line in sh(f"unshare --map-root-user --net bash -c {shlex.quote(script)}").splitlines())
-        assert "http://127.0.0.1:9644/console/" in served and sorted(served.values()) == ["127.0.0.1:9092", "127.0.0.1:9192"], served
+        assert "http://127.0.0.1:9644/console/" in served and sorted(served.values()) == [":9092", ":9192"], served
 
 
 def check_routing(api):
