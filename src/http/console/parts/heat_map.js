@@ -68,7 +68,7 @@ const searchLink = (topic, { key, key_bytes, partition }) =>
 
 /** @param {{topic: string, partition?: number}} props */
 function Keys({ topic, partition }) {
-  const query = useQuery("GET /topics/{topic}/keys", { topic, partition }, { everyMs: 15000 });
+  const query = useQuery("GET /topics/{topic}/keys", { topic, partition, limit: 6 }, { everyMs: 15000 });
   const columns = [
     column("Key", (use) => html`<a href=${searchLink(topic, use)}><${Brief} value=${use.key} /></a>`, "wide"),
     figure("Partition", "partition"),
@@ -81,7 +81,7 @@ function Keys({ topic, partition }) {
   const details = partition !== undefined && html`<a class="more" href=${link(["topics", topic, "partitions", partition])}>Open the partition</a>`;
   return html`<${Card} title="Top keys of ${name}" note=${note} actions=${details}>
     <${Loaded} query=${query}>${({ items }) => html`<${Table} columns=${columns} rows=${items} empty="No recent record has a key" />`}<//>
-    <${Command} text=${mq("topic keys", [name], { "-o": "-10000" })} />
+    <${Command} text=${mq("topic keys", [topic], { "-o": "-10000" })} />
   <//>`;
 }
 
@@ -89,7 +89,7 @@ function Keys({ topic, partition }) {
 export function HeatMap({ topic }) {
   const { query } = usePlace();
   const measure = Object.hasOwn(MEASURES, query.measure) ? query.measure : "in";
-  const map = useQuery("GET /cluster/heat-map", { topic, window_ms: useWindow(SAMPLE_WINDOWS), limit: 24 }, { everyMs: SAMPLE_MS, keepsRows: true });
+  const map = useQuery("GET /cluster/heat-map", { topic, window_ms: useWindow(SAMPLE_WINDOWS), limit: 20 }, { everyMs: SAMPLE_MS, keepsRows: true });
   const rows = map.data?.items.toSorted((a, b) => sum(b[MEASURES[measure].field]) - sum(a[MEASURES[measure].field])) ?? [];
   const chosen = query.partition ?? (rows.length ? nameOf(rows[0]) : topic);
   const [keyTopic, partition] = chosen?.split(":") ?? [];

@@ -7,7 +7,7 @@ import { link } from "../lib/router.js";
 import { Muted, Time } from "../ui/basics.js";
 import { Card, Legend } from "../ui/layout.js";
 import { Empty, Loaded } from "../ui/states.js";
-import { column, List } from "../ui/table.js";
+import { column, figure, List } from "../ui/table.js";
 import { Timeline, TIMELINE_WINDOWS } from "../ui/timeline.js";
 import { useWindow, WindowSwitch } from "../ui/window.js";
 import { EventKind } from "./events.js";
@@ -70,6 +70,7 @@ const COLUMNS = [
   column("Time", ({ time_ms }) => html`<${Time} ms=${time_ms} />`),
   column("Change", ({ kind }) => html`<${EventKind} kind=${kind} />`),
   column("Why", ({ summary }) => summary, "wide"),
+  figure("Partitions", "partition_count"),
 ];
 
 /**
@@ -91,6 +92,6 @@ export function IsrTimeline({ topic, partition, rows }) {
   };
   const legend = topic ? { Leader: "leader", "In sync": "in-sync", "Out of sync": "bad" } : { "All replicas in sync": "in-sync", "Some out of sync": "bad" };
   return html`<${Card} title="Leaders and ISRs" actions=${html`<${Legend} entries=${legend} /><${WindowSwitch} choices=${TIMELINE_WINDOWS} />`}>
-    <${Loaded} query=${query}>${draw}<//>
+    <${Loaded} quiet query=${query}>${draw}<//>
   <//>`;
 }

@@ -2,7 +2,7 @@
 import { bytes, count, counted, sum } from "../lib/format.js";
 import { classes, html } from "../lib/html.js";
 import { usePages } from "../lib/query.js";
-import { Badge, Muted, Time } from "../ui/basics.js";
+import { Badge, Time } from "../ui/basics.js";
 import { Card, Legend } from "../ui/layout.js";
 import { Loaded } from "../ui/states.js";
 import { column, figure, Pager, Table } from "../ui/table.js";
@@ -11,7 +11,7 @@ import { column, figure, Pager, Table } from "../ui/table.js";
 
 const PAGE_SEGMENTS = 300;
 const PLACES = { local: "Local", both: "Local and remote", remote: "Remote" };
-const LEGEND = { Local: "local", "Local and remote": "both", Remote: "remote", "Deleted next": "local doomed", Damaged: "bad" };
+const LEGEND = { Local: "local", "Local and remote": "both", Remote: "remote", "Deleted next": "records-next", Damaged: "bad" };
 
 /** @param {Fields} segment */
 const offsetsOf = ({ start_offset, end_offset }) => (end_offset > start_offset ? `${count(start_offset)} to ${count(end_offset - 1)}` : "no records");
@@ -29,7 +29,7 @@ const marksOf = ({ active, compacted, damaged, deleted_next }) =>
 function Blocks({ segments }) {
   const total = sum(segments.map((segment) => segment.bytes)) || 1;
   const block = (segment) =>
-    html`<i class=${classes(segment.damaged ? "bad" : segment.place, segment.deleted_next && "doomed")} style=${{ flexGrow: (100 * segment.bytes) / total }}
+    html`<i class=${classes(segment.damaged ? "bad" : segment.place, segment.deleted_next && `${segment.deleted_next}-next`)} style=${{ flexGrow: (100 * segment.bytes) / total }}
       title=${[offsetsOf(segment), bytes(segment.bytes), PLACES[segment.place], ...marksOf(segment).map(([word]) => word)].join(", ")} />`;
   return html`<div class="segments">
     <div class="blocks" role="img" aria-label=${counted(segments.length, "segment")}>${segments.map(block)}</div>
@@ -46,9 +46,6 @@ const COLUMNS = [
   column("Expires", ({ expires_ms }) => html`<${Time} ms=${expires_ms} />`, "number"),
 ];
 
-/** @param {{label: string, deletion: Fields | null}} props */
-const Deletion = ({ label, deletion }) => deletion && html`<p><${Muted}>${label}:<//> ${deletion.summary}</p>`;
-
 /** @param {{topic: string, partition: number}} props */
 export function Segments({ topic, partition }) {
   const pages = usePages("GET /topics/{topic}/partitions/{partition}/segments", { topic, partition }, PAGE_SEGMENTS);
@@ -57,7 +54,7 @@ export function Segments({ topic, partition }) {
     <${Loaded} query=${pages}>
       ${({ items, retention, local_retention }) => html`
         <${Blocks} segments=${items} />
-        <${Deletion} label="Retention" deletion=${retention} /><${Deletion} label="Local retention" deletion=${local_retention} />
+        <p>${retention.summary}<br />${local_retention?.summary}</p>
         <details><summary>Show the segments as a table</summary><${Table} columns=${COLUMNS} rows=${items} /></details>
       `}
     <//>

@@ -49,7 +49,7 @@ function Pages({ fields, start }) {
     return html`
       <div class="progress">
         <${Muted}>${counted(records.length, "record")}, the ${start ? "oldest" : "newest"} first<//>
-        <div class="actions"><${Button} icon=${ChevronLeft} ...${back}>${back.label}<//><${Button} icon=${ChevronRight} ...${forward}>${forward.label}<//></div>
+        <div class="actions"><${Button} icon=${ChevronLeft} ...${back}>${back.label}<//><${Button} class="button forward" icon=${ChevronRight} ...${forward}>${forward.label}<//></div>
       </div>
       <${Rows} records=${start ? records : records.toReversed()} errors=${errors} />
       ${!records.length && html`<${Empty} title=${previous ? "No records from here on" : "No records"} />`}

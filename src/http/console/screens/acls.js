@@ -102,7 +102,7 @@ function Decisions({ form }) {
   return html`<${Command} text=${mq("acl check", [], { "--as": form.principal, "--host": form.host, ...requestOptions(form) })} />
     <${Loaded} query=${query}>
       ${({ decisions, principal, acls_only }) => html`
-        <ul class="findings">${decisions.map((decision) => html`<${Finding} finding=${findingOf(decision, principal)} />`)}</ul>
+        <ul class="findings">${decisions.map((decision) => html`<${Finding} isOpen finding=${findingOf(decision, principal)} />`)}</ul>
         ${acls_only && html`<p class="partial">Only the ACLs count here. You may not see super.users and allow.everyone.if.no.acl.found.</p>`}
       `}
     <//>`;

@@ -54,8 +54,8 @@ function Lag({ group }) {
       <${Stat} label="Consumed">${rate(group.consume_rate)}<//>
       <${Stat} label="Catches up in">${catchUp}<//>
     <//>
-    <${Findings} route="GET /explain/group/{group}" fields=${fields} command=${mq("explain group", [group.group])} />
     <${Curves} ...${fields} />
+    <${Findings} route="GET /explain/group/{group}" fields=${fields} command=${mq("explain group", [group.group])} />
     <${Card} title="Partitions"><${List} route="GET /groups/{group}/lag" fields=${fields} columns=${PARTITION_COLUMNS} empty="No offset is committed" /><//>
   `;
 }
@@ -64,7 +64,7 @@ function Lag({ group }) {
 function Members({ group }) {
   const columns = [
     column("Client", ({ client_id, instance, id }) => html`<${Name} to=${["clients", client_id]} /><div class="muted">${instance ?? id}</div>`, "wide"),
-    column("Address", ({ host }) => host),
+    column("Address", ({ host }) => host.replace(/^\//, "")),
     column("Assigned", ({ assigned }) => assigned.map(({ topic, partitions }) => html`<div>${topic}: <${Muted}>${partitions.join(", ")}<//></div>`), "wide"),
     column("Last heartbeat", ({ heartbeat_ms, awaited }) => html`<${Time} ms=${heartbeat_ms} /> ${awaited && html`<${Badge} tone="warn">${awaited} awaited<//>`}`),
     tools(({ id }) => html`<${DialogButton} kind="quiet" icon=${UserRoundX} label="Remove the member" dialog=${html`<${RemoveMember} group=${group.group} member=${id} />`} />`),

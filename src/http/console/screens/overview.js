@@ -1,6 +1,6 @@
 // The first screen: health, traffic, disks and recent events.
 import { mq } from "../lib/command.js";
-import { byteRate, count, counted, duration, rate, UNKNOWN } from "../lib/format.js";
+import { byteRate, compact, count, counted, duration, UNKNOWN } from "../lib/format.js";
 import { html } from "../lib/html.js";
 import { useQuery } from "../lib/query.js";
 import { link } from "../lib/router.js";
@@ -25,12 +25,12 @@ const partitionLinks = (partitions) =>
 function Problems({ health }) {
   const { brokers_down, offline, under_replicated, conditions } = health;
   const lines = [
-    ...brokers_down.map((id) => html`<b>Broker ${id} is down.</b> <a href=${link(["brokers", id])}>See why</a>`),
-    offline > 0 && html`${counted(offline, "partition")} without a leader: ${partitionLinks(health.offline_partitions)}`,
-    under_replicated > 0 && html`${counted(under_replicated, "partition")} with a replica out of sync: ${partitionLinks(health.under_replicated_partitions)}`,
-    ...conditions.map(({ summary, items }) => html`${summary} <span class="muted">${items.slice(0, 4).join(", ")}</span>`),
+    ...brokers_down.map((id) => html`<b>Broker ${id} is down.</b><a href=${link(["brokers", id])}>See why</a>`),
+    offline > 0 && html`${counted(offline, "partition")} without a leader:${partitionLinks(health.offline_partitions)}`,
+    under_replicated > 0 && html`${counted(under_replicated, "partition")} with a replica out of sync:${partitionLinks(health.under_replicated_partitions)}`,
+    ...conditions.map(({ summary, items, total }) => html`${summary}<span class="muted">${items.slice(0, 2).join("; ")}${total > 2 && ` and ${total - 2} more`}</span>`),
   ].filter(Boolean);
-  return lines.length > 0 && html`<${Notice} tone=${health.healthy ? "warn" : "bad"}>${lines.map((line) => html`<p class="row">${line}</p>`)}<//>`;
+  return lines.length > 0 && html`<${Notice} tone=${health.healthy ? "warn" : "bad"}>${lines.map((line) => html`<p>${line}</p>`)}<//>`;
 }
 
 /** @param {{cluster?: Fields, now?: Fields, disks?: Fields[]}} props Each is missing while it loads, or if the user may not see it. */
@@ -41,8 +41,8 @@ function Figures({ cluster, now, disks }) {
       ${cluster ? `${cluster.brokers} of ${cluster.brokers + cluster.brokers_down}` : UNKNOWN}
     <//>
     <${Stat} label="Topics" note=${cluster && counted(cluster.partitions, "partition")}>${count(cluster?.topics)}<//>
-    <${Stat} label="Produced" note=${now && `${rate(now.records_in_per_second).replace("/", " records/")}`}>${byteRate(now?.bytes_in_per_second)}<//>
-    <${Stat} label="Consumed" note=${now && `${rate(now.fetches_per_second).replace("/", " fetches/")}`}>${byteRate(now?.bytes_out_per_second)}<//>
+    <${Stat} label="Produced" note=${now && `${compact(now.records_in_per_second)} records/s`}>${byteRate(now?.bytes_in_per_second)}<//>
+    <${Stat} label="Consumed" note=${now && `${compact(now.fetches_per_second)} fetches/s`}>${byteRate(now?.bytes_out_per_second)}<//>
     <${Stat} label="Produce p99" note=${now?.produce_p50_ms != null && `p50 ${duration(now.produce_p50_ms)}`}>${duration(now?.produce_p99_ms)}<//>
     <${Stat} label="Disk left" tone=${soonest && urgency(soonest.days_left)} note=${soonest?.days_left != null && `on broker ${soonest.broker}`}>
       ${soonest ? timeLeft(soonest.days_left) : UNKNOWN}

@@ -75,7 +75,7 @@ function TopicPage({ name, tab }) {
     badges=${topic && html`<${TopicHealth} topic=${topic} /><${TopicBadges} topic=${topic} />`}
     actions=${topic && !topic.internal && html`<${Actions} topic=${topic} />`}>
     <${Tabs} base=${["topics", name]} tabs=${TABS} current=${tab} />
-    <${Loaded} query=${{ ...query, data: topic && { topic } }}>${() => html`<${view} topic=${topic} />`}<//>
+    <${Loaded} quiet query=${query}>${() => html`<${view} topic=${topic} />`}<//>
   <//>`;
 }
 

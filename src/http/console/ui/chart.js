@@ -1,6 +1,7 @@
 // Curves over time, drawn by uPlot.
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import uPlot from "uplot";
+import { seconds } from "../lib/format.js";
 import { html } from "../lib/html.js";
 import { useStore } from "../lib/store.js";
 import { color, theme } from "../lib/theme.js";
@@ -11,6 +12,7 @@ import { clock, ticks, zone, zoneName } from "../lib/time.js";
 
 const HEIGHT = 168;
 const FONT = '11px "Inter Console", sans-serif';
+const SECOND_STEPS = [0.1, 0.5, 1, 2, 5, 10, 30, 60, 120, 300, 600, 1800, 3600, 7200, 21600, 86400, 604800, 8640000, 864e6];
 
 /** The width of an element, which follows the window. */
 export function useWidth() {
@@ -50,7 +52,7 @@ function optionsOf(series, format, width, onCursor) {
         splits: (plot) => timeTicks(plot).map(({ ms }) => ms),
         values: (plot) => timeTicks(plot).map(({ text }) => text),
       },
-      { ...axis, size: 72, space: 32, grid: { stroke: color("line"), width: 1 }, values: (_, values) => values.map(format) },
+      { ...axis, ...(format === seconds && { incrs: SECOND_STEPS }), size: 72, space: 32, grid: { stroke: color("line"), width: 1 }, values: (_, values) => values.map(format) },
     ],
     series: [
       {},

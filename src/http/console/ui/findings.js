@@ -1,5 +1,5 @@
 // The answers of `mq explain`.
-import { CircleAlert, CircleCheck, Info, TriangleAlert } from "lucide";
+import { ChevronDown, CircleAlert, CircleCheck, Info, TriangleAlert } from "lucide";
 import { html } from "../lib/html.js";
 import { useQuery } from "../lib/query.js";
 import { Badge, Command, Icon, Muted } from "./basics.js";
@@ -11,19 +11,20 @@ import { Loaded } from "./states.js";
 const EXPLAIN_EVERY_MS = 10000; // the rules ask every broker
 const LOOKS = { problem: ["bad", CircleAlert], warning: ["warn", TriangleAlert], info: ["info", Info] };
 
-/** @param {{finding: Fields}} props */
-export function Finding({ finding: { severity, summary, cause, evidence, next } }) {
+/** @param {{finding: Fields, isOpen?: boolean}} props */
+export function Finding({ finding: { severity, summary, cause, evidence, next }, isOpen = severity !== "info" }) {
   const [tone, icon] = LOOKS[severity];
   return html`<li class=${tone}>
     <${Icon} shape=${icon} />
-    <h3>${summary} <${Badge} tone=${tone} title=${severity}>${cause}<//></h3>
-    ${evidence.length > 0 && html`<ul class="evidence">${evidence.map((fact) => html`<li>${fact}</li>`)}</ul>`}
-    ${next && html`<${Command} text=${next} />`}
+    <details open=${isOpen}>
+      <summary><span>${summary} <${Badge} tone=${tone} title=${severity}>${cause}<//></span><${Icon} shape=${ChevronDown} /></summary>
+      <ul class="evidence">${evidence.map((fact) => html`<li>${fact}</li>`)}</ul>
+      ${next && html`<${Command} text=${next} />`}
+    </details>
   </li>`;
 }
 
-/** @param {{children: import("../lib/html.js").Content}} props */
-export const AllWell = ({ children }) => html`<li class="good"><${Icon} shape=${CircleCheck} /><h3>${children}</h3></li>`;
+const AllWell = () => html`<li class="good"><${Icon} shape=${CircleCheck} /><b>No problem was found.</b></li>`;
 
 /** @param {{route: string, fields: Fields, command: string}} props */
 export function Findings({ route, fields, command }) {
@@ -32,7 +33,7 @@ export function Findings({ route, fields, command }) {
     <${Loaded} query=${query}>
       ${({ findings }) =>
         html`<ul class="findings">
-          ${findings.every(({ severity }) => severity === "info") && html`<${AllWell}>No problem was found.<//>`}
+          ${findings.every(({ severity }) => severity === "info") && html`<${AllWell} />`}
           ${findings.map((finding) => html`<${Finding} finding=${finding} />`)}
         </ul>`}
     <//>

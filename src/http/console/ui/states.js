@@ -1,5 +1,5 @@
 // What a screen shows instead of its data: loading, empty, failed or not allowed.
-import { CircleAlert, Inbox, Lock, RefreshCw, SearchX, TriangleAlert, Unplug } from "lucide";
+import { CircleAlert, Inbox, Lock, RefreshCw, SearchX, ShieldOff, TriangleAlert, Unplug } from "lucide";
 import { html } from "../lib/html.js";
 import { refresh } from "../lib/query.js";
 import { Button, Icon } from "./basics.js";
@@ -17,8 +17,8 @@ export const Empty = ({ icon = Inbox, title, children }) =>
 export const Notice = ({ tone = "warn", children }) =>
   html`<div class="notice ${tone}" role=${tone === "bad" ? "alert" : "status"}><${Icon} shape=${TriangleAlert} /><div>${children}</div></div>`;
 
-/** @type {Record<number, [string, import("./basics.js").IconShape]>} */
-const FAILURES = { 0: ["No connection", Unplug], 403: ["Not allowed", Lock], 404: ["Not found", SearchX] };
+/** @type {Record<number | string, [string, import("./basics.js").IconShape]>} */
+const FAILURES = { 0: ["No connection", Unplug], 403: ["Not allowed", Lock], 404: ["Not found", SearchX], SECURITY_DISABLED: ["ACLs are turned off", ShieldOff] };
 
 /** @param {{problem: Problem}} props */
 const Details = ({ problem }) =>
@@ -31,18 +31,21 @@ export const Refusal = ({ problem }) =>
 
 /** @param {{problem: Problem}} props The failure of a read. */
 export function Failure({ problem }) {
-  const [title, icon] = FAILURES[problem.status] ?? ["The request failed", CircleAlert];
+  const [title, icon] = FAILURES[problem.error ?? ""] ?? FAILURES[problem.status] ?? ["The request failed", CircleAlert];
   return html`<div role="alert">
     <${Empty} icon=${icon} title=${title}><${Details} problem=${problem} /><${Button} icon=${RefreshCw} onClick=${refresh}>Try again<//><//>
   </div>`;
 }
 
-/** @param {{query: import("../lib/query.js").Query, children: (data: any) => Content}} props */
-export function Loaded({ query: { data, problem }, children: render }) {
+/**
+ * @param {{query: import("../lib/query.js").Query, quiet?: boolean, children: (data: any) => Content}} props
+ *   quiet: do not name the brokers that did not answer, because the content does
+ */
+export function Loaded({ query: { data, problem }, quiet, children: render }) {
   if (!data) return problem ? html`<${Failure} problem=${problem} />` : html`<${Loading} />`;
   const missing = data.unavailable_brokers ?? [];
   return html`
     ${problem && problem.status !== 0 && html`<${Notice}>This is an earlier result. ${problem.message}<//>`} ${render(data)}
-    ${missing.length > 0 && html`<p class="partial">Without the data of broker ${missing.join(", ")}, which did not answer.</p>`}
+    ${missing.length > 0 && !quiet && html`<p class="partial">Without the data of broker ${missing.join(", ")}, which did not answer.</p>`}
   `;
 }

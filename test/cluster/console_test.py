@@ -1,0 +1,371 @@
+"""The web console, as a person uses it in a browser."""
+import base64
+import gzip
+import json
+import re
+import shlex
+
+from api import api_node
+from api_users import cluster_with_users, password_of
+from browser import chromium, expect, open_console
+from logins import password_flags
+from shell import Shell
+from transactional import Producer
+from wire import eventually
+
+MARKUP = "<img src=x onerror=alert(1)><script>alert(2)</script>"
+
+
+def produce(api, topic, values, **fields):
+    """It tries again while a new partition has no leader."""
+    body = {"records": [{"value": value, **fields} for value in values]}
+    assert eventually(lambda: api.request("POST", f"/topics/{topic}/records/batch", body).status == 200, 60), api.node.log()
+
+
+def commit(api, group, topic, offset):
+    """It tries again while the first coordinator loads."""
+    body = {"offsets": [{"topic": topic, "partition": 0, "offset": offset}]}
+    assert eventually(lambda: api.request("PATCH", "/groups/-/offsets", body, group=group).status == 200, 60), api.node.log()
+
+
+def create_a_topic_and_produce(console):
+    console.follow("#/topics")
+    expect(console.main).to_contain_text("No topics")
+    console.open_dialog("Create topic")
+    console.fill({"Name": "orders", "Partitions": "2", "Replication factor": "3", "Retention": "3d"})
+    assert console.command().startswith("mq topic create orders -p 2 -r 3 -c retention.ms=3d -b 127.0.0.1:"), console.command()
+    console.confirm("Create")
+    expect(console.figure("Retention")).to_have_text("3 d")
+    expect(console.card("Partitions").locator("tbody tr")).to_have_count(2)
+
+    console.follow("#/topics/orders/messages")
+    console.click("Live tail")
+    expect(console.main).to_contain_text("Waiting for records")
+    console.open_dialog("Produce")
+    console.fill({"Key": "ann", "Partition": "0", "Value": '{"item": "needle"}', "Headers": "source=console"})
+    console.confirm("Produce")
+    expect(console.records()).to_have_text([re.compile("ann.*needle", re.S)])
+
+
+def search(console, api):
+    produce(api, "orders", [f"hay {number}" for number in range(299)], partition=0, key="bob")
+    expect(console.records().first).to_contain_text("hay 298")
+    console.fill({"Value contains": "ne+dle", "Header": "source=con*"})
+    console.click("Search")
+    expect(console.main).to_contain_text("Searched to the end")
+    expect(console.main).to_contain_text("Scanned 300 records")
+    expect(console.records()).to_have_text([re.compile("needle")])
+
+    console.fill({"Value contains": "hay", "Header": ""})
+    console.click("Search")
+    expect(console.main).to_contain_text("Paused after 100 hits")
+    console.click("Search on")
+    expect(console.records().first).to_contain_text("hay 100")
+    console.fill({"Value contains": "("})
+    console.click("Search")
+    expect(console.main.get_by_role("alert")).to_contain_text("INVALID_")
+
+
+def watch_lag_grow(console, api):
+    commit(api, "billing", "orders", 290)
+    console.follow("#/groups")
+    console.page.get_by_role("link", name="billing").click()
+    expect(console.figure("Lag")).to_have_text("10")
+    produce(api, "orders", ["more"] * 90, partition=0, key="bob")
+    expect(console.figure("Lag")).to_have_text("100")
+    expect(console.card("Lag in records").locator(".legend b")).to_have_text("100")
+
+
+def reset_the_group(console, api):
+    console.open_dialog("Reset offsets")
+    expect(console.card("Preview")).to_contain_text("would read 290 records again")
+    assert api.items("/groups/billing/offsets")[0]["offset"] == 290
+    console.confirm("Reset")
+    expect(console.figure("Lag")).to_have_text("390")
+
+    console.open_dialog("Reset offsets")
+    console.choose("Move to", "The end")
+    expect(console.card("Preview")).to_contain_text("skip 390")
+    with Shell() as sh:
+        sh(f"{console.command()} {shlex.join(password_flags('admin', password_of('admin')))}")
+    console.confirm("Cancel")
+    expect(console.figure("Lag")).to_have_text("0")
+
+
+def find_the_hot_key(console):
+    console.follow("#/heat")
+    console.main.get_by_role("button", name="orders:0").click()
+    console.card("Top keys of orders:0").get_by_role("link").filter(has_text="bob").click()
+    expect(console.records().first).to_contain_text("hay 0")
+
+
+def kill_a_broker_and_read_why(console, cluster):
+    cluster[3].kill()
+    console.follow("#/overview")
+    expect(console.main).to_contain_text("Broker 3 is down")
+    console.page.get_by_role("link", name="See why").click()
+    expect(console.card("Findings")).to_contain_text(re.compile("broker-(dead|unresponsive)"))
+    console.follow("#/topics/orders")
+    expect(console.card("Leaders and ISRs").locator(".track .bad")).to_have_count(2)
+    expect(console.card("Leaders and ISRs").locator("tbody")).to_contain_text(re.compile("broker 3", re.I))
+
+
+def open_every_screen(console):
+    """It follows the side bar and each screen's tabs, so a new screen is covered too."""
+    def links(selector):
+        return console.page.locator(selector).evaluate_all("(links) => links.map((link) => link.hash)")
+
+    seen = set()
+    for screen in [*links(".side nav a"), "#/topics/orders", "#/topics/orders/partitions/0", "#/groups/billing", "#/brokers/1", "#/clients/User%3Aadmin"]:
+        console.follow(screen)
+        for href in links(".tabs a") or [screen]:
+            console.follow(href)
+            expect(console.main.locator(".empty").filter(has_text="Try again")).to_have_count(0)
+            seen.add(href)
+    assert len(seen) >= 25, seen
+
+
+def add_a_user_with_one_right(console):
+    console.follow("#/users")
+    console.open_dialog("Add user")
+    console.fill({"Name": "guest", "Password": "guest-secret"})
+    assert "guest-secret" not in console.command()
+    console.confirm("Add")
+    console.follow("#/acls")
+    console.open_dialog("Add ACL")
+    console.fill({"Principal": "guest", "Name": "orders"})
+    console.choose("Operation", "Describe")
+    console.confirm("Add")
+    expect(console.card("Rules")).to_contain_text("User:guest")
+    console.fill({"Principal": "guest", "Name": "orders"})
+    console.click("Check")
+    expect(console.card("Check a permission")).to_contain_text("User:guest may not Read Topic:orders")
+
+
+def be_refused(console, api):
+    console.click("Log out")
+    console.go("topics", "orders", "messages")
+    console.log_in("guest", "wrong")
+    expect(console.page.get_by_role("alert")).to_contain_text("SASL_AUTHENTICATION_FAILED")
+    console.log_in("guest", "guest-secret")
+    expect(console.main.get_by_role("alert")).to_contain_text("Not allowed")
+    expect(console.records()).to_have_count(0)
+    console.open_dialog("Delete")
+    expect(console.dialog.get_by_role("button", name="Delete")).to_be_disabled()
+    console.fill({"Type its name to confirm": "orders"})
+    console.click("Delete")
+    expect(console.dialog.get_by_role("alert")).to_contain_text("TOPIC_AUTHORIZATION_FAILED")
+    assert api.get("/topics/orders")["partitions"] == 2
+
+
+def test_a_day_on_three_nodes():
+    with cluster_with_users(3) as cluster, chromium() as browser, open_console(browser, cluster[1]) as console:
+        api = cluster[1].api
+        console.go()
+        console.log_in("admin", password_of("admin"))
+        expect(console.figure("Brokers online")).to_have_text("3 of 3")
+        create_a_topic_and_produce(console)
+        search(console, api)
+        watch_lag_grow(console, api)
+        reset_the_group(console, api)
+        find_the_hot_key(console)
+        add_a_user_with_one_right(console)
+        open_every_screen(console)
+        kill_a_broker_and_read_why(console, cluster)
+        be_refused(console, api)
+
+
+def check_size(api):
+    def fetch(name):
+        response = api.request("GET", f"/console/{name}", headers={"Accept-Encoding": "gzip"})
+        assert response.status == 200 and response.headers["Content-Encoding"] == "gzip", (name, response.status)
+        return response.body
+
+    page = gzip.decompress(fetch("")).decode()
+    fonts = re.findall(r"url\(\"?\./([\w.-]+)", gzip.decompress(fetch("console.css")).decode())
+    names = ["", "licenses.txt", *re.findall(r'(?:href|src)="([^"]+)"', page), *fonts]
+    assert fonts and "console.js" in names and sum(len(fetch(name)) for name in names) < 300_000, names
+    assert b"preact" in gzip.decompress(fetch("licenses.txt"))
+
+
+def check_odd_records(console, node):
+    large = json.dumps({"numbers": list(range(2_500_000))}).encode()
+    assert len(large) > 20 << 20
+    values = [large, b"[" * 10_000 + b"]" * 10_000, b"\xff\xfe\x00bytes", b"a\x00b\x1b[31m", MARKUP.encode(), b'{"n":9007199254740993,"x":1.10}', None, b""]
+    lines = [{"value": None if value is None else {"base64": base64.b64encode(value).decode()}} for value in values]
+    lines.append({"key": MARKUP, "value": "many", "headers": [[MARKUP, MARKUP]] * 5000})
+    node.api.post("/topics", {"name": "odd", "partitions": 1, "settings": {"max.message.bytes": "30000000"}})
+    node.mq("produce", "odd", "-J", "-X", "message.max.bytes=30000000", input="".join(json.dumps(line) + "\n" for line in lines))
+    producer = Producer(node, MARKUP).init()
+    assert [producer.add("odd", [0]), producer.write("odd", 0, [b"aborted"]), producer.end(False)] == [0, 0, 0]
+
+    console.go("topics", "odd", "messages", to="earliest")
+    shown = [f"{len(large) / 1e6:.1f} MB", "[[[[", "ff fe 00 62", "a␀b␛[31m", MARKUP, "9007199254740993", "null", "empty", "5,000"]
+    expect(console.records()).to_contain_text(shown)
+    expect(console.records()).to_have_count(len(shown))
+
+    def value_of(offset):
+        console.records().nth(offset).get_by_role("button").click()
+        return console.card("Value")
+
+    for offset in (0, 2):
+        assert console.download(value_of(offset).get_by_role("button", name="Download")) == values[offset]
+        expect(console.dialog).to_contain_text("cut after" if offset == 0 else "not UTF-8")
+        console.confirm("Close")
+    for offset, text in {1: "[" * 10_000, 4: MARKUP, 5: '"n": 9007199254740993, "x": 1.10'}.items():
+        expect(value_of(offset).locator("pre")).to_contain_text(text)
+        console.confirm("Close")
+    value_of(8)
+    expect(console.card("Headers").locator("td").first).to_have_text(MARKUP)
+    assert len(json.loads(console.download(console.dialog.get_by_role("button", name="Download as JSON")))["headers"]) == 5000
+    console.confirm("Close")
+
+    console.page.get_by_label("Include open and aborted transactions").check()
+    console.click("Show")
+    expect(console.records().last).to_contain_text("aborted")
+
+
+def check_names_stay_text(console, node):
+    """Each name also goes through a link, the API's paths, and a shell."""
+    with Shell() as sh:
+        for group in (f"{MARKUP} it's $(touch ran) 100%/?#", "-x", "..", "two\nlines\x1b[0m"):
+            commit(node.api, group, "odd", 1)
+            console.go("groups")
+            console.main.locator("a.name").click()
+            assert console.main.locator("h1").text_content() == group
+            console.open_dialog("Delete")
+            expect(console.card("Preview")).to_contain_text("1 committed offset")
+            sh(console.command())
+            assert eventually(lambda: node.api.items("/groups") == [])
+        assert not (sh.home / "ran").exists()
+
+        console.go("topics", "odd", "settings", filter="segment.ms")
+        console.open_dialog("Change segment.ms")
+        console.fill({"Value": MARKUP})
+        console.click("Change")
+        expect(console.dialog.get_by_role("alert")).to_contain_text(MARKUP[:20])
+        console.fill({"Value": "2h"})
+        sh(console.command())
+        console.confirm("Cancel")
+        expect(console.card("Settings").locator("tbody")).to_contain_text(re.compile("7200000 2 h.*dynamic topic", re.S))
+
+        console.follow("#/topics/odd/messages")
+        console.open_dialog("Produce")
+        console.fill({"Key": "-k", "Value": "it's \\n \"$HOME\"\n\u202eé", "Headers": "a=b=c"})
+        sh(console.command())
+        console.confirm("Produce")
+        pasted, clicked = ({field: record[field] for field in ("key", "value", "headers")} for record in node.api.get("/topics/odd/records", last=2)["records"])
+        assert pasted == clicked == {"key": "-k", "value": "it's \\n \"$HOME\"\n\u202eé", "headers": [["a", "b=c"]]}, (pasted, clicked)
+        console.fill({"Key": "-k"})
+        console.click("Search")
+        expect(console.records()).to_have_count(2)
+        assert len(sh(console.command()).splitlines()) == 2
+
+    console.follow("#/transactions")
+    expect(console.main.locator("tbody .name")).to_have_text(MARKUP)
+    assert console.main.locator("img, script").count() == 0
+
+
+def check_keyboard_and_theme(console):
+    keyboard = console.page.keyboard
+    console.go("topics")
+    expect(console.main.locator("tbody")).to_contain_text("odd")
+    keyboard.press("/")
+    keyboard.type("no such")
+    expect(console.main).to_contain_text("Nothing matches")
+    keyboard.press("Control+k")
+    expect(console.dialog.get_by_role("combobox")).to_be_focused()
+    keyboard.type("odd")
+    expect(console.dialog.get_by_role("option")).to_have_count(1)
+    keyboard.press("Enter")
+    expect(console.main.locator("h1")).to_have_text("odd")
+    trim = console.page.get_by_role("button", name="Trim")
+    trim.press("Enter")
+    expect(console.dialog.get_by_label("Delete", exact=True)).to_be_focused()
+    keyboard.press("Escape")
+    expect(trim).to_be_focused()
+
+    console.click("Use the dark theme")
+    console.page.reload()
+    expect(console.page.locator("html")).to_have_css("color-scheme", "dark")
+
+
+def check_paging(console, node):
+    node.mq("topic", "create", *(f"many-{number:02}" for number in range(60)), "-p", "1")
+    console.go("topics", filter="many")
+    expect(console.main.locator("tbody tr")).to_have_count(50)
+    console.click("Next page")
+    expect(console.main).to_contain_text("51–60 of 60")
+    expect(console.main.locator("tbody tr").first).to_contain_text("many-50")
+
+
+def check_hidden_tab(browser, node):
+    """The page's clock is the test's, so a minute passes at once."""
+    def set_hidden(is_hidden):
+        console.page.evaluate("""(value) => {
+            Object.defineProperty(document, "hidden", {value, configurable: true});
+            document.dispatchEvent(new Event("visibilitychange"));
+        }""", is_hidden)
+
+    with open_console(browser, node) as console:
+        console.page.clock.install()
+        console.go("quotas")
+        expect(console.main).to_contain_text("No quotas")
+        set_hidden(True)
+        console.page.evaluate("() => { window.calls = 0; const real = fetch; window.fetch = (...given) => (calls++, real(...given)); }")
+        console.page.clock.run_for(60_000)
+        assert console.page.evaluate("calls") == 0
+        set_hidden(False)
+        assert console.page.evaluate("calls") > 0
+
+
+# In UTC: midnight, the end of that day, both sides of the change to summer time in Los Angeles, and the year 2262.
+TIMES = [1767225600000, 1767311999999, 1772963999999, 1772964000000, 9223372036854]
+SHOWN_TIMES = {
+    ("America/Los_Angeles", "en-US"): ["2025-12-31 16:00:00.000-08:00", "2026-01-01 15:59:59.999-08:00", "2026-03-08 01:59:59.999-08:00",
+                                       "2026-03-08 03:00:00.000-07:00", "2262-04-11 16:47:16.854-07:00"],
+    ("Asia/Kolkata", "de"): ["2026-01-01 05:30:00.000+05:30", "2026-01-02 05:29:59.999+05:30", "2026-03-08 15:29:59.999+05:30",
+                             "2026-03-08 15:30:00.000+05:30", "2262-04-12 05:17:16.854+05:30"],
+}
+UTC_TIMES = ["2026-01-01 00:00:00.000Z", "2026-01-01 23:59:59.999Z", "2026-03-08 09:59:59.999Z", "2026-03-08 10:00:00.000Z", "2262-04-11 23:47:16.854Z"]
+
+
+def check_times(browser, node):
+    settings = {"retention.ms": "-1", "message.timestamp.after.max.ms": str(2**63 - 1)}
+    node.api.post("/topics", {"name": "times", "partitions": 1, "settings": settings})
+    for time in [-1, *TIMES, 2**63 - 2]:
+        produce(node.api, "times", [f"at {time}"], ts=time)
+    for (zone, locale), local_times in SHOWN_TIMES.items():
+        with open_console(browser, node, timezone_id=zone, locale=locale) as console:
+            times, picker = console.records().locator("td:first-child"), console.page.locator("[type=datetime-local]")
+            console.go("topics", "times", "messages", to="earliest")
+            expect(times).to_have_text(["none", *local_times, str(2**63 - 2)])
+            expect(times.nth(1).locator("time")).to_have_attribute("title", re.compile(f"{TIMES[0]}$"))
+            console.choose("From", "Time")
+            for index in (1, 2):
+                picker.fill(local_times[index][:23].replace(" ", "T"))
+                console.click("Show")
+                expect(console.records().first).to_contain_text(f"at {TIMES[index]}")
+                assert f"time={TIMES[index]}" in console.page.url and f"@{TIMES[index]}" in console.command()
+
+            console.click("UTC")
+            expect(times).to_have_text([*UTC_TIMES[2:], str(2**63 - 2)])
+            expect(console.page.get_by_label("Time (UTC)")).to_have_value("2026-03-08T09:59:59.999")
+            picker.fill("2026-01-01T00:00")
+            console.click("Show")
+            expect(times).to_have_text([*UTC_TIMES, str(2**63 - 2)])
+
+
+def test_odd_data_on_one_node():
+    with api_node() as node, chromium() as browser:
+        check_size(node.api)
+        check_times(browser, node)
+        check_hidden_tab(browser, node)
+        with open_console(browser, node) as console:
+            check_odd_records(console, node)
+            check_names_stay_text(console, node)
+            check_keyboard_and_theme(console)
+            check_paging(console, node)
+            node.stop()
+            expect(console.main.get_by_role("alert")).to_contain_text("does not answer")
+            console.faults = [fault for fault in console.faults if "net::ERR_" not in fault]
