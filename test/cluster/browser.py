@@ -32,7 +32,7 @@ class Console:
         self.page = page
         self.origin = f"http://{node.http}"
         self.main, self.dialog = page.locator("main"), page.locator("dialog")
-        self.faults, self.requests = [], []
+        self.faults = []
         page.set_default_timeout(PATIENCE_MS)
         page.on("pageerror", lambda error: self.faults.append(f"exception: {error.stack}"))
         page.on("dialog", lambda dialog: (self.faults.append(f"a script ran: {dialog.message}"), dialog.dismiss()))
@@ -45,15 +45,14 @@ class Console:
             self.faults.append(f"logged: {message.text} at {message.location['url']}")
 
     def check_request(self, request):
-        self.requests.append(request.url)
         if not request.url.removeprefix("blob:").startswith(f"{self.origin}/"):
             self.faults.append(f"foreign request: {request.url}")
 
     def go(self, *path, **query):
         """Loads a deep link in a fresh page."""
-        fragment = "/".join(urllib.parse.quote(str(part), safe="") for part in path) + ("?" + urllib.parse.urlencode(query) if query else "")
+        fragment = "/".join(urllib.parse.quote(str(part), safe="") for part in path)
         self.page.goto("about:blank")
-        self.page.goto(f"{self.origin}/console/#/{fragment}")
+        self.page.goto(f"{self.origin}/console/#/{fragment}?{urllib.parse.urlencode(query)}")
 
     def follow(self, href):
         """Changes the screen as a link does, and waits until all of it has loaded."""

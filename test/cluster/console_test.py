@@ -28,6 +28,12 @@ def commit(api, group, topic, offset):
     assert eventually(lambda: api.request("PATCH", "/groups/-/offsets", body, group=group).status == 200, 60), api.node.log()
 
 
+def paste(console, *options):
+    """Runs the command that the console shows, as the admin."""
+    with Shell() as sh:
+        sh(f"{console.command()} {shlex.join([*options, *password_flags('admin', password_of('admin'))])}")
+
+
 def create_a_topic_and_produce(console):
     console.follow("#/topics")
     expect(console.main).to_contain_text("No topics")
@@ -58,12 +64,18 @@ def search(console, api):
 
     console.fill({"Value contains": "hay", "Header": ""})
     console.click("Search")
-    expect(console.main).to_contain_text("Paused after 100 hits")
+    expect(console.main).to_contain_text("Paused at the limit of hits")
     console.click("Search on")
     expect(console.records().first).to_contain_text("hay 100")
     console.fill({"Value contains": "("})
     console.click("Search")
     expect(console.main.get_by_role("alert")).to_contain_text("INVALID_")
+
+    with console.page.route("**/search?*", lambda route: None):  # a search that never answers
+        console.fill({"Value contains": "slow"})
+        console.click("Search")
+        console.click("Stop")
+        expect(console.main).to_contain_text("Stopped")
 
 
 def watch_lag_grow(console, api):
@@ -86,8 +98,7 @@ def reset_the_group(console, api):
     console.open_dialog("Reset offsets")
     console.choose("Move to", "The end")
     expect(console.card("Preview")).to_contain_text("skip 390")
-    with Shell() as sh:
-        sh(f"{console.command()} {shlex.join(password_flags('admin', password_of('admin')))}")
+    paste(console)
     console.confirm("Cancel")
     expect(console.figure("Lag")).to_have_text("0")
 
@@ -116,7 +127,8 @@ def open_every_screen(console):
         return console.page.locator(selector).evaluate_all("(links) => links.map((link) => link.hash)")
 
     seen = set()
-    for screen in [*links(".side nav a"), "#/topics/orders", "#/topics/orders/partitions/0", "#/groups/billing", "#/brokers/1", "#/clients/User%3Aadmin"]:
+    items = ["#/topics/orders", "#/topics/orders/partitions/0", "#/groups/billing", "#/brokers/1", "#/clients/User%3Aadmin"]
+    for screen in links(".side nav a") + items:
         console.follow(screen)
         for href in links(".tabs a") or [screen]:
             console.follow(href)
@@ -142,6 +154,42 @@ def add_a_user_with_one_right(console):
     expect(console.card("Check a permission")).to_contain_text("User:guest may not Read Topic:orders")
 
 
+def make_the_other_changes(console, api):
+    """The command of each dialog passes a dry run, and its button does the change."""
+    def change(button, verb, values=None):
+        console.open_dialog(button)
+        console.fill(values or {})
+        paste(console, "--dry-run")
+        console.confirm(verb)
+
+    console.follow("#/quotas")
+    change("Set quota", "Set", {"User": "<default>", "Limit on each broker": "5000000000"})
+    expect(console.main.locator("tbody")).to_contain_text("5 GB/s")
+    change("Delete the quota", "Delete")
+    expect(console.main).to_contain_text("No quotas")
+
+    console.follow("#/acls?filter=nobody")
+    change("Add ACL", "Add", {"Principal": "nobody", "Name": "scratch"})
+    expect(console.card("Rules")).to_contain_text("User:nobody")
+    change("Remove the ACL", "Remove")
+    expect(console.card("Rules")).to_contain_text("No ACL names this principal")
+
+    api.post("/topics", {"name": "scratch", "partitions": 1})
+    produce(api, "scratch", ["a", "b", "c"])
+    console.follow("#/topics/scratch")
+    change("Trim", "Delete records", {"Time (UTC)": "2200-01-01T00:00", "Type its name to confirm": "scratch"})
+    expect(console.figure("Records")).to_have_text("0")
+    change("Add partitions", "Add", {"New total": "3"})
+    expect(console.figure("Partitions")).to_have_text("3")
+    change("Delete", "Delete", {"Type its name to confirm": "scratch"})
+    expect(console.main.locator("tbody .name")).to_have_text(["orders"])
+
+    console.follow("#/brokers/2")
+    change("Drain", "Drain")
+    change("Resume", "Resume")
+    expect(console.main.get_by_role("button", name="Drain")).to_be_visible()
+
+
 def be_refused(console, api):
     console.click("Log out")
     console.go("topics", "orders", "messages")
@@ -163,12 +211,14 @@ def test_a_day_on_three_nodes():
         api = cluster[1].api
         console.go()
         console.log_in("admin", password_of("admin"))
+        console.click("UTC")
         expect(console.figure("Brokers online")).to_have_text("3 of 3")
         create_a_topic_and_produce(console)
         search(console, api)
         watch_lag_grow(console, api)
         reset_the_group(console, api)
         find_the_hot_key(console)
+        make_the_other_changes(console, api)
         add_a_user_with_one_right(console)
         open_every_screen(console)
         kill_a_broker_and_read_why(console, cluster)
@@ -191,7 +241,8 @@ def check_size(api):
 def check_odd_records(console, node):
     large = json.dumps({"numbers": list(range(2_500_000))}).encode()
     assert len(large) > 20 << 20
-    values = [large, b"[" * 10_000 + b"]" * 10_000, b"\xff\xfe\x00bytes", b"a\x00b\x1b[31m", MARKUP.encode(), b'{"n":9007199254740993,"x":1.10}', None, b""]
+    values = [large, b"[" * 10_000 + b"]" * 10_000, b"\xff\xfe\x00bytes", b"a\x00b\x1b[31m", MARKUP.encode(),
+              b'{"n":9007199254740993,"x":1.10}', None, b""]
     lines = [{"value": None if value is None else {"base64": base64.b64encode(value).decode()}} for value in values]
     lines.append({"key": MARKUP, "value": "many", "headers": [[MARKUP, MARKUP]] * 5000})
     node.api.post("/topics", {"name": "odd", "partitions": 1, "settings": {"max.message.bytes": "30000000"}})
@@ -232,8 +283,8 @@ def check_names_stay_text(console, node):
             commit(node.api, group, "odd", 1)
             console.go("groups")
             console.main.locator("a.name").click()
-            assert console.main.locator("h1").text_content() == group
             console.open_dialog("Delete")
+            assert console.main.locator("h1").text_content() == group
             expect(console.card("Preview")).to_contain_text("1 committed offset")
             sh(console.command())
             assert eventually(lambda: node.api.items("/groups") == [])
@@ -247,14 +298,15 @@ def check_names_stay_text(console, node):
         console.fill({"Value": "2h"})
         sh(console.command())
         console.confirm("Cancel")
-        expect(console.card("Settings").locator("tbody")).to_contain_text(re.compile("7200000 2 h.*dynamic topic", re.S))
+        expect(console.card("Settings").locator("tbody")).to_contain_text(re.compile("7200000 .2 h.*dynamic topic", re.S))
 
         console.follow("#/topics/odd/messages")
         console.open_dialog("Produce")
         console.fill({"Key": "-k", "Value": "it's \\n \"$HOME\"\n\u202eé", "Headers": "a=b=c"})
         sh(console.command())
         console.confirm("Produce")
-        pasted, clicked = ({field: record[field] for field in ("key", "value", "headers")} for record in node.api.get("/topics/odd/records", last=2)["records"])
+        pasted, clicked = ({field: record[field] for field in ("key", "value", "headers")}
+                           for record in node.api.get("/topics/odd/records", last=2)["records"])
         assert pasted == clicked == {"key": "-k", "value": "it's \\n \"$HOME\"\n\u202eé", "headers": [["a", "b=c"]]}, (pasted, clicked)
         console.fill({"Key": "-k"})
         console.click("Search")
@@ -327,7 +379,8 @@ SHOWN_TIMES = {
     ("Asia/Kolkata", "de"): ["2026-01-01 05:30:00.000+05:30", "2026-01-02 05:29:59.999+05:30", "2026-03-08 15:29:59.999+05:30",
                              "2026-03-08 15:30:00.000+05:30", "2262-04-12 05:17:16.854+05:30"],
 }
-UTC_TIMES = ["2026-01-01 00:00:00.000Z", "2026-01-01 23:59:59.999Z", "2026-03-08 09:59:59.999Z", "2026-03-08 10:00:00.000Z", "2262-04-11 23:47:16.854Z"]
+UTC_TIMES = ["2026-01-01 00:00:00.000Z", "2026-01-01 23:59:59.999Z", "2026-03-08 09:59:59.999Z", "2026-03-08 10:00:00.000Z",
+             "2262-04-11 23:47:16.854Z"]
 
 
 def check_times(browser, node):

@@ -21,7 +21,11 @@ export class Problem extends Error {
 }
 
 const unreachable = () =>
-  new Problem({ status: 0, detail: `The broker at ${location.host} does not answer.`, hint: "Check that it runs, or open the console of another broker." });
+  new Problem({
+    status: 0,
+    detail: `The broker at ${location.host} does not answer.`,
+    hint: "Check that it runs, or open the console of another broker.",
+  });
 
 /**
  * JSON.parse would round an integer beyond 2^53, such as a very large timestamp. Such an integer becomes a string of digits.

@@ -4,7 +4,8 @@ import { session } from "./api.js";
 const INVISIBLE = /[\p{Cc}\p{Cf}\u2028\u2029]/gu;
 
 /** @param {string} character */
-const hexEscapes = (character) => [...new TextEncoder().encode(character)].map((byte) => `\\x${byte.toString(16).padStart(2, "0")}`).join("");
+const hexEscapes = (character) =>
+  [...new TextEncoder().encode(character)].map((byte) => `\\x${byte.toString(16).padStart(2, "0")}`).join("");
 
 /** @param {string} text One word for a shell. Invisible characters are spelled out, so that pasting it is safe. */
 export function shellWord(text) {

@@ -26,7 +26,12 @@ export const byteRate = orUnknown((value) => `${bytes(value)}/s`);
 export const rate = orUnknown((value) => `${compact(value)}/s`);
 
 /** @type {[string, number][]} */
-const TIME_UNITS = [["d", 86400e3], ["h", 3600e3], ["min", 60e3], ["s", 1000]];
+const TIME_UNITS = [
+  ["d", 86400e3],
+  ["h", 3600e3],
+  ["min", 60e3],
+  ["s", 1000],
+];
 
 export const duration = orUnknown((ms) => {
   const [unit, size] = TIME_UNITS.find(([, size]) => ms >= size) ?? ["ms", 1];

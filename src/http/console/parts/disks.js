@@ -10,7 +10,8 @@ import { column, figure, Table } from "../ui/table.js";
 export const useDiskForecast = () => useQuery("GET /cluster/disk-forecast", {}, { everyMs: 10000 });
 
 /** @param {number | null} days */
-export const timeLeft = (days) => (days === null ? "Not filling" : days > 365 ? "Over a year" : days >= 2 ? `${Math.floor(days)} days` : duration(days * 86400e3));
+export const timeLeft = (days) =>
+  days === null ? "Not filling" : days > 365 ? "Over a year" : days >= 2 ? `${Math.floor(days)} days` : duration(days * 86400e3);
 
 /** @param {number | null} days */
 export const urgency = (days) => days !== null && days < 7 && (days < 1 ? "bad" : "warn");
@@ -18,7 +19,9 @@ export const urgency = (days) => days !== null && days < 7 && (days < 1 ? "bad" 
 /** @param {{free: number, total: number}} props */
 export function DiskUse({ free, total }) {
   const share = total ? 1 - free / total : 0;
-  return html`<div class="row"><${Meter} share=${share} tone=${share > 0.9 && "warn"} />${bytes(free)} <${Muted}>free of ${bytes(total)}<//></div>`;
+  return html`<div class="row">
+    <${Meter} share=${share} tone=${share > 0.9 && "warn"} />${bytes(free)} <${Muted}>free of ${bytes(total)}<//>
+  </div>`;
 }
 
 const COLUMNS = [
@@ -32,5 +35,7 @@ const COLUMNS = [
 /** @param {{forecast: import("../lib/query.js").Query}} props */
 export const Disks = ({ forecast }) =>
   html`<${Card} title="Disks" note="at the present growth, with retention">
-    <${Loaded} query=${forecast}>${({ items }) => html`<${Table} columns=${COLUMNS} rows=${items} empty="No broker has reported its disk" />`}<//>
+    <${Loaded} query=${forecast}>
+      ${({ items }) => html`<${Table} columns=${COLUMNS} rows=${items} empty="No broker has reported its disk" />`}
+    <//>
   <//>`;

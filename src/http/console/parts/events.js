@@ -37,4 +37,5 @@ const COLUMNS = [
 ];
 
 /** @param {{fields?: import("../lib/api.js").Fields, limit?: number}} props */
-export const EventList = ({ fields, limit }) => html`<${List} route="GET /events" fields=${fields} limit=${limit} columns=${COLUMNS} empty="No events" />`;
+export const EventList = ({ fields, limit }) =>
+  html`<${List} route="GET /events" fields=${fields} limit=${limit} columns=${COLUMNS} empty="No events" />`;

@@ -30,7 +30,10 @@ const MEASURE_LABELS = Object.fromEntries(Object.entries(MEASURES).map(([key, { 
 /** @param {Fields} row */
 const nameOf = ({ topic, partition }) => `${topic}:${partition}`;
 
-/** @param {{values: number[], most: number, describe: (index: number) => string}} props The scale is a square root, so that small rates show. */
+/**
+ * The scale is a square root, so that small rates show.
+ * @param {{values: number[], most: number, describe: (index: number) => string}} props
+ */
 function Cells({ values, most, describe }) {
   const point = ({ currentTarget, offsetX }) => {
     currentTarget.title = describe(Math.min(Math.floor((offsetX / currentTarget.clientWidth) * values.length), values.length - 1));
@@ -49,7 +52,8 @@ function Grid({ map: { items, times_ms, step_ms }, measure: { field, format }, c
   return html`<div class="heat">
     ${items.map((row) => {
       const values = row[field];
-      return html`<button type="button" class="lane" aria-pressed=${nameOf(row) === chosen} onClick=${() => setQuery({ partition: nameOf(row) })}>
+      return html`<button type="button" class="lane" aria-pressed=${nameOf(row) === chosen}
+        onClick=${() => setQuery({ partition: nameOf(row) })}>
         <span class="label">${nameOf(row)}</span>
         <${Cells} values=${values} most=${most} describe=${(index) => `${clock(times_ms[index])}: ${format(values[index])}`} />
         <span class="now">${format(values.at(-2) ?? values.at(-1))}</span>
@@ -63,7 +67,10 @@ function Grid({ map: { items, times_ms, step_ms }, measure: { field, format }, c
 /** @type {(topic: string, use: Fields) => string | undefined} The link to a key's records, if a search can name the key. */
 const searchLink = (topic, { key, key_bytes, partition }) =>
   typeof key === "string" && key_bytes <= 256
-    ? link(["topics", topic, "messages"], { partition, key: /^[\w.@/-]+$/.test(key) ? key : `re:^${key.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&")}$` })
+    ? link(["topics", topic, "messages"], {
+        partition,
+        key: /^[\w.@/-]+$/.test(key) ? key : `re:^${key.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&")}$`,
+      })
     : undefined;
 
 /** @param {{topic: string, partition?: number}} props */
@@ -78,7 +85,8 @@ function Keys({ topic, partition }) {
   ];
   const name = partition === undefined ? topic : `${topic}:${partition}`;
   const note = query.data && `in a sample of ${counted(query.data.sampled_records, "recent record")}`;
-  const details = partition !== undefined && html`<a class="more" href=${link(["topics", topic, "partitions", partition])}>Open the partition</a>`;
+  const details =
+    partition !== undefined && html`<a class="more" href=${link(["topics", topic, "partitions", partition])}>Open the partition</a>`;
   return html`<${Card} title="Top keys of ${name}" note=${note} actions=${details}>
     <${Loaded} query=${query}>${({ items }) => html`<${Table} columns=${columns} rows=${items} empty="No recent record has a key" />`}<//>
     <${Command} text=${mq("topic keys", [topic], { "-o": "-10000" })} />
@@ -89,16 +97,24 @@ function Keys({ topic, partition }) {
 export function HeatMap({ topic }) {
   const { query } = usePlace();
   const measure = Object.hasOwn(MEASURES, query.measure) ? query.measure : "in";
-  const map = useQuery("GET /cluster/heat-map", { topic, window_ms: useWindow(SAMPLE_WINDOWS), limit: 20 }, { everyMs: SAMPLE_MS, keepsRows: true });
+  const map = useQuery(
+    "GET /cluster/heat-map",
+    { topic, window_ms: useWindow(SAMPLE_WINDOWS), limit: 20 },
+    { everyMs: SAMPLE_MS, keepsRows: true },
+  );
   const rows = map.data?.items.toSorted((a, b) => sum(b[MEASURES[measure].field]) - sum(a[MEASURES[measure].field])) ?? [];
   const chosen = query.partition ?? (rows.length ? nameOf(rows[0]) : topic);
   const [keyTopic, partition] = chosen?.split(":") ?? [];
-  const actions = html`<${Switch} label="Measure" options=${MEASURE_LABELS} value=${measure} onChange=${(measure) => setQuery({ measure })} />
+  const actions = html`<${Switch} label="Measure" options=${MEASURE_LABELS} value=${measure}
+    onChange=${(measure) => setQuery({ measure })} />
     <${WindowSwitch} choices=${SAMPLE_WINDOWS} />`;
-  const idle = html`<${Empty} icon=${Flame} title="No traffic in this time"><${Muted}>Partitions appear here while clients write or read them.<//><//>`;
+  const draw = (data) => html`<${Grid} map=${{ ...data, items: rows }} measure=${MEASURES[measure]} chosen=${chosen} />`;
+  const idle = html`<${Empty} icon=${Flame} title="No traffic in this time">
+    <${Muted}>Partitions appear here while clients write or read them.<//>
+  <//>`;
   return html`
     <${Card} title="Busiest partitions" note="Choose one to see its keys." actions=${actions}>
-      <${Loaded} query=${map}>${(data) => (rows.length ? html`<${Grid} map=${{ ...data, items: rows }} measure=${MEASURES[measure]} chosen=${chosen} />` : idle)}<//>
+      <${Loaded} query=${map}>${(data) => (rows.length ? draw(data) : idle)}<//>
     <//>
     ${(map.data || map.problem) && keyTopic && html`<${Keys} topic=${keyTopic} partition=${partition && Number(partition)} />`}
   `;

@@ -90,8 +90,11 @@ export function IsrTimeline({ topic, partition, rows }) {
       ${more > 0 && html`<p class="muted">${counted(more, "more partition")} changed. Each partition's page has its own timeline.</p>`}
       <${List} route="GET /cluster/timeline" fields=${fields} limit=${10} columns=${COLUMNS} empty="No changes" />`;
   };
-  const legend = topic ? { Leader: "leader", "In sync": "in-sync", "Out of sync": "bad" } : { "All replicas in sync": "in-sync", "Some out of sync": "bad" };
-  return html`<${Card} title="Leaders and ISRs" actions=${html`<${Legend} entries=${legend} /><${WindowSwitch} choices=${TIMELINE_WINDOWS} />`}>
+  const legend = topic
+    ? { Leader: "leader", "In sync": "in-sync", "Out of sync": "bad" }
+    : { "All replicas in sync": "in-sync", "Some out of sync": "bad" };
+  return html`<${Card} title="Leaders and ISRs"
+    actions=${html`<${Legend} entries=${legend} /><${WindowSwitch} choices=${TIMELINE_WINDOWS} />`}>
     <${Loaded} quiet query=${query}>${draw}<//>
   <//>`;
 }

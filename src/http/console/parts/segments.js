@@ -14,7 +14,8 @@ const PLACES = { local: "Local", both: "Local and remote", remote: "Remote" };
 const LEGEND = { Local: "local", "Local and remote": "both", Remote: "remote", "Deleted next": "records-next", Damaged: "bad" };
 
 /** @param {Fields} segment */
-const offsetsOf = ({ start_offset, end_offset }) => (end_offset > start_offset ? `${count(start_offset)} to ${count(end_offset - 1)}` : "no records");
+const offsetsOf = ({ start_offset, end_offset }) =>
+  end_offset > start_offset ? `${count(start_offset)} to ${count(end_offset - 1)}` : "no records";
 
 /** @param {Fields} segment The tone of each word that applies. */
 const marksOf = ({ active, compacted, damaged, deleted_next }) =>
@@ -29,7 +30,8 @@ const marksOf = ({ active, compacted, damaged, deleted_next }) =>
 function Blocks({ segments }) {
   const total = sum(segments.map((segment) => segment.bytes)) || 1;
   const block = (segment) =>
-    html`<i class=${classes(segment.damaged ? "bad" : segment.place, segment.deleted_next && `${segment.deleted_next}-next`)} style=${{ flexGrow: (100 * segment.bytes) / total }}
+    html`<i class=${classes(segment.damaged ? "bad" : segment.place, segment.deleted_next && `${segment.deleted_next}-next`)}
+      style=${{ flexGrow: (100 * segment.bytes) / total }}
       title=${[offsetsOf(segment), bytes(segment.bytes), PLACES[segment.place], ...marksOf(segment).map(([word]) => word)].join(", ")} />`;
   return html`<div class="segments">
     <div class="blocks" role="img" aria-label=${counted(segments.length, "segment")}>${segments.map(block)}</div>
@@ -40,7 +42,11 @@ function Blocks({ segments }) {
 const COLUMNS = [
   column("Offsets", offsetsOf),
   column("Place", ({ place }) => PLACES[place]),
-  column("State", (segment) => html`<div class="row">${marksOf(segment).map(([word, tone]) => html`<${Badge} tone=${tone}>${word}<//>`)}</div>`, "wide"),
+  column(
+    "State",
+    (segment) => html`<div class="row">${marksOf(segment).map(([word, tone]) => html`<${Badge} tone=${tone}>${word}<//>`)}</div>`,
+    "wide",
+  ),
   figure("Size", "bytes", bytes),
   column("Newest record", ({ max_timestamp_ms }) => html`<${Time} ms=${max_timestamp_ms} />`, "number"),
   column("Expires", ({ expires_ms }) => html`<${Time} ms=${expires_ms} />`, "number"),

@@ -23,15 +23,21 @@ function inUnits({ key, value }) {
 /** @param {Fields} setting */
 function valueOf(setting) {
   if (!setting.value) return html`<${Muted}>${setting.secret ? "secret" : "empty"}<//>`;
-  return html`<code>${setting.value}</code> <${Muted}>${inUnits(setting)}<//>`;
+  const readable = inUnits(setting);
+  return html`<code>${setting.value}</code> ${readable && html`<${Muted}>(${readable})<//>`}`;
 }
 
 /** @param {Fields} layer */
 const sourceOf = ({ source, where }) =>
   html`${source === "default" ? html`<${Muted}>default<//>` : html`<${Badge} tone="info">${source}<//>`} <${Muted}>${where}<//>`;
 
-const LAYER_COLUMNS = [column("Layer", sourceOf), column("Setting", ({ key }) => html`<code>${key}</code>`), column("Value", valueOf, "wide")];
-const Layers = ({ setting }) => setting.layers.length > 0 && html`<div class="preview wide"><${Table} columns=${LAYER_COLUMNS} rows=${setting.layers} /></div>`;
+const LAYER_COLUMNS = [
+  column("Layer", sourceOf),
+  column("Setting", ({ key }) => html`<code>${key}</code>`),
+  column("Value", valueOf, "wide"),
+];
+const Layers = ({ setting }) =>
+  setting.layers.length > 0 && html`<div class="preview wide"><${Table} columns=${LAYER_COLUMNS} rows=${setting.layers} /></div>`;
 
 /** @param {{owner: Owner, setting: Fields}} props */
 function Change({ owner, setting }) {
@@ -39,7 +45,8 @@ function Change({ owner, setting }) {
   const [{ value }, bind] = useForm({ value: setting.value ?? "" });
   const deletes = /retention|cleanup\.policy/.test(key);
   return html`<${Action} title="Change ${key}" verb="Change" destructive=${deletes} route="PATCH ${owner.path}" done="Changed ${key}."
-    fields=${{ ...owner.fields, settings: { [key]: value } }} command=${mq("config set", [`${key}=${setting.secret ? "VALUE" : value}`], owner.options)}>
+    fields=${{ ...owner.fields, settings: { [key]: value } }}
+    command=${mq("config set", [`${key}=${setting.secret ? "VALUE" : value}`], owner.options)}>
     <p>${setting.documentation} ${deletes && html`<b>Records that fall outside the new value are deleted.</b>`}</p>
     <${Input} wide label="Value" type=${setting.secret ? "password" : "text"} hint=${setting.allowed} ...${bind("value")} />
     <${Layers} setting=${setting} />
@@ -64,7 +71,8 @@ const columnsOf = (owner) => [
     if (setting.read_only) return html`<${Button} disabled kind="quiet" icon=${Lock} label="A change of ${setting.key} needs a restart" />`;
     const props = { owner, setting };
     return html`
-      ${setting.overridden && html`<${DialogButton} kind="quiet" icon=${Undo2} label="Unset ${setting.key}" dialog=${html`<${Unset} ...${props} />`} />`}
+      ${setting.overridden &&
+        html`<${DialogButton} kind="quiet" icon=${Undo2} label="Unset ${setting.key}" dialog=${html`<${Unset} ...${props} />`} />`}
       <${DialogButton} kind="quiet" icon=${Pencil} label="Change ${setting.key}" dialog=${html`<${Change} ...${props} />`} />
     `;
   }),
@@ -73,7 +81,8 @@ const columnsOf = (owner) => [
 /** @param {Owner} owner */
 export function Settings(owner) {
   const { show = "all" } = usePlace().query;
-  const actions = html`<${Switch} label="Show" options=${{ all: "All", changed: "Changed" }} value=${show} onChange=${(show) => setQuery({ show })} />
+  const actions = html`<${Switch} label="Show" options=${{ all: "All", changed: "Changed" }} value=${show}
+    onChange=${(show) => setQuery({ show })} />
     <${FilterBox} label="Filter settings" />`;
   return html`<${Card} title="Settings" actions=${actions}>
     <${List} route="GET ${owner.path}" fields=${{ ...owner.fields, contains: useFilter(), changed: show === "changed" }}

@@ -13,7 +13,11 @@ export const SAMPLE_WINDOWS = ["5m", "15m", "1h"];
 const CHARTS = [
   { title: "Throughput", format: byteRate, curves: { In: "bytes_in_per_second", Out: "bytes_out_per_second" } },
   { title: "Produce latency", format: duration, curves: { p50: "produce_p50_ms", p99: "produce_p99_ms" } },
-  { title: "Records and requests", format: rate, curves: { "Records in": "records_in_per_second", Produces: "produces_per_second", Fetches: "fetches_per_second" } },
+  {
+    title: "Records and requests",
+    format: rate,
+    curves: { "Records in": "records_in_per_second", Produces: "produces_per_second", Fetches: "fetches_per_second" },
+  },
   { title: "Fetch latency", note: "with the wait for records", format: duration, curves: { p50: "fetch_p50_ms", p99: "fetch_p99_ms" } },
 ];
 
@@ -26,6 +30,7 @@ export function Traffic({ samples }) {
   const points = samples.data?.points;
   if (!points) return html`<${Card} title="Throughput and latency"><${Loaded} query=${samples} /><//>`;
   return html`<${Columns}>
-    ${CHARTS.map(({ title, note, format, curves }) => html`<${Card} title=${title} note=${note}><${Chart} points=${points} curves=${curves} format=${format} /><//>`)}
+    ${CHARTS.map(({ title, note, format, curves }) =>
+      html`<${Card} title=${title} note=${note}><${Chart} points=${points} curves=${curves} format=${format} /><//>`)}
   <//>`;
 }

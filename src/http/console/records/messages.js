@@ -33,8 +33,11 @@ const startOf = (choice) => (choice.to === "latest" && isSearch(choice) ? "earli
 function commandOf(topic, choice) {
   const common = { "-p": choice.partition, "--read-uncommitted": Boolean(choice.uncommitted), "-J": true };
   const to = startOf(choice);
-  if (choice.live || to === "latest") return mq("consume", [topic], { "--tail": PAGE_RECORDS, "--follow": Boolean(choice.live), ...common });
-  const filters = isSearch(choice) ? { "--key": choice.key, "--header": choice.header, "--grep": choice.grep, "-n": SEARCH_HITS } : { "--order": "time", "-n": PAGE_RECORDS };
+  if (choice.live || to === "latest")
+    return mq("consume", [topic], { "--tail": PAGE_RECORDS, "--follow": Boolean(choice.live), ...common });
+  const filters = isSearch(choice)
+    ? { "--key": choice.key, "--header": choice.header, "--grep": choice.grep, "-n": SEARCH_HITS }
+    : { "--order": "time", "-n": PAGE_RECORDS };
   return mq("consume", [topic], { "-o": pointOf({ ...choice, to }), ...filters, "-e": true, ...common });
 }
 
@@ -49,7 +52,10 @@ function Pages({ fields, start }) {
     return html`
       <div class="progress">
         <${Muted}>${counted(records.length, "record")}, the ${start ? "oldest" : "newest"} first<//>
-        <div class="actions"><${Button} icon=${ChevronLeft} ...${back}>${back.label}<//><${Button} class="button forward" icon=${ChevronRight} ...${forward}>${forward.label}<//></div>
+        <div class="actions">
+          <${Button} icon=${ChevronLeft} ...${back}>${back.label}<//>
+          <${Button} class="button forward" icon=${ChevronRight} ...${forward}>${forward.label}<//>
+        </div>
       </div>
       <${Rows} records=${start ? records : records.toReversed()} errors=${errors} />
       ${!records.length && html`<${Empty} title=${previous ? "No records from here on" : "No records"} />`}
@@ -77,7 +83,8 @@ function Controls({ partitions, choice, onChoose }) {
     event.preventDefault();
     onChoose({ ...form, live: "" });
   };
-  const toggleLive = () => onChoose({ ...CHOICE, partition: form.partition, uncommitted: form.uncommitted, live: choice.live ? "" : "true" });
+  const toggleLive = () =>
+    onChoose({ ...CHOICE, partition: form.partition, uncommitted: form.uncommitted, live: choice.live ? "" : "true" });
   return html`<form onSubmit=${submit}>
     <div class="toolbar">
       <${Input} wide label="Key" placeholder="user-* or re:^user" ...${bind("key")} />
@@ -86,7 +93,8 @@ function Controls({ partitions, choice, onChoose }) {
     </div>
     <div class="toolbar">
       <${Input} label="Partition" type="number" min="0" max=${partitions - 1} placeholder="all ${partitions}" ...${bind("partition")} />
-      <${PositionInputs} label="From" options=${isSearch(form) ? STARTS : { latest: "Newest", ...STARTS }} to=${startOf(form)} bind=${bind} />
+      <${PositionInputs} label="From" options=${isSearch(form) ? STARTS : { latest: "Newest", ...STARTS }} to=${startOf(form)}
+        bind=${bind} />
       <${Checkbox} label="Include open and aborted transactions" value=${Boolean(form.uncommitted)}
         onChange=${(isOn) => bind("uncommitted").onChange(isOn ? "true" : "")} />
       <div class="actions">
@@ -100,7 +108,9 @@ function Controls({ partitions, choice, onChoose }) {
 /** @param {{topic: Fields}} props */
 export function Messages({ topic: { name, partitions } }) {
   const { query } = usePlace();
-  const choice = /** @type {Choice} */ (Object.fromEntries(Object.entries(CHOICE).map(([field, fallback]) => [field, query[field] ?? fallback])));
+  const choice = /** @type {Choice} */ (
+    Object.fromEntries(Object.entries(CHOICE).map(([field, fallback]) => [field, query[field] ?? fallback]))
+  );
   const [runs, setRuns] = useState(0);
   const onChoose = (chosen) => {
     setQuery(chosen);
@@ -108,8 +118,11 @@ export function Messages({ topic: { name, partitions } }) {
   };
   const [partition, offset] = query.record?.split(":").map(Number) ?? [];
   return html`
-    <${Card}><${Controls} partitions=${partitions} choice=${choice} onChoose=${onChoose} /><${Command} text=${commandOf(name, choice)} /><//>
+    <${Card}>
+      <${Controls} partitions=${partitions} choice=${choice} onChoose=${onChoose} /><${Command} text=${commandOf(name, choice)} />
+    <//>
     <${Card}><${Results} key="${runs} ${JSON.stringify(choice)}" topic=${name} choice=${choice} /><//>
-    ${query.record && html`<${RecordDialog} topic=${name} partition=${partition} offset=${offset} onClose=${() => setQuery({ record: null })} />`}
+    ${query.record &&
+      html`<${RecordDialog} topic=${name} partition=${partition} offset=${offset} onClose=${() => setQuery({ record: null })} />`}
   `;
 }

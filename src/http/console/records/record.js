@@ -18,7 +18,10 @@ import { Brief, Viewer } from "./value.js";
 
 const SHOWN_BYTES = 65536;
 const ROUTE = "GET /topics/{topic}/records";
-const HEADER_COLUMNS = [column("Name", (pair) => html`<${Brief} value=${pair[0]} />`), column("Value", (pair) => html`<${Brief} value=${pair[1]} />`)];
+const HEADER_COLUMNS = [
+  column("Name", (pair) => html`<${Brief} value=${pair[0]} />`),
+  column("Value", (pair) => html`<${Brief} value=${pair[1]} />`),
+];
 
 /** @param {{record: Fields}} props */
 const Headers = ({ record: { headers = [], cut } }) =>
@@ -42,6 +45,7 @@ function Details({ record, fields }) {
     if (whole?.offset !== offset) throw new Error("The record has been deleted meanwhile.");
     download(part === "json" ? `${JSON.stringify(whole)}\n` : whole[part], `${topic}-${partition}-${offset}.${part}`);
   }
+  const options = { "-p": partition, "-o": `${offset}:${offset + 1}`, "--read-uncommitted": true, "-J": true };
   const saving = (part) => () => save(part).then(() => setProblem(null), setProblem);
   const view = (part, label) =>
     record[part]
@@ -56,7 +60,7 @@ function Details({ record, fields }) {
     }} />
     ${view("key", "Key")} ${view("value", "Value")} <${Headers} record=${record} />
     ${problem && html`<${Refusal} problem=${problem} />`}
-    <${Command} text=${mq("consume", [topic], { "-p": partition, "-o": `${offset}:${offset + 1}`, "--read-uncommitted": true, "-J": true })} />
+    <${Command} text=${mq("consume", [topic], options)} />
     <footer><${Button} icon=${Download} onClick=${saving("json")}>Download as JSON<//></footer>
   `;
 }
@@ -68,7 +72,9 @@ export function RecordDialog({ topic, partition, offset, onClose }) {
   const gone = html`<${Empty} icon=${SearchX} title="No record has this offset"><p>Retention or compaction may have deleted it.</p><//>`;
   return html`<${Dialog} kind="record" title="Offset ${offset} of ${topic}:${partition}" onClose=${onClose}>
     <div class="body">
-      <${Loaded} query=${query}>${({ records: [record] }) => (record?.offset === offset ? html`<${Details} record=${record} fields=${fields} />` : gone)}<//>
+      <${Loaded} query=${query}>
+        ${({ records: [record] }) => (record?.offset === offset ? html`<${Details} record=${record} fields=${fields} />` : gone)}
+      <//>
     </div>
   <//>`;
 }

@@ -16,7 +16,9 @@ const Row = ({ record: { partition, offset, ts, key, value, headers, cut } }) =>
   html`<tr onClick=${() => getSelection()?.isCollapsed !== false && setQuery({ record: `${partition}:${offset}` })}>
     <td><${Time} exact ms=${ts} /></td>
     <td class="number">${partition}</td>
-    <td class="number"><button type="button" class="name" aria-label="Open offset ${offset} of partition ${partition}">${offset}</button></td>
+    <td class="number">
+      <button type="button" class="name" aria-label="Open offset ${offset} of partition ${partition}">${offset}</button>
+    </td>
     <td><${Brief} value=${key} wholeBytes=${cut?.key_bytes} /></td>
     <td><${Brief} value=${value} wholeBytes=${cut?.value_bytes} /></td>
     <td class="number muted">${headers?.length > 0 && count(cut?.header_count ?? headers.length)}</td>
@@ -24,15 +26,26 @@ const Row = ({ record: { partition, offset, ts, key, value, headers, cut } }) =>
 
 /** @param {{records: Fields[], errors?: Fields[]}} props errors: the partitions that could not be read */
 export const Rows = ({ records, errors = [] }) => html`
-  ${errors.length > 0 &&
-  html`<${Notice}>The records of partition ${errors.slice(0, 20).map(({ partition }) => partition).join(", ")} are missing: ${errors[0].message}<//>`}
-  ${records.length > 0 &&
-  html`<div class="scroller">
+  ${
+    errors.length > 0 &&
+    html`<${Notice}>The records of partition ${errors
+      .slice(0, 20)
+      .map(({ partition }) => partition)
+      .join(", ")} are missing: ${errors[0].message}<//>`
+  }
+  ${
+    records.length > 0 &&
+    html`<div class="scroller">
     <table class="records">
       <thead>
-        <tr><th>Time</th><th class="number">Partition</th><th class="number">Offset</th><th>Key</th><th>Value</th><th class="number">Headers</th></tr>
+        <tr>
+          <th>
+            Time</th><th class="number">Partition</th><th class="number">Offset</th><th>Key</th><th>Value</th><th class="number">Headers
+          </th>
+        </tr>
       </thead>
       <tbody>${records.map((record) => html`<${Row} key="${record.partition}:${record.offset}" record=${record} />`)}</tbody>
     </table>
-  </div>`}
+  </div>`
+  }
 `;

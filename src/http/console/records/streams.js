@@ -39,12 +39,14 @@ function useWork(initial, work) {
   return [state, () => abort.abort()];
 }
 
-const ENDINGS = {
-  end: "Searched to the end",
-  hits: `Paused after ${SEARCH_HITS} hits`,
-  bytes: "Paused at the limit of bytes",
-  time: "Paused at the limit of time",
-  user: "Stopped",
+const SEARCH_STATES = {
+  running: ["info", "Searching"],
+  end: ["good", "Searched to the end"],
+  hits: ["warn", "Paused at the limit of hits"],
+  bytes: ["warn", "Paused at the limit of bytes"],
+  time: ["warn", "Paused at the limit of time"],
+  user: ["warn", "Stopped"],
+  failed: ["bad", "Failed"],
 };
 
 /** @param {{fields: Fields, onContinue: (cursor: string) => void}} props */
@@ -65,12 +67,14 @@ function SearchStep({ fields, onContinue }) {
   });
   const { stopped, cursor, scanned_records = 0, scanned_bytes = 0, remaining_offsets, elapsed_ms = 0 } = cost;
   const isRunning = !stopped && !problem;
+  const [tone, status] = SEARCH_STATES[problem ? "failed" : (stopped ?? "running")];
   return html`
     <div class="progress" role="group" aria-label="Search">
-      <${Status} tone=${isRunning ? "info" : problem ? "bad" : stopped === "end" ? "good" : "warn"}>${isRunning ? "Searching" : (ENDINGS[stopped] ?? "Failed")}<//>
+      <${Status} tone=${tone}>${status}<//>
       <b>${counted(hits.length, "hit")}</b>
       <${Muted}>Scanned ${counted(scanned_records, "record")} (${bytes(scanned_bytes)}) in ${duration(elapsed_ms)}<//>
-      ${remaining_offsets > 0 && html`<${Meter} share=${scanned_records / (scanned_records + remaining_offsets)} /><${Muted}>${count(remaining_offsets)} left<//>`}
+      ${remaining_offsets > 0 &&
+        html`<${Meter} share=${scanned_records / (scanned_records + remaining_offsets)} /><${Muted}>${count(remaining_offsets)} left<//>`}
       <div class="actions">
         ${isRunning && html`<${Button} icon=${Square} onClick=${stop}>Stop<//>`}
         ${!isRunning && stopped !== "end" && cursor && html`<${Button} icon=${Play} onClick=${() => onContinue(cursor)}>Search on<//>`}
@@ -136,7 +140,7 @@ export function Tail({ fields }) {
   return html`
     <div class="progress">
       <${Status} tone=${problem ? "bad" : "good"}>${isFinal(problem) ? "Ended" : problem ? "Connecting again" : "Live"}<//>
-      <${Muted}>${isSkipping ? "Records arrive too fast to show them all, so these are samples." : `The newest ${TAIL_ROWS} records stay on the screen.`}<//>
+      <${Muted}>${isSkipping ? "Records arrive too fast, so these are samples." : `The newest ${TAIL_ROWS} records stay on the screen.`}<//>
     </div>
     ${problem && html`<${Refusal} problem=${problem} />`}
     ${records ? html`<${Rows} records=${records} errors=${errors} />` : !problem && html`<${Loading} />`}

@@ -15,7 +15,19 @@ import { column, FilterBox, List, Table, tools, useFilter } from "../ui/table.js
 
 /** @typedef {import("../lib/api.js").Fields} Fields */
 
-const OPERATIONS = ["Read", "Write", "Create", "Delete", "Alter", "Describe", "DescribeConfigs", "AlterConfigs", "ClusterAction", "IdempotentWrite", "All"];
+const OPERATIONS = [
+  "Read",
+  "Write",
+  "Create",
+  "Delete",
+  "Alter",
+  "Describe",
+  "DescribeConfigs",
+  "AlterConfigs",
+  "ClusterAction",
+  "IdempotentWrite",
+  "All",
+];
 const RESOURCES = {
   Topic: { field: "topics", option: "--topic" },
   Group: { field: "groups", option: "--group" },
@@ -54,13 +66,17 @@ const RequestInputs = ({ form, bind }) => html`
   <${Input} label="From address" placeholder="any" ...${bind("host")} />
 `;
 
+const PREFIX = html`<${Badge}>prefix<//>`;
 const RULE_COLUMNS = [
   column("Permission", ({ permission }) => html`<${Badge} tone=${permission === "Allow" ? "good" : "bad"}>${permission}<//>`),
   column("Principal", ({ principal }) => html`<span class="name">${principal}</span>`),
   column("Operation", ({ operation }) => operation),
-  column("Resource", (acl) =>
-    html`<${Muted}>${acl.resource_type}<//> ${!isCluster(acl) && acl.resource_name} ${acl.pattern_type === "Prefixed" && html`<${Badge}>prefix<//>`}`,
-  "wide"),
+  column(
+    "Resource",
+    (acl) =>
+      html`<${Muted}>${acl.resource_type}<//> ${!isCluster(acl) && acl.resource_name} ${acl.pattern_type === "Prefixed" && PREFIX}`,
+    "wide",
+  ),
   column("From address", ({ host }) => (host === "*" ? html`<${Muted}>any<//>` : host)),
 ];
 
@@ -72,7 +88,8 @@ function AddAcl() {
   const request = requestFields(form);
   return html`<${Action} title="Add an ACL" verb="Add" route="POST /acls" preview=${showRules}
     fields=${request && { ...request, permission: form.permission, prefix: form.prefix }}
-    command=${mq("acl add", [], { ...ruleOptions(form), "--prefix": form.prefix })} done=${({ acls }) => `Added ${counted(acls.length, "ACL")}.`}>
+    command=${mq("acl add", [], { ...ruleOptions(form), "--prefix": form.prefix })}
+    done=${({ acls }) => `Added ${counted(acls.length, "ACL")}.`}>
     <${RequestInputs} form=${form} bind=${bind} />
     <${Select} label="Permission" options=${["Allow", "Deny"]} ...${bind("permission")} />
     <${Checkbox} label="The name is a prefix" ...${bind("prefix")} />
@@ -81,7 +98,8 @@ function AddAcl() {
 
 /** @param {{acl: Fields}} props */
 const RemoveAcl = ({ acl }) =>
-  html`<${Action} destructive title="Remove this ACL?" verb="Remove" route="DELETE /acls" fields=${acl} preview=${showRules} done="Removed the ACL."
+  html`<${Action} destructive title="Remove this ACL?" verb="Remove" route="DELETE /acls" fields=${acl} preview=${showRules}
+    done="Removed the ACL."
     command=${mq("acl remove", [], { ...ruleOptions(acl), "--resource-pattern-type": acl.pattern_type.toLowerCase(), "--yes": true })} />`;
 
 const COLUMNS = [
@@ -103,7 +121,8 @@ function Decisions({ form }) {
     <${Loaded} query=${query}>
       ${({ decisions, principal, acls_only }) => html`
         <ul class="findings">${decisions.map((decision) => html`<${Finding} isOpen finding=${findingOf(decision, principal)} />`)}</ul>
-        ${acls_only && html`<p class="partial">Only the ACLs count here. You may not see super.users and allow.everyone.if.no.acl.found.</p>`}
+        ${acls_only &&
+          html`<p class="partial">Only the ACLs count here. You may not see super.users and allow.everyone.if.no.acl.found.</p>`}
       `}
     <//>`;
 }

@@ -40,7 +40,8 @@ const BrokerTraffic = ({ broker }) =>
   html`<div class="actions"><${WindowSwitch} choices=${SAMPLE_WINDOWS} /></div><${Traffic} samples=${useSamples(broker.id)} />`;
 
 /** @param {Props} props */
-const BrokerSettings = ({ broker: { id } }) => html`<${Settings} path="/brokers/{broker}/settings" fields=${{ broker: id }} options=${{ "--broker": id }} />`;
+const BrokerSettings = ({ broker: { id } }) =>
+  html`<${Settings} path="/brokers/{broker}/settings" fields=${{ broker: id }} options=${{ "--broker": id }} />`;
 
 const TABS = {
   summary: { label: "Summary", view: Summary },

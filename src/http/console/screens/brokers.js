@@ -17,7 +17,11 @@ import { replicasOf } from "./partition.js";
 const BROKER_COLUMNS = [
   column("Broker", ({ id }) => html`<${Name} to=${["brokers", id]}>Broker ${id}<//>`),
   column("State", (broker) => html`<div class="row"><${BrokerState} broker=${broker} /></div>`),
-  column("Address", ({ listeners, rack }) => html`${listeners?.map(({ host, port }) => `${host ?? ""}:${port}`).join(", ")} <${Muted}>${rack}<//>`, "wide"),
+  column(
+    "Address",
+    ({ listeners, rack }) => html`${listeners?.map(({ host, port }) => `${host ?? ""}:${port}`).join(", ")} <${Muted}>${rack}<//>`,
+    "wide",
+  ),
   column("Version", ({ version }) => version),
   figure("Leads", "leads"),
   figure("Replicas", "replicas"),
@@ -35,7 +39,8 @@ const QUORUM_COLUMNS = [
 
 function Quorum() {
   const query = useQuery("GET /cluster/quorum");
-  return html`<${Card} title="Controller quorum" note=${query.data && `term ${query.data.term}, ${count(query.data.committed)} committed entries`}>
+  return html`<${Card} title="Controller quorum"
+    note=${query.data && `term ${query.data.term}, ${count(query.data.committed)} committed entries`}>
     <${Loaded} query=${query}>${({ members }) => html`<${Table} columns=${QUORUM_COLUMNS} rows=${members} />`}<//>
   <//>`;
 }
@@ -44,7 +49,9 @@ function BrokerList() {
   const pages = usePages("GET /brokers");
   return html`
     <${Card}>
-      <${Loaded} query=${pages}>${({ items }) => html`<${Table} columns=${BROKER_COLUMNS} rows=${items} empty="No broker is registered" />`}<//>
+      <${Loaded} query=${pages}>
+        ${({ items }) => html`<${Table} columns=${BROKER_COLUMNS} rows=${items} empty="No broker is registered" />`}
+      <//>
       <${Pager} pages=${pages} />
     <//>
     <${Quorum} />
@@ -59,22 +66,34 @@ const partitionColumn = column(
 );
 
 const CancelMove = ({ topic, partition }) =>
-  html`<${Action} destructive title="Cancel the reassignment of ${topic}:${partition}?" verb="Cancel the reassignment" route="POST /reassignments/cancel"
-    fields=${{ partitions: [{ topic, partition }] }} command=${mq("reassign cancel", [`${topic}:${partition}`])} done="Cancelled the reassignment.">
+  html`<${Action} destructive title="Cancel the reassignment of ${topic}:${partition}?" verb="Cancel the reassignment"
+    route="POST /reassignments/cancel"
+    fields=${{ partitions: [{ topic, partition }] }} command=${mq("reassign cancel", [`${topic}:${partition}`])}
+    done="Cancelled the reassignment.">
     <p>The partition keeps its old replicas, and the new ones are deleted.</p>
   <//>`;
 
 const MOVE_COLUMNS = [
   partitionColumn,
   column("Replicas", replicasOf),
-  column("Copied", (move) => html`${bytes(move.copied_bytes)} of ${bytes(move.bytes)} <${Meter} share=${move.copied_bytes / (move.bytes || 1)} />`, "number"),
-  tools((move) => html`<${DialogButton} kind="quiet" icon=${X} label="Cancel the reassignment" dialog=${html`<${CancelMove} ...${move} />`} />`),
+  column(
+    "Copied",
+    (move) => html`${bytes(move.copied_bytes)} of ${bytes(move.bytes)} <${Meter} share=${move.copied_bytes / (move.bytes || 1)} />`,
+    "number",
+  ),
+  tools(
+    (move) => html`<${DialogButton} kind="quiet" icon=${X} label="Cancel the reassignment" dialog=${html`<${CancelMove} ...${move} />`} />`,
+  ),
 ];
 
 const TIER_COLUMNS = [
   partitionColumn,
   column("Leader", ({ leader }) => html`<${Broker} id=${leader} />`),
-  column("State", ({ state, problem }) => html`<${Status} tone=${problem || state === "offline" ? "bad" : "good"}>${state}<//> <${Muted}>${problem}<//>`, "wide"),
+  column(
+    "State",
+    ({ state, problem }) => html`<${Status} tone=${problem || state === "offline" ? "bad" : "good"}>${state}<//> <${Muted}>${problem}<//>`,
+    "wide",
+  ),
   figure("In the store", "tiered_bytes", bytes),
   figure("Local", "local_bytes", bytes),
   figure("Waiting for upload", "lag_bytes", bytes),
@@ -84,7 +103,11 @@ const PLUGIN_COLUMNS = [
   column("Plugin", ({ name, version }) => html`<span class="name">${name}</span> <${Muted}>${version}<//>`),
   column("Broker", ({ broker }) => html`<${Broker} id=${broker} />`),
   column("Provides", ({ provides }) => provides.join(", "), "wide"),
-  column("State", ({ state, last_error }) => html`<${Status} tone=${state === "ok" ? "good" : "bad"}>${state}<//> <${Muted}>${last_error}<//>`, "wide"),
+  column(
+    "State",
+    ({ state, last_error }) => html`<${Status} tone=${state === "ok" ? "good" : "bad"}>${state}<//> <${Muted}>${last_error}<//>`,
+    "wide",
+  ),
   figure("Calls", "calls"),
   figure("Failures", "failures"),
 ];
@@ -94,16 +117,22 @@ const listView = (route, columns, icon, title) => () =>
 
 const TABS = {
   all: { label: "Brokers and quorum", command: "broker list", view: BrokerList },
-  reassignments: { label: "Reassignments", command: "reassign status", view: listView("GET /reassignments", MOVE_COLUMNS, MoveRight, "No replica is moving") },
+  reassignments: {
+    label: "Reassignments",
+    command: "reassign status",
+    view: listView("GET /reassignments", MOVE_COLUMNS, MoveRight, "No replica is moving"),
+  },
   tiers: { label: "Tiered storage", command: "tier status", view: listView("GET /tiers", TIER_COLUMNS, Cloud, "No topic is tiered") },
   plugins: { label: "Plugins", command: "plugin list", view: listView("GET /plugins", PLUGIN_COLUMNS, Puzzle, "No plugin is loaded") },
 };
 
 const showElection = ({ elected, failed }) =>
-  html`<p><b>${counted(elected.length, "partition")} would get the preferred leader.</b> ${failed.length > 0 && `${failed.length} cannot: ${failed[0].message}`}</p>`;
+  html`<p><b>${counted(elected.length, "partition")} would get the preferred leader.</b></p>
+    ${failed.length > 0 && html`<p>${failed.length} cannot: ${failed[0].message}</p>`}`;
 
 const ElectLeaders = () =>
-  html`<${Action} title="Elect the preferred leaders" verb="Elect" route="POST /leaders/elect" fields=${{ all: true }} preview=${showElection}
+  html`<${Action} title="Elect the preferred leaders" verb="Elect" route="POST /leaders/elect" fields=${{ all: true }}
+    preview=${showElection}
     command=${mq("leader elect", [], { "--all": true })} done=${({ elected }) => `Moved ${counted(elected.length, "leader")}.`} />`;
 
 /** @param {{path: string[]}} props */

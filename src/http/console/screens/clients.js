@@ -48,6 +48,7 @@ export const Client = ({ path: [client] }) =>
   html`<${Page} title=${client} parents=${[["Clients", ["clients"]]]}>
     <${Findings} route="GET /explain/client/{client}" fields=${{ client }} command=${mq("explain client", [client])} />
     <${Card} title="Connections">
-      <${List} route="GET /clients" fields=${client.startsWith("User:") ? { principal: client } : { contains: client }} columns=${COLUMNS} empty=${NONE} />
+      <${List} route="GET /clients" fields=${client.startsWith("User:") ? { principal: client } : { contains: client }} columns=${COLUMNS}
+        empty=${NONE} />
     <//>
   <//>`;

@@ -20,14 +20,20 @@ import { GroupState, isLate, LAG_COLUMNS } from "./groups.js";
 
 const PARTITION_COLUMNS = [
   column("Partition", ({ topic, partition }) => html`<${Name} to=${["topics", topic, "partitions", partition]}>${topic}:${partition}<//>`),
-  column("Member", ({ member, problem }) => html`<${Muted}>${member ?? "none"}<//> ${problem && html`<span class="toned warn">${problem}</span>`}`, "wide"),
+  column(
+    "Member",
+    ({ member, problem }) => html`<${Muted}>${member ?? "none"}<//> ${problem && html`<span class="toned warn">${problem}</span>`}`,
+    "wide",
+  ),
   column("Last commit", ({ committed_ms }) => html`<${Time} ms=${committed_ms} />`),
   column(
     "Committed",
     ({ topic, partition, committed }) =>
       committed === null
         ? null
-        : html`<a title="Show the next records" href=${link(["topics", topic, "messages"], { partition, to: "offset", offset: committed })}>${count(committed)}</a>`,
+        : html`<a title="Show the next records" href=${link(["topics", topic, "messages"], { partition, to: "offset", offset: committed })}>
+          ${count(committed)}
+        </a>`,
     "number",
   ),
   figure("End", "end"),
@@ -38,38 +44,68 @@ const PARTITION_COLUMNS = [
 function Curves({ group }) {
   const query = useQuery("GET /groups/{group}/curve", { group });
   const card = (title, curves, format) =>
-    html`<${Card} title=${title}><${Loaded} query=${query}>${({ points }) => html`<${Chart} points=${points} curves=${curves} format=${format} />`}<//><//>`;
-  return html`<${Columns}>${card("Lag in records", { Lag: "lag" }, compact)}${card("Lag in time", { "Oldest unread record": "lag_seconds" }, seconds)}<//>`;
+    html`<${Card} title=${title}>
+      <${Loaded} query=${query}>${({ points }) => html`<${Chart} points=${points} curves=${curves} format=${format} />`}<//>
+    <//>`;
+  return html`<${Columns}>
+    ${card("Lag in records", { Lag: "lag" }, compact)}${card("Lag in time", { "Oldest unread record": "lag_seconds" }, seconds)}
+  <//>`;
+}
+
+/** @param {Props["group"]} group */
+function catchUpText({ lag, catch_up_seconds, consume_rate }) {
+  if (lag === 0) return "Caught up";
+  return catch_up_seconds === null && consume_rate !== null ? "Not at this rate" : seconds(catch_up_seconds);
 }
 
 /** @param {Props} props */
 function Lag({ group }) {
   const fields = { group: group.group };
-  const catchUp = group.lag === 0 ? "Caught up" : group.catch_up_seconds === null && group.consume_rate !== null ? "Not at this rate" : seconds(group.catch_up_seconds);
   return html`
     <${Stats}>
-      <${Stat} label="Lag" note=${group.unknown_partitions > 0 && `Without ${counted(group.unknown_partitions, "partition")}`}>${count(group.lag)}<//>
+      <${Stat} label="Lag" note=${group.unknown_partitions > 0 && `Without ${counted(group.unknown_partitions, "partition")}`}>
+        ${count(group.lag)}
+      <//>
       <${Stat} label="Behind by" tone=${isLate(group) && "warn"}>${seconds(group.lag_seconds)}<//>
       <${Stat} label="Produced">${rate(group.produce_rate)}<//>
       <${Stat} label="Consumed">${rate(group.consume_rate)}<//>
-      <${Stat} label="Catches up in">${catchUp}<//>
+      <${Stat} label="Catches up in">${catchUpText(group)}<//>
     <//>
     <${Curves} ...${fields} />
     <${Findings} route="GET /explain/group/{group}" fields=${fields} command=${mq("explain group", [group.group])} />
-    <${Card} title="Partitions"><${List} route="GET /groups/{group}/lag" fields=${fields} columns=${PARTITION_COLUMNS} empty="No offset is committed" /><//>
+    <${Card} title="Partitions">
+      <${List} route="GET /groups/{group}/lag" fields=${fields} columns=${PARTITION_COLUMNS} empty="No offset is committed" />
+    <//>
   `;
 }
 
 /** @param {Props} props */
 function Members({ group }) {
   const columns = [
-    column("Client", ({ client_id, instance, id }) => html`<${Name} to=${["clients", client_id]} /><div class="muted">${instance ?? id}</div>`, "wide"),
+    column(
+      "Client",
+      ({ client_id, instance, id }) => html`<${Name} to=${["clients", client_id]} /><div class="muted">${instance ?? id}</div>`,
+      "wide",
+    ),
     column("Address", ({ host }) => host.replace(/^\//, "")),
-    column("Assigned", ({ assigned }) => assigned.map(({ topic, partitions }) => html`<div>${topic}: <${Muted}>${partitions.join(", ")}<//></div>`), "wide"),
-    column("Last heartbeat", ({ heartbeat_ms, awaited }) => html`<${Time} ms=${heartbeat_ms} /> ${awaited && html`<${Badge} tone="warn">${awaited} awaited<//>`}`),
-    tools(({ id }) => html`<${DialogButton} kind="quiet" icon=${UserRoundX} label="Remove the member" dialog=${html`<${RemoveMember} group=${group.group} member=${id} />`} />`),
+    column(
+      "Assigned",
+      ({ assigned }) => assigned.map(({ topic, partitions }) => html`<div>${topic}: <${Muted}>${partitions.join(", ")}<//></div>`),
+      "wide",
+    ),
+    column(
+      "Last heartbeat",
+      ({ heartbeat_ms, awaited }) => html`<${Time} ms=${heartbeat_ms} /> ${awaited && html`<${Badge} tone="warn">${awaited} awaited<//>`}`,
+    ),
+    tools(
+      ({ id }) =>
+        html`<${DialogButton} kind="quiet" icon=${UserRoundX} label="Remove the member"
+          dialog=${html`<${RemoveMember} group=${group.group} member=${id} />`} />`,
+    ),
   ];
-  const note = [`${group.type} protocol`, group.protocol, `generation ${group.generation}`, `coordinated by broker ${group.coordinator}`].filter(Boolean).join(", ");
+  const note = [`${group.type} protocol`, group.protocol, `generation ${group.generation}`, `coordinated by broker ${group.coordinator}`]
+    .filter(Boolean)
+    .join(", ");
   return html`
     <${Card} title="Members" note=${note}><${Table} columns=${columns} rows=${group.members} empty="No consumer is connected" /><//>
     <${GroupHistory} group=${group} />
@@ -91,7 +127,8 @@ export function Group({ path: [id, tab] }) {
     <${DialogButton} icon=${RotateCcw} dialog=${html`<${ResetGroup} group=${group} />`}>Reset offsets<//>
   `;
   return html`<${Page} title=${id} parents=${[["Groups", ["groups"]]]} command=${mq(TABS[current].command, [id])}
-    badges=${group && html`<${GroupState} state=${group.state} /><${Badge}>${counted(group.member_count, "member")}<//>`} actions=${group && actions}>
+    badges=${group && html`<${GroupState} state=${group.state} /><${Badge}>${counted(group.member_count, "member")}<//>`}
+    actions=${group && actions}>
     <${Tabs} base=${["groups", id]} tabs=${TABS} current=${current} />
     <${Loaded} query=${query}>${() => html`<${TABS[current].view} group=${group} />`}<//>
   <//>`;

@@ -6,7 +6,6 @@ import { go, link } from "../lib/router.js";
 import { pointOf, PositionInputs } from "../parts/position.js";
 import { Action } from "../ui/dialog.js";
 import { numberOf, Select, useForm } from "../ui/form.js";
-import { Notice } from "../ui/states.js";
 import { column, figure, Table } from "../ui/table.js";
 
 /** @typedef {import("../lib/api.js").Fields} Fields */
@@ -32,15 +31,15 @@ function showMoves({ offsets }) {
 }
 
 /** @param {{group: Fields}} props */
-export function ResetGroup({ group: { group, topics, member_count } }) {
+export function ResetGroup({ group: { group, topics } }) {
   const [form, bind] = useForm({ topic: "", to: "earliest", time: "", offset: "" });
   const point = pointOf(form);
   const position = { time: { time_ms: numberOf(form.time) }, offset: { offset: numberOf(form.offset) } }[form.to];
-  return html`<${Action} destructive title="Reset the offsets of ${group}?" verb="Reset" route="POST /groups/{group}/reset" preview=${showMoves}
+  return html`<${Action} destructive title="Reset the offsets of ${group}?" verb="Reset" route="POST /groups/{group}/reset"
+    preview=${showMoves}
     fields=${point ? { group, topic: form.topic || undefined, to: form.to, ...position } : null}
     command=${mq("group reset", [group], { "--topic": form.topic, "--to": point || "POINT", "--execute": true })}
     done=${({ offsets }) => `Reset ${counted(offsets.length, "offset")}.`}>
-    ${member_count > 0 && html`<${Notice}>Stop the consumers first. The offsets of a group with members cannot be reset.<//>`}
     <${Select} wide label="Topic" options=${["", ...topics]} ...${bind("topic")} />
     <${PositionInputs} label="Move to" options=${POSITIONS} to=${form.to} bind=${bind} />
   <//>`;
@@ -49,12 +48,15 @@ export function ResetGroup({ group: { group, topics, member_count } }) {
 /** @param {{group: string}} props */
 export const DeleteGroup = ({ group }) =>
   html`<${Action} destructive title="Delete the group ${group}?" verb="Delete" route="DELETE /groups/{group}" fields=${{ group }}
-    preview=${({ offset_count }) => html`<p>This deletes ${counted(offset_count, "committed offset")}. Its consumers then begin at their auto.offset.reset.</p>`}
-    command=${mq("group delete", [group], { "--yes": true })} done="Deleted the group ${group}." onDone=${() => go(link(["groups"]))} />`;
+    preview=${({ offset_count }) => html`<p>This deletes ${counted(offset_count, "committed offset")}.</p>`}
+    command=${mq("group delete", [group], { "--yes": true })} done="Deleted the group ${group}." onDone=${() => go(link(["groups"]))}>
+    <p>Its consumers then begin at their auto.offset.reset.</p>
+  <//>`;
 
 /** @param {{group: string, member: string}} props */
 export const RemoveMember = ({ group, member }) =>
-  html`<${Action} destructive title="Remove this member?" verb="Remove" route="DELETE /groups/{group}/members/{member}" fields=${{ group, member }}
+  html`<${Action} destructive title="Remove this member?" verb="Remove" route="DELETE /groups/{group}/members/{member}"
+    fields=${{ group, member }}
     command=${mq("group kick", [group, member], { "--yes": true })} done="Removed the member.">
     <p>The group rebalances without <code>${member}</code>. If the consumer still runs, it joins again.</p>
   <//>`;

@@ -37,7 +37,11 @@ const COLUMNS = [
   column("Why", ({ reason }) => reason, "wide"),
   figure("Generation", "generation"),
   figure("Members", "members"),
-  column("Took", ({ began_ms, ended_ms }) => (ended_ms === null ? html`<${Badge} tone="warn">in progress<//>` : duration(ended_ms - began_ms)), "number"),
+  column(
+    "Took",
+    ({ began_ms, ended_ms }) => (ended_ms === null ? html`<${Badge} tone="warn">in progress<//>` : duration(ended_ms - began_ms)),
+    "number",
+  ),
 ];
 
 /** @param {{group: Fields}} props */
@@ -53,6 +57,7 @@ export function GroupHistory({ group: { group, members } }) {
   };
   return html`<${Card} title="Rebalances" actions=${html`<${Legend} entries=${LEGEND} /><${WindowSwitch} choices=${TIMELINE_WINDOWS} />`}>
     <${Loaded} query=${history}>${draw}<//>
-    ${pages.data && html`<${Table} columns=${COLUMNS} rows=${pages.data.items} empty="No rebalance is recorded" /><${Pager} pages=${pages} />`}
+    ${pages.data &&
+      html`<${Table} columns=${COLUMNS} rows=${pages.data.items} empty="No rebalance is recorded" /><${Pager} pages=${pages} />`}
   <//>`;
 }

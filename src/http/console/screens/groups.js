@@ -22,7 +22,11 @@ export const isLate = (row) => row.lag_seconds >= LATE_SECONDS;
 
 export const LAG_COLUMNS = [
   column("Lag", ({ lag }) => html`<span class=${lag ? "" : "muted"}>${count(lag)}</span>`, "number"),
-  column("Behind by", (row) => html`<span class=${isLate(row) ? "toned warn" : row.lag ? "" : "muted"}>${seconds(row.lag_seconds)}</span>`, "number"),
+  column(
+    "Behind by",
+    (row) => html`<span class=${isLate(row) ? "toned warn" : row.lag ? "" : "muted"}>${seconds(row.lag_seconds)}</span>`,
+    "number",
+  ),
 ];
 
 /** @param {Fields} group */

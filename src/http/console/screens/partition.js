@@ -36,7 +36,11 @@ export function replicasOf({ replicas, in_sync, adding, removing }) {
 export function partitionColumns(topic, rows) {
   const most = Math.max(1, ...rows.map(({ records }) => records));
   return [
-    column("Partition", ({ partition }) => html`<${Name} to=${["topics", topic, "partitions", partition]}>${topic}:${partition}<//>`, "wide"),
+    column(
+      "Partition",
+      ({ partition }) => html`<${Name} to=${["topics", topic, "partitions", partition]}>${topic}:${partition}<//>`,
+      "wide",
+    ),
     column("Leader", ({ leader }) => (leader === null ? html`<${Badge} tone="bad">offline<//>` : html`<${Broker} id=${leader} />`)),
     column("Replicas", replicasOf),
     figure("Epoch", "epoch"),
@@ -51,12 +55,19 @@ export function partitionColumns(topic, rows) {
 export function Partition({ topic, partition }) {
   const fields = { topic, partition };
   const query = useQuery("GET /topics/{topic}/partitions/{partition}", fields);
-  const browse = html`<a class="button" href=${link(["topics", topic, "messages"], { partition })}><${Icon} shape=${ScrollText} />Messages</a>`;
-  return html`<${Page} title="Partition ${partition}" parents=${[["Topics", ["topics"]], [topic, ["topics", topic]]]} actions=${browse}>
+  const browse = html`<a class="button" href=${link(["topics", topic, "messages"], { partition })}>
+    <${Icon} shape=${ScrollText} />Messages
+  </a>`;
+  return html`<${Page} title="Partition ${partition}" parents=${[
+    ["Topics", ["topics"]],
+    [topic, ["topics", topic]],
+  ]} actions=${browse}>
     <${Loaded} query=${query}>
       ${(row) => html`
         <${Stats}>
-          <${Stat} label="Leader" tone=${row.leader === null && "bad"} note="Epoch ${row.epoch}">${row.leader === null ? "None" : `Broker ${row.leader}`}<//>
+          <${Stat} label="Leader" tone=${row.leader === null && "bad"} note="Epoch ${row.epoch}">
+            ${row.leader === null ? "None" : `Broker ${row.leader}`}
+          <//>
           <${Stat} label="In sync" tone=${row.in_sync.length < row.replicas.length && "warn"} note=${replicasOf(row)}>
             ${row.in_sync.length} of ${row.replicas.length}
           <//>
@@ -65,7 +76,8 @@ export function Partition({ topic, partition }) {
           <${Stat} label="Size on the leader">${bytes(row.bytes)}<//>
         <//>
         <${Segments} ...${fields} />
-        <${Findings} route="GET /explain/partition/{topic}/{partition}" fields=${fields} command=${mq("explain partition", [`${topic}:${partition}`])} />
+        <${Findings} route="GET /explain/partition/{topic}/{partition}" fields=${fields}
+          command=${mq("explain partition", [`${topic}:${partition}`])} />
         <${IsrTimeline} ...${fields} rows=${[row]} />
       `}
     <//>

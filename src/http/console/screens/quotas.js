@@ -45,10 +45,14 @@ function SetQuota({ row }) {
   return html`<${Action} title="Set a quota" verb="Set" route="PATCH /quotas" done="Set the quota."
     fields=${isComplete ? { ...entityFields(entity), values: { [form.quota]: Number(form.value) } } : null}
     command=${mq("quota set", [`${form.quota}=${form.value}`], entityOptions(entity))}>
-    ${row
-      ? html`<p><${Entity} entity=${entity} /></p>`
-      : html`<p class="muted">Name a user, a client id, both, or an IP address. ${DEFAULT} stands for each one that has no quota of its own.</p>
-          ${Object.entries(PARTS).map(([part, label]) => html`<${Input} wide=${part === "ip"} label=${label} ...${bind(/** @type {any} */ (part))} />`)}`}
+    ${
+      row
+        ? html`<p><${Entity} entity=${entity} /></p>`
+        : html`<p class="muted">Name a user, a client id, both, or an IP address. ${DEFAULT} stands for each one that has no
+            quota of its own.</p>
+          ${Object.entries(PARTS).map(([part, label]) =>
+            html`<${Input} wide=${part === "ip"} label=${label} ...${bind(/** @type {any} */ (part))} />`)}`
+    }
     <${Select} label="Quota" options=${Object.keys(QUOTAS)} ...${bind("quota")} />
     <${Input} label="Limit on each broker" type="number" min="0" step="any" hint=${QUOTAS[form.quota].unit} ...${bind("value")} />
   <//>`;
@@ -56,7 +60,8 @@ function SetQuota({ row }) {
 
 /** @param {{row: Fields}} props */
 const DeleteQuota = ({ row: { entity, quota } }) =>
-  html`<${Action} destructive title="Delete this quota?" verb="Delete" route="DELETE /quotas" fields=${{ ...entityFields(entity), quotas: [quota] }}
+  html`<${Action} destructive title="Delete this quota?" verb="Delete" route="DELETE /quotas"
+    fields=${{ ...entityFields(entity), quotas: [quota] }}
     command=${mq("quota delete", [quota], entityOptions(entity))} done="Deleted the quota.">
     <p><${Entity} entity=${entity} /> <code>${quota}</code></p>
   <//>`;

@@ -50,12 +50,14 @@ const TABS = {
   groups: { label: "Groups", view: ({ topic }) => html`<${Card}><${GroupList} fields=${{ topic: topic.name }} /><//>` },
   settings: {
     label: "Settings",
-    view: ({ topic: { name } }) => html`<${Settings} path="/topics/{topic}/settings" fields=${{ topic: name }} options=${{ "--topic": name }} />`,
+    view: ({ topic: { name } }) =>
+      html`<${Settings} path="/topics/{topic}/settings" fields=${{ topic: name }} options=${{ "--topic": name }} />`,
     command: (name) => mq("config list", [], { "--topic": name }),
   },
   explain: {
     label: "Explain",
-    view: ({ topic: { name } }) => html`<${Findings} route="GET /explain/topic/{topic}" fields=${{ topic: name }} command=${mq("explain topic", [name])} />`,
+    view: ({ topic: { name } }) =>
+      html`<${Findings} route="GET /explain/topic/{topic}" fields=${{ topic: name }} command=${mq("explain topic", [name])} />`,
   },
 };
 

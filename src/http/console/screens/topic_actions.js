@@ -29,17 +29,25 @@ const showTrim = ({ partitions, records }) =>
 export function TrimTopic({ topic: { name } }) {
   const [form, bind] = useForm({ to: "time", time: "", offset: "" });
   const point = pointOf(form);
-  const before = { time: { before_ms: numberOf(form.time) }, offset: { before_offset: numberOf(form.offset) }, latest: { keep_records: 0 } }[form.to];
-  return html`<${Action} destructive title="Delete records of ${name}?" verb="Delete records" route="POST /topics/{topic}/trim" retype=${name}
-    fields=${point ? { topic: name, ...before } : null} preview=${showTrim} command=${mq("topic trim", [name], { "--before": point || "POINT", "--yes": true })}
+  const before = {
+    time: { before_ms: numberOf(form.time) },
+    offset: { before_offset: numberOf(form.offset) },
+    latest: { keep_records: 0 },
+  }[form.to];
+  return html`<${Action} destructive title="Delete records of ${name}?" verb="Delete records" route="POST /topics/{topic}/trim"
+    retype=${name}
+    fields=${point ? { topic: name, ...before } : null} preview=${showTrim}
+    command=${mq("topic trim", [name], { "--before": point || "POINT", "--yes": true })}
     done=${({ records }) => `Deleted ${counted(records, "record")}.`}>
-    <${PositionInputs} label="Delete" options=${{ time: "Before a time", offset: "Before an offset", latest: "All records" }} to=${form.to} bind=${bind} />
+    <${PositionInputs} label="Delete" options=${{ time: "Before a time", offset: "Before an offset", latest: "All records" }} to=${form.to}
+      bind=${bind} />
   <//>`;
 }
 
 /** @param {Props} props */
 export const DeleteTopic = ({ topic }) =>
-  html`<${Action} destructive title="Delete the topic ${topic.name}?" verb="Delete" route="DELETE /topics/{topic}" fields=${{ topic: topic.name }}
+  html`<${Action} destructive title="Delete the topic ${topic.name}?" verb="Delete" route="DELETE /topics/{topic}"
+    fields=${{ topic: topic.name }}
     retype=${topic.name} command=${mq("topic delete", [topic.name], { "--yes": true })} done="Deleted the topic ${topic.name}."
     onDone=${() => go(link(["topics"]))}>
     <p>

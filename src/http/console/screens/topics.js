@@ -35,14 +35,13 @@ function CreateTopic() {
 
 /** @param {{topic: Fields}} props */
 export function TopicHealth({ topic }) {
-  const [tone, text] = topic.offline_partitions
-    ? ["bad", `${topic.offline_partitions} offline`]
-    : topic.under_min_isr_partitions
-      ? ["bad", `${topic.under_min_isr_partitions} below min ISR`]
-      : topic.under_replicated_partitions
-        ? ["warn", `${topic.under_replicated_partitions} under-replicated`]
-        : ["good", "In sync"];
-  return html`<${Status} tone=${tone}>${text}<//>`;
+  const troubles = [
+    [topic.offline_partitions, "bad", "offline"],
+    [topic.under_min_isr_partitions, "bad", "below min ISR"],
+    [topic.under_replicated_partitions, "warn", "under-replicated"],
+  ];
+  const [partitions, tone, text] = troubles.find(([partitions]) => partitions > 0) ?? [null, "good", "In sync"];
+  return html`<${Status} tone=${tone}>${partitions} ${text}<//>`;
 }
 
 /** @param {{topic: Fields}} props */
@@ -52,10 +51,15 @@ export const TopicBadges = ({ topic }) =>
     .map(([name]) => html`<${Badge}>${name}<//>`);
 
 /** @param {Fields} topic */
-export const retentionOf = (topic) => (topic.cleanup_policy === "compact" ? "by key" : topic.retention_ms < 0 ? "forever" : duration(topic.retention_ms));
+export const retentionOf = (topic) =>
+  topic.cleanup_policy === "compact" ? "by key" : topic.retention_ms < 0 ? "forever" : duration(topic.retention_ms);
 
 const COLUMNS = [
-  column("Topic", (topic) => html`<div class="row"><${Name} to=${["topics", topic.name]} /><${TopicBadges} topic=${topic} /></div>`, "wide"),
+  column(
+    "Topic",
+    (topic) => html`<div class="row"><${Name} to=${["topics", topic.name]} /><${TopicBadges} topic=${topic} /></div>`,
+    "wide",
+  ),
   column("Replicas", (topic) => html`<${TopicHealth} topic=${topic} />`),
   figure("Partitions", "partitions"),
   figure("Replication", "replication_factor"),

@@ -30,7 +30,8 @@ const partitionsOf = ({ partitions }) =>
 
 /** @param {Fields} props */
 const Abort = ({ id }) =>
-  html`<${Action} destructive title="Abort the transaction ${id}?" verb="Abort" route="POST /transactions/{transaction}/abort" fields=${{ transaction: id }}
+  html`<${Action} destructive title="Abort the transaction ${id}?" verb="Abort" route="POST /transactions/{transaction}/abort"
+    fields=${{ transaction: id }}
     command=${mq("txn abort", [id], { "--yes": true })} done="Aborted the transaction ${id}.">
     <p>Its producer is fenced, and read_committed consumers never see its records.</p>
   <//>`;
@@ -50,7 +51,11 @@ const COLUMNS = [
   column("Coordinator", ({ coordinator }) => html`<${Broker} id=${coordinator} />`),
   column("Producer", ({ producer, epoch }) => html`${producer} <${Muted}>epoch ${epoch}<//>`),
   column("Began", ({ started_ms }) => html`<${Time} ms=${started_ms} />`),
-  column("Open for", ({ state, started_ms }) => (state === "Ongoing" && started_ms ? duration(Math.max(Date.now() - started_ms, 0)) : null), "number"),
+  column(
+    "Open for",
+    ({ state, started_ms }) => (state === "Ongoing" && started_ms ? duration(Math.max(Date.now() - started_ms, 0)) : null),
+    "number",
+  ),
   figure("Timeout", "timeout_ms", duration),
   tools((row) => row.state === "Ongoing" && html`<${DialogButton} kind="quiet" dialog=${html`<${Abort} ...${row} />`}>Abort<//>`),
 ];
@@ -66,12 +71,18 @@ const HANGING_COLUMNS = [
 /** It appears only if there are any. The search asks every partition, so it runs seldom. */
 function Hanging() {
   const rows = useQuery("GET /hanging-transactions", { older_than_ms: HANGING_AFTER_MS }, { everyMs: 30000 }).data?.items;
-  return rows?.length > 0 && html`<${Card} title="Hanging transactions" note="No coordinator will end them."><${Table} columns=${HANGING_COLUMNS} rows=${rows} /><//>`;
+  return (
+    rows?.length > 0 &&
+    html`<${Card} title="Hanging transactions" note="No coordinator will end them.">
+      <${Table} columns=${HANGING_COLUMNS} rows=${rows} />
+    <//>`
+  );
 }
 
 export function Transactions() {
   const { state } = usePlace().query;
-  const actions = html`<${Switch} label="Show" options=${{ "": "All", Ongoing: "Open" }} value=${state ?? ""} onChange=${(state) => setQuery({ state })} />
+  const actions = html`<${Switch} label="Show" options=${{ "": "All", Ongoing: "Open" }} value=${state ?? ""}
+    onChange=${(state) => setQuery({ state })} />
     <${FilterBox} label="Filter ids" />`;
   const empty = html`<${Empty} icon=${ArrowLeftRight} title=${state ? "No transaction is open" : "No transactions"} />`;
   return html`<${Page} title="Transactions" actions=${actions} command=${mq("txn list", [], { "--state": state })}>

@@ -39,20 +39,26 @@ const DeleteUser = ({ user }) =>
 
 const COLUMNS = [
   column("User", ({ user }) => html`<${Name} to=${["clients", `User:${user}`]}>${user}<//>`, "wide"),
-  column("Mechanisms", ({ credentials }) =>
-    html`<div class="row">${credentials.map(({ mechanism, iterations }) => html`<${Badge} title="${iterations} iterations">${mechanism}<//>`)}</div>`,
+  column(
+    "Mechanisms",
+    ({ credentials }) =>
+      html`<div class="row">
+        ${credentials.map(({ mechanism, iterations }) => html`<${Badge} title="${iterations} iterations">${mechanism}<//>`)}
+      </div>`,
   ),
   column("Permissions", ({ user }) => html`<a class="name" href=${link(["acls"], { filter: `User:${user}` })}>Show ACLs</a>`),
   tools(
     ({ user }) => html`
-      <${DialogButton} kind="quiet" icon=${KeyRound} label="Change the password of ${user}" dialog=${html`<${SetPassword} user=${user} />`} />
+      <${DialogButton} kind="quiet" icon=${KeyRound} label="Change the password of ${user}"
+        dialog=${html`<${SetPassword} user=${user} />`} />
       <${DialogButton} kind="quiet" icon=${Trash2} label="Delete ${user}" dialog=${html`<${DeleteUser} user=${user} />`} />
     `,
   ),
 ];
 
 export function Users() {
-  const actions = html`<${FilterBox} label="Filter users" /><${DialogButton} kind="primary" icon=${Plus} dialog=${html`<${AddUser} />`}>Add user<//>`;
+  const actions = html`<${FilterBox} label="Filter users" />
+  <${DialogButton} kind="primary" icon=${Plus} dialog=${html`<${AddUser} />`}>Add user<//>`;
   const empty = html`<${Empty} icon=${UserRound} title="No users"><p>Users log in with a password on a SASL listener.</p><//>`;
   return html`<${Page} title="Users" actions=${actions} command=${mq("user list")}>
     <${Card}><${List} route="GET /users" fields=${{ contains: useFilter() }} columns=${COLUMNS} empty=${empty} /><//>

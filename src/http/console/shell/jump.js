@@ -52,7 +52,8 @@ export function Jump() {
   return html`<${Dialog} title="Jump to">
     <form onSubmit=${submit}>
       <input role="combobox" aria-label="A screen, topic or group" placeholder="A screen, topic or group" aria-expanded="true"
-        aria-controls="choices" aria-activedescendant="choice-${selected}" spellcheck=${false} value=${text} onInput=${type} onKeyDown=${move} />
+        aria-controls="choices" aria-activedescendant="choice-${selected}" spellcheck=${false} value=${text} onInput=${type}
+        onKeyDown=${move} />
       <ul id="choices" class="choices" role="listbox">
         ${choices.map(
           (choice, at) => html`<li id="choice-${at}" role="option" aria-selected=${at === selected} onClick=${() => choose(choice)}>

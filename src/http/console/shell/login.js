@@ -26,15 +26,20 @@ export function Login({ methods }) {
     <${Card}>
       <form onSubmit=${submit}>
         <div><h1>Log in</h1><p class="muted">Use the login of your Kafka clients. Its ACLs apply here too.</p></div>
-        ${typed.length > 1 && html`<div><${Switch} label="Method" options=${{ password: "Password", token: "Token" }} ...${bind("method")} /></div>`}
-        ${form.method === "password" &&
-        html`<${Input} label="User" autocomplete="username" autofocus required ...${bind("user")} />
-          <${Input} label="Password" type="password" autocomplete="current-password" required ...${bind("password")} />`}
+        ${typed.length > 1 &&
+          html`<div><${Switch} label="Method" options=${{ password: "Password", token: "Token" }} ...${bind("method")} /></div>`}
+        ${
+          form.method === "password" &&
+          html`<${Input} label="User" autocomplete="username" autofocus required ...${bind("user")} />
+          <${Input} label="Password" type="password" autocomplete="current-password" required ...${bind("password")} />`
+        }
         ${form.method === "token" && html`<${Input} label="Token" rows="4" required ...${bind("token")} />`}
         ${problem && html`<${Refusal} problem=${problem} />`}
-        ${typed.length
-          ? html`<${Button} type="submit" kind="primary">Log in<//>`
-          : html`<${Notice}>This cluster takes only client certificates. Add yours to the browser, and load the page again.<//>`}
+        ${
+          typed.length
+            ? html`<${Button} type="submit" kind="primary">Log in<//>`
+            : html`<${Notice}>This cluster takes only client certificates. Add yours to the browser, and load the page again.<//>`
+        }
       </form>
     <//>
   </main>`;

@@ -39,7 +39,9 @@ function SideBar({ current }) {
   const { principal, node, version, login_required } = session.value ?? {};
   return html`<aside class="side">
     <a class="brand" href=${link([])}><img src="icon.svg" width="24" height="24" alt="" />mq<span class="muted">${version}</span></a>
-    <${DialogButton} class="button jump" icon=${Search} label="Jump to" dialog=${html`<${Jump} />`}><span>Jump to</span><kbd>Ctrl K</kbd><//>
+    <${DialogButton} class="button jump" icon=${Search} label="Jump to" dialog=${html`<${Jump} />`}>
+      <span>Jump to</span><kbd>Ctrl K</kbd>
+    <//>
     <nav aria-label="Screens">
       ${Object.entries(SCREENS).map(
         ([key, { title, icon, heading }]) => html`

@@ -40,7 +40,9 @@ export const Broker = ({ id, tone, title = `Broker ${id}` }) =>
 
 /** @param {{share: number, tone?: Tone}} props */
 export const Meter = ({ share, tone }) =>
-  html`<span class=${classes("meter", tone)} role="img" aria-label=${percent(share)}><i style=${{ width: `${Math.min(share, 1) * 100}%` }} /></span>`;
+  html`<span class=${classes("meter", tone)} role="img" aria-label=${percent(share)}>
+    <i style=${{ width: `${Math.min(share, 1) * 100}%` }} />
+  </span>`;
 
 /** @param {{ms: number | null | undefined, exact?: boolean}} props exact: with milliseconds */
 export function Time({ ms, exact = false }) {
@@ -49,7 +51,9 @@ export function Time({ ms, exact = false }) {
   if (!isDate(ms)) return html`<span title="Milliseconds since 1970">${ms}</span>`;
   const iso = isoText(ms);
   return html`<time datetime=${iso} title="${iso}\n${ms}">
-    ${wallClock(ms).slice(0, exact ? 23 : 19).replace("T", " ")}<${Muted}>${offsetText(ms)}<//>
+    ${wallClock(ms)
+      .slice(0, exact ? 23 : 19)
+      .replace("T", " ")}<${Muted}>${offsetText(ms)}<//>
   </time>`;
 }
 

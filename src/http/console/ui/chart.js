@@ -52,7 +52,14 @@ function optionsOf(series, format, width, onCursor) {
         splits: (plot) => timeTicks(plot).map(({ ms }) => ms),
         values: (plot) => timeTicks(plot).map(({ text }) => text),
       },
-      { ...axis, ...(format === seconds && { incrs: SECOND_STEPS }), size: 72, space: 32, grid: { stroke: color("line"), width: 1 }, values: (_, values) => values.map(format) },
+      {
+        ...axis,
+        ...(format === seconds && { incrs: SECOND_STEPS }),
+        size: 72,
+        space: 32,
+        grid: { stroke: color("line"), width: 1 },
+        values: (_, values) => values.map(format),
+      },
     ],
     series: [
       {},

@@ -23,7 +23,8 @@ export const closeDialog = () => shown.set(null);
 addEventListener("hashchange", closeDialog);
 
 /** @param {{dialog: Content}} props A button that opens a dialog. */
-export const DialogButton = ({ dialog, ...rest }) => html`<${Button} aria-haspopup="dialog" onClick=${() => openDialog(dialog)} ...${rest} />`;
+export const DialogButton = ({ dialog, ...rest }) =>
+  html`<${Button} aria-haspopup="dialog" onClick=${() => openDialog(dialog)} ...${rest} />`;
 
 export function Overlays() {
   const message = useStore(toast);
@@ -35,7 +36,10 @@ export function Overlays() {
     <div role="status">${message.text && html`<div class="toast"><${Icon} shape=${CircleCheck} />${message.text}</div>`}</div>`;
 }
 
-/** @param {{title: string, kind?: string, onClose?: () => void, children: Content}} props The browser keeps the focus inside, and Escape closes it. */
+/**
+ * The browser keeps the focus inside, and Escape closes it.
+ * @param {{title: string, kind?: string, onClose?: () => void, children: Content}} props
+ */
 export function Dialog({ title, kind, onClose = closeDialog, children }) {
   const element = useRef(/** @type {HTMLDialogElement | null} */ (null));
   const id = useId();
@@ -101,10 +105,15 @@ export function Action({ title, verb, route, fields, command, done, destructive,
   return html`<${Dialog} title=${title} kind=${classes(preview && "large")}>
     <form onSubmit=${submit} onInput=${() => attempt.problem && setAttempt({})}>
       <div class="fields">
-        ${children} ${retype && html`<${Input} wide label="Type its name to confirm" placeholder=${retype} value=${typed} onChange=${setTyped} />`}
+        ${children}
+        ${retype && html`<${Input} wide label="Type its name to confirm" placeholder=${retype} value=${typed} onChange=${setTyped} />`}
       </div>
-      ${preview && fields && !dryRun.problem &&
-      html`<section class="preview" aria-label="Preview">${dryRun.data ? preview(dryRun.data) : html`<${Loading} />`}</section>`}
+      ${
+        preview &&
+        fields &&
+        !dryRun.problem &&
+        html`<section class="preview" aria-label="Preview">${dryRun.data ? preview(dryRun.data) : html`<${Loading} />`}</section>`
+      }
       ${problem && html`<${Refusal} problem=${problem} />`}
       <${Command} text=${command} />
       <footer>

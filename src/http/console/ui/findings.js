@@ -30,7 +30,7 @@ const AllWell = () => html`<li class="good"><${Icon} shape=${CircleCheck} /><b>N
 export function Findings({ route, fields, command }) {
   const query = useQuery(route, fields, { everyMs: EXPLAIN_EVERY_MS });
   return html`<${Card} title="Findings" actions=${html`<${Muted}><code class="selectable">${command}</code><//>`}>
-    <${Loaded} query=${query}>
+    <${Loaded} quiet query=${query}>
       ${({ findings }) =>
         html`<ul class="findings">
           ${findings.every(({ severity }) => severity === "info") && html`<${AllWell} />`}

@@ -61,7 +61,9 @@ export const Select = ({ label, hint, wide, value, onChange, options }) =>
 
 /** @param {InputProps} props */
 export const Checkbox = ({ label, value, onChange }) =>
-  html`<label class="checkbox"><input type="checkbox" checked=${value} onChange=${(event) => onChange(event.target.checked)} />${label}</label>`;
+  html`<label class="checkbox">
+    <input type="checkbox" checked=${value} onChange=${(event) => onChange(event.target.checked)} />${label}
+  </label>`;
 
 /** @param {InputProps & {options: string[] | Record<string, string>}} props A row of buttons, one of which is on. */
 export const Switch = ({ label, value, onChange, options }) =>
@@ -80,6 +82,8 @@ export function TimeInput({ label, value, onChange }) {
   };
   const change = ({ target }) => onChange(target.value ? String(fromWallClock(target.value)) : "");
   return html`<${Field} label="${label} (${zoneName()})">
-    ${(id) => html`<input key=${chosen} id=${id} ref=${fill} type="datetime-local" step="0.001" max="9999-12-30T00:00" title=${value} onInput=${change} />`}
+    ${(id) =>
+      html`<input key=${chosen} id=${id} ref=${fill} type="datetime-local" step="0.001" max="9999-12-30T00:00" title=${value}
+        onInput=${change} />`}
   <//>`;
 }

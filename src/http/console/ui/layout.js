@@ -7,7 +7,9 @@ import { Command, Icon } from "./basics.js";
 
 /** @typedef {import("../lib/html.js").Content} Content */
 
-/** @param {{title: string, parents?: [string, string[]][], badges?: Content, actions?: Content, command?: string, children: Content}} props */
+/**
+ * @param {{title: string, parents?: [string, string[]][], badges?: Content, actions?: Content, command?: string, children: Content}} props
+ */
 export function Page({ title, parents = [], badges, actions, command, children }) {
   useEffect(() => void (document.title = `${title} · mq`), [title]);
   return html`
@@ -26,11 +28,13 @@ export function Page({ title, parents = [], badges, actions, command, children }
 /** @param {{title?: string, note?: Content, actions?: Content, children: Content}} props */
 export const Card = ({ title, note, actions, children }) =>
   html`<section class="card" aria-label=${title}>
-    ${(title || actions) &&
-    html`<header>
+    ${
+      (title || actions) &&
+      html`<header>
       ${title && html`<h2>${title}</h2>`} ${note && html`<span class="muted">${note}</span>`}
       <div class="actions">${actions}</div>
-    </header>`}
+    </header>`
+    }
     ${children}
   </section>`;
 

@@ -15,10 +15,17 @@ export const Empty = ({ icon = Inbox, title, children }) =>
 
 /** @param {{tone?: import("./basics.js").Tone, children: Content}} props */
 export const Notice = ({ tone = "warn", children }) =>
-  html`<div class="notice ${tone}" role=${tone === "bad" ? "alert" : "status"}><${Icon} shape=${TriangleAlert} /><div>${children}</div></div>`;
+  html`<div class="notice ${tone}" role=${tone === "bad" ? "alert" : "status"}>
+    <${Icon} shape=${TriangleAlert} /><div>${children}</div>
+  </div>`;
 
 /** @type {Record<number | string, [string, import("./basics.js").IconShape]>} */
-const FAILURES = { 0: ["No connection", Unplug], 403: ["Not allowed", Lock], 404: ["Not found", SearchX], SECURITY_DISABLED: ["ACLs are turned off", ShieldOff] };
+const FAILURES = {
+  0: ["No connection", Unplug],
+  403: ["Not allowed", Lock],
+  404: ["Not found", SearchX],
+  SECURITY_DISABLED: ["ACLs are turned off", ShieldOff],
+};
 
 /** @param {{problem: Problem}} props */
 const Details = ({ problem }) =>

@@ -17,7 +17,8 @@ export function TimeAxis({ from, to }) {
   return html`<div class="lane">
     <div class="label muted">${zoneName()}</div>
     <div class="axis" ref=${element}>
-      ${ticks(from, to, width / 100).map(({ ms, text }) => html`<span style=${{ left: `${(100 * (ms - from)) / (to - from)}%` }}>${text}</span>`)}
+      ${ticks(from, to, width / 100).map(({ ms, text }) =>
+        html`<span style=${{ left: `${(100 * (ms - from)) / (to - from)}%` }}>${text}</span>`)}
     </div>
   </div>`;
 }
