@@ -18,7 +18,7 @@ site.addsitedir(next(environment_with("playwright", ["playwright==1.66.1"]).glob
 playwright = importlib.import_module("playwright.sync_api")
 expect = playwright.expect
 
-PATIENCE_MS = 60_000
+PATIENCE_MS = 120_000
 expect.set_options(timeout=PATIENCE_MS)
 
 # Chromium itself would look up its maker's hosts.

@@ -37,7 +37,7 @@ const Headers = ({ record: { headers = [], cut } }) =>
 /** @param {{record: Fields, fields: Fields}} props */
 function Details({ record, fields }) {
   const { topic, partition, offset } = record;
-  const [problem, setProblem] = useState(/** @type {unknown} */ (null));
+  const [{ isBusy, problem }, setDownload] = useState(/** @type {{isBusy?: boolean, problem?: unknown}} */ ({}));
 
   /** @param {"key" | "value" | "json"} part */
   async function save(part) {
@@ -46,7 +46,10 @@ function Details({ record, fields }) {
     download(part === "json" ? `${JSON.stringify(whole)}\n` : whole[part], `${topic}-${partition}-${offset}.${part}`);
   }
   const options = { "-p": partition, "-o": `${offset}:${offset + 1}`, "--read-uncommitted": true, "-J": true };
-  const saving = (part) => () => save(part).then(() => setProblem(null), setProblem);
+  const saving = (part) => async () => {
+    setDownload({ isBusy: true });
+    setDownload({ problem: await save(part).catch((error) => error) });
+  };
   const view = (part, label) =>
     record[part]
       ? html`<${Viewer} label=${label} value=${record[part]} wholeBytes=${record.cut?.[`${part}_bytes`]} onDownload=${saving(part)} />`
@@ -61,7 +64,10 @@ function Details({ record, fields }) {
     ${view("key", "Key")} ${view("value", "Value")} <${Headers} record=${record} />
     ${problem && html`<${Refusal} problem=${problem} />`}
     <${Command} text=${mq("consume", [topic], options)} />
-    <footer><${Button} icon=${Download} onClick=${saving("json")}>Download as JSON<//></footer>
+    <footer class="row">
+      <span class="muted" role="status">${isBusy && "Fetching the whole record"}</span>
+      <${Button} icon=${Download} onClick=${saving("json")}>Download as JSON<//>
+    </footer>
   `;
 }
 

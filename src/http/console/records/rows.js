@@ -39,9 +39,8 @@ export const Rows = ({ records, errors = [] }) => html`
     <table class="records">
       <thead>
         <tr>
-          <th>
-            Time</th><th class="number">Partition</th><th class="number">Offset</th><th>Key</th><th>Value</th><th class="number">Headers
-          </th>
+          <th>Time</th><th class="number">Partition</th><th class="number">Offset</th>
+          <th>Key</th><th>Value</th><th class="number">Headers</th>
         </tr>
       </thead>
       <tbody>${records.map((record) => html`<${Row} key="${record.partition}:${record.offset}" record=${record} />`)}</tbody>
