@@ -118,5 +118,6 @@ A request gets 403 if its Host header is foreign, or if its Origin header differ
 - A body may have 8 MiB (*http.api.request.max.bytes*), 32 levels and 200,000 values. It must arrive within 10 s (*http.api.request.read.timeout.ms*).
 - A broker serves 128 requests at a time, of which 64 may be streams. It answers further ones with 429.
 - A request may take 30 s, and a stream 24 hours. A stream ends when its client has read nothing for a minute.
+- A search stops in a partition, with an error, at a record that is too large for its patterns. A pattern of 250 instructions may test 1 MiB, and one of up to 64 any size.
 
 # ROUTES

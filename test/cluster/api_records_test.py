@@ -296,6 +296,8 @@ def check_large_records(api):
         api.post(path, record)
     cut = api.get(path, cut_bytes=17)["records"]
     assert cut == api.get(path, cut_bytes=17, last=4)["records"] == search_all(api, "large", cut_bytes=17)[0]
+    assert "too complex" in api.get("/topics/large/search", status=400, grep="a[ab]{1000}c")["detail"]
+    assert [hit["key"] for hit in search_all(api, "large", key="re:small|a[ab]{1000}c")[0]] == ["small"]
     nothing = dict.fromkeys(("key_bytes", "value_bytes", "header_count", "header_bytes"))
     assert [record.get("cut") for record in cut] == [
         {**nothing, "value_bytes": len(large.encode())},

@@ -8,6 +8,7 @@
 #include "api/records/partition_reader.h"
 #include "api/records/record_form.h"
 #include "api/routes/tables.h"
+#include "base/wording.h"
 
 namespace mq::api {
 namespace {
@@ -121,8 +122,12 @@ constexpr Duration kScanTimeMax = 500ms;
 constexpr size_t kScanResultBytesMax = 4_MiB;  // the last record may pass it
 constexpr size_t kScanResultRecordsMax = 2000;
 constexpr int kFilterProgramSizeMax = 10'000;
+// Nothing interrupts a match. At worst, RE2 runs every instruction of a pattern for every byte.
+constexpr uint64_t kMatchStepsMax = uint64_t{1} << 28;
+constexpr uint64_t kSmallPatternInstructionsMax = 64;  // such a pattern may test a record of any size
 
-Result<RecordMatcher> matcherOf(const Json& filter) {
+Result<RecordFilter> filterOf(const Json& filter) {
+  RecordFilter compiled;
   RecordMatcher patterns;
   const auto invalid = [](std::string_view name, const Result<void>& added) {
     return failure(Error::invalidRegularExpression, "The field '{}' is not a valid pattern: {}.", name,
@@ -130,10 +135,13 @@ Result<RecordMatcher> matcherOf(const Json& filter) {
   };
   if (filter.contains("key"))
     if (auto added = patterns.addKey(filter.at("key").get<std::string>()); !added) return invalid("key", added);
+  compiled.keyInstructions = patterns.programSize();
   for (const Json& header : filter.value("header", Json::array()))
     if (auto added = patterns.addHeader(header.get<std::string>()); !added) return invalid("header", added);
+  compiled.headerInstructions = patterns.programSize() - compiled.keyInstructions;
   if (filter.contains("grep"))
     if (auto added = patterns.addValue(filter.at("grep").get<std::string>()); !added) return invalid("grep", added);
+  compiled.valueInstructions = patterns.programSize() - compiled.keyInstructions - compiled.headerInstructions;
   if (patterns.programSize() > kFilterProgramSizeMax)
     return failure(Error::invalidRegularExpression,
                    "The patterns have {} instructions, and the limit is {}. Simplify them.", patterns.programSize(),
@@ -142,20 +150,20 @@ Result<RecordMatcher> matcherOf(const Json& filter) {
   if (isInverted && patterns.isEmpty())
     return Failure(Error::invalidRequest, "The field 'not' needs a filter: key, header or grep.");
 
-  RecordMatcher matcher;
+  RecordMatcher& matcher = compiled.matcher;
   if (filter.contains("time_ms"))
     matcher.add([from = filter.at("time_ms").get<int64_t>()](const auto& record) { return record.timestamp >= from; });
   if (filter.contains("until_ms"))
     matcher.add([end = filter.at("until_ms").get<int64_t>()](const auto& record) { return record.timestamp < end; });
   matcher.add([patterns, isInverted](const PrintedRecord& record) { return patterns.matches(record) != isInverted; });
-  return matcher;
+  return compiled;
 }
 
 // Keeps the matching records of one partition at a time.
 class RecordCollector final : public RecordVisitor {
  public:
-  RecordCollector(RecordMatcher matcher, std::optional<size_t> cutBytes)
-      : matcher_(std::move(matcher)), cutBytes_(cutBytes) {}
+  RecordCollector(RecordFilter filter, std::optional<size_t> cutBytes)
+      : filter_(std::move(filter)), cutBytes_(cutBytes) {}
 
   void begin(size_t limit) {
     limit_ = limit;
@@ -166,7 +174,11 @@ class RecordCollector final : public RecordVisitor {
     return records_.size() >= limit_ || allBytes_ >= kScanResultBytesMax || allRecords_ >= kScanResultRecordsMax;
   }
   Result<void> visit(const PrintedRecord& record, const record::RecordView& stored) override {
-    if (!matcher_.matches(record)) return {};
+    if (filter_.mayTakeTooLong(record))
+      return failure(Error::invalidRegularExpression,
+                     "the patterns are too complex for a record of {}; simplify them, or filter with mq consume",
+                     humanBytes(stored.sizeBytes));
+    if (!filter_.matcher.matches(record)) return {};
     Result<ShownRecord> shown = showRecord(writer_, record, stored, cutBytes_);
     if (!shown) return shown.failure();
     records_.push_back(std::move(shown->json));
@@ -186,7 +198,7 @@ class RecordCollector final : public RecordVisitor {
   }
 
  private:
-  const RecordMatcher matcher_;
+  const RecordFilter filter_;
   const std::optional<size_t> cutBytes_;
   RecordJson writer_;
   size_t limit_ = 0, allBytes_ = 0, allRecords_ = 0;
@@ -196,11 +208,11 @@ class RecordCollector final : public RecordVisitor {
 Reply answerScan(Call& call) {
   const Result<metadata::TopicRef> topic = topicAtLeader(call, admin::Operation::read);
   if (!topic) co_return topic.failure();
-  Result<RecordMatcher> matcher;
-  if (call.has("filter")) matcher = co_await compileFilter(call.context.shard(), call.at("filter"));
-  if (!matcher) co_return matcher.failure();
+  Result<RecordFilter> filter;
+  if (call.has("filter")) filter = co_await compileFilter(call.context.shard(), call.at("filter"));
+  if (!filter) co_return filter.failure();
   const auto collector = std::make_shared<RecordCollector>(
-      std::move(*matcher), call.has("cut_bytes") ? std::optional<size_t>(call.integer("cut_bytes")) : std::nullopt);
+      std::move(*filter), call.has("cut_bytes") ? std::optional<size_t>(call.integer("cut_bytes")) : std::nullopt);
   PartitionReader reader(
       call, *topic,
       {.isCommittedOnly = call.flag("committed"),
@@ -228,8 +240,16 @@ constexpr Route kScanRoutes[] = {
 
 }  // namespace
 
-kj::Promise<Result<RecordMatcher>> compileFilter(Shard& shard, Json filter) {
-  return shard.run(Pool::search, [filter = std::move(filter)] { return matcherOf(filter); });
+bool RecordFilter::mayTakeTooLong(const PrintedRecord& record) const {
+  if (keyInstructions + headerInstructions + valueInstructions <= kSmallPatternInstructionsMax) return false;
+  const auto sizeOf = [](const std::optional<Bytes>& part) { return part ? part->size() : 0; };
+  uint64_t steps = keyInstructions * sizeOf(record.key) + valueInstructions * sizeOf(record.value);
+  for (const auto& header : record.headers) steps += headerInstructions * sizeOf(header.second);
+  return steps > kMatchStepsMax;
+}
+
+kj::Promise<Result<RecordFilter>> compileFilter(Shard& shard, Json filter) {
+  return shard.run(Pool::search, [filter = std::move(filter)] { return filterOf(filter); });
 }
 
 std::span<const Route> scanRoutes() { return kScanRoutes; }

@@ -2,6 +2,7 @@
 #pragma once
 #include "api/route.h"
 #include "formats/record_matcher.h"
+#include "runtime/shard.h"
 
 namespace mq::api {
 
@@ -15,7 +16,13 @@ inline constexpr std::string_view kBoundsRoute = "records.bounds";
 // Items of the result: next, records, sizes (of their texts), scanned_bytes, scanned_records and throttle_ms.
 inline constexpr std::string_view kScanRoute = "records.scan";
 
+struct RecordFilter {
+  RecordMatcher matcher;
+  uint64_t keyInstructions = 0, headerInstructions = 0, valueInstructions = 0;  // of the patterns
+
+  bool mayTakeTooLong(const PrintedRecord& record) const;
+};
 // The filter has the arguments of a search: key, header, grep, not, time_ms and until_ms. Runs in a pool.
-kj::Promise<Result<RecordMatcher>> compileFilter(Shard& shard, Json filter);
+kj::Promise<Result<RecordFilter>> compileFilter(Shard& shard, Json filter);
 
 }  // namespace mq::api

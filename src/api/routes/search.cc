@@ -135,7 +135,7 @@ Reply searchRecords(Call& call) {
   Json& filter = reader->scanArguments["filter"] = Json::object();
   for (const char* name : {"key", "header", "grep", "not", "time_ms", "until_ms"})
     if (call.has(name)) filter[name] = call.at(name);
-  if (const Result<RecordMatcher> valid = co_await compileFilter(call.context.shard(), filter); !valid)
+  if (const Result<RecordFilter> valid = co_await compileFilter(call.context.shard(), filter); !valid)
     co_return valid.failure();
   co_await reader->locate();
   if (const std::optional<Failure> failed = reader->overallFailure()) co_return *failed;
