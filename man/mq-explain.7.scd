@@ -159,8 +159,8 @@ Topics, partitions and brokers have these causes. A stage is slow if at least fi
 *hot-key* (warning)
 	One key has at least 30 % of the records of a hot partition.
 
-*hot-partition* (warning)
-	A partition gets three times the mean of the others, and at least 1,000 records in 15 minutes. No key dominates it, or the user may not read its keys.
+*hot-partition* (warning or info)
+	A partition gets three times the mean of the others, and at least 1,000 records in 15 minutes. No key dominates it, or the user may not read its keys. It is info for fewer than 100,000 records that mostly have no key, because producers send such a burst to one partition.
 
 *transaction-open* (warning or info)
 	An open transaction holds the last stable offset. It is a warning after 10 seconds.
@@ -234,7 +234,7 @@ These findings need DescribeConfigs on the topic.
 	The group has lag and no members.
 
 *consumer-hung* (problem)
-	Records wait, but a member has committed no progress for 10 seconds, or for twice the group's usual pause.
+	Records wait, but a member has committed no progress for 10 seconds, or for twice the group's usual pause. A consumer that needs longer for one poll has this cause until it has committed a few times.
 
 *consumer-slow* (problem or warning)
 	The group commits, but is more than 10 seconds of work behind. The evidence has both rates. It is a warning, with the time that it needs, if the group is catching up.

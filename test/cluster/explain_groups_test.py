@@ -169,6 +169,14 @@ def check_at_once(stage):
     stage.member(Outsider, "ahead", "left").commit({0: 31})
     follow(node, expect(node, "group/ahead", "offset-out-of-range", "ends at 30", severity="warning"))
 
+    # It commits nothing for its whole interval because it has no work. The records come after it has left.
+    idle = stage.member(ConsumerMember, "idle", stage.topic("idle")).join(poll_ms=100).commit({0: 0})
+    time.sleep(0.2)
+    idle.leave()
+    stage.produce("idle", 1)
+    expect(node, "group/idle", "consumer-absent")
+    assert "poll-interval-exceeded" not in findings(node, "group/idle")
+
     expect(node, "group/poll-java", "poll-interval-exceeded", "2 times", "poll timeout has expired")
     follow(node, expect(node, "group/restless", "rebalances-frequent", "rejoined as the leader", severity="warning"))
     follow(node, expect(node, "group/crashed", "session-timed-out", "200 ms", severity="warning"))

@@ -33,7 +33,7 @@ def check_hot_keys(cluster):
     whale = [{"key": "whale's <b>", "value": "v"}]
     topics = {"skewed": users[:1000] + whale * 2000, "even": users * 2, "tiny": whale * 200,
               "cooled": [{**whale[0], "ts": int(time.time() * 1000) - DAY_MS}] * 2000,
-              "pinned": [{**user, "partition": 2} for user in users]}
+              "pinned": [{**user, "partition": 2} for user in users], "burst": [{"value": "v"}] * 2000}
     placed = {name: post_all(node.api, create(node.api, name, 4, 3), records) for name, records in topics.items()}
     hot = placed["skewed"][-1]["partition"]
     for subject in ("topic/skewed", f"partition/skewed/{hot}"):
@@ -41,6 +41,7 @@ def check_hot_keys(cluster):
         assert "whale's <b>" in finding["summary"] and f"skewed:{hot}" in finding["summary"], finding
         assert "whale's <b>" in finding["output"].splitlines()[1]
     assert "pinned:2" in expect(node, "topic/pinned", "hot-partition")["summary"]
+    assert expect(node, "topic/burst", "hot-partition")["severity"] == "info"
     for subject in ("topic/even", "topic/tiny", "topic/cooled", f"partition/skewed/{(hot + 1) % 4}"):
         assert not HOT & node.api.causes(subject).keys(), subject
 

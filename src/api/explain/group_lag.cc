@@ -230,6 +230,10 @@ class LagRules {
     const MemberStatus& member = *partitions.front()->owner;
     std::vector<std::string> evidence = evidenceFor(partitions);
     evidence.insert(evidence.begin(), heartbeatText(member));
+    if (member.silentFor / 1ms < kPatienceMinMs && partitions.front()->stalledMs < member.rebalanceTimeout / 1ms)
+      evidence.push_back(fmt::format(
+          "A slow consumer looks the same until it has processed one poll. Its max.poll.interval.ms allows {}.",
+          spanText(member.rebalanceTimeout)));
     into_.push_back({.cause = "consumer-hung",
                      .severity = Severity::problem,
                      .summary = fmt::format("Member {} has made no progress on {} for {}, although records wait.",

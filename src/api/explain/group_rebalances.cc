@@ -101,9 +101,10 @@ bool isLikelyPollTimeout(const Departure& departure) {
   return stayed && quietMs(departure).value_or(-1) >= std::max(intervalMs - kAutoCommitMs, intervalMs / 10);
 }
 
-bool hasUnreadRecords(const GroupEvidence& group) {
-  return std::ranges::any_of(group.view.lags(), [](const auto& entry) { return entry.second.ms.value_or(0) > 0; }) ||
-         !group.uncommitted().empty();
+bool hasUnreadRecordsBefore(const GroupEvidence& group, WallMs time) {
+  const int64_t ageMs = std::max<int64_t>(group.view.reading.time - time, 0);
+  const auto isOlder = [&](const auto& entry) { return entry.second.ms.value_or(0) > ageMs; };
+  return std::ranges::any_of(group.view.lags(), isOlder) || !group.uncommitted().empty();
 }
 
 struct RecentDepartures {
@@ -114,9 +115,11 @@ RecentDepartures recentDepartures(const GroupEvidence& group) {
   RecentDepartures recent;
   // A consumer without work neither commits nor exceeds its interval. Between two rounds of a loop, a group that has
   // never committed has no partitions to look at, so only the repetition tells.
-  const auto likely = std::ranges::count_if(group.history.departures, isLikelyPollTimeout);
-  const bool hasWork =
-      group.view.lags().empty() ? std::cmp_greater_equal(likely, kTimeoutsForLoop) : hasUnreadRecords(group);
+  Departures likely;
+  for (const Departure& departure : std::views::reverse(group.history.departures))
+    if (isLikelyPollTimeout(departure)) likely.push_back(&departure);
+  const bool hasWork = group.view.lags().empty() ? likely.size() >= kTimeoutsForLoop
+                                                 : !likely.empty() && hasUnreadRecordsBefore(group, likely.front()->at);
   for (const Departure& departure : std::views::reverse(group.history.departures)) {
     const int64_t ageMs = group.ageOf(departure.at);
     if (isSurePollTimeout(departure) || (hasWork && isLikelyPollTimeout(departure))) {

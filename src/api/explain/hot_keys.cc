@@ -12,6 +12,7 @@ namespace {
 constexpr int64_t kHotRecordsMin = 1000;  // fewer recent records are no load, however they are spread
 constexpr double kHotFactor = 3;          // times the mean of the other partitions
 constexpr double kHotKeyShareMin = 0.3;   // of the partition's records
+constexpr int64_t kStickyBurstRecordsMax = 100'000;
 constexpr size_t kHotPartitionsMax = 3;
 
 struct HotPartition {
@@ -62,11 +63,16 @@ Finding hotFinding(const std::string& topic, const HotPartition& hot, const Resu
   for (const Json& key : keys)
     finding.evidence.push_back(fmt::format("The key {} has {} of its newest {}.", keyWords(key.at("key")),
                                            key.at("records").get<int64_t>(), counted(sampled, "record")));
-  if (const auto keyless = sample->at("keyless_records").get<int64_t>(); keyless > 0)
+  const auto keyless = sample->at("keyless_records").get<uint64_t>();
+  if (keyless > 0)
     finding.evidence.push_back(fmt::format("{} of its newest {} have no key.", keyless, counted(sampled, "record")));
   const double share = keys.empty() ? 0 : keys.front().at("share").get<double>();
   if (share < kHotKeyShareMin) {
     finding.evidence.emplace_back("No single key explains it. A producer may choose this partition itself.");
+    if (2 * keyless > sampled && hot.records < kStickyBurstRecordsMax) {
+      finding.severity = Severity::info;
+      finding.evidence.emplace_back("Producers send a burst without keys to one partition. That evens out over time.");
+    }
     return finding;
   }
   finding.cause = "hot-key";

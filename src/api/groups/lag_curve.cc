@@ -8,7 +8,8 @@ namespace {
 
 constexpr int64_t kCurveSpanMs = 3'600'000;
 constexpr int64_t kPointGapMinMs = 1000;
-constexpr int64_t kRateWindowMinMs = 5000, kRateWindowMaxMs = 30'000;
+constexpr int64_t kRateWindowMinMs = 5000, kRateWindowMs = 30'000;
+constexpr int64_t kPausesInRateWindow = 4;
 constexpr double kCatchUpMaxMs = 1e15;
 
 bool isUnchanged(const LagPoint& a, const LagPoint& b) {
@@ -61,13 +62,14 @@ void LagCurve::add(const LagPoint& point, size_t pointsMax) {
 }
 
 std::optional<LagRates> LagCurve::rates(const LagPoint& present) const {
+  const int64_t windowMaxMs = std::max(kRateWindowMs, kPausesInRateWindow * usualPauseMs());
   double produced = 0, consumed = 0;
   int64_t windowMs = 0;
   const LagPoint* later = &present;
   for (const LagPoint& earlier : std::views::reverse(points_)) {
     if (earlier.timeMs >= later->timeMs) continue;
-    if (!continues(earlier, *later) || windowMs == kRateWindowMaxMs) break;
-    const int64_t stepMs = later->timeMs - earlier.timeMs, takenMs = std::min(stepMs, kRateWindowMaxMs - windowMs);
+    if (!continues(earlier, *later) || windowMs == windowMaxMs) break;
+    const int64_t stepMs = later->timeMs - earlier.timeMs, takenMs = std::min(stepMs, windowMaxMs - windowMs);
     const double share = static_cast<double>(takenMs) / static_cast<double>(stepMs);
     produced += share * static_cast<double>(later->end - earlier.end);
     consumed += share * static_cast<double>(later->committed - earlier.committed);

@@ -32,7 +32,8 @@ class LagCurve {
   void add(const LagPoint& point, size_t pointsMax);
   const std::vector<LagPoint>& points() const { return points_; }  // oldest first
 
-  // Over up to 30 s before `present`. Nullopt: less than 5 s can be compared with it.
+  // Over up to 30 s before `present`, or over several pauses of a group that commits rarely. Nullopt: less than 5 s can
+  // be compared with it.
   std::optional<LagRates> rates(const LagPoint& present) const;
   // For how long the group usually commits nothing although records wait. 0 until that has happened twice.
   int64_t usualPauseMs() const;
