@@ -8,6 +8,7 @@ namespace {
 constexpr size_t kCutHeadersMax = 100;
 constexpr size_t kCutHeaderBytesMax = 256;
 constexpr size_t kRecordTextBytesMax = 128_MiB;
+constexpr size_t kParsedValueBytesMax = 64_KiB;
 constexpr size_t kEscapeBytes = 6;  // \u0000
 
 // Returns the former size if it has cut something.
@@ -68,9 +69,14 @@ Result<ShownRecord> showRecord(RecordJson& writer, const PrintedRecord& record, 
   if (lacksHeaders ||
       (stored.sizeBytes > kRecordTextBytesMax / kEscapeBytes && estimateTextBytes(shown) > kRecordTextBytesMax))
     return Failure(Error::messageTooLarge, "the record is too large for JSON; pass cut_bytes, or use a Kafka client");
+  // Text is its own JSON string, so a large value skips the slow parser.
+  const bool isLargeText = shown.value && shown.value->size() > kParsedValueBytesMax && isUtf8(*shown.value);
+  const size_t largeBytes = isLargeText ? estimateTextBytes(shown) : 0;
+  const std::optional<Bytes> largeValue = isLargeText ? std::exchange(shown.value, std::nullopt) : std::nullopt;
   std::string text;
   writer.appendRecord(text, shown);
-  ShownRecord result{.json = Json::parse(text), .bytes = text.size()};
+  ShownRecord result{.json = Json::parse(text), .bytes = text.size() + largeBytes};
+  if (largeValue) result.json["value"] = asText(*largeValue);
   if (!cut.is_null()) result.json["cut"] = std::move(cut);
   return result;
 }
