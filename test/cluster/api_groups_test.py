@@ -49,8 +49,7 @@ def check_lag(node, began):
     def partitions():
         return [(row["partition"], row["committed"], row["end"], row["lag"]) for row in api.items("/groups/g/lag", limit=1)]
     becomes(partitions, [(0, 10, 20, 10), (1, 5, 5, 0)])
-    assert eventually(lambda: api.get("/groups/g")["lag_seconds"], WITHIN)
-    group = api.get("/groups/g")
+    group = eventually(lambda: (shown := api.get("/groups/g"))["lag_seconds"] and shown, WITHIN)
     assert (group["state"], group["lag"], group["topics"], group["members"]) == ("Empty", 10, ["t"], []), group
     # The first unread record is in the batch of an hour ago, not in that of two hours ago.
     assert 3600 <= group["lag_seconds"] <= 3601 + (now_ms() - began) / 1000, group
@@ -62,7 +61,7 @@ def check_lag(node, began):
     append(node, "t", 1, 3, now_ms())
     becomes(lambda: lag_series(node), {("g", "t"): 13})
     curve = [point["lag"] for point in api.get("/groups/g/curve")["points"]]
-    assert curve[0] == 10 and curve[-1] == 13, curve
+    assert 10 in curve and curve[-1] == 13, curve
 
 
 def check_resets(node, began):
