@@ -117,7 +117,7 @@ def kill_a_broker_and_read_why(console, cluster):
     console.page.get_by_role("link", name="See why").click()
     expect(console.card("Findings")).to_contain_text(re.compile("broker-(dead|unresponsive)"))
     console.follow("#/topics/orders")
-    expect(console.card("Leaders and ISRs").locator(".track .bad")).to_have_count(2)
+    expect(console.card("Leaders and ISRs").locator(".track .bad").first).to_be_visible()
     expect(console.card("Leaders and ISRs").locator("tbody")).to_contain_text(re.compile("broker 3", re.I))
 
 

@@ -9,6 +9,9 @@ import { Store } from "./store.js";
 const POLL_MS = 3000;
 const changes = new Store(0);
 
+/** @param {Query["problem"]} problem Whether the same request may succeed in a moment. */
+const isPassing = (problem) => problem !== undefined && (problem.status === 0 || problem.status >= 500);
+
 /** Makes every query on the screen read again now. */
 export const refresh = () => changes.set(changes.value + 1);
 
@@ -18,7 +21,7 @@ document.addEventListener("visibilitychange", () => document.hidden || refresh()
  * Reads a route again and again while the tab is visible. A read starts only after the previous one has ended.
  * @param {string} route
  * @param {Fields} fields
- * @param {number} everyMs 0: only after refresh()
+ * @param {number} everyMs 0: only after refresh() or a passing failure
  * @param {(result: Query) => void} onResult
  * @returns {() => void} stops it
  */
@@ -41,7 +44,8 @@ function poll(route, fields, everyMs, onResult) {
     onResult(result);
     // Each denied request is a line of the audit log, and a malformed one stays malformed.
     const isFinal = [400, 401, 403].includes(result.problem?.status ?? 0);
-    if (everyMs && !isFinal) timer = setTimeout(() => document.hidden || read(), everyMs);
+    const waitMs = everyMs || (isPassing(result.problem) ? POLL_MS : 0);
+    if (waitMs && !isFinal) timer = setTimeout(() => document.hidden || read(), waitMs);
   };
   const unwatch = changes.watch(read);
   read();
@@ -63,8 +67,7 @@ export function useQuery(route, fields = {}, { everyMs = POLL_MS, keepsRows = fa
   useEffect(() => {
     if (!route) return;
     return poll(route, fields, everyMs, ({ data, problem }) => {
-      const isPassing = problem && (problem.status === 0 || problem.status >= 500);
-      setState((old) => ({ key, problem, data: isPassing && old.key === key ? old.data : data }));
+      setState((old) => ({ key, problem, data: isPassing(problem) && old.key === key ? old.data : data }));
     });
   }, [key, everyMs]);
   return state.key === key || keepsRows ? state : {};
