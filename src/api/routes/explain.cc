@@ -30,7 +30,7 @@ constexpr Field kExplainClientArguments[] = {
     field("client", text(1, kNameBytesMax), "A client id, a user as app or User:app, or an IP address."),
 };
 constexpr Field kExplanationResult[] = {
-    field("subject", text(), "What was explained, such as: partition orders:3"),
+    field("subject", text(), "What was explained, such as partition orders:3."),
     field("findings", listOf(object("Finding", kFindingFields)),
           "The most severe first. Nothing is wrong if all have the severity info."),
     kUnavailableResult,

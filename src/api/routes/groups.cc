@@ -15,7 +15,7 @@ using coordinator::GroupSummary;
 using coordinator::MemberStatus;
 
 constexpr std::string_view kCoordinatedGroupsRoute = "groups.coordinated";
-constexpr std::string_view kDescribeGroupNeeds = "Describe on the group. Topics without Describe are left out.";
+constexpr std::string_view kDescribeGroupNeeds = "Describe on the group; topics without Describe are left out";
 constexpr size_t kDeparturesShown = 100;
 
 Json secondsOrNull(std::optional<int64_t> ms) { return ms ? Json(static_cast<double>(*ms) / 1000) : Json(); }
@@ -371,7 +371,7 @@ constexpr Route kGroupRoutes[] = {
     {.name = "groups.list",
      .path = "/groups",
      .summary = "List the consumer groups with their state, members and lag.",
-     .needs = "Describe on a group or on the cluster. Topics without Describe are left out.",
+     .needs = "Describe on a group or on the cluster; topics without Describe are left out",
      .arguments = kListGroupsArguments,
      .result = kListGroupsResult,
      .handle = listAllGroups},

@@ -23,7 +23,8 @@ bool isSentence(std::string_view text) { return text.size() > 1 && text.ends_wit
 void checkDeclarations(std::span<const Field> fields, std::map<std::string_view, const Field*>& named) {
   for (const Field& field : fields) {
     CAPTURE(field.name);
-    CHECK(field.name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_") == std::string_view::npos);
+    const bool isSnakeCase = field.name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_") == std::string::npos;
+    CHECK((isSnakeCase || field.name == "leaderEpoch"));  // a record keeps the names of mq-json(7)
     CHECK(std::ranges::count(fields, field.name, &Field::name) == 1);
     CHECK(isSentence(field.description));
     if (!field.fallback.empty()) {
