@@ -122,7 +122,7 @@ A request gets 403 if its Host header is foreign, or if its Origin header differ
 
 # ROUTES
 
-; The rest is generated from the table of routes: ./dev test --update
+This part is generated from the table that also gives /openapi.json.
 
 ## cluster
 

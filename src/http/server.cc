@@ -123,17 +123,23 @@ class Connection final : private kj::HttpService,
 
   kj::Promise<void> handleApplicationError(kj::Exception exception, kj::Maybe<Response&> response) override {
     if (exception.getType() == kj::Exception::Type::DISCONNECTED) return kj::READY_NOW;
-    if (request_) site_.shard.log().warning("http-failed", "an HTTP request failed: {}", describe(exception));
-    KJ_IF_MAYBE (unanswered, response) {
-      response_ = unanswered;
-      if (request_) return send({500, kPlainType, "the request failed; see the node's log\n"});
-      // KJ has thrown while it read the head.
-      isHeadRefused_ = true;
-      return send(problemAnswer(Failure(Error::invalidRequest,
-                                        "The head of the request is larger than 64 KiB, or its Content-Length or "
-                                        "Transfer-Encoding is not valid.")));
-    }
-    return kj::READY_NOW;
+    if (!request_) return refuseHead();
+    site_.shard.log().warning("http-failed", "an HTTP request failed: {}", describe(exception));
+    if (response == nullptr) return kj::READY_NOW;
+    return send({500, kPlainType, "the request failed; see the node's log\n"});
+  }
+
+  // KJ has thrown while it read a head. It offers no response for a head that is too large, so this writes to the
+  // socket.
+  Co<void> refuseHead() {
+    isHeadRefused_ = true;
+    const Answer problem = problemAnswer(Failure(
+        Error::invalidRequest,
+        "The head of the request is larger than 64 KiB, or its Content-Length or Transfer-Encoding is not valid."));
+    const std::string text =
+        fmt::format("HTTP/1.1 400 Bad Request\r\nConnection: close\r\nContent-Type: {}\r\nContent-Length: {}\r\n\r\n{}",
+                    problem.type, problem.body.size(), problem.body);
+    co_await stream_->write(text.data(), text.size());
   }
 
   bool shouldClose() override { return isClosing_; }

@@ -93,7 +93,7 @@ class RouteManual {
 }  // namespace
 
 std::string withApiRoutes(std::string_view page) {
-  return fmt::format("{}{}\n; The rest is generated from the table of routes: ./dev test --update\n{}",
+  return fmt::format("{}{}\nThis part is generated from the table that also gives /openapi.json.\n{}",
                      page.substr(0, page.find(kRoutesHeading)), kRoutesHeading, RouteManual().write());
 }
 
