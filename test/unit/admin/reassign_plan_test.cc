@@ -34,7 +34,7 @@ std::string planned(const Racks& alive, const Assignment& present, const PlanWis
 struct Load {
   int64_t holds = 0, leads = 0;
 };
-std::map<int32_t, Load> loadsAfter(Assignment present, const Assignment& plan) {
+std::map<int32_t, Load> expectedLoads(Assignment present, const Assignment& plan) {
   for (const auto& [partition, replicas] : plan) present.at(partition) = replicas;
   std::map<int32_t, Load> loads;
   for (const auto& [partition, replicas] : present) {
@@ -67,7 +67,7 @@ TEST_CASE("Reassignment plan: a new broker gets its share, and nothing else move
   auto present = topic("t", {{1, 2, 3}, {2, 3, 1}, {3, 1, 2}, {1, 3, 2}, {2, 1, 3}, {3, 2, 1}, {1, 2, 3}, {2, 3, 1}});
   auto plan = planReassignment(plain({1, 2, 3, 4}), present, {.balance = true});
   REQUIRE(plan);
-  auto loads = loadsAfter(present, *plan);
+  auto loads = expectedLoads(present, *plan);
   for (int32_t id = 1; id <= 4; ++id) {
     CHECK(loads[id].holds == 6);
     CHECK(loads[id].leads == 2);
@@ -80,7 +80,7 @@ TEST_CASE("Reassignment plan: onto some brokers, evenly") {
   auto present = topic("t", {{1, 2}, {1, 2}, {1, 2}, {1, 2}});
   auto plan = planReassignment(plain({1, 2, 3, 4}), present, {.to = {{2, 3, 4}}, .balance = true});
   REQUIRE(plan);
-  auto loads = loadsAfter(present, *plan);
+  auto loads = expectedLoads(present, *plan);
   CHECK_FALSE(loads.contains(1));
   for (int32_t id = 2; id <= 4; ++id) {
     CHECK(loads[id].holds >= 2);
