@@ -23,6 +23,7 @@ class Pattern {
     return pattern;
   }
   bool finds(const std::optional<Bytes>& in) const {
+    // NOLINTNEXTLINE(bugprone-suspicious-stringview-data-usage): the size is passed too
     return in && RE2::PartialMatch({asText(*in).data(), in->size()}, isUtf8(*in) ? *text_ : *bytes_);
   }
   int programSize() const { return text_->ProgramSize(); }

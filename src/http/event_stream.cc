@@ -14,6 +14,7 @@ EventStream::EventStream(Shard& shard, Exchange& exchange, Answer head)
     : shard_(shard), exchange_(exchange), head_(std::move(head)), written_(kj::Promise<void>(kj::READY_NOW).fork()) {}
 
 // KJ sends the head only with the first bytes of the body.
+// NOLINTNEXTLINE(clang-analyzer-cplusplus.NewDeleteLeaks): the analyzer does not follow kj::Own
 kj::Promise<void> EventStream::open() { return isOpen() ? written_.addBranch() : enqueue(": open\n\n"); }
 
 kj::Promise<void> EventStream::send(std::string_view event, api::Json data, std::string id) {

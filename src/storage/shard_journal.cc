@@ -65,6 +65,7 @@ void ShardJournal::write() {
   }
   isHeldBack_ = true;
   if (auto* frame = std::get_if<Journal::ShardWrite>(&claim)) {
+    // NOLINTNEXTLINE(clang-analyzer-core.CallAndMessage): only a shard with a writer gets a ShardWrite
     writer->write(std::move(frame->file), frame->position, frame->bytes,
                   [journal = journal_, &shard, resumeLater = resumeLater_](std::optional<kj::Exception> failure) {
                     journal->finishShardWrite(shard, std::move(failure));

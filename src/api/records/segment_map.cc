@@ -45,7 +45,7 @@ void addDeletions(SegmentMap& map, const storage::Log& log, const tier::TieredPa
                   tier::Segments segments, int64_t bytesPerSecond) {
   storage::RetentionRules rules = log.retentionRules();
   std::vector<storage::SegmentInfo> all(segments.begin(), segments.end());
-  if (map.settings.remoteStorage) {
+  if (map.settings.remoteStorage && tiered != nullptr) {
     rules = tier::totalRetentionRules(tiered->deletable(), map.settings, rules.now);
     all = tier::objectsAndSegments(tiered->objects(), segments, map.start);
     const tier::PartitionStatus status = tiered->status();

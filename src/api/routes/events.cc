@@ -87,8 +87,9 @@ bool readEventCursor(std::string_view cursor, EventQuery& query) {
     for (int64_t* number : {&place->order, &place->broker, &place->number}) {
       const size_t dot = cursor.find('.');
       if (dot == std::string_view::npos) return false;
-      const auto [end, error] = std::from_chars(cursor.data(), cursor.data() + dot, *number);
-      if (error != std::errc() || end != cursor.data() + dot) return false;
+      const std::string_view digits = cursor.substr(0, dot);
+      const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), *number);
+      if (error != std::errc() || end != digits.data() + digits.size()) return false;
       cursor.remove_prefix(dot + 1);
     }
   }

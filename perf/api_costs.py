@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """What the JSON API costs in a large cluster: response times, the effect on producers, and an idle node.
 
-    perf/api.py [--topics 1000] [--partitions 10] [--groups 1000] [--nodes 1]        MQ_BIN or build/mq
+    perf/api_costs.py [--topics 1000] [--partitions 10] [--groups 1000] [--nodes 1]        MQ_BIN or build/mq
 
 Times every GET route that needs only a topic, partition, group or broker, lists with their largest page too. Then measures
 the produce p99 in alternating rounds, without and with a polling console, a scraper and a search, and prints the ratio.
@@ -101,7 +101,7 @@ def watched_produce_p99(node: Node, options: argparse.Namespace) -> float:
     done = threading.Event()
     watchers = [(CONSOLE, CONSOLE_EVERY), (("/metrics",), SCRAPE_EVERY), (("/topics/haystack/search?key=absent",), 0.0)]
     with concurrent.futures.ThreadPoolExecutor(len(watchers)) as pool:
-        running = [pool.submit(poll, node.api, paths, pause, done) for paths, pause in watchers]
+        running = [pool.submit(poll, Api(node), paths, pause, done) for paths, pause in watchers]
         try:
             p99 = produce_p99(node, options)
         finally:
