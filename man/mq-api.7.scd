@@ -952,7 +952,7 @@ This part is generated from the table that also gives /openapi.json.
 	- *lag* (integer or null): The records that are not committed yet, in the partitions whose lag is known.
 	- *lag\_seconds* (number or null): The age of the oldest record that is not committed yet, or 0.
 	- *unknown\_partitions* (integer): The partitions whose lag is not known.
-	- *produce\_rate* (number or null): Records per second that its partitions got in the last 5 to 30 s.
+	- *produce\_rate* (number or null): Records per second that its partitions got in the last 30 s, or longer if the group commits rarely.
 	- *consume\_rate* (number or null): Records per second that it committed in that time.
 	- *catch\_up\_seconds* (number or null): When the lag is gone at these rates; null if it does not shrink.
 	- *unavailable\_brokers* (list of integer): The brokers that did not answer. Their part is missing.

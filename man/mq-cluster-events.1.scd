@@ -10,7 +10,7 @@ mq-cluster-events - show recent changes to brokers, leaders, replicas and topics
 
 # DESCRIPTION
 
-Events with the same ENTRY belong to one controller decision, and the first of them is the cause. Each broker keeps its last 2,000 events in memory. The command merges the events of all brokers.
+Events with the same ENTRY belong to one controller decision, and the first of them is the cause. Each broker keeps its recent events across restarts. The command merges the last 2,000 of each broker.
 
 # OPTIONS
 

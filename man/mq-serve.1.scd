@@ -41,7 +41,7 @@ On SIGTERM, SIGHUP or Ctrl-C the node answers pending requests, flushes its logs
 	address to listen on for other nodes (default 127.0.0.1:9093)
 
 *--http-listen* HOST:PORT
-	address for liveness, readiness and metrics (default off)
+	address for liveness, readiness and metrics, and for the API if it is on (default off)
 
 *--controllers* ID@HOST:PORT,...
 	the controllers of the cluster (default this node)
@@ -53,7 +53,7 @@ On SIGTERM, SIGHUP or Ctrl-C the node answers pending requests, flushes its logs
 	print each setting with its source and exit
 
 *--dev*
-	use a temporary directory that is deleted on exit, and create topics on first use
+	use a temporary directory that is deleted on exit, create topics on first use, and serve the API and the console on 127.0.0.1:9644
 
 # EXAMPLES
 

@@ -13,7 +13,7 @@ After meson install, or after unpacking the tarball into /usr/local: copy share/
 # TERMS
 
 _/etc/mq/mq.toml_
-	the configuration, which upgrades keep. Validate it with 'mq config lint', and restart the service to apply it
+	the configuration, which upgrades keep. Validate it with 'mq config lint', and restart the service to apply it. A new install copies it from /usr/share/mq/mq.toml, which lists every setting and turns on the API and the console at 127.0.0.1:9644
 
 _/var/lib/mq_
 	the data directory, and the only writable path. For another data.dir, add ReadWritePaths= with systemctl edit

@@ -40,6 +40,9 @@ mq - a distributed log that speaks Kafka's protocol
 *mq-doctor*(1)
 	Diagnose a cluster and suggest fixes.
 
+*mq-explain*(1)
+	Explain why something lags, fails or is slow.
+
 *mq-group*(1)
 	Inspect consumer groups and change their offsets.
 
@@ -93,6 +96,9 @@ mq - a distributed log that speaks Kafka's protocol
 
 # GUIDES
 
+*mq-api*(7)
+	The JSON API over HTTP, and the console.
+
 *mq-cluster*(7)
 	Start a cluster, and add, remove and replace its nodes.
 
@@ -102,11 +108,17 @@ mq - a distributed log that speaks Kafka's protocol
 *mq-delivery*(7)
 	At-most-once, at-least-once and exactly-once delivery.
 
+*mq-explain*(7)
+	Find the cause of lag, denials, slow writes and full disks.
+
 *mq-health*(7)
 	The conditions that make a cluster unhealthy.
 
 *mq-kafka*(7)
 	Differences from Apache Kafka, and moving data between the two.
+
+*mq-monitoring*(7)
+	Metrics, alerts, the Grafana dashboard, and the history that brokers keep.
 
 *mq-plugin*(7)
 	Writing, installing and configuring plugins.

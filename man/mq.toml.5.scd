@@ -107,8 +107,8 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 	Allowed: a list of \[NAME=]HOST:PORT, an IPv6 host in brackets. Default: 127.0.0.1:9093.
 
 *http.listen*
-	Address that serves /livez, /readyz and /metrics. Empty: HTTP is off. There is no authentication, so
-	use an internal address.
+	Address that serves /livez, /readyz and /metrics. Empty: HTTP is off. These three need no login, so
+	use an internal address. http.api.enable adds the JSON API and the console.
 
 	Allowed: a list of \[NAME=]HOST:PORT, an IPv6 host in brackets. Default: empty.
 
@@ -173,6 +173,43 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 	by page.
 
 	Allowed: a whole number, at least 1. Default: 2000.
+
+# THE HTTP API AND THE CONSOLE
+
+*http.api.enable*
+	Whether http.listen also serves the JSON API and the console. If any listener needs a login, so does
+	the API.
+
+	Allowed: true or false. Default: false.
+
+*http.api.allow.insecure*
+	Whether the API may listen beyond loopback although it needs no login, or although http.tls is
+	false. Set it only if a proxy or the network protects the port.
+
+	Allowed: true or false. Default: false.
+
+*http.api.allowed.hosts*
+	Host names under which clients may reach the API, without ports. IP addresses, localhost and the
+	hosts of http.listen, listeners and advertised.listeners are always allowed. Any other Host header
+	gets 403.
+
+	Allowed: a list. Default: empty.
+
+*http.api.allowed.origins*
+	Origins under which a proxy serves the console, as in https://mq.example.org. It is needed only if
+	the proxy changes the Host header. Any other foreign Origin header gets 403.
+
+	Allowed: a list. Default: empty.
+
+*http.api.request.max.bytes*
+	Maximum size of the body of an API request. All bodies together may take four times this size.
+
+	Allowed: a number of bytes from 1024 to 134217728. Default: 8388608.
+
+*http.api.request.read.timeout.ms*
+	Time in which the body of an API request must arrive completely. After it the client gets 408.
+
+	Allowed: a number of milliseconds, at least 100. Default: 10000.
 
 # SECURITY OF PORTS
 
@@ -485,7 +522,8 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 	Allowed: a number of bytes, at least 0. Default: 8388608. Live.
 
 *io.uring.enable*
-	No effect: mq does not use io\_uring. The setting is accepted so that existing scripts keep working.
+	Whether small writes of the journal use io\_uring, which takes less CPU time than a thread. Where the
+	system refuses io\_uring, as most containers do, mq uses the thread.
 
 	Allowed: true or false. Default: true.
 
