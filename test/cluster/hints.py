@@ -5,13 +5,14 @@ from node import ROOT
 
 # What follows "mq" where it is a word of a sentence.
 PROSE = {"knows", "do", "does", "data", "can", "speaks", "remember", "that", "always", "and", "brokers", "cannot", "computes", "handshake",
-         "has", "it", "limits", "needs", "node", "nodes", "reserves", "supports", "did", "reads", "or", "checkout"}
+         "has", "it", "limits", "needs", "node", "nodes", "reserves", "supports", "did", "reads", "or", "checkout", "uses"}
 LITERAL = r'"((?:[^"\\\n]|\\.)*)"'
 
 HELP_FILES = {"help_topics.cc", "help_text.cc", "manual.cc", "reference.cc"}
 # Texts that have "mq" and suggest nothing: the unit, a synopsis, a version, a reason, a setting's help, the making of suggestions.
 NO_HINT = r"mq \{\} with|.*support mq tier|.*mq tier (restore needs|recall sets)|.*check fails|.*not an mq|.*this mq|.*that mq did|"
 NO_HINT += r"journalctl|.*usage: mq|(\{\}, )?mq \{\}(\n| as kcat| \{\}$|$)|mq (profile use|group kick)$|.*for one broker .*\(mq"
+NO_HINT += r"|The mq version of|.*or filter with mq consume$"
 
 
 def sources():

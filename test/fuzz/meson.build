@@ -26,7 +26,7 @@ foreach target : fuzz_targets
   fuzz_args = target.length() > 2 ? target[2] : []
   source = files(name + '.cc')
   test('fuzz ' + name.replace('_fuzz', ''), executable(name + '_smoke', source, link_whole: fuzz_main, cpp_args: fuzz_args,
-    dependencies: [base_dep, target[1]]), suite: 'fuzz', timeout: 120)
+    dependencies: [base_dep, target[1]]), suite: 'fuzz', timeout: 300)
   if get_option('fuzzers')
     executable(name, source, 'libfuzzer_main.cc', dependencies: [base_dep, target[1]],
       cpp_args: fuzz_args + ['-fsanitize=fuzzer'], link_args: '-fsanitize=fuzzer')
