@@ -19,7 +19,7 @@ constexpr std::string_view kSkeleton = R"json({
   "openapi": "3.1.0",
   "info": {
     "title": "mq",
-    "description": "The JSON API of mq. Any broker answers for the whole cluster. mq-api(7) explains logins, paging, dry runs and streams. The length of a string is counted in bytes of UTF-8.",
+    "description": "The JSON API of mq; see mq-api(7). Any broker answers for the cluster. String lengths count bytes of UTF-8.",
     "license": {"name": "Apache-2.0", "identifier": "Apache-2.0"}
   },
   "security": [{}, {"password": []}, {"token": []}, {"certificate": []}],
