@@ -5,4 +5,4 @@ mq_sim_sources = files(
 mq_sim = executable('mq_sim', custom_target(kwargs: joined, input: mq_sim_sources),
   cpp_pch: '../../../src/runtime/precompiled.h', dependencies: [sim_world_dep, broker_dep, tier_dep, wire_dep, record_dep])
 test('sim cluster', mq_sim, args: ['--suite'], suite: 'sim', timeout: 1500, priority: 50)
-test('sim fresh', mq_sim, args: ['--fresh', '10'], suite: 'sim', timeout: 900)
+test('sim more seeds', mq_sim, args: ['--runs', '10', '--from', '1307225378'], suite: 'sim', timeout: 900)

@@ -213,7 +213,8 @@ std::string Tiering::findOrphan() {
     const auto marker = store_.objects().find(tier::deletedKey(parsed->folder.cluster, parsed->folder.topic));
     if (marker != store_.objects().end() && object.written >= marker->second.written) {
       fleet_.marks["tier-purged"] = 1;
-    } else if (!needsOf({parsed->folder.topic, parsed->folder.partition}).keys.contains(key)) {
+    } else if (const Needs& needs = needsOf({parsed->folder.topic, parsed->folder.partition});
+               !needs.keys.contains(key) && key != needs.head.manifest) {  // an empty head may still name a manifest
       return key;
     }
   }
