@@ -68,6 +68,7 @@ Co<metrics::Snapshot> gatherMetrics(Shard& shard, std::vector<metrics::Registry*
       });
       all.merge(part);
       cursor = reached;
+      if (!cursor.done) co_await shard.after(0ms);  // lets the loop read its sockets
     }
   }
   co_return std::move(all);

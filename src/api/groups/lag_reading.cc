@@ -18,7 +18,7 @@ Co<void> forEachGroup(Shard& shard, std::vector<GroupLag>& groups, Fn fn) {
     lags += group.lags.size();
     if (lags < kLagsPerTurn) continue;
     lags = 0;
-    co_await shard.call(shard.index(), [] {});
+    co_await shard.after(0ms);  // a timer makes the loop read its sockets; a post to itself does not
   }
 }
 
