@@ -1958,7 +1958,7 @@ This part is generated from the table that also gives /openapi.json.
 	- *key* (string): The name of the setting in this layer.
 	- *value* (string or null): The value; null if it is secret.
 	- *source* (dynamic topic|dynamic group|dynamic broker|dynamic default broker|static broker|default): Where the value comes from.
-	- *where* (string or null): The file and line, variable or flag of a static value.
+	- *where* (string or null): The file and line, variable or flag of a static value. Needs DescribeConfigs on the cluster.
 
 *TierObject*
 	- *key* (string): The key, relative to the URL of the store.

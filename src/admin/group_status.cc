@@ -15,16 +15,13 @@ Co<GroupSummaries> summarizeGroups(Context& context, std::optional<WallMs> activ
   GroupSummaries all;
   const metadata::TopicRef topic = context.image().topic(coordinator::kOffsetsTopic);
   if (topic == nullptr) co_return std::move(all);
-  std::vector<kj::Promise<Result<std::vector<GroupSummary>>>> pending;
   for (int32_t index = 0; index < topic->partitionCount(); ++index) {
     if (topic->partition(index)->leader != context.node()) continue;
     const uint32_t owner = context.shardOf({topic->id, index});
-    pending.push_back(context.shard().call(owner, [&there = context.coordinatorOf(owner), index, activeSince] {
+    // One partition at a time, so that no shard spends a long turn on all of its groups.
+    auto groups = co_await context.shard().call(owner, [&there = context.coordinatorOf(owner), index, activeSince] {
       return there.summaries(index, activeSince);
-    }));
-  }
-  for (auto& partition : pending) {
-    auto groups = co_await partition;
+    });
     if (groups)
       std::ranges::move(*groups, std::back_inserter(all.groups));
     else

@@ -85,7 +85,7 @@ api_uses = [admin_dep, json_dep]
 # Building JSON inlines much code that no hot path runs, so this folder is optimized for size.
 api_options = get_option('optimization') == '2' ? ['optimization=s'] : []
 # clang 19 warns of a deprecated call inside libstdc++ 12's stable_sort.
-api_flags = cpp.get_supported_arguments('-fpch-instantiate-templates', '-Wno-deprecated-declarations')
+api_flags = cpp.get_supported_arguments('-Wno-deprecated-declarations')
 api_lib = static_library('api', custom_target(kwargs: joined, input: api_sources),
   cpp_pch: 'pch/precompiled.h', cpp_args: api_flags, override_options: api_options,
   include_directories: src_inc, dependencies: [api_uses, formats_dep, rdkafka_dep, record_dep, re2_dep, wire_dep])

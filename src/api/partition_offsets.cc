@@ -5,6 +5,7 @@
 #include <span>
 
 #include "admin/context.h"
+#include "api/pace.h"
 #include "api/routes/tables.h"
 #include "api/service.h"
 
@@ -16,7 +17,7 @@ namespace {
 constexpr std::string_view kOffsetsRoute = "partitions.leader-offsets";
 constexpr size_t kNumbersPerPartition = 4;
 constexpr PartitionOffsets kUnknownOffsets{.start = -1};
-constexpr size_t kPartitionsPerTurn = 2000;
+constexpr size_t kPartitionsPerTurn = 250;
 
 std::vector<PartitionOffsets> readOnShard(replica::Partitions& partitions, const std::vector<TopicIdPartition>& ids) {
   std::vector<PartitionOffsets> found(ids.size(), kUnknownOffsets);
@@ -57,9 +58,11 @@ Co<void> appendLocalOffsets(admin::Context& context, std::span<const TopicIdPart
 // Leaves the access check to its callers.
 Reply answerOffsets(Call& call) {
   std::vector<TopicIdPartition> ids;
+  Pace pace(call.context.shard());
   for (const Json& topic : call.at("topics")) {
     const TopicId id = Uuid::parse(topic.at("id").get_ref<const std::string&>()).value_or(TopicId());
     for (const Json& index : topic.at("partitions")) ids.push_back({id, index.get<int32_t>()});
+    if (pace.isDue()) co_await pace.pause();
   }
   Json result = Json::object();
   Json& numbers = result["offsets"] = Json::array();
@@ -67,6 +70,7 @@ Reply answerOffsets(Call& call) {
     const size_t count = std::min(left.size(), kPartitionsPerTurn);
     co_await appendLocalOffsets(call.context, left.first(count), numbers);
     left = left.subspan(count);
+    if (pace.isDue()) co_await pace.pause();
   }
   co_return std::move(result);
 }
@@ -77,13 +81,18 @@ struct LeaderQuestion {
   std::vector<size_t> positions;               // in the caller's list
 };
 
-std::map<NodeId, LeaderQuestion> questionsByLeader(const metadata::Image& image,
-                                                   const std::vector<TopicPartition>& partitions) {
+Co<std::map<NodeId, LeaderQuestion>> questionsByLeader(admin::Context& context,
+                                                       const std::vector<TopicPartition>& partitions) {
+  const metadata::ImageRef image = context.feed().image();
+  Pace pace(context.shard());
   std::map<NodeId, LeaderQuestion> questions;
   metadata::TopicRef topic;
   for (size_t position = 0; position < partitions.size(); ++position) {
     const TopicPartition& name = partitions[position];
-    if (topic == nullptr || topic->name != name.topic) topic = image.topic(name.topic);
+    if (topic == nullptr || topic->name != name.topic) {
+      if (pace.isDue()) co_await pace.pause();
+      topic = image->topic(name.topic);
+    }
     const metadata::Partition* partition = topic ? topic->partition(name.partition) : nullptr;
     if (partition == nullptr || partition->leader == kNoNode) continue;
     LeaderQuestion& question = questions[partition->leader];
@@ -92,7 +101,7 @@ std::map<NodeId, LeaderQuestion> questionsByLeader(const metadata::Image& image,
     question.topics.back()["partitions"].push_back(name.partition);
     question.positions.push_back(position);
   }
-  return questions;
+  co_return std::move(questions);
 }
 
 void takeAnswer(const Json& numbers, const std::vector<size_t>& positions, GatheredOffsets& into) {
@@ -107,7 +116,7 @@ constexpr Route kPartitionOffsetRoutes[] = {{.name = kOffsetsRoute, .handle = an
 }  // namespace
 
 Co<GatheredOffsets> gatherOffsets(Service& service, std::vector<TopicPartition> partitions, Duration limit) {
-  std::map<NodeId, LeaderQuestion> questions = questionsByLeader(service.context().image(), partitions);
+  std::map<NodeId, LeaderQuestion> questions = co_await questionsByLeader(service.context(), partitions);
   std::vector<kj::Promise<Result<Json>>> pending;
   pending.reserve(questions.size());
   for (auto& asked : questions) {

@@ -4,6 +4,7 @@
 #include <map>
 
 #include "admin/context.h"
+#include "api/pace.h"
 #include "api/routes/tables.h"
 #include "api/service.h"
 #include "record/batch.h"
@@ -16,7 +17,6 @@ namespace {
 constexpr std::string_view kTimesRoute = "partitions.record-times";
 constexpr size_t kValuesPerPlace = 3;
 constexpr int64_t kTimeUnknown = -1, kOnlyMarkersLeft = -2, kTimeNotReady = -3;
-constexpr size_t kLookupsPerTurn = 100;
 constexpr int kMarkersSkippedMax = 64;
 constexpr Duration kNotReadyPause = 10ms;
 
@@ -58,11 +58,13 @@ Co<std::vector<int64_t>> timesOnShard(Shard& shard, replica::Partitions& partiti
   for (int pass = 0; pass <= storage::kLoadsMax && std::ranges::count(times, kTimeNotReady) > 0; ++pass) {
     std::vector<storage::ColdRange> cold;
     size_t lookups = 0;
+    Pace pace(shard);
     for (size_t i = 0; i < places.size() && (lookups == 0 || shard.now() < deadline); ++i) {
       if (times[i] != kTimeNotReady) continue;
       replica::Partition* partition = partitions.find(places[i].partition);
       times[i] = partition ? lookUpTime(*partition, Offset(places[i].offset), cold) : kTimeUnknown;
-      if (++lookups % kLookupsPerTurn == 0) co_await shard.call(shard.index(), [] {});
+      ++lookups;
+      if (pace.isDue()) co_await pace.pause();
     }
     if (shard.now() >= deadline) break;
     // Without a cold range, a lookup waits for an index or for a download from tiered storage.

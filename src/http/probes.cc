@@ -12,7 +12,7 @@
 namespace mq::http {
 namespace {
 
-constexpr size_t kPartitionsPerTurn = 500;
+constexpr size_t kPartitionsPerTurn = 200;
 
 std::string readinessJson(const std::vector<Check>& checks, bool ready,
                           const std::optional<std::vector<metrics::Condition>>& conditions) {
@@ -83,11 +83,9 @@ Co<Answer> metricsPage(Shard& shard, const Options& options, const Providers& pr
       co_return Answer{400, kPlainType, "detail must be topic or partition\n"};
     }
   }
-  // The lag is sampled while the shards are asked.
-  kj::Promise<std::vector<metrics::GroupSeries>> lag = std::vector<metrics::GroupSeries>();
-  if (api::Service* service = providers.api ? providers.api() : nullptr) lag = service->groups().series(detail);
   metrics::Snapshot all = co_await gatherMetrics(shard, providers.registries(), detail);
-  all.groups = co_await lag;
+  if (api::Service* service = providers.api ? providers.api() : nullptr)
+    all.groups = co_await service->groups().series(detail);
   const metrics::TextFormat format = formatFor(request.header("accept"));
   metrics::TextOptions text{.seriesMax = options.seriesMax, .version = options.version, .format = format};
   Answer answer;

@@ -188,7 +188,7 @@ def test_a_secret_is_never_shown():
 
 
 def test_rights_and_the_mutation_quota():
-    secured = {"authorizer.class.name": "StandardAuthorizer", "super.users": "User:admin"}
+    secured = {"authorizer.class.name": "StandardAuthorizer", "super.users": "User:admin", "log.retention.hours": 100}
     with with_api(1, SaslNode(secured, start=False)).start() as node:
         admin, eve, reader = Api(node, *ADMIN), Api(node, *node.add_user("eve")), Api(node, *node.add_user("reader"))
         for name in ("secret", "shared"):
@@ -214,6 +214,12 @@ def test_rights_and_the_mutation_quota():
         assert (topic["name"], topic["records"], topic["bytes"], topic["retention_ms"]) == ("shared", 0, None, None), topic
         assert complete(reader, "/topics/shared/partitions/0")["bytes"] is None
         reader.post("/topics/shared/trim", {"keep_records": 0, "dry_run": True}, status=403)
+
+        # The path of the broker's file is not a setting of the topic.
+        node.mq("acl", "add", "--allow", "reader", "--op", "describe-configs", "-t", "shared")
+        for api, sees_path in ((admin, True), (reader, False)):
+            layers = [layer for row in api.items("/topics/shared/settings", changed=True) for layer in row["layers"]]
+            assert layers and any(layer["where"] for layer in layers) == sees_path, layers
 
         # The first request may go into debt, which takes far longer to repay than the test runs.
         node.mq("quota", "set", "--user", "admin", "controller_mutation_rate=0.001")

@@ -2,6 +2,7 @@
 
 #include "admin/group_status.h"
 #include "api/groups/group_history.h"
+#include "api/pace.h"
 #include "api/service.h"
 #include "base/saturating.h"
 #include "coordinator/group_coordinator.h"
@@ -88,12 +89,15 @@ Co<void> GroupWatch::sample(Scope scope) {
   if (scope == Scope::active) activeSince = shard_.wallNow() - kActiveWithinMs;
   std::vector<GroupLag> groups;
   size_t offsets = 0;
+  const Instant began = shard_.now();
+  Pace pace(shard_);
   {
     const admin::GroupSummaries summaries = co_await admin::summarizeGroups(service_.context(), activeSince);
     for (const coordinator::GroupSummary& summary : summaries.groups) {
       if (summary.offsets.empty()) continue;
       addEarlierTimes(groups.emplace_back(committedOf(summary)));
       offsets += groups.back().lags.size();
+      if (pace.isDue()) co_await pace.pause();
     }
   }
   LagReading reading = co_await measureLags(service_, std::move(groups), kSampleTimeBudget);
@@ -104,6 +108,7 @@ Co<void> GroupWatch::sample(Scope scope) {
     });
     offsets_ = offsets;
     allSampledAt_ = shard_.now();
+    allSampledIn_ = allSampledAt_ - began;
   }
   activeOffsets_ = scope == Scope::active ? offsets : std::min(activeOffsets_, offsets);
   const size_t groupCount = std::max({groups_.size(), reading.groups.size(), size_t{1}});
@@ -112,6 +117,7 @@ Co<void> GroupWatch::sample(Scope scope) {
     Watched& watched = groups_[lag.group];
     watched.curve.add(LagPoint::of(lag.lags, reading.time), pointsMax);
     watched.lag = std::move(lag);
+    if (pace.isDue()) co_await pace.pause();
   }
 }
 
@@ -125,14 +131,28 @@ Co<std::vector<metrics::GroupSeries>> GroupWatch::series(metrics::Detail detail)
   if (isStopped_ || service_.context().image().topic(coordinator::kOffsetsTopic) == nullptr) co_return all;
   // A few offsets are sampled for every scrape.
   const Duration pause = durationOf(static_cast<int64_t>(offsets_), kScrapePausePerOffset);
-  if (pause <= kScrapeWait || shard_.now() - allSampledAt_ >= pause) {
-    auto sampled = kj::newPromiseAndFulfiller<void>();
-    scrapes_.push_back(kj::mv(sampled.fulfiller));
-    wake_->fulfill();
-    co_await sampled.promise.catch_([](kj::Exception&&) {}).exclusiveJoin(shard_.after(kScrapeWait));
+  const bool isSmall = pause <= kScrapeWait;
+  const bool isDue = isSmall || shard_.now() - allSampledAt_ >= pause;
+  // A sample that will not end in time would only compete with the scrape, so it begins afterwards.
+  const bool mayEndInTime = isSmall || allSampledIn_ <= kScrapeWait;
+  if (isDue && mayEndInTime) co_await requestSample().exclusiveJoin(shard_.after(kScrapeWait));
+  Pace pace(shard_);
+  for (auto next = groups_.begin(); next != groups_.end();) {
+    addSeries(next->second.lag, detail, all);
+    const std::string last = (next++)->first;
+    if (!pace.isDue()) continue;
+    co_await pace.pause();
+    next = groups_.upper_bound(last);  // a sample may have removed groups
   }
-  for (const auto& entry : groups_) addSeries(entry.second.lag, detail, all);
+  if (isDue && !mayEndInTime && !isStopped_) tasks_.add(requestSample());
   co_return all;
+}
+
+kj::Promise<void> GroupWatch::requestSample() {
+  auto sampled = kj::newPromiseAndFulfiller<void>();
+  scrapes_.push_back(kj::mv(sampled.fulfiller));
+  wake_->fulfill();
+  return sampled.promise.catch_([](kj::Exception&&) {});
 }
 
 Co<LagReading> GroupWatch::measure(std::vector<GroupLag> groups) {

@@ -34,6 +34,7 @@ class GroupWatch {
   void listenToCoordinators();
   Co<void> sampleForever();
   Co<void> sample(Scope scope);
+  kj::Promise<void> requestSample();  // of all groups; resolves when it has ended, or at stop()
   void addEarlierTimes(GroupLag& group) const;
 
   Service& service_;
@@ -43,6 +44,7 @@ class GroupWatch {
   size_t offsets_ = 0;        // of all groups
   size_t activeOffsets_ = 0;  // in the last periodic sample
   Instant allSampledAt_;
+  Duration allSampledIn_{0};
   kj::Own<kj::PromiseFulfiller<void>> wake_;
   std::vector<kj::Own<kj::PromiseFulfiller<void>>> scrapes_;  // they wait for a sample that has not begun
   Tasks tasks_;

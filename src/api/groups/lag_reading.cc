@@ -1,24 +1,20 @@
 #include "api/groups/lag_reading.h"
 
 #include "admin/context.h"
+#include "api/pace.h"
 #include "api/record_times.h"
 #include "api/service.h"
 
 namespace mq::api {
 namespace {
 
-constexpr size_t kLagsPerTurn = 1000;
-
 // Calls fn for each group, and lets the shard do other work in between.
 template <class Fn>
 Co<void> forEachGroup(Shard& shard, std::vector<GroupLag>& groups, Fn fn) {
-  size_t lags = 0;
+  Pace pace(shard);
   for (GroupLag& group : groups) {
     fn(group);
-    lags += group.lags.size();
-    if (lags < kLagsPerTurn) continue;
-    lags = 0;
-    co_await shard.after(0ms);  // a timer makes the loop read its sockets; a post to itself does not
+    if (pace.isDue()) co_await pace.pause();
   }
 }
 
@@ -28,7 +24,11 @@ Co<void> readOffsets(Service& service, LagReading& reading) {
   });
   std::vector<TopicPartition> partitions;
   partitions.reserve(reading.offsets.size());
-  for (const auto& entry : reading.offsets) partitions.push_back(entry.first);
+  Pace pace(service.context().shard());
+  for (const auto& entry : reading.offsets) {
+    partitions.push_back(entry.first);
+    if (pace.isDue()) co_await pace.pause();
+  }
   GatheredOffsets gathered = co_await gatherOffsets(service, std::move(partitions));
   auto found = gathered.partitions.begin();
   for (auto& entry : reading.offsets) entry.second = *found++;

@@ -4,6 +4,7 @@
 #include <cmath>
 
 #include "admin/context.h"
+#include "api/pace.h"
 
 namespace mq::api {
 namespace {
@@ -17,7 +18,6 @@ constexpr size_t kProducePeriods = 3;
 constexpr FractionalSeconds kAppendMemory = std::chrono::hours(1);
 constexpr Duration kAgeEvery = 1min;
 constexpr double kAppendedBytesMin = 50;  // less than a batch
-constexpr size_t kActivitiesPerTurn = 500;
 
 struct ShardSample {
   std::vector<replica::Partitions::Active> active;
@@ -96,7 +96,7 @@ Co<void> Sampler::collect() {
     }));
   }
   Totals totals;
-  size_t seen = 0;
+  Pace pace(shard);
   for (kj::Promise<ShardSample>& sampling : pending) {
     const ShardSample part = co_await sampling;
     totals.produce += part.produce;
@@ -104,7 +104,7 @@ Co<void> Sampler::collect() {
     totals.memoryPauses += part.memoryPauses;
     for (size_t i = 0; i < part.active.size(); ++i) {
       count(part.active[i].id, part.active[i].activity, part.appendedTotals[i]);
-      if (++seen % kActivitiesPerTurn == 0) co_await shard.after(1ms);
+      if (pace.isDue()) co_await pace.pause();
     }
   }
   Sample& sample = samples_.back();

@@ -5,6 +5,7 @@
 #include "api/groups/group_view.h"
 #include "api/groups/group_watch.h"
 #include "api/joined_page.h"
+#include "api/pace.h"
 #include "api/routes/tables.h"
 #include "api/service.h"
 
@@ -89,16 +90,19 @@ Reply listCoordinatedGroups(Call& call) {
   Json result = Json::object();
   const auto page = pageOf(call, listed, [](const GroupSummary* group) { return std::string_view(group->id); }, result);
   std::vector<GroupLag> lags;
+  Pace pace(call.context.shard());
   for (GroupSummary* group : page) {
     if (!mayDescribeGroup(call, group->id)) group->offsets.clear();
     admin::hideDeniedTopics(call.context, call.principal, *group);
     lags.push_back(committedOf(*group));
+    if (pace.isDue()) co_await pace.pause();
   }
   const LagReading reading = co_await call.service.groups().measure(std::move(lags));
   for (size_t i = 0; i < page.size(); ++i) {
     Json item = groupHeadJson(*page[i], reading.groups[i].lags, call.context.node());
     if (!mayDescribeGroup(call, page[i]->id)) item["member_count"] = nullptr;
     result["items"].push_back(std::move(item));
+    if (pace.isDue()) co_await pace.pause();
   }
   result["complete"] = all.isComplete;
   co_return std::move(result);

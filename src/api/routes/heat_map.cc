@@ -5,13 +5,12 @@
 #include "admin/context.h"
 #include "api/common_fields.h"
 #include "api/history/sampler.h"
+#include "api/pace.h"
 #include "api/routes/tables.h"
 #include "api/service.h"
 
 namespace mq::api {
 namespace {
-
-constexpr size_t kHeatColumnsPerTurn = 10;
 
 constexpr Field kHeatMapArguments[] = {
     optional("topic", text(1, 249), "Show only this topic."),
@@ -66,9 +65,10 @@ Reply ownHeat(Call& call) {
   columns.push_back(heat.current());
 
   std::map<TopicIdPartition, uint64_t> bytes;
-  for (size_t i = 0; i < columns.size(); ++i) {
-    for (const auto& [id, traffic] : columns[i].cells) bytes[id] += traffic.bytes();
-    if (i % kHeatColumnsPerTurn == kHeatColumnsPerTurn - 1) co_await call.context.shard().after(1ms);
+  Pace pace(call.context.shard());
+  for (const Heat::Column& column : columns) {
+    for (const auto& [id, traffic] : column.cells) bytes[id] += traffic.bytes();
+    if (pace.isDue()) co_await pace.pause();
   }
   std::vector<HeatCandidate> candidates;
   candidates.reserve(bytes.size());

@@ -92,6 +92,11 @@ Reply getSettings(Call& call) {
   std::erase_if(*entries, [&](const config::Entry& entry) {
     return !isListed(call, entry.name) || (call.flag("changed") && entry.source == config::Source::defaultValue);
   });
+  // A path of the broker's machine is a setting of the broker.
+  if (!isAllowedOnCluster(call, admin::Operation::describeConfigs)) {
+    for (config::Entry& entry : *entries)
+      for (config::Synonym& synonym : entry.synonyms) synonym.where = {};
+  }
   std::ranges::sort(*entries, {}, &config::Entry::name);
   Json result = Json::object();
   const auto page = pageOf(call, *entries, [](const config::Entry& entry) { return entry.name; }, result);
@@ -135,7 +140,8 @@ constexpr Field kSettingLayer[] = {
     field("key", text(), "The name of the setting in this layer."),
     kSettingValue,
     kSettingSource,
-    field("where", text().orNull(), "The file and line, variable or flag of a static value."),
+    field("where", text().orNull(),
+          "The file and line, variable or flag of a static value. Needs DescribeConfigs on the cluster."),
 };
 constexpr Field kSettingRow[] = {
     field("key", text(), "The name of the setting."),

@@ -5,6 +5,7 @@
 #include "api/cluster_access.h"
 #include "api/common_fields.h"
 #include "api/metadata_change.h"
+#include "api/pace.h"
 #include "api/partition_offsets.h"
 #include "api/quota_charge.h"
 #include "api/routes/tables.h"
@@ -13,8 +14,6 @@
 
 namespace mq::api {
 namespace {
-
-constexpr size_t kTopicsPerTurn = 200;
 
 // --- reading
 
@@ -72,7 +71,7 @@ Co<void> addTopicRows(Call& call, std::span<const metadata::TopicRef> topics, Js
 
   const config::TopicSettings defaults = admin::describedTopicDefaults(call.context);
   const bool mayShowBytes = isAllowedOnCluster(call, admin::Operation::describe);
-  Shard& shard = call.context.shard();
+  Pace pace(call.context.shard());
   Json& rows = result["items"];
   std::span<const std::optional<PartitionOffsets>> offsets(gathered.partitions);
   for (const metadata::TopicRef& topic : topics) {
@@ -80,7 +79,7 @@ Co<void> addTopicRows(Call& call, std::span<const metadata::TopicRef> topics, Js
     addTopicState(call, *topic, defaults, row);
     addTopicSize(offsets.first(topic->partitions.size()), mayShowBytes, row);
     offsets = offsets.subspan(topic->partitions.size());
-    if (rows.size() % kTopicsPerTurn == 0) co_await shard.call(shard.index(), [] {});
+    if (pace.isDue()) co_await pace.pause();
   }
 }
 
