@@ -20,6 +20,8 @@ add_project_arguments(cpp.get_supported_arguments(
 if cpp.get_id() == 'clang'
   # A precompiled header is told from its content: times would make one out of a compiler cache useless.
   add_project_arguments('-Xclang', '-fno-pch-timestamp', language: 'cpp')
+  # Without it, every unit instantiates the templates of its precompiled header again.
+  add_project_arguments('-fpch-instantiate-templates', language: 'cpp')
   if get_option('debug') and not get_option('debug_variables')
     # Backtraces and profiles need lines alone; types and variables cost much of a build's time.
     add_project_arguments('-gline-tables-only', language: 'cpp')
@@ -32,6 +34,9 @@ endif
 if get_option('fuzzers')
   # All code tells libFuzzer where it has been, not only the targets.
   add_project_arguments('-fsanitize=fuzzer-no-link', language: 'cpp')
+elif get_option('b_sanitize') == 'address,undefined'
+  # These checks guard every member access and call, and take two fifths of the compile time. The fuzzers keep them.
+  add_project_arguments('-fno-sanitize=null,vptr,alignment,function', language: 'cpp')
 endif
 
 thread_dep = dependency('threads')

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Adds up what `meson test` wrote in the build directories named. The last line is `N passed, N failed, N skipped`.
+"""Adds up what `meson test` wrote in the build directories or JSON logs named. The last line is `N passed, N failed, N skipped`.
 
 A program that reports its own counts (doctest, cluster/run.py, unittest) adds those; any other counts as one test.
 Exits with 1 if a test failed, or if a directory has no results at all.
@@ -40,7 +40,7 @@ def count(verdict, output):
 def main(directories):
     totals, skips, failures = [0, 0, 0], [], []
     for directory in directories:
-        log = pathlib.Path(directory) / "meson-logs" / "testlog.json"
+        log = pathlib.Path(directory if directory.endswith(".json") else f"{directory}/meson-logs/testlog.json")
         results = [json.loads(line) for line in log.read_text().splitlines()] if log.exists() else []
         if not results:
             totals[1] += 1

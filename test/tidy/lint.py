@@ -9,6 +9,7 @@ TypeScript's tsc checks the JSDoc types of the console.
 Tools that Debian lacks are installed into build-tools/, which also holds the cache of clean results.
 """
 import argparse
+import fcntl
 import functools
 import hashlib
 import os
@@ -85,12 +86,15 @@ def installed(name, versions, install):
     """The folder of a tool. install(folder) fills it when the pinned versions change."""
     folder = TOOLS / name
     stamp = folder / "versions"
-    if not stamp.exists() or stamp.read_text() != versions:
-        print(f"installing {name} into {folder}", flush=True)
-        shutil.rmtree(folder, ignore_errors=True)
-        folder.mkdir(parents=True)
-        install(folder)
-        stamp.write_text(versions)
+    TOOLS.mkdir(exist_ok=True)
+    with (TOOLS / f"{name}.lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)  # the linters and their self-test run side by side
+        if not stamp.exists() or stamp.read_text() != versions:
+            print(f"installing {name} into {folder}", flush=True)
+            shutil.rmtree(folder, ignore_errors=True)
+            folder.mkdir(parents=True)
+            install(folder)
+            stamp.write_text(versions)
     return folder
 
 

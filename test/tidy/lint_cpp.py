@@ -18,6 +18,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "etc"))
 import unity
 
 TOOL = "clang-tidy-19"
+FAST_ALLOCATOR = {"LD_PRELOAD": "libmimalloc.so.2"}  # saves a fifth of the time; the loader only warns if it is missing
 BATCH_LINES_MAX = 6000  # larger batches save little more, and keep fewer cores busy
 ENTRY_POINTS = {"main", "fuzzOne"}
 INCLUDE = re.compile(r'^\s*#\s*include\s*[<"]([^>"]+)[>"]', re.M)
@@ -149,7 +150,7 @@ def run_batch(paths, flags, root):
         unit.write_text("".join(f'#include "{path}"\n' for path in paths))
         names = "|".join(re.escape(path.name) for path in paths)
         result = subprocess.run([TOOL, "--quiet", f"--config-file={root / '.clang-tidy'}", f"--header-filter=({names})$", unit,
-                                 "--", "-w", *flags], capture_output=True, text=True)
+                                 "--", "-w", *flags], capture_output=True, text=True, env=os.environ | FAST_ALLOCATOR)
     findings, errors = {}, []
     starts = list(DIAGNOSTIC.finditer(result.stdout))
     for start, following in zip(starts, [*starts[1:], None]):
