@@ -11,8 +11,8 @@ namespace {
 
 constexpr uint32_t kPieceBytes = 1_MiB;
 constexpr Duration kSuspectEvery = 100ms;
-constexpr Duration kSegmentPause = 20ms;  // bounds the CPU of a pass over many small segments
-constexpr size_t kSegmentsUnpaced = 200;  // of each pass
+constexpr Duration kSegmentPause = 200ms;  // bounds the CPU of a pass over many small segments
+constexpr size_t kSegmentsUnpaced = 200;   // of each pass
 constexpr int kReadAttempts = 3;
 
 // An error: the disk has refused it several times.
