@@ -63,7 +63,6 @@ Co<void> Scrubber::run() {
   while (true) {
     const Instant began = logs_.shard.now();
     const bool active = began >= activeAt;
-    if (active) activeAt = began + logs_.options.scrubActiveEvery;
     size_t scrubbed = 0;
     // Logs and segments come and go while this goes on: always the next by name.
     for (auto next = logAfter({"", -1}, active); next; next = logAfter(*next, active)) {
@@ -88,6 +87,7 @@ Co<void> Scrubber::run() {
         base = log ? log->parts().segments.after(*base, active) : std::nullopt;
       }
     }
+    if (active) activeAt = logs_.shard.now() + logs_.options.scrubActiveEvery;
     co_await logs_.shard.after(std::max<Duration>(logs_.options.scrubPassMin - (logs_.shard.now() - began), 100ms));
   }
 }
