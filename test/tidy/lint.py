@@ -9,6 +9,7 @@ TypeScript's tsc checks the JSDoc types of the console.
 Tools that Debian lacks are installed into build-tools/, which also holds the cache of clean results.
 """
 import argparse
+import contextlib
 import fcntl
 import functools
 import hashlib
@@ -176,6 +177,13 @@ def lint(root, build, state, below=(), jobs=1):
     return problems
 
 
+def keep_low_priority():
+    """Meson gives each test a new session, and Linux may divide the CPU among sessions before it looks at nice values."""
+    if os.nice(0) > 0 and os.getsid(0) == os.getpid():
+        with contextlib.suppress(OSError):
+            pathlib.Path("/proc/self/autogroup").write_text(str(os.nice(0)))
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("paths", nargs="*", type=lambda text: pathlib.Path(text).resolve(), metavar="PATH")
@@ -185,6 +193,7 @@ def main():
     for path in given.paths:
         if not path.exists():
             parser.error(f"{path} does not exist")
+    keep_low_priority()
     problems = lint(ROOT, given.build.resolve(), TOOLS, given.paths, given.jobs)
     for problem in problems:
         print(problem.replace(f"{ROOT}/", ""))
