@@ -3,8 +3,9 @@
 
     perf/api_costs.py [--topics 1000] [--partitions 10] [--groups 1000] [--nodes 1]        MQ_BIN or build/mq
 
-Times every GET route that needs only a topic, partition, group or broker, lists with their largest page too. Then measures
-the produce p99 in alternating rounds, without and with a polling console, a scraper and a search, and prints the ratio.
+Times every GET route that needs only a topic, partition, group or broker, lists with their largest page too, and the console's
+screens in Chromium. Then measures the produce p99 in alternating rounds, without and with a polling console, a scraper
+and a search, and prints the ratio.
 """
 import argparse
 import concurrent.futures
@@ -28,6 +29,14 @@ NOT_TIMED = ("/search", "/verify", "/objects", "/plan", "/openapi.json")  # they
 # The overview of the console, and its two largest lists as well.
 CONSOLE = ("/cluster", "/health", "/brokers", "/cluster/samples", "/cluster/disk-forecast", "/topics", "/groups")
 CONSOLE_EVERY, SCRAPE_EVERY = 3.0, 5.0
+TIME_SCREEN = """async (hash) => {
+    const frame = () => new Promise(requestAnimationFrame), began = performance.now();
+    location.hash = hash;
+    await new Promise((resolve) => addEventListener("hashchange", resolve, {once: true}));
+    do await frame(); while ((!document.querySelector("main h1") || document.querySelector(".loading")) && performance.now() < began + 30000);
+    await frame();
+    return performance.now() - began;
+}"""
 
 
 def measure_idle(seconds: float) -> None:
@@ -81,6 +90,21 @@ def measure_routes(api: Api, rounds: int) -> None:
             response = api.request("GET", target)
             times.append((time.perf_counter() - begin) * 1000)
         print(f"| `{target}` | {response.status} | {len(response.body) / 1000:.0f} | {statistics.median(times):.1f} | {max(times):.1f} |", flush=True)
+
+
+def measure_screens(node: Node, rounds: int) -> None:
+    """From a click on a link until the screen has loaded and is drawn, by the browser's clock."""
+    from browser import chromium, open_console  # installs Playwright
+
+    with chromium() as browser, open_console(browser, node) as console:
+        console.go("overview")
+        console.follow("#/brokers/1")
+        screens = console.page.locator(".side nav a").evaluate_all("(links) => links.map((link) => link.hash)")
+        screens += ["#/topics/t0", "#/topics/t0/messages", "#/groups/g0", "#/brokers/1"]
+        times = [[console.page.evaluate(TIME_SCREEN, screen) for screen in screens] for _ in range(rounds)]
+    print("\n| screen | median ms | worst ms |\n|---|---|---|")
+    for screen, each in zip(screens, zip(*times, strict=True), strict=True):
+        print(f"| `{screen}` | {statistics.median(each):.0f} | {max(each):.0f} |", flush=True)
 
 
 def poll(api: Api, paths: tuple[str, ...], pause: float, done: threading.Event) -> None:
@@ -139,6 +163,7 @@ def main() -> None:
         populate(cluster, options)
         print(f"{options.nodes} nodes, {options.topics} topics, {options.topics * options.partitions} partitions, {options.groups} groups")
         measure_routes(cluster[1].api, options.rounds)
+        measure_screens(cluster[1], options.rounds)
         measure_producers(cluster[1], options)
 
 
