@@ -77,7 +77,9 @@ Co<std::optional<Held>> heldBy(KafkaClient& client, TopicPartition partition, in
     auto answer = co_await client.call(std::move(request), 12, kLookWithin);
     if (answer.message.errorCode != Error::none) co_return std::nullopt;
     const auto& part = answer.message.responses.at(0).partitions.at(0);
-    if (part.errorCode == Error::offsetOutOfRange) co_return std::nullopt;
+    // For an offset below its own start, a follower of a tiered partition sends the reader to the leader.
+    if (part.errorCode == Error::offsetOutOfRange || part.errorCode == Error::notLeaderOrFollower)
+      co_return std::nullopt;
     if (part.errorCode != Error::none) co_return Held();
     held.highWatermark = part.highWatermark;
     const int64_t before = next;
