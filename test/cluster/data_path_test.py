@@ -1,4 +1,5 @@
 """Kafka's semantics of Produce and Fetch at their boundaries, and what a node tells scrapers, systemd and its log."""
+import os
 import signal
 import socket
 import struct
@@ -7,7 +8,7 @@ import urllib.request
 
 from node import Node, free_port
 from quorum import Quorum
-from records import Client, batch, produce, produced, string
+from records import Client, batch, batches, produce, produced, string
 from wire import eventually, frame
 
 
@@ -59,6 +60,19 @@ def test_what_the_broker_compressed_goes_plain_to_a_nameless_client_under_any_la
             assert struct.unpack_from(">h", client.ask(44, 0, body + b"\0"), 8)[0] == 0
             for bytes_max in (0, 1 << 20):
                 assert client.fetch("t", 0, 0, bytes_max)[2][61:] == data[61:], (value, bytes_max)
+
+
+def test_a_compressed_batch_behind_many_plain_ones_goes_plain_to_a_nameless_client():
+    """The loop reads the headers of a few batches. A pool reads those of many."""
+    with Node() as node, Client(node.port) as client:
+        for count, size in ((3, 10), (3, 5000), (100, 5000), (2000, 100)):
+            topic, values = f"t-{count}-{size}", [os.urandom(size) for _ in range(count)] + [b"text " * 2000]
+            assert client.create_topic(topic, 1, durability="page-cache") == 0
+            for value in values:
+                client.send(produce(topic, 0, batch([value], 1), -1, 1))
+                assert produced(client.receive())[1] == 0
+            assert (node.data / f"{topic}-0" / f"{0:020}.log").read_bytes().count(b"text ") < 100, "the last batch is not compressed"
+            assert [value for _, found in batches(client.fetch(topic, 0, 0)[2]) for value in found] == values
 
 
 def test_idle_connections_stay_when_the_limit_is_never_or_huge():

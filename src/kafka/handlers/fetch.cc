@@ -5,6 +5,7 @@
 // Bytes are never read here: the answer is a head with file slices (connection.h sends them). The exceptions are
 // batches that the client is not known to decode (compression.type=auto), which are read and decompressed.
 #include <algorithm>
+#include <array>
 #include <map>
 #include <set>
 #include <tuple>
@@ -27,7 +28,9 @@ constexpr int16_t kCurrentLeaderFrom = 12;
 constexpr int16_t kEndpointsFrom = 16;
 constexpr int16_t kZstdFrom = 10;                // earlier clients cannot read it (KIP-110)
 constexpr size_t kDecompressHereMax = 64 << 10;  // more goes off the loop
-constexpr size_t kRackBytesMax = 255;            // it is kept with each partition of a session
+constexpr size_t kHeaderReadsHereMax = 64;
+constexpr size_t kFrameFlagsAt = record::Layout::kHeaderBytes + 4;  // in a batch that holds an lz4 frame
+constexpr size_t kRackBytesMax = 255;                               // it is kept with each partition of a session
 constexpr uint8_t kLz4Bit = 1 << static_cast<int>(record::Codec::lz4);
 constexpr uint8_t kZstdBit = 1 << static_cast<int>(record::Codec::zstd);
 
@@ -393,10 +396,31 @@ void resolve(const Request& request, Plan& plan) {
 }
 
 // Only the broker's lz4 frames, and those of a few Python clients, state their content size (record/compression.cc).
-bool isCompressedByBroker(const record::BatchView& batch) {
-  constexpr size_t kFrameFlagsAt = 4;
+// `head` begins with a batch's header, and need not hold the whole batch.
+bool needsDecompression(Bytes head, bool keepsProducerCodec) {
   constexpr uint8_t kHasContentSize = 0x08;
-  return batch.records().size() > kFrameFlagsAt && (batch.records()[kFrameFlagsAt] & kHasContentSize) != 0;
+  if (record::BatchView(head).codec() != record::Codec::lz4) return false;
+  return !keepsProducerCodec || (head.size() > kFrameFlagsAt && (head[kFrameFlagsAt] & kHasContentSize) != 0);
+}
+
+// Whether the headers show that a file's range can be sent as it is. False also if that takes more than `readsMax`
+// reads, or if a header is not in the page cache.
+bool isSendableAsStored(const File& file, uint64_t position, uint32_t length, bool keepsProducerCodec,
+                        size_t readsMax) {
+  std::array<uint8_t, 4_KiB> buffer;
+  Bytes window;
+  for (const uint64_t end = position + length; position < end;) {
+    if (window.size() <= kFrameFlagsAt) {
+      if (readsMax-- == 0) return false;
+      window = Bytes(buffer).first(file.readCached(position, buffer));
+      if (window.size() <= kFrameFlagsAt) return false;
+    }
+    const size_t size = record::nextBatch(window).sizeBytes;
+    if (size < record::Layout::kHeaderBytes || needsDecompression(window, keepsProducerCodec)) return false;
+    position += size;
+    window = window.subspan(std::min(size, window.size()));
+  }
+  return true;
 }
 
 // The first batches of a file's range uncompressed, until they come to bytesMax: a small range can hold batches that
@@ -417,7 +441,7 @@ PlainRange decompressed(const FileRef& file, uint64_t position, uint32_t length,
     if (next.kind != record::NextBatch::Kind::whole) break;
     rest = rest.subspan(next.sizeBytes);
     record::BatchView batch(next.batch);
-    const bool isWanted = batch.codec() == record::Codec::lz4 && (!keepsProducerCodec || isCompressedByBroker(batch));
+    const bool isWanted = needsDecompression(next.batch, keepsProducerCodec);
     // A damaged one stays as it is: a new checksum would vouch for it.
     if (isWanted && batch.crcOk() && record::decompressed(batch, workspace, plain.bytes)) {
       ++plain.changed;
@@ -458,6 +482,9 @@ Co<void> adapt(Request& request, Plan& plan) {
     // Under any other value the log may still hold batches from a time when it was auto.
     if (!mayLz4 || compression == config::CompressionType::lz4) continue;
     const bool keepsProducerCodec = compression == config::CompressionType::producer;
+    if (isSendableAsStored(*item.found.file, item.found.position, item.found.length, keepsProducerCodec,
+                           kHeaderReadsHereMax))
+      continue;
     if (left == 0) {  // the client will ask again
       item.found.length = 0;
       item.found.file.reset();
@@ -465,10 +492,13 @@ Co<void> adapt(Request& request, Plan& plan) {
     }
     auto bytesMax = std::min<uint64_t>(left, static_cast<uint64_t>(std::max(item.asked().bytesMax, 0)));
     auto work = [file = item.found.file, position = item.found.position, length = item.found.length, bytesMax,
-                 keepsProducerCodec] { return decompressed(file, position, length, bytesMax, keepsProducerCodec); };
+                 keepsProducerCodec] {
+      if (isSendableAsStored(*file, position, length, keepsProducerCodec, SIZE_MAX)) return PlainRange();
+      return decompressed(file, position, length, bytesMax, keepsProducerCodec);
+    };
     PlainRange plain =
         item.found.length > kDecompressHereMax ? co_await server.shard().run(Pool::compute, std::move(work)) : work();
-    if (plain.changed == 0 && plain.bytes.size() == item.found.length) continue;
+    if (plain.changed == 0 && (plain.bytes.empty() || plain.bytes.size() == item.found.length)) continue;
     left -= std::min<uint64_t>(left, plain.bytes.size());
     server.metrics().fetchDecompressed.add(plain.changed);
     server.metrics().fetchDecompressedSize.add(plain.bytes.size());
