@@ -154,6 +154,7 @@ class Kafka(Cluster):
             **self.settings}
         if self.tls_ports:
             properties |= {"listeners": f"{properties['listeners']},SSL://127.0.0.1:{self.tls_ports[node]}",
+                           "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SSL:SSL",
                            "inter.broker.listener.name": "SSL", "ssl.keystore.type": "PEM", "ssl.keystore.location": self.keystore,
                            "ssl.truststore.type": "PEM", "ssl.truststore.location": self.truststore}
         file.write_text("".join(f"{name}={value}\n" for name, value in properties.items()))

@@ -1,11 +1,13 @@
 """What the benchmark measures. The names start with n1/ (one node), n3/ (three nodes) or life/ (a new cluster each time)."""
+import contextlib
 import dataclasses
+import threading
 import time
 from collections.abc import Callable
 
 import load
 import topics
-from brokers import Cluster
+from brokers import BenchError, Cluster
 from load import Figures
 
 THROUGHPUT = ["mb_s", "server_cpu_s_per_gb", "client_cpu_s_per_gb", "server_rss_peak_mb", "server_write_per_byte"]
@@ -110,6 +112,18 @@ def many_partitions(count: int) -> Scenario:
     return Scenario(f"life/partitions-{count}", ["all_leaders_s", "added_rss_mb", "restart_s"], measure)
 
 
+def kill_under_load(run: Run) -> Figures:
+    """Small batches at full speed keep mq's journal full."""
+    run.cluster.start()
+    topic = topics.create(run.cluster, 100)
+    killer = threading.Timer(run.sizes.seconds, run.cluster.processes[0].kill)
+    killer.start()
+    with contextlib.suppress(BenchError):  # the load ends with its broker
+        load.run(run.cluster, topic, f"{WIDE} --seconds {run.sizes.seconds + 10} --max-mb 10000")
+    killer.join()
+    return {"restart_s": restart_seconds(run.cluster, topic)}
+
+
 def kill_leader(cluster: Cluster, arguments: str) -> Figures:
     return load.run(cluster, topics.create(cluster), f"failover --rate 2000 --pids {','.join(map(str, cluster.pids))} {arguments}")
 
@@ -151,6 +165,7 @@ SCENARIOS = [
     latency("n3/latency-1k-per-s-rf3", "--rate 1000"),
     latency("n3/latency-10k-per-s-rf3", "--rate 10000 --linger-ms 1"),
     Scenario("life/start", ["first_start_s", "restart_s", "idle_rss_mb", "idle_cpu_cores"], start),
+    Scenario("life/kill-under-load", ["restart_s"], kill_under_load),
     many_partitions(1000),
     many_partitions(5000),
     Scenario("life/failover-rf3", ["recovery_ms", "max_gap_ms", "max_gap_other_ms", *FAILOVER_FAULTS], failover),

@@ -13,12 +13,15 @@ from secure_cluster_test import Client, kcat_and_librdkafka, serve_through_a_kil
 
 
 def java(cluster, jars):
+    logging = cluster.sh.home / "log4j2.properties"  # by default, errors go to stdout with the records
+    logging.write_text("appender.e.type=Console\nappender.e.name=E\nappender.e.target=SYSTEM_ERR\nrootLogger=ERROR,E\n")
+
     def tool(name, user, topic):
         settings = cluster.sh.home / f"{user}.properties"
         admins = (cluster.files / "admin.properties").read_text()
         settings.write_text(admins.partition("username=")[0] + f'username="{user}" password="{user}-secret";\n')
-        return (f"java -XX:TieredStopAtLevel=1 -cp '{jars}/*' org.apache.kafka.tools.{name} --bootstrap-server {cluster.brokers} "
-                f"--command-config {settings} --topic {topic}")
+        return (f"java -XX:TieredStopAtLevel=1 -Dlog4j2.configurationFile={logging} -cp '{jars}/*' org.apache.kafka.tools.{name} "
+                f"--bootstrap-server {cluster.brokers} --command-config {settings} --topic {topic}")
 
     return Client("java", lambda user, topic: tool("ConsoleProducer", user, topic) + " --message-send-max-retries 1000 --timeout 5 >&2",
                   lambda user, topic, count: tool("consumer.ConsoleConsumer", user, topic) + f" --group {user} --from-beginning --max-messages {count}")
