@@ -8,6 +8,16 @@
 #include "storage/shard_logs.h"
 
 namespace mq::storage {
+namespace {
+
+// Only below a stored start: a crash that brings records back must bring their epochs back too.
+void dropEpochsBelow(LogParts& log, Offset start) {
+  if (!log.appender.epochs().truncateFromStart(start)) return;
+  log.derived.noteEpochsChanged();
+  log.derived.startWork();
+}
+
+}  // namespace
 
 kj::Promise<Result<Offset>> LogStart::deleteRecordsTo(Offset offset) {
   log_.appender.flush();
@@ -30,10 +40,6 @@ kj::Promise<Result<Offset>> LogStart::deleteRecordsTo(Offset offset) {
 void LogStart::advanceStart(Offset start, Answer answer) {
   MQ_CHECK(start > start_ && start <= log_.appender.end(), start, start_, log_.appender.end());
   start_ = start;
-  if (log_.appender.epochs().truncateFromStart(start_)) {
-    log_.derived.noteEpochsChanged();
-    log_.derived.startWork();
-  }
   log_.repair.forgetBelow(start_);
   if (log_.observer != nullptr) {
     log_.tasks.add(kj::evalLater([this, start] {
@@ -58,6 +64,7 @@ void LogStart::storeStart(Answer answer) {
                          [this, start, waiting] {
                            --startStores_;
                            storedStart_ = std::max(storedStart_, start);
+                           dropEpochsBelow(log_, std::min(start, start_));
                            dropSegmentsBelowStart();
                            trimming_ = false;
                            if (waiting != nullptr) waiting->fulfill(Result<Offset>(start));

@@ -390,6 +390,16 @@ class Recovery {
     }
   }
 
+  // Compaction may have removed an epoch, or its first batches, from the gap before this batch. The checkpoint may be
+  // older than a truncation; but if it has this batch in the right epoch, it is right about all earlier records.
+  void noteEpoch(const BatchView& batch, Offset gapFrom) {
+    if (gapFrom < batch.baseOffset() && epochAt(epochsOnDisk_, batch.baseOffset()) == batch.leaderEpoch()) {
+      for (const EpochStart& entry : epochsOnDisk_)
+        if (entry.start >= gapFrom && entry.start <= batch.baseOffset()) log_.epochs.assign(entry.epoch, entry.start);
+    }
+    log_.epochs.assign(batch.leaderEpoch(), batch.baseOffset());
+  }
+
   // False: the log ends in this segment, whatever follows.
   bool scanOne(Offset base, bool isLast) {
     FileRef log = files_.open(pathOf(base, kLogSuffix), OpenMode::readWrite);
@@ -398,7 +408,7 @@ class Recovery {
     std::vector<AbortedTransaction> aborted;
     auto take = [&](const BatchView& batch, uint64_t position) {
       if (auto entry = replay.add(*log, batch, position)) aborted.push_back(*entry);
-      log_.epochs.assign(batch.leaderEpoch(), batch.baseOffset());
+      noteEpoch(batch, facts.size > 0 ? facts.end : log_.end);
       facts.end = batch.nextOffset();
       facts.size = position + batch.sizeBytes();
       if (batch.maxTimestamp() > facts.maxTimestamp) {

@@ -90,7 +90,7 @@ class JournalSite {
     value.resize(bytes, '.');
     record::BatchBuilder builder({});
     builder.add({.timestamp = node.wallNow(), .key = asBytes(key), .value = asBytes(value), .headers = {}});
-    const Appended appended = co_await put(*it.log, builder.build(workspace_));
+    const Appended appended = co_await put(*it.log, builder.build(workspace_), epoch);
     co_await it.log->whenDurable(appended.offsets.end);
     it.durable = std::max(it.durable, static_cast<size_t>(appended.offsets.end.value()));
     it.log->setHighWatermark(it.log->durableEnd());
@@ -155,6 +155,7 @@ class JournalSite {
   sim::SimDisk& disk;
   Options options;
   config::TopicSettings settings = plainSettings();
+  LeaderEpoch epoch{1};  // of the next appends
   KeptLog lines;
   std::map<int32_t, ModelLog> model;
   LogDirectory* directory = nullptr;  // while the node runs
@@ -203,6 +204,7 @@ class JournalSite {
     REQUIRE(!found.failure);
     for (size_t i = 0; i < found.values.size(); ++i) {
       REQUIRE(found.values[i] == it.values.at(static_cast<size_t>(found.offsets[i])));
+      REQUIRE(epochAt(it.log->epochs(), Offset(found.offsets[i])).value() == found.epochs[i]);
     }
     // Compaction keeps the last record of each key.
     for (size_t at = settings.cleanup.compacts ? end - std::min(end, kKeys) : start; at < end; ++at) {

@@ -163,6 +163,18 @@ TEST_CASE("journal: power cuts while the log start moves") {
   });
 }
 
+TEST_CASE("journal: records keep their epochs when a power cut undoes a move of the log start") {
+  auto before = [](Site& s) -> Co<void> {
+    co_await journalRecords(s);
+    co_await s.world.sleep(60s);  // the recovery point passes the sealed segments
+  };
+  cutAtEveryStep(smallSegments, before, [](Site& s) -> Co<void> {
+    co_await s.deleteTo(0, 3);
+    co_await s.world.sleep(50ms);
+    CHECK(s.model[0].log->epochs().front().start == Offset(3));
+  });
+}
+
 TEST_CASE("journal: a segment below the start is deleted only after its release") {
   Site site;
   CHECK(site.live(Then::crash, [](Site& s) -> Co<void> {
@@ -195,6 +207,30 @@ TEST_CASE("journal: power cuts in a compaction") {
     co_await s.world.sleep(300ms);
     CHECK(s.model[0].log->compactedEnd() == Offset(6));
   });
+}
+
+TEST_CASE("journal: epochs whose records were compacted survive a crash") {
+  Site site;
+  compacted(site);
+  site.options.markInterval = 1h;  // so recovery scans the compacted segments
+  std::vector<EpochStart> epochs;
+  // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): the lambda outlives its calls
+  REQUIRE(site.live(Then::crash, [&](Site& s) -> Co<void> {
+    co_await s.begin(1);
+    for (int32_t epoch = 2; epoch <= 5; ++epoch) {
+      s.epoch = LeaderEpoch(epoch);
+      co_await s.appendToAll(4);
+    }
+    co_await s.world.sleep(2s);
+    CHECK(s.model[0].log->compactedEnd() >= Offset(12));
+    epochs = s.model[0].log->epochs();
+  }) == "");
+  REQUIRE(epochs.size() == 5);
+  // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): the lambda outlives its calls
+  CHECK(site.live(Then::stop, [&](Site& s) -> Co<void> {
+    CHECK(s.model[0].log->epochs() == epochs);
+    co_return;
+  }) == "");
 }
 
 TEST_CASE("journal: compaction waits for the release of a segment") {
