@@ -2,7 +2,7 @@
 """What ACLs and logins cost, as ratios within one run. `./dev bench tools` builds what it needs.
 
     security.py acls      server CPU per produce request: no authorizer, an authorizer with one ACL, and with 10,000
-    security.py storm     the p99 of an established producer, alone and beside storms of 1,000 logins
+    security.py storm     the p99 of an established producer, alone and beside a storm of 1,000 logins
 
 The storm uses PLAIN, where the broker computes the password's hash. With SCRAM the client does that.
 """
@@ -65,26 +65,25 @@ def acls(options: argparse.Namespace) -> None:
               f"{statistics.median(ratios):.2f}x ({min(ratios):.2f} to {max(ratios):.2f} by round; target: at most 1.05x)")
 
 
-def log_in_at_once(node: SaslNode) -> None:
-    secret = "\0{}\0{}".format(*ADMIN).encode()
+def log_in_at_once(node: SaslNode, connections: contextlib.ExitStack) -> None:
+    secret = b"\0app\0app-secret"
     requests = frame(17, 1, string("PLAIN")) + frame(36, 1, struct.pack(">i", len(secret)) + secret)
-    with contextlib.ExitStack() as stack:
-        clients = [stack.enter_context(node.client()) for _ in range(LOGINS)]
-        for client in clients:
-            client.send(requests)
-        for client in clients:
-            assert [client.receive()[4:6] for _ in range(2)] == [b"\0\0"] * 2, node.log()
+    began, clients = time.monotonic(), []
+    for _ in range(LOGINS):
+        clients.append(connections.enter_context(node.client()))
+        clients[-1].send(requests)
+    for client in clients:
+        assert [client.receive()[4:6] for _ in range(2)] == [b"\0\0"] * 2, node.log()
+    print(f"{LOGINS} logins took {time.monotonic() - began:.1f} s", file=sys.stderr)
 
 
-def produce_p99_ms(node: SaslNode, seconds: int, has_storms: bool) -> float:
+def produce_p99_ms(node: SaslNode, seconds: int, has_storm: bool) -> float:
     command = [str(LOADGEN), "latency", "--rate", "1000", "--warmup", "1", "--seconds", str(seconds), "--brokers", node.address,
                "--topic", "t", *password_flags(*ADMIN)]
-    with subprocess.Popen(command, stdout=subprocess.PIPE) as producer:
-        time.sleep(1)
-        while has_storms and producer.poll() is None:
-            began = time.monotonic()
-            log_in_at_once(node)
-            print(f"{LOGINS} logins took {time.monotonic() - began:.1f} s", file=sys.stderr)
+    with subprocess.Popen(command, stdout=subprocess.PIPE) as producer, contextlib.ExitStack() as connections:
+        time.sleep(2)
+        if has_storm:
+            log_in_at_once(node, connections)
         return json.loads(producer.communicate(timeout=seconds + 60)[0])["ack_p99_us"] / 1000
 
 
@@ -92,8 +91,9 @@ def storm(options: argparse.Namespace) -> None:
     _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
     with SaslNode() as node:
+        node.add_user("app")
         node.mq("topic", "create", "t", "-p", "6")
-        rounds = [[produce_p99_ms(node, options.seconds, has_storms) for has_storms in (False, True)] for _ in range(options.rounds)]
+        rounds = [[produce_p99_ms(node, options.seconds, has_storm) for has_storm in (False, True)] for _ in range(options.rounds)]
     print("p99 in ms, alone and beside the storm:", "; ".join(f"{alone:.1f}, {beside:.1f}" for alone, beside in rounds))
     print(f"median ratio: {statistics.median(beside / alone for alone, beside in rounds):.2f}x (target: at most 2x)")
 

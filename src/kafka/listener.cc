@@ -9,6 +9,10 @@
 namespace mq::kafka {
 namespace {
 
+// After one new connection for each shard. A storm of logins then waits in the kernel's backlog, and does not fill the
+// turns in which established clients are served.
+constexpr Duration kLoginPause = 1ms;
+
 Co<void> serveWithTls(Server& server, kj::Own<Stream> stream, const ListenerOptions& options,
                       std::shared_ptr<TlsPort> tls, kj::Own<void> ticket) {
   const security::Principal stranger{.host = plainHost(stream->peer().host)};
@@ -100,9 +104,12 @@ void Acceptor::stop() {
 }
 
 Co<void> Acceptor::accept(Bound& bound) {
-  for (;;) {
+  const bool isSecured = bound.options->security.usesTls() || bound.options->security.usesSasl();
+  for (uint64_t accepted = 1;; ++accepted) {
     handOver(co_await bound.listener->acceptDescriptor(), bound);
-    if (const Duration pause = rates_.accepted(); pause > 0s) co_await shard_.after(pause);
+    Duration pause = rates_.accepted();
+    if (isSecured && accepted % shard_.count() == 0) pause = std::max(pause, kLoginPause);
+    if (pause > 0s) co_await shard_.after(pause);
   }
 }
 
