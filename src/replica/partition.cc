@@ -58,6 +58,8 @@ void Partition::setAssignment(const metadata::Partition& assignment) {
   replicas_ = assignment.replicas;
   adding_ = assignment.adding;
   const bool wasInSync = isInSync_;
+  // A follower that leaves the ISR is checked for a missed recall at its next fetch.
+  const bool rechecks = wasLeader && tierHead_->sequence > 0 && assignment.isr.size() < followers_.inSync().size();
   isInSync_ = std::ranges::count(assignment.isr, self_) > 0;
   callHealer();
   if (isLeader()) {
@@ -85,7 +87,7 @@ void Partition::setAssignment(const metadata::Partition& assignment) {
   }
   if (isNews) tierChanged();
   // A new replica that heard of it before us has named its place already, and waits for us.
-  if (isNews || wasInSync != isInSync_ || (hasOthers && isLeader())) watcher_.changed(*this);
+  if (isNews || wasInSync != isInSync_ || ((hasOthers || rechecks) && isLeader())) watcher_.changed(*this);
 }
 
 void Partition::beginLeading(std::vector<NodeId> isr, int32_t partitionEpoch) {

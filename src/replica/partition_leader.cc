@@ -20,6 +20,17 @@ bool retentionExplains(Offset start, const std::vector<storage::SegmentInfo>& se
   return isExpired || (settings.retentionBytes >= 0 && bytesKept >= static_cast<uint64_t>(settings.retentionBytes));
 }
 
+// The highest log start that retention can explain, and at least `least`.
+Offset latestExplainedStart(Offset least, const std::vector<storage::SegmentInfo>& segments,
+                            const config::TopicSettings& settings, WallMs now) {
+  const auto unexplained = std::ranges::partition_point(segments, [&](const storage::SegmentInfo& segment) {
+    return retentionExplains(segment.base, segments, settings, now);
+  });
+  if (unexplained == segments.begin()) return least;
+  const Offset end = std::prev(unexplained)->end;
+  return std::max(least, retentionExplains(end, segments, settings, now) ? end : end - 1);
+}
+
 }  // namespace
 
 Followed Partition::follow(const FollowerId& who, const FollowPlace& place, bool isNew, uint32_t bytesMax,
@@ -170,7 +181,15 @@ std::optional<std::vector<NodeId>> Partition::wantedInSync(
   if (stopped_ || !isLeader() || !followers_.mayPropose() || now < proposeAfter_) return std::nullopt;
   if (offlineReason()) return std::nullopt;  // they seem to lag since we serve nothing, and one of them is to take over
   if (needsTierSeed_) return std::nullopt;
-  auto wanted = followers_.wanted(now, lagMax, wantedOfFollowers(), mayEnter);
+  // A restarted follower is in the ISR at first, so it may catch up before a fetch finds that it has missed a recall.
+  auto isWelcome = [&](NodeId node, const Uuid& incarnation) {
+    if (!mayEnter(node, incarnation)) return false;
+    if (tierHead_->sequence == 0) return true;
+    const Offset start =
+        latestExplainedStart(std::max(logStart(), tierHead_->end), segments(), settings_, shard_.wallNow());
+    return followers_.serves(node, std::min(start, highWatermark_));
+  };
+  auto wanted = followers_.wanted(now, lagMax, wantedOfFollowers(), isWelcome);
   // With a proposal of which nobody knows, any other one brings the partition epoch that settles it.
   if (wanted == followers_.inSync() && !followers_.isUndecided()) return std::nullopt;
   return wanted;
