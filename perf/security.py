@@ -84,7 +84,8 @@ def produce_p99_ms(node: SaslNode, seconds: int, has_storm: bool) -> float:
         time.sleep(2)
         if has_storm:
             log_in_at_once(node, connections)
-        return json.loads(producer.communicate(timeout=seconds + 60)[0])["ack_p99_us"] / 1000
+        printed = producer.communicate(timeout=seconds + 60)[0]
+    return json.loads(printed)["ack_p99_us"] / 1000
 
 
 def storm(options: argparse.Namespace) -> None:
