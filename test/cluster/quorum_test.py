@@ -133,6 +133,23 @@ def test_a_wiped_node_gets_everything_again():
         assert "voter-lost" in "".join(node.log() for node in cluster.nodes.values())
 
 
+def test_consume_waits_for_a_leader():
+    with Quorum(1, brokers=2) as cluster:
+        cluster.create("t", replicas=1)
+        cluster.mq("produce", "t", input="a\n")
+        leader = cluster.leader("t")
+        leader.kill()
+        assert eventually(lambda: cluster.leader_id("t") < 0)
+        gave_up = cluster.mq("consume", "t", "-e", "--request-timeout", "300ms", check=False)
+        assert gave_up.returncode == 1 and "t-0 has no leader" in gave_up.stderr, gave_up.stderr
+        command = [MQ, "consume", "t", "-e", "-v", "-b", cluster.any().address, "--request-timeout", "60s"]
+        with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as reader:
+            lookups = (line for line in reader.stderr if "Metadata" in line)
+            assert all(next(lookups, None) for _ in range(5))  # it keeps asking
+            cluster.start()
+            assert reader.communicate(timeout=60)[0] == "a\n" and reader.returncode == 0
+
+
 def test_a_fourth_node_joins():
     with Quorum(3) as cluster:
         cluster.create("t", partitions=3)

@@ -6,6 +6,7 @@
 
 #include "base/escape.h"
 #include "base/units.h"
+#include "cli/client/leader_retry.h"
 #include "cli/client/topic_layout.h"
 #include "cli/output.h"
 #include "wire/list_offsets_request.h"
@@ -191,18 +192,18 @@ std::vector<int32_t> partitionsOf(Client& client, const std::string& topic) {
   return partitions;
 }
 
-std::map<int32_t, int64_t> listOffsets(Client& client, const std::string& topic, const std::vector<int32_t>& partitions,
-                                       int64_t timestamp, Read read) {
+namespace {
+
+std::map<int32_t, int64_t> listOffsetsOnce(Client& client, const std::string& topic,
+                                           const std::vector<int32_t>& partitions, int64_t timestamp, Read read) {
   std::vector<std::string> names = {topic};
   auto metadata = client.metadata(&names);
   std::map<int32_t, std::vector<int32_t>> byLeader;
   for (const auto& found : metadata.topics.empty() ? std::vector<wire::MetadataResponse::MetadataResponsePartition>()
                                                    : metadata.topics[0].partitions) {
     if (std::find(partitions.begin(), partitions.end(), found.partitionIndex) == partitions.end()) continue;
-    if (found.leaderId < 0) {
-      fail(exitFailed, "{}-{} has no leader: {}", topic, found.partitionIndex,
-           describeError(found.errorCode, std::nullopt));
-    }
+    if (found.leaderId < 0)
+      failOnLeader(fmt::format("{}-{} has no leader", topic, found.partitionIndex), Error::leaderNotAvailable);
     byLeader[found.leaderId].push_back(found.partitionIndex);
   }
   std::map<int32_t, int64_t> offsets;
@@ -218,14 +219,12 @@ std::map<int32_t, int64_t> listOffsets(Client& client, const std::string& topic,
       request.topics[0].partitions.back().timestamp = timestamp;
     }
     request.timeoutMs = 10'000;
-    auto response = client.call(request, leader);
+    auto response = callLeader(client, request, leader);
     for (const auto& found : response.topics.empty()
                                  ? std::vector<wire::ListOffsetsResponse::ListOffsetsPartitionResponse>()
                                  : response.topics[0].partitions) {
-      if (found.errorCode != Error::none) {
-        fail(exitCodeOf(found.errorCode), "{}-{} on {}: {}", topic, found.partitionIndex, client.where(),
-             describeError(found.errorCode, std::nullopt));
-      }
+      if (found.errorCode != Error::none)
+        failOnLeader(fmt::format("{}-{} on {}", topic, found.partitionIndex, client.where()), found.errorCode);
       offsets[found.partitionIndex] = found.offset;
     }
   }
@@ -233,6 +232,13 @@ std::map<int32_t, int64_t> listOffsets(Client& client, const std::string& topic,
     if (!offsets.contains(index)) fail(exitNotFound, "topic '{}' has no partition {}", topic, index);
   }
   return offsets;
+}
+
+}  // namespace
+
+std::map<int32_t, int64_t> listOffsets(Client& client, const std::string& topic, const std::vector<int32_t>& partitions,
+                                       int64_t timestamp, Read read) {
+  return retryOnLeaderError(client, [&] { return listOffsetsOnce(client, topic, partitions, timestamp, read); });
 }
 
 OffsetPoint pointOf(const std::string& text, std::string_view where) {

@@ -51,7 +51,7 @@ std::map<int32_t, PartitionBounds> resolveBounds(Client& client, const std::stri
                                                  bool untilEnd, Read read);
 
 // Offsets for one timestamp (or special one, such as -1 latest, -2 earliest, -3 largest timestamp) of each partition;
-// -1 where there is none. Ends the command on an error.
+// -1 where there is none. Waits for a failover within the request timeout, and ends the command on other errors.
 std::map<int32_t, int64_t> listOffsets(Client& client, const std::string& topic, const std::vector<int32_t>& partitions,
                                        int64_t timestamp, Read read);
 
