@@ -939,6 +939,11 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 
 	Allowed: a number of bytes, at least 0. Default: 9223372036854775807. Live.
 
+*sasl.kerberos.min.time.before.relogin*
+	No effect: mq has no Kerberos.
+
+	Allowed: a whole number. Default: 60000. Live.
+
 *transaction.partition.verification.enable*
 	No effect: mq always verifies that a partition belongs to the producer's transaction.
 
