@@ -1,4 +1,5 @@
 """A cluster of real processes: it begins, replicates, and goes on when a node dies, is wiped, is added or restarted."""
+import concurrent.futures
 import contextlib
 import errno
 import json
@@ -148,6 +149,21 @@ def test_consume_waits_for_a_leader():
             assert all(next(lookups, None) for _ in range(5))  # it keeps asking
             cluster.start()
             assert reader.communicate(timeout=60)[0] == "a\n" and reader.returncode == 0
+
+
+def test_commands_wait_for_a_failover():
+    with Quorum(3) as cluster:
+        cluster.create("t", partitions=3)
+        cluster.mq("produce", "t", input="a\nb\nc\n")
+        groups = [f"g{number}" for number in range(6)]  # with coordinators on every node
+        for group in groups:
+            cluster.mq("group", "seek", group, "t=0")
+        cluster[3].kill()
+        commands = [["group", "list"], ["txn", "list"], ["topic", "offsets", "t"], ["consume", "t", "-e"]]
+        commands += [["group", "describe", group] for group in groups]
+        with concurrent.futures.ThreadPoolExecutor(len(commands)) as pool:
+            outputs = list(pool.map(lambda words: cluster.mq(*words, "--request-timeout", "30s", timeout=90).stdout, commands))
+        assert all(group in outputs[0] for group in groups) and sorted(outputs[3].split()) == ["a", "b", "c"], outputs
 
 
 def test_a_fourth_node_joins():

@@ -9,6 +9,7 @@
 #include "base/address.h"
 #include "cli/client/cluster_admin.h"
 #include "cli/client/config_admin.h"
+#include "cli/client/failover.h"
 #include "cli/client/partition_admin.h"
 #include "cli/commands.h"
 #include "cli/output.h"
@@ -185,7 +186,7 @@ int runDrain(const Arguments& arguments) {
   int64_t leads = loadsOf(client.metadata(nullptr))[id].leaders;
   while (leads > 0 && Clock::now() < deadline) {
     std::this_thread::sleep_for(kPause);
-    leads = loadsOf(client.metadata(nullptr))[id].leaders;
+    leads = loadsOf(retryDuringFailover(client, [&] { return client.metadata(nullptr); }))[id].leaders;
   }
   if (leads == 0) {
     printNote("broker {} is drained: it leads no partitions", id);

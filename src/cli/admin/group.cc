@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "cli/client/failover.h"
 #include "cli/client/group_admin.h"
 #include "cli/client/group_lag.h"
 #include "cli/client/kafka_client.h"
@@ -83,7 +84,7 @@ Moment look(Client& client, const std::string& name, const std::vector<std::stri
     }
   }
   std::erase_if(stored, [&](const auto& entry) { return !isWanted(entry.first.topic); });
-  moment.lags = lagsOf(client, stored, assigned, wallClockMs());
+  moment.lags = retryDuringFailover(client, [&] { return lagsOf(client, stored, assigned, wallClockMs()); });
   return moment;
 }
 

@@ -6,6 +6,7 @@
 #include "admin/recall.h"
 #include "cli/admin/tier_client.h"
 #include "cli/client/config_admin.h"
+#include "cli/client/failover.h"
 #include "cli/client/partition_admin.h"
 #include "cli/commands.h"
 #include "cli/output.h"
@@ -212,7 +213,8 @@ int runTierRecall(const Arguments& arguments) {
   const Resource resource{kTopicResource, topic};
   changeSettings(client, resource, {{"remote.log.recall", "true"}}, false);
   StepProgress progress;
-  for (std::string state; !(state = admin::recallProgress(tieredPartitions(client, topic))).empty();) {
+  auto poll = [&] { return admin::recallProgress(tieredPartitions(client, topic)); };
+  for (std::string state; !(state = retryDuringFailover(client, poll)).empty();) {
     progress.show(state);
     if (wait && std::chrono::steady_clock::now() - began >= *wait) {
       progress.clear();

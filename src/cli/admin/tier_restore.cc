@@ -208,7 +208,7 @@ class Restore {
     partitions.reserve(topic.result.partitions.size());
     for (const auto& partition : topic.result.partitions) partitions.push_back(partition.partition);
     try {
-      listOffsets(tiers_.client(), topic.name, partitions, -1, Read::uncommitted);
+      listOffsetsOnce(tiers_.client(), topic.name, partitions, -1, Read::uncommitted);
       return "";
     } catch (const CommandError& error) {
       return error.message;

@@ -1,4 +1,5 @@
 // `mq topic trim|empty`: moving the start of partitions forward.
+#include "cli/client/failover.h"
 #include "cli/client/offset_range.h"
 #include "cli/client/partition_admin.h"
 #include "cli/commands.h"
@@ -22,6 +23,7 @@ Offsets deleteRecords(Client& client, const std::string& topic, const Offsets& b
     byLeader[leaders.contains(partition) ? leaders[partition] : Client::kAnyBroker].partitions.push_back(
         {.partitionIndex = partition, .offset = offset});
   Offsets starts;
+  std::vector<std::pair<std::string, Error>> results;  // reported at the end, because the caller may repeat all this
   for (auto& [leader, part] : byLeader) {
     part.name = topic;
     // Half of our own limit, so that the broker can still say which partitions are late.
@@ -29,12 +31,14 @@ Offsets deleteRecords(Client& client, const std::string& topic, const Offsets& b
         client.call(wire::DeleteRecordsRequest{.topics = {part}, .timeoutMs = client.brokerTimeoutMs()}, leader);
     for (const auto& result : response.topics) {
       for (const auto& partition : result.partitions) {
-        outcome.add(fmt::format("{}-{} on {}", topic, partition.partitionIndex, client.where()), partition.errorCode,
-                    std::nullopt);
+        const std::string what = fmt::format("{}-{} on {}", topic, partition.partitionIndex, client.where());
+        if (isCausedByFailover(partition.errorCode)) failOrRetry(what, partition.errorCode);
+        results.emplace_back(what, partition.errorCode);
         if (partition.errorCode == Error::none) starts[partition.partitionIndex] = partition.lowWatermark;
       }
     }
   }
+  for (const auto& [what, error] : results) outcome.add(what, error, std::nullopt);
   return starts;
 }
 
@@ -62,7 +66,7 @@ int trim(const Arguments& arguments, const OffsetPoint& point) {
     complain("nothing was changed (--dry-run)");
   } else if (count > 0) {
     confirm(arguments, fmt::format("permanently delete up to {} records of topic {}?", count, quoteShort(topic)));
-    wanted = deleteRecords(client, topic, wanted, outcome);
+    wanted = retryDuringFailover(client, [&] { return deleteRecords(client, topic, wanted, outcome); });
   }
   Table table({"PARTITION", "OLD START", "NEW START"}, {true, true, true});
   for (auto [partition, start] : wanted)

@@ -7,6 +7,7 @@
 #include "base/text_file.h"
 #include "cli/client/client_properties.h"
 #include "cli/client/connection.h"
+#include "cli/client/failover.h"
 #include "cli/flag_values.h"
 #include "cli/output.h"
 #include "cli/profiles.h"
@@ -109,11 +110,15 @@ int16_t Client::versionOf(int16_t apiKey, int16_t min, int16_t max, int32_t brok
   if (id >= 0) {
     if (!addresses_.contains(id)) brokers();
     auto found = addresses_.find(id);
-    if (found == addresses_.end()) fail(exitNotFound, "broker {} is not in the cluster", id);
+    if (found == addresses_.end())
+      throw TransientError{{exitNotFound, fmt::format("broker {} is not in the cluster", id)}};
     current_ = &open(found->second);
   } else if (!current_) {
     std::string problems;
-    for (const std::string& address : options_.brokers) {
+    std::vector<std::string> candidates = options_.brokers;
+    for (const auto& [known, address] : addresses_)
+      if (std::ranges::count(candidates, address) == 0) candidates.push_back(address);
+    for (const std::string& address : candidates) {
       try {
         current_ = &open(address);
         break;
@@ -213,7 +218,13 @@ int32_t Client::coordinatorOf(const std::string& name, Kind kind) {
     }
     if (found.errorCode == Error::none) {
       addresses_[found.nodeId] = Address{found.host, static_cast<uint16_t>(found.port)}.toString();
-      return coordinators_[{kind, name}] = found.nodeId;
+      try {
+        open(addresses_[found.nodeId]);  // a dead coordinator is named until the controller fences it
+        return coordinators_[{kind, name}] = found.nodeId;
+      } catch (const TransientError&) {
+        if (!movesOn({kind, name}, Error::coordinatorNotAvailable, deadline)) throw;
+        continue;
+      }
     }
     if (!movesOn({kind, name}, found.errorCode, deadline)) {
       fail(exitCodeOf(found.errorCode), "{} {}: {} cannot find its coordinator: {}",

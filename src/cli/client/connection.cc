@@ -11,6 +11,7 @@
 #include <cstring>
 
 #include "base/address.h"
+#include "cli/client/failover.h"
 #include "cli/client/sasl_client.h"
 #include "cli/client/security_errors.h"
 #include "cli/client/tls_properties.h"
@@ -63,7 +64,8 @@ Connection::Connection(std::string address, const ClientOptions& options)
 Connection::~Connection() = default;
 
 void Connection::broken(std::string_view doing, std::string_view reason) const {
-  fail(exitFailed, "{}: {} (while {}); is the broker running at this address?", address_, reason, doing);
+  throw TransientError{
+      {exitFailed, fmt::format("{}: {} (while {}); is the broker running at this address?", address_, reason, doing)}};
 }
 
 void Connection::wait(short events, Clock::time_point deadline, std::string_view doing) const {
@@ -95,19 +97,19 @@ void Connection::open() {
   for (const addrinfo* at = found; at; at = at->ai_next) candidates.push_back(at);
 
   // An address may accept the connection and then stay silent, as a proxy without a backend does.
-  std::optional<CommandError> firstFailure;
+  std::exception_ptr firstFailure;
   int error = 0;
   while (!candidates.empty() && (error = connectToAny(candidates)) == 0) {
     try {
       if (firstFailure) tls_ = newSession();
       if (tls_) shakeHands();
       return learnVersions();
-    } catch (const CommandError& failure) {
-      if (!firstFailure) firstFailure = failure;
+    } catch (const CommandError&) {
+      if (!firstFailure) firstFailure = std::current_exception();
     }
   }
-  if (firstFailure) throw *firstFailure;
-  fail(exitFailed, "cannot connect to {}: {}", address_, strerror(error));
+  if (firstFailure) std::rethrow_exception(firstFailure);
+  throw TransientError{{exitFailed, fmt::format("cannot connect to {}: {}", address_, strerror(error))}};
 }
 
 // As in RFC 8305: while one attempt is pending, the next starts after a short delay, and the first to connect wins.

@@ -7,6 +7,7 @@
 
 #include "admin/group_members.h"
 #include "base/escape.h"
+#include "cli/client/failover.h"
 #include "cli/formats/json_record.h"
 #include "formats/base64.h"
 #include "wire/consumer_group_describe_request.h"
@@ -94,17 +95,13 @@ void sortView(GroupView& view) {
   }
 }
 
-}  // namespace
-
-std::vector<ListedGroup> listGroups(Client& client) {
+std::vector<ListedGroup> listGroupsOnce(Client& client) {
   std::vector<ListedGroup> groups;
   for (const auto& broker : client.brokers().brokers) {
     // Each lists those that it coordinates.
     auto response = client.call(wire::ListGroupsRequest{}, broker.nodeId);
-    if (response.errorCode != Error::none) {
-      fail(exitCodeOf(response.errorCode), "cannot list the groups of {}: {}", client.where(),
-           describeError(response.errorCode, std::nullopt));
-    }
+    if (response.errorCode != Error::none)
+      failOrRetry(fmt::format("cannot list the groups of {}", client.where()), response.errorCode);
     for (auto& group : response.groups) {
       groups.push_back({.name = std::move(group.groupId),
                         .state = std::move(group.groupState),
@@ -114,6 +111,12 @@ std::vector<ListedGroup> listGroups(Client& client) {
   }
   std::sort(groups.begin(), groups.end(), [](auto& a, auto& b) { return a.name < b.name; });
   return groups;
+}
+
+}  // namespace
+
+std::vector<ListedGroup> listGroups(Client& client) {
+  return retryDuringFailover(client, [&] { return listGroupsOnce(client); });
 }
 
 std::optional<GroupView> findGroup(Client& client, const std::string& name, bool withHistory) {

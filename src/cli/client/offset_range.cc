@@ -6,7 +6,7 @@
 
 #include "base/escape.h"
 #include "base/units.h"
-#include "cli/client/leader_retry.h"
+#include "cli/client/failover.h"
 #include "cli/client/topic_layout.h"
 #include "cli/output.h"
 #include "wire/list_offsets_request.h"
@@ -192,8 +192,6 @@ std::vector<int32_t> partitionsOf(Client& client, const std::string& topic) {
   return partitions;
 }
 
-namespace {
-
 std::map<int32_t, int64_t> listOffsetsOnce(Client& client, const std::string& topic,
                                            const std::vector<int32_t>& partitions, int64_t timestamp, Read read) {
   std::vector<std::string> names = {topic};
@@ -203,7 +201,7 @@ std::map<int32_t, int64_t> listOffsetsOnce(Client& client, const std::string& to
                                                    : metadata.topics[0].partitions) {
     if (std::find(partitions.begin(), partitions.end(), found.partitionIndex) == partitions.end()) continue;
     if (found.leaderId < 0)
-      failOnLeader(fmt::format("{}-{} has no leader", topic, found.partitionIndex), Error::leaderNotAvailable);
+      failOrRetry(fmt::format("{}-{} has no leader", topic, found.partitionIndex), Error::leaderNotAvailable);
     byLeader[found.leaderId].push_back(found.partitionIndex);
   }
   std::map<int32_t, int64_t> offsets;
@@ -219,12 +217,12 @@ std::map<int32_t, int64_t> listOffsetsOnce(Client& client, const std::string& to
       request.topics[0].partitions.back().timestamp = timestamp;
     }
     request.timeoutMs = 10'000;
-    auto response = callLeader(client, request, leader);
+    auto response = client.call(request, leader);
     for (const auto& found : response.topics.empty()
                                  ? std::vector<wire::ListOffsetsResponse::ListOffsetsPartitionResponse>()
                                  : response.topics[0].partitions) {
       if (found.errorCode != Error::none)
-        failOnLeader(fmt::format("{}-{} on {}", topic, found.partitionIndex, client.where()), found.errorCode);
+        failOrRetry(fmt::format("{}-{} on {}", topic, found.partitionIndex, client.where()), found.errorCode);
       offsets[found.partitionIndex] = found.offset;
     }
   }
@@ -234,11 +232,9 @@ std::map<int32_t, int64_t> listOffsetsOnce(Client& client, const std::string& to
   return offsets;
 }
 
-}  // namespace
-
 std::map<int32_t, int64_t> listOffsets(Client& client, const std::string& topic, const std::vector<int32_t>& partitions,
                                        int64_t timestamp, Read read) {
-  return retryOnLeaderError(client, [&] { return listOffsetsOnce(client, topic, partitions, timestamp, read); });
+  return retryDuringFailover(client, [&] { return listOffsetsOnce(client, topic, partitions, timestamp, read); });
 }
 
 OffsetPoint pointOf(const std::string& text, std::string_view where) {

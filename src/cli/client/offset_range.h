@@ -54,6 +54,9 @@ std::map<int32_t, PartitionBounds> resolveBounds(Client& client, const std::stri
 // -1 where there is none. Waits for a failover within the request timeout, and ends the command on other errors.
 std::map<int32_t, int64_t> listOffsets(Client& client, const std::string& topic, const std::vector<int32_t>& partitions,
                                        int64_t timestamp, Read read);
+// The same without waiting, for a caller that has its own retry loop.
+std::map<int32_t, int64_t> listOffsetsOnce(Client& client, const std::string& topic,
+                                           const std::vector<int32_t>& partitions, int64_t timestamp, Read read);
 
 // Partition numbers of a topic that is there; ends the command with 5 and the create command otherwise.
 std::vector<int32_t> partitionsOf(Client& client, const std::string& topic);

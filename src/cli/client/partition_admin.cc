@@ -5,6 +5,7 @@
 #include <thread>
 
 #include "admin/topic_order.h"
+#include "cli/client/failover.h"
 #include "cli/output.h"
 #include "wire/alter_partition_reassignments_request.h"
 #include "wire/alter_partition_reassignments_response.h"
@@ -146,7 +147,7 @@ int startMoves(Client& client, const std::vector<Move>& moves) {
 bool waitForMoves(Client& client, const std::set<TopicPartition>& partitions, Clock::time_point deadline) {
   const bool shows = stderrIsTerminal();
   for (;;) {
-    Moves moves = movesUnderWay(client);
+    Moves moves = retryDuringFailover(client, [&] { return movesUnderWay(client); });
     size_t left = 0;
     for (const auto& topic : moves)
       for (const auto& partition : topic.partitions)

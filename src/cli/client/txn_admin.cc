@@ -1,10 +1,9 @@
 #include "cli/client/txn_admin.h"
 
 #include <algorithm>
-#include <chrono>
 #include <set>
-#include <thread>
 
+#include "cli/client/failover.h"
 #include "cli/output.h"
 #include "wire/describe_producers_request.h"
 #include "wire/describe_transactions_request.h"
@@ -15,11 +14,8 @@ namespace mq::cli {
 namespace {
 
 constexpr int16_t kDurationFrom = 1, kPatternFrom = 2;  // of ListTransactions
-constexpr std::chrono::milliseconds kLoadingPause{50};
 
-}  // namespace
-
-std::vector<ListedTransaction> listTransactions(Client& client, const wire::ListTransactionsRequest& filter) {
+std::vector<ListedTransaction> listTransactionsOnce(Client& client, const wire::ListTransactionsRequest& filter) {
   using Request = wire::ListTransactionsRequest;
   std::vector<ListedTransaction> listed;
   for (const auto& broker : client.brokers().brokers) {
@@ -28,16 +24,9 @@ std::vector<ListedTransaction> listTransactions(Client& client, const wire::List
     if ((filter.durationFilter >= 0 && version < kDurationFrom) ||
         (filter.transactionalIdPattern && version < kPatternFrom))
       fail(exitFailed, "broker {} is too old to filter by age or pattern", broker.nodeId);
-    const auto deadline = std::chrono::steady_clock::now() + client.timeout();
     auto answer = client.call(filter, broker.nodeId);
-    while (answer.errorCode == Error::coordinatorLoadInProgress && std::chrono::steady_clock::now() < deadline) {
-      std::this_thread::sleep_for(kLoadingPause);
-      answer = client.call(filter, broker.nodeId);
-    }
-    if (answer.errorCode != Error::none) {
-      fail(exitCodeOf(answer.errorCode), "cannot list the transactions of broker {}: {}", broker.nodeId,
-           describeError(answer.errorCode, std::nullopt));
-    }
+    if (answer.errorCode != Error::none)
+      failOrRetry(fmt::format("cannot list the transactions of broker {}", broker.nodeId), answer.errorCode);
     if (!answer.unknownStateFilters.empty())
       fail(exitUsage,
            "unknown state {}; the states are Empty, Ongoing, PrepareCommit, PrepareAbort, CompleteCommit, "
@@ -48,6 +37,12 @@ std::vector<ListedTransaction> listTransactions(Client& client, const wire::List
   }
   std::sort(listed.begin(), listed.end(), [](const auto& a, const auto& b) { return a.id < b.id; });
   return listed;
+}
+
+}  // namespace
+
+std::vector<ListedTransaction> listTransactions(Client& client, const wire::ListTransactionsRequest& filter) {
+  return retryDuringFailover(client, [&] { return listTransactionsOnce(client, filter); });
 }
 
 std::optional<TransactionView> findTransaction(Client& client, const std::string& id) {

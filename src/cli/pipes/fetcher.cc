@@ -308,7 +308,7 @@ void Fetcher::outOfRange(Cursor& cursor) {
   const TopicPartition& at = cursor.at;
   int64_t start = 0;
   if (!tryClient([&](Client& client) {
-        start = listOffsets(client, at.topic, {at.partition}, -2, Read::uncommitted)[at.partition];
+        start = listOffsetsOnce(client, at.topic, {at.partition}, -2, Read::uncommitted)[at.partition];
       }))
     return;
   std::string what = cursor.position < start ? fmt::format("offsets {} to {} were deleted before they were read",

@@ -1,0 +1,42 @@
+// Repeats a step of a command while a failover is under way.
+#pragma once
+#include <chrono>
+#include <thread>
+
+#include "cli/client/client.h"
+#include "cli/client/kafka_client.h"
+
+namespace mq::cli {
+
+// An error that new metadata may cure: a broker is unreachable, or a partition has no leader or another one.
+struct TransientError : CommandError {};
+
+// Calls `attempt` until it throws no TransientError. After the request timeout, the last error ends the command. Each
+// attempt must fetch the metadata that it needs and must be safe to repeat.
+template <class Attempt>
+auto retryDuringFailover(const Client& client, Attempt attempt) {
+  constexpr std::chrono::milliseconds kPause{50};
+  const auto deadline = std::chrono::steady_clock::now() + client.timeout();
+  for (;; std::this_thread::sleep_for(kPause)) {
+    try {
+      return attempt();
+    } catch (const TransientError&) {
+      if (std::chrono::steady_clock::now() >= deadline || Interrupts::any()) throw;
+    }
+  }
+}
+
+inline bool isCausedByFailover(Error error) {
+  return error == Error::notLeaderOrFollower || error == Error::leaderNotAvailable ||
+         error == Error::offsetNotAvailable || error == Error::coordinatorLoadInProgress ||
+         error == Error::coordinatorNotAvailable;
+}
+
+// Throws "WHAT: " and a broker's error, as a TransientError if a failover causes that error.
+[[noreturn]] inline void failOrRetry(std::string_view what, Error error) {
+  CommandError failure{exitCodeOf(error), fmt::format("{}: {}", what, describeError(error, std::nullopt))};
+  if (isCausedByFailover(error)) throw TransientError{std::move(failure)};
+  throw CommandError(std::move(failure));
+}
+
+}  // namespace mq::cli
