@@ -105,10 +105,10 @@ void Acceptor::stop() {
 
 Co<void> Acceptor::accept(Bound& bound) {
   const bool isSecured = bound.options->security.usesTls() || bound.options->security.usesSasl();
-  for (uint64_t accepted = 1;; ++accepted) {
-    handOver(co_await bound.listener->acceptDescriptor(), bound);
+  for (uint64_t admitted = 0;;) {
+    const bool isAdmitted = handOver(co_await bound.listener->acceptDescriptor(), bound);
     Duration pause = rates_.accepted();
-    if (isSecured && accepted % shard_.count() == 0) pause = std::max(pause, kLoginPause);
+    if (isSecured && isAdmitted && ++admitted % shard_.count() == 0) pause = std::max(pause, kLoginPause);
     if (pause > 0s) co_await shard_.after(pause);
   }
 }
@@ -130,7 +130,7 @@ std::optional<std::string> Acceptor::refusal(int descriptor, const std::string& 
   return std::nullopt;
 }
 
-void Acceptor::handOver(int descriptor, Bound& bound) {
+bool Acceptor::handOver(int descriptor, Bound& bound) {
   std::string host;
   auto failed = kj::runCatchingExceptions([&] {
     kj::Own<Stream> stream = shard_.network().adopt(descriptor);
@@ -143,14 +143,18 @@ void Acceptor::handOver(int descriptor, Bound& bound) {
       descriptor = stream->release();
     }
   });
-  KJ_IF_MAYBE (e, failed) return shard_.log().debug("connection-failed", "on accept: {}", describe(*e));
-  if (descriptor < 0) return;
+  KJ_IF_MAYBE (e, failed) {
+    shard_.log().debug("connection-failed", "on accept: {}", describe(*e));
+    return false;
+  }
+  if (descriptor < 0) return false;
   ++count_;
   bound.metrics.connections.add();
   ++perAddress_[host];
   const uint32_t target = nextShard_;
   nextShard_ = (nextShard_ + 1) % static_cast<uint32_t>(servers_.size());
-  auto adopt = [this, &server = *servers_[target], &bound, descriptor, host, admission = rates_.admit(host)] {
+  const ConnectionRates::Admission admission = rates_.admit(host);
+  auto adopt = [this, &server = *servers_[target], &bound, descriptor, host, admission] {
     greet(server, descriptor, bound, host, admission);
   };
   if (target == shard_.index()) {
@@ -158,6 +162,7 @@ void Acceptor::handOver(int descriptor, Bound& bound) {
   } else {
     shard_.post(target, std::move(adopt));
   }
+  return !admission.isRefused;
 }
 
 void Acceptor::greet(Server& server, int descriptor, Bound& bound, const std::string& host,

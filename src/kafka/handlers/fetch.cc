@@ -403,15 +403,16 @@ bool needsDecompression(Bytes head, bool keepsProducerCodec) {
   return !keepsProducerCodec || (head.size() > kFrameFlagsAt && (head[kFrameFlagsAt] & kHasContentSize) != 0);
 }
 
-// Whether the headers show that a file's range can be sent as it is. False also if that takes more than `readsMax`
+// Whether the headers show that a file's range can be sent as it is. False also if that takes more than `readsLeft`
 // reads, or if a header is not in the page cache.
 bool isSendableAsStored(const File& file, uint64_t position, uint32_t length, bool keepsProducerCodec,
-                        size_t readsMax) {
+                        size_t& readsLeft) {
   std::array<uint8_t, 4_KiB> buffer;
   Bytes window;
   for (const uint64_t end = position + length; position < end;) {
     if (window.size() <= kFrameFlagsAt) {
-      if (readsMax-- == 0) return false;
+      if (readsLeft == 0) return false;
+      --readsLeft;
       window = Bytes(buffer).first(file.readCached(position, buffer));
       if (window.size() <= kFrameFlagsAt) return false;
     }
@@ -467,6 +468,7 @@ Co<void> adapt(Request& request, Plan& plan) {
   // sent.
   const uint64_t memoryMax = std::max<uint64_t>(server.pool().options().bytesMax / 2, 1_MiB);
   uint64_t left = std::clamp<uint64_t>(plan.bytesMax, 1, memoryMax);
+  size_t readsLeft = kHeaderReadsHereMax;  // in this turn of the loop, over all partitions
   for (Item& item : plan.items) {
     if (item.found.error != Error::none || item.id.topic.isZero()) continue;
     if (item.found.length == 0) continue;
@@ -482,8 +484,7 @@ Co<void> adapt(Request& request, Plan& plan) {
     // Under any other value the log may still hold batches from a time when it was auto.
     if (!mayLz4 || compression == config::CompressionType::lz4) continue;
     const bool keepsProducerCodec = compression == config::CompressionType::producer;
-    if (isSendableAsStored(*item.found.file, item.found.position, item.found.length, keepsProducerCodec,
-                           kHeaderReadsHereMax))
+    if (isSendableAsStored(*item.found.file, item.found.position, item.found.length, keepsProducerCodec, readsLeft))
       continue;
     if (left == 0) {  // the client will ask again
       item.found.length = 0;
@@ -493,11 +494,13 @@ Co<void> adapt(Request& request, Plan& plan) {
     auto bytesMax = std::min<uint64_t>(left, static_cast<uint64_t>(std::max(item.asked().bytesMax, 0)));
     auto work = [file = item.found.file, position = item.found.position, length = item.found.length, bytesMax,
                  keepsProducerCodec] {
-      if (isSendableAsStored(*file, position, length, keepsProducerCodec, SIZE_MAX)) return PlainRange();
+      size_t unlimited = SIZE_MAX;
+      if (isSendableAsStored(*file, position, length, keepsProducerCodec, unlimited)) return PlainRange();
       return decompressed(file, position, length, bytesMax, keepsProducerCodec);
     };
-    PlainRange plain =
-        item.found.length > kDecompressHereMax ? co_await server.shard().run(Pool::compute, std::move(work)) : work();
+    const bool runsHere = readsLeft > 0 && item.found.length <= kDecompressHereMax;
+    PlainRange plain = runsHere ? work() : co_await server.shard().run(Pool::compute, std::move(work));
+    readsLeft = runsHere ? readsLeft - std::min<size_t>(readsLeft, item.found.length / 4_KiB) : kHeaderReadsHereMax;
     if (plain.changed == 0 && (plain.bytes.empty() || plain.bytes.size() == item.found.length)) continue;
     left -= std::min<uint64_t>(left, plain.bytes.size());
     server.metrics().fetchDecompressed.add(plain.changed);
