@@ -21,6 +21,18 @@ IndexCounts placeOlderSegment(FileSystem& files, const std::string& directory, c
   return rebuildIndexes(files, directory, facts, indexInterval);
 }
 
+// Recovery takes the epochs of sealed segments from the checkpoint, so it must have them before the lower start is
+// stored.
+Co<std::optional<Failure>> storeEpochs(LogParts& log) {
+  log.derived.noteEpochsChanged();
+  log.derived.startWork();
+  while (log.derived.isWorking()) co_await log.home.shard.after(1ms);
+  if (auto unusable = log.unusable()) co_return unusable;
+  if (log.derived.isDiskFull())
+    co_return failure(Error::kafkaStorageError, "{}: the disk has no space for the leader epoch checkpoint", log.name);
+  co_return std::nullopt;
+}
+
 }  // namespace
 
 kj::Promise<Result<void>> LogTruncation::prepend(OlderSegment older) {
@@ -48,8 +60,8 @@ Co<void> LogTruncation::prependNow(OlderSegment older, Answer answer) {
   try {
     if (hasFile) co_await insertOlder(older, *checked);
     log_.appender.epochs().extendBackwards(older.epochs, older.start);
-    log_.derived.noteEpochsChanged();
-    failed = co_await log_.start.lowerTo(older.start);
+    failed = co_await storeEpochs(log_);
+    if (!failed) failed = co_await log_.start.lowerTo(older.start);
   } catch (...) {
     failed = log_.ioFailed("adding a segment to " + log_.directory, caughtException());
   }

@@ -175,6 +175,29 @@ TEST_CASE("journal: records keep their epochs when a power cut undoes a move of 
   });
 }
 
+TEST_CASE("journal: recalled records have their epochs after a power cut at any step") {
+  std::string recalled;
+  Offset end;
+  // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): the lambda outlives its calls
+  auto before = [&](Site& s) -> Co<void> {
+    co_await journalRecords(s);
+    co_await s.world.sleep(60s);  // the recovery point passes the sealed segments
+    recalled = s.mount()->readFile("/data/t-0/00000000000000000000.log", 1_MiB);
+    end = s.model[0].log->segments().front().end;
+    co_await s.deleteTo(0, static_cast<size_t>(end.value()));
+    co_await s.world.sleep(120s);
+  };
+  // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): the lambda outlives its calls
+  cutAtEveryStep(smallSegments, before, [&](Site& s) -> Co<void> {
+    Log& log = *s.model[0].log;
+    s.mount()->open(olderSegmentPath(log.directory(), Offset(0)), OpenMode::create)->write(0, asBytes(recalled));
+    const Result<void> added = co_await log.prepend(
+        {.offsets = {Offset(0), end}, .start = Offset(0), .aborted = {}, .epochs = {{s.epoch, Offset(0)}}});
+    if (!added) throw KJ_EXCEPTION(FAILED, added.failure().message.c_str());
+    CHECK(log.start() == Offset(0));
+  });
+}
+
 TEST_CASE("journal: a segment below the start is deleted only after its release") {
   Site site;
   CHECK(site.live(Then::crash, [](Site& s) -> Co<void> {
