@@ -62,6 +62,7 @@ A restored voter gets the missing metadata from the active controller. The voter
 - A voter is restored while the voter with the newest metadata is down, and the third voter has been away since the backup. The two then look like the cluster at the time of the backup, and elect a controller. When the newest voter returns, it stops with an error and keeps its log. To keep its metadata, stop all nodes and rebuild the quorum from it. To give that metadata up, move its *metadata* directory away and start it.
 - The only voter is restored. Brokers that hold newer metadata stop with an error and keep their logs; the same two remedies apply.
 - *durability* is changed from *page-cache* to *fsync* between a power cut and the next election. Two logs are then compared instead of all.
+- A topic is no longer tiered, records are deleted from one of its idle partitions, and a backup from before the deletion is restored while all replicas are down. The deletion looks like a recall that the other replicas have missed, so the records come back. Delete them again.
 - Part of a directory is restored, or a node without a cluster is restored.
 
 # AFTER A CRASH

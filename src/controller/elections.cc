@@ -231,7 +231,9 @@ std::vector<metadata::Record> Elections::change(const Wanted& wanted, const Edit
       if (!wanted(now)) continue;
       Partition next = now;
       if (!settings) settings = settingsOf(*topic);
-      edit(next, rulesOf(*settings, now.replicationFactor()), {topic->id, i});
+      PartitionRules rules = rulesOf(*settings, now.replicationFactor());
+      rules.wasTiered = image_.tierHead({topic->id, i})->sequence > 0;
+      edit(next, rules, {topic->id, i});
       changes.add(*topic, i, std::move(next));
     }
   }

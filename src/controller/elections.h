@@ -26,9 +26,10 @@ namespace mq::controller {
 // What the settings of a partition's topic ask for.
 struct PartitionRules {
   size_t minInSync = 1;
-  bool unclean = false;   // a replica that may lack records may lead, when no other can
-  bool isSynced = true;   // durability=fsync: an unclean stop loses nothing that was acknowledged
-  bool isForced = false;  // the operator has asked for an unclean election, so nothing is waited for
+  bool unclean = false;    // a replica that may lack records may lead, when no other can
+  bool isSynced = true;    // durability=fsync: an unclean stop loses nothing that was acknowledged
+  bool isForced = false;   // the operator has asked for an unclean election, so nothing is waited for
+  bool wasTiered = false;  // a recall may have lowered the log start
 };
 
 // Whether a broker may be made a leader now; at need: it is drained (broker.drained), and leads only what no other can.

@@ -12,8 +12,11 @@ struct ReportedLog {
   const ReplicaLog* log;
 };
 
-// The log start counts so that deleted records do not come back.
-auto contentOf(const ReplicaLog& log) { return std::tuple(log.lastEpoch, log.end, log.start); }
+// The higher log start wins, so that deleted records do not come back. In a partition that was tiered the lower one
+// wins, because a disk from before a recall lacks the recalled records.
+auto contentOf(const ReplicaLog& log, const PartitionRules& rules) {
+  return std::tuple(log.lastEpoch, log.end, rules.wasTiered ? -log.start.value() : log.start.value());
+}
 
 // A later epoch is not always better: an older copy may end in records that were truncated since.
 bool lacksCommittedRecordsOf(const ReplicaLog& log, const ReplicaLog& other) {
@@ -22,9 +25,9 @@ bool lacksCommittedRecordsOf(const ReplicaLog& log, const ReplicaLog& other) {
          other.highWatermark > log.lastEpochStart && log.lastEpochStart > log.start;
 }
 
-bool isMoreComplete(const ReplicaLog& one, const ReplicaLog& other) {
+bool isMoreComplete(const ReplicaLog& one, const ReplicaLog& other, const PartitionRules& rules) {
   const bool oneLacks = lacksCommittedRecordsOf(one, other), otherLacks = lacksCommittedRecordsOf(other, one);
-  return oneLacks != otherLacks ? otherLacks : contentOf(one) > contentOf(other);
+  return oneLacks != otherLacks ? otherLacks : contentOf(one, rules) > contentOf(other, rules);
 }
 
 const ReplicaLog* reportOf(const ReplicaLogs& logs, NodeId node, const TopicIdPartition& id) {
@@ -56,11 +59,11 @@ bool electByComparison(metadata::Partition& partition, const TopicIdPartition& i
   std::ranges::stable_partition(readable, [&](const ReportedLog& one) { return judge(one.node) == MayLead::yes; });
   ReportedLog best = readable.front();
   for (const ReportedLog& one : readable)
-    if (isMoreComplete(*one.log, *best.log)) best = one;
+    if (isMoreComplete(*one.log, *best.log, rules)) best = one;
   std::vector<NodeId> isr;
   for (NodeId node : candidates) {
     auto one = std::ranges::find(readable, node, &ReportedLog::node);
-    if (one != readable.end() && contentOf(*one->log) == contentOf(*best.log)) isr.push_back(node);
+    if (one != readable.end() && contentOf(*one->log, rules) == contentOf(*best.log, rules)) isr.push_back(node);
   }
   Elections::lead(partition, best.node, std::move(isr), rules);
   return true;

@@ -57,9 +57,12 @@ void Partition::setAssignment(const metadata::Partition& assignment) {
   leaderEpoch_ = assignment.leaderEpoch;
   replicas_ = assignment.replicas;
   adding_ = assignment.adding;
+  verifiedEligible_ = assignment.eligibleLeaders;
+  std::erase_if(verifiedEligible_, [&](NodeId node) { return std::ranges::count(assignment.unverified, node) > 0; });
   const bool wasInSync = isInSync_;
   // A follower that leaves the ISR is checked for a missed recall at its next fetch.
-  const bool rechecks = wasLeader && tierHead_->sequence > 0 && assignment.isr.size() < followers_.inSync().size();
+  auto leaves = [&](NodeId node) { return std::ranges::count(assignment.isr, node) == 0; };
+  const bool rechecks = wasLeader && tierHead_->sequence > 0 && std::ranges::any_of(followers_.inSync(), leaves);
   isInSync_ = std::ranges::count(assignment.isr, self_) > 0;
   callHealer();
   if (isLeader()) {

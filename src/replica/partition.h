@@ -367,6 +367,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   void appendFailed(const Failure& why);
   NodeId nearerReplica(const Fetch& request) const;
   void lookAtFollowers(bool mayEnter);
+  bool mayHaveMissedRecall(NodeId node) const;
   OffsetRange wantedOfFollowers() const;
   void setHighWatermark(Offset next, NodeId reporter = kNoNode);
   void followHighWatermark();
@@ -407,6 +408,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   LeaderEpoch leaderEpoch_ = kNoLeaderEpoch;
   std::vector<NodeId> replicas_;
   std::vector<NodeId> adding_;
+  std::vector<NodeId> verifiedEligible_;  // the eligible leader replicas that are not unverified
   bool isInSync_ = false;
   config::TopicSettings settings_;
 

@@ -7,7 +7,7 @@ namespace {
 // Whether a follower's own retention can have moved its log start this far. Its segments end at other offsets.
 bool retentionExplains(Offset start, const std::vector<storage::SegmentInfo>& segments,
                        const config::TopicSettings& settings, WallMs now) {
-  if (!settings.cleanup.deletes) return false;
+  if (!settings.cleanup.deletes || !settings.retentionPolicy.empty()) return false;  // the leader applies a policy
   uint64_t bytesKept = 0;
   bool isExpired = settings.retentionMs >= 0;
   for (const storage::SegmentInfo& segment : segments) {
@@ -61,8 +61,7 @@ Followed Partition::follow(const FollowerId& who, const FollowPlace& place, bool
     isForeign = !isKnown && place.from == log_->start() && !followers_.isInSync(who.node);
   }
   // A disk that was copied before a recall lacks records that have left the store. As leader it would delete them.
-  const bool missedRecall = tierHead_->sequence > 0 && place.logStart > std::max(news.logStart, tierHead_->end) &&
-                            !followers_.isInSync(who.node) &&
+  const bool missedRecall = mayHaveMissedRecall(who.node) && place.logStart > std::max(news.logStart, tierHead_->end) &&
                             !retentionExplains(place.logStart, segments(), settings_, shard_.wallNow());
   if (isForeign || missedRecall || place.from < log_->start() || place.from > log_->end()) {
     news.error = Error::offsetOutOfRange;
@@ -89,6 +88,11 @@ Followed Partition::follow(const FollowerId& who, const FollowPlace& place, bool
   news.length = slice->length;
   news.cold = std::move(slice->cold);
   return news;
+}
+
+// A replica that the controller may elect without a comparison must never restart its log.
+bool Partition::mayHaveMissedRecall(NodeId node) const {
+  return tierHead_->sequence > 0 && !followers_.isInSync(node) && std::ranges::count(verifiedEligible_, node) == 0;
 }
 
 void Partition::report(const FollowerId& who, const DurableReport& report) {
@@ -184,10 +188,10 @@ std::optional<std::vector<NodeId>> Partition::wantedInSync(
   // A restarted follower is in the ISR at first, so it may catch up before a fetch finds that it has missed a recall.
   auto isWelcome = [&](NodeId node, const Uuid& incarnation) {
     if (!mayEnter(node, incarnation)) return false;
-    if (tierHead_->sequence == 0) return true;
+    if (!mayHaveMissedRecall(node)) return true;
     const Offset start =
         latestExplainedStart(std::max(logStart(), tierHead_->end), segments(), settings_, shard_.wallNow());
-    return followers_.serves(node, std::min(start, highWatermark_));
+    return followers_.serves(node, std::min(start, wantedOfFollowers().end));
   };
   auto wanted = followers_.wanted(now, lagMax, wantedOfFollowers(), isWelcome);
   // With a proposal of which nobody knows, any other one brings the partition epoch that settles it.

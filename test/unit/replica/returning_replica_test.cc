@@ -45,7 +45,47 @@ config::TopicSettings oneInSyncIsEnough() {
   return settings;
 }
 
+// The partition's records have been recalled from tiered storage. Node 3 runs on a disk from before the recall.
+Co<void> missRecall(ReplicaWorld& w) {
+  w.produce(1, 5);
+  co_await w.sleep(1s);
+  w.produce(1, 3);
+  co_await w.sleep(1s);
+  w.commit({metadata::recordOf(kPartition, {.sequence = 2, .manifest = {}})});  // a recall leaves an empty head
+  const Result<Offset> moved = co_await w.log(3).deleteRecordsTo(Offset(5));
+  CHECK(moved.has_value());
+  w.kill(3);
+  w.start(3);
+  co_await w.opened();
+  co_await w.sleep(1s);
+  CHECK(w.isr() == "1 2 3");
+  CHECK(w.log(3).start() == Offset(5));
+}
+
 }  // namespace
+
+TEST_CASE("A follower that missed a recall copies the log again before it re-enters the ISR") {
+  withReplicas(3, [](ReplicaWorld& w) -> Co<void> {
+    co_await missRecall(w);
+    w.setIsr({1, 2});  // as the controller does with an unverified replica
+    const bool isBack = co_await w.within(5s, [&] { return w.isr() == "1 2 3"; });
+    CHECK(isBack);
+    CHECK(w.log(3).start() == Offset(0));
+    CHECK(w.content(3) == w.content(1));
+    CHECK_FALSE(w.events.contains("committed-records-lost"));
+  });
+}
+
+TEST_CASE("A verified eligible replica keeps its log although it starts later than the leader's") {
+  withReplicas(3, [](ReplicaWorld& w) -> Co<void> {
+    co_await missRecall(w);
+    w.state.eligibleLeaders = {NodeId(3)};
+    w.setIsr({1, 2});
+    const bool isBack = co_await w.within(5s, [&] { return w.isr() == "1 2 3"; });
+    CHECK(isBack);
+    CHECK(w.log(3).start() == Offset(5));
+  });
+}
 
 TEST_CASE("The high watermark survives a stop and a kill while too few replicas are in sync") {
   for (const bool isKilled : {false, true}) {
