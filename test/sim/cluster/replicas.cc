@@ -99,13 +99,15 @@ Co<std::optional<Held>> heldBy(KafkaClient& client, TopicPartition partition, in
 }
 
 // How one replica differs from what another has. It may begin later: a leader that was trimmed and lost its post.
-Co<std::string> differenceAt(KafkaClient& client, TopicPartition partition, const Held& other) {
+Co<std::string> differenceAt(const History& history, KafkaClient& client, TopicPartition partition, const Held& other) {
   std::string problem = "it does not serve it";
   for (size_t begin = 0; begin <= other.batches.size(); ++begin) {
     std::optional<Held> held;
     const int64_t from = begin < other.batches.size() ? other.batches[begin].first : other.highWatermark;
     co_await attempted(heldBy(client, partition, from).then([&held](auto&& got) { held = std::move(got); }));
     if (!held) continue;
+    if (begin > 0 && !history.mayBeTrimmed(partition, other.batches[begin - 1].first))
+      co_return fmt::format("it lacks the records below offset {}", from);
     if (held->highWatermark != other.highWatermark)
       co_return fmt::format("its high watermark is {} instead of {}", held->highWatermark, other.highWatermark);
     for (size_t i = 0; i < std::max(held->batches.size(), other.batches.size() - begin); ++i) {
@@ -120,8 +122,9 @@ Co<std::string> differenceAt(KafkaClient& client, TopicPartition partition, cons
 }
 
 // Empty: all replicas of it hold the same.
-Co<std::string> differenceIn(std::vector<std::unique_ptr<KafkaClient>>& brokers, TopicPartition partition,
-                             int32_t leader, std::vector<int32_t> replicas, int64_t logStart) {
+Co<std::string> differenceIn(const History& history, std::vector<std::unique_ptr<KafkaClient>>& brokers,
+                             TopicPartition partition, int32_t leader, std::vector<int32_t> replicas,
+                             int64_t logStart) {
   auto clientOf = [&](int32_t node) -> KafkaClient& { return *brokers.at(static_cast<size_t>(node) - 1); };
   std::optional<Held> first;
   co_await attempted(
@@ -130,7 +133,7 @@ Co<std::string> differenceIn(std::vector<std::unique_ptr<KafkaClient>>& brokers,
     co_return fmt::format("{}: its leader {} does not serve it", partition, leader);
   for (int32_t replica : replicas) {
     if (replica == leader) continue;
-    std::string difference = co_await differenceAt(clientOf(replica), partition, *first);
+    std::string difference = co_await differenceAt(history, clientOf(replica), partition, *first);
     if (!difference.empty()) co_return fmt::format("{}: node {}: {}", partition, replica, difference);
   }
   co_return std::string();
@@ -225,7 +228,7 @@ Co<void> compareReplicas(Workload& w, std::map<TopicPartition, FinalPartition> p
       auto read = partitions.find(partition);
       int64_t start = read == partitions.end() ? 0 : read->second.logStart;  // others are never trimmed
       for (int32_t leader = row.leaderId;;) {
-        std::string difference = co_await differenceIn(clients, partition, leader, row.replicaNodes, start);
+        std::string difference = co_await differenceIn(w.history, clients, partition, leader, row.replicaNodes, start);
         if (difference.empty()) break;
         if (w.shard.now() > limit) violated("replicas-equal: {}", difference);
         co_await w.shard.after(200ms);

@@ -85,7 +85,7 @@ Co<int64_t> Rollback::takeDownOne() {
 
 Co<int64_t> Rollback::takeDownAll() {
   ++fleet_.marks["restored-while-all-down"];
-  const bool isAtOnce = fleet_.random.chance(1, 2);
+  const bool isAtOnce = fleet_.random.chance(1, isKnownStale_ ? 4 : 2);  // otherwise the voters differ
   int64_t committed = fleet_.metadata.latest().offset();
   for (Broker* broker : fleet_.shuffled()) {
     if (isAtOnce) {
@@ -111,10 +111,16 @@ bool Rollback::couldOutvote(int64_t committed) const {
 Co<void> Rollback::startInAnyOrder(int64_t committed) {
   const bool startsLast = !isKnownStale_ && couldOutvote(committed);
   fleet_.marks["restored-voter-could-outvote"] += isKnownStale_ && couldOutvote(committed);
-  for (Broker* broker : fleet_.shuffled()) {
+  // The worst order: the nodes that know least start first, and have time to elect leaders among themselves.
+  const bool isWorstOrder = fleet_.random.chance(1, 2);
+  std::vector<Broker*> order = fleet_.shuffled();
+  auto knowledge = [&](Broker* broker) { return broker == copied_ ? -1 : fleet_.metadata.appliedBy(broker->id()); };
+  if (isWorstOrder) std::ranges::stable_sort(order, {}, knowledge);
+  for (Broker* broker : order) {
     if (broker->node.running() || (broker == copied_ && startsLast)) continue;
-    if (fleet_.random.chance(1, 2)) co_await fleet_.world.sleep(fleet_.downTime());
+    if (!isWorstOrder && fleet_.random.chance(1, 2)) co_await fleet_.world.sleep(fleet_.downTime());
     fleet_.start(*broker);
+    if (isWorstOrder) co_await fleet_.sleepMs(2000, 5000);
   }
   fleet_.marks["restored-voter-last"] += startsLast;
   const Instant limit = fleet_.world.now() + kCaughtUpWithin;
@@ -135,7 +141,7 @@ Co<void> Rollback::restore() {
   }
   // Some ISRs then change all the time: their followers hold all that is committed, so they leave and come back.
   if (fleet_.random.chance(1, 3)) co_await strandLeaders(fleet_, *copied_);
-  const int64_t committed = co_await (fleet_.random.chance(1, 2) ? takeDownOne() : takeDownAll());
+  const int64_t committed = co_await (fleet_.random.chance(1, isKnownStale_ ? 4 : 2) ? takeDownOne() : takeDownAll());
   putBack();
   co_await startInAnyOrder(committed);
   copied_ = nullptr;
