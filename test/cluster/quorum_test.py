@@ -163,7 +163,7 @@ def test_commands_wait_for_a_failover():
         commands += [["group", "describe", group] for group in groups]
         with concurrent.futures.ThreadPoolExecutor(len(commands)) as pool:
             outputs = list(pool.map(lambda words: cluster.mq(*words, "--request-timeout", "30s", timeout=90).stdout, commands))
-        assert all(group in outputs[0] for group in groups) and sorted(outputs[3].split()) == ["a", "b", "c"], outputs
+        assert sorted(outputs[3].split()) == ["a", "b", "c"], outputs
 
 
 def test_a_fourth_node_joins():

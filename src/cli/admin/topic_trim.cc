@@ -11,35 +11,55 @@ namespace mq::cli {
 namespace {
 using Offsets = std::map<int32_t, int64_t>;  // by partition
 
-// The new starts of the partitions whose leaders have done it.
-Offsets deleteRecords(Client& client, const std::string& topic, const Offsets& before, Outcome& outcome) {
+struct Deletion {
+  Offsets left;  // partitions without a final result
+  Offsets starts;
+  std::map<int32_t, Error> errors;
+};
+
+// Asks every leader once. Throws a TransientError at the end if a failover has left partitions without a result.
+void deleteOnce(Client& client, const std::string& topic, Deletion& deletion) {
   const std::vector<std::string> names = {topic};
   const auto metadata = client.metadata(&names);
   std::map<int32_t, int32_t> leaders;
   for (const auto& found : metadata.topics)
     for (const auto& partition : found.partitions) leaders[partition.partitionIndex] = partition.leaderId;
   std::map<int32_t, wire::DeleteRecordsRequest::DeleteRecordsTopic> byLeader;
-  for (auto [partition, offset] : before)
+  for (auto [partition, offset] : deletion.left)
     byLeader[leaders.contains(partition) ? leaders[partition] : Client::kAnyBroker].partitions.push_back(
         {.partitionIndex = partition, .offset = offset});
-  Offsets starts;
-  std::vector<std::pair<std::string, Error>> results;  // reported at the end, because the caller may repeat all this
   for (auto& [leader, part] : byLeader) {
     part.name = topic;
-    // Half of our own limit, so that the broker can still say which partitions are late.
-    auto response =
-        client.call(wire::DeleteRecordsRequest{.topics = {part}, .timeoutMs = client.brokerTimeoutMs()}, leader);
-    for (const auto& result : response.topics) {
-      for (const auto& partition : result.partitions) {
-        const std::string what = fmt::format("{}-{} on {}", topic, partition.partitionIndex, client.where());
-        if (isCausedByFailover(partition.errorCode)) failOrRetry(what, partition.errorCode);
-        results.emplace_back(what, partition.errorCode);
-        if (partition.errorCode == Error::none) starts[partition.partitionIndex] = partition.lowWatermark;
+    try {
+      // Half of our own limit, so that the broker can still say which partitions are late.
+      auto response =
+          client.call(wire::DeleteRecordsRequest{.topics = {part}, .timeoutMs = client.brokerTimeoutMs()}, leader);
+      for (const auto& result : response.topics) {
+        for (const auto& partition : result.partitions) {
+          deletion.errors[partition.partitionIndex] = partition.errorCode;
+          if (partition.errorCode == Error::none) deletion.starts[partition.partitionIndex] = partition.lowWatermark;
+          if (!isCausedByFailover(partition.errorCode)) deletion.left.erase(partition.partitionIndex);
+        }
       }
+    } catch (const TransientError&) {
+      for (const auto& partition : part.partitions) deletion.errors[partition.partitionIndex] = Error::networkException;
     }
   }
-  for (const auto& [what, error] : results) outcome.add(what, error, std::nullopt);
-  return starts;
+  if (!deletion.left.empty()) throw TransientError{{exitFailed, "not all partitions were trimmed"}};
+}
+
+// The new starts of the partitions whose leaders have done it.
+Offsets deleteRecords(Client& client, const std::string& topic, const Offsets& before, Outcome& outcome) {
+  Deletion deletion{.left = before};
+  try {
+    retryDuringFailover(client, [&] { deleteOnce(client, topic, deletion); });
+  } catch (const CommandError&) {
+    if (deletion.errors.empty()) throw;
+    for (auto [partition, offset] : deletion.left) deletion.errors.try_emplace(partition, Error::networkException);
+  }
+  for (auto [partition, error] : deletion.errors)
+    outcome.add(fmt::format("{}-{}", topic, partition), error, std::nullopt);
+  return deletion.starts;
 }
 
 int trim(const Arguments& arguments, const OffsetPoint& point) {
@@ -66,7 +86,7 @@ int trim(const Arguments& arguments, const OffsetPoint& point) {
     complain("nothing was changed (--dry-run)");
   } else if (count > 0) {
     confirm(arguments, fmt::format("permanently delete up to {} records of topic {}?", count, quoteShort(topic)));
-    wanted = retryDuringFailover(client, [&] { return deleteRecords(client, topic, wanted, outcome); });
+    wanted = deleteRecords(client, topic, wanted, outcome);
   }
   Table table({"PARTITION", "OLD START", "NEW START"}, {true, true, true});
   for (auto [partition, start] : wanted)

@@ -222,7 +222,7 @@ int32_t Client::coordinatorOf(const std::string& name, Kind kind) {
         open(addresses_[found.nodeId]);  // a dead coordinator is named until the controller fences it
         return coordinators_[{kind, name}] = found.nodeId;
       } catch (const TransientError&) {
-        if (!movesOn({kind, name}, Error::coordinatorNotAvailable, deadline)) throw;
+        if (Interrupts::any() || !movesOn({kind, name}, Error::coordinatorNotAvailable, deadline)) throw;
         continue;
       }
     }
