@@ -56,11 +56,14 @@ Co<void> LogTruncation::prependNow(OlderSegment older, Answer answer) {
     co_return answer->fulfill(failure(Error::invalidRequest, "{} has changed in the meantime", log_.name));
 
   exclusive_ = true;
+  const Offset startBefore = log_.start.offset();
   std::optional<Failure> failed;
   try {
     if (hasFile) co_await insertOlder(older, *checked);
     log_.appender.epochs().extendBackwards(older.epochs, older.start);
     failed = co_await storeEpochs(log_);
+    if (!failed && log_.start.offset() != startBefore)
+      failed = failure(Error::invalidRequest, "records of {} were deleted in the meantime", log_.name);
     if (!failed) failed = co_await log_.start.lowerTo(older.start);
   } catch (...) {
     failed = log_.ioFailed("adding a segment to " + log_.directory, caughtException());
