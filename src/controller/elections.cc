@@ -232,7 +232,8 @@ std::vector<metadata::Record> Elections::change(const Wanted& wanted, const Edit
       Partition next = now;
       if (!settings) settings = settingsOf(*topic);
       PartitionRules rules = rulesOf(*settings, now.replicationFactor());
-      rules.wasTiered = image_.tierHead({topic->id, i})->sequence > 0;
+      const metadata::TierHead& head = *image_.tierHead({topic->id, i});
+      rules.wasTiered = head.sequence > 0 && head.isEmpty();
       edit(next, rules, {topic->id, i});
       changes.add(*topic, i, std::move(next));
     }

@@ -66,6 +66,12 @@ bool electByComparison(metadata::Partition& partition, const TopicIdPartition& i
     if (one != readable.end() && contentOf(*one->log, rules) == contentOf(*best.log, rules)) isr.push_back(node);
   }
   Elections::lead(partition, best.node, std::move(isr), rules);
+  // Replicas that start later will restart their logs. No comparison may count them until they are in sync again.
+  auto startsLater = [&](const ReportedLog& one) { return one.log->start > best.log->start; };
+  if (rules.wasTiered && std::ranges::any_of(readable, startsLater)) {
+    partition.eligibleLeaders.clear();
+    Elections::trimEligible(partition, rules);
+  }
   return true;
 }
 

@@ -147,7 +147,8 @@ Plan<ElectLeadersResponse> Planner::electLeaders(Now now, const ElectLeadersRequ
       if (present.leader != kNoNode)
         return failure(Error::electionNotNeeded, "Leader election not needed for topic partition.");
       rules.unclean = rules.isForced = true;
-      rules.wasTiered = now.image.tierHead({topic.id, index})->sequence > 0;
+      const metadata::TierHead& head = *now.image.tierHead({topic.id, index});
+      rules.wasTiered = head.sequence > 0 && head.isEmpty();
       auto alive = [&](NodeId node) { return mayLead(now.image, node); };
       const bool isCompared = now.logs && electByComparison(next, {topic.id, index}, *now.logs, alive, rules);
       if (!isCompared && !Elections::elect(next, alive, rules))

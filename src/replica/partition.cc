@@ -57,12 +57,15 @@ void Partition::setAssignment(const metadata::Partition& assignment) {
   leaderEpoch_ = assignment.leaderEpoch;
   replicas_ = assignment.replicas;
   adding_ = assignment.adding;
-  verifiedEligible_ = assignment.eligibleLeaders;
+  const std::vector<NodeId> wereEligible = std::exchange(verifiedEligible_, assignment.eligibleLeaders);
   std::erase_if(verifiedEligible_, [&](NodeId node) { return std::ranges::count(assignment.unverified, node) > 0; });
   const bool wasInSync = isInSync_;
-  // A follower that leaves the ISR is checked for a missed recall at its next fetch.
-  auto leaves = [&](NodeId node) { return std::ranges::count(assignment.isr, node) == 0; };
-  const bool rechecks = wasLeader && tierHead_->sequence > 0 && std::ranges::any_of(followers_.inSync(), leaves);
+  // A follower that is no longer in sync or eligible is checked for a missed recall at its next fetch.
+  auto leaves = [&](NodeId node) {
+    return std::ranges::count(assignment.isr, node) + std::ranges::count(verifiedEligible_, node) == 0;
+  };
+  const bool rechecks = wasLeader && tierHead_->sequence > 0 &&
+                        (std::ranges::any_of(followers_.inSync(), leaves) || std::ranges::any_of(wereEligible, leaves));
   isInSync_ = std::ranges::count(assignment.isr, self_) > 0;
   callHealer();
   if (isLeader()) {

@@ -20,9 +20,11 @@ TEST_CASE("comparison: of logs with the same end, the higher start wins unless t
   for (const bool wasTiered : {false, true}) {
     metadata::Partition partition;
     partition.replicas = partition.isr = partition.unverified = {whole, trimmed};
-    REQUIRE(electByComparison(partition, id, logs, [](NodeId) { return MayLead::yes; }, {.wasTiered = wasTiered}));
+    REQUIRE(electByComparison(partition, id, logs, [](NodeId) { return MayLead::yes; },
+                              {.minInSync = 2, .wasTiered = wasTiered}));
     CHECK(partition.leader == (wasTiered ? whole : trimmed));
     CHECK(partition.isr == std::vector{partition.leader});
+    CHECK(partition.eligibleLeaders.empty() == wasTiered);
   }
 }
 

@@ -87,6 +87,22 @@ TEST_CASE("A verified eligible replica keeps its log although it starts later th
   });
 }
 
+TEST_CASE("A replica that missed a recall copies the log again as soon as it is no longer eligible") {
+  withReplicas(3, [](ReplicaWorld& w) -> Co<void> {
+    co_await missRecall(w);
+    w.fence(3, true);  // keeps it out of the ISR
+    w.state.eligibleLeaders = {NodeId(3)};
+    w.setIsr({1, 2});
+    co_await w.sleep(1s);
+    w.state.eligibleLeaders.clear();
+    w.setIsr({1, 2});
+    w.fence(3, false);
+    const bool isBack = co_await w.within(5s, [&] { return w.isr() == "1 2 3"; });
+    CHECK(isBack);
+    CHECK(w.log(3).start() == Offset(0));
+  });
+}
+
 TEST_CASE("The high watermark survives a stop and a kill while too few replicas are in sync") {
   for (const bool isKilled : {false, true}) {
     // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): withReplicas keeps the lambda to its end
