@@ -58,13 +58,10 @@ Co<void> loseStrandedLeaders(Fleet& fleet) {
   if (&lagging != &broker) {
     fleet.takeDown(lagging, false);
     co_await fleet.sleepMs(3000, 6000);
+    fleet.start(lagging);
   }
   co_await strandLeaders(fleet, broker);
   fleet.takeDown(broker, fleet.isSynced && fleet.random.chance(1, 2));
-  if (&lagging != &broker) {
-    fleet.start(lagging);
-    co_await fleet.sleepMs(2000, 4000);
-  }
   co_await fleet.sleepMs(1000, 6000);
   fleet.start(broker);
 }

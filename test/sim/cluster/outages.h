@@ -10,7 +10,7 @@ namespace mq::sim {
 // when they can append again, before they have caught up.
 Co<void> strandLeaders(Fleet& fleet, Broker& kept);
 // Strands the leaders of one broker and takes it down. Only replicas that hold all committed records may follow it.
-// In most runs another broker is down meanwhile, and returns without some of those records.
+// In most runs one follower has just been down, and lacks some of those records.
 Co<void> loseStrandedLeaders(Fleet& fleet);
 // All nodes crash at once and start in any order. Where appends are not synced, each partition keeps the page cache
 // of at least one in-sync replica, so no acknowledged record may be lost.
