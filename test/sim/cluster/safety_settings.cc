@@ -43,6 +43,8 @@ SafetySettings::File SafetySettings::draw(size_t node) {
   File file{.minInSync = kValues[random_.below(std::size(kValues))],
             .fsync = random_.chance(1, 3),
             .unclean = random_.chance(2, 3)};
+  // A controller that follows its own file loses records only if several of its values are unsafe.
+  if (random_.chance(1, 2)) file = {.minInSync = 1, .fsync = false, .unclean = true};
   if (needs_.twoCopies && node == twoCopiesNode_ && file.minInSync == 1) file.minInSync = 2;
   if (needs_.fsync && node == fsyncNode_) file.fsync = true;
   if (node == cleanNode_) file.unclean = false;
