@@ -69,6 +69,8 @@ Buffer Twins::nextBatch() {
   for (uint64_t count = random_.between(1, 8); count > 0; --count) {
     const std::string value = fmt::format("{:200}", times_.size());
     times_.push_back(w_.shard.wallNow() - static_cast<int64_t>(random_.below(random_.chance(1, 10) ? 5000 : 100)));
+    // With a time in the future, an old object holds the largest timestamp.
+    if (random_.chance(1, 200)) times_.back() = times_.back() + static_cast<int64_t>(random_.below(20'000));
     builder.add({.timestamp = times_.back(), .value = asBytes(value)});
   }
   record::Workspace workspace;
