@@ -85,10 +85,10 @@ Offsets differ between the clusters. MirrorMaker translates them conservatively,
 
 # FROM MQ TO KAFKA
 
-Swap the two names in the lines with *->* and in the isolation level. Kafka refuses the setting *durability* and the value *compression.type=auto*, so exclude both. The list replaces MirrorMaker's default exclusions, so it also names the settings that should stay specific to each cluster:
+Swap the two names in the lines with *->* and in the isolation level. Kafka refuses the settings *durability*, *retention.policy* and *remote.log.recall*, and the value *compression.type=auto*, so exclude them. The list replaces MirrorMaker's default exclusions, so it also names the settings that should stay specific to each cluster:
 
 ```
-config.properties.exclude = durability, compression.type, .*throttled.replicas, message.timestamp.difference.max.ms, message.timestamp.type, unclean.leader.election.enable, min.insync.replicas
+config.properties.exclude = durability, retention.policy, remote.log.recall, compression.type, .*throttled.replicas, message.timestamp.difference.max.ms, message.timestamp.type, unclean.leader.election.enable, min.insync.replicas
 ```
 
 # SEE ALSO
