@@ -63,6 +63,7 @@ A restored voter gets the missing metadata from the active controller. The voter
 - The only voter is restored. Brokers that hold newer metadata stop with an error and keep their logs; the same two remedies apply.
 - *durability* is changed from *page-cache* to *fsync* between a power cut and the next election. Two logs are then compared instead of all.
 - A topic is no longer tiered, records are deleted from one of its idle partitions, and a backup from before the deletion is restored while all replicas are down. The deletion looks like a recall that the other replicas have missed, so the records come back. Delete them again.
+- Compaction has removed all records of a leader epoch, the leader has copied its log since, and a returning replica still ends in that epoch. This looks like a loss, so the replica keeps its records aside and reports them. It logs *epoch-compacted* first. Unless there was an unclean election, delete those files.
 - Part of a directory is restored, or a node without a cluster is restored.
 
 # AFTER A CRASH

@@ -63,6 +63,13 @@ kj::Promise<Partition::Next> Partition::replicate(Followed news, std::shared_ptr
     }
     if (cut >= log_->end()) return Next::later;  // an answer that makes no sense must not be asked for again at once
     leaderStart_ = news.logStart;
+    // A leader that copied a compacted log lacks the epochs whose records were all removed. That looks like a loss.
+    if (settings_.cleanup.compacts && cut < highWatermark_ && news.diverging.end >= highWatermark_) {
+      shard_.log().warning("epoch-compacted",
+                           "{}: leader {} has no records of leader epoch {}. Unless it was elected uncleanly, "
+                           "compaction has removed them, and the truncation that follows loses nothing",
+                           name_, leader_, log_->lastEpoch());
+    }
     cutTo(cut);
     return Next::stay;
   }

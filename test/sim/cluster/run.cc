@@ -200,7 +200,9 @@ class Cluster {
       if (event == mark) ++marks[mark];
     if (event == "controller-leads" && ++leaderships_ > 1) ++marks["controller-change"];
     if (event == "raft-snapshot") ++marks["snapshot-installed"];
-    if (event == "committed-records-lost" && lost_.empty() && !text.starts_with(kLooseTopic)) lost_ = text;
+    const bool isExplained = std::exchange(explainsNextLine_, event == "epoch-compacted");
+    if (event == "committed-records-lost" && lost_.empty() && !isExplained && !text.starts_with(kLooseTopic))
+      lost_ = text;
   }
 
   // --- the faults
@@ -688,7 +690,8 @@ class Cluster {
   std::vector<std::string> groupNames_;
   bool isHarming_ = false;    // a disk will be wiped or damaged, and was not yet
   uint64_t leaderships_ = 0;  // of the quorum
-  std::string lost_;          // what a node said that it lost
+  bool explainsNextLine_ = false;
+  std::string lost_;  // what a node said that it lost
   kj::Own<Workload> workload_;
 };
 
