@@ -41,7 +41,7 @@ def cost(node: Node, count: int, operation: Callable[[int], object]) -> float:
 
 
 def idle(node: Node) -> float:
-    time.sleep(5)  # for the last checkpoints and deletions
+    time.sleep(45)  # the last checkpoints end, and the partitions stop counting as active
     return cost(node, 15, lambda _: time.sleep(1))
 
 
