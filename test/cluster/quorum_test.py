@@ -158,11 +158,16 @@ def test_commands_wait_for_a_failover():
         groups = [f"g{number}" for number in range(6)]  # with coordinators on every node
         for group in groups:
             cluster.mq("group", "seek", group, "t=0")
+        # Without a quorum nobody fences the dead nodes, so the metadata keeps naming them.
+        cluster[2].kill()
         cluster[3].kill()
         commands = [["group", "list"], ["txn", "list"], ["topic", "offsets", "t"], ["consume", "t", "-e"]]
         commands += [["group", "describe", group] for group in groups]
         with concurrent.futures.ThreadPoolExecutor(len(commands)) as pool:
-            outputs = list(pool.map(lambda words: cluster.mq(*words, "--request-timeout", "30s", timeout=90).stdout, commands))
+            running = pool.map(lambda words: cluster.mq(*words, "--request-timeout", "60s", timeout=120).stdout, commands)
+            time.sleep(0.5)
+            cluster.start()
+            outputs = list(running)
         assert sorted(outputs[3].split()) == ["a", "b", "c"], outputs
 
 
