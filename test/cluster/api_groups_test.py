@@ -215,6 +215,7 @@ def test_the_metrics_need_no_api_and_keep_their_limit():
 def test_any_broker_answers_and_the_series_follow_the_coordinator():
     with api_cluster(*flags({**PATIENT, "auto.leader.rebalance.enable": "false", "broker.session.timeout.ms": 120_000})) as cluster:
         cluster.create("t", partitions=3)
+        cluster.wait_in_sync("t", WITHIN)
         nodes, names = list(cluster.nodes.values()), [f"g{number}" for number in range(7)]
         for partition in range(3):
             append(cluster.leader("t", partition), "t", partition, 10, now_ms() - HOUR_MS)

@@ -50,7 +50,7 @@ def test_events_survive_restarts_and_a_damaged_file():
         path.mkdir()
         node.start().mq("topic", "create", "unsaved")
         assert eventually(lambda: "events-not-saved" in node.log(), 30), node.log()
-        assert created(node.api) == ["unsaved"] and send(node, "unsaved")
+        assert created(node.api) == ["unsaved"] and eventually(lambda: send(node, "unsaved"), 30)
         node.mq("cluster", "health")
         path.rmdir()
         assert node.stop() == 0 and "unsaved" in stored(node)
@@ -86,6 +86,8 @@ def test_any_broker_has_the_history_of_the_cluster():
         place(cluster[1], "t", [2, 1, 3], [3, 1, 2], [1, 2, 3])
         cluster.create("idle", partitions=20)
         cluster.wait_in_sync("t")
+        # A leader that is still opening its log would take only some of the 20 batches.
+        assert eventually(lambda: [row["end"] for row in api.items("/topics/t/partitions")] == [0, 0, 0], 30), cluster.logs()
         hot = eventually(lambda: send(cluster.leader("t", 0), "t", 0, batches=20, value=os.urandom(5000)), 30)
         warm = eventually(lambda: send(cluster.leader("t", 1), "t", 1), 30)
         with Client(cluster.leader("t", 0).port) as client:
@@ -134,7 +136,7 @@ def test_a_user_sees_only_what_it_may_describe():
         node = cluster[1]
         node.mq("topic", "create", "open", "secret")
         node.mq("acl", "add", "--allow", "app", "--topic", "open", "--operation", "describe")
-        assert send(node, "open") and send(node, "secret", batches=50)
+        assert eventually(lambda: send(node, "open"), 30) and eventually(lambda: send(node, "secret", batches=50), 30)
         app = api_of(node, "app")
         assert eventually(lambda: len(node.api.get("/cluster/heat-map")["items"]) == 2, 30)
         assert eventually(lambda: [row["topic"] for row in app.get("/cluster/heat-map", limit=1)["items"]] == ["open"], 30)

@@ -2,6 +2,7 @@
 import base64
 import concurrent.futures
 import contextlib
+import os
 import signal
 import subprocess
 
@@ -222,6 +223,7 @@ def check_a_leader_change_does_not_repeat_an_append(cluster):
     with concurrent.futures.ThreadPoolExecutor() as pool:
         cluster[follower].process.send_signal(signal.SIGSTOP)
         try:
+            os.waitid(os.P_PID, cluster[follower].process.pid, os.WSTOPPED)  # its threads run on until each has seen the signal
             answer = pool.submit(api.post, path, {"value": "v"}, status=504)
             assert eventually(lambda: api.get(segments)["end_offset"] == 1, WITHIN)
             moved = pool.submit(cluster[controller].mq, "leader", "transfer", "once:0", "--to", str(follower))

@@ -136,6 +136,7 @@ def test_why_the_isr_shrank_and_who_leads():
         place(one, "twin", [1, 2])
         place(one, "pair", [2, 3], min_insync_replicas=1)
         cluster.wait_in_sync("t")
+        assert eventually(lambda: two.api.request("GET", "/topics/pair").status == 200, 60), cluster.logs()
         assert "leader-preferred" in expect_healthy(two, "topic/twin", lambda: send(one, "twin"))
         expect(one, "broker/3", "broker-online")
 

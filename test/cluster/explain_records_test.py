@@ -75,6 +75,7 @@ def check_with_a_stopped_broker(cluster):
     stopped = next(number for number in (2, 3) if number != cluster.leader_id("picky"))
     lost = next(index for index, row in cluster.describe("single").items() if row["leader"] == stopped)
     assert cluster[stopped].stop() == 0
+    assert eventually(lambda: cluster.leader_id("single", lost) < 0, WITHIN), cluster.logs()
     node.api.post(path, {"value": "v", "acks": 1})
     expect(node, "topic/picky", "record-not-replicated", offset=0)
     expect(node, f"partition/single/{lost}", "record-unknown", offset=0)

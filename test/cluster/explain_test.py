@@ -47,6 +47,7 @@ def test_a_denial_is_explained_at_any_broker_and_after_a_restart():
     with cluster_with_users(3, "app", "twin") as cluster, Shell() as sh:
         at = f"-b {cluster[1].address}"
         cluster.create("orders", replicas=1)
+        cluster.wait_in_sync("orders", replicas=1)
         sh(f"mq reassign move orders --to 3 --wait 60 {at}")
         sh(f"mq acl add --allow-principal twin --producer --topic orders {at} && mq acl add --allow-principal app --op Describe --topic orders {at}")
         sh(f"mq acl add --deny-principal app --op Write --prefix --topic ord {at}")
