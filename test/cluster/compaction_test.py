@@ -113,10 +113,8 @@ def test_kill_9_in_the_middle_of_compaction():
                 assert not thread.is_alive() and load.failure is None, load.failure
                 node.start()
                 load.check(node)
-            before = compactions(node)
-            assert eventually(lambda: compactions(node) > 0 and compactions(node) >= before, within=30)
-            found = load.check(node)
-            assert found < load.acknowledged / 2, (found, load.acknowledged)
+            assert eventually(lambda: compactions(node) > 0, within=30)
+            assert eventually(lambda: load.check(node) < load.acknowledged / 2, 30, 0.2), (load.check(node), load.acknowledged)
             assert node.stop() == 0
             left = [path.name for path in (node.data / "c-0").iterdir() if path.name.endswith((".swap", ".cleaned"))]
             assert not left, left
@@ -210,9 +208,15 @@ def test_groups_are_there_again_when_their_log_was_compacted_to_nothing():
             commit(f"g{n}", n)
         commit("kept", 7)
         node.mq("group", "delete", *[f"g{n}" for n in range(30)], "--yes")
-        node.mq("topic", "alter", offsets, "-c", "segment.ms=100", "-c", "min.cleanable.dirty.ratio=0.0", "-c", "delete.retention.ms=0")
-        size = lambda: sum(file.stat().st_size for file in (node.data / f"{offsets}-0").glob("*.log"))
+
+        def size():
+            try:
+                return sum(file.stat().st_size for file in (node.data / f"{offsets}-0").glob("*.log"))
+            except FileNotFoundError:  # compaction has replaced a segment
+                return size()
+
         before = size()
+        node.mq("topic", "alter", offsets, "-c", "segment.ms=100", "-c", "min.cleanable.dirty.ratio=0.0", "-c", "delete.retention.ms=0")
 
         def rolled_and_compacted():
             commit("last", 1)

@@ -205,6 +205,7 @@ def test_a_deletion_that_a_kill_cut_short_ends_at_the_next_start():
         (node.data / "partitions").write_bytes(partitions)
         node.start()
         assert eventually(lambda: not directory.exists())
-        assert not (node.data / "quarantine").exists() and not list(node.data.glob("*-delete"))
+        assert eventually(lambda: not list(node.data.glob("*-delete")))
+        assert not (node.data / "quarantine").exists()
         with Client(node.port) as client:
             assert client.fetch("kept", 0, 0)[0] == 0

@@ -5,6 +5,7 @@ that needs more than prepare() makes gets it there or in BEFORE; one that does n
 """
 import concurrent.futures
 import contextlib
+import json
 import pathlib
 import re
 import shutil
@@ -60,6 +61,8 @@ def open_transaction(node):
 def upload_orders(sh, store):
     sh("mq config set -t orders remote.storage.enable=true segment.ms=100")
     assert eventually(lambda: len(store.objects("*.snapshot")) == 4 and list(store.path.glob("*/cluster/*")), 30)
+    # An upload counts only when the controller has committed it.
+    assert eventually(lambda: all(json.loads(row)["tieredEnd"] > 0 for row in sh("mq tier status orders -J").splitlines()), 30)
 
 
 def run_page(page):

@@ -1,5 +1,4 @@
 """`mq consume -g` and `mq group`: a crash at any moment repeats records and never loses one; what a group has is shown, moved and saved as it is."""
-import fcntl
 import json
 import os
 import pathlib
@@ -107,9 +106,7 @@ def test_only_what_stdout_took_is_committed():
         node.mq("produce", "t", input="".join(f"{i:09}\n" for i in range(50_000)))  # ten bytes each
 
         def start(group):
-            process = member(node, "-g", group, "t")
-            fcntl.fcntl(process.stdout, fcntl.F_SETPIPE_SZ, 4096)
-            return process
+            return member(node, "-g", group, "t", pipesize=4096)
 
         # Whoever reads us goes away in the middle of a record.
         process = start("pipe")
@@ -159,7 +156,8 @@ def test_kill_9_repeats_but_does_not_lose():
         node.mq("topic", "create", "t", "-p", "2")
         node.mq("produce", "t", input=lines(0, 5000))
         got = ""
-        for _ in range(3):
+        for first in range(5000, 8000, 1000):
+            node.mq("produce", "t", input=lines(first, first + 1000))  # the member before may have committed everything
             process = member(node, "-g", "g", "t", *SHORT)
             got += "".join(process.stdout.readline() for _ in range(1000))
             process.kill()
@@ -168,7 +166,7 @@ def test_kill_9_repeats_but_does_not_lose():
             process.stdout.close()
             process.stderr.close()
         got += node.mq("consume", "-g", "g", "t", "-e", *SHORT, timeout=30).stdout
-        assert set(map(int, got.split())) == set(range(5000))
+        assert set(map(int, got.split())) == set(range(8000))
 
 
 def test_members_come_and_go_with_kcat_among_them():

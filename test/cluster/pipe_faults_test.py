@@ -186,6 +186,7 @@ def test_a_frozen_broker_and_a_stuck_reader_hold_nobody_for_ever():
 def test_a_member_that_has_an_end_gives_up_a_dead_cluster():
     with Node("--set", "group.initial.rebalance.delay.ms=0") as node:
         node.mq("produce", "t", "--create", input="a\n")
+        node.mq("group", "seek", "other", "t=0")  # creates __consumer_offsets, which may take longer than the member waits
         with running(node.address, "consume", "t", "-g", "g", "-o", ":2", "--no-commit", "--request-timeout", "1000") as member:
             assert member.stdout.readline() == "a\n"
             node.kill()

@@ -55,6 +55,12 @@ def test_a_broker_that_dies_under_a_producer():
         process.stdin.write(lines(500))
         process.stdin.flush()
         assert eventually(lambda: node.mq("consume", "t", "-e").stdout.count("\n") == 500)  # sent, not only at the end
+
+        def is_acknowledged():  # a reader may see the records before the producer has its response
+            process.send_signal(signal.SIGUSR1)
+            return "acknowledged 500," in process.stderr.readline()
+
+        assert eventually(is_acknowledged)
         node.kill()
         process.stdin.write(lines(100))
         process.stdin.close()

@@ -196,7 +196,7 @@ def test_ipv6_with_brackets():
     command = [MQ, "serve", "--data-dir", str(node.data), "--listen", f"[::1]:{port}", "--peer-listen", f"[::1]:{free_port()}"]
     process = subprocess.Popen(command, stderr=subprocess.DEVNULL)
     try:
-        for _ in range(200):
+        for _ in range(1500):
             try:
                 socket.create_connection(("::1", port), timeout=1).close()
                 break
@@ -252,7 +252,7 @@ def test_a_second_sigterm_ends_it_at_once():
         clients = [asks_and_does_not_read(node) for _ in range(20)]
         time.sleep(1)  # until the node has nobody left who takes an answer
         node.process.send_signal(signal.SIGTERM)
-        time.sleep(0.5)
+        assert eventually(lambda: '"event":"stopping"' in node.log(), 30, 0.01), node.log()
         node.process.send_signal(signal.SIGTERM)
         code = node.process.wait(10)
         for client in clients:

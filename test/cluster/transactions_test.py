@@ -1,6 +1,7 @@
 """Transactions in real processes: kill -9 in every state, and what readers of committed records see."""
 import random
 import subprocess
+import time
 
 from node import Node
 from transactional import Producer, committed_offset, fetch, settled, visible
@@ -18,7 +19,9 @@ def test_kill_9_in_every_state_leaves_all_or_nothing_and_every_id_usable():
         known, unknown, aborted = set(), set(), set()  # of transactions: committed for sure, not told, aborted
         owner = {}
         number = 0
-        for round in range(12):
+        for round in range(60):
+            if round >= 12 and len(known) > 20:  # a slow machine needs more rounds for as many commits
+                break
             for producer in producers:
                 producer.lost()
                 producer.init()  # within ten seconds, whatever was going on
@@ -70,12 +73,13 @@ def test_a_producer_that_is_killed_holds_readers_back_no_longer_than_its_timeout
     with Node(*ARGUMENTS) as node:
         node.mq("topic", "create", "t")
         producer = Producer(node, "gone", timeout_ms=2000).init()
+        began = time.monotonic()
         assert producer.add("t", [0]) == 0
         assert producer.write("t", 0, [b"never"]) == 0
         node.kill()
         node.start()
         with Raw(node.port) as raw:
-            assert fetch(raw, "t", 0, 0)[1] == 0
+            assert fetch(raw, "t", 0, 0)[1] == 0 or time.monotonic() - began > 2  # a slow start outlasts the timeout
         assert eventually(lambda: settled(node, [("t", 0)]), within=15)
         assert visible(node, "t", 0) == []
         producer.lost()

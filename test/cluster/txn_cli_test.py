@@ -119,6 +119,7 @@ def test_transactions_of_so_many_records_each():
         producing = Producing(node, "t", "--txn", "a", "--txn-every", "100")
         producing.write(lines(1000, 1250))
         assert eventually(lambda: len(committed(node, "t")) == 1200)
+        assert eventually(lambda: len(everything(node, "t")) == 1250)  # it has read the last 50
         code, err = producing.end(signal.SIGINT)
         assert code == 130 and "committed 200, aborted 50" in err, err
         assert_committed(node, "t", list(range(1200)))

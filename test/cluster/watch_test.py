@@ -1,4 +1,6 @@
 """The HTTP port as machines that watch a node meet it: /livez, /readyz, /metrics, also while it starts, stops and fails."""
+import contextlib
+import http.client
 import json
 import os
 import pathlib
@@ -46,7 +48,10 @@ def produce(node, topic, lines, *arguments):
 
 
 def listening_sockets(pid):
-    inodes = {os.readlink(entry.path) for entry in os.scandir(f"/proc/{pid}/fd") if os.path.islink(entry.path)}
+    inodes = set()
+    for entry in os.scandir(f"/proc/{pid}/fd"):
+        with contextlib.suppress(FileNotFoundError):  # closed meanwhile
+            inodes.add(os.readlink(entry.path))
     rows = [line.split() for table in ("tcp", "tcp6") for line in open(f"/proc/{pid}/net/{table}").readlines()[1:]]
     return sum(row[3] == "0A" and f"socket:[{row[9]}]" in inodes for row in rows)
 
@@ -86,18 +91,14 @@ def test_a_taken_port_is_refused_and_named_and_the_directory_stays_as_it_was():
         assert ready["clean"] is True, ready
 
 
-def fill(node, partitions, megabytes):
+def fill(node, topic, partitions, megabytes):
     """Data that an unclean stop has to look through."""
-    node.mq("topic", "create", "fill", "-p", str(partitions))
-    node.mq("produce", "fill", "--chunk", "512K", input=os.urandom(megabytes << 20), text=False)
+    node.mq("topic", "create", topic, "-p", str(partitions))
+    node.mq("produce", topic, "--chunk", "512K", input=os.urandom(megabytes << 20), text=False)
 
 
 def test_readyz_tells_of_a_start_and_a_stop():
     with Watched("--set", "log.flush.offset.checkpoint.interval.ms=600000", "--set", "log.segment.bytes=1000000000") as node:
-        fill(node, 1, 96)
-        node.kill()
-        with open(node.log_path, "ab") as log:
-            node.process = subprocess.Popen(node.command(), stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         seen = []
 
         def serving():
@@ -116,8 +117,14 @@ def test_readyz_tells_of_a_start_and_a_stop():
             assert open_for_clients or status != 200, "ready, but clients are refused"
             return status == 200
 
-        assert eventually(serving, within=60, every=0.002), node.log()
-        assert any(re.search("recovering: [0-9]+ of [0-9]+ partitions", reason) for reason in seen), seen
+        def shows_recovery(topic):
+            fill(node, topic, 1, 96)
+            node.kill()
+            node.spawn()
+            assert eventually(serving, within=60, every=0.002), node.log()
+            return any(re.search("recovering: [0-9]+ of [0-9]+ partitions", reason) for reason in seen)
+
+        assert any(shows_recovery(f"fill-{attempt}") for attempt in range(4)), seen  # a fast recovery fits between two requests
         # A reader that takes nothing holds the stop for a moment: long enough to ask.
         with Raw(node.port) as half:
             half.send(struct.pack(">i", 100) + b"\0\3\0\1")
@@ -126,7 +133,7 @@ def test_readyz_tells_of_a_start_and_a_stop():
             while node.process.poll() is None:
                 try:
                     states.append(node.get("/readyz?verbose", timeout=2)[::2])
-                except OSError:
+                except (OSError, http.client.IncompleteRead):  # the port closes, also between a response's head and its body
                     pass
         assert node.process.wait(20) == 0
         assert all(status == 200 or "stopping" in text for status, text in states), states
@@ -260,6 +267,7 @@ def test_every_metric_is_fed():
         assert not missing(), missing()
         for s in [*crowd, half.socket]:
             s.close()
+        assert eventually(lambda: node.total("mq_connections_open") == 0)  # or max.connections.per.ip refuses the next
         with Raw(node.port) as reader:
             reader.send(fetch_request(b"t", offset=node_end(node), wait_ms=30_000))
             assert eventually(lambda: node.total("mq_fetches_waiting") == 1)
@@ -296,6 +304,7 @@ def test_thousands_of_partitions_make_a_bounded_page():
     with Watched("--set", "metrics.series.max=2000") as node:
         for i in range(5):
             node.mq("topic", "create", f"many-{i}", "-p", "1000")
+        assert eventually(lambda: node.total("mq_partitions") == 5000, 60, 0.2)
         plain = node.get("/metrics")[2]
         families = openmetrics.parse(plain)
         assert openmetrics.total(families, "mq_partitions") == 5000
