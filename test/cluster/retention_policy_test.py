@@ -77,6 +77,7 @@ def test_keep_unconsumed_overrides_retention_ms_also_across_a_restart():
         wait_for_starts(node, "t", [25])
         node.kill()
         node.start()
+        wait_for_starts(node, "t", [25])  # the kill may have come before the new start was stored
         wait_for_more_calls(node, "retention-consumed")
         assert starts(node, "t") == [25]
         node.mq("config", "unset", "--topic", "t", "retention.policy")

@@ -25,7 +25,8 @@ class Store:
         settings = {"remote.log.storage.url": f"file://{self.path}", "remote.log.manager.task.interval.ms": 50,
                     "remote.log.manager.task.retry.backoff.ms": 50, "remote.log.manager.task.retry.backoff.max.ms": 200,
                     "remote.log.object.bytes": 3000, "remote.log.chunk.bytes": 1000, "internal.remote.log.page.objects": 4,
-                    "broker.session.timeout.ms": 3000, "replica.fetch.backoff.ms": 100, "shards": 2}
+                    "broker.session.timeout.ms": 3000, "replica.fetch.backoff.ms": 100, "shards": 2,
+                    "transaction.state.log.num.partitions": 1}
         self.arguments = [item for name, value in settings.items() for item in ("--set", f"{name}={value}")]
 
     def objects(self, pattern="*"):
@@ -202,7 +203,7 @@ def test_a_new_leader_sweeps_leftovers_and_stops_at_another_writer():
     with Store() as store, Node(*store.arguments) as node:
         create(node)
         fill(node, 0, 100)
-        wait_local_base(node, 50)
+        wait_tiered(node, "t")  # the store is also tidy between two uploads
         assert eventually(store.is_tidy, WITHIN)
 
         def plant(ahead):
@@ -251,6 +252,7 @@ def test_settings_that_would_lose_records_are_refused():
         create(node)
         fill(node, 0, 200)
         wait_local_base(node, 150)
+        wait_tiered(node, "t")  # so that the local base no longer moves
         assert "mq tier recall t" in configure(node, "remote.storage.enable=false", check=False).stderr
         lower = ("cluster", "finalize", "cluster.version=1", "--downgrade", "--yes")
         assert "is tiered" in node.mq(*lower, check=False).stderr
