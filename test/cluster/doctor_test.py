@@ -91,7 +91,8 @@ def test_features_are_shown_and_changed():
         cluster.mq("cluster", "finalize", "transaction.version=1", "--downgrade", "--dry-run")
         assert levels()["transaction.version"][0] == 2
         cluster.mq("cluster", "finalize", "transaction.version=1", "group.version=0", "--downgrade")
-        assert levels()["transaction.version"][0] == 1 and levels()["group.version"][0] == 0
+        # The command shows the highest level that any broker reports.
+        assert eventually(lambda: levels()["transaction.version"][0] == 1 and levels()["group.version"][0] == 0), levels()
         cluster.mq("cluster", "finalize", "transaction.version=2", "group.version=1")
         assert levels()["transaction.version"][0] == 2
         for wish, code in (("transaction.version=9", 1), ("no.such=1", 1), ("group.version=x", 2), ("group.version", 2)):

@@ -38,7 +38,8 @@ def test_each_input_is_in_the_output_once():
 
 def test_workers_that_commit_beside_the_transaction_are_found_out():
     try:
-        run(seconds=3, clients=["librdkafka"], made_by=librdkafka, workers=2, gap=60, careless=True)
+        for seconds in (3, 20):  # a worker errs in its tenth transaction, which a slow machine does not reach in the short run
+            run(seconds=seconds, clients=["librdkafka"], made_by=librdkafka, workers=2, gap=60, careless=True)
     except Difference as difference:
         assert "doubled: " in str(difference), difference
     else:

@@ -1,6 +1,7 @@
 """Each condition is provoked on real nodes, and must show in `mq cluster health`, `mq doctor`, the metrics and /readyz?verbose."""
 import contextlib
 import json
+import os
 import shutil
 import signal
 import struct
@@ -65,10 +66,16 @@ def assert_recovers(node):
     assert eventually(lambda: metric(node, "mq_health_problems") == 0, 30)
 
 
+def freeze(node):
+    """Returns when all threads have stopped. On a busy machine some of them run on for a while after the signal."""
+    node.process.send_signal(signal.SIGSTOP)
+    os.waitid(os.P_PID, node.process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
+
+
 @contextlib.contextmanager
 def frozen(*nodes):
     for node in nodes:
-        node.process.send_signal(signal.SIGSTOP)
+        freeze(node)
     try:
         yield
     finally:
@@ -145,8 +152,7 @@ def test_committed_records_that_were_truncated():
         leader.mq("produce", "t", input="committed\n")
         leader.stop()
         stale.start()
-        verdict = health(stale)
-        assert verdict["offlinePartitions"] == ["t-0"], verdict
+        assert eventually(lambda: health(stale)["offlinePartitions"] == ["t-0"], 30), health(stale)
         stale.mq("leader", "elect", "t", "--unclean", "--yes")
         leader.start()
         cluster.wait_in_sync("t", replicas=2)
@@ -176,6 +182,7 @@ def test_users_topics_come_first_and_json_lists_everything():
         cluster.create("zebra", replicas=2)
         cluster.mq("group", "seek", "g", "zebra=0")
         second.stop()
+        assert eventually(lambda: health(cluster[1])["brokersAway"] == [2], 30)  # it is fenced later than it leaves the ISR
         assert eventually(lambda: health(cluster[1])["offline"] + health(cluster[1])["lacking"] > 20, 30)
         verdict = health(cluster[1])
         assert verdict["underReplicatedPartitions"][0] == "zebra-0", verdict

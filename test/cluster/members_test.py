@@ -74,6 +74,7 @@ def test_what_was_moved_away_from_a_broker_that_was_down_goes_at_its_start():
 def test_a_decommissioned_broker_is_forgotten_and_may_join_again():
     with Quorum(3, "--set", "broker.session.timeout.ms=1500") as cluster:
         going = cluster.add(4)
+        assert eventually(lambda: 4 in read_metadata(cluster[1].port)[0], 20)
         going.kill()
         assert eventually(lambda: 4 not in read_metadata(cluster[1].port)[0], 20)
         cluster[1].mq("broker", "decommission", "4", "--yes")
@@ -101,7 +102,9 @@ def test_a_copy_of_a_node_does_not_disturb_it_and_an_old_one_catches_up_without_
             original.stop()
             twin.ready()
             assert "older copy" in twin.log(), twin.log()
+            cluster.nodes[4] = twin  # wait_in_sync() asks every replica
             cluster.wait_in_sync("t", replicas=4)
+            cluster.nodes[4] = original
         original.start()
         cluster.wait_in_sync("t", replicas=4)
         check(cluster, "t", load.end())

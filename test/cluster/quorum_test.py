@@ -66,6 +66,7 @@ def test_begins_and_replicates():
     with Quorum(3) as cluster:
         assert len({re.search(r'"cluster":"([^"]+)"', node.log()).group(1) for node in cluster.nodes.values()}) == 1
         cluster.create("t", partitions=6)
+        cluster.wait_in_sync("t")
         for node in cluster.nodes.values():  # each of them knows, whoever was asked
             rows = cluster.describe("t", node)
             assert len(rows) == 6 and {row["leader"] for row in rows.values()} == {1, 2, 3}, rows
@@ -131,7 +132,7 @@ def test_a_wiped_node_gets_everything_again():
         cluster[1].kill()
         cluster.start()
         check(cluster, "t", count)
-        assert "voter-lost" in "".join(node.log() for node in cluster.nodes.values())
+        assert "voter-lost" in "".join(node.log_path.read_text() for node in cluster.nodes.values())
 
 
 def test_consume_waits_for_a_leader():
@@ -141,7 +142,10 @@ def test_consume_waits_for_a_leader():
         leader = cluster.leader("t")
         leader.kill()
         assert eventually(lambda: cluster.leader_id("t") < 0)
-        gave_up = cluster.mq("consume", "t", "-e", "--request-timeout", "300ms", check=False)
+        for limit in ("300ms", "5s"):  # the limit also applies to each response, which a busy machine may delay
+            gave_up = cluster.mq("consume", "t", "-e", "--request-timeout", limit, check=False)
+            if "within 300 ms" not in gave_up.stderr:
+                break
         assert gave_up.returncode == 1 and "t-0 has no leader" in gave_up.stderr, gave_up.stderr
         command = [MQ, "consume", "t", "-e", "-v", "-b", cluster.any().address, "--request-timeout", "60s"]
         with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as reader:
@@ -237,6 +241,8 @@ def test_a_drained_broker_leads_nothing_but_what_nobody_else_can():
         def led(topic):
             return sorted(row["leader"] for row in cluster.describe(topic).values())
 
+        cluster.mq("broker", "drain", "2", "--wait", "0", check=False)
+        assert eventually(lambda: 2 not in led("t"), 20), cluster.logs()
         done = cluster.mq("broker", "drain", "2", "--wait", "1", check=False)
         assert done.returncode == 3 and "still leads 1 partition" in done.stderr, done  # of "alone"
         assert set(led("t")) == {1, 3} and led("alone") == [1, 2, 3]
@@ -339,6 +345,12 @@ def quorum_rows(cluster):
     return int(re.match(r"leader (-?\d+)", lines[0]).group(1)), {int(row[0]): row[1] for row in rows}
 
 
+def active_controller(cluster):
+    """-1 if the command fails, as it does when the request was forwarded to a controller that has just died."""
+    found = re.match(r"leader (-?\d+)", cluster.mq("cluster", "quorum", check=False).stdout)
+    return int(found.group(1)) if found else -1
+
+
 def test_controllers_of_their_own():
     with Quorum(3, brokers=3) as cluster:
         for number in (1, 2, 3):
@@ -355,9 +367,9 @@ def test_controllers_of_their_own():
         assert {number for number, role in roles.items() if role == "observer"} == {4, 5, 6}, roles
 
         load = Load(cluster, "t")
-        time.sleep(0.5)
+        assert eventually(lambda: read_all(cluster, "t"), 30), cluster.logs()  # the producer has got its id from the controllers
         cluster[leader].kill()
-        assert eventually(lambda: quorum_rows(cluster)[0] not in (-1, leader), 10), cluster.logs()
+        assert eventually(lambda: active_controller(cluster) not in (-1, leader), 20), cluster.logs()
         cluster[leader].start()
         # Another term does not mean other leaders of partitions.
         assert {row["leader"] for row in cluster.describe("t").values()} == {4, 5, 6}
@@ -373,7 +385,7 @@ def test_controllers_of_their_own():
         assert len(read_all(cluster, "v")) == 200
         assert len(read_all(cluster, "t")) > before + 100
         cluster.start()
-        assert eventually(lambda: quorum_rows(cluster)[0] in (1, 2, 3), 10), cluster.logs()
+        assert eventually(lambda: active_controller(cluster) in (1, 2, 3), 20), cluster.logs()
         cluster.create("u", partitions=3)
         cluster[5].kill()
         assert eventually(lambda: all(row["leader"] in (4, 6) for row in cluster.describe("t").values()), 10), cluster.logs()
@@ -396,7 +408,7 @@ def test_a_broker_that_holds_partitions_does_not_become_a_controller_only():
         assert "holds 1 partitions" in cluster[4].log(), cluster[4].log()
         cluster[4].arguments = broker
         cluster[4].start()
-        assert '"clean":true' in cluster[4].log().splitlines()[-1]
+        assert '"clean":true' in [line for line in cluster[4].log().splitlines() if '"event":"ready"' in line][-1]
         assert read_all(cluster, "t") == ["x"]
 
 

@@ -57,6 +57,10 @@ class Watcher:
             self.process = subprocess.Popen(["kcat", "-C", "-uqE", "-b", cluster.brokers, "-t", topic, "-o", "beginning", "-f", "%p %s\n", *options],
                                             stdout=seen, stderr=subprocess.DEVNULL)
 
+    def wait_for_a_record(self):
+        """kcat and `mq produce` give up if a broker dies during their first request."""
+        assert eventually(lambda: self.path.stat().st_size > 0, 60)
+
     def check(self, count):
         eventually(lambda: self.path.read_text().count("\n") >= count, 60)
         seen = [tuple(map(int, line.split())) for line in self.path.read_text().splitlines()]
@@ -72,6 +76,7 @@ def test_the_tour():
     """The producer is an idempotent one, and ends with an error at the first that is not retriable."""
     with Quorum(3, prepare=watched) as cluster:
         cluster.create("t", partitions=6)
+        cluster.wait_in_sync("t")  # kcat gives up if the broker that it asks does not know the topic yet
         load = Load(cluster, "t", 500)
 
         def settle():
@@ -80,6 +85,7 @@ def test_the_tour():
             time.sleep(0.5)
 
         with contextlib.closing(Watcher(cluster, "t")) as watcher:
+            watcher.wait_for_a_record()
             settle()
             leader = cluster.leader_id("t")
             cluster[leader].kill()
@@ -110,8 +116,11 @@ def test_nothing_is_written_twice_while_leaders_and_replicas_move():  # B49
     with Quorum(3) as cluster:
         cluster.add(4)
         cluster.create("t", partitions=6)
-        load, end = Load(cluster, "t", 2000), time.monotonic() + int(os.environ.get("MQ_SECONDS", 1))
+        cluster.wait_in_sync("t")
+        load = Load(cluster, "t", 2000)
         with contextlib.closing(Watcher(cluster, "t")) as watcher:
+            watcher.wait_for_a_record()
+            end = time.monotonic() + int(os.environ.get("MQ_SECONDS", 1))
             while time.monotonic() < end:
                 for stop in (Node.kill, Node.stop):
                     stop(cluster[random.randint(1, 4)])
@@ -163,13 +172,17 @@ def test_damage_is_found_and_healed():
             assert eventually(lambda: send(cluster.leader("t"), "t", b"%08d" % number) == 0)
         good = segment(cluster[1]).read_bytes()
         size = len(good) // 20
-        for number, node in cluster.nodes.items():
-            flip(segment(node), size * 5 * number - 3)
-        found = cluster.mq("topic", "verify", "t", check=False)
-        assert found.returncode == 10 and all(f"at offset {5 * n - 1}" in found.stdout for n in cluster.nodes), found
-        cluster.wait_equal("t")
-        for node in cluster.nodes.values():
-            assert segment(node).read_bytes() == good and metric(node, "mq_replica_mended_batches") == 1
+        for attempt in range(1, 11):  # a broker may mend its batch between two fetches of the command, which then reports nothing
+            for number, node in cluster.nodes.items():
+                flip(segment(node), size * 5 * number - 3)
+            found = cluster.mq("topic", "verify", "t", check=False)
+            cluster.wait_equal("t")
+            for node in cluster.nodes.values():
+                assert segment(node).read_bytes() == good
+                assert eventually(lambda: metric(node, "mq_replica_mended_batches") == attempt, 30), node.log()  # counted after a sync
+            if names_all := all(f"at offset {5 * n - 1}" in found.stdout for n in cluster.nodes):
+                break
+        assert found.returncode == 10 and names_all, found
 
         # No checksum covers the leader epoch.
         number = cluster.leader_id("t") % 3 + 1
@@ -221,7 +234,8 @@ def test_a_stale_replica_leads_only_when_somebody_says_so():  # B50
         assert send(leader, "t", b"two") == 0
         second.stop()  # after a kill it would lead only once its log had been compared with the leader's
         assert eventually(lambda: metric(leader, "mq_partitions_under_min_isr") == 1)
-        assert metric(leader, "mq_partitions_under_replicated") == 1 and metric(leader, "mq_cluster_fenced_brokers") == 2
+        assert metric(leader, "mq_partitions_under_replicated") == 1
+        assert eventually(lambda: metric(leader, "mq_cluster_fenced_brokers") == 2, 20)  # later than it left the ISR
         assert send(leader, "t", b"refused") == NOT_ENOUGH_REPLICAS and send(leader, "t", b"one", acks=1) == 0
         assert read_all(cluster, "t") == ["all", "two"]
         leader.kill()
@@ -283,6 +297,7 @@ def busiest(cluster):
 def test_a_consumer_reads_in_its_rack_and_nobody_is_sent_to_a_dead_replica():  # B77
     with Quorum(3, prepare=watched) as cluster:
         cluster.create("t")
+        cluster.wait_in_sync("t")
         near = cluster.leader_id("t") % 3 + 1
         load = Load(cluster, "t")
         with contextlib.closing(Watcher(cluster, "t", "-X", f"client.rack=rack{near}")) as watcher:
