@@ -179,11 +179,18 @@ void Catalog::set(Column column, const TopicPartition& name, const TopicId& topi
 
 void Catalog::erase(Column column, const TopicPartition& name, const TopicId& topic) {
   const TopicPartition key = keyOf(column, name, topic);
-  if (columns_[column].erase(key) > 0) note(column, key, "-");
+  if (columns_[column].erase(key) == 0) return;
+  note(column, key, "-");
+  if (column == logStart) erasedStarts_[name] = writes_;
+}
+
+bool Catalog::mayHaveStart(const TopicPartition& name) const {
+  return get(logStart, name, {}) > Offset(0) || erasedStarts_.contains(name);
 }
 
 Catalog::Write Catalog::beginWrite(bool isLast) {
   Write write;
+  ++writes_;
   write.journalPath = path(kCatalogJournalFile);
   write.lines = std::exchange(pending_, {});
   if (hasJournal_ || (listed_.size() >= journalFrom_ && !write.lines.empty())) {
@@ -224,15 +231,16 @@ bool Catalog::finish(const Write& write, bool isAppended, bool isRewritten) {
   if (write.rewrites && isRewritten) {
     hasJournal_ = false;
     journalBytes_ = 0;
-    return true;
-  }
-  staleFiles_ |= write.fileBits;
-  if (write.journalAt && isAppended) {
+  } else {
+    staleFiles_ |= write.fileBits;
+    if (!write.journalAt || !isAppended) {
+      pending_.insert(0, write.lines);
+      return false;
+    }
     if (!write.lines.empty()) journalBytes_ += write.lines.size() + crcLine({}).size();
-    return true;
   }
-  pending_.insert(0, write.lines);
-  return false;
+  std::erase_if(erasedStarts_, [&](const auto& erased) { return erased.second < writes_; });
+  return true;
 }
 
 }  // namespace mq::storage

@@ -53,6 +53,8 @@ class Catalog {
   void set(Column column, const TopicPartition& name, const TopicId& topic, Offset offset);
   void erase(Column column, const TopicPartition& name, const TopicId& topic);
 
+  // Whether a crash could find a log start under this name. That is still so while its removal is not durable.
+  bool mayHaveStart(const TopicPartition& name) const;
   bool hasChanges() const { return !pending_.empty(); }
 
   // One write to disk: append(), then rewrite(). Both block, and both may be repeated after a shortage.
@@ -88,6 +90,8 @@ class Catalog {
   bool hasJournal_ = false;    // the file may exist
   uint64_t journalBytes_ = 0;  // that this process has synced
   bool lostRecoveryPoints_ = false;
+  uint64_t writes_ = 0;                              // that have begun
+  std::map<TopicPartition, uint64_t> erasedStarts_;  // not durably; with the value of `writes_` at the time
 };
 
 }  // namespace mq::storage

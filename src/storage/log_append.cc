@@ -615,6 +615,7 @@ void LogAppender::takeBack(std::vector<Queued>& writes, Offset end, uint64_t siz
   if (epochs_.truncateFromEnd(end)) log_.derived.noteEpochsChanged();
   next_ = end;
   Segment& active = *log_.segments.active().segment;
+  log_.durability.noteTakenBack(active.base());
   bool full = isNoSpace(reason) && !isShortage(reason);
   if (full) {
     try {

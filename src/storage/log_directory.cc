@@ -247,10 +247,11 @@ Co<OpenTicket> LogDirectory::State::prepareOpen(TopicPartition name, TopicId top
     unlisted.erase(nameOf(name));  // only now: after a failure above, the next open must find the files again
     if (owner == topic) co_return OpenTicket{.files = true, .start = catalog.get(Catalog::logStart, name, topic)};
   }
-  // A log start that outlived its log would hide records of this one. Its removal is stored before this one is listed.
-  const bool hadStart = catalog.get(Catalog::logStart, name, topic) > Offset(0);
+  // After a crash, a log start that outlived its log would delete records of this one. So its removal is stored first.
+  // Without space for that, the journal acknowledges nothing until this log is listed, which stores the removal too.
   catalog.remove(name, topic);
-  co_return OpenTicket{.isNew = !hadStart};
+  if (catalog.mayHaveStart(name)) co_await stored().catch_([](kj::Exception&&) {});
+  co_return OpenTicket{.isNew = !catalog.mayHaveStart(name)};
 }
 
 void LogDirectory::State::cancelOpen(const TopicPartition& name, const TopicId& topic) {
@@ -442,16 +443,26 @@ kj::Promise<void> LogDirectory::State::stored() {
   return kj::mv(paf.promise);
 }
 
+// Returns whether the write that failed with `reason` is worth another attempt.
+bool LogDirectory::State::giveUpReserve(const kj::Exception& reason, std::string_view toWrite) {
+  if (!isNoSpace(reason) || isShortage(reason) || !std::exchange(reserved, false)) return false;
+  shard.log().warning("disk-full", "{} is full: deleting the reserve file to write {}", options.path, toWrite);
+  try {
+    if (shard.files().exists(path(kReserveFile))) shard.files().remove(path(kReserveFile));
+  } catch (const kj::Exception& second) {
+    if (!isNoSpace(second)) fail("deleting " + path(kReserveFile), second);
+    return false;
+  }
+  return true;
+}
+
 // One write at a time; what is asked for meanwhile shares the next.
 Co<void> LogDirectory::State::writeChanges() {
   co_await kj::evalLater([] {});
   while (!waiting.empty() && !offline) {
     auto served = std::exchange(waiting, {});
     std::optional<kj::Exception> failed = co_await writeCatalog();
-    if (failed && isNoSpace(*failed) && !isShortage(*failed) && std::exchange(reserved, false)) {
-      shard.log().warning("disk-full", "{} is full: deleting the reserve file to write the checkpoint files",
-                          options.path);
-      if (shard.files().exists(path(kReserveFile))) shard.files().remove(path(kReserveFile));
+    if (failed && giveUpReserve(*failed, "the checkpoint files")) {
       std::optional<kj::Exception> again = co_await writeCatalog();
       failed.reset();
       if (again) failed.emplace(kj::mv(*again));

@@ -65,7 +65,13 @@ Co<void> LogDirectory::State::watchJournal() {
         isDone = true;
       }
     } catch (const kj::Exception& reason) {
-      if (!isNoSpace(reason)) fail("writing the head of the journal", reason);
+      if (!isNoSpace(reason)) {
+        fail("writing the head of the journal", reason);
+      } else if (!giveUpReserve(reason, "the head of the journal") && !isShortage(reason)) {
+        shard.log().warning("disk-full",
+                            "{} has no space for the head of the journal; deletions wait until you free some",
+                            options.path);
+      }
     }
     if (isDone) continue;
     due = shard.now();

@@ -94,6 +94,7 @@ struct LogDirectory::State {
   Co<void> renameDurably(std::string from, std::string to);
   kj::Promise<std::optional<TopicId>> topicOf(const std::string& directory);
   Co<void> makeReserve(uint64_t bytes);
+  bool giveUpReserve(const kj::Exception& reason, std::string_view toWrite);
   void tellJournalSpace();
   Co<void> watchJournal();
   Co<bool> checkpoint(Journal::Status status);

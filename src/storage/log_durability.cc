@@ -22,6 +22,13 @@ bool LogDurability::hasUnsynced() const { return syncedEnd_ < log_.appender.end(
 
 void LogDurability::noteDirectory() { newDirectory_ = newNames_ = true; }
 
+// A power cut could bring the partial write back, and recovery would end the log there. So the next acknowledgement
+// waits for a sync of this segment. A sync that is running has begun too early.
+void LogDurability::noteTakenBack(Offset segment) {
+  log_.journal.bypassUntilSynced();
+  std::erase_if(taken_, [&](const Taken& taken) { return taken.base == segment; });
+}
+
 void LogDurability::wrote(const SegmentWrite& write) {
   const bool mustSync = log_.settings().durability == config::Durability::fsync;
   const bool isUnknown = !(listed_ || listing_ || syncing_);

@@ -125,7 +125,7 @@ Co<void> ShardLogs::openNow(TopicPartition name, TopicId topic, config::TopicSet
     }
     recovered.listed = ticket.listed;
     // The journal may have acknowledged these records. Until the log is listed, its high watermark would hide them.
-    if (!recovered.listed && !recovered.damage && recovered.start == Offset(0) && recovered.end > Offset(0)) {
+    if (!recovered.listed && !recovered.damage && recovered.start == ticket.start && recovered.end > ticket.start) {
       auto syncNames = [&system = shard.files(), directory, root = options.path] {
         system.syncDirectory(directory);
         system.syncDirectory(root);

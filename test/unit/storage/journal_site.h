@@ -198,6 +198,7 @@ class JournalSite {
     const auto start = static_cast<size_t>(it.log->start().value()), end = static_cast<size_t>(it.log->end().value());
     REQUIRE(start <= it.start);
     REQUIRE(end >= it.durable);
+    REQUIRE(it.log->durableEnd().value() >= static_cast<int64_t>(it.durable));  // or the high watermark would hide them
     REQUIRE(end <= it.values.size());
     const ReadBack found = readAll(*it.log, it.log->start());
     if (isCut_) return;

@@ -19,6 +19,16 @@ Co<void> journalRecords(Site& site) {
   co_await site.appendToAll(6);
 }
 
+// The same, in a log that is not in the list of partitions yet.
+Co<void> unlistedRecords(Site& site) {
+  site.disk.setFault([](DiskOperation operation, const std::string& path) {
+    return operation == DiskOperation::syncDirectory && path == "/data/t-0" ? EMFILE : 0;
+  });
+  co_await site.open(0);
+  co_await site.appendToAll(5);
+  CHECK(site.directory->partitions().empty());
+}
+
 // Runs `before` and then `steps` in one life, with a power cut at the first change of the disk in `steps`, then at the
 // second, and so on until `steps` ends without one. Each time, the next life must find what was promised.
 void cutAtEveryStep(const std::function<void(Site&)>& configure, const Site::Body& before, const Site::Body& steps,
@@ -290,6 +300,64 @@ TEST_CASE("journal: power cuts while a partition is removed and comes back") {
   });
 }
 
+TEST_CASE("journal: power cuts while a log changes that is not listed yet") {
+  Site::Body change;
+  SUBCASE("its start moves") {
+    change = [](Site& s) { return s.deleteTo(0, 2); };
+  }
+  SUBCASE("it is truncated") {
+    change = [](Site& s) { return s.truncate(0, 2); };
+  }
+  SUBCASE("it begins anew") {
+    change = [](Site& s) { return s.restartAt(0, 3); };
+  }
+  // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): the lambda outlives its calls
+  cutAtEveryStep(nullptr, unlistedRecords, [&](Site& s) -> Co<void> {
+    co_await change(s);
+    co_await s.append(0, 30);
+    co_await s.world.sleep(50ms);
+  });
+}
+
+TEST_CASE("journal: the log start of an unlisted log does not apply to the next topic of its name") {
+  bool hasSpace = true;
+  SUBCASE("its removal is stored") {}
+  SUBCASE("its removal finds no space") { hasSpace = false; }
+  for (int step = 1;; ++step) {
+    CAPTURE(step);
+    Site site(static_cast<uint64_t>(step));
+    // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): the lambda outlives its calls
+    site.live(Then::crash, [step](Site& s) -> Co<void> {
+      co_await unlistedRecords(s);
+      s.cutPowerAt(step);
+      co_await s.deleteTo(0, 5);
+      co_await s.world.sleep(50ms);
+    });
+    const bool wasCut = site.takeCut();
+    site.model[0] = {.topic = Life::idOf("another")};
+    if (!hasSpace) failOnce(site, DiskOperation::write, "log-start-offset", ENOSPC);
+    REQUIRE(site.live(Then::crash, [](Site& s) { return s.appendToAll(2); }) == "");
+    REQUIRE(site.live(Then::crash) == "");
+    if (!wasCut) break;
+  }
+}
+
+TEST_CASE("journal: power cuts while a topic's durability changes") {
+  auto steps = [](Site& s) -> Co<void> {
+    ModelLog& it = s.model[0];
+    const size_t durable = it.durable;
+    config::TopicSettings cached = s.settings;
+    cached.durability = config::Durability::pageCache;
+    it.log->setSettings(cached);
+    co_await s.append(0);
+    it.durable = durable;  // page-cache promises nothing for a power cut
+    it.log->setSettings(s.settings);
+    co_await s.appendToAll(3);
+    co_await s.world.sleep(50ms);
+  };
+  cutAtEveryStep(nullptr, journalRecords, steps);
+}
+
 TEST_CASE("journal: power cuts in a clean stop") { cutAtEveryStep(nullptr, journalRecords, nullptr, Then::stop); }
 
 TEST_CASE("journal: power cuts in the replay") {
@@ -518,8 +586,9 @@ TEST_CASE("journal: a failed sync takes the directory offline, and the next star
   SUBCASE("of a frame, for lack of space") { file = "journal/0", error = ENOSPC; }
   SUBCASE("of the head") { file = "journal/head"; }
   SUBCASE("of a segment") { file = "t-0/00000000000000000000.log"; }
-  for (uint64_t seed = 1; seed <= 4; ++seed) {
+  for (uint64_t seed = 1; seed <= 8; ++seed) {
     Site site(seed);
+    site.disk.setDirectIo(seed <= 4);
     site.options.checkpointAge = 300ms;
     // A SyncedWriter does not tell which of its two steps found no space. The next test has that case.
     if (error == ENOSPC) site.node.options().hasSyncedWriter = false;
@@ -583,6 +652,39 @@ TEST_CASE("journal: without space or descriptors for it, logs sync their own fil
     CHECK(site.lines.has("journal-suspended"));
     CHECK(site.live(Then::stop) == "");
   }
+}
+
+TEST_CASE("journal: after a partial write, the next record waits for a sync of the segment") {
+  Site site;
+  CHECK(site.live(Then::crash, [](Site& s) -> Co<void> {
+    co_await journalRecords(s);
+    s.disk.setCapacity(s.disk.used() + 20);
+    Buffer batch = makeBatch({});
+    const AppendRequest tooLarge{.bytes = batch, .leaderEpoch = s.epoch};
+    CHECK(!(co_await s.model[0].log->append(tooLarge)).has_value());
+    s.disk.setCapacity(UINT64_MAX);
+    const uint64_t files = s.syncedFiles();
+    co_await s.append(0);
+    CHECK(s.syncedFiles() > files);
+  }) == "");
+  CHECK(site.live(Then::stop) == "");
+}
+
+TEST_CASE("journal: a deletion on a full copy-on-write disk gives up the reserve for the head") {
+  Site site;
+  site.options.reserveBytes = 8_KiB;
+  site.options.spaceCheckInterval = 100ms;
+  CHECK(site.live(Then::crash, [](Site& s) -> Co<void> {
+    co_await s.world.sleep(1s);
+    co_await journalRecords(s);
+    s.disk.setFault([&](DiskOperation operation, const std::string& path) {
+      const bool isFull = operation == DiskOperation::write && !s.lines.has("deleting the reserve file");
+      return isFull && path.starts_with("/data/journal/") ? ENOSPC : 0;
+    });
+    co_await s.remove(0).exclusiveJoin(s.world.sleep(30s));
+    CHECK(s.directory->partitions().size() == 1);
+  }) == "");
+  CHECK(site.live(Then::stop) == "");
 }
 
 TEST_CASE("journal: a replay on a full disk gives up the reserve, and then says what it needs") {
