@@ -11,10 +11,16 @@ namespace mq::cli {
 namespace {
 using Offsets = std::map<int32_t, int64_t>;  // by partition
 
+struct Attempt {
+  Error error = Error::none;
+  std::string broker;
+  std::optional<std::string> message;
+};
+
 struct Deletion {
   Offsets left;  // partitions without a final result
   Offsets starts;
-  std::map<int32_t, Error> errors;
+  std::map<int32_t, Attempt> attempts;  // the last one of each partition
 };
 
 // Asks every leader once. Throws a TransientError at the end if a failover has left partitions without a result.
@@ -36,13 +42,14 @@ void deleteOnce(Client& client, const std::string& topic, Deletion& deletion) {
           client.call(wire::DeleteRecordsRequest{.topics = {part}, .timeoutMs = client.brokerTimeoutMs()}, leader);
       for (const auto& result : response.topics) {
         for (const auto& partition : result.partitions) {
-          deletion.errors[partition.partitionIndex] = partition.errorCode;
+          deletion.attempts[partition.partitionIndex] = {.error = partition.errorCode, .broker = client.where()};
           if (partition.errorCode == Error::none) deletion.starts[partition.partitionIndex] = partition.lowWatermark;
           if (!isCausedByFailover(partition.errorCode)) deletion.left.erase(partition.partitionIndex);
         }
       }
-    } catch (const TransientError&) {
-      for (const auto& partition : part.partitions) deletion.errors[partition.partitionIndex] = Error::networkException;
+    } catch (const TransientError& failure) {
+      for (const auto& partition : part.partitions)
+        deletion.attempts[partition.partitionIndex] = {.error = Error::networkException, .message = failure.message};
     }
   }
   if (!deletion.left.empty()) throw TransientError{{exitFailed, "not all partitions were trimmed"}};
@@ -53,12 +60,13 @@ Offsets deleteRecords(Client& client, const std::string& topic, const Offsets& b
   Deletion deletion{.left = before};
   try {
     retryDuringFailover(client, [&] { deleteOnce(client, topic, deletion); });
-  } catch (const CommandError&) {
-    if (deletion.errors.empty()) throw;
-    for (auto [partition, offset] : deletion.left) deletion.errors.try_emplace(partition, Error::networkException);
+  } catch (const TransientError&) {
+    if (deletion.attempts.empty()) throw;
+    for (auto [partition, offset] : deletion.left) deletion.attempts.try_emplace(partition, Error::networkException);
   }
-  for (auto [partition, error] : deletion.errors)
-    outcome.add(fmt::format("{}-{}", topic, partition), error, std::nullopt);
+  for (const auto& [partition, last] : deletion.attempts)
+    outcome.add(fmt::format("{}-{}{}{}", topic, partition, last.broker.empty() ? "" : " on ", last.broker), last.error,
+                last.message);
   return deletion.starts;
 }
 
