@@ -37,10 +37,10 @@ A transaction writes all records or none, even if the command is killed:
 ```
 mq topic create payments -p 3
 seq 100 | mq produce payments --txn nightly-import
-mq consume payments -e | wc -l   #=> 100
+mq consume payments -n 100 | wc -l   #=> 100
 ```
 
-An open transaction blocks read\_committed consumers until it ends or times out. *mq txn list --state Ongoing* and *mq txn producers --open* show open transactions.
+The records become visible a moment after the commit returns, when the brokers have written the transaction markers. An open transaction blocks read\_committed consumers until it ends or times out. *mq txn list --state Ongoing* and *mq txn producers --open* show open transactions.
 
 # CONSUMING
 
