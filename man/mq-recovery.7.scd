@@ -14,7 +14,7 @@ start() { mq serve --node-id $1 --data-dir n$1 --listen 127.0.0.1:9${1}92 --peer
 stop() { kill $(cat pid$1); wait $(cat pid$1); }
 export MQ_BROKERS=127.0.0.1:9192
 start 1; start 2; start 3
-mq cluster health --wait 60
+until mq broker describe 1 && mq broker describe 2 && mq broker describe 3; do sleep 1; done
 mq topic create orders -p 3 -r 3
 seq 100 | mq produce orders
 ```
@@ -51,7 +51,7 @@ A restored snapshot looks like a node that was killed. So after any start that d
 - It is the only in-sync or eligible replica.
 - You ask for it with *mq leader elect --unclean*, or the topic allows unclean elections.
 
-*mq cluster health* names the broker that a partition waits for.
+*mq cluster health* names the broker that a partition waits for. While a partition has a leader, an unverified replica is shown as out of sync until it has caught up with that leader.
 
 A restored voter gets the missing metadata from the active controller. The voters remember how much of the metadata log each of them has acknowledged, and do not count the vote of one that has less, unless all voters agree.
 

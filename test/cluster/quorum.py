@@ -84,9 +84,14 @@ class Quorum:
         return self.describe(topic)[partition]["leader"]
 
     def wait_in_sync(self, topic, within=30, replicas=3):
+        """Every member of an ISR must run and agree, because one node's metadata can be older than a kill or a restart."""
         def whole():
             try:
-                return all(len(row["isr"]) == replicas and row["leader"] >= 0 for row in self.describe(topic).values())
+                rows = self.describe(topic)
+                if not all(len(row["isr"]) == replicas and row["leader"] >= 0 for row in rows.values()):
+                    return False
+                members = [self.nodes[number] for number in {number for row in rows.values() for number in row["isr"]}]
+                return all(node.running() and self.describe(topic, node) == rows for node in members)
             except (AssertionError, OSError):
                 return False
         if not eventually(whole, within):

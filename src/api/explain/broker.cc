@@ -11,6 +11,7 @@
 #include "api/routes/tables.h"
 #include "base/wording.h"
 #include "controller/outage.h"
+#include "metadata/reported_isr.h"
 
 namespace mq::api {
 namespace {
@@ -113,7 +114,8 @@ BrokerRoles rolesOfBroker(const metadata::Image& image, NodeId broker) {
       ++roles.replicas;
       roles.led += partition.leader == broker ? 1 : 0;
       roles.offline += partition.leader == kNoNode ? 1 : 0;
-      if (std::ranges::count(partition.isr, broker) + std::ranges::count(partition.adding, broker) > 0) continue;
+      if (std::ranges::count(reportedIsr(partition), broker) + std::ranges::count(partition.adding, broker) > 0)
+        continue;
       if (roles.outOfSync++ == 0) roles.outOfSyncExample = fmt::format("{}:{}", name, index);
     }
   }

@@ -8,6 +8,7 @@
 #include "base/escape.h"
 #include "base/wording.h"
 #include "formats/record_matcher.h"
+#include "metadata/reported_isr.h"
 
 namespace mq::api {
 namespace {
@@ -60,7 +61,7 @@ std::vector<std::string> locationOf(const RecordPlace& place, const Json& log) {
     evidence.push_back(fmt::format("The leader, broker {}, has the offset in the file {}.", log.at("leader").get<int>(),
                                    segment.at("file").get<std::string>()));
     evidence.push_back(fmt::format("The replicas are on the brokers {}, of which {} are in sync.",
-                                   fmt::join(partition.replicas, ", "), fmt::join(partition.isr, ", ")));
+                                   fmt::join(partition.replicas, ", "), fmt::join(reportedIsr(partition), ", ")));
   }
   if (segment.at("place") != "local")
     evidence.push_back(fmt::format("Tiered storage has it in the segment that begins at offset {}.",

@@ -10,6 +10,7 @@
 #include "base/wording.h"
 #include "controller/elections.h"
 #include "controller/outage.h"
+#include "metadata/reported_isr.h"
 
 namespace mq::api {
 namespace {
@@ -97,7 +98,7 @@ class ReplicationRules {
     for (const int32_t index : indexes_) {
       const size_t factor = at(index).replicationFactor();
       if (!needed.contains(factor)) needed[factor] = elections_.rulesOf(*topic_, factor).minInSync;
-      if (at(index).leader != kNoNode && at(index).isr.size() < needed[factor]) under.push_back(index);
+      if (at(index).leader != kNoNode && reportedIsr(at(index)).size() < needed[factor]) under.push_back(index);
     }
     if (under.empty()) return;
     const metadata::Partition& first = at(under.front());
@@ -113,7 +114,7 @@ class ReplicationRules {
     std::map<NodeId, PartitionNumbers> outside;
     for (const int32_t index : indexes_) {
       for (const NodeId node : at(index).replicas)
-        if (!hasNode(at(index).isr, node) && !hasNode(at(index).adding, node)) outside[node].push_back(index);
+        if (!hasNode(reportedIsr(at(index)), node) && !hasNode(at(index).adding, node)) outside[node].push_back(index);
     }
     for (const auto& [follower, missed] : outside) {
       const metadata::Broker* broker = image_->broker(follower);
@@ -134,7 +135,7 @@ class ReplicationRules {
     for (const Event& shrink : shrinks) {
       PartitionNumbers back = partitionsOfEvent(shrink);
       std::erase_if(back, [&](int32_t index) {
-        return topic_->partition(index) == nullptr || !hasNode(at(index).isr, nodeIn(shrink, "broker"));
+        return topic_->partition(index) == nullptr || !hasNode(reportedIsr(at(index)), nodeIn(shrink, "broker"));
       });
       if (!back.empty() && now_ - shrink.time < kRecentChangeMs)
         evidence.push_back(fmt::format("{} ({})", datedSentenceOf(shrink, now_), names(back)));
@@ -192,7 +193,7 @@ class ReplicationRules {
   std::string names(const PartitionNumbers& partitions) const { return partitionList(topic_->name, partitions); }
 
   std::string replicasOf(int32_t index) const {
-    const std::string inSync = fmt::format("{}", fmt::join(at(index).isr, ","));
+    const std::string inSync = fmt::format("{}", fmt::join(reportedIsr(at(index)), ","));
     return fmt::format("{}:{} has the replicas {} and the ISR {}.", topic_->name, index,
                        fmt::join(at(index).replicas, ","), inSync.empty() ? "(none)" : inSync);
   }
@@ -202,7 +203,7 @@ class ReplicationRules {
         partition.leader == kNoNode ? controller::Elections::candidatesOf(partition) : partition.replicas;
     for (const NodeId node : wanted) {
       const metadata::Broker* broker = image_->broker(node);
-      if (broker != nullptr && (!broker->mayHold() || !hasNode(partition.isr, node)))
+      if (broker != nullptr && (!broker->mayHold() || !hasNode(reportedIsr(partition), node)))
         return fmt::format("mq explain broker {}", node);
     }
     return describe_;

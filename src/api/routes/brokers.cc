@@ -9,6 +9,7 @@
 #include "api/replica_moves.h"
 #include "api/routes/tables.h"
 #include "api/topic_lookup.h"
+#include "metadata/reported_isr.h"
 
 namespace mq::api {
 namespace {
@@ -31,7 +32,7 @@ std::map<NodeId, ReplicaCounts> countReplicas(Call& call) {
         ++held.replicas;
         held.leads += node == partition->leader;
         held.preferred += node == partition->replicas.front();
-        held.outOfSync += std::ranges::count(partition->isr, node) == 0;
+        held.outOfSync += std::ranges::count(reportedIsr(*partition), node) == 0;
         held.adding += std::ranges::count(partition->adding, node);
         held.removing += std::ranges::count(partition->removing, node);
       }

@@ -8,6 +8,7 @@
 #include "api/common_fields.h"
 #include "api/routes/tables.h"
 #include "api/topic_lookup.h"
+#include "metadata/reported_isr.h"
 
 namespace mq::api {
 namespace {
@@ -48,8 +49,8 @@ admin::TopicFacts factsOfTopic(const metadata::Topic& topic, int32_t minInSync) 
   admin::TopicFacts facts{.name = topic.name, .isInternal = admin::isInternal(topic.name), .minInSync = minInSync};
   for (int32_t index = 0; index < topic.partitionCount(); ++index) {
     const metadata::Partition& partition = *topic.partition(index);
-    facts.partitions.push_back({index, partition.leader.value(), plainIds(partition.replicas), plainIds(partition.isr),
-                                plainIds(partition.eligibleLeaders)});
+    facts.partitions.push_back({index, partition.leader.value(), plainIds(partition.replicas),
+                                plainIds(reportedIsr(partition)), plainIds(partition.eligibleLeaders)});
   }
   return facts;
 }

@@ -9,6 +9,7 @@
 #include "api/replica_moves.h"
 #include "api/routes/tables.h"
 #include "controller/elections.h"
+#include "metadata/reported_isr.h"
 
 namespace mq::api {
 namespace {
@@ -62,10 +63,10 @@ Reply postElection(Call& call) {
 Result<std::vector<NodeId>> replicasLedBy(const metadata::Partition& partition, const TopicPartition& name, NodeId to) {
   if (isMoving(partition))
     return failure(Error::reassignmentInProgress, "{} is being reassigned. Nothing was changed.", name);
-  if (std::ranges::count(partition.isr, to) == 0)
+  if (std::ranges::count(reportedIsr(partition), to) == 0)
     return failure(Error::invalidReplicaAssignment,
                    "{} is in sync on the brokers {}, but not on broker {}. Nothing was changed.", name,
-                   fmt::join(partition.isr, ", "), to);
+                   fmt::join(reportedIsr(partition), ", "), to);
   std::vector<NodeId> replicas = partition.replicas;
   std::erase(replicas, to);
   replicas.insert(replicas.begin(), to);

@@ -9,6 +9,7 @@
 #include "api/partition_offsets.h"
 #include "api/routes/tables.h"
 #include "api/topic_lookup.h"
+#include "metadata/reported_isr.h"
 
 namespace mq::api {
 namespace {
@@ -47,7 +48,7 @@ Json partitionRow(const metadata::Topic& topic, int32_t index, const std::option
   row["leader"] = nodeOrNull(partition.leader);
   row["epoch"] = partition.leaderEpoch.value();
   row["replicas"] = nodeList(partition.replicas);
-  row["in_sync"] = nodeList(partition.isr);
+  row["in_sync"] = nodeList(reportedIsr(partition));
   row["eligible"] = nodeList(partition.eligibleLeaders);
   row["adding"] = nodeList(partition.adding);
   row["removing"] = nodeList(partition.removing);

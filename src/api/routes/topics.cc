@@ -10,6 +10,7 @@
 #include "api/quota_charge.h"
 #include "api/routes/tables.h"
 #include "api/topic_lookup.h"
+#include "metadata/reported_isr.h"
 #include "security/client_quotas.h"
 
 namespace mq::api {
@@ -24,8 +25,9 @@ void addTopicState(Call& call, const metadata::Topic& topic, const config::Topic
   for (const metadata::PartitionRef& partition : topic.partitions) {
     const bool isLed = partition->leader != kNoNode;
     offline += !isLed;
-    underReplicated += isLed && partition->isr.size() < partition->replicationFactor();
-    underMinInSync += isLed && partition->isr.size() < config::inSyncNeeded(settings, partition->replicationFactor());
+    underReplicated += isLed && reportedIsr(*partition).size() < partition->replicationFactor();
+    underMinInSync +=
+        isLed && reportedIsr(*partition).size() < config::inSyncNeeded(settings, partition->replicationFactor());
   }
   const size_t factor = topic.partitions.front()->replicationFactor();
   row["name"] = topic.name;

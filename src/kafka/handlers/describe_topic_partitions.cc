@@ -6,6 +6,7 @@
 #include "controller/planner.h"
 #include "kafka/handlers/handlers.h"
 #include "kafka/handlers/lookup.h"
+#include "metadata/reported_isr.h"
 #include "wire/describe_topic_partitions_request.h"
 #include "wire/describe_topic_partitions_response.h"
 
@@ -28,7 +29,7 @@ Partition describe(const metadata::Image& image, int32_t index, const metadata::
   described.leaderId = partition.leader.value();
   described.leaderEpoch = partition.leaderEpoch.value();
   described.replicaNodes = numbers(partition.replicas);
-  described.isrNodes = numbers(partition.isr);
+  described.isrNodes = numbers(reportedIsr(partition));
   described.eligibleLeaderReplicas = numbers(partition.eligibleLeaders);
   described.lastKnownElr = numbers(partition.lastKnownEligible);
   for (NodeId node : partition.replicas) {

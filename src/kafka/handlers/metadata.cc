@@ -7,6 +7,7 @@
 #include "kafka/handlers/handlers.h"
 #include "kafka/handlers/lookup.h"
 #include "kafka/handlers/mutation_quota.h"
+#include "metadata/reported_isr.h"
 #include "wire/metadata_request.h"
 #include "wire/metadata_response.h"
 
@@ -45,7 +46,7 @@ void describe(const Request& request, const metadata::Topic& topic, bool operati
     described.leaderId = partition.leader.value();
     described.leaderEpoch = partition.leaderEpoch.value();
     described.replicaNodes = numbers(partition.replicas);
-    described.isrNodes = numbers(partition.isr);
+    described.isrNodes = numbers(reportedIsr(partition));
     for (NodeId node : partition.replicas) {
       if (!isLive(image, node)) described.offlineReplicas.push_back(node.value());
     }
