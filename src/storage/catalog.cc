@@ -137,6 +137,7 @@ bool Catalog::apply(std::string_view line) {
   offsets.erase(*key);
   const auto offset = parseNumber(line, INT64_MAX);
   if (offset) offsets[*key] = Offset(*offset);
+  if (!offset && *column == logStart) erasedStarts_[*key] = writes_;  // the line may be only in the page cache
   return offset || line == "-";
 }
 

@@ -615,7 +615,7 @@ void LogAppender::takeBack(std::vector<Queued>& writes, Offset end, uint64_t siz
   if (epochs_.truncateFromEnd(end)) log_.derived.noteEpochsChanged();
   next_ = end;
   Segment& active = *log_.segments.active().segment;
-  log_.durability.noteTakenBack(active.base());
+  if (const FileRef file = active.syncFile()) log_.durability.noteTakenBack(file);
   bool full = isNoSpace(reason) && !isShortage(reason);
   if (full) {
     try {

@@ -248,10 +248,9 @@ Co<OpenTicket> LogDirectory::State::prepareOpen(TopicPartition name, TopicId top
     if (owner == topic) co_return OpenTicket{.files = true, .start = catalog.get(Catalog::logStart, name, topic)};
   }
   // After a crash, a log start that outlived its log would delete records of this one. So its removal is stored first.
-  // Without space for that, the journal acknowledges nothing until this log is listed, which stores the removal too.
   catalog.remove(name, topic);
-  if (catalog.mayHaveStart(name)) co_await stored().catch_([](kj::Exception&&) {});
-  co_return OpenTicket{.isNew = !catalog.mayHaveStart(name)};
+  if (catalog.mayHaveStart(name)) co_await stored();
+  co_return OpenTicket{.isNew = true};
 }
 
 void LogDirectory::State::cancelOpen(const TopicPartition& name, const TopicId& topic) {

@@ -23,10 +23,11 @@ bool LogDurability::hasUnsynced() const { return syncedEnd_ < log_.appender.end(
 void LogDurability::noteDirectory() { newDirectory_ = newNames_ = true; }
 
 // A power cut could bring the partial write back, and recovery would end the log there. So the next acknowledgement
-// waits for a sync of this segment. A sync that is running has begun too early.
-void LogDurability::noteTakenBack(Offset segment) {
+// waits for a sync of this segment, and so does a stop.
+void LogDurability::noteTakenBack(const FileRef& segment) {
   log_.journal.bypassUntilSynced();
-  std::erase_if(taken_, [&](const Taken& taken) { return taken.base == segment; });
+  if (std::ranges::count(newFiles_, segment) == 0) noteFile(segment);
+  log_.home.touch(log_);
 }
 
 void LogDurability::wrote(const SegmentWrite& write) {

@@ -31,7 +31,7 @@ class LogDurability final : private Syncable {
   void noteName() { newNames_ = true; }
   void noteFile(FileRef file) { newFiles_.push_back(std::move(file)); }
   void wrote(const SegmentWrite& write);
-  void noteTakenBack(Offset segment);  // a write to it has failed and was truncated
+  void noteTakenBack(const FileRef& segment);  // a write to it has failed and was truncated
 
   void requestSync();
   void requestSyncLater();  // no acknowledgement waits for it

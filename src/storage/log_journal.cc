@@ -16,7 +16,7 @@ constexpr Duration kReleasePoll = 1ms;
 }  // namespace
 
 LogJournal::LogJournal(LogParts& log, const RecoveredLog& recovered)
-    : log_(log), key_(log.home.journal.newKey()), isNew_(recovered.isNew) {}
+    : log_(log), key_(log.home.journal.newKey()), isNew_(recovered.isNew), coversCreation_(recovered.isAdopted) {}
 
 LogJournal::~LogJournal() { log_.home.journal.forget(*this); }
 

@@ -35,7 +35,7 @@ class LogJournal {
   // How far durable entries continue the log without a gap from `syncedEnd`.
   Offset extend(Offset syncedEnd);
   void noteCommit();  // the durable end has moved
-  // A replay can make the partition's directory, so the log need not be listed to be durable.
+  // A replay can make the log's directory, or a start has synced it. So the log need not be listed to be durable.
   bool coversCreation() const { return coversCreation_; }
   bool hasUnsynced() const { return syncedEntries_ < entries_; }
 
@@ -80,7 +80,7 @@ class LogJournal {
   uint64_t syncingEntries_ = 0;
   uint64_t syncedEntries_ = 0;
   bool isNew_;
-  bool coversCreation_ = false;
+  bool coversCreation_;
   bool needsSync_ = false;
   bool awaitsSync_ = false;  // that sync is running
   uint64_t commitBytes_ = 0;

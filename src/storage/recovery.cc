@@ -110,6 +110,7 @@ class Recovery {
       if (snapshot > log_.end) removeFile(fileName(snapshot, kSnapshotSuffix));
     }
     finishEpochs();
+    if (!log_.wasClean) syncLastChanges();
     if (changedNames_) files_.syncDirectory(directory_);
     return std::move(log_);
   }
@@ -558,6 +559,16 @@ class Recovery {
     log_.segments.clear();
     log_.end = log_.start;
     log_.producers.clear();
+    changedNames_ = true;
+  }
+
+  // A killed process may have left a truncation, or the note of a gap, only in the page cache. The journal restores
+  // neither, so they are synced before it acknowledges more records.
+  void syncLastChanges() {
+    if (!log_.segments.empty())
+      files_.open(pathOf(log_.segments.back().facts.base, kLogSuffix), OpenMode::readWrite)->sync();
+    const std::string gaps = directory_ + "/" + std::string(kCompactedFile);
+    if (files_.exists(gaps)) files_.open(gaps, OpenMode::readWrite)->sync();
     changedNames_ = true;
   }
 

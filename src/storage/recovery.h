@@ -66,9 +66,10 @@ struct StoredOffsets {
 };
 
 struct RecoveredLog {
-  bool exists = false;  // there was a directory
-  bool listed = false;  // the data directory's list names it
-  bool isNew = false;   // the data directory knows nothing under its name
+  bool exists = false;     // there was a directory
+  bool listed = false;     // the data directory's list names it
+  bool isNew = false;      // the data directory knows nothing under its name
+  bool isAdopted = false;  // it was not listed, but its directory is synced now, so every start finds it
   Offset start{0};
   Offset end{0};
   Offset cleanedTo{0};  // everything below has been compacted once

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "storage/compactor.h"
+#include "storage/file_names.h"
 #include "storage/recovery.h"
 #include "storage/scrubber.h"
 
@@ -127,11 +128,14 @@ Co<void> ShardLogs::openNow(TopicPartition name, TopicId topic, config::TopicSet
     // The journal may have acknowledged these records. Until the log is listed, its high watermark would hide them.
     if (!recovered.listed && !recovered.damage && recovered.start == ticket.start && recovered.end > ticket.start) {
       auto syncNames = [&system = shard.files(), directory, root = options.path] {
+        const std::string metadata = directory + "/" + std::string(kPartitionMetadataFile);
+        if (system.exists(metadata)) system.open(metadata, OpenMode::readWrite)->sync();
         system.syncDirectory(directory);
         system.syncDirectory(root);
       };
       try {
         co_await runRetrying(Pool::sync, std::move(syncNames));
+        recovered.isAdopted = true;
         co_await list(name, topic);
         recovered.listed = true;
       } catch (const kj::Exception& reason) {

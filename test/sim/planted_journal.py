@@ -20,6 +20,7 @@ FAULTS = {
     "compaction does not wait for the release": ("src/storage/log_clean.cc", "  bound = std::min(bound, log_.journal.voidEnd());\n", ""),
     "a replay syncs no segment": ("src/storage/journal_replay.cc", "std::exchange(unsynced_, {})) file->sync();", "std::exchange(unsynced_, {})) file->size();"),
     "an erased log start counts as gone": ("src/storage/catalog.cc", " || erasedStarts_.contains(name)", ""),
+    "recovery does not sync a truncation": ("src/storage/recovery.cc", "    if (!log_.wasClean) syncLastChanges();\n", ""),
     "a partial write is not synced": ("src/storage/log_durability.cc", "  log_.journal.bypassUntilSynced();\n", ""),
     "a missing frame is not noticed": ("src/storage/journal_scan.cc", "if (header.number > next_) noteMissing();", ""),
 }

@@ -94,6 +94,12 @@ void failOnce(Site& site, DiskOperation failing, std::string part, int error) {
   });
 }
 
+void withoutSpaceFor(Site& site, std::string prefix) {
+  site.disk.setFault([prefix = std::move(prefix)](DiskOperation operation, const std::string& path) {
+    return operation == DiskOperation::write && path.starts_with(prefix) ? ENOSPC : 0;
+  });
+}
+
 TEST_CASE("journal: one sync acknowledges many partitions, new ones too") {
   Site site;
   site.options.journalBytes = 4_MiB;
@@ -335,10 +341,40 @@ TEST_CASE("journal: the log start of an unlisted log does not apply to the next 
     });
     const bool wasCut = site.takeCut();
     site.model[0] = {.topic = Life::idOf("another")};
-    if (!hasSpace) failOnce(site, DiskOperation::write, "log-start-offset", ENOSPC);
-    REQUIRE(site.live(Then::crash, [](Site& s) { return s.appendToAll(2); }) == "");
+    auto append = [](Site& s) { return s.appendToAll(2); };
+    if (hasSpace) {
+      REQUIRE(site.live(Then::crash, append) == "");
+    } else {
+      site.settings.durability = config::Durability::pageCache;  // acknowledges whether or not the log is listed
+      withoutSpaceFor(site, "/data/log-start-offset");
+      const std::string error = site.live(Then::kill, append);
+      REQUIRE((error.empty() || error.contains("No space")));
+    }
     REQUIRE(site.live(Then::crash) == "");
     if (!wasCut) break;
+  }
+}
+
+TEST_CASE("journal: acknowledged records are durable after a start that has no space to list their log") {
+  Site site;
+  CHECK(site.live(Then::kill, unlistedRecords) == "");
+  withoutSpaceFor(site, "/data/partitions");
+  CHECK(site.live(Then::crash, [](Site& s) { return s.appendToAll(2); }) == "");
+  CHECK(site.live(Then::stop) == "");
+}
+
+TEST_CASE("journal: a truncation that a kill interrupted is not undone by a later power cut") {
+  for (uint64_t seed = 1; seed <= 8; ++seed) {
+    Site site(seed);
+    // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): the lambda outlives its calls
+    site.live(Then::kill, [](Site& s) -> Co<void> {
+      co_await journalRecords(s);
+      co_await s.world.sleep(70s);
+      failOnce(s, DiskOperation::sync, "t-0/00000000000000000000.log", EIO);
+      co_await s.truncate(0, 2);
+    });
+    REQUIRE(site.live(Then::crash, [](Site& s) { return s.append(0); }) == "");
+    REQUIRE(site.live(Then::stop) == "");
   }
 }
 
