@@ -22,10 +22,12 @@ import report
 from brokers import BenchError, Target, kafka_jars
 from scenarios import SCENARIOS, Run, Scenario, Sizes, warm_up
 
+WARM_JIT_SHARE = 0.05
+
 
 class Comparison:
-    def __init__(self, targets: list[Target], sizes: Sizes, directory: str | None) -> None:
-        self.targets, self.sizes, self.directory = targets, sizes, directory
+    def __init__(self, targets: list[Target], sizes: Sizes, directory: str | None, warm_up_seconds: float) -> None:
+        self.targets, self.sizes, self.directory, self.warm_up_seconds = targets, sizes, directory, warm_up_seconds
         self.results: report.Results = {}
         self.failures = 0
         self.began = time.monotonic()
@@ -46,6 +48,17 @@ class Comparison:
             self.say(f"{scenario.name} {target.label} FAILED: {error}")
         self.results.setdefault(scenario.name, {}).setdefault(target.label, []).append(figures)
 
+    def warm_up_jvm(self, scenarios: list[Scenario], run: Run) -> None:
+        """Repeats the scenarios until the compilers have little to do in each of them."""
+        deadline = time.monotonic() + self.warm_up_seconds
+        cold = scenarios
+        while cold and time.monotonic() < deadline:
+            shares = [(scenario, scenario.measure(run)["server_jit_share"]) for scenario in cold]
+            self.say("warming up; the compilers' share: " + ", ".join(f"{scenario.name} {share:.2f}" for scenario, share in shares))
+            cold = [scenario for scenario, share in shares if share > WARM_JIT_SHARE]
+        if cold:
+            self.say("Kafka is not fully warm, so the ratios favour mq; raise --warm-up-seconds")
+
     def on_warm_clusters(self, scenarios: list[Scenario], rounds: int) -> None:
         """All targets run the whole time, so that each stays warm. One is under load at a time."""
         with contextlib.ExitStack() as stack:
@@ -55,6 +68,8 @@ class Comparison:
                 run = runs[target.label] = Run(stack.enter_context(target.cluster(scenarios[0].nodes, self.directory)), self.sizes)
                 run.cluster.start()
                 warm_up(run)
+                if target.kind == "kafka":
+                    self.warm_up_jvm(scenarios, run)
             for round_number in range(rounds):
                 for scenario in scenarios:
                     for target in self.order(round_number):
@@ -79,6 +94,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--seconds", type=float, default=5, help="duration of a produce run (default 5)")
     parser.add_argument("--latency-seconds", type=float, default=8, help="duration of a latency run (default 8)")
+    parser.add_argument("--warm-up-seconds", type=float, default=300, help="the longest warm-up of a Kafka cluster (default 300)")
     parser.add_argument("--max-mb", type=int, default=1500, help="a produce run ends early at this size (default 1500)")
     parser.add_argument("--fill-mb", type=int, default=1000, help="size of the topic that is consumed (default 1000)")
     parser.add_argument("--dir", help="an existing directory on the disk to measure, with 10 GB free (default: the temporary directory)")
@@ -101,7 +117,8 @@ def main() -> int:
     labels = [target.label for target in targets]
     if len(set(labels)) < len(labels):
         raise BenchError("two targets have the same label; write LABEL=mq or LABEL=kafka")
-    comparison = Comparison(targets, Sizes(given.seconds, given.latency_seconds, given.max_mb, given.fill_mb), given.dir)
+    sizes = Sizes(given.seconds, given.latency_seconds, given.max_mb, given.fill_mb)
+    comparison = Comparison(targets, sizes, given.dir, given.warm_up_seconds)
     if any(target.kind == "kafka" for target in targets):
         comparison.say(f"Kafka's jars are in {kafka_jars()}")  # fetched here, outside any measurement
     comparison.run(scenarios, given.rounds)

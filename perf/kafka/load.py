@@ -1,4 +1,5 @@
 """Runs loadgen, and measures what the brokers' processes use meanwhile."""
+import contextlib
 import dataclasses
 import json
 import os
@@ -18,21 +19,36 @@ class Usage:
     """Sums over the nodes of a cluster."""
     time: float
     cpu_seconds: float = 0
+    compiler_seconds: float = 0  # the part of a JVM's just-in-time compilers
     written_bytes: int = 0
     rss_mb: float = 0
     peak_rss_mb: float = 0
+
+
+def cpu_seconds_in(stat: str) -> float:
+    return sum(map(int, stat.rpartition(")")[2].split()[11:13])) / os.sysconf("SC_CLK_TCK")
+
+
+def compiler_seconds_of(process: pathlib.Path) -> float:
+    seconds = 0.0
+    for thread in (process / "task").iterdir():
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # the thread has ended
+            stat = (thread / "stat").read_text()
+            if "CompilerThre" in stat:
+                seconds += cpu_seconds_in(stat)
+    return seconds
 
 
 def usage(cluster: Cluster) -> Usage:
     total = Usage(time.monotonic())
     for pid in cluster.pids:
         process = pathlib.Path(f"/proc/{pid}")
-        times = (process / "stat").read_text().rpartition(")")[2].split()[11:13]
         lines = ((process / "status").read_text() + (process / "io").read_text()).splitlines()
         fields = {words[0]: words[1] for words in map(str.split, lines) if len(words) > 1}
         if "VmRSS:" not in fields:
             raise BenchError(f"the node with pid {pid} has ended")
-        total.cpu_seconds += sum(map(int, times)) / os.sysconf("SC_CLK_TCK")
+        total.cpu_seconds += cpu_seconds_in((process / "stat").read_text())
+        total.compiler_seconds += compiler_seconds_of(process)
         total.written_bytes += int(fields["write_bytes:"])
         total.rss_mb += int(fields["VmRSS:"]) / 1024
         total.peak_rss_mb += int(fields["VmHWM:"]) / 1024
@@ -63,5 +79,6 @@ def measure(cluster: Cluster, topic: str, arguments: str) -> Figures:
     cpu_seconds = after.cpu_seconds - before.cpu_seconds
     return figures | {"server_cpu_s_per_gb": cpu_seconds / figures["bytes"] * 1e9,
                       "server_cpu_cores": cpu_seconds / (after.time - before.time),
+                      "server_jit_share": (after.compiler_seconds - before.compiler_seconds) / cpu_seconds if cpu_seconds else 0,
                       "server_rss_peak_mb": after.peak_rss_mb,
                       "server_write_per_byte": (after.written_bytes - before.written_bytes) / figures["bytes"]}

@@ -10,8 +10,9 @@ import topics
 from brokers import BenchError, Cluster
 from load import Figures
 
-THROUGHPUT = ["mb_s", "server_cpu_s_per_gb", "client_cpu_s_per_gb", "server_rss_peak_mb", "server_write_per_byte"]
-LATENCY = ["ack_p50_us", "ack_p99_us", "ack_p999_us", "e2e_p50_us", "e2e_p99_us", "e2e_p999_us", "server_cpu_cores", "late_sends"]
+THROUGHPUT = ["mb_s", "server_cpu_s_per_gb", "client_cpu_s_per_gb", "server_rss_peak_mb", "server_write_per_byte", "server_jit_share"]
+LATENCY = ["ack_p50_us", "ack_p99_us", "ack_p999_us", "e2e_p50_us", "e2e_p99_us", "e2e_p999_us", "server_cpu_cores", "late_sends",
+           "server_jit_share"]
 FAILOVER_FAULTS = ["failed", "unrecovered_partitions", "acked_lost", "duplicates"]
 FSYNC = {"flush.messages": "1"}  # both brokers then sync before they acknowledge
 
