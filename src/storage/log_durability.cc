@@ -200,6 +200,11 @@ Co<void> LogDurability::syncAll() {
     if (log_.segments.empty() || syncedEnd_ >= log_.appender.end()) break;
     co_await log_.home.shard.after(1ms);  // page-cache: durable is not synced
   }
+  // A write that was taken back needs a sync although the log has not grown.
+  while (!log_.segments.empty() && !log_.offline() && !log_.isRemoved() && (syncing_ || !newFiles_.empty())) {
+    if (!newFiles_.empty()) requestSync();
+    co_await log_.home.shard.after(1ms);
+  }
 }
 
 void LogDurability::truncateTo(Offset end) {

@@ -568,7 +568,7 @@ class Recovery {
     if (!log_.segments.empty())
       files_.open(pathOf(log_.segments.back().facts.base, kLogSuffix), OpenMode::readWrite)->sync();
     const std::string gaps = directory_ + "/" + std::string(kCompactedFile);
-    if (files_.exists(gaps)) files_.open(gaps, OpenMode::readWrite)->sync();
+    if (files_.exists(gaps)) files_.open(gaps, OpenMode::read)->sync();
     changedNames_ = true;
   }
 

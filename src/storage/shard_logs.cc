@@ -129,7 +129,7 @@ Co<void> ShardLogs::openNow(TopicPartition name, TopicId topic, config::TopicSet
     if (!recovered.listed && !recovered.damage && recovered.start == ticket.start && recovered.end > ticket.start) {
       auto syncNames = [&system = shard.files(), directory, root = options.path] {
         const std::string metadata = directory + "/" + std::string(kPartitionMetadataFile);
-        if (system.exists(metadata)) system.open(metadata, OpenMode::readWrite)->sync();
+        if (system.exists(metadata)) system.open(metadata, OpenMode::read)->sync();
         system.syncDirectory(directory);
         system.syncDirectory(root);
       };

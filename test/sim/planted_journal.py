@@ -28,7 +28,7 @@ TARGETS = ["test/unit/storage/storage_test"]
 
 
 def hunt(directory, _seeds):
-    ran = planting.run([str(pathlib.Path(directory).resolve() / TARGETS[0]), "-tc=journal*"], timeout=600)
+    ran = planting.run([str(pathlib.Path(directory).resolve() / TARGETS[0]), "-tc=journal*", "--abort-after=1"], timeout=600, errors="replace")
     return re.findall(r"TEST CASE: +(.*)", ran.stdout)[:1] if ran.returncode != 0 else []
 
 

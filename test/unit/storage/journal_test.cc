@@ -706,6 +706,22 @@ TEST_CASE("journal: after a partial write, the next record waits for a sync of t
   CHECK(site.live(Then::stop) == "");
 }
 
+TEST_CASE("journal: a stop is not clean before the truncation of a partial write is synced") {
+  Site site;
+  site.options.markInterval = 1h;
+  site.live(Then::stop, [](Site& s) -> Co<void> {
+    co_await s.begin(1);
+    s.disk.setCapacity(s.disk.used() + 20);
+    Buffer batch = makeBatch({});
+    const AppendRequest tooLarge{.bytes = batch, .leaderEpoch = s.epoch};
+    CHECK(!(co_await s.model[0].log->append(tooLarge)).has_value());
+    s.disk.setCapacity(UINT64_MAX);
+    failOnce(s, DiskOperation::sync, "00000000000000000000.log", EIO);
+  });
+  CHECK(site.lines.has("is offline"));
+  CHECK(!site.mount()->exists("/data/clean-shutdown"));
+}
+
 TEST_CASE("journal: a deletion on a full copy-on-write disk gives up the reserve for the head") {
   Site site;
   site.options.reserveBytes = 8_KiB;
