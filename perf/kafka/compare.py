@@ -53,7 +53,12 @@ class Comparison:
         deadline = time.monotonic() + self.warm_up_seconds
         cold = scenarios
         while cold and time.monotonic() < deadline:
-            shares = [(scenario, scenario.measure(run)["server_jit_share"]) for scenario in cold]
+            shares = []
+            for scenario in cold:
+                try:
+                    shares.append((scenario, scenario.measure(run)["server_jit_share"]))
+                except (BenchError, OSError) as error:  # the rounds count the failure, and the other scenarios still run
+                    self.say(f"{scenario.name} failed in the warm-up: {error}")
             self.say("warming up; the compilers' share: " + ", ".join(f"{scenario.name} {share:.2f}" for scenario, share in shares))
             cold = [scenario for scenario, share in shares if share > WARM_JIT_SHARE]
         if cold:
@@ -94,7 +99,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--seconds", type=float, default=5, help="duration of a produce run (default 5)")
     parser.add_argument("--latency-seconds", type=float, default=8, help="duration of a latency run (default 8)")
-    parser.add_argument("--warm-up-seconds", type=float, default=300, help="the longest warm-up of a Kafka cluster (default 300)")
+    parser.add_argument("--warm-up-seconds", type=float, default=300, help="no warm-up pass of Kafka begins after this (default 300)")
     parser.add_argument("--max-mb", type=int, default=1500, help="a produce run ends early at this size (default 1500)")
     parser.add_argument("--fill-mb", type=int, default=1000, help="size of the topic that is consumed (default 1000)")
     parser.add_argument("--dir", help="an existing directory on the disk to measure, with 10 GB free (default: the temporary directory)")
