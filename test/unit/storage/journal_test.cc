@@ -643,6 +643,23 @@ TEST_CASE("journal: a failed sync takes the directory offline, and the next star
   }
 }
 
+TEST_CASE("journal: a sync that was requested during a failing one releases no entry") {
+  for (uint64_t seed = 1; seed <= 4; ++seed) {
+    Site site(seed);
+    site.live(Then::kill, [](Site& s) -> Co<void> {
+      co_await journalRecords(s);
+      failOnce(s, DiskOperation::sync, "t-0/00000000000000000000.log", EIO);
+      CHECK(s.model[0].log->roll().has_value());  // requests the first sync
+      co_await s.world.sleep(1us);
+      auto bypassing = s.append(0, 200'000).catch_([](kj::Exception&&) {});  // requests the second
+      co_await s.world.sleep(1s);
+    });
+    CHECK(site.lines.has("is offline"));
+    CHECK(site.live(Then::crash) == "");
+    CHECK(site.live(Then::stop) == "");
+  }
+}
+
 TEST_CASE("journal: after a replay, recovery reads from the disk only what was not written again") {
   Site site;
   site.options.journalBytes = 64_KiB;
