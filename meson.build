@@ -2,7 +2,7 @@ project('mq', 'cpp', 'c',
   version: '0.1.0',
   license: 'Apache-2.0',
   meson_version: '>=1.0',
-  default_options: ['warning_level=3', 'werror=true', 'buildtype=debugoptimized', 'b_ndebug=false', 'b_lundef=false',
+  default_options: ['warning_level=3', 'buildtype=debugoptimized', 'b_ndebug=false', 'b_lundef=false',
                     'default_library=static'])
 
 cpp = meson.get_compiler('cpp')
@@ -46,7 +46,7 @@ kj_dep = [dependency('kj', static: true), dependency('kj-async', static: true)]
 kj_http_dep = dependency('kj-http', static: true)
 capnp_dep = [dependency('capnp', static: true), dependency('capnp-rpc', static: true)]
 uv_dep = dependency('libuv')
-uring_dep = dependency('liburing', static: true)
+uring_dep = dependency('liburing', static: true, required: get_option('io_uring'))
 isal_dep = dependency('libisal')
 zstd_dep = dependency('libzstd')
 lz4_dep = dependency('liblz4')
@@ -63,28 +63,50 @@ rdkafka_dep = dependency('rdkafka')
 cli11_dep = dependency('CLI11')
 ssl_dep = dependency('openssl')
 cjose_dep = [dependency('cjose'), dependency('jansson')]
-curl_dep = dependency('libcurl')  # for plugins only, like pugixml
-pugixml_dep = dependency('pugixml')
+curl_dep = dependency('libcurl')  # loaded when needed
 mq_plugin_dep = subproject('mq-plugin').get_variable('mq_plugin_dep')
 plugin_install_dir = subproject('mq-plugin').get_variable('plugin_dir')
-doctest_dep = dependency('doctest')
 
-python = import('python').find_installation('python3')
+python = find_program('python3')
 
 # custom_target(kwargs: joined, input: SOURCES) joins a target's sources into a few translation units (etc/unity.py).
-joined_units = []
-foreach number : range(18)
-  joined_units += 'unit@0@.cc'.format(number)
+# Each spare unit costs a start of the compiler, so only the large targets take joined_many.
+foreach name, count : {'joined': 4, 'joined_many': 10}
+  units = []
+  foreach number : range(count)
+    units += 'unit@0@.cc'.format(number)
+  endforeach
+  set_variable(name, {'output': units, 'command': [python, files('etc/unity.py'), '@INPUT@', '--out', '@OUTPUT@']})
 endforeach
-joined = {'output': joined_units, 'command': [python, files('etc/unity.py'), '@INPUT@', '--out', '@OUTPUT@']}
+
+# Code that no record passes through is optimized for size, which takes two thirds of the compile time.
+cold_options = get_option('optimization') in ['2', '3'] ? ['optimization=s'] : []
+
+# Each optional part adds its name here: with '' if it is built, or else with the reason.
+parts = {'io_uring': uring_dep.found() ? '' : 'it needs liburing'}
 
 subdir('src')
-mq = executable('mq', 'src/main.cc', dependencies: [cli_dep], install: true,
+# The linker keeps the first copy of each template instance. So the fully optimized libraries come first.
+data_path = [base_lib, runtime_lib, runtime_uv_lib, record_lib, wire_lib, storage_lib, replica_lib, kafka_lib, peer_lib, coordinator_lib,
+             metadata_lib, metrics_lib, security_lib, tls_lib, formats_lib, cli_lib]
+mq = executable('mq', 'src/main.cc', link_whole: data_path, dependencies: [cli_dep], install: true,
   link_args: cpp.get_supported_link_arguments('-Wl,--gc-sections', '-Wl,-z,pack-relative-relocs'))
 subdir('plugins')
 alias_target('plugins', mq, plugin_files)
 subdir('etc')
+
+foreach name, reason : parts
+  if reason != '' and get_option(name).disabled()
+    reason = 'the option is disabled'
+  endif
+  if reason != '' and get_option('tests')
+    error('The tests need every part of mq, but @0@ is left out: @1@'.format(name, reason))
+  endif
+  summary(name, reason == '' ? 'built' : 'left out: ' + reason, section: 'Optional parts')
+endforeach
+
 if get_option('tests')
+  doctest_dep = dependency('doctest')
   subdir('test')
   subdir('perf/micro')
   subdir('perf/kafka/loadgen')

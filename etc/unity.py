@@ -4,7 +4,7 @@
 Most of a file's compile time goes to headers and templates that its neighbours need too, so a joined unit compiles
 several times faster than its parts. Meson's own unity build joins files blindly, which makes every file-local name
 visible to the following files. This script joins two files only if neither can see a difference: no file mentions a
-local name of another one. Units that are not needed stay empty, and an unchanged unit is not rewritten.
+local name of an earlier one. Units that are not needed stay empty, and an unchanged unit is not rewritten.
 """
 import argparse
 import dataclasses
@@ -16,7 +16,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
 INCLUDE_DIRECTORIES = [ROOT / "src", ROOT / "test" / "sim"]
-UNIT_LINES_MAX = 2500  # larger units save little more, and an edit recompiles its whole unit
+UNIT_LINES_MAX = 5000  # larger units save little more, and an edit recompiles its whole unit
 NOT_CODE = re.compile(
     r"""//[^\n]*|/\*.*?\*/|R"(\w*)\(.*?\)\1"|"(?:[^"\\\n]|\\.)*"|(?<![\w])'(?:[^'\\\n]|\\.)+'|^#(?:[^\n\\]|\\.)*""", re.S | re.M
 )
@@ -113,18 +113,33 @@ def headers_of(path: Path) -> frozenset[Path]:
     return frozenset(found)
 
 
-def disturbs(one: Source, other: Source) -> bool:
-    """Whether `other` may mean something else, or fail to compile, in the same unit as `one`."""
-    repeated = {name for name, text in one.usings.items() if other.usings.get(name) == text}
-    if one.stands_alone or one.directives != other.directives or (one.local - repeated) & other.mentioned:
+def disturbs(earlier: Source, later: Source) -> bool:
+    """Whether a file may mean something else, or fail to compile, if `later` follows `earlier` in one unit."""
+    repeated = {name for name, text in earlier.usings.items() if later.usings.get(name) == text}
+    if earlier.stands_alone or later.stands_alone or not earlier.directives <= later.directives:
         return True
-    return any(read(header).declared & other.local for header in headers_of(one.path) - headers_of(other.path))
+    if ((earlier.local & later.mentioned) | (earlier.declared & later.local)) - repeated:
+        return True
+    return any(read(header).declared & other.local for one, other in ((earlier, later), (later, earlier))
+               for header in headers_of(one.path) - headers_of(other.path))
 
 
-def fits(source: Source, unit: list[Source]) -> bool:
-    if unit and source.lines + sum(member.lines for member in unit) > UNIT_LINES_MAX:
-        return False
-    return not any(disturbs(source, member) or disturbs(member, source) for member in unit)
+def place_in(unit: list[Source], source: Source) -> int | None:
+    """The last position at which the file can join the unit."""
+    place = next((index for index, member in enumerate(unit) if disturbs(member, source)), len(unit))
+    return None if any(disturbs(source, member) for member in unit[place:]) else place
+
+
+def join(paths: list[Path], lines_max: int) -> list[list[Source]]:
+    units: list[list[Source]] = []
+    for source in map(read, sorted(paths)):
+        for unit in units:
+            if source.lines + sum(member.lines for member in unit) <= lines_max and (place := place_in(unit, source)) is not None:
+                unit.insert(place, source)
+                break
+        else:
+            units.append([source])
+    return units
 
 
 def text_of(unit: list[Source], output: Path) -> str:
@@ -139,13 +154,11 @@ def main() -> None:
     parser.add_argument("sources", nargs="+", type=Path)
     parser.add_argument("--out", nargs="+", type=Path, required=True)
     arguments = parser.parse_args()
-    units: list[list[Source]] = [[] for _ in arguments.out]
-    for path in sorted(path.resolve() for path in arguments.sources):
-        unit = next((unit for unit in units if fits(read(path), unit)), None)
-        if unit is None:
-            sys.exit(f"{path} fits into none of the {len(units)} units of its target: give the target more units in meson.build")
-        unit.append(read(path))
-    for unit, output in zip(units, arguments.out):
+    units = join([path.resolve() for path in arguments.sources], UNIT_LINES_MAX)
+    if len(units) > len(arguments.out):
+        sys.exit(f"the target of {arguments.sources[0]} needs {len(units)} units and has {len(arguments.out)}: "
+                 "use joined_many for it in meson.build, or split it")
+    for unit, output in zip(units + [[]] * len(arguments.out), arguments.out):
         text = text_of(unit, output.resolve())
         if not output.exists() or output.read_text() != text:
             output.write_text(text)

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>  // from fmt 11 on, fmt::join is here
 
 namespace mq {
 

@@ -70,6 +70,7 @@ template <>
 struct fmt::formatter<mq::TopicPartition> : fmt::formatter<std::string_view> {
   template <class Context>
   auto format(const mq::TopicPartition& p, Context& context) const {
-    return fmt::format_to(context.out(), "{}-{}", p.topic, p.partition);
+    // With format_to(), fmt 9 would compile its whole formatter into every file.
+    return fmt::formatter<std::string_view>::format(fmt::format("{}-{}", p.topic, p.partition), context);
   }
 };

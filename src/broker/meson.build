@@ -3,12 +3,13 @@ broker_lib = static_library('broker', custom_target(kwargs: joined, input: files
     'conditions.cc', 'gauges.cc', 'incarnation_file.cc', 'neighbours.cc', 'node.cc', 'options.cc', 'registration.cc', 'replica_logs.cc',
     'modules.cc', 'module_coordinator.cc', 'module_kafka.cc', 'module_metadata.cc', 'module_replication.cc',
     'module_storage.cc', 'module_tier.cc', 'tier_copies.cc', 'module_tls.cc', 'module_logins.cc', 'first_admin.cc', 'plugin_status.cc')),
-  cpp_pch: '../runtime/precompiled.h', include_directories: src_inc,
+  override_options: cold_options, include_directories: src_inc,
   dependencies: broker_uses)
 broker_without_api_dep = declare_dependency(link_with: broker_lib, include_directories: src_inc,
   dependencies: [kafka_dep, replica_dep, controller_dep, storage_dep, config_dep, runtime_dep])
 
 # These modules are apart, so that the tests of the Kafka port need no second build of api/ and http/ under ASan.
-broker_api_lib = static_library('broker_api', 'module_api.cc', 'module_http.cc', include_directories: src_inc,
+broker_api_lib = static_library('broker_api', custom_target(input: files('module_api.cc', 'module_http.cc'), output: 'api_unit.cc', command: joined['command']),
+  override_options: cold_options, include_directories: src_inc,
   dependencies: [broker_uses, api_dep, http_dep])
 broker_dep = declare_dependency(link_with: broker_api_lib, dependencies: broker_without_api_dep)

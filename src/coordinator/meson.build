@@ -3,7 +3,7 @@ coordinator_lib = static_library('coordinator', custom_target(kwargs: joined, in
     'groups_transactions.cc', 'led_partitions.cc', 'marker_writer.cc', 'pending_offsets.cc', 'records.cc', 'runtime.cc',
     'group_offsets.cc', 'group_status.cc', 'policy_retention.cc',
     'subscriptions.cc', 'topic_pattern.cc', 'transaction_coordinator.cc', 'transaction_gate.cc', 'transaction_records.cc', 'transactions.cc')),
-  cpp_pch: '../runtime/precompiled.h', include_directories: src_inc,
+  include_directories: src_inc,
   dependencies: [base_dep, config_dep, metrics_dep, runtime_dep, record_dep, wire_dep, metadata_dep, storage_dep, controller_dep,
                  replica_dep, plugin_dep, re2_dep])
 coordinator_dep = declare_dependency(link_with: [coordinator_lib, security_lib], include_directories: src_inc,

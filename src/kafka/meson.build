@@ -1,23 +1,27 @@
-kafka_lib = static_library('kafka', custom_target(kwargs: joined, input: files(
-    'apis.cc', 'buffer_pool.cc', 'connection.cc', 'fetch_sessions.cc', 'frame_reader.cc', 'listener.cc', 'server.cc',
-    'batches_in_flight.cc', 'large_request_budget.cc', 'session.cc',
-    'connection_rates.cc', 'login.cc', 'handlers/sasl.cc', 'handlers/users_and_quotas.cc',
-    'handlers/add_offsets_to_txn.cc', 'handlers/add_partitions_to_txn.cc', 'handlers/alter_configs.cc', 'handlers/api_versions.cc', 'handlers/create_partitions.cc', 'handlers/create_topics.cc',
-    'handlers/delete_records.cc', 'handlers/delete_topics.cc', 'handlers/describe_cluster.cc',
-    'handlers/describe_configs.cc', 'handlers/describe_log_dirs.cc', 'handlers/describe_producers.cc', 'handlers/delete_groups.cc', 'handlers/consumer_group_describe.cc',
-    'handlers/consumer_group_heartbeat.cc', 'handlers/describe_groups.cc', 'handlers/heartbeat.cc', 'handlers/join_group.cc',
-    'handlers/leave_group.cc', 'handlers/list_groups.cc', 'handlers/offset_commit.cc', 'handlers/offset_delete.cc',
-    'handlers/offset_fetch.cc', 'handlers/sync_group.cc',
-    'handlers/describe_topic_partitions.cc', 'handlers/fetch.cc', 'handlers/find_coordinator.cc',
-    'handlers/incremental_alter_configs.cc', 'handlers/init_producer_id.cc', 'handlers/list_config_resources.cc',
-    'handlers/list_offsets.cc', 'handlers/metadata.cc', 'handlers/offset_for_leader_epoch.cc', 'handlers/produce.cc',
-    'handlers/describe_transactions.cc', 'handlers/end_txn.cc', 'handlers/list_transactions.cc',
-    'handlers/txn_offset_commit.cc', 'handlers/update_features.cc', 'handlers/write_txn_markers.cc',
-    'handlers/add_raft_voter.cc', 'handlers/alter_partition_reassignments.cc', 'handlers/alter_replica_log_dirs.cc', 'handlers/describe_quorum.cc',
-    'handlers/elect_leaders.cc', 'handlers/list_partition_reassignments.cc', 'handlers/remove_raft_voter.cc',
-    'handlers/create_acls.cc', 'handlers/delete_acls.cc', 'handlers/describe_acls.cc',
-    'handlers/explain.cc', 'handlers/tier.cc', 'handlers/unregister_broker.cc')),
-  cpp_pch: '../runtime/precompiled.h', include_directories: src_inc,
-  dependencies: [base_dep, config_dep, metrics_dep, runtime_dep, record_dep, wire_dep, metadata_dep, controller_dep, replica_dep, coordinator_dep, security_dep, admin_dep])
-kafka_dep = declare_dependency(link_with: kafka_lib,
-  dependencies: [base_dep, config_dep, metrics_dep, runtime_dep, record_dep, wire_dep, metadata_dep, controller_dep, replica_dep, coordinator_dep, security_dep, admin_dep])
+kafka_sources = custom_target(kwargs: joined, input: files(
+  'apis.cc',
+  'batches_in_flight.cc',
+  'buffer_pool.cc',
+  'connection.cc',
+  'connection_rates.cc',
+  'fetch_sessions.cc',
+  'frame_reader.cc',
+  'handlers/add_partitions_to_txn.cc',
+  'handlers/end_txn.cc',
+  'handlers/fetch.cc',
+  'handlers/metadata.cc',
+  'handlers/offset_commit.cc',
+  'handlers/produce.cc',
+  'large_request_budget.cc',
+  'listener.cc',
+  'login.cc',
+  'server.cc',
+  'session.cc',
+))
+subdir('handlers')
+kafka_uses = [base_dep, config_dep, metrics_dep, runtime_dep, record_dep, wire_dep, metadata_dep, controller_dep, replica_dep,
+              coordinator_dep, security_dep, admin_dep]
+kafka_common = {'cpp_pch': 'pch/precompiled.h', 'include_directories': src_inc, 'dependencies': kafka_uses}
+kafka_lib = static_library('kafka', kafka_sources, kwargs: kafka_common)
+kafka_cold_lib = static_library('kafka_cold', kafka_cold_sources, override_options: cold_options, kwargs: kafka_common)
+kafka_dep = declare_dependency(link_with: [kafka_lib, kafka_cold_lib], dependencies: kafka_uses)

@@ -1,5 +1,5 @@
-// Co<T>: what a coroutine returns. It is a kj::Promise<T>; KJ 0.9.2 has no coroutines of its own, on a newer KJ this is
-// an alias and nothing else.
+// Co<T>: what a coroutine returns. It is a kj::Promise<T>. KJ 0.9 has no coroutines. Those of KJ 1 exist only if the
+// library was compiled as C++20, and they resume in another order. So mq uses its own with both.
 //
 //   Co<size_t> copy(Stream& from, Stream& to) {
 //     uint8_t block[4096];
@@ -19,7 +19,7 @@
 //   - a lambda that is a coroutine keeps its captures in the lambda: the lambda must outlive its promise;
 //   - a coroutine must not drop its own promise, not even through others: KJ ends the process.
 //
-// Uses of KJ's internals, all in kj/async-inl.h: PromiseNode, Event, ExceptionOr and their helpers.
+// This is the only file that uses KJ's private names (kj::_). test/tidy/tidy.py checks that.
 #pragma once
 #include <kj/async.h>
 #include <kj/exception.h>
@@ -32,12 +32,28 @@ namespace mq {
 // The exception being handled, as KJ's: a std::exception keeps its what(). Only inside a catch block.
 kj::Exception caughtException();
 
-#if defined(KJ_HAS_COROUTINE)
-
+// What a fulfiller of T takes: T itself, or an empty value for void.
 template <class T>
-using Co = kj::Promise<T>;
+using PromisedValue = kj::_::FixVoid<T>;
+// T itself, or the result of T if that is a promise.
+template <class T>
+using ResultOf = kj::_::UnwrapPromise<kj::_::ReducePromises<T> >;
 
+// An event that can be armed again and again without an allocation.
+class LoopEvent : public kj::_::Event {
+ public:
+#if defined(KJ_HAS_COROUTINE)  // KJ 1
+  LoopEvent() : Event(kj::SourceLocation()) {}
+  explicit LoopEvent(kj::EventLoop& loop) : Event(loop, kj::SourceLocation()) {}
 #else
+  LoopEvent() = default;
+  explicit LoopEvent(kj::EventLoop& loop) : Event(loop) {}
+#endif
+  void traceEvent(kj::_::TraceBuilder&) override {}
+
+ protected:
+  using Fired = kj::Maybe<kj::Own<kj::_::Event> >;  // fire() returns nullptr
+};
 
 // A type of its own only for [[nodiscard]]: a promise forgotten is an operation cancelled.
 template <class T>
@@ -53,11 +69,30 @@ class [[nodiscard]] Co : public kj::Promise<T> {
 
 namespace coro_detail {
 
+using OwnNode = decltype(kj::_::PromiseNode::from(std::declval<kj::Promise<void> >()));
+
+// A promise node that lives in a coroutine's frame. Its owner destroys the whole frame.
+#if defined(KJ_HAS_COROUTINE)  // KJ 1
+class FrameNode : public kj::_::PromiseNode {
+ protected:
+  OwnNode own() { return OwnNode(this); }
+  void destroy() override { frame_.destroy(); }
+  std::coroutine_handle<> frame_;
+};
+#else
+class FrameNode : public kj::_::PromiseNode, private kj::Disposer {
+ protected:
+  OwnNode own() { return OwnNode(this, *this); }
+  void disposeImpl(void*) const override { frame_.destroy(); }
+  std::coroutine_handle<> frame_;
+};
+#endif
+
 // The state of one coroutine, placed in its frame. It is three things to KJ: the node behind the promise it returned,
 // the event that the promise it awaits arms, and the disposer that frees the frame.
-class CoroutineBase : public kj::_::PromiseNode, public kj::_::Event, private kj::Disposer {
+class CoroutineBase : public FrameNode, public LoopEvent {
  public:
-  CoroutineBase(std::coroutine_handle<> frame, kj::_::ExceptionOrValue& result) : frame_(frame), result_(result) {}
+  CoroutineBase(std::coroutine_handle<> frame, kj::_::ExceptionOrValue& result) : result_(result) { frame_ = frame; }
 
   std::suspend_never initial_suspend() noexcept { return {}; }
   std::suspend_always final_suspend() noexcept { return {}; }  // the frame holds the result until the consumer took it
@@ -80,7 +115,6 @@ class CoroutineBase : public kj::_::PromiseNode, public kj::_::Event, private kj
 
  protected:
   ~CoroutineBase() noexcept(false) {}
-  const kj::Disposer& disposer() const { return *this; }
   bool finished() const { return finished_; }
   // Arms the consumer, once: a local whose destructor throws after co_return comes here a second time.
   void finish() {
@@ -91,16 +125,14 @@ class CoroutineBase : public kj::_::PromiseNode, public kj::_::Event, private kj
 
  private:
   friend class AwaiterBase;
-  kj::Maybe<kj::Own<kj::_::Event> > fire() override {
+  Fired fire() override {
     awaited_ = nullptr;
     frame_.resume();
     return nullptr;
   }
-  void disposeImpl(void*) const override { frame_.destroy(); }
   // Where the frame continues: the first word of a frame, which addr2line turns into the coroutine's name.
   void* resumeAddress() const { return *static_cast<void**>(frame_.address()); }
 
-  std::coroutine_handle<> frame_;
   kj::_::ExceptionOrValue& result_;
   OnReadyEvent consumer_;
   kj::_::PromiseNode* awaited_ = nullptr;
@@ -109,7 +141,7 @@ class CoroutineBase : public kj::_::PromiseNode, public kj::_::Event, private kj
 
 class AwaiterBase {
  public:
-  explicit AwaiterBase(kj::Own<kj::_::PromiseNode>&& node) : node_(kj::mv(node)) {}
+  explicit AwaiterBase(OwnNode&& node) : node_(kj::mv(node)) {}
   AwaiterBase(const AwaiterBase&) = delete;
   AwaiterBase& operator=(const AwaiterBase&) = delete;
   ~AwaiterBase() noexcept(false) {
@@ -135,7 +167,7 @@ class AwaiterBase {
   void forget() {
     if (coroutine_ != nullptr) coroutine_->awaited_ = nullptr;
   }
-  kj::Own<kj::_::PromiseNode> node_;
+  OwnNode node_;
   CoroutineBase* coroutine_ = nullptr;
   kj::UnwindDetector unwind_;
 };
@@ -175,10 +207,7 @@ class Coroutine final : public CoroutineBase, public Returns<T> {
   Coroutine() : CoroutineBase(std::coroutine_handle<Coroutine>::from_promise(*this), result_) {}
   ~Coroutine() noexcept(false) {}
 
-  Co<T> get_return_object() {
-    kj::Own<kj::_::PromiseNode> node(static_cast<kj::_::PromiseNode*>(this), disposer());
-    return Co<T>(kj::_::PromiseNode::to<kj::Promise<T> >(kj::mv(node)));
-  }
+  Co<T> get_return_object() { return Co<T>(kj::_::PromiseNode::to<kj::Promise<T> >(own())); }
   void get(kj::_::ExceptionOrValue& output) noexcept override { output.as<Value>() = kj::mv(result_); }
 
   template <class U>
@@ -204,13 +233,9 @@ inline void Returns<void>::return_void() { static_cast<Coroutine<void>*>(this)->
 
 }  // namespace coro_detail
 
-#endif
-
 }  // namespace mq
 
-#if !defined(KJ_HAS_COROUTINE)
 template <class T, class... Args>
 struct std::coroutine_traits<mq::Co<T>, Args...> {
   using promise_type = mq::coro_detail::Coroutine<T>;
 };
-#endif

@@ -1,5 +1,6 @@
 # The interfaces, which are all that folders above may see; TLS; and the real implementation behind the interfaces.
-runtime_lib = static_library('runtime', files('coro.cc', 'file.cc', 'http_request.cc', 'logger.cc', 'shard.cc', 'socket.cc', 'tasks.cc'),
+runtime_lib = static_library('runtime', custom_target(input: files('coro.cc', 'file.cc', 'http_request.cc', 'logger.cc', 'shard.cc', 'socket.cc', 'tasks.cc'),
+  output: 'runtime_unit.cc', command: joined['command']),
   include_directories: src_inc, dependencies: [curl_dep.partial_dependency(compile_args: true), base_dep, metrics_dep, kj_dep])
 runtime_dep = declare_dependency(link_with: runtime_lib, dependencies: [base_dep, metrics_dep, kj_dep])
 
@@ -9,7 +10,7 @@ tls_lib = static_library('tls', files('certificates.cc', 'tls_context.cc', 'tls_
 tls_dep = declare_dependency(link_with: tls_lib, dependencies: [runtime_dep, ssl_dep])
 
 runtime_uv_lib = static_library('runtime_uv',
-  custom_target(kwargs: joined, input: files('uv/event_port.cc', 'uv/file_system.cc', 'uv/limits.cc', 'uv/log.cc', 'uv/network.cc', 'uv/node.cc', 'uv/pool.cc', 'uv/process.cc', 'uv/ring.cc', 'uv/stream.cc',
+  custom_target(kwargs: joined, input: files('uv/event_port.cc', 'uv/file_system.cc', 'uv/limits.cc', 'uv/log.cc', 'uv/network.cc', 'uv/node.cc', 'uv/pool.cc', 'uv/process.cc', uring_dep.found() ? 'uv/ring.cc' : 'uv/no_ring.cc', 'uv/stream.cc',
         'uv/systemd.cc', 'uv/uv_shard.cc')),
   include_directories: src_inc, dependencies: [runtime_dep, uv_dep, spdlog_dep, json_dep, systemd_dep, thread_dep, uring_dep])
 runtime_uv_dep = declare_dependency(link_with: runtime_uv_lib, dependencies: [runtime_dep, thread_dep])

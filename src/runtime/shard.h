@@ -69,8 +69,7 @@ decltype(auto) invokeOn(Fn& fn, Shard& there) {
   }
 }
 template <class Fn>
-using CallResult =
-    kj::_::UnwrapPromise<kj::_::ReducePromises<decltype(invokeOn(std::declval<Fn&>(), std::declval<Shard&>()))>>;
+using CallResult = ResultOf<decltype(invokeOn(std::declval<Fn&>(), std::declval<Shard&>()))>;
 }  // namespace shard_detail
 
 class Shard {

@@ -14,7 +14,7 @@ namespace mq::shard_detail {
 template <class T>
 class Outcome {
  public:
-  using Value = kj::_::FixVoid<T>;
+  using Value = PromisedValue<T>;
 
   class Waiter {
    public:

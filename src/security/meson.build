@@ -22,7 +22,7 @@ security_lib = static_library('security',
     'tls_ports.cc',
     'user_directory.cc',
   )),
-  cpp_pch: '../runtime/precompiled.h', include_directories: src_inc,
+  include_directories: src_inc,
   dependencies: [base_dep, config_dep, metrics_dep, runtime_dep, metadata_dep, plugin_dep, tls_dep, cjose_dep, re2_dep])
 security_dep = declare_dependency(link_with: security_lib, include_directories: src_inc,
   dependencies: [base_dep, config_dep, metrics_dep, runtime_dep, metadata_dep, plugin_dep, tls_dep])

@@ -1,5 +1,5 @@
 storage_lib = static_library('storage',
-  custom_target(kwargs: joined, input: files(
+  custom_target(kwargs: joined_many, input: files(
     'batch_walk.cc',
     'catalog.cc',
     'checkpoint.cc',
@@ -50,6 +50,6 @@ storage_lib = static_library('storage',
     'time_index.cc',
     'transaction_index.cc',
   )),
-  cpp_pch: '../runtime/precompiled.h', include_directories: src_inc, dependencies: [base_dep, metrics_dep, runtime_dep, record_dep, xxhash_dep])
+  include_directories: src_inc, dependencies: [base_dep, metrics_dep, runtime_dep, record_dep, xxhash_dep])
 storage_dep = declare_dependency(link_with: storage_lib, include_directories: src_inc,
   dependencies: [base_dep, metrics_dep, runtime_dep, record_dep])

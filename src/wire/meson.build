@@ -1,6 +1,6 @@
 # Meson notices an added or removed schema file only when it configures: run `meson setup --reconfigure` then.
 wire_generate = files('generate.py')
-wire_options = ['--apis', '--sources', '4']
+wire_options = ['--apis', '--sources', '2']
 wire_generated = custom_target('wire_messages',
   output: run_command(python, wire_generate, wire_options, '--list', meson.current_source_dir() / 'schema',
     check: true).stdout().strip().split('\n'),
@@ -15,7 +15,7 @@ foreach generated : wire_generated.to_list()
   endif
 endforeach
 
-wire_lib = static_library('wire', files('api.cc', 'describe.cc', 'framing.cc', 'reader.cc', 'value.cc', 'writer.cc'), wire_generated,
+wire_lib = static_library('wire', custom_target(kwargs: joined, input: files('api.cc', 'describe.cc', 'framing.cc', 'reader.cc', 'value.cc', 'writer.cc')), wire_generated,
   include_directories: src_inc, dependencies: [base_dep, json_dep])
 wire_dep = declare_dependency(link_with: wire_lib, sources: wire_headers, include_directories: src_inc,
   dependencies: base_dep)

@@ -81,6 +81,8 @@ def check_banned(root):
         relative = path.relative_to(root)
         folder = relative.parts[1]
         rules = BANNED_EVERYWHERE + ([] if folder in FREE_FOLDERS or relative.parts[0] != "src" else BANNED)
+        if relative != pathlib.Path("src/runtime/coro.h"):
+            rules = [*rules, (r"\b(?:kj|capnp)::_::", "only runtime/coro.h may use KJ's private names")]
         text = path.read_text()
         code = without_comments(text)
         for rule, why in rules:

@@ -1,4 +1,4 @@
-cli_admin_sources = custom_target(kwargs: joined, input: files(
+cli_admin_sources = custom_target(kwargs: joined_many, input: files(
   'acl.cc',
   'acl_check.cc',
   'acl_file.cc',

@@ -1,9 +1,6 @@
 #!/usr/bin/env python3
-"""build.py WORK TABLE LICENSES DEPFILE: bundles the console, and writes its compressed files as the C++ table TABLE.
-
-The libraries of package-lock.json are installed into the directory WORK, and the bundle stays in WORK/files.
-LICENSES gets the licenses of those libraries.
-"""
+"""Bundles the console. Its libraries are installed into the directory WORK, and the bundle stays in WORK/files."""
+import argparse
 import gzip
 import hashlib
 import json
@@ -11,9 +8,9 @@ import os
 import pathlib
 import shutil
 import subprocess
-import sys
 
 SOURCE = pathlib.Path(__file__).resolve().parent
+NPM_SECONDS_MAX = 180
 CONTENT_TYPES = {
     ".css": "text/css; charset=utf-8",
     ".html": "text/html; charset=utf-8",
@@ -35,25 +32,43 @@ std::span<const mq::http::ConsoleFile> mq::http::consoleFiles() {{
 """
 
 
-def install_libraries(work: pathlib.Path) -> None:
-    lock = (SOURCE / "package-lock.json").read_bytes()
+def prepare(work: pathlib.Path, lock: pathlib.Path) -> str:
+    """Installs the libraries. Returns why the console cannot be built, or an empty text."""
     stamp = work / "installed"
-    if stamp.exists() and stamp.read_bytes() == lock:
-        return
+    if not shutil.which("esbuild"):
+        return "it needs esbuild"
+    if stamp.exists() and stamp.read_bytes() == lock.read_bytes():
+        return ""
+    if not shutil.which("npm"):
+        return "it needs npm"
+    work.mkdir(parents=True, exist_ok=True)
     stamp.unlink(missing_ok=True)
-    for name in ("package.json", "package-lock.json"):
-        shutil.copy(SOURCE / name, work)
-    subprocess.run(["npm", "ci", "--omit=dev", "--ignore-scripts", "--no-audit", "--no-fund", "--prefer-offline", "--loglevel=error"],
-                   cwd=work, check=True, stdout=subprocess.DEVNULL)
-    stamp.write_bytes(lock)
+    for path in (SOURCE / "package.json", lock):
+        shutil.copyfile(path, work / path.name)
+    try:
+        npm = subprocess.run(["npm", "ci", "--omit=dev", "--ignore-scripts", "--no-audit", "--no-fund", "--prefer-offline", "--loglevel=error",
+                              "--fetch-retries=2", "--fetch-retry-mintimeout=1000", "--fetch-retry-maxtimeout=2000", "--fetch-timeout=30000"],
+                             cwd=work, capture_output=True, text=True, errors="replace", timeout=NPM_SECONDS_MAX)
+    except subprocess.TimeoutExpired:
+        return f"npm did not get its packages within {NPM_SECONDS_MAX} s"
+    # Some versions of npm exit with 0 after a failed download.
+    if npm.returncode != 0 or not all((work / path / "package.json").exists() for path in libraries()):
+        return f"npm cannot get its packages ({next(iter(npm.stderr.strip().splitlines()), 'it gave no reason')})"
+    shutil.copyfile(lock, stamp)
+    return ""
+
+
+def libraries() -> dict[str, str]:
+    """The version of each library in the bundle, by its path."""
+    packages = json.loads((SOURCE / "package-lock.json").read_text())["packages"]
+    return {path: package["version"] for path, package in packages.items() if path and not package.get("dev")}
 
 
 def license_text(work: pathlib.Path) -> str:
     text = "The web console of mq contains these libraries and fonts.\n"
-    for path, package in json.loads((SOURCE / "package-lock.json").read_text())["packages"].items():
-        if path and not package.get("dev"):
-            [terms] = (work / path).glob("LICENSE*")
-            text += f"\n\n==== {path.removeprefix('node_modules/')} {package['version']} ====\n\n{terms.read_text(encoding='utf-8')}"
+    for path, version in libraries().items():
+        [terms] = (work / path).glob("LICENSE*")
+        text += f"\n\n==== {path.removeprefix('node_modules/')} {version} ====\n\n{terms.read_text(encoding='utf-8')}"
     return text
 
 
@@ -78,10 +93,7 @@ def table_row(path: pathlib.Path) -> str:
     return f'      {{"{path.name}", "{CONTENT_TYPES[path.suffix]}", "{etag}", {{"{literal}", {len(gzipped)}}}}},\n'
 
 
-def main(work: pathlib.Path, table: pathlib.Path, licenses: pathlib.Path, depfile: pathlib.Path) -> None:
-    work = work.resolve()
-    work.mkdir(parents=True, exist_ok=True)
-    install_libraries(work)
+def write_table(work: pathlib.Path, table: pathlib.Path, licenses: pathlib.Path, depfile: pathlib.Path) -> None:
     files = bundle(work)
     table.write_text(TABLE.format(rows="".join(map(table_row, sorted(files.iterdir())))))
     shutil.copy(files / "licenses.txt", licenses)
@@ -90,5 +102,19 @@ def main(work: pathlib.Path, table: pathlib.Path, licenses: pathlib.Path, depfil
     depfile.write_text(f"{table}: {inputs}\n", encoding="utf-8")
 
 
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("work", type=pathlib.Path, metavar="WORK")
+    step = parser.add_mutually_exclusive_group(required=True)
+    step.add_argument("--prepare", type=pathlib.Path, metavar="LOCK", help="install the libraries, or print why that is not possible")
+    step.add_argument("--bundle", type=pathlib.Path, nargs=3, metavar=("TABLE", "LICENSES", "DEPFILE"),
+                      help="write the compressed files as a C++ table, and the licenses of the libraries")
+    given = parser.parse_args()
+    if given.prepare:
+        print(prepare(given.work.resolve(), given.prepare))
+    else:
+        write_table(given.work.resolve(), *given.bundle)
+
+
 if __name__ == "__main__":
-    main(*map(pathlib.Path, sys.argv[1:]))
+    main()

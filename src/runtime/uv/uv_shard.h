@@ -54,13 +54,12 @@ class UvShard final : public Shard, private WorkerPool::Home, private EventPort:
 
  private:
   // Runs a batch of posted tasks as one event of the loop.
-  class Drain final : public kj::_::Event {
+  class Drain final : public LoopEvent {
    public:
-    Drain(UvShard& shard, kj::EventLoop& loop) : Event(loop), shard_(shard) {}
-    void traceEvent(kj::_::TraceBuilder&) override {}
+    Drain(UvShard& shard, kj::EventLoop& loop) : LoopEvent(loop), shard_(shard) {}
 
    protected:
-    kj::Maybe<kj::Own<kj::_::Event>> fire() override {
+    Fired fire() override {
       shard_.drain();
       return nullptr;
     }

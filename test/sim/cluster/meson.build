@@ -4,7 +4,7 @@ mq_sim_sources = files(
   'safety_settings.cc', 'scarcity.cc', 'sim_store.cc', 'table.cc', 'tiering.cc', 'transactions.cc', 'twins.cc', 'workload.cc')
 # A run spends much of its time in the allocator. The other tests keep glibc's, in which Meson poisons freed memory.
 sim_allocator = get_option('b_sanitize') == 'none' ? cpp.find_library('mimalloc', required: false) : []
-mq_sim = executable('mq_sim', custom_target(kwargs: joined, input: mq_sim_sources),
+mq_sim = executable('mq_sim', custom_target(kwargs: joined_many, input: mq_sim_sources),
   cpp_pch: '../../../src/runtime/precompiled.h', dependencies: [sim_world_dep, broker_dep, tier_dep, wire_dep, record_dep, sim_allocator])
 test('sim cluster', mq_sim, args: ['--suite'], suite: 'sim', timeout: 1500, priority: 50)
 test('sim more seeds', mq_sim, args: ['--runs', '10', '--from', '1307225378'], suite: 'sim', timeout: 900)

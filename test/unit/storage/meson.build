@@ -1,5 +1,5 @@
 storage_test = executable('storage_test',
-  custom_target(kwargs: joined, input: files(
+  custom_target(kwargs: joined_many, input: files(
     'checkpoint_test.cc',
     'cleaner_test.cc',
     'compaction_model_test.cc',
