@@ -4,6 +4,8 @@
 
 #include "admin/metadata_version.h"
 #include "admin/preview.h"
+#include "controller/live_majority.h"
+#include "controller/members.h"
 
 namespace mq::admin {
 namespace {
@@ -30,7 +32,7 @@ Co<Result<void>> checkVoterChange(Context& context, controller::ChangeVoterReque
   if (isVoter && request.isVoter)
     co_return failure(Error::duplicateVoter, "node {} with directory {} is already a voter", request.id,
                       request.directory);
-  if (!isVoter && !request.isVoter)
+  if (!isVoter && !request.isVoter && !controller::hasLostVote(context.image(), request.id))
     co_return failure(Error::voterNotFound, "node {} with directory {} is not a voter", request.id, request.directory);
   if (isVoter && quorum->voters.size() == 1)
     co_return failure(Error::invalidRequest, "the last voter cannot be removed");
@@ -94,7 +96,10 @@ Co<Result<void>> updateFeatures(Context& context, const Principal& principal, co
 Co<Result<void>> previewVoterChange(Context& context, const Principal& principal,
                                     controller::ChangeVoterRequest request) {
   if (auto allowed = context.authorize(principal, security::onCluster(Operation::alter)); !allowed) co_return allowed;
-  co_return co_await checkVoterChange(context, request, 0);
+  if (auto checked = co_await checkVoterChange(context, request, 0); !checked) co_return checked;
+  const auto quorum = co_await readQuorum(context, 0);
+  if (!quorum) co_return quorum.failure();
+  co_return controller::predictLiveMajority(*quorum, request.id, request.isVoter);
 }
 
 Co<Result<void>> previewUnregistration(Context& context, const Principal& principal, NodeId broker) {

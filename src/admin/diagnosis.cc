@@ -15,7 +15,6 @@
 namespace mq::admin {
 namespace {
 
-constexpr int64_t kSilentMs = 5000;      // a voter that the leader has not heard of
 constexpr int64_t kClockApartMs = 5000;  // beyond what asking took
 constexpr int64_t kLagEntries = 10'000;  // of a voter
 constexpr int kNearFullPercent = 10, kFullPercent = 3;
@@ -27,6 +26,8 @@ std::string list(const std::vector<int32_t>& nodes) { return fmt::format("{}", f
 std::string_view adviceFor(std::string_view condition) {
   constexpr std::pair<std::string_view, std::string_view> kAdvice[] = {
       {kNoQuorumCondition, "check the network between these nodes and the controllers"},
+      {kVoterCondition, "start or repair these nodes before you stop another voter"},
+      {"node-stalled", "check the machines and disks of these nodes, and restart a node that does not recover"},
       {"writes-refused", "free or add disk space, lower the retention, or delete topics"},
       {"log-directory-failed", "check the disk, then restart the broker"},
       {"coordinator-not-loaded", "check that these partitions have enough replicas in sync, and read the broker's log"},
@@ -103,7 +104,7 @@ class Doctor {
     std::string leave;
     for (const QuorumFacts::Voter& voter : quorum.voters) {
       if (voter.id == quorum.leader) continue;
-      if (voter.heardAt < 0 || quorum.leaderNow - voter.heardAt > kSilentMs) {
+      if (quorum.isSilent(voter)) {
         leave = fmt::format("start them; if node {} is permanently lost, remove it from the voters: {}", voter.id,
                             suggest(fmt::format("cluster leave {}", voter.id)));
         away.push_back(
@@ -159,6 +160,9 @@ class Doctor {
   void conditions() {
     for (metrics::Condition& condition : mergedConditions(facts_)) {
       if (condition.name == kNoQuorumCondition && facts_.noQuorum) continue;  // reported as quorum-lost
+      const auto away = std::ranges::find(problems_, "voters-away", &Finding::check);
+      if (condition.name == kVoterCondition && away != problems_.end() && away->items.size() >= condition.items.size())
+        continue;
       std::string todo = fmt::format("{}; see: mq help health", adviceFor(condition.name));
       (condition.isProblem ? problems_ : warnings_)
           .push_back({condition.isProblem, std::move(condition.name), std::move(condition.summary),

@@ -69,6 +69,11 @@ struct QuorumFacts {
   int64_t leaderNow = -1;           // its clock
   int64_t asked = 0, answered = 0;  // our clock
   std::vector<Voter> voters;
+
+  static constexpr int64_t kSilentMs = 5000;
+  bool isSilent(const Voter& voter) const {
+    return voter.id != leader && (voter.heardAt < 0 || leaderNow - voter.heardAt > kSilentMs);
+  }
 };
 
 struct Facts {
@@ -88,6 +93,7 @@ struct Finding {
 };
 
 inline constexpr std::string_view kNoQuorumCondition = "no-quorum";
+inline constexpr std::string_view kVoterCondition = "voter-unavailable";
 
 // Takes the place of a broker's conditions for a user who may not see them.
 metrics::Condition deniedConditions();

@@ -24,6 +24,17 @@ void addPartitionHealth(const Facts& facts, ClusterHealth& health) {
   }
 }
 
+// An active controller of an older release does not report its voters, and a rolling upgrade relies on this check.
+void addSilentVoters(const QuorumFacts& quorum, ClusterHealth& health) {
+  if (quorum.leaderNow < 0 || std::ranges::count(health.conditions, kVoterCondition, &metrics::Condition::name) > 0)
+    return;
+  metrics::Condition silent{.name = std::string(kVoterCondition),
+                            .summary = "voters do not respond to the active controller"};
+  for (const QuorumFacts::Voter& voter : quorum.voters)
+    if (quorum.isSilent(voter)) silent.items.push_back(fmt::format("node {}", voter.id));
+  if (!silent.items.empty()) health.conditions.push_back(std::move(silent));
+}
+
 }  // namespace
 
 ClusterHealth healthOf(const Facts& facts) {
@@ -33,6 +44,7 @@ ClusterHealth healthOf(const Facts& facts) {
     if (node.unreachable)
       silent.items.push_back(fmt::format("broker {} at {}: {}", node.id, node.address, *node.unreachable));
   if (!silent.items.empty()) health.conditions.push_back(std::move(silent));
+  if (facts.quorum) addSilentVoters(*facts.quorum, health);
   addPartitionHealth(facts, health);
   return health;
 }

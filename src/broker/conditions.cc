@@ -22,6 +22,8 @@ constexpr std::array<ConditionRow, static_cast<size_t>(ConditionId::count)> kCon
     {"log-directory-failed", "a log directory is offline after an I/O error"},
     {"writes-refused", "writes are refused because a disk is full"},
     {"shard-unresponsive", "an event loop does not respond"},
+    {"node-stalled", "nodes are frozen or make no progress", true},
+    {"voter-unavailable", "the controller quorum cannot count on all of its voters", true},
     {"committed-records-set-aside", "replicas had to truncate committed records and have kept them aside"},
     {"replicas-offline", "replicas are corrupt or could not be opened"},
     {"coordinator-not-loaded", "a group or transaction coordinator cannot load its partition"},

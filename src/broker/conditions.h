@@ -26,6 +26,8 @@ enum class ConditionId : uint8_t {
   directoryFailed,
   writesRefused,
   shardUnresponsive,
+  nodeStalled,
+  voterUnavailable,
   setAside,
   replicasOffline,
   coordinatorNotLoaded,

@@ -16,6 +16,7 @@ class HttpModule final : public Module {
     if (hasApi()) options.api = &node.settings;
     http::Providers providers;
     providers.api = [this] { return node_.api; };
+    providers.stuck = [this] { return node_.watchdog.stuckShard(); };
     providers.readiness = [this] { return readiness(); };
     providers.conditions = [this] { return node_.conditions(node_.first); };
     providers.registries = [this] {
@@ -49,11 +50,13 @@ class HttpModule final : public Module {
       case Phase::recovering:
         reason = fmt::format("recovering: {} of {} partitions are open", node_.recovered.opened, node_.recovered.total);
         break;
-      case Phase::serving: break;
+      case Phase::serving:
+        reason = node_.isRelieved ? "stalled: other brokers have taken over" : node_.watchdog.stuckShard();
+        break;
       case Phase::stopping: reason = "stopping"; break;
     }
     const std::optional<std::string>& offline = node_.directory().offlineReason();
-    return {{.name = "serving", .ready = node_.phase == Phase::serving, .reason = std::move(reason)},
+    return {{.name = "serving", .ready = reason.empty(), .reason = reason},
             {.name = "log directory", .ready = !offline, .reason = offline.value_or("")}};
   }
 

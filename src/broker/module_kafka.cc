@@ -51,6 +51,7 @@ class KafkaModule final : public Module {
                                                   node_.tlsPorts);
     node_.first.atEnd([shown = acceptor_->showMetrics(node_.shards[0]->metrics)] {});
     acceptor_->start();
+    registration_->onState([this](const controller::BrokerState& state) { followState(state); });
     co_await registration_->serve(
         [this]() -> kj::Promise<controller::BrokerLoad> { return load(); },
         [this]() -> kj::Promise<std::vector<controller::ReplicaLog>> { return logsToCompare(); });
@@ -89,6 +90,15 @@ class KafkaModule final : public Module {
   kj::Promise<Result<std::string>> explain(const security::Principal& principal, const wire::ExplainRequest& question) {
     if (node_.api != nullptr) return api::answerQuestion(*node_.api, principal, question);
     return Result<std::string>(failure(Error::brokerNotAvailable, "Broker {} is starting or stopping.", node_.id));
+  }
+
+  // A stalled broker may be unable to apply the entry that has moved its partitions. Its clients must ask elsewhere.
+  void followState(const controller::BrokerState& state) {
+    node_.isRelieved = state.isStalled;
+    const bool isStale = state.isStalled && node_.controller->waits().staleOffset;
+    if (std::exchange(isStale_, isStale) == isStale) return;
+    for (uint32_t i = 0; i < node_.servers.size(); ++i)
+      node_.first.post(i, [server = node_.servers[i], isStale] { server->setMetadataStale(isStale); });
   }
 
   void storeIncarnation(bool isStopped) {
@@ -161,6 +171,7 @@ class KafkaModule final : public Module {
   std::vector<kj::Own<Listener>> sockets_;  // reserved until the acceptor takes them
   std::unique_ptr<Registration> registration_;
   std::unique_ptr<kafka::Acceptor> acceptor_;
+  bool isStale_ = false;
 };
 
 }  // namespace

@@ -2,19 +2,29 @@
 #include "broker/module.h"
 #include "broker/options.h"
 #include "controller/elections.h"
+#include "controller/outage.h"
 #include "security/tls_ports.h"
 
 namespace mq::broker {
 namespace {
 
-void reportCluster(const controller::Controller& replica, ConditionReport& report) {
+void reportCluster(const controller::Controller& replica, NodeId self, ConditionReport& report) {
   const controller::ControllerHealth health = replica.health();
   if (health.noQuorum) report.add(ConditionId::noQuorum, "{}", *health.noQuorum);
   if (health.isOutOfSpace) report.add(ConditionId::writesRefused, "metadata log");
   for (const std::string& line : health.settingsDisagree) report.add(ConditionId::settingsDisagree, "{}", line);
   const metadata::Image& image = *replica.image();
-  for (const auto& [id, broker] : image.brokers())
+  for (const std::string& line : health.voterProblems) report.add(ConditionId::voterUnavailable, "{}", line);
+  if (replica.vitals().pace >= controller::Pace::slow)
+    report.add(ConditionId::nodeStalled, "node {}: {}", self, replica.vitals().cause);
+  for (const auto& [id, broker] : image.brokers()) {
     if (broker->fenced) report.add(ConditionId::brokerFenced, "broker {}", id);
+    if (broker->stopping) continue;
+    if (!broker->whyStalled.empty())
+      report.add(ConditionId::nodeStalled, "node {}: {}", id, broker->whyStalled);
+    else if (broker->whyFenced.starts_with(controller::kNoHeartbeat))
+      report.add(ConditionId::nodeStalled, "node {}: it sends no heartbeats", id);
+  }
   for (const auto& [name, topic] : image.topics()) {
     for (int32_t index = 0; index < std::ssize(topic->partitions); ++index) {
       if (topic->partition(index)->leader == kNoNode)
@@ -63,7 +73,8 @@ class MetadataModule final : public Module {
                                                            node_.directory().clusterId(), hasPartitions),
                                          std::move(feeds), node_.neighbours.get());
     controller::Controller& replica = *node_.controller;
-    node_.shards[0]->conditions.add([&replica](ConditionReport& report) { reportCluster(replica, report); });
+    node_.shards[0]->conditions.add(
+        [&replica, self = node_.id](ConditionReport& report) { reportCluster(replica, self, report); });
     node_.shards[0]->gauges.add([&replica](metrics::ShardMetrics& shown, auto&) { showCluster(replica, shown); });
     if (node_.neighbours) node_.neighbours->serve(kj::mv(socket_), replica, std::move(node_.peerHandlers));
     co_await replica.start();

@@ -123,6 +123,11 @@ std::optional<Instant> Neighbours::lostAt(NodeId node) const {
   return found == lost_.end() ? std::nullopt : std::optional(found->second);
 }
 
+bool Neighbours::hasReplacedUs(NodeId node) const {
+  const peer::Link* link = links_.control(node);
+  return link != nullptr && link->reached() && link->problem().contains(peer::idInUse(self_.node));
+}
+
 void Neighbours::changed(NodeId node) {
   const peer::Link* link = links_.control(node);
   if (link == nullptr || link->isUp())

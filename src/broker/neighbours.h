@@ -37,6 +37,7 @@ class Neighbours final : public controller::Peers, public coordinator::RemoteCoo
   std::optional<Uuid> directoryOf(NodeId node) const override;
   std::optional<Instant> refusedAt(NodeId node) const override;
   std::optional<Instant> lostAt(NodeId node) const override;
+  bool hasReplacedUs(NodeId node) const override;
 
   kj::Promise<Result<void>> writeMarker(NodeId node, coordinator::MarkerRequest request, Duration limit) override;
   kj::Promise<Result<void>> mayEnter(NodeId node, coordinator::EntryRequest request, Duration limit) override;

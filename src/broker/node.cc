@@ -11,11 +11,14 @@
 
 namespace mq::broker {
 
-kj::Promise<std::vector<metrics::Condition>> NodeParts::conditions(Shard& from) const {
+Co<std::vector<metrics::Condition>> NodeParts::conditions(Shard& from) {
+  constexpr Duration kRefreshWithin = 500ms;
+  if (controller.get() != nullptr)
+    co_await from.call(0, [this] { return controller->refreshHealth(); }).exclusiveJoin(from.after(kRefreshWithin));
   std::vector<const ShardConditions*> all;
   all.reserve(shards.size());
   for (const ShardBase* base : shards) all.push_back(&base->conditions);
-  return gatherConditions(from, id, std::move(all));
+  co_return co_await gatherConditions(from, id, std::move(all));
 }
 
 class Node::Impl {
@@ -76,6 +79,8 @@ class Node::Impl {
 
   Co<bool> stop() {
     const bool recovered = node_.hasServed || node_.directory().wasClean();
+    // A cancelled start may have left calls on other shards. Their results arrive before these do.
+    if (!node_.hasServed) co_await node_.onShards(node_.shards, [](ShardBase&) {});
     co_await inOrder(&Module::leave);
     node_.phase = Phase::stopping;
     co_await inOrder(&Module::interrupt);

@@ -14,6 +14,7 @@
 #include "broker/gauges.h"
 #include "broker/neighbours.h"
 #include "broker/node.h"
+#include "broker/watchdog.h"
 #include "controller/controller.h"
 #include "controller/metadata_feed.h"
 #include "coordinator/coordinator_shard.h"
@@ -64,7 +65,7 @@ struct NodeParts {
   bool isClustered() const { return !settings.controllers.empty(); }
 
   // The node's conditions. Other shards may call it once the node serves.
-  kj::Promise<std::vector<metrics::Condition>> conditions(Shard& from) const;
+  Co<std::vector<metrics::Condition>> conditions(Shard& from);
 
   // Calls `subscriber` on shard 0 with each image, until the node ends.
   void followMetadata(controller::MetadataFeed::Subscriber subscriber) {
@@ -72,17 +73,16 @@ struct NodeParts {
   }
 
   // Calls make(shard, base) on each shard and appends the objects to `into`. A shard owns its object, and destroys it
-  // after all event loops have stopped, the newest first.
+  // after all event loops have stopped, the newest first. An object is appended even if the start is cancelled
+  // meanwhile, because the stop must close it.
   template <class T, class Make>
   Co<void> buildOnShards(std::vector<T*>& into, Make make) {
     for (uint32_t i = 0; i < first.count(); ++i) {
-      T* built = co_await first.call(i, [make, base = shards[i]](Shard& shard) mutable {
+      co_await first.call(i, [&into, make, base = shards[i]](Shard& shard) mutable {
         std::unique_ptr<T> object = make(shard, *base);
-        T* pointer = object.get();
+        shard.post(0, [&into, built = object.get()] { into.push_back(built); });
         shard.atEnd([object = std::move(object)] {});
-        return pointer;
       });
-      into.push_back(built);
     }
   }
 
@@ -124,6 +124,9 @@ struct NodeParts {
   std::vector<tier::Tiering*> tiering;
   std::vector<kafka::Server*> servers;
   api::Service* api = nullptr;  // null unless the node serves as a broker
+
+  bool isRelieved = false;  // the controller has moved partitions away because this broker is stalled
+  Watchdog watchdog{*this};
 };
 
 }  // namespace mq::broker

@@ -63,6 +63,7 @@ kj::Promise<void> Registration::serve(Measure measure, Describe describe) {
 }
 
 void Registration::metadataChanged() {
+  stopIfReplaced();
   hasMetadataChanged_ = true;
   if (changed_) changed_->fulfill();
 }
@@ -85,13 +86,18 @@ Co<void> Registration::reportLogs(Describe describe) {
   }
 }
 
+controller::BrokerHeartbeat Registration::heartbeat() const {
+  return {.id = broker_.id,
+          .epoch = epoch_,
+          .offset = controller_.image()->offset(),
+          .wantsStop = wantsStop_,
+          .load = load_,
+          .vitals = controller_.vitals()};
+}
+
 Co<Result<controller::BrokerState>> Registration::beatOnce(Duration limit, std::vector<controller::ReplicaLog> logs) {
-  controller::BrokerHeartbeat beat{.id = broker_.id,
-                                   .epoch = epoch_,
-                                   .offset = controller_.image()->offset(),
-                                   .wantsStop = wantsStop_,
-                                   .load = load_,
-                                   .logs = std::move(logs)};
+  controller::BrokerHeartbeat beat = heartbeat();
+  beat.logs = std::move(logs);
   auto answer = co_await controller_.ask(beat, limit);
   if (!answer) co_return answer.failure();
   co_return std::get<controller::BrokerState>(answer->response);
@@ -108,25 +114,42 @@ Co<void> Registration::watchLoad(Measure measure) {
 }
 
 Co<void> Registration::beat() {
-  bool wasFenced = false;
+  controller::BrokerState state;
   for (Instant next = shard_.now() + *interval_;;) {
     co_await shard_.after(std::max<Duration>(next - shard_.now(), 1ms));
     next = shard_.now() + *interval_;  // a slow answer does not put off the next one
     if (wantsStop_) continue;          // leave() speaks
-    auto state = co_await beatOnce(*interval_ * 4);
-    if (state) {
-      if (state->isFenced != std::exchange(wasFenced, state->isFenced))
+    const auto answer = co_await controller_.askWithoutApplying(heartbeat(), *interval_ * 4);
+    if (answer) {
+      const bool wasFenced = std::exchange(state, std::get<controller::BrokerState>(answer->response)).isFenced;
+      if (state.isFenced != wasFenced)
         shard_.log().warning("broker-state", "broker {} {}", broker_.id,
-                             state->isFenced ? "is fenced" : "is no longer fenced");
-    } else if (state.errorCode() == Error::staleBrokerEpoch && !wantsStop_) {
-      // Unregistered by hand, or a registration that the cluster has lost with its log.
-      auto again = co_await controller_.ask(broker_, kRegisterWithin);
-      if (again)
-        epoch_ = std::get<controller::RegisteredBroker>(again->response).epoch;
-      else
-        shard_.log().warning("not-registered", "{}", again.failure().message);
+                             state.isFenced ? "is fenced" : "is no longer fenced");
+    } else if (answer.errorCode() == Error::staleBrokerEpoch && !wantsStop_) {
+      co_await registerAgain();
     }
+    if (onState_) onState_(state);
   }
+}
+
+// The broker was unregistered by hand, or the cluster has lost the registration, or another process has taken the id.
+// Only current metadata can rule out the last.
+Co<void> Registration::registerAgain() {
+  auto answer = co_await controller_.ask(controller::DescribeQuorumRequest(), kRegisterWithin);
+  if (stopIfReplaced()) co_return;
+  if (answer) answer = co_await controller_.ask(broker_, kRegisterWithin);
+  if (answer)
+    epoch_ = std::get<controller::RegisteredBroker>(answer->response).epoch;
+  else
+    shard_.log().warning("not-registered", "{}", answer.failure().message);
+}
+
+bool Registration::stopIfReplaced() {
+  const metadata::Broker* latest = controller_.image()->broker(broker_.id);
+  if (epoch_ < 0 || latest == nullptr || latest->epoch <= epoch_ || latest->incarnation == broker_.incarnation)
+    return false;
+  controller_.failAsReplaced(fmt::format("it has registered from {}", latest->peer.toString()));
+  return true;
 }
 
 kj::Promise<void> Registration::leave(Duration limit) {

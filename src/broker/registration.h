@@ -28,6 +28,8 @@ class Registration {
   // `describe` returns the logs that the controller needs for a comparison.
   using Describe = std::function<kj::Promise<std::vector<controller::ReplicaLog>>()>;
   kj::Promise<void> serve(Measure measure, Describe describe);
+  // `call` gets the last known state after each regular heartbeat.
+  void onState(std::function<void(const controller::BrokerState&)> call) { onState_ = std::move(call); }
   void metadataChanged();  // a partition may have lost its leader
   // Resolves when what it led is led by others, as far as there are any; or when no controller is to be
   // found, or `limit` has passed.
@@ -37,6 +39,9 @@ class Registration {
 
  private:
   Co<void> beat();
+  Co<void> registerAgain();
+  bool stopIfReplaced();
+  controller::BrokerHeartbeat heartbeat() const;
   Co<void> watchLoad(Measure measure);
   Co<void> reportLogs(Describe describe);
   Co<Result<controller::BrokerState>> beatOnce(Duration limit, std::vector<controller::ReplicaLog> logs = {});
@@ -47,6 +52,7 @@ class Registration {
   const std::optional<Duration> interval_;
   int64_t epoch_ = -1;
   bool wantsStop_ = false;
+  std::function<void(const controller::BrokerState&)> onState_;
   controller::BrokerLoad load_;
   bool hasMetadataChanged_ = false;
   kj::Own<kj::PromiseFulfiller<void>> changed_;  // wakes reportLogs()

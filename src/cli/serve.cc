@@ -346,6 +346,9 @@ int runServe(const Arguments& arguments) {
   std::optional<TemporaryDirectory> temporary;
   if (arguments.has("dev") && !arguments.has("check-config") && !arguments.has("print-config"))
     temporary.emplace("mq-dev");
+  // Until the node is built there is nothing to close.
+  if (!arguments.has("check-config") && !arguments.has("print-config"))
+    for (int number : {SIGINT, SIGTERM}) std::signal(number, [](int) { ::_exit(exitDone); });
   raiseDescriptorLimit();
   const ServeConfig start = loadConfig(arguments, temporary ? temporary->path() : ".");
   const config::BrokerConfig& loaded = start.config;
@@ -392,6 +395,7 @@ int runServe(const Arguments& arguments) {
   world.run([&](Shard& first) -> Co<void> {
     std::string stopped;        // why it ends, when it is not a signal
     KJ_DEFER(plugins->stop());  // also after a stop that timed out: the pools end only when their calls have
+    kj::Promise<int> signalled = world.signal();  // before the data directory is opened
     broker::Node node = buildNode(first, {loaded, directory, MQ_VERSION, processUsage, plugins}, start.ifPortTaken);
     first.spawn(systemd::feedWatchdog(first));
     systemd::notify(settings.controllers.empty() ? "STATUS=starting" : "STATUS=waiting for a quorum of controllers");
@@ -415,7 +419,7 @@ int runServe(const Arguments& arguments) {
     });
     std::optional<kj::Exception> failure;
     try {
-      co_await serve.exclusiveJoin(world.signal().then([&](int number) { signal = number; }));
+      co_await serve.exclusiveJoin(signalled.then([&](int number) { signal = number; }));
     } catch (...) {
       failure.emplace(caughtException());
     }
@@ -444,6 +448,10 @@ int runServe(const Arguments& arguments) {
       log->error("stop-failed", "some logs could not be flushed and closed ({}); the next start runs recovery",
                  mq::describe(exception));
       exitCode = exitFailed;
+      // A stuck shard or a hung sync would keep the process waiting for its thread.
+      constexpr unsigned kThreadsEndWithinSeconds = 5;
+      std::signal(SIGALRM, [](int) { ::_exit(exitFailed); });
+      ::alarm(kThreadsEndWithinSeconds);
     }
     if (failure) kj::throwFatalException(kj::mv(*failure));
   });

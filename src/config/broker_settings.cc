@@ -483,6 +483,12 @@ constexpr Setting kCluster[] = {
      .max = 3600000,
      .sim = {100, 500},
      .doc = "Interval at which a broker sends heartbeats to the controller."},
+    {.name = "node.stall.timeout.ms",
+     .field = &kField<&B::stallTimeoutMs>,
+     .min = 1000,
+     .max = 3600000,
+     .doc = "A node whose disk, metadata or one of whose shards makes no progress for this long hands its work over to "
+            "nodes that are not slow. Health reports it after a third of this time. Use the same value on all nodes."},
     {.name = "broker.drained",
      .field = &kField<&B::drained>,
      .change = Change::live,

@@ -173,6 +173,7 @@ struct BrokerSettings {
   int32_t quorumElectionTimeoutMs = 400;
   int32_t brokerSessionTimeoutMs = 5000;
   int32_t brokerHeartbeatMs = 500;
+  int32_t stallTimeoutMs = 15000;
   bool drained = false;  // read by the controller, of the dynamic values
   bool leaderRebalance = true;
   int32_t leaderImbalanceCheckSeconds = 300;

@@ -12,6 +12,7 @@ std::optional<Instant> BrokerSessions::refusedAt(NodeId node) const {
 
 void BrokerSessions::begin(const metadata::Image& image, Instant now) {
   heard_.clear();
+  paces_.clear();
   loads_.clear();
   logs_.clear();
   // Who is known to be dead does not get the time of a session.
@@ -39,6 +40,7 @@ void BrokerSessions::renew(const metadata::Image& image, const BrokerHeartbeat& 
   const metadata::Broker* broker = image.broker(heartbeat.id);
   if (!broker || broker->epoch != heartbeat.epoch) return;
   heard_[heartbeat.id] = now;
+  paces_[heartbeat.id] = heartbeat.vitals.pace;
   loads_[heartbeat.id] = heartbeat.load;
   if (image.unverifiedCount() == 0) return logs_.clear();
   for (const ReplicaLog& log : heartbeat.logs) {
@@ -56,12 +58,14 @@ std::map<NodeId, std::string> BrokerSessions::gone(const metadata::Image& image,
   std::map<NodeId, std::string> gone;
   if (!peers_) return gone;
   for (const auto& [id, broker] : image.brokers()) {
-    if (broker->fenced) continue;
+    if (broker->fenced && !isStarting(*broker)) continue;
+    // A broker sends no heartbeats while it recovers its logs, but it may be named as a leader already.
+    if (broker->fenced && (id == self_ || peers_->directoryOf(id))) heard_[id] = now;
     const Instant heard = heard_.try_emplace(id, now).first->second;
     if (refusedAt(id) > heard) {
       gone[id] = kProcessEnded;
     } else if (now - heard > timeout_) {
-      gone[id] = fmt::format("no heartbeat for {} ms", (now - heard) / 1ms);
+      gone[id] = fmt::format("{} for {} ms", kNoHeartbeat, (now - heard) / 1ms);
     }
   }
   return gone;

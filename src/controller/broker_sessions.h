@@ -22,6 +22,7 @@ class BrokerSessions {
   void excuse(Duration stall, Instant now);
   // Who is to be fenced, and why: its session is over, or its process is known to have ended.
   std::map<NodeId, std::string> gone(const metadata::Image& image, Instant now);
+  const Paces& paces() const { return paces_; }
   const Loads& loads() const { return loads_; }
   const ReplicaLogs& logs() const { return logs_; }
 
@@ -32,6 +33,7 @@ class BrokerSessions {
   const Peers* peers_;
   const Duration timeout_;
   std::map<NodeId, Instant> heard_;
+  Paces paces_;
   Loads loads_;
   ReplicaLogs logs_;
 };

@@ -61,4 +61,12 @@ void CommitMemoryFile::write(const raft::CommitMemory& memory) {
   }
 }
 
+void CommitMemoryFile::sync() {
+  try {
+    if (file_) file_->sync();
+  } catch (const kj::Exception& error) {
+    if (!isNoSpace(error)) throw;
+  }
+}
+
 }  // namespace mq::controller

@@ -3,8 +3,8 @@
 //   CRC-32C uint32 of the rest, committed index int64, its term int64, count int32, then for each voter:
 //   node int32, directory uuid, index int64
 //
-// The file is overwritten in place and never synced. A missing, torn or older file only makes the node notice fewer
-// rollbacks. Blocking; one call at a time.
+// The file is overwritten in place, and nothing waits for its sync. A missing, torn or older file only makes the node
+// notice fewer rollbacks. Blocking; one call at a time.
 #pragma once
 #include <string>
 
@@ -19,6 +19,7 @@ class CommitMemoryFile {
 
   raft::CommitMemory read() const;
   void write(const raft::CommitMemory& memory);  // does nothing on a full disk; throws other errors
+  void sync();                                   // likewise
 
  private:
   FileRef file_;  // null: there was no space to create it

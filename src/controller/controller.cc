@@ -12,6 +12,8 @@
 #include "controller/address_book.h"
 #include "controller/broker_sessions.h"
 #include "controller/discovery.h"
+#include "controller/live_majority.h"
+#include "controller/members.h"
 #include "controller/planner.h"
 #include "controller/publisher.h"
 #include "controller/quorum.h"
@@ -20,6 +22,7 @@
 #include "controller/raft_log.h"
 #include "controller/safety_settings.h"
 #include "controller/stale_leaders.h"
+#include "controller/voter_watch.h"
 #include "metadata/record.h"
 #include "raft/membership.h"
 #include "runtime/tasks.h"
@@ -40,6 +43,7 @@ constexpr Duration kJoinEvery = 1s;
 constexpr Duration kJoinWithin = 1s;
 constexpr Duration kHandOverWithin = 1s;
 constexpr Duration kAnswerWithin = 1s;  // before a stop
+constexpr Duration kShardsWithin = 1s;  // for an image to reach every shard
 
 template <class... Args>
 kj::Exception broken(kj::Exception::Type type, fmt::format_string<Args...> format, Args&&... args) {
@@ -63,7 +67,7 @@ Result<Answered> answerWith(int64_t offset, T response) {
 
 }  // namespace
 
-class Controller::Impl final : public StateMachine {
+class Controller::Impl final : public StateMachine, private Members::Office {
  public:
   Impl(Shard& shard, ControllerOptions options, std::vector<MetadataFeed*> feeds, Peers* peers)
       : shard_(shard),
@@ -72,6 +76,8 @@ class Controller::Impl final : public StateMachine {
         peers_(peers),
         planner_({options_.node, options_.config, options_.producerIdBlock}),
         sessions_(options_.node, peers, std::chrono::milliseconds(settings_.brokerSessionTimeoutMs)),
+        members_(shard, *this),
+        voters_(options_.node, peers, std::chrono::milliseconds(settings_.quorumElectionTimeoutMs)),
         addresses_(options_.node, settings_.controllers),
         publisher_(shard, std::move(feeds)),
         committed_(metadata::emptyImage()),
@@ -88,6 +94,7 @@ class Controller::Impl final : public StateMachine {
   // --- life
 
   Co<void> start() {
+    if (peers_) tasks_.add(watchVoters());
     while (true) {
       if (!driver_) {
         FoundQuorum found = co_await findQuorum(shard_, *peers_, self(), settings_.controllers);
@@ -147,29 +154,64 @@ class Controller::Impl final : public StateMachine {
     const int64_t awaited = driver_ ? driver_->core().log().lastIndex() : 0;
     while (peers_ && !isStopping_ && staleLeaders_.arePossible(*committed_, *peers_, awaited, arrived, shard_.now()))
       co_await shard_.after(kHoldStep);
-    co_await publisher_.published();
+    co_await isPublishedWithin(kShardsWithin);
   }
 
   ControllerHealth health() const {
     ControllerHealth health{.settingsDisagree = safetyDisagreements(*committed_)};
-    health.isOutOfSpace = driver_ && driver_->lastSpace() != Space::plenty;
+    health.isOutOfSpace = isOutOfSpace();
+    health.voterProblems = voterProblems();
     if (peers_)
       health.noQuorum =
           driver_ ? whyNoQuorum(driver_->core(), options_.node, *peers_) : "this node has not found its quorum yet";
     return health;
   }
 
+  kj::Promise<void> refreshHealth() {
+    if (!peers_) return kj::READY_NOW;
+    return voters_.fetchStatus(leader());
+  }
+
+  ControllerWaits waits() const {
+    if (!driver_) return {};
+    const bool isStale =
+        isPublishing_ && publisher_.offset() < std::max(answeredOffset_, driver_->core().commitIndex());
+    return {driver_->runningJob(), isStale ? std::optional(publisher_.offset()) : std::nullopt};
+  }
+
+  void probeDisk() {
+    if (driver_) driver_->probeDisk();
+  }
+  void setVitals(Vitals vitals) { vitals_ = std::move(vitals); }
+  const Vitals& vitals() const { return vitals_; }
+
+  void failAsReplaced(std::string_view evidence) {
+    fail(broken(kj::Exception::Type::FAILED,
+                "node id {} is in use by another process ({}), so this one stops. Its data directory is kept; see: mq "
+                "help cluster",
+                options_.node, evidence),
+         "node-replaced");
+  }
+
   // --- requests
 
   Co<Result<Answered>> ask(Request request, Duration limit) {
-    Instant end = shard_.now() + limit;
-    std::string why;
+    const Instant end = shard_.now() + limit;
+    Result<Answered> answer = co_await askWithoutApplying(std::move(request), limit);
+    if (answer && !co_await isReached(answer->offset, end))
+      co_return failure(Error::requestTimedOut, "the change is committed, but this node has not applied it yet");
+    co_return answer;
+  }
+
+  Co<Result<Answered>> askWithoutApplying(Request request, Duration limit) {
+    const Instant end = shard_.now() + limit;
     while (true) {
       checkOpen();
       Result<Answered> answer = isLeading_ ? co_await performBy(request, end) : co_await askLeader(request, end);
-      if (answer && !co_await isReached(answer->offset, end))
-        co_return failure(Error::requestTimedOut, "the change is committed, but this node has not applied it yet");
-      if (answer || answer.errorCode() != Error::notController) co_return answer;
+      if (answer) answeredOffset_ = answer->offset;
+      // Nothing was done in these two cases. The second one means that the office is being handed over.
+      if (answer.errorCode() != Error::notController && answer.errorCode() != Error::leaderNotAvailable)
+        co_return answer;
       if (shard_.now() >= end || isSuperseded())
         co_return failure(Error::requestTimedOut, "no controller has answered: {}", answer.failure().message);
       co_await changed().exclusiveJoin(shard_.after(kRetryEvery));
@@ -199,6 +241,9 @@ class Controller::Impl final : public StateMachine {
     status.addresses.assign(addresses_.all().begin(), addresses_.all().end());
     status.clusterVersionMax = metadata::kClusterVersionMax;
     status.settings = ownSettings();
+    status.vitals = vitals_;
+    status.isOutOfSpace = isOutOfSpace();
+    if (leader() == options_.node) status.voterProblems = voterProblems();
     return status;
   }
 
@@ -210,7 +255,7 @@ class Controller::Impl final : public StateMachine {
   NodeStatus join(const JoinRequest& request) {
     if (peers_ && request.replica.id != options_.node && !request.address.host.empty()) {
       greeted(request.replica.id, request.address);
-      if (isLeading_) admit(request.replica);
+      members_.admit(request.replica, *peers_);
     }
     return status();
   }
@@ -322,6 +367,11 @@ class Controller::Impl final : public StateMachine {
   bool isLogEmpty() const { return log_->lastIndex() == 0 && log_->snapshot().index == 0; }
 
   bool isSuperseded() const { return driver_ && driver_->core().isSuperseded(); }
+  bool isOutOfSpace() const { return driver_ && driver_->lastSpace() != Space::plenty; }
+  std::vector<std::string> voterProblems() const {
+    if (!peers_ || !driver_) return {};
+    return voters_.problems(driver_->core(), *committed_, shard_.now());
+  }
   NodeSettings ownSettings() const { return {options_.node, safetyOf(settings_.topicDefaults)}; }
 
   void loadLog(Uuid newDirectoryId) {
@@ -455,7 +505,10 @@ class Controller::Impl final : public StateMachine {
     NodeId named = kNoNode;  // as leader, by another node
     while (!isStopping_) {
       const raft::Core& core = driver_->core();
+      if (const NodeId witness = replacedAt(core, named, *peers_); witness != kNoNode && isStarted_)
+        co_return failAsReplaced(fmt::format("node {} is connected to it", witness));
       const bool isInTouch = core.leader() == options_.node || peers_->directoryOf(core.leader()).has_value();
+      if (isInTouch) named = kNoNode;
       if (!core.membership().has(self()) || !isInTouch) {
         for (NodeId node : whomToJoin(core, named, settings_.controllers)) {
           if (node == options_.node) continue;
@@ -503,7 +556,7 @@ class Controller::Impl final : public StateMachine {
     Instant balanceAt = shard_.now() + balanceEvery();
     while (leadsIn_ == term && !isStopping_) {
       co_await fenceGone();
-      dismissSilent();
+      members_.dismissSilent(shard_.now() - std::chrono::milliseconds(settings_.brokerSessionTimeoutMs));
       if (isLeading_ && std::exchange(reviewedAt_, decided_->offset()) != decided_->offset()) {
         std::ignore = co_await decide([&](Now now) { return planner_.electUnclean(now); });
         std::ignore = co_await decide([&](Now now) { return planner_.forgetSettings(now); });
@@ -534,61 +587,45 @@ class Controller::Impl final : public StateMachine {
 
   // So that nobody has to wait for an election.
   Co<void> handOver() {
-    const NodeId best = successor(driver_->core(), *peers_);
-    if (best == kNoNode || !driver_->transfer(best)) co_return;
+    const auto best = voters_.successor(driver_->core(), shard_.now());
+    if (!best || !driver_->transfer(best->id)) co_return;
     Instant end = shard_.now() + kHandOverWithin;
     while (isLeading_ && shard_.now() < end) co_await changed().exclusiveJoin(shard_.after(end - shard_.now()));
   }
 
-  // A replica that wants the log. One that has lost its data under an old id loses the vote with it: what it had
-  // promised is gone.
-  void admit(const raft::Replica& replica) {
-    const raft::Membership& members = driver_->core().membership();
-    if (members.has(replica)) return;
-    const raft::Member* present = members.find(replica.id);
-    if (present && peers_->directoryOf(replica.id) == present->replica.directory) {
-      shard_.log().warning("join-refused", "node id {} is in use by directory {}, so directory {} cannot join",
-                           replica.id, present->replica.directory, replica.directory);
-      return;
+  // Apart from watch(), which waits for this node's disk.
+  Co<void> watchVoters() {
+    while (!isStopping_ && !failure_) {
+      voters_.setOwnStatus(status());
+      if (driver_) co_await voters_.poll(driver_->core(), *committed_);
+      if (leader() == options_.node) resignIfUnfit();
+      members_.forgetReturnedVotes();
+      const auto due = isLeading_ ? voters_.dueForVote(driver_->core(), *decided_, shard_.now()) : std::nullopt;
+      if (due) co_await members_.returnVote(*due).exclusiveJoin(shard_.after(kLiveWithin));
+      co_await shard_.after(VoterWatch::kPollEvery);
     }
-    bool wasVoter = present && present->isVoter;
-    if (changeMembers([&] { return driver_->setMember({replica, false}); }) && wasVoter)
-      shard_.log().warning("voter-lost",
-                           "node {} returned with a new metadata directory. It is an observer until it is made a voter "
-                           "again; see: mq help cluster join",
-                           replica.id);
   }
 
-  // So that nobody calls for ever a node that was switched off for good. Should it come back, it joins again.
-  void dismissSilent() {
-    if (!isLeading_) return;
-    const Instant since = shard_.now() - std::chrono::milliseconds(settings_.brokerSessionTimeoutMs);
-    const NodeId node = silentObserver(driver_->core(), *decided_, since);
-    if (node != kNoNode && changeMembers([&] { return driver_->removeMember(node); }))
-      shard_.log().info("observer-dismissed",
-                        "observer {} does not respond and is not a broker, so it was removed from the quorum", node);
+  void resignIfUnfit() {
+    if (vitals_.pace != Pace::stalled && !isOutOfSpace()) return;
+    const auto next = voters_.successor(driver_->core(), shard_.now());
+    if (next && voters_.isFit(driver_->core(), *next, shard_.now()) && driver_->transfer(next->id))
+      shard_.log().warning("controller-resigns", "node {} asks node {} to become the active controller: {}",
+                           options_.node, next->id, isOutOfSpace() ? "its disk is full" : vitals_.cause);
   }
 
-  template <class Change>
-  Result<raft::Position> changeMembers(Change change) {
-    if (!isLeading_ || driver_->core().log().lastIndex() != decided_->offset())
-      return failure(Error::notController, "node {} is not the active controller", options_.node);
-    Result<raft::Position> position = change();
-    if (position) note({clusterRecord(decided_->clusterId(), driver_->core().membership())}, *position);
-    return position;
+  RaftDriver* activeDriver() override {
+    return isLeading_ && driver_->core().log().lastIndex() == decided_->offset() ? driver_.get() : nullptr;
   }
+  const metadata::Image& decided() const override { return *decided_; }
 
   Co<Result<Answered>> changeVoter(const ChangeVoterRequest& request) {
-    const raft::Member* present = driver_->core().membership().find(request.id);
-    if (!present || (!request.directory.isZero() && present->replica.directory != request.directory))
-      co_return failure(Error::voterNotFound, "the quorum has no node {} with that directory", request.id);
-    raft::Replica replica = present->replica;
-    Result<raft::Position> position = changeMembers([&] { return driver_->setMember({replica, request.isVoter}); });
+    const Result<raft::Position> position = co_await members_.changeVoter(request);
     if (!position) co_return position.failure();
     co_await committedUpTo(position->index);
     // A leader that removes itself steps down before that is applied, and a last voter may take over even sooner.
     if (!co_await isReached(position->index, shard_.now() + kHandOverWithin) ||
-        (std::ranges::count(committed_->voters(), replica.id, &metadata::Voter::id) > 0) != request.isVoter)
+        (std::ranges::count(committed_->voters(), request.id, &metadata::Voter::id) > 0) != request.isVoter)
       co_return failure(Error::requestTimedOut, "the active controller changed; the request may still take effect");
     co_return Answered{position->index, std::monostate()};
   }
@@ -625,7 +662,7 @@ class Controller::Impl final : public StateMachine {
     co_return co_await std::visit([this](const auto& one) { return performOne(one); }, request);
   }
 
-  // A leader whose disk stands still stays one as long as the others answer.
+  // A leader whose disk stands still stays one until it has found a successor.
   kj::Promise<Result<Answered>> performBy(const Request& request, Instant end) {
     auto late = shard_.after(std::max<Duration>(end - shard_.now(), kRetryEvery)).then([]() -> Result<Answered> {
       return failure(Error::requestTimedOut, "the change was not committed in time; it may still take effect");
@@ -683,7 +720,11 @@ class Controller::Impl final : public StateMachine {
     Space space = driver_->lastSpace();
     if (space != Space::plenty) space = co_await driver_->space();
     if (!isLeading_) co_return failure(Error::notController, "node {} is not the active controller", options_.node);
-    auto made = decision(Now{.image = *decided_, .random = shard_.random(), .space = space, .logs = &sessions_.logs()});
+    auto made = decision(Now{.image = *decided_,
+                             .random = shard_.random(),
+                             .space = space,
+                             .logs = &sessions_.logs(),
+                             .paces = &sessions_.paces()});
     int64_t offset = decided_->offset();
     if (!made.records.empty()) {
       auto committing = propose(std::move(made.records));
@@ -698,11 +739,11 @@ class Controller::Impl final : public StateMachine {
     } else if (!co_await committedUpTo(offset)) {
       co_return failure(Error::notController, "node {} is no longer the active controller", options_.node);
     }
-    co_await publisher_.published();
+    co_await isPublishedWithin(kShardsWithin);
     co_return answerWith(offset, std::move(made.response));
   }
 
-  kj::Promise<Result<raft::Position>> propose(std::vector<Record> records) {
+  kj::Promise<Result<raft::Position>> propose(std::vector<Record> records) override {
     int64_t before = driver_->core().log().lastIndex();
     if (before != decided_->offset())
       return Result<raft::Position>(
@@ -712,7 +753,7 @@ class Controller::Impl final : public StateMachine {
     return promise;
   }
 
-  void note(const std::vector<Record>& records, raft::Position position) {
+  void note(const std::vector<Record>& records, raft::Position position) override {
     Applied applied = metadata::apply(decided_, records, position.index, position.term);
     decided_ = applied.image;
     queue_.push_back({position, std::move(applied)});
@@ -783,8 +824,13 @@ class Controller::Impl final : public StateMachine {
       co_await paf.promise.exclusiveJoin(shard_.after(std::max<Duration>(end - shard_.now(), kRetryEvery)));
       if (committed_->offset() < offset) co_return false;
     }
-    co_await publisher_.published();
-    co_return true;
+    co_return co_await isPublishedWithin(std::max(end - shard_.now(), kShardsWithin));
+  }
+
+  kj::Promise<bool> isPublishedWithin(Duration limit) {
+    return publisher_.published().then([] { return true; }).exclusiveJoin(shard_.after(limit).then([] {
+      return false;
+    }));
   }
 
   // Somebody else leads, or nobody does.
@@ -797,9 +843,9 @@ class Controller::Impl final : public StateMachine {
     for (auto& waiting : std::exchange(changed_, {})) waiting->fulfill();
   }
 
-  void fail(kj::Exception reason) {
+  void fail(kj::Exception reason, std::string_view event = "metadata-log-failed") {
     if (failure_) return;
-    shard_.log().error("metadata-log-failed", "{}", describe(reason));
+    shard_.log().error(event, "{}", describe(reason));
     failure_.emplace(reason);
     isLeading_ = false;
     for (auto& [offset, waiting] : std::exchange(undecided_, {})) waiting->reject(kj::Exception(reason));
@@ -814,6 +860,10 @@ class Controller::Impl final : public StateMachine {
   Peers* peers_;  // null: alone
   Planner planner_;
   BrokerSessions sessions_;  // leading
+  Members members_;
+  VoterWatch voters_;
+  Vitals vitals_;
+  int64_t answeredOffset_ = 0;  // in the last response of an active controller
   AddressBook addresses_;
   Publisher publisher_;
   std::shared_ptr<RaftLog> log_;
@@ -855,6 +905,15 @@ kj::Promise<Result<Answered>> Controller::ask(Request request, Duration limit) {
 kj::Promise<Result<Answered>> Controller::askHere(Request request) { return impl_->askHere(std::move(request)); }
 kj::Promise<void> Controller::whenLeadersAreCurrent() { return impl_->whenLeadersAreCurrent(); }
 ControllerHealth Controller::health() const { return impl_->health(); }
+kj::Promise<void> Controller::refreshHealth() { return impl_->refreshHealth(); }
+kj::Promise<Result<Answered>> Controller::askWithoutApplying(Request request, Duration limit) {
+  return impl_->askWithoutApplying(std::move(request), limit);
+}
+ControllerWaits Controller::waits() const { return impl_->waits(); }
+void Controller::probeDisk() { impl_->probeDisk(); }
+void Controller::setVitals(Vitals vitals) { impl_->setVitals(std::move(vitals)); }
+const Vitals& Controller::vitals() const { return impl_->vitals(); }
+void Controller::failAsReplaced(std::string_view evidence) { impl_->failAsReplaced(evidence); }
 NodeStatus Controller::status() const { return impl_->status(); }
 NodeStatus Controller::join(const JoinRequest& request) { return impl_->join(request); }
 void Controller::greeted(NodeId node, const Address& address) { impl_->greeted(node, address); }

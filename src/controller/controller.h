@@ -50,9 +50,16 @@ struct ControllerOptions {
 };
 
 struct ControllerHealth {
-  std::optional<std::string> noQuorum;        // why this node sees none
-  bool isOutOfSpace = false;                  // this node's metadata log cannot grow
-  std::vector<std::string> settingsDisagree;  // one line for each safety setting
+  std::optional<std::string> noQuorum;          // why this node sees none
+  bool isOutOfSpace = false;                    // this node's metadata log cannot grow
+  std::vector<std::string> settingsDisagree;    // one line for each safety setting
+  std::vector<std::string> voterProblems = {};  // one line for each voter that the quorum cannot count on
+};
+
+// What this node's replica of the metadata is waiting for. A value stays the same until that wait makes progress.
+struct ControllerWaits {
+  std::optional<int64_t> diskJob;
+  std::optional<int64_t> staleOffset;  // of the shards' image, while a later entry is known to be committed
 };
 
 class Controller {
@@ -83,6 +90,16 @@ class Controller {
   kj::Promise<void> whenLeadersAreCurrent();
   bool hasPeers() const { return hasPeers_; }  // any thread
   ControllerHealth health() const;
+  kj::Promise<void> refreshHealth();  // asks the active controller now, instead of within a second
+
+  // As ask(), but does not wait until this node has applied the result, which a stalled node cannot do.
+  kj::Promise<Result<Answered>> askWithoutApplying(Request request, Duration limit);
+  ControllerWaits waits() const;
+  void probeDisk();  // as RaftDriver::probeDisk()
+  // An active controller that is stalled hands its office over to a voter that is not slow.
+  void setVitals(Vitals vitals);
+  const Vitals& vitals() const;
+  void failAsReplaced(std::string_view evidence);  // another process has this node's id; failed() resolves
 
   // --- for peers
   kj::Promise<Result<Answered>> askHere(Request request);  // notController: this node does not lead

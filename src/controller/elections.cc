@@ -188,8 +188,13 @@ bool Elections::finishReassignment(Partition& partition, const Judge& judge, con
   std::vector<NodeId> target;
   for (NodeId node : partition.replicas)
     if (!has(partition.removing, node)) target.push_back(node);
-  for (NodeId node : target)
-    if (!has(partition.isr, node) || isUnverified(partition, node)) return false;
+  auto isInSync = [&](NodeId node) { return has(partition.isr, node) && !isUnverified(partition, node); };
+  // A replica that stays and is down does not hold up the move if each removed copy has an in-sync replacement. One of
+  // the original replicas must be in sync too: after an unclean election, the new ones may lack records.
+  const bool isReplaced = partition.adding.size() >= partition.removing.size() &&
+                          std::ranges::all_of(partition.adding, isInSync) &&
+                          std::ranges::count_if(partition.replicas, isInSync) > std::ssize(partition.adding);
+  if (!isReplaced && !std::ranges::all_of(target, isInSync)) return false;
   partition.replicas = target;
   partition.adding.clear();
   partition.removing.clear();

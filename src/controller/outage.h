@@ -7,12 +7,17 @@
 namespace mq::controller {
 
 inline constexpr std::string_view kProcessEnded = "its process has ended";  // a value of Broker::whyFenced
+inline constexpr std::string_view kNoHeartbeat = "no heartbeat";            // the beginning of another one
 
-// "stopped", "died", "unresponsive" or "restarted". Empty if the broker is in service.
+// It has registered, and has not sent its first heartbeat.
+inline bool isStarting(const metadata::Broker& broker) { return broker.fenced && broker.whyFenced.empty(); }
+
+// "stopped", "stalled", "died", "unresponsive" or "restarted". Empty if the broker is in service.
 inline std::string_view outageOf(const metadata::Broker& broker) {
   if (broker.stopping) return "stopped";
+  if (!broker.whyStalled.empty()) return "stalled";
   if (!broker.fenced) return "";
-  if (broker.whyFenced.empty()) return "restarted";
+  if (isStarting(broker)) return "restarted";
   return broker.whyFenced == kProcessEnded ? "died" : "unresponsive";
 }
 

@@ -27,6 +27,8 @@ class Peers {
   virtual std::optional<Instant> lostAt(NodeId) const { return std::nullopt; }
   // Its process has ended: the connection closed, and its host refused another one at that time; nullopt: not so.
   virtual std::optional<Instant> refusedAt(NodeId node) const = 0;
+  // The node has accepted this process earlier, and now refuses it because another one is connected under its id.
+  virtual bool hasReplacedUs(NodeId) const { return false; }
 };
 
 }  // namespace mq::controller

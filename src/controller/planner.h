@@ -31,6 +31,8 @@ struct PlannerOptions {
   int32_t producerIdBlock = 1000;
 };
 
+using Paces = std::map<NodeId, Pace>;  // from the brokers' last heartbeats
+
 // What a decision may look at.
 struct Now {
   const metadata::Image& image;
@@ -38,6 +40,7 @@ struct Now {
   Space space = Space::plenty;         // low: nothing that grows the cluster; none: nothing at all
   int64_t index = image.offset() + 1;  // of the entry that the records will be in
   const ReplicaLogs* logs = nullptr;   // null: none were reported
+  const Paces* paces = nullptr;        // likewise
 };
 
 using Loads = std::map<NodeId, BrokerLoad>;
@@ -94,6 +97,7 @@ class Planner {
   config::BrokerConfig effective(const metadata::Image& image) const;
 
  private:
+  Plan<Result<BrokerState>> relieve(Now now, metadata::Broker stalled) const;
   std::vector<metadata::Record> withEligibleTrimmed(Now now, std::vector<metadata::Record> configs) const;
   std::vector<metadata::Record> clusterVersionChange(Now now, int16_t level,
                                                      const std::vector<NodeSettings>& nodes) const;

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "controller/elections.h"
+#include "controller/outage.h"
 #include "controller/planner.h"
 
 namespace mq::controller {
@@ -112,6 +113,20 @@ void settleUnverified(Partition& partition, const TopicIdPartition& id, NodeId s
   Elections::trimEligible(partition, rules);
 }
 
+// The next value of Broker::whyStalled. It is set only if another broker is not slow, and it stays until the broker's
+// own pace is normal again. So nothing moves when all brokers are equally slow, or back and forth when one is.
+std::string stallOf(const Now& now, const Broker& broker, const Vitals& vitals) {
+  if (vitals.pace == Pace::normal) return "";
+  bool hasOther = false, hasFaster = false;
+  for (const auto& [id, other] : now.image.brokers()) {
+    if (id == broker.id || !other->mayHold()) continue;
+    hasOther = true;
+    hasFaster |= now.paces != nullptr && now.paces->contains(id) && now.paces->at(id) == Pace::normal;
+  }
+  if (!broker.whyStalled.empty()) return hasOther ? broker.whyStalled : "";
+  return vitals.pace == Pace::stalled && hasFaster ? vitals.cause : "";
+}
+
 }  // namespace
 
 Plan<Result<RegisteredBroker>> Planner::registerBroker(Now now, const BrokerRegistration& registration) const {
@@ -132,6 +147,7 @@ Plan<Result<RegisteredBroker>> Planner::registerBroker(Now now, const BrokerRegi
     next.fenced = present->fenced;
     next.stopping = present->stopping;
     next.whyFenced = present->whyFenced;
+    next.whyStalled = present->whyStalled;
     if (*present == next) return {RegisteredBroker{next.epoch}, {}};
   }
   if (now.space == Space::none) return {noSpace(), {}};
@@ -151,7 +167,7 @@ Plan<std::monostate> Planner::fence(Now now, const std::map<NodeId, std::string>
   std::set<NodeId> gone;
   for (const auto& [id, why] : reasons) {
     const Broker* broker = now.image.broker(id);
-    if (!broker || broker->fenced) continue;
+    if (!broker || (broker->fenced && !isStarting(*broker))) continue;
     gone.insert(id);
     Broker next = *broker;
     next.fenced = true;
@@ -178,11 +194,45 @@ Plan<std::monostate> Planner::fence(Now now, const std::map<NodeId, std::string>
   return plan;
 }
 
+// The broker keeps the partitions that no other replica can take without a loss. If there are none, it is fenced.
+Plan<Result<BrokerState>> Planner::relieve(Now now, Broker stalled) const {
+  const Broker& before = *now.image.broker(stalled.id);
+  Plan<Result<BrokerState>> plan;
+  bool stillLeads = false;
+  auto others = [&](NodeId node) { return node == stalled.id ? MayLead::no : mayLead(now.image, node); };
+  auto handOver = [&](Partition& partition, PartitionRules rules, const TopicIdPartition&) {
+    rules.unclean = false;
+    Partition without = partition;
+    Elections::leave(without, stalled.id);
+    if (Elections::elect(without, others, rules)) {
+      if (now.image.level(metadata::kClusterVersion) >= 1) keepSecondCandidate(without, partition.isr);
+      partition = std::move(without);
+    }
+    stillLeads |= partition.leader == stalled.id;
+  };
+  if (!before.fenced || before.whyStalled.empty())
+    plan.records = Elections(now.image, effective(now.image).settings())
+                       .change([&](const Partition& partition) { return has(partition.isr, stalled.id); }, handOver);
+  if (!stillLeads && !before.fenced) {
+    stalled.fenced = true;
+    stalled.whyFenced = stalled.whyStalled;
+  }
+  if (stalled != before) plan.records.insert(plan.records.begin(), metadata::recordOf(stalled));
+  plan.response = BrokerState{.isFenced = stalled.fenced, .isStalled = true};
+  return plan;
+}
+
 Plan<Result<BrokerState>> Planner::heartbeat(Now now, const BrokerHeartbeat& beat) const {
   const Broker* broker = now.image.broker(beat.id);
   if (!broker || broker->epoch != beat.epoch)
     return {failure(Error::staleBrokerEpoch, "broker {} is not registered with epoch {}", beat.id, beat.epoch), {}};
-  bool comesBack = broker->fenced && !beat.wantsStop && beat.offset >= beat.epoch;
+  if (std::string why = stallOf(now, *broker, beat.vitals);
+      !why.empty() && !beat.wantsStop && now.space != Space::none) {
+    Broker stalled = *broker;
+    stalled.whyStalled = std::move(why);
+    return relieve(now, std::move(stalled));
+  }
+  bool comesBack = (broker->fenced || !broker->whyStalled.empty()) && !beat.wantsStop && beat.offset >= beat.epoch;
   bool beginsStop = beat.wantsStop && !broker->stopping;
   Plan<Result<BrokerState>> plan;
   if ((comesBack || beginsStop) && now.space != Space::none) {
@@ -191,7 +241,7 @@ Plan<Result<BrokerState>> Planner::heartbeat(Now now, const BrokerHeartbeat& bea
     Broker next = *broker;
     next.fenced = !comesBack && broker->fenced;
     next.stopping = beat.wantsStop;
-    if (comesBack) next.whyFenced.clear();
+    if (comesBack) next.whyFenced = next.whyStalled = "";
     plan.records.push_back(metadata::recordOf(next));
     auto alive = [&](NodeId node) { return node == beat.id ? mayLead(now.image, next) : mayLead(now.image, node); };
     append(plan.records,

@@ -13,13 +13,15 @@ Publisher::Publisher(Shard& shard, std::vector<MetadataFeed*> feeds)
 
 // Every shard gets the images in order: posted at once, so a later publication is never seen before an earlier one.
 void Publisher::publish(std::vector<metadata::Applied> updates) {
+  const int64_t offset = updates.back().image->offset();
   auto shared = std::make_shared<const std::vector<metadata::Applied>>(std::move(updates));
   auto publications = kj::heapArrayBuilder<kj::Promise<void>>(feeds_.size());
   for (uint32_t shard = 0; shard < feeds_.size(); ++shard)
     publications.add(shard_.call(shard, [feed = feeds_[shard], shared] {
       for (auto& update : *shared) feed->publish(update.image, *update.delta);
     }));
-  published_ = kj::joinPromises(publications.finish()).fork();
+  published_ =
+      kj::joinPromises(publications.finish()).then([this, offset] { offset_ = std::max(offset_, offset); }).fork();
   tasks_.add(published_.addBranch());
 }
 

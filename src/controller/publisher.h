@@ -17,6 +17,7 @@ class Publisher {
 
   void publish(std::vector<metadata::Applied> updates);
   kj::Promise<void> published() { return published_.addBranch(); }  // all so far, on every shard
+  int64_t offset() const { return offset_; }                        // of the newest image that every shard has
 
   void setEventLog(EventLog* log) { eventLog_ = log; }
   void remember(const std::vector<Event>& events);
@@ -26,6 +27,7 @@ class Publisher {
  private:
   Shard& shard_;
   std::vector<MetadataFeed*> feeds_;
+  int64_t offset_ = 0;
   EventLog* eventLog_ = nullptr;
   std::map<std::string, uint64_t, std::less<>> eventCounts_;                     // by kind
   kj::ForkedPromise<void> published_ = kj::Promise<void>(kj::READY_NOW).fork();  // the latest; ends after those before

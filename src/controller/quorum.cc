@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "controller/members.h"
 #include "runtime/tasks.h"
 
 namespace mq::controller {
@@ -112,24 +113,21 @@ std::vector<NodeId> whomToJoin(const raft::Core& core, NodeId named, const std::
 
 NodeId silentObserver(const raft::Core& core, const metadata::Image& image, Instant since) {
   for (const raft::Member& member : core.membership().members) {
-    if (member.isVoter || image.broker(member.replica.id) != nullptr) continue;
+    if (member.isVoter || image.broker(member.replica.id) != nullptr || hasLostVote(image, member.replica.id)) continue;
     const raft::Progress* progress = core.progressOf(member.replica.id);
     if (progress != nullptr && progress->heardAt < since) return member.replica.id;
   }
   return kNoNode;
 }
 
-NodeId successor(const raft::Core& core, const Peers& peers) {
-  NodeId best = kNoNode;
-  int64_t match = -1;
-  for (const raft::Member& member : core.membership().members) {
-    const raft::Progress* progress = member.isVoter ? core.progressOf(member.replica.id) : nullptr;
-    if (progress && progress->match > match && peers.directoryOf(member.replica.id)) {
-      match = progress->match;
-      best = member.replica.id;
-    }
-  }
-  return best;
+NodeId replacedAt(const raft::Core& core, NodeId named, const Peers& peers) {
+  const NodeId leader = core.leader() != kNoNode ? core.leader() : named;
+  if (peers.hasReplacedUs(leader)) return leader;
+  size_t count = 0;
+  for (const raft::Member& member : core.membership().members)
+    if (member.isVoter && peers.hasReplacedUs(member.replica.id) && ++count > core.membership().voterCount() / 2)
+      return member.replica.id;
+  return kNoNode;
 }
 
 }  // namespace mq::controller

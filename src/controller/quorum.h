@@ -17,8 +17,9 @@ const metadata::ClusterRecord* findCluster(const std::vector<metadata::Record>& 
 
 // As `core`, which leads, sees it; `now` and `wall` are the same moment.
 QuorumState quorumState(const raft::Core& core, Instant now, WallMs wall);
-// Of the voters that `core`, which leads, can reach, the one with most of the log; or kNoNode.
-NodeId successor(const raft::Core& core, const Peers& peers);
+// If the active controller or most voters have accepted another process under this node's id: one of those nodes.
+// Otherwise kNoNode. `named` is the active controller according to another node.
+NodeId replacedAt(const raft::Core& core, NodeId named, const Peers& peers);
 
 // Why `self` sees no working quorum; nullopt: it sees one.
 std::optional<std::string> whyNoQuorum(const raft::Core& core, NodeId self, const Peers& peers);
@@ -30,7 +31,8 @@ Co<Result<std::vector<NodeSettings>>> settingsOfOthers(Peers& peers, metadata::I
 bool votes(const raft::Membership& members, NodeId node);
 // Whom a node asks for its place in the quorum, those that are likely to lead first. `named`: by another node.
 std::vector<NodeId> whomToJoin(const raft::Core& core, NodeId named, const std::vector<config::Voter>& listed);
-// At the leader: an observer that is no registered broker and was last heard before `since`; kNoNode: there is none.
+// At the leader: an observer that is no registered broker, has not lost a vote, and was last heard before `since`;
+// kNoNode: there is none.
 NodeId silentObserver(const raft::Core& core, const metadata::Image& image, Instant since);
 
 }  // namespace mq::controller

@@ -88,13 +88,18 @@ class RaftDriver::Impl {
   }
 
   Space lastSpace() const { return space_; }
-  Co<Space> space() {
-    if (space_ != Space::plenty && !isStopping_) {
-      Space now = co_await onLog([](RaftLog& log) { return log.append({}); });
-      note(now);
-    }
-    co_return space_;
+  // The job is a task of the driver. If a caller could cancel it, the next job would use the log at the same time.
+  kj::Promise<Space> space() {
+    if (space_ == Space::plenty || isStopping_) return space_;
+    auto measured = kj::newPromiseAndFulfiller<Space>();
+    tasks_.add(measureSpace(kj::mv(measured.fulfiller)));
+    return kj::mv(measured.promise);
   }
+
+  void probeDisk() {
+    if (memoryFile_ && !isStopping_ && !isSavingMemory_) tasks_.add(saveMemory(true));
+  }
+  std::optional<int64_t> runningJob() const { return runningJob_; }
 
   const raft::Core& core() const { return core_; }
 
@@ -180,17 +185,19 @@ class RaftDriver::Impl {
                            "has sent it the missing entries; see: mq help recovery",
                            rolledBack_);
     if (!memoryFile_ || isSavingMemory_ || savedMemory_ == core_.memory()) return;
-    isSavingMemory_ = true;
-    savedMemory_ = core_.memory();
-    tasks_.add(saveMemory());
+    tasks_.add(saveMemory(false));
   }
 
-  Co<void> saveMemory() {
+  Co<void> saveMemory(bool isProbe) {
+    isSavingMemory_ = true;
+    savedMemory_ = core_.memory();
     try {
-      co_await onLog([file = memoryFile_, memory = savedMemory_](RaftLog&) {
+      co_await onLog([file = memoryFile_, memory = savedMemory_, isProbe](RaftLog&) {
         file->write(memory);
+        if (isProbe) file->sync();
         return true;
       });
+      if (isProbe) co_await space();
     } catch (...) {
       core_.fail(describe(caughtException()));
     }
@@ -259,6 +266,8 @@ class RaftDriver::Impl {
     jobs_ = paf.promise.fork();
     auto done = kj::defer([&] { paf.fulfiller->fulfill(); });
     co_await before;
+    runningJob_ = ++jobsBegun_;
+    KJ_DEFER(runningJob_.reset());
     co_return co_await shard_.run(Pool::sync, [log = log_, job = std::move(job)]() mutable { return job(*log); });
   }
 
@@ -299,6 +308,15 @@ class RaftDriver::Impl {
     served_.reset();
     shard_.log().info("raft-snapshot", "node {} installed a metadata snapshot at entry {} ({} bytes)", self(),
                       raft::show(install.snapshot.id), install.data.size());
+  }
+
+  Co<void> measureSpace(kj::Own<kj::PromiseFulfiller<Space>> answer) {
+    try {
+      note(co_await onLog([](RaftLog& log) { return log.append({}); }));
+      answer->fulfill(kj::cp(space_));
+    } catch (...) {
+      answer->reject(caughtException());
+    }
   }
 
   void note(Space space) {
@@ -418,6 +436,8 @@ class RaftDriver::Impl {
   std::shared_ptr<CommitMemoryFile> memoryFile_;  // null: none is kept
   raft::CommitMemory savedMemory_;
   bool isSavingMemory_ = false;
+  int64_t jobsBegun_ = 0;
+  std::optional<int64_t> runningJob_;
   NodeId rolledBack_ = kNoNode;  // as last logged
   raft::Core core_;
   bool isSoon_ = false, isStopping_ = false, isWriting_ = false, isSaving_ = false;
@@ -457,6 +477,8 @@ Result<void> RaftDriver::transfer(NodeId node) {
 }
 void RaftDriver::receive(raft::Message message) { impl_->receive(std::move(message)); }
 void RaftDriver::leaderGone() { impl_->leaderGone(); }
+void RaftDriver::probeDisk() { impl_->probeDisk(); }
+std::optional<int64_t> RaftDriver::runningJob() const { return impl_->runningJob(); }
 const raft::Core& RaftDriver::core() const { return impl_->core(); }
 kj::Promise<void> RaftDriver::stop() { return impl_->stop(); }
 kj::Promise<kj::Exception> RaftDriver::failed() { return impl_->failed(); }

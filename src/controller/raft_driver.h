@@ -75,6 +75,9 @@ class RaftDriver {
   // How much the log's disk took last, and, while that was little, what it takes now.
   Space lastSpace() const;
   kj::Promise<Space> space();
+  // Starts a small synced write, so that a disk that hangs is noticed on an idle node too. Only on a node with peers.
+  void probeDisk();
+  std::optional<int64_t> runningJob() const;  // the number of the job that is using the disk
   const raft::Core& core() const;
   // Nothing is written any more when it resolves. Who waits is answered with notController.
   kj::Promise<void> stop();

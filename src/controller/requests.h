@@ -179,6 +179,18 @@ struct NodeSettings {
   SafetySettings safety;
 };
 
+// Whether a node's disk, shards and metadata make progress, measured against node.stall.timeout.ms.
+enum class Pace : uint8_t {
+  normal,
+  recovering,  // it was slow a short time ago
+  slow,        // something has waited for a third of the timeout
+  stalled,     // for all of it
+};
+struct Vitals {
+  Pace pace = Pace::normal;
+  std::string cause = {};  // from `slow` on: "shard 1 does not respond"
+};
+
 // From a registered broker, several times within its session: without, it is fenced.
 struct BrokerHeartbeat {
   NodeId id = kNoNode;
@@ -187,10 +199,12 @@ struct BrokerHeartbeat {
   bool wantsStop = false;  // asks for its leaderships to be moved
   BrokerLoad load;
   std::vector<ReplicaLog> logs = {};
+  Vitals vitals = {};
 };
 struct BrokerState {
   bool isFenced = false;
-  bool mayStop = false;  // it leads nothing any more
+  bool mayStop = false;    // it leads nothing any more
+  bool isStalled = false;  // Broker::whyStalled is set
 };
 
 // A leader proposes the in-sync replicas of its partitions (KIP-497, KIP-903): taken when leader epoch and partition
@@ -385,6 +399,9 @@ struct NodeStatus {
   std::vector<std::pair<NodeId, Address>> addresses;    // of the other nodes, as far as it knows them
   int16_t clusterVersionMax = 0;                        // the highest level of cluster.version that it supports
   NodeSettings settings = {};
+  Vitals vitals = {};
+  bool isOutOfSpace = false;                    // its metadata log cannot grow
+  std::vector<std::string> voterProblems = {};  // from the active controller: ControllerHealth::voterProblems
 };
 
 // A node that is no member yet wants the metadata log. The leader makes it an observer; any other node answers with who

@@ -105,6 +105,8 @@ Co<Answer> answerProbe(Shard& shard, const Options& options, const Providers& pr
   if (!request.isRead()) return Answer{405, kPlainType, "only GET and HEAD are allowed\n", {{"Allow", "GET, HEAD"}}};
   if (request.path == "/readyz") return readinessPage(providers, request);
   if (request.path == "/metrics") return metricsPage(shard, options, providers, request);
+  if (const std::string why = providers.stuck ? providers.stuck() : ""; !why.empty())
+    return Answer{503, kPlainType, why + "\n"};
   return Answer{.body = "ok\n"};
 }
 

@@ -1,6 +1,6 @@
 // The pages for machines that watch mq. They need no login and change nothing.
 //
-//   /livez             200 as long as the loop turns
+//   /livez             200, or 503 if the event loop of a shard is stuck
 //   /readyz            200, or 503 while something is not ready; ?verbose: JSON with the reasons
 //   /metrics           OpenMetrics, or Prometheus's text format by Accept; ?detail=partition: one series per partition
 //

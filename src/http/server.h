@@ -52,6 +52,8 @@ struct Providers {
   std::function<kj::Promise<std::vector<metrics::Condition>>()> conditions = nullptr;
   // Called for each request of the API. Returns null while the node starts or stops. The service outlives the server.
   std::function<api::Service*()> api = nullptr;
+  // Why /livez must fail; empty while every event loop responds. May be null.
+  std::function<std::string()> stuck = nullptr;
 };
 
 class Server {

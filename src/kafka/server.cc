@@ -114,6 +114,16 @@ kj::Promise<void> Server::drain() {
   return kj::mv(paf.promise);
 }
 
+void Server::setMetadataStale(bool isStale) {
+  isMetadataStale_ = isStale;
+  if (!isStale) return;
+  for (const auto& [id, connection] : connections_) connection->abort("this broker is stalled");
+}
+
+void Server::requireCurrentMetadata() const {
+  if (isMetadataStale_) kj::throwFatalException(KJ_EXCEPTION(DISCONNECTED, "this broker's metadata is out of date"));
+}
+
 Co<void> Server::sweep() {
   for (;;) {
     co_await shard().after(kSweepEvery);

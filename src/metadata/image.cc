@@ -47,6 +47,7 @@ BrokerRef toBroker(const BrokerRecord& from) {
   broker->peer = {from.peerHost, from.peerPort};
   broker->stopping = from.stopping;
   broker->whyFenced = from.whyFenced;
+  broker->whyStalled = from.whyStalled;
   return broker;
 }
 
@@ -412,6 +413,7 @@ Record recordOf(const Broker& broker) {
   record.peerPort = broker.peer.port;
   record.stopping = broker.stopping;
   record.whyFenced = broker.whyFenced;
+  record.whyStalled = broker.whyStalled;
   return record;
 }
 

@@ -90,25 +90,27 @@ struct Broker {
   std::optional<std::string> rack;
   bool fenced = false;
   std::vector<Uuid> directories;
-  Address peer;           // where other nodes reach it; host empty: not told
-  bool stopping = false;  // is shutting down
-  std::string whyFenced;  // for people; empty: it is not, or has only just registered
+  Address peer;            // where other nodes reach it; host empty: not told
+  bool stopping = false;   // is shutting down
+  std::string whyFenced;   // for people; empty: it is not, or has only just registered
+  std::string whyStalled;  // not empty: it has handed over all that other brokers could take
 
-  bool mayHold() const { return !fenced && !stopping; }  // new replicas, and be in sync
+  bool mayHold() const { return !fenced && !stopping && whyStalled.empty(); }  // new replicas, and be in sync
 
   const Listener* listener(std::string_view name) const;  // null: none of that name
   friend bool operator==(const Broker&, const Broker&) = default;
 };
 using BrokerRef = std::shared_ptr<const Broker>;
 
-// Kafka's numbers, except nodeFile: the safety settings that a node was started with. Clients cannot alter those.
+// Kafka's numbers, except the last two, which clients cannot alter.
 enum class ResourceType : int8_t {
   topic = 2,
   broker = 4,
   brokerLogger = 8,
   clientMetrics = 16,
   group = 32,
-  nodeFile = 64,
+  nodeFile = 64,  // the safety settings that a node was started with
+  lostVote = 65,  // the node was a voter and has returned with a new disk
 };
 
 struct ConfigResource {

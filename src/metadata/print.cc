@@ -22,6 +22,7 @@ std::string_view nameOf(ResourceType type) {
     case ResourceType::clientMetrics: return "client-metrics";
     case ResourceType::group: return "group";
     case ResourceType::nodeFile: return "node-file";
+    case ResourceType::lostVote: return "lost-vote";
   }
   return "unknown";
 }
@@ -52,6 +53,7 @@ std::string print(const Image& image) {
     if (!broker->peer.host.empty()) text += fmt::format(" peer={}", broker->peer.toString());
     if (broker->fenced) text += " fenced";
     if (broker->stopping) text += " stopping";
+    if (!broker->whyStalled.empty()) text += " stalled";
     if (!broker->directories.empty()) text += " directories=" + numbers(broker->directories);
     for (auto& l : broker->listeners) text += fmt::format(" {}://{}:{}/{}", l.name, l.host, l.port, l.securityProtocol);
     text += '\n';

@@ -239,6 +239,10 @@ struct BrokerRegistration {
   peer @7 :Address;
   stoppedIncarnation @8 :Data;  # optional; from cluster.version 1
 }
+struct Vitals {
+  pace @0 :UInt8;
+  cause @1 :Text;
+}
 struct BrokerHeartbeat {
   id @0 :Int32;
   epoch @1 :Int64;
@@ -247,6 +251,7 @@ struct BrokerHeartbeat {
   bytesPerSecond @4 :Int64;
   hottest @5 :List(Hot);
   logs @6 :List(ReplicaLog);  # from cluster.version 1
+  vitals @7 :Vitals;
   struct Hot {
     id @0 :TopicIdPartition;
     bytesPerSecond @1 :Int64;
@@ -270,6 +275,7 @@ struct NodeSettings {
 struct BrokerState {
   isFenced @0 :Bool;
   mayStop @1 :Bool;
+  isStalled @2 :Bool;
 }
 
 struct InSyncReplica {
@@ -432,6 +438,9 @@ struct NodeStatus {
   addresses @7 :List(Controller);  # of any nodes
   clusterVersionMax @8 :Int16;
   settings @9 :NodeSettings;
+  vitals @10 :Vitals;
+  isOutOfSpace @11 :Bool;
+  voterProblems @12 :List(Text);
   struct Controller {
     node @0 :Int32;
     address @1 :Address;

@@ -458,11 +458,22 @@ ReplicaLog readLog(schema::ReplicaLog::Reader log) {
           .end = Offset(log.getEnd())};
 }
 
+void write(schema::Vitals::Builder into, const Vitals& vitals) {
+  into.setPace(std::to_underlying(vitals.pace));
+  into.setCause(asText(vitals.cause));
+}
+Vitals read(schema::Vitals::Reader vitals) {
+  constexpr size_t kCauseBytesMax = 500;  // it is stored in the metadata
+  return {.pace = std::min(static_cast<Pace>(vitals.getPace()), Pace::stalled),
+          .cause = asString(vitals.getCause()).substr(0, kCauseBytesMax)};
+}
+
 void write(schema::BrokerHeartbeat::Builder into, const BrokerHeartbeat& beat) {
   into.setId(beat.id.value());
   into.setEpoch(beat.epoch);
   into.setOffset(beat.offset);
   into.setWantsStop(beat.wantsStop);
+  write(into.initVitals(), beat.vitals);
   fill(into.initLogs(countOf(beat.logs)), beat.logs, writeLog);
   into.setBytesPerSecond(beat.load.bytesPerSecond);
   fill(into.initHottest(countOf(beat.load.hottest)), beat.load.hottest,
@@ -481,7 +492,8 @@ BrokerHeartbeat read(schema::BrokerHeartbeat::Reader beat) {
                                                       return controller::BrokerLoad::Partition{
                                                           read(item.getId()), item.getBytesPerSecond()};
                                                     })},
-          .logs = listOf(beat.getLogs(), readLog)};
+          .logs = listOf(beat.getLogs(), readLog),
+          .vitals = read(beat.getVitals())};
 }
 
 void write(schema::AlterPartitionsRequest::Builder into, const AlterPartitionsRequest& request) {
@@ -699,6 +711,7 @@ void write(schema::Answered::Builder into, const Answered& answered) {
             auto broker = response.initBrokerState();
             broker.setIsFenced(state.isFenced);
             broker.setMayStop(state.mayStop);
+            broker.setIsStalled(state.isStalled);
           },
           [&](const AlterPartitionsResponse& answer) { write(response.initAlterPartitions(), answer); },
           [&](const ElectLeadersResponse& answer) { writeStatuses(response.initElectLeaders(), answer.partitions); },
@@ -724,7 +737,8 @@ controller::Response readResponse(schema::Answered::Response::Reader response) {
     case Kind::REGISTERED: return RegisteredBroker{.epoch = response.getRegistered()};
     case Kind::BROKER_STATE: {
       auto state = response.getBrokerState();
-      return BrokerState{.isFenced = state.getIsFenced(), .mayStop = state.getMayStop()};
+      return BrokerState{
+          .isFenced = state.getIsFenced(), .mayStop = state.getMayStop(), .isStalled = state.getIsStalled()};
     }
     case Kind::ALTER_PARTITIONS: return read(response.getAlterPartitions());
     case Kind::ELECT_LEADERS:
@@ -831,6 +845,10 @@ void write(schema::NodeStatus::Builder into, const controller::NodeStatus& statu
   into.setTerm(status.term);
   into.setClusterVersionMax(status.clusterVersionMax);
   write(into.initSettings(), status.settings);
+  write(into.initVitals(), status.vitals);
+  into.setIsOutOfSpace(status.isOutOfSpace);
+  auto problems = into.initVoterProblems(countOf(status.voterProblems));
+  for (unsigned i = 0; i < problems.size(); ++i) problems.set(i, asText(status.voterProblems[i]));
   auto writePlace = [](schema::NodeStatus::Controller::Builder item, const auto& place) {
     item.setNode(place.first.value());
     write(item.initAddress(), place.second);
@@ -852,7 +870,10 @@ controller::NodeStatus read(schema::NodeStatus::Reader status) {
                     .controllers = listOf(status.getControllers(), readPlace),
                     .addresses = listOf(status.getAddresses(), readPlace),
                     .clusterVersionMax = status.getClusterVersionMax(),
-                    .settings = read(status.getSettings())};
+                    .settings = read(status.getSettings()),
+                    .vitals = read(status.getVitals()),
+                    .isOutOfSpace = status.getIsOutOfSpace(),
+                    .voterProblems = listOf(status.getVoterProblems(), asString)};
   if (status.hasCluster()) result.cluster = asUuid(status.getCluster());
   // As everybody who looks a member up expects them.
   for (size_t i = 1; i < result.members.members.size(); ++i) {

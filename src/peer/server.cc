@@ -333,15 +333,15 @@ class Server::Impl {
       const Session& session = *there->second;
       const Identity& first = session.greeting.identity;
       if (first.directory != caller.directory) {
-        return fmt::format("node id {} is in use by the node at {} (directory {}, the caller's is {})", caller.node,
+        return fmt::format("{} by the node at {} (directory {}, the caller's is {})", idInUse(caller.node),
                            session.from.toString(), first.directory, caller.directory);
       }
       const bool isElsewhere = first.address != caller.address || session.from.host != host;
       if (first.incarnation != caller.incarnation && isElsewhere && shard_.now() - session.heard < kAliveFor) {
         return fmt::format(
-            "node id {} is in use by the node at {}, with the same directory {}: a copy of a node's data must "
+            "{} by the node at {}, with the same directory {}: a copy of a node's data must "
             "not run at the same time as the original",
-            caller.node, session.from.toString(), caller.directory);
+            idInUse(caller.node), session.from.toString(), caller.directory);
       }
     }
     return std::nullopt;

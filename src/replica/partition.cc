@@ -390,6 +390,7 @@ void Partition::startMoved(Offset) { watcher_.startMoved(*this); }
 void Partition::wentOffline(const std::string&) {
   endWaits();
   watcher_.changed(*this);
+  callHealer();
 }
 
 Offset Partition::readableEnd(Isolation isolation) const {

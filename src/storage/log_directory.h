@@ -182,6 +182,7 @@ class LogShard {
   const std::optional<std::string>& offlineReason() const;
   void onOffline(std::function<void(const std::string& reason)> call);
   Figures figures() const;
+  int checkLogs();  // LogWatch::check(); call it at a fixed interval
 
   // Flushes, syncs, seals the state of every log, so that the next start scans nothing.
   kj::Promise<void> close();

@@ -21,6 +21,7 @@ LogJournal::LogJournal(LogParts& log, const RecoveredLog& recovered)
 LogJournal::~LogJournal() { log_.home.journal.forget(*this); }
 
 bool LogJournal::mayAdd(const SegmentWrite& write) const {
+  if (isStopped_) return false;
   if (hasLargeCommits_ || needsSync_ || awaitsSync_ || log_.appender.isCold()) return false;
   return log_.durability.isListed() || coversCreation_ || (isNew_ && write.offsets.first == Offset(0));
 }

@@ -56,6 +56,8 @@ class LogJournal {
   void advance();
   bool isWaiting() const;
 
+  void stopAdding() { isStopped_ = true; }  // all later writes bypass the journal
+
  private:
   struct Entry {
     OffsetRange offsets;
@@ -82,6 +84,7 @@ class LogJournal {
   bool isNew_;
   bool coversCreation_;
   bool needsSync_ = false;
+  bool isStopped_ = false;
   bool awaitsSync_ = false;  // that sync is running
   uint64_t commitBytes_ = 0;
   uint64_t averageCommitBytes_ = 0;

@@ -457,6 +457,7 @@ std::vector<Log*> LogShard::logs() {
 kj::Promise<void> LogShard::remove(TopicPartition name, TopicId topic, Removal how) {
   return logs_->remove(std::move(name), topic, how);
 }
+int LogShard::checkLogs() { return logs_->checkLogs(); }
 bool LogShard::writable() const { return logs_->writable; }
 bool LogShard::refusesWrites() const { return logs_->refusesWrites(); }
 std::vector<std::string> LogShard::setAside() const { return logs_->setAside(); }

@@ -18,6 +18,7 @@
 #include "storage/log_directory.h"
 #include "storage/log_directory_state.h"
 #include "storage/log_parts.h"
+#include "storage/log_watch.h"
 #include "storage/options.h"
 #include "storage/shard_journal.h"
 #include "storage/steady_wall.h"
@@ -41,6 +42,7 @@ class ShardLogs {
   kj::Promise<void> remove(TopicPartition name, TopicId topic, Removal how);
   kj::Promise<void> close();
 
+  int checkLogs() { return watch_.check(touched_); }
   size_t uncleanable() const;
   bool refusesWrites() const;
   std::vector<std::string> setAside() const;
@@ -135,6 +137,7 @@ class ShardLogs {
   uint32_t dirtyPercent_ = 0;
   std::unique_ptr<Scrubber> scrubber_;
   std::unique_ptr<Compactor> compactor_;
+  LogWatch watch_{*this};
   Tasks tasks_;
 };
 

@@ -133,6 +133,8 @@ Finding stateFinding(const metadata::Broker& broker, const BrokerRoles& roles) {
             .summary = say("is fenced: it hangs, its machine is down, or the network to it is cut"),
             .next = events};
   }
+  if (outage == "stalled")
+    return {.cause = "broker-unresponsive", .summary = say("is stalled: " + broker.whyStalled), .next = events};
   if (outage == "stopped") return {.cause = "broker-stopped", .summary = say("was shut down"), .next = events};
   if (outage == "restarted") {
     return {.cause = "broker-starting",

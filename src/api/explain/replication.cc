@@ -42,6 +42,7 @@ Finding followerFinding(NodeId follower, std::string_view outage, std::string_vi
   };
   if (outage == "died") return with({.cause = "follower-dead"}, "its process has ended");
   if (outage == "stopped") return with({.cause = "follower-stopped"}, "it was shut down");
+  if (outage == "stalled") return with({.cause = "follower-unresponsive"}, "it is stalled");
   if (outage == "unresponsive") return with({.cause = "follower-unresponsive"}, "it sends no heartbeats");
   if (outage == "restarted" || reason == "restarted" || reason == "died" || reason == "stopped")
     return with({.cause = "follower-restarted"}, "it has restarted and not caught up yet");

@@ -15,6 +15,7 @@ struct ReasonWords {
 
 constexpr ReasonWords kReasonWords[] = {
     {"died", "the process of broker {} ended without a shutdown"},
+    {"stalled", "broker {} was stalled and handed its partitions over"},
     {"unresponsive", "broker {} sent no heartbeats to the controller"},
     {"stopped", "broker {} was shut down"},
     {"restarted", "broker {} restarted"},

@@ -9,6 +9,7 @@
 #include "api/replica_moves.h"
 #include "api/routes/tables.h"
 #include "api/topic_lookup.h"
+#include "controller/live_majority.h"
 #include "metadata/reported_isr.h"
 
 namespace mq::api {
@@ -182,6 +183,12 @@ Reply postDecommission(Call& call) {
   const bool isOnline = !image->broker(*id)->fenced;
   if (isOnline && std::ranges::count_if(image->brokers(), [](const auto& one) { return !one.second->fenced; }) == 1)
     co_return failure(Error::invalidRequest, "Broker {} cannot be decommissioned: it is the only broker online.", *id);
+  if (isOnline && isQuorumVoter(*image, *id)) {
+    const auto quorum = co_await admin::describeQuorum(call.context, call.principal);
+    if (!quorum) co_return quorum.failure();
+    if (const auto safe = controller::predictLiveMajority(*quorum, *id, false); !safe)
+      co_return failure(safe.errorCode(), "Broker {} cannot be decommissioned: {}.", *id, safe.failure().message);
+  }
 
   const int64_t replicas = image->replicaCount(*id);
   Json result = Json::object();

@@ -104,7 +104,9 @@ Reply changeVoters(Call& call, bool votes) {
   if (!changed) co_return changed.failure();
   Json result = Json::object();
   result["node"] = request->id.value();
-  result["voters"] = std::ssize(quorum->voters) + (votes ? 1 : -1);
+  result["voters"] =
+      std::ssize(quorum->voters) +
+      (votes ? 1 : -std::ranges::count(quorum->voters, request->id, &controller::QuorumState::Replica::id));
   result["dry_run"] = call.isDryRun();
   co_return std::move(result);
 }

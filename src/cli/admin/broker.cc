@@ -243,6 +243,10 @@ int runDecommission(const Arguments& arguments) {
   if (view.alive.contains(id) && view.alive.size() == 1)
     fail(exitConflict, "cannot decommission broker {}: it is the only broker online", id);
   Assignment plan = planAway(view, id);
+  if (view.alive.contains(id) && isVoter(client, id)) {
+    if (const auto safe = predictLiveMajority(describeQuorum(client), id, false); !safe)
+      fail(exitConflict, "cannot decommission broker {}: {}", id, safe.failure().message);
+  }
   if (arguments.has("dry-run")) {
     printLoads(view, plan);
     printNote("would move all replicas off broker {}; {}", id, costText(view.assigned, plan));
@@ -269,6 +273,8 @@ int runDecommission(const Arguments& arguments) {
     held = heldBy(view, id);
     plan = planAway(view, id);
   }
+  if (!view.alive.contains(id) && isVoter(client, id))
+    printNote("node {} is still a voter; remove it: {}", id, client.suggest(fmt::format("cluster leave {} --yes", id)));
   if (!view.alive.contains(id)) return isRegistered ? unregister(client, id) : int{exitDone};
   printNote("broker {} no longer holds any replicas. Remaining steps:", id);
   if (isVoter(client, id))
@@ -326,7 +332,8 @@ std::vector<Command> brokerCommands() {
        .details = "Drains the broker, reassigns its replicas to the least loaded brokers across racks, and waits until "
                   "the new replicas are in sync. Then stop the broker and run the command again to unregister it. The "
                   "command also works for a broker that is already down. It refuses to run if fewer brokers would "
-                  "remain than a partition has replicas.\n\nIf the command is interrupted or times out, run it again "
+                  "remain than a partition has replicas, or if the quorum needs the broker's vote.\n\nIf the command "
+                  "is interrupted or times out, run it again "
                   "to continue. To keep the broker instead, run 'mq reassign cancel --all' and 'mq broker resume ID'.",
        .positionals = broker,
        .flags = withBrokerFlags(

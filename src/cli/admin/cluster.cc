@@ -100,6 +100,8 @@ int changeQuorum(const Arguments& arguments, bool joins) {
   Outcome outcome;
   std::string what = fmt::format("node {}", id);
   if (arguments.has("dry-run")) {
+    if (const auto safe = predictLiveMajority(quorum, id, joins); !safe)
+      failOnError(what, safe.errorCode(), safe.failure().message);
     printNote("would make {} {}", what, joins ? "a voter" : "an observer");
     return exitDone;
   }
@@ -110,7 +112,10 @@ int changeQuorum(const Arguments& arguments, bool joins) {
     request.voterDirectoryId = replica->replicaDirectoryId;
     request.timeoutMs = client.brokerTimeoutMs();
     auto answer = client.call(request);
-    outcome.add(what, answer.errorCode, answer.errorMessage);
+    if (answer.errorCode == Error::duplicateVoter)  // a node with a new disk may have been quicker than this command
+      printNote("{} is already a voter", what);
+    else
+      outcome.add(what, answer.errorCode, answer.errorMessage);
   } else {
     confirm(arguments, fmt::format("remove node {} from the voters of the controller quorum?", id));
     wire::RemoveRaftVoterRequest request;
@@ -151,13 +156,16 @@ std::vector<Command> clusterCommands() {
       {.path = "cluster join",
        .summary = "Add a node to the voters of the controller quorum",
        .details = "The node must be running and listed as an observer by 'mq cluster quorum'. A new node that was "
-                  "started with --controllers is an observer. So is a former voter that has lost its data directory.",
+                  "started with --controllers is an observer. The command refuses a node that is down or has not "
+                  "caught up. It does nothing if the node is already a voter.",
        .positionals = node,
        .flags = withBrokerFlags({kDryRun}),
-       .examples = {{"mq cluster join 2", "make node 2 a voter again after its disk was replaced"}},
+       .examples = {{"mq cluster join 2", "make node 2 a voter"}},
        .run = runJoin},
       {.path = "cluster leave",
        .summary = "Remove a node from the voters of the controller quorum",
+       .details = "The command refuses unless most of the remaining voters are live, so remove dead voters first. The "
+                  "node stays an observer until 'mq cluster join', even if it is listed in --controllers.",
        .positionals = node,
        .flags = withBrokerFlags({kYes, kDryRun}),
        .examples = {{"mq cluster leave 2", "run this before shutting node 2 down permanently"}},

@@ -121,7 +121,8 @@ Command clusterHealthCommand() {
       .path = "cluster health",
       .summary = "Check the quorum, the brokers and every partition",
       .details =
-          "The cluster is healthy if the controller quorum works, every broker responds and reports no problem, and "
+          "The cluster is healthy if every voter of the controller quorum works, every broker responds and reports no "
+          "problem, and "
           "every partition has a leader and all replicas in sync. Otherwise the command lists what is wrong and exits "
           "with 10. 'mq help health' explains each condition.\n\n"
           "With --wait or --watch, a cluster that does not respond counts as unhealthy. Text output shows ten entries "

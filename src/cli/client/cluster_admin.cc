@@ -1,5 +1,7 @@
 #include "cli/client/cluster_admin.h"
 
+#include "controller/live_majority.h"
+#include "controller/requests.h"
 #include "wire/describe_cluster_request.h"
 #include "wire/describe_quorum_request.h"
 
@@ -21,6 +23,16 @@ Quorum describeQuorum(Client& client) {
   const Quorum& quorum = answer.topics[0].partitions[0];
   failOnError(client.where(), quorum.errorCode, quorum.errorMessage);
   return quorum;
+}
+
+Result<void> predictLiveMajority(const Quorum& quorum, int32_t node, bool becomesVoter) {
+  auto contactOf = [](const auto& member) -> controller::QuorumState::Replica {
+    return {.id = NodeId(member.replicaId), .lastFetch = WallMs(member.lastFetchTimestamp)};
+  };
+  controller::QuorumState state;
+  std::ranges::transform(quorum.currentVoters, std::back_inserter(state.voters), contactOf);
+  std::ranges::transform(quorum.observers, std::back_inserter(state.observers), contactOf);
+  return controller::predictLiveMajority(state, NodeId(node), becomesVoter);
 }
 
 std::vector<LogDirectory> logDirectories(Client& client, int32_t broker, const wire::DescribeLogDirsRequest& request) {

@@ -13,6 +13,8 @@ wire::DescribeClusterResponse describeCluster(Client& client);  // with the brok
 
 using Quorum = wire::DescribeQuorumResponse::PartitionData;
 Quorum describeQuorum(Client& client);
+// Whether most voters would be live after the node has gained or lost its vote.
+Result<void> predictLiveMajority(const Quorum& quorum, int32_t node, bool becomesVoter);
 
 using LogDirectory = wire::DescribeLogDirsResponse::DescribeLogDirsResult;
 std::vector<LogDirectory> logDirectories(Client& client, int32_t broker,

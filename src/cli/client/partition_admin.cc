@@ -33,8 +33,9 @@ void explain(const Client& client, const ClusterView& view, const Moves& moves,
       TopicPartition name{topic.name, partition.partitionIndex};
       if (!partitions.contains(name) || shown++ >= kShown) continue;
       std::vector<int32_t> away;
-      for (int32_t node : partition.addingReplicas)
-        if (!view.alive.contains(node)) away.push_back(node);
+      for (int32_t node : partition.replicas)
+        if (!view.alive.contains(node) && std::ranges::count(partition.removingReplicas, node) == 0)
+          away.push_back(node);
       printNote("{} is waiting for its new replicas on {}{}", fmt::to_string(name),
                 fmt::join(partition.addingReplicas, ","),
                 away.empty() ? "" : fmt::format("; down: {}", fmt::join(away, ",")));

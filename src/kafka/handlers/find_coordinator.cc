@@ -46,6 +46,7 @@ Found find(const Request& request, const metadata::Topic& topic, std::string_vie
 }  // namespace
 
 Co<wire::FindCoordinatorResponse> findCoordinator(Request& request, wire::FindCoordinatorRequest asked) {
+  request.server.requireCurrentMetadata();
   bool isOne = request.version < kManyKeysFrom;
   if (isOne) asked.coordinatorKeys = {asked.key};
   std::vector<Found> found;

@@ -95,6 +95,7 @@ std::vector<std::string> missing(const Request& request, const std::vector<Asked
 
 Co<wire::MetadataResponse> metadata(Request& request, wire::MetadataRequest asked) {
   Server& server = request.server;
+  server.requireCurrentMetadata();
   bool all = !asked.topics || (request.version == 0 && asked.topics->empty());
 
   std::map<std::string, Failure> notCreated;

@@ -1,0 +1,87 @@
+#include "broker/watchdog.h"
+
+#include "base/saturating.h"
+#include "broker/node_parts.h"
+
+namespace mq::broker {
+namespace {
+
+using controller::Pace;
+
+constexpr int kStalledTicks = 15;  // node.stall.timeout.ms
+constexpr int kSlowTicks = 5;
+constexpr int kProbeTicks = 3;
+constexpr int kRecoveryTicks = 10;
+// A disk that stays slow is seen to be slow again before it counts as recovered. If all disks hang at once, each node
+// is slow before the first one is stalled.
+static_assert(kProbeTicks + kSlowTicks + 1 < kRecoveryTicks && kRecoveryTicks < kStalledTicks);
+
+std::string silentShard(size_t index) { return fmt::format("shard {} does not respond", index); }
+
+}  // namespace
+
+Watchdog::Watchdog(NodeParts& node)
+    : node_(node), shards_(node.first.count()), tasks_(node.first.log(), "watchdog-failed") {
+  tasks_.add(run());
+}
+
+std::string Watchdog::stuckShard() const {
+  for (size_t i = 0; i < shards_.size(); ++i)
+    if (shards_[i].response >= kStalledTicks) return silentShard(i);
+  return "";
+}
+
+int Watchdog::Standstill::tick(std::optional<int64_t> now) {
+  ticks = now && now == position ? ticks + 1 : 0;
+  position = now;
+  return ticks;
+}
+
+Co<void> Watchdog::run() {
+  for (int64_t tick = 1;; ++tick) {
+    co_await node_.first.after(durationOfMs(node_.settings.stallTimeoutMs) / kStalledTicks);
+    for (uint32_t i = 0; i < shards_.size(); ++i) {
+      if (std::optional<int>& waited = shards_[i].response)
+        ++*waited;
+      else
+        tasks_.add(checkShard(i));
+    }
+    if (node_.controller.get() == nullptr) continue;
+    if (tick % kProbeTicks == 0) node_.controller->probeDisk();
+    controller::Vitals vitals = judge();
+    if (vitals.pace == Pace::stalled && node_.controller->vitals().pace != Pace::stalled)
+      node_.first.log().error("node-stalled", "node {} is stalled: {}", node_.id, vitals.cause);
+    node_.controller->setVitals(std::move(vitals));
+  }
+}
+
+Co<void> Watchdog::checkShard(uint32_t index) {
+  shards_[index].response = 0;
+  storage::LogShard* logs = index < node_.logs.size() ? node_.logs[index] : nullptr;
+  const int sync = co_await node_.first.call(index, [logs] { return logs != nullptr ? logs->checkLogs() : 0; });
+  shards_[index] = {.response = std::nullopt, .sync = sync};
+}
+
+controller::Vitals Watchdog::judge() {
+  int longest = 0;
+  std::string cause;
+  // The first slow part is named, because it holds up those after it.
+  auto consider = [&](int ticks, std::string_view what) {
+    longest = std::max(longest, ticks);
+    if (ticks >= kSlowTicks && cause.empty()) cause = what;
+  };
+  const controller::ControllerWaits waits = node_.controller->waits();
+  int disk = metadataDisk_.tick(waits.diskJob);
+  for (size_t i = 0; i < shards_.size(); ++i) {
+    consider(shards_[i].response.value_or(0), silentShard(i));
+    disk = std::max(disk, shards_[i].sync);
+  }
+  consider(disk, "its disk does not complete writes");
+  consider(metadata_.tick(waits.staleOffset), "it does not apply new metadata");
+
+  recoveryTicksLeft_ = longest >= kSlowTicks ? kRecoveryTicks : std::max(recoveryTicksLeft_ - 1, 0);
+  if (longest >= kSlowTicks) return {longest >= kStalledTicks ? Pace::stalled : Pace::slow, std::move(cause)};
+  return {recoveryTicksLeft_ > 0 ? Pace::recovering : Pace::normal};
+}
+
+}  // namespace mq::broker

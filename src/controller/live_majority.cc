@@ -1,0 +1,43 @@
+#include "controller/live_majority.h"
+
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "controller/requests.h"
+
+namespace mq::controller {
+
+Result<void> checkLiveMajority(const std::vector<MemberLiveness>& members, NodeId node, bool becomesVoter) {
+  std::vector<NodeId> voters, silent;
+  for (const MemberLiveness& member : members) {
+    if (member.id == node ? !becomesVoter : !member.isVoter) continue;
+    if (member.id == node && !member.isLive)
+      return failure(Error::ineligibleReplica,
+                     "node {} is down or does not store new metadata; start it, and try again when it has caught up",
+                     node);
+    voters.push_back(member.id);
+    if (!member.isLive) silent.push_back(member.id);
+  }
+  if (voters.empty())
+    return failure(Error::invalidRequest, "the last voter cannot be removed; make another node a voter first");
+  if (silent.size() * 2 < voters.size()) return {};
+  return failure(Error::ineligibleReplica,
+                 "the voters {} would have no live majority, because node {} {} not respond; first start {} or remove "
+                 "{} from the voters",
+                 fmt::to_string(fmt::join(voters, ", ")), fmt::to_string(fmt::join(silent, " and node ")),
+                 silent.size() == 1 ? "does" : "do", silent.size() == 1 ? "it" : "them",
+                 silent.size() == 1 ? "it" : "them");
+}
+
+Result<void> predictLiveMajority(const QuorumState& quorum, NodeId node, bool becomesVoter) {
+  int64_t now = -1;
+  for (const QuorumState::Replica& voter : quorum.voters) now = std::max(now, voter.lastFetch.value());
+  std::vector<MemberLiveness> members;
+  for (const auto* list : {&quorum.voters, &quorum.observers})
+    for (const QuorumState::Replica& member : *list)
+      members.push_back({member.id, list == &quorum.voters, member.lastFetch.value() >= now - kLiveWithin / 1ms});
+  return checkLiveMajority(members, node, becomesVoter);
+}
+
+}  // namespace mq::controller
