@@ -38,6 +38,16 @@ mq cluster events
 
 *mq cluster health* exits with 10 and prints the reasons if the cluster is unhealthy; *mq help health* explains each one. *mq doctor* also says what to do. With *--http-listen*, a node serves /metrics, /livez and /readyz. The status of /readyz is about that node alone.
 
+# WHEN A NODE STALLS
+
+A node is stalled when its disk, one of its shards or its copy of the metadata has made no progress for *node.stall.timeout.ms* (15 seconds). Each node of a cluster tests its disk with a small write every few seconds, so this also works while it is idle.
+
+- A stalled active controller hands its office to another voter. So does one that has no space for the metadata log.
+- A stalled broker leaves the ISRs and hands over each partition that another replica can take without a loss. If it leads nothing afterwards, it is fenced. While its metadata is out of date, it disconnects clients that ask for metadata.
+- /readyz fails on such a broker. /livez fails only for a stuck shard, because a restart does not repair a disk.
+
+A node gives up nothing while all other nodes are slow too. It takes part again when it has kept up for two thirds of the timeout. A client whose connection is on a stuck shard waits for its own request timeout.
+
 # ADDING A BROKER
 
 Start it with the broker role and the same list. It receives existing partitions only when you move them.
@@ -69,11 +79,13 @@ until mq cluster join 5; do sleep 1; done
 mq cluster leave 3 --yes
 ```
 
+*join* and *leave* refuse a change after which most voters would not be live, and name the nodes that do not respond. If the old voter is dead, remove it before you remove any other.
+
 Update the lists of the other nodes at their next restart. A node finds the quorum as long as one controller of its list runs.
 
 # REMOVING A BROKER
 
-The first *decommission* moves the broker's replicas to the others. The second one, after the process has stopped, removes the broker from the cluster. If the node is a voter, run *mq cluster leave* first, as above.
+The first *decommission* moves the broker's replicas to the others. The second one, after the process has stopped, removes the broker from the cluster. If the node is a voter, run *mq cluster leave* first, as above. *decommission* refuses a running voter that the quorum cannot do without.
 
 ```
 mq broker decommission 3 --yes
@@ -84,7 +96,11 @@ mq consume orders -e | wc -l   #=> 100
 
 # REPLACING A DISK
 
-Start the node with its old id and an empty data directory. It copies its replicas from their leaders. If it was a voter, run *mq cluster join* _ID_ to give it its vote back. Partitions that had their only replica on that disk need a backup; see *mq-recovery*(7).
+Start the node with its old id and an empty data directory. It copies its replicas from their leaders. A voter that is in its own list of controllers regains its vote when it has caught up. Any other voter needs *mq cluster join* _ID_, or *mq cluster leave* _ID_ if it is not to vote again. The cluster is unhealthy until then. A node that has left by command stays an observer. Partitions that had their only replica on that disk need a backup; see *mq-recovery*(7).
+
+# REPLACING A FROZEN MACHINE
+
+Switch the old machine off before you start another one with its id. If the old process wakes up, it exits with the event *node-replaced* as soon as it reaches the controllers. Until then it can acknowledge records for partitions in which it was the only in-sync replica, and with *acks=1*. Those records are only in its own data directory, where *mq log dump* reads them.
 
 # SEE ALSO
 

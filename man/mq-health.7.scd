@@ -8,7 +8,7 @@ mq-health - the conditions that make a cluster unhealthy
 
 Each node keeps a list of its current conditions. 'mq cluster health' and 'mq doctor' collect the lists of all brokers. A node with http.listen also shows its list in /readyz?verbose and counts it in the metrics mq\_health\_problems and mq\_health\_warnings. The HTTP status of /readyz depends only on the node itself, so a cluster-wide problem does not take every broker out of a load balancer.
 
-The commands cannot ask a dedicated controller, because it has no Kafka listener; scrape its metrics instead. With Apache Kafka, the commands check only the quorum, the brokers and the partitions.
+The commands cannot ask a dedicated controller, because it has no Kafka listener. The brokers report whether it can vote; scrape its metrics for the rest. With Apache Kafka, the commands check only the quorum, the brokers and the partitions.
 
 # TERMS
 
@@ -22,7 +22,7 @@ _log-directory-failed_
 	a write or fsync failed, and the node no longer uses the directory. Check the disk, then restart the node
 
 _replicas-offline_
-	replicas are corrupt or could not be opened. The broker's log has the reason
+	replicas are corrupt or could not be opened, or their files have disappeared. The broker's log has the reason
 
 _coordinator-not-loaded_
 	a partition of \_\_consumer\_offsets or \_\_transaction\_state failed to load, or its load has made no progress for 10 seconds. Its groups or transactional ids are unavailable
@@ -35,6 +35,12 @@ _committed-records-set-aside_
 
 _shard-unresponsive_
 	an event loop of the node did not report its state within 3 seconds
+
+_node-stalled_
+	a node's disk, one of its shards or its metadata has made no progress for a third of node.stall.timeout.ms, or a broker has stopped sending heartbeats without a shutdown. See 'mq help cluster'
+
+_voter-unavailable_
+	a voter is down, stalled, out of space or behind, or has not regained its vote after a disk change. Do not stop another voter. Repair the node, or remove it with 'mq cluster leave' if it is lost for good
 
 _partitions-offline_
 	partitions have no leader. Each entry says what the controller is waiting for

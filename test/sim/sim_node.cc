@@ -60,6 +60,7 @@ class SimShard final : public Shard, private SyncedWriter {
   const Latency& latency(Pool pool) const;
   // At `when` or after what this shard sent there before.
   void deliver(uint32_t to, Instant when, Task task);
+  Task unlessHung(uint32_t shard, Task task);
 
   SimNode& node_;
   const uint32_t index_;
@@ -81,6 +82,8 @@ struct SimNode::Process {
   Body body;  // before the promise, whose frames may use its captures
   kj::Promise<void> main = nullptr;
   std::optional<kj::Exception> failure;
+  std::optional<uint32_t> hungShard;
+  std::vector<Task> heldForShard, heldForDisk;
 };
 
 // --- SimShard
@@ -118,7 +121,14 @@ void SimShard::deliver(uint32_t to, Instant when, Task task) {
   if (lastDelivery_.size() <= to) lastDelivery_.resize(to + 1);
   when = std::max(when, lastDelivery_[to]);
   lastDelivery_[to] = when;
-  node_.loop_.at(when, &node_, std::move(task));
+  node_.loop_.at(when, &node_, unlessHung(to, std::move(task)));
+}
+
+Task SimShard::unlessHung(uint32_t shard, Task task) {
+  if (shard == 0) return task;
+  return [&process = *node_.process_, shard, task = std::move(task)]() mutable {
+    process.hungShard == shard ? process.heldForShard.push_back(std::move(task)) : task();
+  };
 }
 
 void SimShard::post(uint32_t shard, Task task) {
@@ -142,13 +152,19 @@ void SimShard::write(FileRef file, uint64_t offset, Bytes bytes, Done done) {
 
 void SimShard::offload(Pool pool, Task job, Task done) {
   if (ended_ || *node_.process_->frozen) return;
+  if (node_.isDiskHung_ && (pool == Pool::sync || pool == Pool::journal)) {
+    node_.process_->heldForDisk.emplace_back([this, pool, job = std::move(job), done = std::move(done)]() mutable {
+      offload(pool, std::move(job), std::move(done));
+    });
+    return;
+  }
   Duration whole = latency(pool).draw(fate_);
   Duration until = Duration(static_cast<int64_t>(fate_.between(0, static_cast<uint64_t>(whole.count()))));
   node_.loop_.after(until, &node_,
                     [this, rest = whole - until, job = std::move(job), done = std::move(done)]() mutable {
                       job();
                       job = nullptr;
-                      node_.loop_.after(rest, &node_, std::move(done));
+                      node_.loop_.after(rest, &node_, unlessHung(index_, std::move(done)));
                     });
 }
 
@@ -220,6 +236,8 @@ void SimNode::end(std::unique_ptr<Process> process) {
   process_->main = nullptr;
   for (auto& shard : process_->shards) shard->cancel();
   loop_.takeBack(this).clear();
+  process_->heldForShard.clear();
+  process_->heldForDisk.clear();
   for (size_t i = process_->shards.size(); i-- > 0;) process_->shards[i]->finish();
   network_.hostDown(id_, false);
   *process_->frozen = true;  // a handle that somebody kept is of no use
@@ -232,6 +250,19 @@ void SimNode::end(std::unique_ptr<Process> process) {
       waiting->fulfill();
     }
   }
+}
+
+void SimNode::hangDisk(bool hangs) {
+  isDiskHung_ = hangs;
+  if (hangs || process_ == nullptr) return;
+  for (Task& task : std::exchange(process_->heldForDisk, {})) task();
+}
+
+void SimNode::hangShard(std::optional<uint32_t> index) {
+  MQ_CHECK(index != 0U);
+  if (process_ == nullptr) return;
+  process_->hungShard = index;
+  for (Task& task : std::exchange(process_->heldForShard, {})) task();
 }
 
 void SimNode::crash() {

@@ -69,6 +69,10 @@ class SimNode {
   // Resolves when the present process has ended, however; rejects with the exception of its body. Without a process: at
   // once.
   kj::Promise<void> ended();
+  // While the disk hangs, no job of the pools that sync begins.
+  void hangDisk(bool hangs);
+  // That shard of the running process gets no mail and no results of jobs; its timers and sockets go on. nullopt: none.
+  void hangShard(std::optional<uint32_t> index);
   void jumpWallClock(Duration by) { wallOffset_ += by; }
   WallMs wallNow() const;
   Shard& shard(uint32_t index);  // of the running process
@@ -88,6 +92,7 @@ class SimNode {
   NodeOptions options_;
   SimDisk disk_;
   Duration wallOffset_{0};
+  bool isDiskHung_ = false;
   int64_t processes_ = 0;
   std::unique_ptr<Process> process_;
   std::vector<kj::Own<kj::PromiseFulfiller<void>>> waiting_;  // in ended()

@@ -63,8 +63,8 @@ constexpr Field kTimelineFields[] = {
     field("broker", integer().orNull(), "The new leader, or the broker that left or joined the ISR."),
     field("previous_leader", integer().orNull(), "The leader before a change of the leader."),
     field("reason", text().orNull(),
-          "Why: died, unresponsive, stopped, restarted, lagging, withdrawn, reassigned, drained, preferred, moved, "
-          "election or was-offline."),
+          "Why: died, unresponsive, stalled, stopped, restarted, lagging, withdrawn, reassigned, drained, preferred, "
+          "moved, election or was-offline."),
     field("summary", text(), "The change and its reason in one sentence."),
     field("partition_count", integer(0), "The number of partitions that changed in this way, of `topic` if it is set."),
     kEventTopicsField,

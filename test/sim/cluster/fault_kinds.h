@@ -20,6 +20,7 @@ enum class FaultKind : uint8_t {
   scarcity,
   shards,
   damage,
+  hang,
   tiered,
   tls
 };
@@ -55,6 +56,7 @@ inline constexpr FaultKindInfo kFaultKinds[] = {
       "tier-local-deleted", "tier-read", "tier-snapshot-read", "tier-paged", "tier-compacted", "tier-removed",
       "tier-purged", "tier-recalled", "twin-search"}},
     {FaultKind::tls, "tls", 2, 4, {"peer-tls-steps-differ", "peer-tls-required"}},
+    {FaultKind::hang, "hang", 2, 5, {"disk-hung", "shard-hung", "broker-relieved"}},
 };
 
 // Coverage counters by name: how often a run went through something.

@@ -36,7 +36,7 @@ void Fleet::start(Broker& broker) {
   auto paf = kj::newPromiseAndFulfiller<void>();
   broker.stop = kj::mv(paf.fulfiller);
   ++broker.starts;
-  const auto shards = static_cast<uint32_t>(random.between(1, shardsMax));
+  const auto shards = static_cast<uint32_t>(random.between(shardsMin, shardsMax));
   broker.node.options().hasSyncedWriter = (broker.node.id() + broker.starts) % 2 == 0;
   marks["many-shards"] += shards > 8;
   broker.node.start(shards, [this, &broker, stopped = kj::mv(paf.promise)](Shard& first) mutable {
@@ -59,7 +59,18 @@ Co<void> Fleet::process(Broker& broker, Shard& first, kj::Promise<void> stopped,
   broker::NodeOptions options{.config = std::move(*config), .dataDirectory = "/data"};
   if (pluginsOf) options.plugins = pluginsOf(broker);
   broker::Node node(first, std::move(options));
-  auto serving = co_await node.start([](broker::RecoveryProgress) {});
+  auto signalled = stopped.fork();
+  broker::Serving serving;
+  auto starting = node.start([](broker::RecoveryProgress) {}).then([&](broker::Serving&& started) {
+    serving = std::move(started);
+    return true;
+  });
+  const bool hasStarted = co_await starting.exclusiveJoin(signalled.addBranch().then([] { return false; }));
+  if (!hasStarted) {
+    ++marks["stopped-while-starting"];
+    co_await node.stop();
+    co_return;
+  }
   auto watched = node.watchMetadata(
       [this, id = serving.node](const auto& image, const auto& delta) { metadata.published(id, image, delta); });
   if (number == broker.starts) broker.ready = true;
@@ -70,7 +81,7 @@ Co<void> Fleet::process(Broker& broker, Shard& first, kj::Promise<void> stopped,
     world.tell("the node gives up: {}", why);
     ++marks["node-gave-up"];
   });
-  co_await stopped.exclusiveJoin(kj::mv(failed));
+  co_await signalled.addBranch().exclusiveJoin(kj::mv(failed));
   co_await node.stop();
 }
 

@@ -56,7 +56,8 @@ class Fleet {
   Marks& marks;
   std::vector<std::unique_ptr<Broker>> brokers;
   MetadataHistory metadata;
-  bool isSynced = true;    // durability=fsync is enforced, so a power cut loses no acknowledged record
+  bool isSynced = true;  // durability=fsync is enforced, so a power cut loses no acknowledged record
+  uint32_t shardsMin = 1;
   uint32_t shardsMax = 3;  // each start draws its number of shards
   // Adds the settings that change from one start of a broker to the next. May be null.
   std::function<void(const Broker&, config::StartInput&)> configure;

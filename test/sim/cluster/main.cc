@@ -7,6 +7,7 @@
 //
 // Each of these with --nodes N: so many brokers, whatever the seeds say; above 5 with 500 partitions for each.
 // With --fault KIND, which may be repeated: these kinds of fault_kinds.h instead of the drawn ones; `none` for none.
+// With --availability, except --suite: the runs of availability.h instead.
 //
 // Prints a line per run; exit 1 when a promise was broken, with the command that repeats it.
 #include <fmt/format.h>
@@ -19,6 +20,7 @@
 #include <string>
 #include <vector>
 
+#include "availability.h"
 #include "run.h"
 
 using namespace mq;
@@ -32,9 +34,11 @@ constexpr uint64_t kTwiceOneIn = 5;
 
 std::optional<uint32_t> nodes;    // of every run; none: as the seed says
 std::optional<FaultKinds> kinds;  // likewise
+RunResult (*runKind)(const RunOptions&) = runCluster;
+std::string runFlag;  // that has chosen runKind
 
 RunResult runOf(uint64_t seed) {
-  return runCluster({.seed = seed, .until = std::nullopt, .trace = nullptr, .nodes = nodes, .kinds = kinds});
+  return runKind({.seed = seed, .until = std::nullopt, .trace = nullptr, .nodes = nodes, .kinds = kinds});
 }
 
 void repeatWith(uint64_t seed) {
@@ -42,7 +46,7 @@ void repeatWith(uint64_t seed) {
   if (kinds && kinds->empty()) flags += " --fault none";
   for (const FaultKindInfo& info : kFaultKinds)
     if (kinds && kinds->contains(info.kind)) flags += fmt::format(" --fault {}", info.name);
-  fmt::print("repeat with: ./dev sim {} --trace{}\n", seed, flags);
+  fmt::print("repeat with: ./dev sim {} --trace{}{}\n", seed, flags, runFlag);
 }
 
 bool report(uint64_t seed, const RunResult& result) {
@@ -65,7 +69,7 @@ void print(const std::map<std::string, uint64_t>& marks) {
 int one(uint64_t seed, bool trace, std::optional<Duration> until) {
   RunOptions options{.seed = seed, .until = until, .trace = nullptr, .nodes = nodes, .kinds = kinds};
   if (trace) options.trace = [](const std::string& line) { fmt::print("{}\n", line); };
-  RunResult result = runCluster(options);
+  RunResult result = runKind(options);
   if (!report(seed, result)) return 1;
   fmt::print("seed {}: good, {} records acknowledged, trace {:016x}\n", seed, result.acknowledged, result.traceHash);
   print(result.marks);
@@ -208,10 +212,11 @@ int suite() {
 int usage() {
   std::string names;
   for (const FaultKindInfo& info : kFaultKinds) names += fmt::format("{}, ", info.name);
-  fmt::print(stderr,
-             "usage: mq_sim SEED [--trace] [--until SECONDS] | --runs N [--from SEED] [--keep-going] | --fresh N |"
-             " --suite\n       each with [--nodes N] [--fault KIND]...\nKIND is one of: {}none\n",
-             names);
+  fmt::print(
+      stderr,
+      "usage: mq_sim SEED [--trace] [--until SECONDS] | --runs N [--from SEED] [--keep-going] | --fresh N |"
+      " --suite\n       each with [--nodes N] [--fault KIND]..., or with --availability\nKIND is one of: {}none\n",
+      names);
   return 2;
 }
 
@@ -244,6 +249,9 @@ int main(int count, char** arguments) {
       trace = true;
     } else if (word == "--suite") {
       isSuite = true;
+    } else if (word == "--availability") {
+      runKind = runAvailability;
+      runFlag = " --availability";
     } else if (word == "--keep-going") {
       keepsGoing = true;
     } else if (word == "--fault") {

@@ -94,4 +94,17 @@ Co<void> stayAway(Fleet& fleet) {
   ++fleet.marks["stayed-away"];
 }
 
+Co<void> hangOnePart(Fleet& fleet) {
+  fleet.startAll();
+  Broker& broker = fleet.anyBroker();
+  const bool isShard = broker.node.shard(0).count() > 1 && fleet.random.chance(1, 2);
+  fleet.world.tell("{} of node {} hangs", isShard ? "shard 1" : "the disk", broker.node.id());
+  ++fleet.marks[isShard ? "shard-hung" : "disk-hung"];
+  isShard ? broker.node.hangShard(1) : broker.node.hangDisk(true);
+  co_await fleet.sleepMs(1000, 9000);
+  fleet.marks["broker-relieved"] += !fleet.metadata.latest().broker(broker.id())->whyStalled.empty();
+  broker.node.hangShard(std::nullopt);
+  broker.node.hangDisk(false);
+}
+
 }  // namespace mq::sim

@@ -17,5 +17,7 @@ Co<void> loseStrandedLeaders(Fleet& fleet);
 Co<void> crashAll(Fleet& fleet);
 // One broker stays down for many times delete.retention.ms.
 Co<void> stayAway(Fleet& fleet);
+// A disk or a shard hangs, often for longer than node.stall.timeout.ms.
+Co<void> hangOnePart(Fleet& fleet);
 
 }  // namespace mq::sim

@@ -107,6 +107,7 @@ class Cluster {
     } else {
       set("durability", fleet_.isSynced && !options.lyingDisk ? "fsync" : "page-cache");
     }
+    if (has(FaultKind::hang)) draw("node.stall.timeout.ms", 1000, 4000);
     if (has(FaultKind::tls)) peerTls_.emplace(shape.fork(), fleet_);
     if (has(FaultKind::scarcity)) {
       set("socket.request.max.bytes", std::to_string(kScarceRequestBytes));
@@ -451,6 +452,7 @@ class Cluster {
     if (has(FaultKind::skew)) insert(0, [this] { return loseStrandedLeaders(fleet_); });
     if (has(FaultKind::crashAll)) insert(0, [this] { return crashAll(fleet_); });
     if (has(FaultKind::expiry) && !isAlone()) insert(0, [this] { return stayAway(fleet_); });
+    if (has(FaultKind::hang)) insert(0, [this] { return hangOnePart(fleet_); });
     if (has(FaultKind::scarcity)) insert(0, [this] { return exhaustDescriptors(fleet_); });
     if (has(FaultKind::damage)) insert(0, [this] { return harm(fleet_.anyBroker()); });
     for (int count = tiering_ ? 2 : 0; count > 0; --count) insert(0, [this] { return tiering_->strike(); });
