@@ -20,6 +20,8 @@ add_project_arguments(cpp.get_supported_arguments(
 if cpp.get_id() == 'clang'
   # A precompiled header is told from its content: times would make one out of a compiler cache useless.
   add_project_arguments('-Xclang', '-fno-pch-timestamp', language: 'cpp')
+  # Objects do not name their checkout, so that a compiler cache can serve another one.
+  add_project_arguments('-ffile-compilation-dir=.', language: 'cpp')
   # Without it, every unit instantiates the templates of its precompiled header again.
   add_project_arguments('-fpch-instantiate-templates', language: 'cpp')
   if get_option('debug') and not get_option('debug_variables')
@@ -90,22 +92,28 @@ subdir('src')
 data_path = [base_lib, runtime_lib, runtime_uv_lib, record_lib, wire_lib, storage_lib, replica_lib, kafka_lib, peer_lib, coordinator_lib,
              metadata_lib, metrics_lib, security_lib, tls_lib, formats_lib, cli_lib]
 mq = executable('mq', 'src/main.cc', link_whole: data_path, dependencies: [cli_dep], install: true,
-  link_args: cpp.get_supported_link_arguments('-Wl,--gc-sections', '-Wl,-z,pack-relative-relocs'))
+  # The tarball has its libraries there. Without new dtags, the path also holds for their libraries and for plugins.
+  install_rpath: '$ORIGIN/../lib/mq/libraries',
+  link_args: cpp.get_supported_link_arguments('-Wl,--disable-new-dtags', '-Wl,--gc-sections', '-Wl,-z,pack-relative-relocs'))
 subdir('plugins')
 alias_target('plugins', mq, plugin_files)
 subdir('etc')
 
+left_out = []
 foreach name, reason : parts
   if reason != '' and get_option(name).disabled()
     reason = 'the option is disabled'
   endif
-  if reason != '' and get_option('tests')
-    error('The tests need every part of mq, but @0@ is left out: @1@'.format(name, reason))
-  endif
+  left_out += reason == '' ? [] : f'The part "@name@" is left out: @reason@.'
   summary(name, reason == '' ? 'built' : 'left out: ' + reason, section: 'Optional parts')
 endforeach
+# For ./dev and etc/package.
+configure_file(output: 'left-out.txt', command: ['echo', '-n', ' '.join(left_out)], capture: true)
 
 if get_option('tests')
+  if left_out.length() > 0
+    error('The tests need every part of mq. ' + ' '.join(left_out))
+  endif
   doctest_dep = dependency('doctest')
   subdir('test')
   subdir('perf/micro')

@@ -87,15 +87,19 @@ class Nodes:
             controllers = ",".join(f"{n}@127.0.0.1:{other + 1}" for n, other in enumerate(self.ports, 1))
             command += ["--data-dir", self.data / f"n{number}", "--node-id", str(number), "--controllers", controllers]
             (self.data / f"n{number}").mkdir(parents=True, exist_ok=True)
-        log = None if len(self.ports) == 1 else open(self.data / f"n{number}.log", "ab")
-        self.running[number] = subprocess.Popen(command, stdin=subprocess.DEVNULL, stderr=log, start_new_session=True)
+        with open(self.log_path(number), "ab") as log:
+            self.running[number] = subprocess.Popen(command, stdin=subprocess.DEVNULL, stderr=log, start_new_session=True)
+
+    def log_path(self, number):
+        return ROOT / "mq-data.log" if len(self.ports) == 1 else self.data / f"n{number}.log"
 
     def ready(self):
         deadline = time.monotonic() + 30
         for number, node in self.running.items():
             while is_free(self.ports[number - 1]):
                 if node.poll() is not None:
-                    sys.exit(f"dev: node {number} did not start (exit {node.returncode}); see the messages above or the logs in {self.data}/")
+                    last = "\n".join(self.log_path(number).read_text(errors="replace").splitlines()[-5:])
+                    sys.exit(f"dev: node {number} did not start (exit {node.returncode}). {self.log_path(number)} ends with:\n{last}")
                 if time.monotonic() > deadline:
                     sys.exit(f"dev: node {number} is not listening after 30 s")
                 time.sleep(0.02)
@@ -140,7 +144,9 @@ def main():
         if options.tiered:
             show_tiering(nodes)
         url = f"{nodes.scheme}://127.0.0.1:{nodes.http_ports[0]}"
-        say(f"\nThe console is at {url}/console/, and the JSON API at {url} (build/mq help api).")
+        left_out = (ROOT / "build/left-out.txt").read_text()
+        say("\n" + (left_out if '"console"' in left_out else f"The console is at {url}/console/."))
+        say(f"The JSON API is at {url} (build/mq help api). Node 1 logs to {nodes.log_path(1).relative_to(ROOT)}.")
         if once:
             say(f"\nStopping. The data stays in {place}.")
         else:

@@ -2,8 +2,10 @@
 """Adds up what `meson test` wrote in the build directories or JSON logs named. The last line is `N passed, N failed, N skipped`.
 
 A program that reports its own counts (doctest, cluster/run.py, unittest) adds those; any other counts as one test.
+The wall and CPU time of each suite and of the slowest tests come first. `./dev` runs each test under time(1) for that.
 Exits with 1 if a test failed, or if a directory has no results at all.
 """
+import collections
 import json
 import pathlib
 import re
@@ -37,10 +39,18 @@ def count(verdict, output):
     return passed, failed if verdict == "OK" else max(failed, 1), skipped
 
 
+def print_times(title, times):
+    print(f"{'wall s':>8}{'CPU s':>8}  {title}")
+    for name, (wall, cpu) in sorted(times.items(), key=lambda item: -item[1][0])[:20]:
+        print(f"{wall:8.0f}{cpu:8.0f}  {name}")
+    print()
+
+
 def main(directories):
     totals, skips, failures = [0, 0, 0], [], []
+    tests, suites = {}, collections.defaultdict(lambda: (0, 0))
     for directory in directories:
-        log = pathlib.Path(directory if directory.endswith(".json") else f"{directory}/meson-logs/testlog.json")
+        log = pathlib.Path(directory if directory.endswith(".json") else f"{directory}/meson-logs/testlog-time.json")
         results = [json.loads(line) for line in log.read_text().splitlines()] if log.exists() else []
         if not results:
             totals[1] += 1
@@ -49,10 +59,16 @@ def main(directories):
             name, output = f"{directory}: {result['name']}", f"{result.get('stdout') or ''}\n{result.get('stderr') or ''}"
             _, failed, skipped = counts = count(result["result"], output)
             totals = [total + more for total, more in zip(totals, counts)]
+            cpu = sum(float(user) + float(system) for user, system in re.findall(r"cpu-seconds:([\d.]+)\+([\d.]+)$", output.rstrip()))
+            tests[name] = result.get("duration", 0), cpu
+            suite = f"{directory}: {re.split('[ +]', result['name'].removeprefix('mq:'))[0]}"
+            suites[suite] = tuple(map(sum, zip(suites[suite], tests[name])))
             if skipped:
                 skips += [f"skipped {name}: {why}" for why in re.findall(r"^skipped (.*)", output, flags=re.M) or [f"{skipped} of its tests"]]
             if failed:
                 failures += [f"FAILED {name}: {what}" for what in re.findall(r"^FAILED  (.*)", output, flags=re.M) or [result["result"]]]
+    print_times("suite (sums: the tests run side by side)", suites)
+    print_times("slowest tests", tests)
     print(*skips, *failures, "{} passed, {} failed, {} skipped".format(*totals), sep="\n")
     return 1 if totals[1] else 0
 

@@ -18,7 +18,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "etc"))
 import unity
 
 TOOL = "clang-tidy-19"
-FAST_ALLOCATOR = {"LD_PRELOAD": "libmimalloc.so.2"}  # saves a fifth of the time; the loader only warns if it is missing
+FAST_ALLOCATOR = {"LD_PRELOAD": "libmimalloc.so"}  # saves a fifth of the time; the loader only warns if it is missing
 BATCH_LINES_MAX = 6000  # larger batches save little more, and keep fewer cores busy
 ENTRY_POINTS = {"main", "fuzzOne"}
 INCLUDE = re.compile(r'^\s*#\s*include\s*[<"]([^>"]+)[>"]', re.M)

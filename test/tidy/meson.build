@@ -5,8 +5,8 @@ test('generated pages are fresh', executable('pages', 'pages.cc', dependencies: 
 foreach list : ['planted', 'planted_raft', 'planted_replica', 'planted_safety', 'planted_tier']  # each fault of the list still has its place in the code
   test(list + ' faults are there', python, args: [meson.project_source_root() / 'test' / 'sim' / list + '.py', '--list'], suite: 'tidy')
 endforeach
-test('lint', python, args: [files('lint.py'), '--build', meson.project_build_root()], suite: ['tidy', 'lint'], timeout: 1800, priority: 100,
+test('lint', python, args: [files('lint.py'), '--build', meson.project_build_root()], suite: 'lint', timeout: 1800, priority: 100,
   is_parallel: false)  # it uses every core
 foreach name : ['lint', 'tally']
-  test(name + ' self-test', python, args: files('../cluster/run.py', name + '_test.py'), suite: 'tidy', timeout: 300)
+  test(name + ' self-test', python, args: files('../cluster/run.py', name + '_test.py'), suite: name == 'lint' ? 'lint' : 'tidy', timeout: 300)
 endforeach
