@@ -771,7 +771,11 @@ class Controller::Impl final : public StateMachine, private Members::Office {
     NodeId leading = leader();
     if (!peers_ || leading == kNoNode || leading == options_.node)
       co_return failure(Error::notController, "no active controller is known");
-    co_return co_await peers_->ask(leading, request, std::max<Duration>(end - shard_.now(), kRetryEvery));
+    auto answer = co_await peers_->ask(leading, request, std::max<Duration>(end - shard_.now(), kRetryEvery));
+    // A request that only reads may go to the next controller. Any other one may have taken effect.
+    if (answer.errorCode() == Error::requestTimedOut && std::holds_alternative<DescribeQuorumRequest>(request))
+      co_return Failure(Error::notController, answer.failure().message);
+    co_return answer;
   }
 
   // --- the image

@@ -84,13 +84,13 @@ def test_unknown_requests_and_versions_close_but_api_versions_answers():
 
 
 def test_a_slow_writer_is_closed_and_holds_nobody_up():
-    with Node("--set", "request.read.timeout.ms=4000") as node:
-        with Raw(node.port) as slow:
-            slow.send(b"\0\0\0\x40\0")
-            begin = time.monotonic()
-            alive(node)
-            assert time.monotonic() - begin < 4
-            assert slow.closed(15)
+    with Node("--set", "request.read.timeout.ms=600000") as node, Raw(node.port) as slow:
+        slow.send(b"\0\0\0\x40\0")
+        alive(node)
+        assert not slow.closed(0.1)
+    with Node("--set", "request.read.timeout.ms=1000") as node, Raw(node.port) as slow:
+        slow.send(b"\0\0\0\x40\0")
+        assert slow.closed(15)
 
 
 def test_many_idle_connections_within_few_descriptors():

@@ -17,7 +17,7 @@ from quorum import Quorum
 from records import Client
 from storage_test import SmallDisk
 from transactional import Producer, settled
-from wire import eventually
+from wire import Raw, eventually
 
 
 @contextlib.contextmanager
@@ -82,6 +82,29 @@ def test_over_a_slow_network_every_record_arrives_before_the_producer_ends():
             node.mq("topic", "create", f"t{partitions}", "-p", partitions)
             node.mq("produce", f"t{partitions}", "--partitioner", "rr", "--timeout", "55s", input=lines(10000))
             assert sorted(node.mq("consume", f"t{partitions}", "-e").stdout.split()) == sorted(lines(10000).split())
+
+
+def test_a_command_goes_on_when_its_first_broker_dies_during_a_request():
+    def forward_until(fatal_key, listener, node):
+        with listener, listener.accept()[0] as near, Raw(node.port) as far:
+            while head := near.recv(4, socket.MSG_WAITALL):
+                request = near.recv(int.from_bytes(head, "big"), socket.MSG_WAITALL)
+                if int.from_bytes(request[:2], "big") == fatal_key:
+                    listener.close()
+                    return died.append(fatal_key)
+                far.send(head + request)
+                response = far.receive()
+                near.sendall(len(response).to_bytes(4, "big") + response)
+
+    died = []
+    with Node() as node:
+        node.mq("topic", "create", "t")
+        for key, *words in (3, "produce", "t"), (32, "produce", "t"), (55, "cluster", "quorum"):  # Metadata, DescribeConfigs, DescribeQuorum
+            listener = socket.create_server(("127.0.0.1", 0))
+            brokers = f"127.0.0.1:{listener.getsockname()[1]},{node.address}"
+            threading.Thread(target=forward_until, args=(key, listener, node), daemon=True).start()
+            subprocess.run([MQ, *words, "-b", brokers], input=b"x\n", stdout=subprocess.DEVNULL, check=True, timeout=60)
+        assert died == [3, 32, 55] and node.mq("consume", "t", "-e").stdout == "x\nx\n"
 
 
 def test_a_full_queue_keeps_the_order_of_small_and_large_records():

@@ -345,12 +345,6 @@ def quorum_rows(cluster):
     return int(re.match(r"leader (-?\d+)", lines[0]).group(1)), {int(row[0]): row[1] for row in rows}
 
 
-def active_controller(cluster):
-    """-1 if the command fails, as it does when the request was forwarded to a controller that has just died."""
-    found = re.match(r"leader (-?\d+)", cluster.mq("cluster", "quorum", check=False).stdout)
-    return int(found.group(1)) if found else -1
-
-
 def test_controllers_of_their_own():
     with Quorum(3, brokers=3) as cluster:
         for number in (1, 2, 3):
@@ -369,7 +363,7 @@ def test_controllers_of_their_own():
         load = Load(cluster, "t")
         assert eventually(lambda: read_all(cluster, "t"), 30), cluster.logs()  # the producer has got its id from the controllers
         cluster[leader].kill()
-        assert eventually(lambda: active_controller(cluster) not in (-1, leader), 20), cluster.logs()
+        assert eventually(lambda: quorum_rows(cluster)[0] not in (-1, leader), 20), cluster.logs()
         cluster[leader].start()
         # Another term does not mean other leaders of partitions.
         assert {row["leader"] for row in cluster.describe("t").values()} == {4, 5, 6}
@@ -385,7 +379,7 @@ def test_controllers_of_their_own():
         assert len(read_all(cluster, "v")) == 200
         assert len(read_all(cluster, "t")) > before + 100
         cluster.start()
-        assert eventually(lambda: active_controller(cluster) in (1, 2, 3), 20), cluster.logs()
+        assert eventually(lambda: quorum_rows(cluster)[0] in (1, 2, 3), 20), cluster.logs()
         cluster.create("u", partitions=3)
         cluster[5].kill()
         assert eventually(lambda: all(row["leader"] in (4, 6) for row in cluster.describe("t").values()), 10), cluster.logs()

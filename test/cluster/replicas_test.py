@@ -58,7 +58,7 @@ class Watcher:
                                             stdout=seen, stderr=subprocess.DEVNULL)
 
     def wait_for_a_record(self):
-        """kcat and `mq produce` give up if a broker dies during their first request."""
+        """kcat gives up if a broker dies during its first request."""
         assert eventually(lambda: self.path.stat().st_size > 0, 60)
 
     def check(self, count):

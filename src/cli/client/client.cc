@@ -154,6 +154,15 @@ Bytes Client::exchange(int16_t apiKey, int16_t version, const Buffer& body) try 
   throw;
 }
 
+bool Client::mayAskAnother(int16_t apiKey, Clock::time_point began) const {
+  const wire::Api* api = wire::findApi(apiKey);
+  const std::string_view name = api != nullptr ? api->name : "";
+  const bool onlyReads =
+      name == "Metadata" || name == "FindCoordinator" || name.starts_with("Describe") || name.starts_with("List");
+  return onlyReads && (options_.brokers.size() > 1 || addresses_.size() > 1) && Clock::now() - began < timeout() &&
+         !Interrupts::any();
+}
+
 void Client::throttled(int32_t milliseconds) { current_->throttled(std::chrono::milliseconds(milliseconds)); }
 
 wire::MetadataResponse Client::metadata(const std::vector<std::string>* topics) {

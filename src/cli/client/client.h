@@ -21,6 +21,9 @@ namespace mq::cli {
 
 class Connection;
 
+// An error that new metadata may cure: a broker is unreachable, or a partition has no leader or another one.
+struct TransientError : CommandError {};
+
 struct ClientOptions {
   std::vector<std::string> brokers;           // HOST:PORT, tried in order
   std::chrono::milliseconds timeout{10'000};  // of a connection attempt and of one answer, each
@@ -47,25 +50,17 @@ class Client {
   Client(const Client&) = delete;
   Client& operator=(const Client&) = delete;
 
-  // `versionMax` bounds the version where a command needs an older shape.
+  // `versionMax` bounds the version where a command needs an older shape. A request to any broker that only reads
+  // goes to another broker if the first one dies.
   template <class Request>
   typename Request::Response call(const Request& request, int32_t broker = kAnyBroker, int16_t versionMax = INT16_MAX) {
-    typename Request::Response response;
-    int16_t version =
-        connectionTo(broker, Request::kApiKey, Request::kVersionMin, std::min(Request::kVersionMax, versionMax));
-    Buffer body;
-    auto encoded = wire::encode(request, version, body);
-    if (!encoded) fail(exitFailed, "{}", encoded.failure().message);
-    Bytes answer = exchange(Request::kApiKey, version, body);
-    ByteReader reader(answer);
-    auto decoded = wire::decodeInto(Request::Response::kDescriptor, reader, version, &response);
-    if (!decoded)
-      fail(exitFailed, "{} sent a response that is not valid in Kafka's protocol: {}", where(),
-           decoded.failure().message);
-    if constexpr (requires { response.throttleTimeMs; }) {
-      if (response.throttleTimeMs > 0) throttled(response.throttleTimeMs);
+    const auto began = std::chrono::steady_clock::now();
+    try {
+      return callOnce(request, broker, versionMax);
+    } catch (const TransientError&) {
+      if (broker != kAnyBroker || !mayAskAnother(Request::kApiKey, began)) throw;
     }
-    return response;
+    return callOnce(request, broker, versionMax);
   }
   // The version that call() would use; -1: the broker does not serve the request at all.
   int16_t versionOf(int16_t apiKey, int16_t min, int16_t max, int32_t broker = kAnyBroker);
@@ -100,6 +95,26 @@ class Client {
   std::string suggest(std::string_view words) const;
 
  private:
+  template <class Request>
+  typename Request::Response callOnce(const Request& request, int32_t broker, int16_t versionMax) {
+    typename Request::Response response;
+    int16_t version =
+        connectionTo(broker, Request::kApiKey, Request::kVersionMin, std::min(Request::kVersionMax, versionMax));
+    Buffer body;
+    auto encoded = wire::encode(request, version, body);
+    if (!encoded) fail(exitFailed, "{}", encoded.failure().message);
+    Bytes answer = exchange(Request::kApiKey, version, body);
+    ByteReader reader(answer);
+    auto decoded = wire::decodeInto(Request::Response::kDescriptor, reader, version, &response);
+    if (!decoded)
+      fail(exitFailed, "{} sent a response that is not valid in Kafka's protocol: {}", where(),
+           decoded.failure().message);
+    if constexpr (requires { response.throttleTimeMs; }) {
+      if (response.throttleTimeMs > 0) throttled(response.throttleTimeMs);
+    }
+    return response;
+  }
+  bool mayAskAnother(int16_t apiKey, std::chrono::steady_clock::time_point began) const;
   Connection& open(const std::string& address);
   int16_t connectionTo(int32_t broker, int16_t apiKey, int16_t min, int16_t max);
   using Coordinated = std::pair<Kind, std::string>;

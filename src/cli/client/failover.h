@@ -8,9 +8,6 @@
 
 namespace mq::cli {
 
-// An error that new metadata may cure: a broker is unreachable, or a partition has no leader or another one.
-struct TransientError : CommandError {};
-
 // Calls `attempt` until it throws no TransientError. After the request timeout, the last error ends the command. Each
 // attempt must fetch the metadata that it needs and must be safe to repeat.
 template <class Attempt>
