@@ -14,6 +14,9 @@ class SecureNodes(Nodes):
     """Each run makes a new cluster in mq-secure/. Its profile is kept there too, so the user's own profiles stay as they are."""
     scheme = "https"
 
+    def log_path(self, number):
+        return FILES / f"node-{number}.log"
+
     def start(self, number):
         if not self.running:
             self.data = FILES
@@ -21,7 +24,7 @@ class SecureNodes(Nodes):
             os.environ["XDG_CONFIG_HOME"] = str(FILES / "config")
             run(f"mq security init -d {FILES.name} {self.brokers.replace(',', ' ')}", check=True)
         command = [MQ, "serve", "--config", FILES / f"node-{number}/mq.toml", "--set=http.tls=true", *self.flags(number)]
-        with open(FILES / f"node-{number}.log", "ab") as log:
+        with open(self.log_path(number), "ab") as log:
             self.running[number] = subprocess.Popen(command, stdin=subprocess.DEVNULL, stderr=log, start_new_session=True)
 
 

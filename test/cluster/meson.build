@@ -30,6 +30,8 @@ foreach name, args : {
 }
   test('long ' + name, python, args: args, suite: 'long', env: cluster_env, depends: cluster_depends, timeout: 3600, is_parallel: false)
 endforeach
+test('long upgrades', python, args: files('run.py', '../released/upgrade_test.py'), suite: 'long', env: cluster_env, timeout: 0,
+  is_parallel: false)
 test('long sim cluster', mq_sim, args: ['--fresh', '2000'], suite: 'long', timeout: 0)
 test('long sim 60 nodes', mq_sim, args: ['--fresh', '1', '--nodes', '60'], suite: 'long', timeout: 0)
 test('long sim raft', mq_raft_sim, args: ['--fresh', '2000'], suite: 'long', timeout: 0)

@@ -1,21 +1,37 @@
-"""A clean Debian 12, made from this machine's apt sources and booted with its own systemd and a network of loopback alone. Needs root."""
+"""A clean Debian, made from this machine's apt sources and booted with its own systemd and a network of loopback alone. Needs root."""
 import io
 import os
 import pathlib
+import platform
 import signal
 import subprocess
 import tarfile
 
 from wire import eventually
 
+RELEASES = ["bookworm", "trixie"]
+OWN_RELEASE = platform.freedesktop_os_release().get("VERSION_CODENAME")
 ENVIRONMENT = {"PATH": "/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "DEBIAN_FRONTEND": "noninteractive", "LANG": "C.UTF-8"}
 
 
-def run(*words, code=0, **options):
+def run(*words, code=0, timeout=600, **options):
     """stdout and stderr in one, of a command that must end with that code (None: any)."""
-    result = subprocess.run(words, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=600, **options)
+    result = subprocess.run(words, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=timeout, **options)
     assert code in (None, result.returncode), f"{words}: exit {result.returncode}\n{result.stdout[-3000:]}"
     return result.stdout
+
+
+def mmdebstrap(release, root, *options):
+    mirror = run("apt-get", "indextargets", "--format", "$(REPO_URI)", "Label: Debian", f"Codename: {OWN_RELEASE}").split()[0]
+    proxies = [f"--aptopt={line}" for line in run("apt-config", "dump").splitlines() if "::proxy" in line.lower()]
+    run("unshare", "--mount", "mmdebstrap", "--dpkgopt=force-unsafe-io", *proxies, *options, release, root, f"deb {mirror} {release} main")
+
+
+def chroot(root, *words, **options):
+    """Runs a command in the root. Its mounts and its processes end with it."""
+    enter = '''mkdir -p "$0"/proc "$0"/dev "$0"/sys && mount --rbind /dev "$0"/dev && mount --rbind /sys "$0"/sys &&
+               mount -t proc none "$0"/proc && chroot "$0" "$@"'''
+    return run("unshare", "--mount", "--pid", "--kill-child", "sh", "-c", enter, root, *words, env=ENVIRONMENT, **options)
 
 
 # What sets debian:12-slim apart from a plain bootstrap, for a package: no lists of apt, no documentation now or later, no service started.
@@ -25,15 +41,12 @@ SLIM_FILES = {"etc/dpkg/dpkg.cfg.d/slim": "".join(f"path-exclude {path}\n" for p
 
 def bootstrap(root, base_archive, deb):
     """The archive stands for debian:12-slim, with apt and nothing more; the root gets systemd too, and the .deb's dependencies downloaded."""
-    mirror = run("apt-get", "indextargets", "--format", "$(REPO_URI)", "Label: Debian", "Codename: bookworm").split()[0]
-    proxies = [f"--aptopt={line}" for line in run("apt-config", "dump").splitlines() if "::proxy" in line.lower()]
     apt = 'chroot "$1" apt-get install -y'
     excluded = " ".join(f'--exclude=".{path}"' for path in [*SLIM, "/dev/*", "/var/lib/apt/lists/*", "/var/cache/apt/*", *("/" + name for name in SLIM_FILES)])
     hooks = [f'tar -C "$1" --one-file-system {excluded} -cf {base_archive} .',
              'echo 127.0.0.1 localhost > "$1/etc/hosts"',  # as Debian's installer does
              f"{apt} --no-install-recommends systemd dbus", f"upload {deb} /{deb.name}", f"{apt} --install-recommends --download-only /{deb.name}"]
-    run("unshare", "--mount", "mmdebstrap", "--variant=apt", "--skip=cleanup/apt", "--dpkgopt=force-unsafe-io", *proxies,
-        *(f"--customize-hook={hook}" for hook in hooks), "bookworm", root, f"deb {mirror} bookworm main")
+    mmdebstrap(OWN_RELEASE, root, "--variant=apt", "--skip=cleanup/apt", *(f"--customize-hook={hook}" for hook in hooks))
     with tarfile.open(base_archive, "a") as archive:
         for name, text in SLIM_FILES.items():
             entry = tarfile.TarInfo(f"./{name}")

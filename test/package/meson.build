@@ -1,2 +1,5 @@
 test('package', python, args: files('../cluster/run.py', 'package_test.py'), suite: 'package', env: cluster_env, depends: [mq, plugin_files],
   timeout: 900, is_parallel: false, priority: -3)
+test('optional parts', python, args: files('../cluster/run.py', 'parts_test.py'), suite: 'package', timeout: 300,
+  env: {'CXX': cpp.cmd_array()[-1], 'CC': meson.get_compiler('c').cmd_array()[-1]})
+test('long fresh systems', python, args: files('../cluster/run.py', 'systems_test.py'), suite: 'long', timeout: 0, is_parallel: false)

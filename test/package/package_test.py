@@ -9,8 +9,8 @@ import shutil
 import tempfile
 import unittest
 
-from machine import Machine, bootstrap, run
-from node import MQ, ROOT
+from machine import OWN_RELEASE, RELEASES, Machine, bootstrap, chroot, mmdebstrap, run
+from node import MQ, ROOT, free_port
 from wire import eventually
 
 
@@ -19,6 +19,8 @@ def made():
     """A directory with root/, base.tar and packages/; the .deb; the tarball."""
     if os.geteuid() != 0:
         raise unittest.SkipTest("booting a clean Debian needs root")
+    if OWN_RELEASE not in RELEASES:
+        raise unittest.SkipTest("the packages are built on Debian 12 or 13")
     scratch = pathlib.Path(tempfile.mkdtemp(prefix="mq-package-"))
     atexit.register(scratch.rmdir)
     run("mount", "-t", "tmpfs", "-o", "mode=755", "none", scratch)  # on a disk, deleting so many files takes longer than the tests
@@ -123,6 +125,32 @@ def test_the_deb_and_then_the_tarball():
                     echo anew | mq produce greetings --create""")
         assert machine("mq consume greetings -e") == "anew\n"
         check_plugins(machine, "/usr/local")
+
+
+def test_the_tarball_needs_only_glibc():
+    scratch, _, tarball = made()
+    for release in RELEASES[RELEASES.index(OWN_RELEASE):]:
+        root = scratch / f"bare-{release}"
+        mmdebstrap(release, root, "--variant=extract", "--include=libc6,busybox")
+        for name in "bin", "lib", "lib64":
+            if not (root / name).exists():
+                (root / name).symlink_to(f"usr/{name}")
+        for name in "anywhere", "tmp":
+            (root / name).mkdir(exist_ok=True)
+        run("tar", "xf", tarball, "-C", root / "anywhere", "--strip-components=1")
+        # Nothing listens at the store's port. The plugin must get as far as libcurl's attempt to connect.
+        said = chroot(root, "/bin/busybox", "sh", "-ec", f"""
+            export PATH=/anywhere/bin MQ_BROKERS=127.0.0.1:{free_port()}
+            export AWS_ACCESS_KEY_ID=a AWS_SECRET_ACCESS_KEY=b AWS_REGION=us-east-1 AWS_EC2_METADATA_DISABLED=true
+            export AWS_ENDPOINT_URL=http://127.0.0.1:{free_port()}
+            mq serve --data-dir /data --listen $MQ_BROKERS --peer-listen 127.0.0.1:{free_port()} 2>/log &
+            mq cluster health --wait 60
+            echo bare | mq produce t --create; mq consume t -e; mq plugin list
+            ! mq plugin check tiered-storage --url s3://bucket/prefix""")
+        assert all(part in said for part in ("\nbare\n", "retention-consumed", "onnect to")), said
+    licences = root / "anywhere/share/doc/mq/licences"
+    named = {line.split(":")[0] for line in (licences / "SOURCES").read_text().splitlines()}
+    assert named == set(os.listdir(root / "anywhere/lib/mq/libraries")) and (licences / "libzstd1").stat().st_size > 0
 
 
 def test_the_image():

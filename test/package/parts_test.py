@@ -1,0 +1,27 @@
+"""Meson says at set-up which optional parts it leaves out, and why."""
+import os
+import pathlib
+import tempfile
+
+from machine import run
+from node import ROOT, free_port
+
+
+def test_missing_parts_are_left_out_unless_they_are_required():
+    with tempfile.TemporaryDirectory() as scratch:
+        build = pathlib.Path(scratch) / "build"
+        offline = os.environ | {"npm_config_registry": f"http://127.0.0.1:{free_port()}", "npm_config_cache": f"{scratch}/npm"}
+
+        def setup(*options, code):
+            return run("meson", "setup", build, ROOT, *options, code=code, env=offline)
+
+        said = setup("-Dauto_features=disabled", code=0)
+        assert said.count("left out: the option is disabled") == 5, said
+        targets = run("ninja", "-C", build, "-t", "targets", "all")
+        assert "no_console" in targets and "tiered-storage.so" not in targets and "retention-consumed.so" not in targets
+        run("ninja", "-C", build, "-n")
+
+        said = setup("--reconfigure", "-Dauto_features=auto", code=0)
+        assert said.count("left out") == 1 and "left out: npm cannot get its packages" in said, said
+        assert "a package needs every part" in run(ROOT / "etc/package", build, scratch, code=1)
+        assert "The tests need every part" in setup("--reconfigure", "-Dtests=true", "-Dconsole=disabled", code=1)
