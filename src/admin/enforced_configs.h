@@ -49,6 +49,8 @@ inline std::vector<config::Entry> enforcedTopicConfigs(const Context& context, c
 
 inline std::vector<config::Entry> enforcedBrokerConfigs(const Context& context) {
   std::vector<config::Entry> entries = context.config().describe();
+  std::ranges::move(context.config().describeKafkaNames(), std::back_inserter(entries));
+  std::ranges::sort(entries, {}, &config::Entry::name);
   const size_t automatic = std::clamp<size_t>(context.image().brokers().size(), 1, 3);
   for (std::string_view name :
        {"default.replication.factor", "offsets.topic.replication.factor", "transaction.state.log.replication.factor"}) {

@@ -52,6 +52,7 @@ Co<std::vector<Result<replica::FoundOffset>>> findOffsets(Context& context, cons
   for (const OffsetQuery& query : queries) {
     pending.push_back(
         atPartition<replica::FoundOffset>(context, found, query.partition, [query](replica::Partition& partition) {
+          if (query.isOfThisReplica) return partition.findReplicaOffset(query.timestamp, query.currentLeaderEpoch);
           return partition.findOffset(query.timestamp, query.isolation, query.currentLeaderEpoch);
         }));
     if (found && !context.image().tierHead({(*found)->id, query.partition})->isEmpty())

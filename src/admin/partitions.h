@@ -13,6 +13,7 @@ struct OffsetQuery {
   int64_t timestamp = -1;  // or a replica::Position
   replica::Isolation isolation = replica::Isolation::readUncommitted;
   LeaderEpoch currentLeaderEpoch = kNoLeaderEpoch;
+  bool isOfThisReplica = false;  // a follower answers too, and records beyond the high watermark count
 };
 // Needs Describe on the topic. `timeoutMs` limits a search in tiered storage (KIP-1075); 0 is the default timeout.
 Co<std::vector<Result<replica::FoundOffset>>> findOffsets(Context& context, const Principal& principal,

@@ -8,6 +8,7 @@
 
 #include "base/escape.h"
 #include "base/text_file.h"
+#include "formats/json_error.h"
 
 namespace mq::admin {
 namespace {
@@ -309,22 +310,15 @@ Result<Assignment> parsePlan(std::string_view text) {
         "this is the output of kafka-reassign-partitions with the assignment to roll back to; pass a file with only "
         "its JSON line");
   if (trimBlanks(text).empty()) return noPlan("the input is empty");
-  Json json;
-  try {
-    json = Json::parse(text);
-  } catch (const Json::parse_error& error) {
-    return noPlan(
-        fmt::format("line {} is not valid JSON", 1 + std::ranges::count(text.substr(0, error.byte - 1), '\n')));
-  } catch (const Json::out_of_range&) {
-    return noPlan("a number is out of range");
-  }
+  const Json json = Json::parse(text, nullptr, /*allow_exceptions=*/false);
+  if (json.is_discarded()) return noPlan(whyNotJson(text));
   if (!json.is_object()) return noPlan("not a JSON object");
   if (json.contains("topics") && !json.contains("partitions"))
     return noPlan(
         "this is a --topics-to-move-json-file of kafka-reassign-partitions, which lists topics but no replicas; pass "
         "the topic names to mq reassign plan and apply its output; see: mq help reassign plan");
   auto version = json.find("version");
-  if (version == json.end() || *version != 1) return noPlan("\"version\" must be 1");
+  if (version != json.end() && *version != 1) return noPlan("\"version\" must be 1");
   auto rows = json.find("partitions");
   if (rows == json.end() || !rows->is_array()) return noPlan("\"partitions\" must be a list");
   Assignment plan;

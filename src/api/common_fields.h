@@ -25,6 +25,9 @@ inline constexpr Field kDryRunArgument =
     optional("dry_run", boolean(), "Check the request and show its effect, but change nothing.", "false");
 inline constexpr Field kDryRunResult = field("dry_run", boolean(), "Whether nothing was changed.");
 
+inline constexpr Field kInputWarningsResult =
+    optional("warnings", listOf(text()), "Present if the request is valid, but probably not what was meant.");
+
 // A list has the arguments `limit` and `after`, and its result has `items`, `total` and `next`.
 inline constexpr Field kLimitArgument = optional("limit", integer(1, 1000), "The most items on a page.", "100");
 inline constexpr Field kAfterArgument = optional("after", text(), "The value of `next` from the previous page.");

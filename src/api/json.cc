@@ -3,6 +3,7 @@
 #include <set>
 
 #include "base/escape.h"
+#include "formats/json_error.h"
 
 namespace mq::api {
 namespace {
@@ -32,14 +33,7 @@ class LimitCheck final : public nlohmann::json_sax<Json> {
     return false;
   }
 
-  bool parse_error(size_t position, const std::string&, const Json::exception& error) override {
-    // The library's text ends with the last token, which may be long or secret.
-    std::string_view reason = error.what();
-    reason = reason.substr(0, reason.find("; last read"));
-    if (const size_t dash = reason.find(" - "); dash != std::string_view::npos) reason.remove_prefix(dash + 3);
-    problem_ = fmt::format("The JSON is not valid at byte {}: {}.", position, escapeText(reason.substr(0, 200)));
-    return false;
-  }
+  bool parse_error(size_t, const std::string&, const Json::exception&) override { return false; }
 
  private:
   bool count() {
@@ -67,13 +61,14 @@ class LimitCheck final : public nlohmann::json_sax<Json> {
 }  // namespace
 
 Result<Json> parseJson(std::string_view text, JsonLimits limits) {
-  // The library takes a NUL for the end of the text, and would ignore what follows.
-  if (const size_t nul = text.find('\0'); nul != std::string_view::npos)
-    return failure(Error::invalidRequest, "The JSON is not valid at byte {}: it contains a NUL.", nul + 1);
   LimitCheck check(limits);
-  if (!Json::sax_parse(text, static_cast<nlohmann::json_sax<Json>*>(&check)))
-    return Failure(Error::invalidRequest, check.problem());
-  return Result<Json>(std::in_place, Json::parse(text));
+  // The library takes a NUL for the end of the text, and would ignore what follows.
+  if (!text.contains('\0') && Json::sax_parse(text, static_cast<nlohmann::json_sax<Json>*>(&check)))
+    return Result<Json>(std::in_place, Json::parse(text));
+  if (!check.problem().empty()) return Failure(Error::invalidRequest, check.problem());
+  const JsonError error = findJsonError(text).value_or(JsonError());
+  return failure(Error::invalidRequest, "The JSON is not valid at byte {} (line {}, column {}): {}.", error.byte,
+                 error.line, error.column, error.cause);
 }
 
 std::string jsonText(const Json& value) { return value.dump(-1, ' ', false, Json::error_handler_t::replace); }

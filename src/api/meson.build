@@ -1,5 +1,7 @@
 api_sources = files(
+  'body_access.cc',
   'broker_survey.cc',
+  'budget.cc',
   'call.cc',
   'explain/broker.cc',
   'explain/client.cc',

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include "api/budget.h"
 #include "api/schema.h"
 #include "runtime/coro.h"
 #include "security/principal.h"
@@ -31,6 +32,14 @@ enum class Place : uint8_t {
   broker,       // the argument `broker`
 };
 
+// What is known of a request before its body is read.
+struct RequestHead {
+  admin::Context& context;
+  const security::Principal& principal;
+  const Json& arguments;  // of the path and the query
+  bool hasSmallBody;
+};
+
 struct Route {
   std::string_view name;  // "topics.create"; the part before the dot is the section of the manual
   Method method = Method::get;
@@ -39,6 +48,8 @@ struct Route {
   std::string_view path = {};
   std::string_view summary = {};  // one sentence
   std::string_view needs = {};    // the permissions, for the manual: "Create on the topic or the cluster"
+  // Of a route that takes a body: refuses a principal before the body is read (body_access.h). The handler checks too.
+  Result<void> (*admit)(const RequestHead&) = nullptr;
   // Those that the path does not name come from the body of a POST, PUT or PATCH, and otherwise from the query.
   std::span<const Field> arguments = {};
   std::span<const Field> result = {};
@@ -66,6 +77,12 @@ class EventSink {
   virtual kj::Promise<void> send(std::string_view event, Json data, std::string id = {}) = 0;
 };
 
+// Where the result of a read goes. Both outlive the call.
+struct Receiver {
+  EventSink* events = nullptr;      // null: the client wants one JSON response
+  Budget::Share* memory = nullptr;  // of Budgets::responseBytes; null: the memory counts until the handler returns
+};
+
 struct BrokerReply {
   NodeId broker;
   Result<Json> result;
@@ -81,6 +98,7 @@ struct Call {
   const security::Principal principal;
   const Json arguments;         // checked, with their fallbacks
   EventSink* events = nullptr;  // null: the client wants one JSON response
+  Budget::Share& memory;        // counts the records that are read and not yet sent
 
   bool has(std::string_view name) const;  // given, and not null
   // These throw if the argument is missing.

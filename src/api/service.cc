@@ -48,13 +48,14 @@ void Service::stop() {
   calls_.cancel("the broker is stopping");
 }
 
-Reply Service::call(const Route& route, security::Principal principal, Json arguments, EventSink* events) {
+Reply Service::call(const Route& route, security::Principal principal, Json arguments, Receiver receiver) {
   if (!route.isInternal()) {
     if (auto checked = checkFields(route.arguments, arguments); !checked) return Result<Json>(checked.failure());
     addFallbacks(route.arguments, arguments);
   }
   if (route.place == Place::here)
-    return runHere(route, std::move(principal), std::move(arguments), events, events ? kStreamTimeout : kCallTimeout);
+    return runHere(route, std::move(principal), std::move(arguments), receiver,
+                   receiver.events ? kStreamTimeout : kCallTimeout);
   return guarded(runAtPlace(route, std::move(principal), std::move(arguments)), route, kFailoverWait + kCallTimeout);
 }
 
@@ -75,7 +76,7 @@ Co<Result<std::string>> Service::answerPeer(peer::ApiCall call) {
     if (auto checked = checkFields(route->arguments, *arguments); !checked) co_return checked.failure();
   }
   security::Principal principal{.name = std::move(call.principal), .host = std::move(call.host)};
-  Result<Json> result = co_await runHere(*route, std::move(principal), std::move(*arguments), nullptr, kCallTimeout);
+  Result<Json> result = co_await runHere(*route, std::move(principal), std::move(*arguments), {}, kCallTimeout);
   if (!result) co_return result.failure();
   co_return co_await textOffLoop(context_.shard(), std::move(*result));
 }
@@ -97,7 +98,7 @@ Reply Service::runAtPlace(const Route& route, security::Principal principal, Jso
 
 Reply Service::runOn(NodeId broker, const Route& route, security::Principal principal, Json arguments, Duration limit) {
   if (broker == context_.node())
-    co_return co_await runHere(route, std::move(principal), std::move(arguments), nullptr, limit);
+    co_return co_await runHere(route, std::move(principal), std::move(arguments), {}, limit);
   if (context_.image().broker(broker) == nullptr || !options_.forward)
     co_return failure(Error::brokerIdNotRegistered, "The cluster has no broker {}.", broker);
   peer::ApiCall call{.route = std::string(route.name), .principal = principal.name, .host = principal.host};
@@ -111,19 +112,25 @@ Reply Service::runOn(NodeId broker, const Route& route, security::Principal prin
   co_return co_await parseOffLoop(context_.shard(), std::move(*text));
 }
 
-Reply Service::runHere(const Route& route, security::Principal principal, Json arguments, EventSink* events,
+Reply Service::runHere(const Route& route, security::Principal principal, Json arguments, Receiver receiver,
                        Duration limit) {
   if (isStopped_) return Result<Json>(failure(Error::brokerNotAvailable, "Broker {} is stopping.", context_.node()));
-  Reply reply = guarded(handle(route, std::move(principal), std::move(arguments), events), route, limit);
+  Reply reply = guarded(handle(route, std::move(principal), std::move(arguments), receiver), route, limit);
   if (route.method == Method::get) return reply;
   auto done = kj::newPromiseAndFulfiller<Result<Json>>();
   changes_.add(deliver(kj::mv(reply), kj::mv(done.fulfiller)));
   return kj::mv(done.promise);
 }
 
-Reply Service::handle(const Route& route, security::Principal principal, Json arguments, EventSink* events) {
+Reply Service::handle(const Route& route, security::Principal principal, Json arguments, Receiver receiver) {
   if (principal.clientId.empty()) principal.clientId = kApiClientId;
-  Call call{*this, context_, std::move(principal), std::move(arguments), events};
+  Budget::Share ownMemory(budgets_.responseBytes, principal);
+  Call call{*this,
+            context_,
+            std::move(principal),
+            std::move(arguments),
+            receiver.events,
+            receiver.memory != nullptr ? *receiver.memory : ownMemory};
   Result<Json> result = co_await route.handle(call);
   if (!result || route.isInternal()) co_return std::move(result);
   // The client gets the result all the same. The tests fail on this line, which keeps /openapi.json true.

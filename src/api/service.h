@@ -11,7 +11,6 @@
 #include "metrics/registry.h"
 #include "peer/api_call.h"
 #include "runtime/tasks.h"
-#include "tier/slots.h"
 
 namespace mq::api {
 
@@ -33,14 +32,24 @@ struct ServiceOptions {
   std::function<std::vector<ClientConnection>(uint32_t shard)> connections = nullptr;
 };
 
+// What the clients of one broker share.
+struct Budgets {
+  static constexpr size_t kCallsMax = 256;
+
+  Budget calls{kCallsMax, "requests in progress"};  // streams included
+  Budget streams{128, "open streams"};
+  Budget searches{8, "searches running"};
+  Budget responseBytes{64_MiB, "bytes of unsent responses"};
+};
+
 class Service {
  public:
   Service(admin::Context& context, ServiceOptions options);
   ~Service() noexcept(false);
   KJ_DISALLOW_COPY(Service);
 
-  // Checks the arguments, and runs the route at its place. Never rejected. `events` must outlive the promise.
-  Reply call(const Route& route, security::Principal principal, Json arguments, EventSink* events = nullptr);
+  // Checks the arguments, and runs the route at its place. Never rejected.
+  Reply call(const Route& route, security::Principal principal, Json arguments, Receiver receiver = {});
   // Runs a route on one broker, which may be this one. Never rejected.
   Reply callBroker(NodeId broker, std::string_view route, security::Principal principal, Json arguments,
                    Duration limit);
@@ -52,22 +61,22 @@ class Service {
   admin::Context& context() { return context_; }
   EventStore& events() const { return *options_.events; }
   Sampler& sampler() const { return *options_.sampler; }
-  tier::Slots& pageSlots() { return pageSlots_; }  // they bound the memory of pages of records
+  Budgets& budgets() { return budgets_; }
   GroupWatch& groups() const { return *groups_; }
   const ServiceOptions& options() const { return options_; }
 
  private:
   Reply runAtPlace(const Route& route, security::Principal principal, Json arguments);
   Reply runOn(NodeId broker, const Route& route, security::Principal principal, Json arguments, Duration limit);
-  Reply runHere(const Route& route, security::Principal principal, Json arguments, EventSink* events, Duration limit);
-  Reply handle(const Route& route, security::Principal principal, Json arguments, EventSink* events);
+  Reply runHere(const Route& route, security::Principal principal, Json arguments, Receiver receiver, Duration limit);
+  Reply handle(const Route& route, security::Principal principal, Json arguments, Receiver receiver);
   // The reply, or the failure that the limit or stop() causes.
   Reply guarded(kj::Promise<Result<Json>> reply, const Route& route, Duration limit);
 
   admin::Context& context_;
   const ServiceOptions options_;
   bool isStopped_ = false;
-  tier::Slots pageSlots_{8};
+  Budgets budgets_;
   kj::Canceler calls_;
   std::unique_ptr<GroupWatch> groups_;
   Tasks changes_;  // they outlive their clients

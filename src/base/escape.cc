@@ -21,6 +21,12 @@ bool controlsDisplay(char32_t point) {
          (point >= 0x2028 && point <= 0x202e) || (point >= 0x2066 && point <= 0x2069);
 }
 
+bool isInvisible(char32_t point) {
+  constexpr std::u32string_view kOthers = U" \u00a0\u00ad\u034f\u1680\u180e\u202f\u2800\u3000\u3164\ufeff";
+  return controlsDisplay(point) || kOthers.contains(point) || (point >= 0x2000 && point <= 0x200d) ||
+         (point >= 0x205f && point <= 0x2064);
+}
+
 }  // namespace
 
 size_t utf8CharacterLength(std::string_view text) {
@@ -61,6 +67,26 @@ std::string escapeText(std::string_view text, LineBreaks lineBreaks) {
     }
   }
   return shown;
+}
+
+std::string distinctUtf8(std::string_view text) {
+  std::string shown;
+  for (size_t valid = validUtf8Length(text); valid < text.size(); valid = validUtf8Length(text)) {
+    shown += fmt::format("{}\uFFFD{:02x}", text.substr(0, valid), static_cast<unsigned char>(text[valid]));
+    text.remove_prefix(valid + 1);
+  }
+  return shown.append(text);
+}
+
+std::string invisibleEdge(std::string_view text) {
+  for (size_t at = 0, length = 0; at < text.size(); at += length) {
+    length = std::max<size_t>(utf8CharacterLength(text.substr(at)), 1);  // an invalid byte counts as Latin-1
+    const char32_t point = codePointOf(text.substr(at, length));
+    if ((at == 0 || at + length == text.size()) && isInvisible(point))
+      return fmt::format("{} with a space or an invisible character (U+{:04X})", at == 0 ? "begins" : "ends",
+                         static_cast<unsigned>(point));
+  }
+  return {};
 }
 
 std::string quoteShort(std::string_view text, size_t bytesMax) {

@@ -18,6 +18,14 @@ enum class LineBreaks : bool { escape, keep };  // keep: newline and tab pass, f
 // twice changes nothing.
 std::string escapeText(std::string_view text, LineBreaks lineBreaks = LineBreaks::escape);
 
+// For JSON and metrics: each byte that is not UTF-8 becomes U+FFFD and its two hex digits, so different names stay
+// apart.
+std::string distinctUtf8(std::string_view text);
+
+// A predicate for a warning, such as "ends with a space or an invisible character (U+00A0)". Empty if both ends of the
+// text are visible.
+std::string invisibleEdge(std::string_view text);
+
 // Escaped and in single quotes, for messages. Longer text is cut at a character: 'abc...' (70000 bytes).
 std::string quoteShort(std::string_view text, size_t bytesMax = 100);
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "base/escape.h"
 #include "base/text_file.h"
 #include "security/principal.h"
 #include "security/user_directory.h"
@@ -97,6 +98,9 @@ Co<void> FirstAdmin::attempt() {
 }
 
 Co<void> FirstAdmin::commit(Account account) {
+  for (const auto& [what, text] : {std::pair("user", &account.user), std::pair("password", &account.password)})
+    if (const std::string edge = invisibleEdge(*text); !edge.empty())
+      node_.first.log().warning("config-notice", "the {} in {} {}", what, path_, edge);
   auto request = co_await node_.first.run(Pool::login, [account] {
     controller::AlterSecurityRequest made{.firstAdmin = account.user,
                                           .loginSecret = security::secretBytes(security::kLoginSecretBytes)};

@@ -14,6 +14,7 @@ class HttpModule final : public Module {
                           .seriesMax = static_cast<size_t>(node.settings.metricsSeriesMax)};
     if (node.settings.security.httpTls) options.tls = node.tlsPorts.at(std::string(security::kHttpPort));
     if (hasApi()) options.api = &node.settings;
+    if (node.settings.security.httpApi.metricsNeedLogin) options.metricsLogin = &node.settings;
     http::Providers providers;
     providers.api = [this] { return node_.api; };
     providers.stuck = [this] { return node_.watchdog.stuckShard(); };

@@ -152,4 +152,8 @@ std::string absolutePath(const std::string& path) {
   return text;
 }
 
+void warnOfInvisibleEdge(std::string_view subject, std::string_view text) {
+  if (const std::string edge = invisibleEdge(text); !edge.empty()) printNote("warning: {} {}", subject, edge);
+}
+
 }  // namespace mq::cli

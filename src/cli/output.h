@@ -70,6 +70,7 @@ int printLine(std::string_view text);  // escaped as by Output::line()
 
 // "mq: message" as one escaped line on stderr. The middle of an overlong message is left out. Never throws.
 void complain(std::string_view message);
+void warnOfInvisibleEdge(std::string_view subject, std::string_view text);  // it never prints the text
 template <class... Args>
 void printNote(fmt::format_string<Args...> format, Args&&... args) {
   complain(fmt::format(format, std::forward<Args>(args)...));

@@ -142,6 +142,7 @@ struct ServeConfig {
 
 ServeConfig loadConfig(const Arguments& arguments, const std::string& temporary) {
   config::StartInput input;
+  input.usesKafkaEnvironment = arguments.has("kafka-env");
   if (auto path = arguments.text("config")) {
     input.tomlPath = *path;
     input.toml = readSmallFile(*path);
@@ -382,6 +383,8 @@ int runServe(const Arguments& arguments) {
       const config::ListenerSecurity own = settings.security.listener(listener.listenerName());
       const bool checksCertificates = own.usesTls() && own.tls.clientAuth == config::ClientAuth::required;
       if (isForClients && (!settings.roles.broker || own.usesSasl() || checksCertificates)) continue;
+      if (!isForClients && settings.security.httpApi.metricsNeedLogin && !settings.security.httpApi.allowsInsecure)
+        continue;
       if (!config::isLoopback(listener.address.host)) open.push_back(listener.toString());
     }
   }
@@ -472,6 +475,8 @@ Command serveCommand() {
               "On SIGTERM, SIGHUP or Ctrl-C the node answers pending requests, flushes its logs and stops. "
               "A second SIGTERM or Ctrl-C stops it immediately.",
           .flags = {{.name = "config", .value = "FILE", .help = "settings in TOML, or Kafka's server.properties"},
+                    {.name = "kafka-env",
+                     .help = "also read the KAFKA_* and KAFKA_CFG_* variables of Kafka's container images"},
                     {.name = "set",
                      .value = "KEY=VALUE",
                      .help = "set any setting by name; overrides the file",

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <map>
 #include <tuple>
+#include <utility>
 
 #include "base/text_file.h"
 #include "config/broker_settings.h"
@@ -65,6 +66,13 @@ std::vector<Given> readEnvironment(const std::vector<std::pair<std::string, std:
       given.push_back({std::move(*name), value, variable});
       continue;
     }
+    std::string key = lowerCase(rest);
+    std::ranges::replace(key, '_', '.');
+    if (const std::string_view ours = equivalentOfKafkaKey(key); !ours.empty()) {
+      problems.push_back(
+          {variable, fmt::format("in mq this setting is called {}; write {}{}", ours, kPrefix, environmentName(ours))});
+      continue;
+    }
     std::vector<std::string_view> known;
     for (const auto& [name, setting] : names) known.push_back(name);
     std::string near = nearest(rest, known);
@@ -91,8 +99,9 @@ Result<std::string> converted(const Meaning& meaning, const Given& given) {
   return fmt::format_int(value < 0 ? value : value * meaning.factor).str();
 }
 
-// A file that is valid as mq.toml is read as TOML, whatever its name.
-FileSettings readConfigFile(const std::string& path, std::string_view bytes) {
+// A file that is valid as mq.toml is read as TOML, whatever its name. A server.properties takes the variables in,
+// because its keys refer to each other.
+FileSettings readConfigFile(const std::string& path, std::string_view bytes, std::vector<KafkaVariable>& variables) {
   FileSettings file;
   if (Result<std::string> text = decodeTextFile(bytes)) {
     file.given = readToml(path, *text, file.problems);
@@ -100,8 +109,17 @@ FileSettings readConfigFile(const std::string& path, std::string_view bytes) {
     file.problems.push_back({path, "the file " + text.failure().message});
   }
   if (file.problems.empty()) return file;
-  std::optional<FileSettings> properties = readServerProperties(path, bytes);
+  std::optional<FileSettings> properties = readServerProperties(path, bytes, variables);
+  if (properties) variables.clear();
   return properties ? std::move(*properties) : std::move(file);
+}
+
+// Returns the settings of `from`, and moves the rest of it.
+std::vector<Given> addRemarks(FileSettings from, FileSettings& to) {
+  std::ranges::move(from.problems, std::back_inserter(to.problems));
+  std::ranges::move(from.ignored, std::back_inserter(to.ignored));
+  std::ranges::move(from.notices, std::back_inserter(to.notices));
+  return std::move(from.given);
 }
 
 // Takes plugins.NAME.KEY, or plugins.NAME without a value for an empty table.
@@ -140,7 +158,7 @@ void mapListenersByName(BrokerSettings& settings) {
 }
 
 std::string noEffectNotice(std::vector<std::string> keys) {
-  constexpr size_t kKeysShown = 200;
+  constexpr size_t kKeysShown = 400;  // more than Kafka has
   std::ranges::sort(keys);
   keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
   if (keys.size() > kKeysShown) {
@@ -156,7 +174,11 @@ std::string noEffectNotice(std::vector<std::string> keys) {
 std::string Problem::toString() const { return where.empty() ? text : fmt::format("{}: {}", where, text); }
 
 std::expected<BrokerConfig, std::vector<Problem>> BrokerConfig::load(const StartInput& input) {
-  FileSettings file = readConfigFile(input.tomlPath, input.toml);
+  std::vector<KafkaVariable> variables = kafkaVariables(input);
+  const std::string unused = input.usesKafkaEnvironment ? "" : unusedVariablesNotice(std::exchange(variables, {}));
+  FileSettings file = readConfigFile(input.tomlPath, input.toml, variables);
+  if (!unused.empty()) file.notices.push_back(unused);
+  const std::vector<Given> ofVariables = addRemarks(readKafkaVariables(variables), file);
   std::vector<Problem>& problems = file.problems;
   BrokerConfig config;
   auto take = [&](Layer layer, const std::vector<Given>& values) {
@@ -198,6 +220,7 @@ std::expected<BrokerConfig, std::vector<Problem>> BrokerConfig::load(const Start
   // Tables come in order of their keys.
   std::sort(problems.begin(), problems.end(),
             [](const Problem& a, const Problem& b) { return std::tie(a.line, a.text) < std::tie(b.line, b.text); });
+  take(Layer::kafkaEnvironment, ofVariables);
   take(Layer::environment, readEnvironment(input.environment, problems));
   take(Layer::flags, input.flags);
   if (problems.empty()) {

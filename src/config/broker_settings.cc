@@ -63,8 +63,8 @@ constexpr Setting kAddresses[] = {
      .doc = "Address on which this node accepts the other nodes of the cluster."},
     {.name = "http.listen",
      .field = &kField<&B::httpListen>,
-     .doc = "Address that serves /livez, /readyz and /metrics. Empty: HTTP is off. These three need no login, so use "
-            "an internal address. http.api.enable adds the JSON API and the console."},
+     .doc = "Address that serves /livez, /readyz and /metrics. Empty: HTTP is off. Use an internal address, or set "
+            "http.metrics.login.required. http.api.enable adds the JSON API and the console."},
     {.name = "controllers",
      .field = &kField<&B::controllers>,
      .doc = "Nodes with the controller role, as ID@HOST:PORT with their peer.listen addresses. Empty: this node runs "
@@ -528,7 +528,8 @@ constexpr Setting kMetrics[] = {
     {.name = "metrics.series.max",
      .field = &kField<&B::metricsSeriesMax>,
      .min = 100,
-     .doc = "Maximum number of label sets in one /metrics response. The response counts those that it omits."},
+     .doc = "Maximum number of label sets in one /metrics response. The response counts those that it omits, and those "
+            "of groups whose id has over 1,024 bytes."},
 };
 
 std::vector<Setting> makeTopicDefaults() {

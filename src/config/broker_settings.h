@@ -215,6 +215,7 @@ struct StartInput {
   std::string toml;                                              // its bytes; empty: none
   std::vector<std::pair<std::string, std::string>> environment;  // all of it
   std::vector<Given> flags;                                      // in the order of the command line
+  bool usesKafkaEnvironment = false;                             // the KAFKA_* variables are settings
 };
 
 class BrokerConfig {
@@ -240,11 +241,13 @@ class BrokerConfig {
   // By setting name, in order of name, as Kafka lists them; aliases with a value of their own come under their own
   // names.
   std::vector<Entry> describe() const;
+  // Further lines for DescribeConfigs: the settings that Kafka's tools look up under another name or in another unit.
+  std::vector<Entry> describeKafkaNames() const;
   // The layers of one broker setting, strongest first; the default is always the last.
   std::vector<Synonym> synonyms(const Setting& row) const;
 
  private:
-  enum class Layer : uint8_t { file, environment, flags };
+  enum class Layer : uint8_t { file, kafkaEnvironment, environment, flags };
   struct Fixed {
     Given given;
     Layer layer;

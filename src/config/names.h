@@ -76,8 +76,29 @@ struct FileSettings {
   std::vector<std::string> ignored;  // keys without meaning in mq, ready to print
   std::vector<std::string> notices;
 };
-// Kafka's server.properties, translated into mq's settings. Nullopt if the file is not meant to be one.
-std::optional<FileSettings> readServerProperties(const std::string& path, std::string_view bytes);
+// A KAFKA_* or KAFKA_CFG_* variable, as the line of server.properties that Kafka's container images make of it.
+struct KafkaVariable {
+  std::string name, key, value;
+};
+std::vector<KafkaVariable> kafkaVariables(const StartInput& input);  // the later one of two for a key wins
+// The notice about those that name a setting; empty if none does.
+std::string unusedVariablesNotice(std::span<const KafkaVariable> variables);
+
+// Kafka's server.properties, translated into mq's settings. Nullopt if the file is not meant to be one. The variables
+// replace its lines.
+std::optional<FileSettings> readServerProperties(const std::string& path, std::string_view bytes,
+                                                 std::span<const KafkaVariable> variables);
+FileSettings readKafkaVariables(std::span<const KafkaVariable> variables);  // without such a file
+bool isKnownKafkaKey(std::string_view key);                                 // mq applies, translates or refuses it
+
+// Kafka's name, then mq's.
+inline constexpr std::pair<std::string_view, std::string_view> kKafkaEquivalents[] = {
+    {"process.roles", "roles"},
+    {"broker.id", "node.id"},
+    {"log.dir", "data.dir"},
+    {"log.dirs", "data.dir"},
+    {"controller.quorum.voters", "controllers"},
+};
 // mq's name for a key of Kafka's that has another name here; otherwise empty.
 std::string_view equivalentOfKafkaKey(std::string_view key);
 

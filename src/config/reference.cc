@@ -43,6 +43,13 @@ may have the unit ms, s, m, h, d or w, and a size the unit B, k, M, G or T. Unit
 KiB all mean 1024 bytes. TOML needs quotes: *log.retention.ms = "7d"*. Values are stored and shown as plain numbers.
 Admin clients must send plain numbers, as they must with Kafka.
 
+# KAFKA'S VARIABLES
+
+With *mq serve --kafka-env*, the variables KAFKA\_NAME and KAFKA\_CFG\_NAME of Kafka's container images are read as
+lines of a server.properties. In NAME, one underscore stands for a dot, two for an underscore and three for a hyphen.
+They override the file, and MQ\_CFG\_NAME overrides them. Those without effect are listed at the start. Without the
+flag, all are ignored, and a warning lists those that name a setting.
+
 # SERVER.PROPERTIES
 
 A file is read as Java properties if it is not a valid mq.toml and its name ends in .properties. A file with another
@@ -53,7 +60,8 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 - log.dirs and log.dir are data.dir. mq uses one directory, and it does not read Kafka's data.
 - controller.quorum.voters is controllers. controller.quorum.bootstrap.servers is accepted if it lists only this node.
 - The first listener in controller.listener.names is peer.listen. A node without such a listener uses port 9093 of its
-  advertised host, unless peer.listen is set. The other listeners are for clients.
+  advertised host, unless peer.listen is set. If a controller or a listener has that port, it uses its client port plus
+  1000. The other listeners are for clients.
 - Keys that have no meaning in mq are ignored and listed once at the start.
 - A controller listener with SSL means peer.tls=require, and its TLS settings apply to peer.listen.
 - A key that configures security or an access policy that mq does not have stops the start. Keys and certificates must

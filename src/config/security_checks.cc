@@ -23,6 +23,7 @@ class SecurityChecks {
     checkPeers();
     if (security_.httpTls) checkTls("http.tls is true", kHttpPrefix, security_.http());
     if (security_.httpApi.isEnabled && settings_.roles.broker) checkHttpApi();
+    if (security_.httpApi.metricsNeedLogin && !settings_.httpListen.empty()) checkMetricsLogin();
     checkAuthorizer();
     if (settings_.roles.broker) checkUnused();
     return std::move(review_);
@@ -153,6 +154,24 @@ class SecurityChecks {
         refuseApi(fmt::format("{} in http.api.allowed.origins is no origin; write it as https://mq.example.org",
                               quoteShort(origin)));
       }
+    }
+  }
+
+  void checkMetricsLogin() {
+    const ApiLogins logins = apiLoginsOf(settings_);
+    const Address& address = settings_.httpListen.front().address;
+    const bool asksForCertificates = security_.httpTls && security_.http().clientAuth != ClientAuth::none;
+    const bool hasLogin = logins.passwords || logins.tokens || logins.acceptsCertificates;
+    if (settings_.roles.broker ? !hasLogin : !asksForCertificates) {
+      refuse(
+          "http.metrics.login.required is true, but http.listen has no way to log in; {}set http.tls=true and "
+          "http.ssl.client.auth=requested",
+          settings_.roles.broker ? "add a SASL listener, or " : "");
+    } else if (!security_.httpTls && !isLoopback(address.host) && !security_.httpApi.allowsInsecure) {
+      refuse(
+          "http.metrics.login.required is true, but passwords and tokens would reach {} unencrypted; set "
+          "http.tls=true or http.api.allow.insecure=true",
+          address.toString());
     }
   }
 

@@ -218,6 +218,10 @@ constexpr Setting kHttpApiRows[] = {
      .field = kHttpApiField<&HttpApiSettings::allowsInsecure>,
      .doc = "Whether the API may listen beyond loopback although it needs no login, or although http.tls is false. Set "
             "it only if a proxy or the network protects the port."},
+    {.name = "http.metrics.login.required",
+     .field = kHttpApiField<&HttpApiSettings::metricsNeedLogin>,
+     .doc = "Whether /metrics and /readyz?verbose need a login as the API does, and Describe on the cluster. On a node "
+            "that is only a controller, they need a client certificate. /livez and /readyz stay open."},
     {.name = "http.api.allowed.hosts",
      .field = kHttpApiField<&HttpApiSettings::hosts>,
      .doc = "Host names under which clients may reach the API, without ports. IP addresses, localhost and the hosts of "

@@ -100,6 +100,7 @@ struct ListenerSecurity {
 struct HttpApiSettings {
   bool isEnabled = false;
   bool allowsInsecure = false;
+  bool metricsNeedLogin = false;
   Words hosts;
   Words origins;
   int32_t requestBytesMax = 8388608;

@@ -11,14 +11,11 @@
 namespace mq::config {
 namespace {
 
-// Kafka's name, then mq's.
-constexpr std::pair<std::string_view, std::string_view> kKafkaEquivalents[] = {
-    {"process.roles", "roles"},
-    {"broker.id", "node.id"},
-    {"log.dir", "data.dir"},
-    {"log.dirs", "data.dir"},
-    {"controller.quorum.voters", "controllers"},
-};
+// The keys that the translation reads, besides mq's own and kKafkaEquivalents.
+constexpr std::string_view kTranslatedKeys[] = {"controller.listener.names", "controller.quorum.bootstrap.servers",
+                                                "inter.broker.listener.name", "zookeeper.connect"};
+// Variables count as lines from here on, which no file reaches.
+constexpr size_t kFirstVariableLine = size_t{1} << 40;
 
 // Keys that configure encryption, authentication, authorization or an access policy. One that mq does not have stops
 // the start.
@@ -98,8 +95,12 @@ std::string upperListenerName(std::string_view name) {
 
 class ServerProperties {
  public:
-  ServerProperties(std::string path, const std::vector<JavaProperty>& properties) : path_(std::move(path)) {
+  ServerProperties(std::string path, const std::vector<JavaProperty>& properties,
+                   std::span<const KafkaVariable> variables)
+      : path_(std::move(path)), variables_(variables) {
     for (const JavaProperty& property : properties) left_.insert_or_assign(property.key, property);
+    for (size_t line = kFirstVariableLine; const KafkaVariable& variable : variables)
+      left_.insert_or_assign(variable.key, JavaProperty{variable.key, variable.value, line++});
   }
 
   FileSettings translate() && {
@@ -121,7 +122,10 @@ class ServerProperties {
     auto found = left_.find(key);
     return found == left_.end() ? "" : found->second.value;
   }
-  std::string where(const JavaProperty& from) const { return fmt::format("{}:{}", path_, from.line); }
+  std::string where(const JavaProperty& from) const {
+    if (from.line >= kFirstVariableLine) return quoted(variables_[from.line - kFirstVariableLine].name);
+    return fmt::format("{}:{}", path_, from.line);
+  }
   void give(std::string name, std::string value, const JavaProperty& from) {
     file_.given.push_back({std::move(name), std::move(value), where(from), from.line});
   }
@@ -259,12 +263,33 @@ class ServerProperties {
     if (!voters.value.empty()) give("controllers", voters.value, voters);
     for (const std::string& voter : listItems(hasOwnKey ? valueOf("controllers") : voters.value)) {
       isClustered_ = true;
+      voters_.push_back({"", voter.substr(voter.find('@') + 1)});
       if (voter.starts_with(nodeId_ + "@")) voter_ = KafkaListener{"", voter.substr(nodeId_.size() + 1)};
     }
     if (!isClustered_ && !valueOf("zookeeper.connect").empty()) {
       file_.notices.emplace_back(
           "mq does not use ZooKeeper; to form a cluster, set controller.quorum.voters on every node");
     }
+  }
+
+  // Port 9093, unless a controller on this host or a listener has it. Then the port follows from the listener's, so
+  // that several brokers on one host get different ones.
+  std::string freePeerAddress(const KafkaListener& listener) const {
+    constexpr int kPortDistance = 1000;
+    const auto hostOf = [](const KafkaListener& at) {
+      return at.isWildcardHost() || at.host() == "127.0.0.1" || at.host() == "[::1]" ? "localhost"
+                                                                                     : lowerCase(at.host());
+    };
+    const auto isTaken = [&](const std::string& port) {
+      return std::ranges::count(listeners_, port, &KafkaListener::port) > 0 ||
+             std::ranges::any_of(voters_, [&](const KafkaListener& voter) {
+               return voter.port() == port && hostOf(voter) == hostOf(listener);
+             });
+    };
+    std::string port = "9093";
+    const Result<Address> own = Address::parse(listener.bindAddress());
+    for (int next = own ? own->port : 0; isTaken(port);) port = std::to_string(next += kPortDistance);
+    return KafkaListener{"", listener.host() + ":" + port}.bindAddress();
   }
 
   void giveAddresses() {
@@ -293,7 +318,7 @@ class ServerProperties {
       auto found = std::ranges::find(known, interBroker, &KafkaListener::name);
       const KafkaListener& listener = found == known.end() ? known.front() : *found;
       if (listener.name.empty() && !voter_) return;
-      std::string address = voter_ ? voter_->address : KafkaListener{"", listener.host() + ":9093"}.bindAddress();
+      std::string address = voter_ ? voter_->address : freePeerAddress(listener);
       give("peer.listen", address, advertised_.empty() ? listenersKey_ : advertisedKey_);
       file_.notices.push_back(
           fmt::format("{} has no listener for other mq nodes, so peer.listen defaults to {}", path_, quoted(address)));
@@ -309,6 +334,7 @@ class ServerProperties {
       // Kafka's files leave a security key empty to turn it off, and mq's peers do not use a client listener.
       bool isOff = property.value.empty() && asksForSecurity(key, "any");
       isOff |= key == "security.inter.broker.protocol" && hasPeerTls;
+      isOff |= key.starts_with("delegation.token.") && key.ends_with(".ms");  // only the secret key turns them on
       if (!property.hasSeparator || key.empty()) {
         refuse(property, "the line is not KEY=VALUE");  // not quoted: it may be the rest of a password
       } else if (isOff) {
@@ -324,12 +350,15 @@ class ServerProperties {
                                      "protection",
                                      quoted(key)));
       } else {
-        file_.ignored.push_back(isUnlimitedQueue ? key : ignoredKeyText(key));
+        file_.ignored.push_back(property.line >= kFirstVariableLine ? where(property)
+                                : isUnlimitedQueue                  ? key
+                                                                    : ignoredKeyText(key));
       }
     }
   }
 
   std::string path_;
+  std::span<const KafkaVariable> variables_;
   std::map<std::string, JavaProperty> left_;  // not translated yet; of a repeated key the last
   FileSettings file_;
   std::string nodeId_;
@@ -340,6 +369,7 @@ class ServerProperties {
   std::optional<KafkaListener> controller_;
   std::optional<KafkaListener> advertisedController_;
   std::optional<KafkaListener> voter_;  // this node among the controllers
+  std::vector<KafkaListener> voters_;
   bool isClustered_ = false;
 };
 
@@ -358,7 +388,8 @@ std::string_view equivalentOfKafkaKey(std::string_view key) {
   return {};
 }
 
-std::optional<FileSettings> readServerProperties(const std::string& path, std::string_view bytes) {
+std::optional<FileSettings> readServerProperties(const std::string& path, std::string_view bytes,
+                                                 std::span<const KafkaVariable> variables) {
   std::string name = lowerCase(path);
   if (name.ends_with(".toml")) return std::nullopt;
   bool isNamedSo = name.ends_with(".properties");
@@ -366,7 +397,16 @@ std::optional<FileSettings> readServerProperties(const std::string& path, std::s
   Result<std::vector<JavaProperty>> properties = text ? parseJavaProperties(*text) : text.failure();
   if (!isNamedSo && !(properties && std::ranges::any_of(*properties, isKafkaOnly))) return std::nullopt;
   if (!properties) return FileSettings{.problems = {Problem{path, "the file " + properties.failure().message}}};
-  return ServerProperties(path, *properties).translate();
+  return ServerProperties(path, *properties, variables).translate();
+}
+
+FileSettings readKafkaVariables(std::span<const KafkaVariable> variables) {
+  return ServerProperties("the environment", {}, variables).translate();
+}
+
+bool isKnownKafkaKey(std::string_view key) {
+  return meaningOf(key).row != nullptr || !equivalentOfKafkaKey(key).empty() ||
+         std::ranges::count(kTranslatedKeys, key) > 0 || asksForSecurity(key, "any");
 }
 
 }  // namespace mq::config

@@ -113,6 +113,11 @@ std::unique_ptr<RaftLog> RaftLog::load(FileSystem& files, Logger& logger, RaftLo
     log->recover(entries);
   else
     log->make();
+  // The log holds the keys of users. The directory's mode protects them, and the files' modes protect copies.
+  for (const DirectoryEntry& entry : entries) files.makePrivate(log->pathOf(entry.name));
+  if (!files.makePrivate(directory))
+    logger.warning("metadata-readable", "other users can read the credentials in {0}; as its owner, run: chmod 700 {0}",
+                   directory);
   return log;
 }
 
@@ -130,6 +135,7 @@ void RaftLog::make() {
   state_.directory = options_.newDirectoryId;
   state_.activeSegment = 1;
   stateFile_ = files_.open(pathOf("state"), OpenMode::create);
+  files_.makePrivate(pathOf("state"));
   writeState();
   files_.syncDirectory(options_.directory);
 }
@@ -397,6 +403,7 @@ bool RaftLog::setAside(Segment& segment, uint64_t size) {
 RaftLog::Segment RaftLog::createSegment(int64_t number) {
   std::string path = pathOf(segmentName(number));
   Segment segment{number, files_.open(path, OpenMode::create), kSegmentHeaderBytes};
+  files_.makePrivate(path);
   Buffer header = encodeSegmentHeader({number, last_.index + 1, last_.term});
   if (!hasSpaceFor([&] {
         segment.file->truncate(0);
@@ -445,6 +452,7 @@ bool RaftLog::writeSnapshotFile(SnapshotId id, Bytes data) {
   std::string path = pathOf(snapshotName(id)), temporary = path + ".tmp";
   bool written = hasSpaceFor([&] {
     FileRef file = files_.open(temporary, OpenMode::create);
+    files_.makePrivate(temporary);
     file->truncate(0);
     Buffer header = encodeSnapshotHeader({id, data.size()});
     file->write(0, Bytes(header));

@@ -1,10 +1,14 @@
 #include "formats/record_json.h"
 
+#include <algorithm>
+
 #include <simdjson.h>
 
 #include <nlohmann/json.hpp>
 
+#include "base/escape.h"
 #include "formats/base64.h"
+#include "formats/json_error.h"
 
 namespace mq {
 namespace {
@@ -84,6 +88,15 @@ void readForeignTimestamp(Json json, RecordJson::TimeParser parseTime, JsonRecor
   record.hasUnreadableTimestamp = !record.timestamp && !json.is_null();
 }
 
+// A field that could hold the value under another name.
+std::optional<std::string_view> foreignTextField(simdjson::dom::object object) {
+  constexpr std::string_view kKnown[] = {"topic", "key", "headers", "timestamp", "tstype", "control"};
+  for (auto [name, field] : object)
+    if ((field.is_string() || field.is_object() || field.is_array()) && std::ranges::count(kKnown, name) == 0)
+      return name;
+  return std::nullopt;
+}
+
 Result<void> readField(std::string_view name, Json json, JsonRecord& record) {
   if (name == "value") return readBytes(name, json, record.value);
   if (name == "key") return readBytes(name, json, record.key);
@@ -134,19 +147,20 @@ Result<void> RecordJson::parse(std::string_view line, JsonRecord& record) {
                    R"(not valid JSON: the line is not UTF-8; write binary data as {"base64":"..."})");
   if (line.starts_with('[') && (error || json.is_array()))
     return Failure(Error::invalidRecord, "not a JSON object; convert an array to lines with: jq -c '.[]'");
-  if (error) return Failure(Error::invalidRecord, "not valid JSON");
+  if (error) return Failure(Error::invalidRecord, whyNotJsonLine(line));
   simdjson::dom::object object;
   if (json.get(object)) return Failure(Error::invalidRecord, "not a JSON object");
   record.topic.reset();
   record.partition.reset();
   record.timestamp.reset();
   record.headers.clear();
-  record.logAppendTime = record.hasUnreadableTimestamp = record.lacksValue = false;
+  record.logAppendTime = record.hasUnreadableTimestamp = record.lacksValue = record.hasMiscasedKey = false;
   std::optional<Json> payload, timestamp;
   bool hasKey = false, hasValue = false;
   for (auto [name, field] : object) {
     if (auto done = readField(name, field, record); !done) return done.failure();
     hasKey |= name == "key";
+    record.hasMiscasedKey |= name == "Key" || name == "KEY";
     hasValue |= name == "value";
     if (name == "payload") payload = field;
     if (name == "timestamp") timestamp = field;
@@ -155,6 +169,9 @@ Result<void> RecordJson::parse(std::string_view line, JsonRecord& record) {
   if (!hasValue && payload) {
     if (auto done = readBytes("payload", *payload, record.value); !done) return done;
   } else if (!hasValue) {
+    if (const auto other = foreignTextField(object))
+      return failure(Error::invalidRecord, R"("value" is missing; if the field {} holds it, rename that field)",
+                     quoteShort(*other));
     // With --meta-only, rpk writes "value_size" in place of a value that exists.
     record.lacksValue = timestamp && fieldOf(json, "offset") && !fieldOf(json, "value_size");
     if (!record.lacksValue)

@@ -4,9 +4,9 @@
 
 #include <kj/debug.h>
 
+#include "admin/connection_quota.h"
 #include "api/routes/session.h"
 #include "base/escape.h"
-#include "base/wording.h"
 #include "http/bodies.h"
 #include "http/console_pages.h"
 #include "http/event_stream.h"
@@ -16,10 +16,15 @@
 namespace mq::http {
 namespace {
 
+using api::Budget;
 using api::Json;
 
-constexpr size_t kBodiesInMemory = 4;  // of the largest size
-constexpr size_t kUnreadBytesMax = 64_MiB;
+constexpr size_t kBodiesInMemory = 8;  // of the largest size
+constexpr size_t kPagesInMemory = 16;
+constexpr size_t kPageBytes = 1_MiB;           // reserved for a page until its size is known
+constexpr size_t kSmallResultBytes = 128_KiB;  // up to here, a result does not wait for the budget
+// A client that has closed its side may have left, or may still read the response.
+constexpr Duration kHalfClosedTime = 2s;
 
 // No browser may keep the data, run it, or hand it to a foreign page.
 void addDataHeaders(Answer& answer) {
@@ -41,9 +46,49 @@ Problem noRoute(const Request& request, std::string_view otherMethods) {
   return problem;
 }
 
-std::unexpected<Problem> busy(std::string_view what) {
-  return std::unexpected(
-      Problem(failure(Error::throttlingQuotaExceeded, "The broker has {}, which is the limit.", what)));
+kj::Promise<void> respond(Exchange& exchange, Answer answer) {
+  addDataHeaders(answer);
+  return exchange.send(std::move(answer));
+}
+
+// Probes do not count against the quota, so a connection counts with its first call of the API.
+Co<Result<void>> awaitConnectionQuota(admin::Context& context, Exchange& exchange) {
+  if (!exchange.isFirstCall()) co_return Result<void>();
+  const std::string& host = exchange.socket().peer().host;
+  const admin::ConnectionAdmission admission = admin::admitConnection(context, host);
+  if (admission.hold > 0s) co_await context.shard().after(admission.hold);
+  if (!admission.isRefused) co_return Result<void>();
+  exchange.closeAfterResponse();
+  co_return failure(Error::throttlingQuotaExceeded, "{} has exceeded its connection_creation_rate.", host);
+}
+
+Co<Result<Json>> whenHalfClosed(Shard& shard, Exchange& exchange) {
+  co_await exchange.socket().whenPeerClosed();
+  co_await shard.after(kHalfClosedTime);
+  co_return Failure(Error::invalidRequest,
+                    "The request was cancelled, because its client has closed its side of the connection.");
+}
+
+// Calls a route that sends no events, and prints its result.
+Co<Result<Answer>> callAndPrint(Exchange& exchange, api::Service& service, const api::Route& route,
+                                const security::Principal& principal, Json arguments, Budget::Share& memory) {
+  const api::RequestTime time(service.context(), principal);
+  const bool isDryRun = arguments.value("dry_run", Json()) == true;
+  const bool isRead = route.method == api::Method::get;  // a change runs to its end when its client leaves
+  const Instant began = time.shard().now();
+  kj::Promise<Result<Json>> reply =
+      service.call(route, principal, std::move(arguments), {.memory = isRead ? &memory : nullptr});
+  time.charge(time.shard().now() - began);
+  if (isRead) reply = reply.exclusiveJoin(whenHalfClosed(time.shard(), exchange));
+  Result<Json> result = co_await reply;
+  if (!result) co_return result.failure();
+
+  Answer success{isDryRun ? 200 : route.status, kJsonType};
+  if (std::string location = success.status == 201 ? locationOf(route, *result) : ""; !location.empty())
+    success.headers.emplace_back("Location", std::move(location));
+  success.body = co_await printJson(time, std::move(*result));
+  success.body += '\n';
+  co_return std::move(success);
 }
 
 // Rejects when the client leaves, and that cancels `work`.
@@ -64,13 +109,11 @@ ApiFront::ApiFront(Shard& shard, const Options& options, const Providers& provid
     : shard_(shard),
       options_(options),
       providers_(providers),
-      settings_(options.api->security.httpApi),
       guard_(*options.api),
       logins_(*options.api),
-      calls_(kCallsMax),
-      streams_(kStreamsMax),
-      requestBytes_(kBodiesInMemory * static_cast<size_t>(settings_.requestBytesMax)),
-      responseBytes_(kUnreadBytesMax) {}
+      requestBytes_(kBodiesInMemory * static_cast<size_t>(options.api->security.httpApi.requestBytesMax),
+                    "bytes of request bodies"),
+      pageBytes_(kPagesInMemory * kPageBytes, "bytes of unsent pages") {}
 
 Co<void> ApiFront::answer(Exchange& exchange) {
   const OrProblem<void> served = co_await dispatch(exchange);
@@ -85,23 +128,25 @@ Co<void> ApiFront::answer(Exchange& exchange) {
 ApiFront::Outcome ApiFront::dispatch(Exchange& exchange) {
   const Request& request = exchange.request();
   if (OrProblem<void> checked = guard_.check(request); !checked) return checked;
-  if (responseBytes_.isUsedUp())
-    return OrProblem<void>(busy(humanBytes(kUnreadBytesMax) + " of responses that their clients have not read"));
-  if (request.path == "/openapi.json") return serveDocument(exchange);
-  if (std::optional<Answer> page = consolePage(request)) {
-    if (!request.isRead()) return OrProblem<void>(std::unexpect, noRoute(request, "GET, HEAD"));
-    return exchange.send(std::move(*page)).then([] { return OrProblem<void>(); });
-  }
   const Match match = matchRoute(request);
-  if (match.route == nullptr) return OrProblem<void>(std::unexpect, noRoute(request, match.otherMethods));
-  return serveRoute(exchange, *match.route);
+  if (match.route != nullptr) return serveRoute(exchange, *match.route);
+  if (!match.otherMethods.empty()) return OrProblem<void>(std::unexpect, noRoute(request, match.otherMethods));
+  return servePage(exchange);
 }
 
-ApiFront::Outcome ApiFront::serveDocument(Exchange& exchange) {
-  if (!exchange.request().isRead()) co_return std::unexpected(noRoute(exchange.request(), "GET, HEAD"));
-  Answer document{.type = kJsonType};
-  document.body = co_await shard_.run(Pool::compute, [version = options_.version] { return openApiText(version); });
-  co_await respond(exchange, std::move(document));
+ApiFront::Outcome ApiFront::servePage(Exchange& exchange) {
+  const Request& request = exchange.request();
+  const security::Principal visitor{.host = exchange.socket().peer().host};
+  co_await exchange.countMemory(pageBytes_, visitor).reserve(kPageBytes);
+  std::optional<Answer> page = consolePage(request);
+  if (!page && request.path != "/openapi.json") co_return std::unexpected(noRoute(request, ""));
+  if (!request.isRead()) co_return std::unexpected(noRoute(request, "GET, HEAD"));
+  if (!page) {
+    page = Answer{.type = kJsonType};
+    page->body = co_await shard_.run(Pool::compute, [version = options_.version] { return openApiText(version); });
+    addDataHeaders(*page);
+  }
+  co_await exchange.send(std::move(*page));
   co_return {};
 }
 
@@ -112,14 +157,22 @@ ApiFront::Outcome ApiFront::serveRoute(Exchange& exchange, const api::Route& rou
                                       "GET /readyz?verbose shows its state."));
   }
   exchange.renewDeadline();
+  const Result<void> connected = co_await awaitConnectionQuota(service->context(), exchange);
+  if (!connected) co_return std::unexpected(Problem(connected.failure()));
   OrProblem<Caller> caller = co_await logins_.identify(*service, exchange);
   if (!caller) co_return std::unexpected(caller.error());
   if (!caller->isAdmitted && route.name != api::kSessionRoute) co_return std::unexpected(logins_.missingLogin());
 
-  const Budget::Share call(calls_, 1);
-  if (call.isOverLimit()) co_return busy(fmt::format("{} requests in progress", kCallsMax));
-  Budget::Share memory(requestBytes_);
-  OrProblem<Json> arguments = co_await readArguments(shard_, exchange, route, settings_, memory);
+  caller->principal.clientId = api::kApiClientId;
+  Budget::Share slot(service->budgets().calls, caller->principal);
+  if (caller->isAdmitted) {
+    if (const Result<void> taken = slot.take(1); !taken) co_return std::unexpected(Problem(taken.failure()));
+    exchange.protect(true);
+  }
+  KJ_DEFER(exchange.protect(false));
+  co_await api::RequestTime(service->context(), caller->principal).pause();
+  Budget::Share memory(requestBytes_, caller->principal);
+  OrProblem<Json> arguments = co_await readArguments(service->context(), caller->principal, exchange, route, memory);
   if (!arguments) co_return std::unexpected(arguments.error());
 
   const Request& request = exchange.request();
@@ -130,26 +183,27 @@ ApiFront::Outcome ApiFront::serveRoute(Exchange& exchange, const api::Route& rou
 
 ApiFront::Outcome ApiFront::serveCall(Exchange& exchange, api::Service& service, const api::Route& route, Caller caller,
                                       Json arguments) {
-  const bool isDryRun = arguments.value("dry_run", Json()) == true;
-  kj::Promise<Result<Json>> reply = service.call(route, std::move(caller.principal), std::move(arguments));
-  // A change runs to its end, so it keeps its share of the budgets when its client leaves.
-  if (route.method == api::Method::get) reply = whileConnected(exchange, kj::mv(reply));
-  Result<Json> result = co_await reply;
-  if (!result) co_return std::unexpected(Problem(result.failure()));
-
-  Answer success{isDryRun ? 200 : route.status, kJsonType};
-  if (std::string location = success.status == 201 ? locationOf(route, *result) : ""; !location.empty())
-    success.headers.emplace_back("Location", std::move(location));
-  success.body = co_await printJson(shard_, std::move(*result));
-  success.body += '\n';
-  co_await respond(exchange, std::move(success));
+  Budget::Share& memory = exchange.countMemory(service.budgets().responseBytes, caller.principal);
+  Json again = route.method == api::Method::get ? arguments : Json();
+  Result<Answer> success =
+      co_await callAndPrint(exchange, service, route, caller.principal, std::move(arguments), memory);
+  // Only readers of records reserve their memory. Another large result is dropped, and read again when there is room.
+  const size_t bytes = success ? success->body.size() : 0;
+  if (bytes > kSmallResultBytes && !again.is_null() && memory.amount() == 0 && !memory.hasRoom()) {
+    std::string().swap(success->body);
+    co_await whileConnected(exchange, memory.reserve(bytes));
+    success = co_await callAndPrint(exchange, service, route, caller.principal, std::move(again), memory);
+  }
+  if (!success) co_return std::unexpected(Problem(success.failure()));
+  co_await respond(exchange, std::move(*success));
   co_return {};
 }
 
 ApiFront::Outcome ApiFront::serveStream(Exchange& exchange, api::Service& service, const api::Route& route,
                                         Caller caller, Json arguments) {
-  const Budget::Share slot(streams_, 1);
-  if (slot.isOverLimit()) co_return busy(fmt::format("{} open streams", kStreamsMax));
+  Budget::Share slot(service.budgets().streams, caller.principal);
+  if (const Result<void> taken = slot.take(1); !taken) co_return std::unexpected(Problem(taken.failure()));
+  Budget::Share& memory = exchange.countMemory(service.budgets().responseBytes, caller.principal);
   // A browser reconnects with the first URL, so the header replaces the argument.
   const std::string_view lastEvent = exchange.request().header("last-event-id");
   if (!lastEvent.empty() && std::ranges::count(route.arguments, "cursor", &api::Field::name) > 0)
@@ -157,8 +211,8 @@ ApiFront::Outcome ApiFront::serveStream(Exchange& exchange, api::Service& servic
 
   Answer head{.type = kEventStreamType, .headers = {{"X-Accel-Buffering", "no"}}};  // for nginx
   addDataHeaders(head);
-  EventStream stream(shard_, exchange, std::move(head));
-  kj::Promise<Result<Json>> reply = service.call(route, std::move(caller.principal), std::move(arguments), &stream);
+  EventStream stream({service.context(), caller.principal}, exchange, std::move(head));
+  kj::Promise<Result<Json>> reply = service.call(route, caller.principal, std::move(arguments), {&stream, &memory});
   reply = reply.exclusiveJoin(stream.keepAlive().then([] { return Result<Json>(); }));
   if (caller.lifetime) reply = reply.exclusiveJoin(whenLoginExpires(shard_, *caller.lifetime));
   Result<Json> result = co_await whileConnected(exchange, kj::mv(reply));
@@ -169,12 +223,6 @@ ApiFront::Outcome ApiFront::serveStream(Exchange& exchange, api::Service& servic
   else
     co_await stream.send("error", problemJson(result.failure()));
   co_return {};
-}
-
-Co<void> ApiFront::respond(Exchange& exchange, Answer answer) {
-  addDataHeaders(answer);
-  const Budget::Share unread(responseBytes_, answer.body.size());
-  co_await exchange.send(std::move(answer));
 }
 
 }  // namespace mq::http

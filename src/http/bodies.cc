@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "admin/context.h"
 #include "base/escape.h"
 #include "base/saturating.h"
 #include "base/text_file.h"
@@ -11,6 +12,7 @@
 namespace mq::http {
 namespace {
 
+using api::Budget;
 using api::Json;
 
 constexpr size_t kSmallBytes = 32_KiB;  // up to here, JSON stays on the loop and a body needs no budget
@@ -45,8 +47,8 @@ OrProblem<void> checkBodyHead(const Request& request, const api::Route& route) {
       "Send the header Content-Type: application/json (curl --json)."));
 }
 
-Co<OrProblem<std::string>> receiveBody(Exchange& exchange, const config::HttpApiSettings& settings,
-                                       Budget::Share& memory) {
+Co<OrProblem<std::string>> receiveBody(Exchange& exchange, const api::Route& route,
+                                       const config::HttpApiSettings& settings, Budget::Share& memory) {
   // KJ has no interim responses. It has sent all earlier responses, so the socket is free.
   if (config::lowerCase(exchange.request().header("expect")) == "100-continue")
     co_await exchange.socket().write(kContinue.data(), kContinue.size());
@@ -55,67 +57,76 @@ Co<OrProblem<std::string>> receiveBody(Exchange& exchange, const config::HttpApi
   while (true) {
     const size_t count = co_await exchange.body().tryRead(block, 1, sizeof block);
     if (count == 0) co_return std::move(body);
+    if (body.empty())  // only now is it known that a chunked body is not empty
+      if (auto usable = checkBodyHead(exchange.request(), route); !usable) co_return std::unexpected(usable.error());
     body.append(block, count);
-    memory.add(count);
     if (body.size() > static_cast<size_t>(settings.requestBytesMax)) co_return tooLarge(settings);
-    if (body.size() > kSmallBytes && memory.isOverLimit()) {
-      co_return std::unexpected(Problem(Failure(
-          Error::throttlingQuotaExceeded,
-          "The bodies of all requests in progress have reached their limit, four times http.api.request.max.bytes.")));
-    }
+    if (body.size() <= kSmallBytes)
+      memory.resize(body.size());
+    else if (const Result<void> taken = memory.take(count); !taken)
+      co_return std::unexpected(Problem(taken.failure()));
   }
 }
 
-Co<OrProblem<std::string>> readBody(Shard& shard, Exchange& exchange, const config::HttpApiSettings& settings,
-                                    Budget::Share& memory) {
+Co<OrProblem<std::string>> readBody(Shard& shard, Exchange& exchange, const api::Route& route,
+                                    const config::HttpApiSettings& settings, Budget::Share& memory) {
   if (exchange.body().tryGetLength().orDefault(0) > static_cast<uint64_t>(settings.requestBytesMax))
     co_return tooLarge(settings);
   const Duration limit = durationOfMs(settings.requestTimeoutMs);
   exchange.renewDeadline(limit);
   try {
-    kj::Promise<OrProblem<std::string>> receiving = receiveBody(exchange, settings, memory);
+    kj::Promise<OrProblem<std::string>> receiving = receiveBody(exchange, route, settings, memory);
     co_return co_await shard.within(limit, kj::mv(receiving));
   } catch (const kj::Exception& exception) {
     if (exception.getType() != kj::Exception::Type::OVERLOADED)
-      co_return std::unexpected(
-          Problem(Failure(Error::invalidRequest, "The body ends early, or its chunks are malformed.")));
+      co_return std::unexpected(Problem(
+          Failure(Error::invalidRequest,
+                  "The body ends early, or a chunk is malformed or has an extension. Send it with a Content-Length.")));
     co_return std::unexpected(Problem(
         408, failure(Error::requestTimedOut, "The body did not arrive within {} ms.", settings.requestTimeoutMs),
         "Send it faster, or raise http.api.request.read.timeout.ms."));
   }
 }
 
-kj::Promise<Result<Json>> parseBody(Shard& shard, Json arguments, std::string body) {
+kj::Promise<Result<Json>> parseBody(const api::RequestTime& time, Json arguments, std::string body) {
   if (body.size() <= kSmallBytes) return withBody(arguments, body);
-  return shard.run(Pool::compute,
-                   [arguments = std::move(arguments), body = std::move(body)] { return withBody(arguments, body); });
+  return time.run(Pool::compute,
+                  [arguments = std::move(arguments), body = std::move(body)] { return withBody(arguments, body); });
 }
 
 }  // namespace
 
-Co<OrProblem<Json>> readArguments(Shard& shard, Exchange& exchange, const api::Route& route,
-                                  const config::HttpApiSettings& settings, Budget::Share& memory) {
+Co<OrProblem<Json>> readArguments(admin::Context& context, const security::Principal& principal, Exchange& exchange,
+                                  const api::Route& route, Budget::Share& memory) {
   Result<Json> arguments = targetArguments(route, exchange.request());
-  const bool hasBody = exchange.body().tryGetLength().orDefault(1) > 0;  // a chunked body has no length
-  if (arguments && hasBody) {
-    if (auto usable = checkBodyHead(exchange.request(), route); !usable) co_return std::unexpected(usable.error());
-    OrProblem<std::string> body = co_await readBody(shard, exchange, settings, memory);
+  constexpr uint64_t kChunked = UINT64_MAX;
+  const uint64_t length = exchange.body().tryGetLength().orDefault(kChunked);
+  if (arguments && length > 0) {
+    if (route.admit != nullptr) {
+      const Result<void> admitted = route.admit({context, principal, *arguments, length <= kSmallBytes});
+      if (!admitted) co_return std::unexpected(Problem(admitted.failure()));
+    }
+    if (auto usable = checkBodyHead(exchange.request(), route); !usable && length != kChunked)
+      co_return std::unexpected(usable.error());
+    const config::HttpApiSettings& settings = context.startConfig().settings().security.httpApi;
+    OrProblem<std::string> body = co_await readBody(context.shard(), exchange, route, settings, memory);
     if (!body) {
       exchange.closeAfterResponse();
       co_return std::unexpected(body.error());
     }
-    if (!body->empty()) arguments = co_await parseBody(shard, std::move(*arguments), std::move(*body));
+    const api::RequestTime time(context, principal);
+    if (!body->empty()) arguments = co_await parseBody(time, std::move(*arguments), std::move(*body));
   }
   if (!arguments) co_return std::unexpected(Problem(arguments.failure()));
   co_return OrProblem<Json>(std::in_place, std::move(*arguments));
 }
 
-kj::Promise<std::string> printJson(Shard& shard, Json value) {
+kj::Promise<std::string> printJson(const api::RequestTime& time, Json value) {
   int64_t room = kSmallBytes;
   if (fitsInto(value, room)) return api::jsonText(value);
   // The job also frees the value, which takes about as long as printing it.
-  return shard.run(Pool::compute,
-                   [value = std::move(value)]() mutable { return api::jsonText(std::exchange(value, {})); });
+  return time.run(Pool::compute,
+                  [value = std::move(value)]() mutable { return api::jsonText(std::exchange(value, {})); });
 }
 
 }  // namespace mq::http

@@ -2,18 +2,16 @@
 #pragma once
 #include <string>
 
-#include "api/route.h"
-#include "config/security_settings.h"
-#include "http/budget.h"
+#include "api/quota_charge.h"
 #include "http/problem.h"
-#include "runtime/shard.h"
 
 namespace mq::http {
 
-// The arguments in the request's path, query and body. The body's bytes are added to `memory` as they arrive.
-Co<OrProblem<api::Json>> readArguments(Shard& shard, Exchange& exchange, const api::Route& route,
-                                       const config::HttpApiSettings& settings, Budget::Share& memory);
+// The arguments in the request's path, query and body. The body is read only if the route admits the principal. Its
+// bytes are added to `memory` as they arrive.
+Co<OrProblem<api::Json>> readArguments(admin::Context& context, const security::Principal& principal,
+                                       Exchange& exchange, const api::Route& route, api::Budget::Share& memory);
 
-kj::Promise<std::string> printJson(Shard& shard, api::Json value);
+kj::Promise<std::string> printJson(const api::RequestTime& time, api::Json value);
 
 }  // namespace mq::http

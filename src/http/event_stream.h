@@ -2,9 +2,8 @@
 #pragma once
 #include <string>
 
-#include "api/route.h"
+#include "api/quota_charge.h"
 #include "http/exchange.h"
-#include "runtime/shard.h"
 
 namespace mq::http {
 
@@ -13,13 +12,13 @@ inline constexpr std::string_view kEventStreamType = "text/event-stream";
 class EventStream final : public api::EventSink {
  public:
   // `head` has the status and the headers of the response.
-  EventStream(Shard& shard, Exchange& exchange, Answer head);
+  EventStream(api::RequestTime time, Exchange& exchange, Answer head);
   ~EventStream() noexcept override = default;
 
   kj::Promise<void> open() override;
   kj::Promise<void> send(std::string_view event, api::Json data, std::string id = {}) override;
 
-  bool isOpen() const { return output_.get() != nullptr; }
+  bool isOpen() const { return isOpen_; }
   // Sends comments, so that proxies keep a quiet stream open. Never resolves.
   Co<void> keepAlive();
 
@@ -29,10 +28,10 @@ class EventStream final : public api::EventSink {
   kj::Promise<void> enqueue(std::string text);
   Co<void> writeAfter(kj::Promise<void> earlier, std::string text);
 
-  Shard& shard_;
+  const api::RequestTime time_;
   Exchange& exchange_;
   const Answer head_;
-  kj::Own<kj::AsyncOutputStream> output_;
+  bool isOpen_ = false;
   kj::ForkedPromise<void> written_;
 };
 

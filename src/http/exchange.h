@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "api/budget.h"
 #include "runtime/socket.h"
 
 namespace mq::http {
@@ -46,8 +47,15 @@ class Exchange {
   virtual Stream& socket() = 0;
 
   virtual kj::Promise<void> send(Answer answer) = 0;
-  // Sends the head of a response of unknown length. The response ends when the stream is dropped.
-  virtual kj::Own<kj::AsyncOutputStream> sendHead(const Answer& answer) = 0;
+  // Begins a response of unknown length. It ends when the request is answered.
+  virtual kj::Promise<void> sendHead(const Answer& answer) = 0;
+  virtual kj::Promise<void> write(std::string_view text) = 0;  // one at a time; the text outlives the promise
+
+  // The share that counts the memory of this response, until it is sent. If the client stops reading while other
+  // requests wait for that memory, the connection is closed. Call it once for a request.
+  virtual api::Budget::Share& countMemory(api::Budget& budget, const security::Principal& client) = 0;
+  virtual void protect(bool isProtected) = 0;  // from being displaced by new connections
+  virtual bool isFirstCall() = 0;              // true once for each connection
 
   virtual void closeAfterResponse() = 0;
   // The connection's time limit starts anew, and is longer by `extra`.

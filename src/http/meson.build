@@ -3,10 +3,13 @@ subdir('console')
 http_sources = files(
   'api_front.cc',
   'bodies.cc',
+  'connection.cc',
+  'connection_table.cc',
   'console_pages.cc',
   'event_stream.cc',
   'exchange.cc',
   'logins.cc',
+  'metrics_guard.cc',
   'openapi.cc',
   'probes.cc',
   'problem.cc',
@@ -14,7 +17,7 @@ http_sources = files(
   'server.cc',
   'site_guard.cc',
 )
-# kj-http is included by server.cc alone.
+# kj-http is included by connection.cc alone.
 http_lib = static_library('http', custom_target(kwargs: joined, input: http_sources), console_files_source,
   override_options: cold_options, include_directories: src_inc,
   dependencies: [api_dep, record_dep, runtime_dep, tls_dep, metrics_dep, kj_http_dep, json_dep])

@@ -37,9 +37,7 @@ std::string readinessJson(const std::vector<Check>& checks, bool ready,
 }
 
 Co<Answer> readinessPage(const Providers& providers, const Request& request) {
-  const bool verbose = std::ranges::any_of(request.parameters, [](const std::string& parameter) {
-    return parameter == "verbose" || parameter == "verbose=1" || parameter == "verbose=true";
-  });
+  const bool verbose = showsDetails(request);
   std::optional<std::vector<metrics::Condition>> conditions;
   if (verbose && providers.conditions) conditions = co_await providers.conditions();
   const std::vector<Check> checks = providers.readiness();
@@ -96,6 +94,13 @@ Co<Answer> metricsPage(Shard& shard, const Options& options, const Providers& pr
 }
 
 }  // namespace
+
+bool showsDetails(const Request& request) {
+  if (request.path != "/readyz") return request.path == "/metrics";
+  return std::ranges::any_of(request.parameters, [](const std::string& parameter) {
+    return parameter == "verbose" || parameter == "verbose=1" || parameter == "verbose=true";
+  });
+}
 
 bool isProbe(const Request& request) {
   return request.path == "/livez" || request.path == "/readyz" || request.path == "/metrics";

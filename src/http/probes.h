@@ -1,4 +1,4 @@
-// The pages for machines that watch mq. They need no login and change nothing.
+// The pages for machines that watch mq. They change nothing.
 //
 //   /livez             200, or 503 if the event loop of a shard is stuck
 //   /readyz            200, or 503 while something is not ready; ?verbose: JSON with the reasons
@@ -13,6 +13,7 @@
 namespace mq::http {
 
 bool isProbe(const Request& request);
+bool showsDetails(const Request& request);  // /metrics and /readyz?verbose, which can need a login (metrics_guard.h)
 // The arguments must outlive the promise.
 Co<Answer> answerProbe(Shard& shard, const Options& options, const Providers& providers, const Request& request);
 

@@ -173,7 +173,8 @@ std::string locationOf(const api::Route& route, const Json& result) {
     const Json name = result.value(parameterName(last), result.value("name", Json()));
     if (!name.is_string()) continue;
     const auto& text = name.get_ref<const std::string&>();
-    return fmt::format("{}/{}", route.path, kj::encodeUriComponent(kj::arrayPtr(text.data(), text.size())).cStr());
+    const std::string_view collection = route.path.substr(route.path.rfind('/') + 1);
+    return fmt::format("{}/{}", collection, kj::encodeUriComponent(kj::arrayPtr(text.data(), text.size())).cStr());
   }
   return "";
 }

@@ -28,7 +28,8 @@ Result<api::Json> targetArguments(const api::Route& route, const Request& reques
 // Parses a body and adds `arguments` to it. Any thread may call it.
 Result<api::Json> withBody(const api::Json& arguments, std::string_view body);
 
-// The path of what a POST to `route` has created; empty if it has none.
+// The path of what a POST to `route` has created; empty if it has none. It is relative to the request's path, so that
+// it also works below a proxy's prefix.
 std::string locationOf(const api::Route& route, const api::Json& result);
 
 }  // namespace mq::http

@@ -28,13 +28,14 @@ namespace mq::http {
 struct Options {
   Address listen;
   std::string version;                          // shown in mq_build_info
-  size_t connectionsMax = 64;                   // one more is closed at once
+  size_t connectionsMax = 64;                   // besides those with a call of the API; see connection_table.h
   size_t seriesMax = 50000;                     // metrics.series.max
   Duration headTimeout = 10s;                   // for the head of a request, from the connection or its first byte
   Duration idleTimeout = 5s;                    // between requests
   Duration connectionTimeout = 60s;             // then it is cut; from half of it on, answers end it
   std::shared_ptr<TlsPort> tls = nullptr;       // null: plaintext
   const config::BrokerSettings* api = nullptr;  // the settings of the API, which outlive the server; null: it is off
+  const config::BrokerSettings* metricsLogin = nullptr;  // as `api`; null: /metrics needs no login
 };
 
 // Something that must be so before clients should come.

@@ -4,12 +4,6 @@
 
 namespace mq::kafka {
 
-namespace {
-
-constexpr Duration kConnectionHeldAtMost = 1s;
-
-}  // namespace
-
 Duration ConnectionRates::accepted() {
   const int32_t limit = server_.settings().security.connectionRateMax;
   if (limit == INT32_MAX || server_.quotas() == nullptr) return Duration(0);
@@ -21,23 +15,9 @@ Duration ConnectionRates::accepted() {
 }
 
 ConnectionRates::Admission ConnectionRates::admit(const std::string& host) {
-  const metadata::Quotas& quotas = *server_.image().security().quotas;
-  if (quotas.empty() || server_.quotas() == nullptr) return {};
-  const Instant now = server_.shard().now();
-  const auto meter = server_.quotas()->meterOfAddress(quotas, host, now);
-  if (!meter) return {};
-  const Duration debt = meter->debt(now, 1);
-  if (debt > 0s) {
-    server_.metrics().quotaConnections.add();
-    const auto quota = security::quotaOfAddress(quotas, host);
-    server_.audit().throttled(
-        {.name = "", .host = host}, keyOf(security::QuotaKind::connections),
-        {.reason = quota ? quota->toString() : "", .longestDelay = std::min(debt, kConnectionHeldAtMost)});
-  }
-  if (debt <= kConnectionHeldAtMost) return {.hold = meter->charge(1, now)};
-  server_.shard().log().warning("connection-refused", "{}: it exceeds its connection_creation_rate of {} per second",
-                                host, meter->rate());
-  return {.hold = kConnectionHeldAtMost, .isRefused = true};
+  const Admission admission = admin::admitConnection(server_, host);
+  if (admission.hold > 0s) server_.metrics().quotaConnections.add();
+  return admission;
 }
 
 }  // namespace mq::kafka

@@ -3,6 +3,7 @@
 #include <optional>
 #include <string>
 
+#include "admin/connection_quota.h"
 #include "security/quota_ledger.h"
 
 namespace mq::kafka {
@@ -16,10 +17,7 @@ class ConnectionRates {
   // Counts a connection against max.connection.creation.rate. Returns how long to pause before the next accept.
   Duration accepted();
 
-  struct Admission {
-    Duration hold{0};        // before the connection is served or closed
-    bool isRefused = false;  // it is closed, and does not count
-  };
+  using Admission = admin::ConnectionAdmission;
   // Counts a connection against the connection_creation_rate of its address.
   Admission admit(const std::string& host);
 

@@ -8,10 +8,13 @@ namespace mq::kafka {
 // Clients whose stock installation decodes lz4. Others, and those without a name (kafkajs, kafka-python and kafka-go
 // among them, of which only the last one could), get plain bytes.
 bool Session::decodesLz4() const {
-  static constexpr std::string_view kNames[] = {"apache-kafka-java",  "librdkafka", "confluent-kafka-", "kgo", "sarama",
-                                                "platformatic-kafka", "mq"};
-  return std::ranges::any_of(kNames, [&](std::string_view name) { return softwareName.starts_with(name); });
+  static constexpr std::string_view kNames[] = {"apache-kafka-java", "librdkafka", "confluent-kafka-", "kgo", "sarama",
+                                                "platformatic-kafka"};
+  return softwareName == "mq" ||
+         std::ranges::any_of(kNames, [&](std::string_view name) { return softwareName.starts_with(name); });
 }
+
+bool Session::isAdminTool() const { return clientId == "mq" || clientId.starts_with("adminclient-"); }
 
 std::string plainHost(const std::string& host) {
   static constexpr std::string_view kMapped = "::ffff:";

@@ -47,6 +47,9 @@ struct Session {
 
   // Whether batches may be sent as lz4 that the client's producer did not choose itself (compression.type=auto).
   bool decodesLz4() const;
+  // Whether the client is one of mq's commands or Kafka's admin client. They change groups and transactions with the
+  // requests of consumers and producers, so only the client id tells such a change from ordinary work.
+  bool isAdminTool() const;
 };
 
 }  // namespace mq::kafka

@@ -1,6 +1,7 @@
 #include "metrics/openmetrics.h"
 
 #include <iterator>
+#include <set>
 #include <type_traits>
 
 #include <fmt/format.h>
@@ -9,6 +10,8 @@
 
 namespace mq::metrics {
 namespace {
+
+constexpr size_t kGroupLabelBytesMax = 1024;  // a client chooses the id, and each line of the group repeats it
 
 // Exact: nanoseconds as seconds, without trailing zeros.
 std::string seconds(uint64_t nanoseconds) {
@@ -55,15 +58,20 @@ class Printer {
   void print(const std::vector<GroupSeries>& groups) {
     std::vector<std::string> labels(admit(groups.size()));
     if (labels.empty()) return;
+    std::set<std::string_view> seen;
     for (size_t i = 0; i < labels.size(); ++i) {
-      labels[i] = fmt::format("group=\"{}\",{}", escapeLabel(groups[i].group),
-                              labelText("topic", {groups[i].topic, groups[i].partition}));
+      if (groups[i].group.size() <= kGroupLabelBytesMax) {
+        labels[i] = fmt::format("group=\"{}\",{}", escapeLabel(distinctUtf8(groups[i].group)),
+                                labelText("topic", {groups[i].topic, groups[i].partition}));
+        if (!seen.insert(labels[i]).second) labels[i].clear();
+      }
+      if (labels[i].empty()) ++dropped_;
     }
     GroupMetrics::rows([&](const Family& family, auto member) {
       header(family, "gauge");
       for (size_t i = 0; i < labels.size(); ++i) {
         const Gauge& gauge = groups[i].values.*member;
-        if (gauge.value >= 0) sample(family, labels[i], gauge);
+        if (gauge.value >= 0 && !labels[i].empty()) sample(family, labels[i], gauge);
       }
     });
   }

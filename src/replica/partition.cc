@@ -541,6 +541,24 @@ kj::Promise<Result<FoundOffset>> Partition::findOffset(int64_t timestamp, Isolat
   });
 }
 
+kj::Promise<Result<FoundOffset>> Partition::findReplicaOffset(int64_t timestamp, LeaderEpoch currentLeaderEpoch) {
+  if (Error error = epochProblem(currentLeaderEpoch); error != Error::none) return Result<FoundOffset>(error);
+  if (isCutting_ || needsTierSeed_) return Result<FoundOffset>(Error::notLeaderOrFollower);
+  if (log_->offlineReason()) return Result<FoundOffset>(Error::kafkaStorageError);
+  if (timestamp == static_cast<int64_t>(Position::latest))
+    return Result<FoundOffset>(FoundOffset{log_->end(), kNoTimestamp, leaderEpoch_});
+  return kj::evalNow([&] { return offsetForTime(timestamp); })
+      .then(
+          [](const Result<storage::TimestampedOffset>& found) -> Result<FoundOffset> {
+            if (!found) return found.failure();
+            return FoundOffset{found->offset, found->timestamp, found->epoch};
+          },
+          [](const kj::Exception& exception) -> Result<FoundOffset> {
+            return storageFailure(exception.getDescription().cStr());
+          })
+      .attach(shared_from_this());
+}
+
 Result<ReadableOffsets> Partition::readableOffsets() const {
   if (Error error = unserved(kNoLeaderEpoch); error != Error::none) return error;
   if (highWatermark_ < epochStart_) return notYet();

@@ -216,6 +216,8 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   Fetched fetch(const Fetch& request);
 
   kj::Promise<Result<FoundOffset>> findOffset(int64_t timestamp, Isolation isolation, LeaderEpoch currentLeaderEpoch);
+  // In the whole log of this replica, which may be a follower.
+  kj::Promise<Result<FoundOffset>> findReplicaOffset(int64_t timestamp, LeaderEpoch currentLeaderEpoch);
   Result<ReadableOffsets> readableOffsets() const;  // fails as findOffset() does for Position::latest
   struct EpochEnd {
     LeaderEpoch epoch = kNoLeaderEpoch;

@@ -87,6 +87,8 @@ class FileSystem {
   virtual FileRef open(const std::string& path, OpenMode mode) = 0;
   // As open() with OpenMode::createNew, but only the owner may read the file.
   virtual FileRef createPrivate(const std::string& path) { return open(path, OpenMode::createNew); }
+  // Takes all rights to a file or directory from other users. False if the system refuses that.
+  virtual bool makePrivate(const std::string& /*path*/) { return true; }
   virtual std::vector<DirectoryEntry> list(const std::string& directory) = 0;  // sorted by name; without . and ..
   virtual bool exists(const std::string& path) = 0;
   virtual void makeDirectory(const std::string& path) = 0;                  // with parents; fine if there

@@ -24,7 +24,8 @@ class Logger {
   virtual ~Logger() = default;
   virtual bool enabled(LogLevel level) const = 0;
   virtual void write(LogLevel level, std::string_view event, std::string_view text) = 0;  // any thread
-  // A line of named values; in a JSON log each is also a member of the object. The caller limits the rate.
+  // A line of named values; in a JSON log each is also a member of the object. The caller limits the rate
+  // and applies the log level.
   virtual void writeFields(LogLevel level, std::string_view event, std::span<const LogField> fields) {
     if (enabled(level)) write(level, event, printFields(fields));
   }

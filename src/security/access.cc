@@ -71,7 +71,12 @@ bool forEachMatchingAcl(const Acls& acls, const Principal& principal, const Reso
   return isCovered;
 }
 
-// What an ACL allows or denies. Only an Allow implies further operations.
+bool isSuperUser(const AccessPolicy& policy, const Principal& principal) {
+  return std::ranges::find(policy.superUsers, principal.name) != policy.superUsers.end();
+}
+
+}  // namespace
+
 Operations operationsGovernedBy(const Acl& acl) {
   if (acl.operation == Operation::all) return kEveryOperation;
   const Operations named = bitOf(acl.operation);
@@ -85,12 +90,6 @@ Operations operationsGovernedBy(const Acl& acl) {
     default: return named;
   }
 }
-
-bool isSuperUser(const AccessPolicy& policy, const Principal& principal) {
-  return std::ranges::find(policy.superUsers, principal.name) != policy.superUsers.end();
-}
-
-}  // namespace
 
 std::string Resource::toString() const { return fmt::format("{}:{}", metadata::nameOf(type), name); }
 

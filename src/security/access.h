@@ -47,6 +47,8 @@ inline Access onCluster(Operation operation) { return {operation, Resource::clus
 using Operations = int32_t;
 constexpr Operations bitOf(Operation operation) { return Operations{1} << static_cast<int>(operation); }
 Operations operationsOf(ResourceType type);  // those that have a meaning for the type
+// What an ACL allows or denies. Only an Allow implies further operations.
+Operations operationsGovernedBy(const metadata::Acl& acl);
 
 struct AccessPolicy {
   bool isOn = false;  // false: everything is allowed

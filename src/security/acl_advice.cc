@@ -4,6 +4,7 @@
 
 #include "base/escape.h"
 #include "base/wording.h"
+#include "config/text.h"
 #include "security/acl_checks.h"
 #include "security/host_range.h"
 
@@ -31,6 +32,34 @@ std::string aclFlagsText(const metadata::Acl& acl) {
                      acl.pattern == metadata::AclPattern::prefixed ? " --prefix" : "");
 }
 
+bool isOneName(const metadata::Acl& acl) {
+  return acl.pattern == metadata::AclPattern::literal && acl.name != metadata::kAclWildcard;
+}
+
+// Whether `wide` applies to every name to which `narrow` applies.
+bool coversNames(const metadata::Acl& wide, const metadata::Acl& narrow) {
+  if (isOneName(wide)) return isOneName(narrow) && narrow.name == wide.name;
+  return wide.pattern == metadata::AclPattern::literal || narrow.name.starts_with(wide.name);
+}
+
+// Whether `deny` keeps `allow` from granting anything besides `asked`. `deny` applies to `asked`.
+bool holdsBackMore(const metadata::Acl& deny, const metadata::Acl& allow, const metadata::Acl& asked) {
+  if (allow.permission != metadata::AclPermission::allow || allow.resource != deny.resource) return false;
+  const bool deniesEveryUser = deny.principal == metadata::kEveryUser;
+  const bool allowsAsker =
+      allow.principal == asked.principal || (!deniesEveryUser && allow.principal == deny.principal);
+  const bool shareUser = deniesEveryUser || allowsAsker || allow.principal == metadata::kEveryUser;
+  const bool shareName = coversNames(deny, allow) || coversNames(allow, deny);
+  const bool shareOperation = (operationsGovernedBy(deny) & operationsGovernedBy(allow)) != 0;
+  if (!shareUser || !shareName || !shareOperation) return false;
+
+  const bool hasOtherUser = deniesEveryUser && !allowsAsker;
+  const bool hasOtherName = !isOneName(deny) && !coversNames(asked, allow);
+  const bool hasOtherOperation =
+      (operationsGovernedBy(deny) & operationsGovernedBy(allow) & ~operationsGovernedBy(asked)) != 0;
+  return hasOtherUser || hasOtherName || hasOtherOperation;
+}
+
 }  // namespace
 
 std::string withPrincipalType(std::string_view name) {
@@ -52,6 +81,12 @@ Result<std::vector<Operation>> chosenOperations(const OperationChoice& choice, R
 
 Result<void> checkAclHasEffect(const metadata::Acl& acl) {
   if (auto valid = checkAcl(acl); !valid) return valid;
+  if (auto applies = chosenOperations({.named = {acl.operation}}, acl.resource);
+      !applies && operationsOf(acl.resource) != 0)
+    return applies.failure();
+  if (!acl.principal.starts_with(kUserPrefix) && config::lowerCase(acl.principal).starts_with("user:"))
+    return failure(Error::invalidRequest,
+                   "the principal {} would match no user; write its type as User:", quoteShort(acl.principal));
   if (acl.host != metadata::kAclWildcard && !isAddressOrRange(acl.host))
     return failure(Error::invalidRequest,
                    "the host {} is not an IP address or range; brokers do not resolve host names in ACLs",
@@ -63,6 +98,33 @@ Result<void> checkAclHasEffect(const metadata::Acl& acl) {
                    "begin with TEXT",
                    quoteShort(acl.name));
   return {};
+}
+
+std::set<std::string> aclWarnings(std::span<const metadata::Acl> acls) {
+  std::set<std::string> warnings;
+  const auto warn = [&](std::string_view what, std::string_view name, std::string_view predicate) {
+    if (!predicate.empty()) warnings.insert(fmt::format("the {} {} {}", what, quoteShort(name), predicate));
+  };
+  const auto isTopicCharacter = [](unsigned char c) {
+    return std::isalnum(c) != 0 || c == '.' || c == '_' || c == '-';
+  };
+  for (const metadata::Acl& acl : acls) {
+    if (acl.principal.starts_with(kUserPrefix))
+      warn("user", withoutUserPrefix(acl.principal), invisibleEdge(withoutUserPrefix(acl.principal)));
+    else
+      warn("principal", acl.principal, "matches no client of mq, because its type is not User");
+    if (acl.principal.ends_with('*') && acl.principal != metadata::kEveryUser)
+      warn("principal", acl.principal, "is taken literally; only User:* is a wildcard");
+
+    if (acl.pattern == metadata::AclPattern::literal && acl.name == metadata::kAclWildcard) continue;
+    if (const std::string edge = invisibleEdge(acl.name); !edge.empty())
+      warn("name", acl.name, edge);
+    else if (acl.name.contains('*'))
+      warn("name", acl.name, "is taken literally; for names that begin alike, use a prefix without *");
+    else if (acl.resource == ResourceType::topic && !std::ranges::all_of(acl.name, isTopicCharacter))
+      warn("name", acl.name, "matches no topic; topic names have only ASCII letters, digits, '.', '_' and '-'");
+  }
+  return warnings;
 }
 
 Decision decideWithAlternatives(const AccessPolicy& policy, const metadata::Acls& acls, const Principal& principal,
@@ -77,18 +139,25 @@ Decision decideWithAlternatives(const AccessPolicy& policy, const metadata::Acls
 
 std::vector<std::string> commandsThatAllow(const AccessPolicy& policy, metadata::Acls acls, const Principal& principal,
                                            const Access& access) {
-  std::vector<std::string> commands;
-  for (;;) {
-    const Decision decision = decide(policy, acls, principal, access);
-    if (decision.isAllowed()) return commands;
-    if (!decision.rule) break;
-    commands.push_back("acl remove " + aclFlagsText(*decision.rule) + " --yes");
-    acls.erase(*decision.rule);
-  }
   const metadata::Acl allow{.resource = access.resource.type,
                             .name = std::string(access.resource.name),
                             .principal = principal.name,
                             .operation = access.operation};
+  if (!isOneName(allow) || allow.principal == metadata::kEveryUser) return {};
+  std::vector<std::string> commands;
+  for (;;) {
+    const Decision decision = decide(policy, acls, principal, access);
+    // Without the Allow, the removals would leave the resource open to every user.
+    if (decision.reason == Decision::Reason::noAclOnResource) break;
+    if (decision.isAllowed()) return commands;
+    if (!decision.rule) break;
+    const metadata::Acl& deny = *decision.rule;
+    if (policy.allowEveryoneIfNoAcl && !isOneName(deny)) return {};
+    for (const auto& [other, nothing] : acls)
+      if (holdsBackMore(deny, other, allow)) return {};
+    commands.push_back("acl remove " + aclFlagsText(deny) + " --yes");
+    acls.erase(deny);
+  }
   commands.push_back("acl add " + aclFlagsText(allow));
   return commands;
 }

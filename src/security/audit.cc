@@ -51,8 +51,9 @@ void AuditTrail::throttled(const Principal& principal, std::string_view quota, I
 
 void AuditTrail::changed(const Principal& principal, std::string_view action, std::string_view resource, Error outcome,
                          std::string_view detail) {
-  write(changes_, principal.host + ' ' + principal.name,
-        {principal, action, resource, outcome == Error::none ? "ok" : kafkaName(outcome), detail});
+  const Line line{principal, action, resource, outcome == Error::none ? "ok" : kafkaName(outcome), detail};
+  if (outcome == Error::none || outcome == Error::requestTimedOut) return print(changes_, line);
+  write(changes_, principal.host + ' ' + principal.name, line);
 }
 
 void AuditTrail::write(Budget& budget, std::string source, const Line& line) {
@@ -62,6 +63,11 @@ void AuditTrail::write(Budget& budget, std::string source, const Line& line) {
     return;
   }
   ++budget.written;
+  print(budget, line);
+}
+
+void AuditTrail::print(const Budget& budget, const Line& line) {
+  if (&budget != &changes_ && !shard_.log().enabled(budget.level)) return;  // no log level hides a change
   const std::array<LogField, 6> fields = {{{"principal", auditValue(line.principal.name)},
                                            {"address", line.principal.host},
                                            {"action", auditValue(line.action)},
@@ -72,7 +78,7 @@ void AuditTrail::write(Budget& budget, std::string source, const Line& line) {
 }
 
 void AuditTrail::endSecond(Budget& budget) {
-  if (budget.suppressed > 0) {
+  if (budget.suppressed > 0 && shard_.log().enabled(LogLevel::warning)) {
     const std::array<LogField, 2> fields = {
         {{"kind", std::string(budget.event)}, {"lines", std::to_string(budget.suppressed)}}};
     shard_.log().writeFields(LogLevel::warning, "audit-suppressed", fields);

@@ -2,8 +2,8 @@
 //
 //   audit-denied: principal=User:bob address=10.0.0.7 action=Write resource=Topic:orders outcome=denied detail="..."
 //
-// The lines are rate-limited for each source and kind, so a flood from one client does not hide another client, and
-// a flood of denials does not hide a change. An audit-suppressed line counts what was left out.
+// A change that may have taken effect always has its line. The other lines are rate-limited for each source and kind,
+// so a flood from one client does not hide another client. An audit-suppressed line counts what was left out.
 #pragma once
 #include <map>
 #include <string>
@@ -54,6 +54,7 @@ class AuditTrail {
   };
 
   void write(Budget& budget, std::string source, const Line& line);
+  void print(const Budget& budget, const Line& line);
   void endSecond(Budget& budget);
 
   Shard& shard_;

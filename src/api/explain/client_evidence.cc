@@ -53,7 +53,9 @@ Cure cureOfDenial(Call& call, const Incident& incident) {
   if (!seesAllClients(call))
     return fmt::format("mq acl check --as {} --host {} --op {} {}", shellWord(client.name), shellWord(client.host),
                        incident.action, security::flagsOf(access.resource));
-  return fmt::format("mq {}", fmt::join(security::commandsThatAllow(policy, acls, client, access), " && mq "));
+  const std::vector<std::string> commands = security::commandsThatAllow(policy, acls, client, access);
+  if (commands.empty()) return "mq acl list " + security::flagsOf(access.resource);
+  return fmt::format("mq {}", fmt::join(commands, " && mq "));
 }
 
 // The command doubles the quota. It names the client in place of a default, so that other clients keep their limit.
@@ -68,7 +70,8 @@ Cure cureOfThrottling(Call& call, const Incident& incident, const IncidentTally&
     std::string command = "mq quota set";
     for (const auto& [type, stored] : quota.entity) {
       const std::string name = names.at(type).value_or("");
-      command += name.empty() ? " --default-" + type : fmt::format(" --{} {}", type, shellWord(name));
+      if (name.empty()) return "mq quota list";  // a command could only raise the default
+      command += fmt::format(" --{} {}", type, shellWord(name));
     }
     return fmt::format("{} {}={}", command, key, 2 * quota.value);
   }

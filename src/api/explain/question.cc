@@ -8,6 +8,8 @@ Co<Result<std::string>> answerQuestion(Service& service, security::Principal pri
   const Route* route = findRoute("explain." + question.subject);
   if (route == nullptr || !route->path.starts_with("/explain/"))
     co_return failure(Error::invalidRequest, "This broker cannot explain a {}.", quoteShort(question.subject));
+  Budget::Share slot(service.budgets().calls, principal);
+  if (const Result<void> taken = slot.take(1); !taken) co_return taken.failure();
   Json arguments = Json::object();
   if (question.subject != "broker")
     arguments[question.subject == "partition" ? "topic" : question.subject] = question.name;

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <deque>
 
-#include "api/service.h"
 #include "base/saturating.h"
 
 namespace mq::api {
@@ -11,7 +10,8 @@ namespace {
 
 constexpr Duration kPageTimeMax = 8s;
 constexpr uint64_t kPageScanBytesMax = 1_GiB;
-constexpr size_t kMergeBytesMax = 32_MiB;  // of the records that wait for their turn
+constexpr size_t kMergeBytesMax = 32_MiB;                 // of the records that wait for their turn
+constexpr size_t kPageReservedBytes = 2 * kPageBytesMax;  // until the size of the page is known
 constexpr size_t kWindowScanLimit = 1000;
 
 // The records of one lane that are read and not yet on the page.
@@ -78,6 +78,7 @@ Co<std::vector<FoundRecord>> PageMerge::run() {
     if (isCrowded) ranges.resize(1);
     std::vector<Scanned> scanned = co_await reader_.scan(ranges);
     for (size_t i = 0; i < ranges.size(); ++i) add(ranges[i].lane, std::move(scanned[i]));
+    reader_.call().memory.resize(std::max(kPageReservedBytes, bufferedBytes_ + pageBytes_));
   }
   if (isBackward_) std::ranges::reverse(page_);
   co_return std::move(page_);
@@ -162,9 +163,12 @@ void PageMerge::skipGap(size_t lane) {
 }  // namespace
 
 Co<std::vector<FoundRecord>> readPage(TopicReader& reader, Direction direction, size_t limit) {
-  const kj::Own<tier::Slots::Slot> slot = co_await reader.call().service.pageSlots().take();
+  Call& call = reader.call();
+  co_await call.memory.reserve(kPageReservedBytes, call.events ? Budget::Urgency::stream : Budget::Urgency::response);
   PageMerge merge(reader, direction, limit);
-  co_return co_await merge.run();
+  std::vector<FoundRecord> page = co_await merge.run();
+  call.memory.resize(bytesOf(page));
+  co_return std::move(page);
 }
 
 }  // namespace mq::api

@@ -4,6 +4,7 @@
 
 #include "admin/lookup.h"
 #include "admin/partitions.h"
+#include "api/quota_charge.h"
 #include "api/records/leaders.h"
 #include "api/records/partition_reader.h"
 #include "api/records/record_form.h"
@@ -208,6 +209,7 @@ class RecordCollector final : public RecordVisitor {
 Reply answerScan(Call& call) {
   const Result<metadata::TopicRef> topic = topicAtLeader(call, admin::Operation::read);
   if (!topic) co_return topic.failure();
+  co_await RequestTime(call.context, call.principal).pause();
   Result<RecordFilter> filter;
   if (call.has("filter")) filter = co_await compileFilter(call.context.shard(), call.at("filter"));
   if (!filter) co_return filter.failure();

@@ -53,6 +53,7 @@ Co<void> Tail::send(std::vector<FoundRecord> records) {
     std::string id = positions.size() <= kCursorPerRecordLanesMax ? reader_.cursorAt(positions) : "";
     co_await events_.send("record", std::move(record.json), std::move(id));
   }
+  reader_.call().memory.resize(0);
   Json position;
   position["cursor"] = after;
   position["errors"] = reader_.errors();

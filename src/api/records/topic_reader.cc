@@ -18,6 +18,12 @@ constexpr Duration kScanCallLimit = 20s;  // one record may be very large
 
 }  // namespace
 
+size_t bytesOf(const std::vector<FoundRecord>& records) {
+  size_t bytes = 0;
+  for (const FoundRecord& record : records) bytes += record.bytes;
+  return bytes;
+}
+
 TopicReader::TopicReader(Call& call, metadata::TopicRef topic, std::optional<int32_t> partition, bool isCommittedOnly,
                          ReadStart start)
     : call_(call), topic_(std::move(topic)), partition_(partition), isCommittedOnly_(isCommittedOnly), start_(start) {

@@ -39,6 +39,7 @@ struct FoundRecord {
   size_t bytes = 0;  // of its text
   Json json;
 };
+size_t bytesOf(const std::vector<FoundRecord>& records);
 
 struct Scanned {
   int64_t next = 0;  // where the rest of the range begins

@@ -3,6 +3,7 @@
 
 #include <set>
 
+#include "api/body_access.h"
 #include "api/cluster_access.h"
 #include "api/common_fields.h"
 #include "api/metadata_change.h"
@@ -85,7 +86,7 @@ constexpr Field kAddAclsArguments[] = {
 constexpr Field kRemoveAclsArguments[] = {kPermissionFilter,   kPrincipalFilter,    kHostFilter,    kOperationFilter,
                                           kResourceTypeFilter, kResourceNameFilter, kPatternFilter, kDryRunArgument};
 constexpr Field kChangedAclsResult[] = {field("acls", listOf(kAclType), "The ACLs that were added or removed."),
-                                        kDryRunResult};
+                                        kInputWarningsResult, kDryRunResult};
 
 constexpr Field kCheckAclsArguments[] = {
     kAclPrincipalArgument,
@@ -218,7 +219,9 @@ Reply addAcls(Call& call) {
   for (const Result<void>& outcome : outcomes)
     if (!outcome) co_return outcome.failure();
   co_await whenBrokersCaughtUp(call);
-  co_return changedAcls(call, *acls);
+  Json result = changedAcls(call, *acls);
+  for (const std::string& warning : security::aclWarnings(*acls)) result["warnings"].push_back(warning);
+  co_return result;
 }
 
 Reply removeAcls(Call& call) {
@@ -285,6 +288,7 @@ constexpr Route kAclRoutes[] = {
      .path = "/acls",
      .summary = "Add an ACL for each resource and operation; one that exists already is no error.",
      .needs = "Alter on the cluster",
+     .admit = needsAccess<Operation::alter>,
      .arguments = kAddAclsArguments,
      .result = kChangedAclsResult,
      .status = 201,

@@ -2,6 +2,7 @@
 #include <map>
 
 #include "admin/cluster.h"
+#include "api/body_access.h"
 #include "api/broker_survey.h"
 #include "api/cluster_access.h"
 #include "api/common_fields.h"
@@ -283,6 +284,7 @@ constexpr Route kBrokerRoutes[] = {
      .path = "/brokers/{broker}/drain",
      .summary = "Move the leadership of partitions off a broker, until it is resumed.",
      .needs = "AlterConfigs on the cluster",
+     .admit = needsAccess<Operation::alterConfigs>,
      .arguments = kBrokerChangeArguments,
      .result = kDrainResult,
      .handle = postDrain},
@@ -291,6 +293,7 @@ constexpr Route kBrokerRoutes[] = {
      .path = "/brokers/{broker}/resume",
      .summary = "Let a drained broker lead again, from the next preferred leader election on.",
      .needs = "AlterConfigs on the cluster",
+     .admit = needsAccess<Operation::alterConfigs>,
      .arguments = kBrokerChangeArguments,
      .result = kDrainResult,
      .handle = postResume},
@@ -299,6 +302,7 @@ constexpr Route kBrokerRoutes[] = {
      .path = "/brokers/{broker}/decommission",
      .summary = "Take the next step in removing a broker: drain it and move its replicas, or unregister it.",
      .needs = "Alter and AlterConfigs on the cluster",
+     .admit = needsAccess<Operation::alter>,
      .arguments = kBrokerChangeArguments,
      .result = kDecommissionResult,
      .handle = postDecommission},

@@ -4,6 +4,7 @@
 #include <map>
 
 #include "admin/metadata_version.h"
+#include "api/body_access.h"
 #include "api/broker_survey.h"
 #include "api/cluster_access.h"
 #include "api/common_fields.h"
@@ -231,6 +232,7 @@ constexpr Route kClusterRoutes[] = {
      .path = "/cluster/quorum/voters",
      .summary = "Make a running observer a voter.",
      .needs = "Alter on the cluster",
+     .admit = needsAccess<Operation::alter>,
      .arguments = kVoterArguments,
      .result = kVoterResult,
      .handle = postVoter},
@@ -253,6 +255,7 @@ constexpr Route kClusterRoutes[] = {
      .path = "/cluster/features",
      .summary = "Upgrade or downgrade feature levels.",
      .needs = "Alter on the cluster",
+     .admit = needsAccess<Operation::alter>,
      .arguments = kFinalizeArguments,
      .result = kFinalizeResult,
      .handle = patchFeatures},

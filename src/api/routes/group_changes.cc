@@ -6,6 +6,7 @@
 #include "admin/group_status.h"
 #include "admin/groups.h"
 #include "admin/lookup.h"
+#include "api/body_access.h"
 #include "api/common_fields.h"
 #include "api/groups/offset_reset.h"
 #include "api/routes/tables.h"
@@ -314,6 +315,7 @@ constexpr Route kGroupChangeRoutes[] = {
      .path = "/groups/{group}/offsets",
      .summary = "Commit offsets for a group without members, and create the group if necessary.",
      .needs = kCommitNeeds,
+     .admit = needsAccess<Operation::read, ResourceType::group>,
      .arguments = kSetOffsetsArguments,
      .result = kOffsetMovesResult,
      .place = Place::group,
@@ -323,6 +325,7 @@ constexpr Route kGroupChangeRoutes[] = {
      .path = "/groups/{group}/reset",
      .summary = "Move the offsets of a group without members to one position.",
      .needs = kCommitNeeds,
+     .admit = needsAccess<Operation::read, ResourceType::group>,
      .arguments = kResetArguments,
      .result = kOffsetMovesResult,
      .place = Place::group,

@@ -8,6 +8,7 @@
 #include "api/pace.h"
 #include "api/routes/tables.h"
 #include "api/service.h"
+#include "base/escape.h"
 
 namespace mq::api {
 namespace {
@@ -53,7 +54,7 @@ constexpr Field kListedGroup[] = {
 Json groupHeadJson(const GroupSummary& group, const admin::Lags& lags, NodeId coordinator) {
   const admin::TotalLag total = admin::totalOf(lags);
   Json json = Json::object();
-  json["group"] = group.id;
+  json["group"] = distinctUtf8(group.id);
   json["state"] = group.state;
   json["type"] = group.type;
   json["protocol_type"] = group.protocolType;
@@ -88,7 +89,8 @@ Reply listCoordinatedGroups(Call& call) {
     if (readsAskedTopic(call, group) && (seesAll || mayDescribeGroup(call, group.id))) listed.push_back(&group);
   }
   Json result = Json::object();
-  const auto page = pageOf(call, listed, [](const GroupSummary* group) { return std::string_view(group->id); }, result);
+  const auto page =
+      pageByName(call, listed, [](const GroupSummary* group) { return std::string_view(group->id); }, result);
   std::vector<GroupLag> lags;
   Pace pace(call.context.shard());
   for (GroupSummary* group : page) {

@@ -3,6 +3,7 @@
 
 #include "admin/preview.h"
 #include "admin/reassignments.h"
+#include "api/body_access.h"
 #include "api/cluster_access.h"
 #include "api/common_fields.h"
 #include "api/metadata_change.h"
@@ -208,6 +209,7 @@ constexpr Route kLeaderRoutes[] = {
      .path = "/leaders/elect",
      .summary = "Elect the preferred leaders, or run an unclean election.",
      .needs = "Alter on the cluster, and Describe on each named topic",
+     .admit = needsAccess<Operation::alter>,
      .arguments = kElectionArguments,
      .result = kElectionResult,
      .handle = postElection},
@@ -216,6 +218,7 @@ constexpr Route kLeaderRoutes[] = {
      .path = "/leaders/transfer",
      .summary = "Make a broker the preferred and the present leader of partitions, without copying data.",
      .needs = "Alter on the cluster, and Describe on each named topic",
+     .admit = needsAccess<Operation::alter>,
      .arguments = kTransferArguments,
      .result = kElectionResult,
      .handle = postTransfer},

@@ -4,6 +4,7 @@
 #include <map>
 #include <numeric>
 
+#include "api/body_access.h"
 #include "api/cluster_access.h"
 #include "api/common_fields.h"
 #include "api/partition_offsets.h"
@@ -364,6 +365,7 @@ constexpr Route kPartitionRoutes[] = {
      .path = "/topics/{topic}/trim",
      .summary = "Delete the oldest records of a topic, or all of them.",
      .needs = "Delete on the topic",
+     .admit = needsAccess<Operation::delete_, ResourceType::topic>,
      .arguments = kTrimArguments,
      .result = kTrimResult,
      .handle = postTrim},

@@ -4,6 +4,7 @@
 #include <map>
 
 #include "admin/lookup.h"
+#include "api/body_access.h"
 #include "api/common_fields.h"
 #include "api/quota_charge.h"
 #include "api/records/leaders.h"
@@ -185,7 +186,8 @@ Co<Result<ProduceOutcome>> produceRecords(Call& call, Json records) {
   const BatchDefaults defaults{(*topic)->partitionCount(), randomLedPartition(shard.random(), **topic),
                                shard.wallNow()};
   auto build = [records = std::move(records), defaults] { return buildBatches(records, defaults); };
-  Result<BuiltBatches> built = co_await shard.run(Pool::compute, std::move(build));
+  const RequestTime time(call.context, call.principal);
+  Result<BuiltBatches> built = co_await time.run(Pool::compute, std::move(build));
   if (!built) co_return built.failure();
 
   std::vector<std::pair<int32_t, kj::Promise<Result<Json>>>> pending;
@@ -286,6 +288,7 @@ constexpr Route kProduceRoutes[] = {
      .path = "/topics/{topic}/records",
      .summary = "Append a record, given in the form of mq-json(7).",
      .needs = "Write on the topic",
+     .admit = needsAccess<Operation::write, ResourceType::topic>,
      .arguments = kProduceArguments,
      .result = kProduceResult,
      .handle = produceOne},
@@ -294,6 +297,7 @@ constexpr Route kProduceRoutes[] = {
      .path = "/topics/{topic}/records/batch",
      .summary = "Append several records.",
      .needs = "Write on the topic",
+     .admit = needsAccess<Operation::write, ResourceType::topic>,
      .arguments = kProduceBatchArguments,
      .result = kProduceBatchResult,
      .handle = produceMany},

@@ -3,6 +3,7 @@
 
 #include <array>
 
+#include "api/body_access.h"
 #include "api/cluster_access.h"
 #include "api/common_fields.h"
 #include "api/metadata_change.h"
@@ -200,6 +201,7 @@ constexpr Route kQuotaRoutes[] = {
      .path = "/quotas",
      .summary = "Set quotas of a user, a client id or an IP address.",
      .needs = "AlterConfigs on the cluster",
+     .admit = needsAccess<Operation::alterConfigs>,
      .arguments = kSetQuotasArguments,
      .result = kChangedQuotasResult,
      .handle = setQuotas},

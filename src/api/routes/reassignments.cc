@@ -4,6 +4,7 @@
 #include <set>
 
 #include "admin/topic_order.h"
+#include "api/body_access.h"
 #include "api/cluster_access.h"
 #include "api/common_fields.h"
 #include "api/metadata_change.h"
@@ -276,6 +277,7 @@ constexpr Route kReassignmentRoutes[] = {
      .path = "/reassignments",
      .summary = "Start the reassignments of a plan, or none if one of them is invalid.",
      .needs = "Alter on the cluster",
+     .admit = needsAccess<Operation::alter>,
      .arguments = kApplyArguments,
      .result = kApplyResult,
      .handle = postReassignments},
@@ -284,6 +286,7 @@ constexpr Route kReassignmentRoutes[] = {
      .path = "/reassignments/balance",
      .summary = "Start the reassignments that spread all replicas evenly over the brokers that are not drained.",
      .needs = "Alter on the cluster",
+     .admit = needsAccess<Operation::alter>,
      .arguments = kBalanceArguments,
      .result = kApplyResult,
      .handle = postBalance},
@@ -292,6 +295,7 @@ constexpr Route kReassignmentRoutes[] = {
      .path = "/reassignments/cancel",
      .summary = "Cancel reassignments and restore the previous replicas.",
      .needs = "Alter on the cluster",
+     .admit = needsAccess<Operation::alter>,
      .arguments = kCancelArguments,
      .result = kCancelResult,
      .handle = postCancel},

@@ -13,7 +13,6 @@
 namespace mq::api {
 namespace {
 
-constexpr int64_t kSearchesMax = 4;         // that one broker answers at a time
 constexpr Duration kDocumentTimeMax = 20s;  // within kCallTimeout
 constexpr size_t kSearchLanesPerScan = 256;
 
@@ -25,6 +24,7 @@ class Search {
  private:
   std::string_view stopReason() const;  // empty: it goes on
   std::vector<ScanRange> nextRanges();
+  Co<std::vector<Scanned>> scan(std::vector<ScanRange> ranges);
   Co<void> takeHits(ScanRange range, Scanned scanned);
   void forgiveThrottling();
   Json cost() const;
@@ -51,8 +51,9 @@ Reply Search::run() {
   while (stopReason().empty()) {
     reader_.scanArguments["bytes_max"] = call_.integer("max_bytes") - static_cast<int64_t>(reader_.scannedBytes());
     const std::vector<ScanRange> ranges = nextRanges();
-    std::vector<Scanned> scanned = co_await reader_.scan(ranges);
+    std::vector<Scanned> scanned = co_await scan(ranges);
     for (size_t i = 0; i < ranges.size(); ++i) co_await takeHits(ranges[i], std::move(scanned[i]));
+    call_.memory.resize(keptBytes_);
     forgiveThrottling();
     if (call_.events != nullptr) co_await call_.events->send("progress", cost(), reader_.cursorAt(reader_.positions()));
     if (reader_.throttle() > 0s) co_await shard_.after(std::min(reader_.throttle(), deadline_ - shard_.now()));
@@ -84,6 +85,16 @@ std::vector<ScanRange> Search::nextRanges() {
   std::rotate(ranges.begin(), ranges.begin() + static_cast<ptrdiff_t>(scans_++ % ranges.size()), ranges.end());
   ranges.resize(std::min(ranges.size(), kSearchLanesPerScan));
   return ranges;
+}
+
+Co<std::vector<Scanned>> Search::scan(std::vector<ScanRange> ranges) {
+  // Searches that hold hits do not wait, because they could wait for each other.
+  if (keptBytes_ == 0) co_await call_.memory.reserve(kPageBytesMax);
+  std::vector<Scanned> scanned = co_await reader_.scan(std::move(ranges));
+  size_t bytes = keptBytes_;
+  for (const Scanned& part : scanned) bytes += bytesOf(part.records);
+  call_.memory.resize(bytes);
+  co_return std::move(scanned);
 }
 
 Co<void> Search::takeHits(ScanRange range, Scanned scanned) {
@@ -124,11 +135,9 @@ Json Search::cost() const {
 Reply searchRecords(Call& call) {
   Result<TopicReader> reader = openReader(call, {});
   if (!reader) co_return reader.failure();
+  Budget::Share slot(call.service.budgets().searches, call.principal);
+  if (const Result<void> taken = slot.take(1); !taken) co_return taken.failure();
   metrics::Gauge& running = call.service.options().registries.at(0)->shard.searchesRunning;
-  if (running.value >= kSearchesMax)
-    co_return failure(Error::throttlingQuotaExceeded,
-                      "Broker {} is answering {} searches, which is the limit. Try again, or ask another broker.",
-                      call.context.node(), kSearchesMax);
   running.add();
   KJ_DEFER(running.subtract());
 

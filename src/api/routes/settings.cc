@@ -1,6 +1,7 @@
 // The settings of topics, brokers and groups, and the defaults of all brokers.
 #include "admin/settings.h"
 
+#include "api/body_access.h"
 #include "api/cluster_access.h"
 #include "api/common_fields.h"
 #include "api/metadata_change.h"
@@ -205,6 +206,7 @@ constexpr Route kSettingsRoutes[] = {
                       .path = "/topics/{topic}/settings",
                       .summary = "Set or unset settings of a topic.",
                       .needs = "AlterConfigs on the topic",
+                      .admit = needsAccess<Operation::alterConfigs, ResourceType::topic>,
                       .arguments = kTopicSettingsChange}),
     listingSettings({.name = "settings.of-broker",
                      .path = "/brokers/{broker}/settings",
@@ -216,6 +218,7 @@ constexpr Route kSettingsRoutes[] = {
                       .path = "/brokers/{broker}/settings",
                       .summary = "Set or unset dynamic settings of a broker.",
                       .needs = "AlterConfigs on the cluster",
+                      .admit = needsAccess<Operation::alterConfigs>,
                       .arguments = kBrokerSettingsChange}),
     listingSettings({.name = "settings.of-cluster",
                      .path = "/cluster/settings",
@@ -226,6 +229,7 @@ constexpr Route kSettingsRoutes[] = {
                       .path = "/cluster/settings",
                       .summary = "Set or unset dynamic defaults of all brokers.",
                       .needs = "AlterConfigs on the cluster",
+                      .admit = needsAccess<Operation::alterConfigs>,
                       .arguments = kClusterSettingsChange}),
     listingSettings({.name = "settings.of-group",
                      .path = "/groups/{group}/settings",
@@ -236,6 +240,7 @@ constexpr Route kSettingsRoutes[] = {
                       .path = "/groups/{group}/settings",
                       .summary = "Set or unset settings of a group.",
                       .needs = "AlterConfigs on the group",
+                      .admit = needsAccess<Operation::alterConfigs, ResourceType::group>,
                       .arguments = kGroupSettingsChange}),
 };
 

@@ -3,6 +3,7 @@
 
 #include "admin/recall.h"
 #include "admin/tier.h"
+#include "api/body_access.h"
 #include "api/cluster_access.h"
 #include "api/common_fields.h"
 #include "api/metadata_change.h"
@@ -302,6 +303,7 @@ constexpr Route kTierRoutes[] = {
      .path = "/tiers/{topic}/recall",
      .summary = "Start to copy a topic's records back to the brokers, or stop tiering the topic once they are back.",
      .needs = "Describe on the cluster; Describe and AlterConfigs on the topic",
+     .admit = needsAccess<Operation::describe>,
      .arguments = kRecallArguments,
      .result = kRecallResult,
      .handle = postRecall},
@@ -310,6 +312,7 @@ constexpr Route kTierRoutes[] = {
      .path = "/tiers/gc",
      .summary = "Delete up to 1,000 objects that no partition uses.",
      .needs = "Alter on the cluster",
+     .admit = needsAccess<Operation::alter>,
      .arguments = kGcArguments,
      .result = kGcResult,
      .handle = postTierGc},

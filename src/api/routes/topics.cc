@@ -2,6 +2,7 @@
 #include "admin/topics.h"
 
 #include "admin/enforced_configs.h"
+#include "api/body_access.h"
 #include "api/cluster_access.h"
 #include "api/common_fields.h"
 #include "api/metadata_change.h"
@@ -309,6 +310,7 @@ constexpr Route kTopicRoutes[] = {
      .path = "/topics",
      .summary = "Create a topic.",
      .needs = "Create on the topic or the cluster",
+     .admit = needsTopicCreation,
      .arguments = kTopicCreateArguments,
      .result = kTopicCreateResult,
      .status = 201,
@@ -333,6 +335,7 @@ constexpr Route kTopicRoutes[] = {
      .path = "/topics/{topic}/partitions",
      .summary = "Raise the number of partitions, after which most keys map to another partition.",
      .needs = "Alter on the topic",
+     .admit = needsAccess<Operation::alter, ResourceType::topic>,
      .arguments = kTopicGrowArguments,
      .result = kTopicGrowResult,
      .handle = postPartitions},

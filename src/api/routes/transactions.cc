@@ -6,6 +6,7 @@
 #include "admin/lookup.h"
 #include "admin/partitions.h"
 #include "admin/transaction_abort.h"
+#include "api/body_access.h"
 #include "api/common_fields.h"
 #include "api/joined_page.h"
 #include "api/routes/tables.h"
@@ -53,15 +54,16 @@ Reply listCoordinatedTransactions(Call& call) {
   std::ranges::sort(ids);
   Json result = Json::object();
   std::vector<kj::Promise<Result<admin::TransactionDescription>>> pending;
-  for (const std::string_view id : pageOf(call, ids, std::identity(), result))
+  for (const std::string_view id : pageByName(call, ids, std::identity(), result))
     pending.push_back(admin::describeTransaction(call.context, call.principal, std::string(id)));
   bool isComplete = true;
   for (auto& promise : pending) {
     const auto described = co_await promise;
-    if (described)
-      result["items"].push_back(jsonOf(admin::viewOf(*described, call.context.node().value())));
-    else
-      isComplete = false;
+    isComplete = isComplete && described;
+    if (!described) continue;
+    Json item = jsonOf(admin::viewOf(*described, call.context.node().value()));
+    item["id"] = distinctUtf8(item.at("id").get<std::string>());
+    result["items"].push_back(std::move(item));
   }
   result["complete"] = isComplete;
   co_return std::move(result);
@@ -313,6 +315,7 @@ constexpr Route kTransactionRoutes[] = {
      .path = "/transactions/{transaction}/abort",
      .summary = "Abort an open transaction on all its partitions, and fence its producer.",
      .needs = "Write on the transactional id",
+     .admit = needsAccess<Operation::write, ResourceType::transactionalId>,
      .arguments = kAbortTransactionArguments,
      .result = kAbortTransactionResult,
      .place = Place::transaction,
@@ -337,6 +340,7 @@ constexpr Route kTransactionRoutes[] = {
      .path = "/topics/{topic}/partitions/{partition}/producers/{producer}/abort",
      .summary = "Abort a hanging transaction on one partition.",
      .needs = "Read on the topic, and Alter or ClusterAction on the cluster",
+     .admit = needsAccess<Operation::read, ResourceType::topic>,
      .arguments = kAbortProducerArguments,
      .result = kAbortProducerResult,
      .place = Place::leader,

@@ -1,9 +1,11 @@
 // The routes of SCRAM users. No response, message or log line has a password, a salt or a hash.
 #include "admin/users.h"
 
+#include "api/body_access.h"
 #include "api/common_fields.h"
 #include "api/metadata_change.h"
 #include "api/routes/tables.h"
+#include "base/escape.h"
 
 namespace mq::api {
 namespace {
@@ -43,7 +45,7 @@ constexpr Field kSetPasswordArguments[] = {
     kIterationsArgument,
     kDryRunArgument,
 };
-constexpr Field kPasswordResult[] = {kUserArgument, kCredentialsResult, kDryRunResult};
+constexpr Field kPasswordResult[] = {kUserArgument, kCredentialsResult, kInputWarningsResult, kDryRunResult};
 constexpr Field kDeleteUserArguments[] = {kUserArgument, kDryRunArgument};
 constexpr Field kDeleteUserResult[] = {kUserArgument, kDryRunResult};
 
@@ -76,6 +78,9 @@ Reply storePassword(Call& call, bool isNewUser) {
   if (!stored) co_return stored.failure();
   co_await whenBrokersCaughtUp(call);
   Json result = userJson(user, *stored);
+  for (const char* name : {"user", "password"})
+    if (const std::string edge = invisibleEdge(call.text(name)); !edge.empty())
+      result["warnings"].push_back(fmt::format("the {} {}", name, edge));
   result["dry_run"] = call.isDryRun();
   co_return result;
 }
@@ -102,6 +107,7 @@ constexpr Route kUserRoutes[] = {
      .path = "/users",
      .summary = "Create a user, who has no rights until an ACL grants some.",
      .needs = "Alter on the cluster",
+     .admit = needsAccess<Operation::alter>,
      .arguments = kAddUserArguments,
      .result = kPasswordResult,
      .status = 201,
@@ -111,6 +117,7 @@ constexpr Route kUserRoutes[] = {
      .path = "/users/{user}/password",
      .summary = "Change the password for all of a user's mechanisms; open Kafka connections stay logged in.",
      .needs = "Alter on the cluster",
+     .admit = needsAccess<Operation::alter>,
      .arguments = kSetPasswordArguments,
      .result = kPasswordResult,
      .handle = [](Call& call) { return storePassword(call, false); }},

@@ -7,6 +7,7 @@
 #include "cli/commands.h"
 #include "cli/output.h"
 #include "cli/small_files.h"
+#include "security/acl_advice.h"
 
 namespace mq::cli {
 namespace {
@@ -41,6 +42,7 @@ void confirmAclRemoval(const Arguments& arguments, const AclList& acls) {
 
 // Adds before it removes, so that a client keeps the access that both the old and the new ACLs grant.
 int changeAcls(Client& client, const Arguments& arguments, const AclList& added, const AclList& removed) {
+  for (const std::string& warning : security::aclWarnings(added)) printNote("warning: {}", warning);
   if (arguments.has("dry-run")) {
     printAcls("would add", added);
     printAcls("would remove", removed);
@@ -98,12 +100,16 @@ int runAclExport(const Arguments& arguments) {
 
 int runAclImport(const Arguments& arguments) {
   const std::string path = arguments.positional(0).value_or("-");
-  const auto wanted = parseAclFile(readTextFile(path, kAclFileBytesMax, kAclLineBytesMax));
+  const std::string text = readTextFile(path, kAclFileBytesMax, kAclLineBytesMax);
+  Client client(clientOptions(arguments));
+  const AclList stored = storedAcls(client, {metadata::AclFilter()});
+  // Other clients can store an ACL without effect, and the cluster's own export must stay valid.
+  const auto wanted = parseAclFile(text, [&](const metadata::Acl& acl) {
+    return std::ranges::binary_search(stored, acl) ? Result<void>() : security::checkAclHasEffect(acl);
+  });
   if (!wanted) fail(exitFailed, "{}: {}; nothing was changed", path == "-" ? "stdin" : path, wanted.failure().message);
   if (wanted->empty() && arguments.has("replace"))
     fail(exitFailed, "the input has no ACLs, so --replace would remove all of them; nothing was changed");
-  Client client(clientOptions(arguments));
-  const AclList stored = storedAcls(client, {metadata::AclFilter()});
   const AclList added = aclsWithout(*wanted, stored);
   const AclList removed = arguments.has("replace") ? aclsWithout(stored, *wanted) : AclList();
   if (added.empty() && removed.empty())
@@ -166,7 +172,8 @@ std::vector<Command> aclCommands() {
        .summary = "Add the ACLs of a file",
        .details =
            "Each line is a JSON object with permission, principal, operation, resourceType and resourceName. The field "
-           "host defaults to *, and patternType to Literal. The whole file is validated before anything changes.",
+           "host defaults to *, and patternType to Literal. Each new ACL is checked as by 'mq acl add' before anything "
+           "changes.",
        .positionals = {{.name = "FILE", .help = "the output of 'mq acl export' (default: stdin)", .required = false}},
        .flags = withBrokerFlags(
            {{.name = "replace", .help = "also remove the ACLs that are not in the file"}, kYes, kDryRun}),

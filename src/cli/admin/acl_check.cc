@@ -91,7 +91,11 @@ int runAclCheck(const Arguments& arguments) {
     out.line("{}: {} {} on {}", decision.isAllowed() ? "allowed" : "denied", who.name, nameOf(named.operation),
              access.resource.toString());
     out.line("  {} {}", decision.rule ? "by" : "because", decision.toString());
-    if (!commands.empty()) out.line("  to allow it:");
+    if (!commands.empty())
+      out.line("  to allow it:");
+    else if (!decision.isAllowed())
+      out.line("  no command allows only this access; see: {}",
+               client.suggest("acl list " + security::flagsOf(access.resource)));
     for (const std::string& command : commands) out.line("    {}", command);
   }
   out.flush();

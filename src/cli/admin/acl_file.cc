@@ -8,6 +8,7 @@
 #include "base/text_file.h"
 #include "cli/output.h"
 #include "formats/base64.h"
+#include "formats/json_error.h"
 #include "security/acl_checks.h"
 
 namespace mq::cli {
@@ -51,8 +52,16 @@ Result<void> readAclField(metadata::Acl& acl, std::string_view field, std::strin
 }
 
 Result<metadata::Acl> parseAclLine(std::string_view line) {
-  const auto json = nlohmann::json::parse(line, nullptr, /*allow_exceptions=*/false);
+  size_t fields = 0;
+  const auto countFields = [&](int depth, nlohmann::json::parse_event_t event, const nlohmann::json&) {
+    if (depth == 1 && event == nlohmann::json::parse_event_t::key) ++fields;
+    return true;
+  };
+  const auto json = nlohmann::json::parse(line, countFields, /*allow_exceptions=*/false);
+  if (json.is_discarded())
+    return failure(Error::invalidRequest, "{}; the file needs one object per line", whyNotJsonLine(line));
   if (!json.is_object()) return failure(Error::invalidRequest, "not a JSON object; the file needs one object per line");
+  if (fields > json.size()) return failure(Error::invalidRequest, "a field is given twice");
   metadata::Acl acl;
   for (const auto& [field, value] : json.items()) {
     std::optional<std::string> text = aclFieldText(value);
@@ -76,14 +85,16 @@ std::string aclLine(const metadata::Acl& acl) {
       nameOf(acl.pattern), jsonText(acl.name));
 }
 
-Result<std::vector<metadata::Acl>> parseAclFile(std::string_view text) {
+Result<std::vector<metadata::Acl>> parseAclFile(std::string_view text, const AclCheck& check) {
   std::set<metadata::Acl> acls;
   for (size_t number = 1; !text.empty(); ++number) {
     const size_t end = std::min(text.find('\n'), text.size());
-    const std::string_view line = trimBlanks(text.substr(0, end));
+    const std::string_view line = text.substr(0, end);
     text.remove_prefix(std::min(end + 1, text.size()));
-    if (line.empty()) continue;
+    if (trimBlanks(line).empty()) continue;
     auto acl = parseAclLine(line);
+    if (acl && check)
+      if (const Result<void> checked = check(*acl); !checked) acl = checked.failure();
     if (!acl) return failure(Error::invalidRequest, "line {}: {}", number, acl.failure().message);
     acls.insert(std::move(*acl));
   }

@@ -18,6 +18,7 @@
 #include "cli/output.h"
 #include "cli/secrets.h"
 #include "cli/small_files.h"
+#include "config/http_api.h"
 #include "runtime/http_request.h"
 
 namespace mq::cli {
@@ -44,13 +45,23 @@ int runMetrics(const Arguments& arguments) {
     broker = brokers[0].nodeId;
   }
   const bool usesTls = brokerSetting(client, static_cast<int32_t>(*broker), "http.tls") == "true";
-  const std::string url = fmt::format("{}://{}/metrics", usesTls ? "https" : "http",
-                                      httpAddressOf(client, static_cast<int32_t>(*broker)).toString());
-  if (usesTls) {
-    const Result<std::string> page = perform({.url = url,
-                                              .caFile = securityOf(arguments).tls["ssl.ca.location"],
-                                              .timeout = client.timeout(),
-                                              .responseBytesMax = kPartBytesMax});
+  const bool needsLogin = brokerSetting(client, static_cast<int32_t>(*broker), "http.metrics.login.required") == "true";
+  const Address address = httpAddressOf(client, static_cast<int32_t>(*broker));
+  const std::string url = fmt::format("{}://{}/metrics", usesTls ? "https" : "http", address.toString());
+  if (usesTls || needsLogin) {
+    Security security = securityOf(arguments);
+    HttpRequest request{.url = url,
+                        .caFile = security.tls["ssl.ca.location"],
+                        .timeout = client.timeout(),
+                        .responseBytesMax = kPartBytesMax};
+    if (needsLogin) {
+      if (!security.password || !(usesTls || config::isLoopback(address.host)))
+        fail(exitDenied, "{} needs a login, and this command sends only a password, over TLS or loopback; use curl",
+             url);
+      request.user = security.user;
+      request.password = *security.password;
+    }
+    const Result<std::string> page = perform(request);
     if (!page) fail(exitFailed, "{}: {}", url, page.failure().message);
     std::fputs(page->c_str(), stdout);
     return exitDone;

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "admin/group_members.h"
+#include "cli/admin/offsets_check.h"
 #include "cli/admin/offsets_file.h"
 #include "cli/client/group_admin.h"
 #include "cli/client/offset_range.h"
@@ -77,6 +78,7 @@ int runSeek(const Arguments& arguments) {
   if (auto group = findGroup(client, words[0])) refuseMembers(*group, "move");
   StoredOffsets before = storedOffsets(client, words[0]), wanted;
   for (const auto& [selection, point] : targets) resolve(client, selection, point, wanted);
+  checkOffsets(client, {{words[0], wanted}});
   Outcome outcome;
   StoredOffsets done = arguments.has("dry-run") ? wanted : storeOffsets(client, words[0], wanted, outcome);
   printMoves(arguments, words[0], before, done);
@@ -105,6 +107,7 @@ int runReset(const Arguments& arguments) {
   if (selections.empty())
     fail(exitNothing, "group {} has no committed offsets; name the topics with --topic TOPIC", quoteShort(name));
   for (const TopicSelection& selection : selections) resolve(client, selection, point, wanted);
+  checkOffsets(client, {{name, wanted}});
   printMoves(arguments, name, before, wanted);
   if (arguments.has("dry-run")) return exitDone;
   confirm(arguments, fmt::format("reset {} of group {} as shown?", counted(wanted.size(), "offset"), quoteShort(name)));
@@ -235,6 +238,7 @@ int runImport(const Arguments& arguments) {
   for (const auto& [group, offsets] : groups) {
     if (auto view = findGroup(client, group)) refuseMembers(*view, "import into");
   }
+  checkOffsets(client, groups);
   Outcome outcome;
   Output out;
   bool dry = arguments.has("dry-run");
@@ -255,6 +259,7 @@ int runClone(const Arguments& arguments) {
   if (findGroup(client, to))
     fail(exitConflict, "group {} already exists; see: {}", quoteShort(to),
          client.suggest("group describe " + shellWord(to)));
+  checkOffsets(client, {{to, offsets}});
   Outcome outcome;
   printMoves(arguments, to, {}, arguments.has("dry-run") ? offsets : storeOffsets(client, to, offsets, outcome));
   if (arguments.has("dry-run")) complain("nothing was changed (--dry-run)");
@@ -352,7 +357,8 @@ std::vector<Command> groupChangeCommands() {
        .details =
            "Reads the output of 'mq group export', or the CSV of kafka-consumer-groups --reset-offsets --export. The "
            "CSV columns are GROUP,TOPIC,PARTITION,OFFSET; without the GROUP column, pass --group. A header line may "
-           "name the columns in another order.\n\nThe whole input is validated before any offset is committed. If "
+           "name the columns in another order.\n\nThe whole input is validated before any offset is committed: its "
+           "topics, its partitions and the right to commit. If "
            "several lines name one partition, the last one wins. If any group is active, nothing is imported.",
        .positionals = {{.name = "FILE", .help = "the file to read (default: stdin)", .required = false}},
        .flags = withBrokerFlags({{.name = "group",

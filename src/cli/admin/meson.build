@@ -20,6 +20,7 @@ cli_admin_sources = custom_target(kwargs: joined_many, input: files(
   'log.cc',
   'log_print.cc',
   'next_command.cc',
+  'offsets_check.cc',
   'offsets_file.cc',
   'plugin.cc',
   'plugin_check.cc',

@@ -31,6 +31,7 @@ metadata::QuotaEntity quotaEntityOf(const Arguments& arguments) {
     }
     if (auto name = arguments.text(type)) {
       if (name->size() > kStringBytesMax) fail(exitUsage, "--{} {} is too long", type, quoteShort(*name));
+      warnOfInvisibleEdge(fmt::format("--{} {}", type, quoteShort(*name)), *name);
       entity[type] = type == security::kUserEntity ? security::withoutUserPrefix(*name) : *name;
     }
   }

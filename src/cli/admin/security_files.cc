@@ -113,6 +113,7 @@ peer.ssl.truststore.location = {peerAuthority}
 # http.listen = "{httpListen}"
 # http.tls = true
 # http.api.enable = true
+# http.metrics.login.required = true
 )",
                       fmt::arg("listen", Address{bindHost, node.port}.toString()),
                       fmt::arg("httpListen", Address{bindHost, 9644}.toString()),

@@ -115,6 +115,8 @@ int storePassword(const Arguments& arguments, bool isNew) {
   const std::set<int8_t> mechanisms = chosenMechanisms(arguments);
   const auto iterations = arguments.number("iterations", security::kScramIterationsMin, security::kScramIterationsMax);
   const std::string password = newPassword(arguments, user);
+  warnOfInvisibleEdge("the user " + quoteShort(user), user);
+  warnOfInvisibleEdge("the password", password);
 
   Client client(clientOptions(arguments));
   const UserCredentials before = findUsers(client, {user})[user];

@@ -10,6 +10,7 @@
 #include "cli/client/failover.h"
 #include "cli/formats/json_record.h"
 #include "formats/base64.h"
+#include "formats/json_error.h"
 #include "wire/consumer_group_describe_request.h"
 #include "wire/consumer_group_describe_response.h"
 #include "wire/consumer_protocol_assignment.h"
@@ -282,7 +283,7 @@ void appendOffsetLine(std::string& into, std::string_view group, const TopicPart
 Result<OffsetLine> parseOffsetLine(std::string_view text) {
   using Json = nlohmann::json;
   Json json = Json::parse(text, nullptr, /*allow_exceptions=*/false);
-  if (json.is_discarded()) return Failure(Error::invalidRequest, "not valid JSON");
+  if (json.is_discarded()) return Failure(Error::invalidRequest, whyNotJsonLine(text));
   if (!json.is_object()) return Failure(Error::invalidRequest, "not a JSON object");
   OffsetLine line;
   std::string wrong;

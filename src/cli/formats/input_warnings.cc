@@ -1,10 +1,14 @@
 #include "cli/formats/input_warnings.h"
 
+#include <utility>
+
 #include "base/escape.h"
 
 namespace mq::cli {
 
 std::optional<std::string> InputWarnings::check(const InputRecord& record) {
+  if (record.json != nullptr && record.json->hasMiscasedKey && !record.json->key && !std::exchange(hasNamedKey_, true))
+    return R"(the record gets no key, because the field must be spelled "key" in lower case)";
   if (options_.framing != Framing::delimited || record.raw.empty()) return std::nullopt;
   std::string message;
   auto add = [&](const std::string& warning) {

@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "cli/output.h"
+#include "formats/json_error.h"
 #include "formats/record_json.h"
 
 namespace mq::cli {
@@ -66,7 +67,7 @@ Result<size_t> jsonPrefixSize(std::string_view text) {
     stream >> value;
   } catch (const nlohmann::json::exception&) {
     if (stream.eof()) return size_t{0};
-    return Failure(Error::invalidRecord, "not valid JSON");
+    return Failure(Error::invalidRecord, whyNotJson(text));
   }
   if (stream.eof()) return text.size();
   return static_cast<size_t>(stream.tellg()) - value.is_number();  // the end of a number shows only in the next byte

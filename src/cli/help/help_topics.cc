@@ -123,6 +123,7 @@ const std::vector<Command>& helpTopics() {
                        {"XDG_CONFIG_HOME", "the directory that contains mq/profiles.toml (default ~/.config)"},
                        {"VISUAL, EDITOR", "the editor for 'mq profile edit'"},
                        {"NO_COLOR", "turns off colored output"},
+                       {"KAFKA_NAME", "a setting for 'mq serve --kafka-env'; see mq.toml(5)"},
                        {"MQ_CFG_NAME", "a setting for 'mq serve', such as MQ_CFG_NUM_PARTITIONS=3"}}},
   };
   return topics;

@@ -51,6 +51,11 @@ Co<wire::InitProducerIdResponse> initProducerId(Request& request, wire::InitProd
     Transactions::Init init{.id = *asked.transactionalId, .timeoutMs = asked.transactionTimeoutMs};
     if (asked.producerId >= 0) init.expected = {ProducerId(asked.producerId), asked.producerEpoch};
     auto given = co_await initTransactional(request.server, std::move(init));
+    if (request.session.isAdminTool() && request.session.softwareName != "librdkafka") {  // not `mq produce`
+      request.server.audit().changed(request.session.principal, "InitProducerId",
+                                     security::Resource::transaction(*asked.transactionalId).toString(),
+                                     given.errorCode(), "abort");
+    }
     if (given) {
       response.producerId = given->producer.id.value();
       response.producerEpoch = given->producer.epoch;

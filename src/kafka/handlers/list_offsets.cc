@@ -11,6 +11,7 @@ namespace mq::kafka {
 
 namespace {
 
+constexpr int32_t kDebuggingReplicaId = -2;  // tools compare replicas with it
 constexpr int16_t kLeaderEpochFrom = 4;
 constexpr int16_t kOffsetNotAvailableFrom = 5;  // KIP-207: earlier clients know LEADER_NOT_AVAILABLE only
 
@@ -69,7 +70,8 @@ Co<wire::ListOffsetsResponse> listOffsets(Request& request, wire::ListOffsetsReq
       } else if (request.version < servedFrom(part.timestamp)) {
         into.errorCode = Error::unsupportedVersion;
       } else {
-        queries.push_back({part.partitionIndex, part.timestamp, isolation, LeaderEpoch(part.currentLeaderEpoch)});
+        queries.push_back({part.partitionIndex, part.timestamp, isolation, LeaderEpoch(part.currentLeaderEpoch),
+                           asked.replicaId == kDebuggingReplicaId});
       }
     }
     lookups.push_back(

@@ -7,10 +7,8 @@
 namespace mq::kafka {
 
 Co<wire::OffsetCommitResponse> offsetCommit(Request& request, wire::OffsetCommitRequest asked) {
-  // A consumer that assigns its own partitions also commits without a member id. Only the client id tells a reset by
-  // mq or by Kafka's tools from that.
-  const std::string& client = request.session.clientId;
-  const bool isReset = asked.memberId.empty() && (client == "mq" || client.starts_with("adminclient-"));
+  // A consumer that assigns its own partitions also commits without a member id.
+  const bool isReset = asked.memberId.empty() && request.session.isAdminTool();
   return admin::commitOffsets(request.server, request.session.principal, std::move(asked),
                               {.version = request.version, .isReset = isReset});
 }

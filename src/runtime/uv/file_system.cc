@@ -194,6 +194,13 @@ class RealFileSystem final : public FileSystem {
     return std::make_shared<RealFile>(path, openDescriptor(path, O_RDWR | O_CREAT | O_EXCL, 0600), false);
   }
 
+  bool makePrivate(const std::string& path) override {
+    constexpr mode_t kOthers = S_IRWXG | S_IRWXO;
+    struct stat status;
+    if (::stat(path.c_str(), &status) != 0) return false;
+    return (status.st_mode & kOthers) == 0 || ::chmod(path.c_str(), status.st_mode & ALLPERMS & ~kOthers) == 0;
+  }
+
   std::vector<DirectoryEntry> list(const std::string& directory) override {
     std::unique_ptr<DIR, int (*)(DIR*)> open(::opendir(directory.c_str()), &::closedir);
     if (open == nullptr) throw ioError("list", directory, errno);

@@ -61,7 +61,6 @@ class StderrLogger final : public Logger {
   }
 
   void writeFields(LogLevel level, std::string_view event, std::span<const LogField> fields) override {
-    if (!enabled(level)) return;
     std::lock_guard lock(mutex_);
     print(level, event, printFields(fields), fields);
   }

@@ -1,0 +1,68 @@
+#include "cli/admin/offsets_check.h"
+
+#include "cli/client/config_admin.h"
+#include "cli/client/offset_range.h"
+#include "cli/flag_values.h"
+#include "cli/output.h"
+#include "wire/offset_commit_request.h"
+#include "wire/offset_commit_response.h"
+
+namespace mq::cli {
+namespace {
+
+// OffsetCommit has no dry run. A commit for partition -1 meets the same access checks, and then fails as unknown.
+void checkRightToCommit(Client& client, const std::string& group, const StoredOffsets& offsets) {
+  constexpr int16_t kLastVersionWithNames = 9;
+  wire::OffsetCommitRequest request;
+  request.groupId = group;
+  for (const auto& [at, stored] : offsets) {
+    if (!request.topics.empty() && request.topics.back().name == at.topic) continue;
+    request.topics.emplace_back().name = at.topic;
+    request.topics.back().partitions.emplace_back().partitionIndex = -1;
+  }
+  for (const auto& topic : client.call(request, client.coordinatorOf(group), kLastVersionWithNames).topics) {
+    for (const auto& partition : topic.partitions) {
+      if (partition.errorCode == Error::groupAuthorizationFailed ||
+          partition.errorCode == Error::topicAuthorizationFailed)
+        failOnError(fmt::format("group {}, topic {}", quoteShort(group), quoteShort(topic.name)), partition.errorCode);
+    }
+  }
+}
+
+// None if the user may not read the broker's settings.
+std::optional<int64_t> metadataLimitOf(Client& client, int32_t broker) try {
+  return integerOf(brokerSetting(client, broker, "offset.metadata.max.bytes").value_or(""));
+} catch (const CommandError& error) {
+  if (error.exitCode != exitDenied) throw;
+  return std::nullopt;
+}
+
+}  // namespace
+
+void checkOffsets(Client& client, const OffsetsByGroup& groups) try {
+  std::map<std::string, size_t> partitionCounts;
+  std::map<int32_t, std::optional<int64_t>> metadataLimits;  // by coordinator
+  for (const auto& [group, offsets] : groups) {
+    warnOfInvisibleEdge("the group " + quoteShort(group), group);
+    for (const auto& [at, stored] : offsets) {
+      if (!partitionCounts.contains(at.topic)) {
+        warnOfInvisibleEdge("the topic " + quoteShort(at.topic), at.topic);
+        partitionCounts[at.topic] = partitionsOf(client, at.topic).size();
+      }
+      if (const size_t count = partitionCounts[at.topic]; std::cmp_greater_equal(at.partition, count))
+        fail(exitNotFound, "topic {} has no partition {}; it has 0 to {}", quoteShort(at.topic), at.partition,
+             count - 1);
+      if (!stored.metadata || stored.metadata->empty()) continue;
+      const int32_t broker = client.coordinatorOf(group);
+      if (!metadataLimits.contains(broker)) metadataLimits[broker] = metadataLimitOf(client, broker);
+      if (const auto limit = metadataLimits[broker]; limit && std::ssize(*stored.metadata) > *limit)
+        fail(exitFailed, "group {}, {}: the metadata is longer than offset.metadata.max.bytes ({})", quoteShort(group),
+             fmt::to_string(at), *limit);
+    }
+    checkRightToCommit(client, group, offsets);
+  }
+} catch (const CommandError& error) {
+  fail(error.exitCode, "nothing was changed: {}", error.message);
+}
+
+}  // namespace mq::cli

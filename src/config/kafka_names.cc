@@ -1,0 +1,87 @@
+// Kafka's other names for broker settings: the variables of its container images, and the names in DescribeConfigs.
+#include <algorithm>
+
+#include <fmt/ranges.h>
+
+#include "base/text_file.h"
+#include "config/names.h"
+#include "config/security_names.h"
+
+namespace mq::config {
+namespace {
+
+constexpr std::string_view kKafkaVariablePrefix = "KAFKA_", kBitnamiVariablePrefix = "KAFKA_CFG_";
+
+// One underscore stands for '.', two for '_' and three for '-'.
+std::string keyOfKafkaVariable(std::string_view words) {
+  std::string key = lowerCase(words);
+  for (size_t at = key.find('_'); at != std::string::npos; at = key.find('_', at + 1)) {
+    const size_t count = std::min<size_t>(std::min(key.find_first_not_of('_', at), key.size()) - at, 3);
+    key.replace(at, count, 1, "._-"[count - 1]);
+  }
+  // The name of a listener, such as SASL_SSL, is usually written with one underscore.
+  return words.contains("__") ? key : prefixedNameOfVariable(words).value_or(key);
+}
+
+// The value that was given under the alias, or else the default if that is in force and the alias can express it.
+std::optional<Entry> entryOfAlias(Entry entry, const Alias& alias) {
+  if (auto given = std::ranges::find(entry.synonyms, alias.name, &Synonym::name); given != entry.synonyms.end()) {
+    entry.value = given->value;
+    entry.source = given->source;
+    entry.where = given->where;
+  } else {
+    const int64_t value = std::stoll(entry.value);
+    if (entry.source != Source::defaultValue || (value > 0 && value % alias.factor != 0)) return std::nullopt;
+    entry.value = std::to_string(value < 0 ? value : value / alias.factor);
+  }
+  entry.name = alias.name;
+  entry.type = Type::int32;
+  entry.readOnly = true;
+  return entry;
+}
+
+}  // namespace
+
+std::vector<KafkaVariable> kafkaVariables(const StartInput& input) {
+  std::vector<KafkaVariable> variables;
+  for (const auto& [name, value] : input.environment) {
+    const std::string_view prefix =
+        name.starts_with(kBitnamiVariablePrefix) ? kBitnamiVariablePrefix : kKafkaVariablePrefix;
+    if (name.starts_with(prefix) && name != prefix)
+      variables.push_back({name, keyOfKafkaVariable(name.substr(prefix.size())), std::string(trimBlanks(value))});
+  }
+  std::ranges::sort(variables, {}, [](const KafkaVariable& variable) {
+    return std::pair(variable.name.starts_with(kBitnamiVariablePrefix), std::string_view(variable.name));
+  });
+  return variables;
+}
+
+std::string unusedVariablesNotice(std::span<const KafkaVariable> variables) {
+  std::vector<std::string> names;
+  for (const KafkaVariable& variable : variables)
+    if (variable.name.starts_with(kBitnamiVariablePrefix) || isKnownKafkaKey(variable.key))
+      names.push_back(quoted(variable.name));
+  if (names.empty()) return "";
+  return fmt::format("these variables name settings, but are ignored without --kafka-env: {}", fmt::join(names, ", "));
+}
+
+std::vector<Entry> BrokerConfig::describeKafkaNames() const {
+  std::vector<Entry> entries;
+  for (const Entry& own : describe()) {
+    for (const auto& [kafka, ours] : kKafkaEquivalents) {
+      if (ours != own.name) continue;
+      Entry& entry = entries.emplace_back(own);
+      entry.name = kafka;
+      for (Synonym& synonym : entry.synonyms) synonym.name = kafka;
+    }
+    const Setting* row = find(brokerTable(), own.name);
+    if (row == nullptr) continue;
+    for (const Alias& alias : row->aliases) {
+      if (alias.name.empty() || alias.factor == 1) continue;
+      if (std::optional<Entry> entry = entryOfAlias(own, alias)) entries.push_back(std::move(*entry));
+    }
+  }
+  return entries;
+}
+
+}  // namespace mq::config
