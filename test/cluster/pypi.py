@@ -17,7 +17,7 @@ def environment_with(name, requirements):
         if stamp.read() != " ".join(requirements):
             print(f"installing {name} into {folder}", file=sys.stderr, flush=True)
             subprocess.run([sys.executable, "-m", "venv", "--clear", folder / "venv"], check=True, timeout=120)
-            subprocess.run([folder / "venv/bin/python", "-m", "pip", "install", "--quiet", "--disable-pip-version-check", *requirements],
+            subprocess.run([folder / "venv/bin/python", "-m", "pip", "install", "--quiet", "--no-compile", "--disable-pip-version-check", *requirements],
                            check=True, timeout=480)
             stamp.truncate(0)
             stamp.write(" ".join(requirements))

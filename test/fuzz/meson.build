@@ -25,7 +25,7 @@ foreach target : fuzz_targets
   name = target[0]
   fuzz_args = target.length() > 2 ? target[2] : []
   source = files(name + '.cc')
-  test('fuzz ' + name.replace('_fuzz', ''), executable(name + '_smoke', source, link_whole: fuzz_main, cpp_args: fuzz_args,
+  test('fuzz ' + name.replace('_fuzz', ''), executable(name + '_smoke', source, link_whole: fuzz_main, cpp_args: fuzz_args + ['-O0'],
     dependencies: [base_dep, target[1]]), suite: 'fuzz', timeout: 300)
   if get_option('fuzzers')
     executable(name, source, 'libfuzzer_main.cc', dependencies: [base_dep, target[1]],
