@@ -33,7 +33,7 @@ std::string_view adviceFor(std::string_view condition) {
       {"coordinator-not-loaded", "check that these partitions have enough replicas in sync, and read the broker's log"},
       {"high-watermark-stalled", "check the followers of these partitions and the disks of their brokers"},
       {"committed-records-set-aside",
-       "inspect the kept files, produce the records again if needed, then remove the files"},
+       "on that node, restore the records if you need them, then delete the kept files; see: mq help quarantine"},
       {"settings-disagree", "set the same value in the configuration of every node and restart the changed nodes"},
       {"certificate-expired", "renew the certificates; the security guide shows how"},
       {"certificate-expiring", "renew the certificates; the security guide shows how"},

@@ -23,6 +23,22 @@ kj::Promise<Result<T>> atPartition(Context& context, const Result<metadata::Topi
   });
 }
 
+// A damaged log can be trimmed whatever its topic is, because nothing else brings its last replica back.
+kj::Promise<Result<Offset>> deleteAtOwner(Context& context, const Located& located, Offset before,
+                                          bool isInternalTopic) {
+  if (located.error != Error::none) return Result<Offset>(located.error);
+  return atOwner(
+      context, located.id,
+      [id = located.id, before, isInternalTopic](replica::Partitions& partitions) -> kj::Promise<Result<Offset>> {
+        replica::Partition* partition = partitions.find(id);
+        if (partition != nullptr && partition->isLeader() && partition->offlineReason())
+          return partitions.trimDamaged(id, before);
+        if (isInternalTopic) return Result<Offset>(Error::invalidTopicException);
+        if (partition == nullptr) return Result<Offset>(partitions.whyMissing(id));
+        return partition->deleteRecords(before);
+      });
+}
+
 template <class T>
 kj::Promise<Result<T>> timingOut(Context& context, Duration limit, kj::Promise<Result<T>> promise) {
   return promise.exclusiveJoin(context.shard().after(limit).then([]() -> Result<T> { return Error::requestTimedOut; }));
@@ -65,13 +81,11 @@ Co<std::vector<Result<Offset>>> deleteRecords(Context& context, const Principal&
                                               std::vector<RecordDeletion> deletions, Duration timeout) {
   auto found = findTopic(context, principal, Operation::delete_, topic);
   const bool isDenied = found.errorCode() == Error::topicAuthorizationFailed;
-  if (!isDenied && isInternal(topic)) found = Error::invalidTopicException;
+  if (!found && !isDenied && isInternal(topic)) found = Error::invalidTopicException;
   std::vector<kj::Promise<Result<Offset>>> pending;
   pending.reserve(deletions.size());
   for (const RecordDeletion& deletion : deletions) {
-    auto deleted = atPartition<Offset>(
-        context, found, deletion.partition,
-        [before = deletion.before](replica::Partition& partition) { return partition.deleteRecords(before); });
+    auto deleted = deleteAtOwner(context, locate(found, deletion.partition), deletion.before, isInternal(topic));
     if (const metadata::Partition* partition = found ? (*found)->partition(deletion.partition) : nullptr) {
       const Duration limit = std::max(timeout, partition->isr.size() > 1 ? kReplicatedDeleteWithin : kOwnDeleteWithin);
       deleted = timingOut(context, limit, kj::mv(deleted));

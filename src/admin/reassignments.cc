@@ -13,15 +13,17 @@ Co<Result<controller::ElectLeadersResponse>> electLeaders(Context& context, cons
   if (auto allowed = context.authorize(principal, security::onCluster(Operation::alter)); !allowed)
     co_return allowed.failure();
   const std::string_view kind = request.unclean ? "unclean" : "preferred";
+  const bool isPreview = request.isPreview;
   auto answered = co_await context.controller().within(timeoutMs).ask(std::move(request));
   if (!answered) {
-    context.audit().changed(principal, "ElectLeaders", security::Resource::cluster().toString(), answered.errorCode(),
-                            kind);
+    if (!isPreview)
+      context.audit().changed(principal, "ElectLeaders", security::Resource::cluster().toString(), answered.errorCode(),
+                              kind);
     co_return answered.failure();
   }
   auto response = std::get<controller::ElectLeadersResponse>(std::move(answered->response));
-  for (const auto& [partition, result] : response.partitions) {
-    if (result.errorCode() == Error::electionNotNeeded) continue;
+  for (const auto& [partition, result, loss] : response.partitions) {
+    if (isPreview || result.errorCode() == Error::electionNotNeeded) continue;
     context.audit().changed(principal, "ElectLeaders", security::Resource::topic(partition.topic).toString(),
                             result.errorCode(), fmt::format("partition {}, {}", partition.partition, kind));
   }

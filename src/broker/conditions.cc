@@ -24,7 +24,7 @@ constexpr std::array<ConditionRow, static_cast<size_t>(ConditionId::count)> kCon
     {"shard-unresponsive", "an event loop does not respond"},
     {"node-stalled", "nodes are frozen or make no progress", true},
     {"voter-unavailable", "the controller quorum cannot count on all of its voters", true},
-    {"committed-records-set-aside", "replicas had to truncate committed records and have kept them aside"},
+    {"committed-records-set-aside", "brokers keep acknowledged records aside that the cluster no longer serves"},
     {"replicas-offline", "replicas are corrupt or could not be opened"},
     {"coordinator-not-loaded", "a group or transaction coordinator cannot load its partition"},
     {"high-watermark-stalled", "producers are waiting for a high watermark that does not advance"},

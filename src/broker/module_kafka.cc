@@ -149,6 +149,7 @@ class KafkaModule final : public Module {
     if (node_.isClustered() && node_.directory().wasClean() &&
         node_.controller->image()->level(metadata::kClusterVersion) >= 1)
       registration.stoppedIncarnation = readStoppedIncarnation(node_.first.files(), node_.options.dataDirectory);
+    if (node_.directory().wasAltered()) registration.stoppedIncarnation = controller::kAlteredDirectory;
     for (const kafka::ListenerOptions& listener : listeners_) {
       metadata::Listener row;
       row.name = listener.name;

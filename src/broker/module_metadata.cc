@@ -67,10 +67,11 @@ class MetadataModule final : public Module {
     // Partitions without the metadata that names them mean an incomplete restore. The directory's age does not tell,
     // because the very first start may have been killed before it created the metadata log.
     const bool hasPartitions = !node_.directory().partitions().empty();
+    const bool hasJoined = node_.isClustered() && !node_.directory().clusterId().isZero();
     node_.controller =
         kj::heap<controller::Controller>(node_.first,
                                          controllerOptions(node_.options.config, node_.options.dataDirectory,
-                                                           node_.directory().clusterId(), hasPartitions),
+                                                           node_.directory().clusterId(), hasPartitions || hasJoined),
                                          std::move(feeds), node_.neighbours.get());
     controller::Controller& replica = *node_.controller;
     node_.shards[0]->conditions.add(

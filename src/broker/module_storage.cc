@@ -1,7 +1,9 @@
 // The module "storage": the partition logs of each shard.
 #include "broker/module.h"
 #include "broker/options.h"
+#include "broker/rollback_guard.h"
 #include "controller/dynamic_config.h"
+#include "replica/removal.h"
 
 namespace mq::broker {
 namespace {
@@ -42,17 +44,35 @@ class StorageModule final : public Module {
   }
 
   Co<void> join() override {
+    guard_ = std::make_unique<RollbackGuard>(node_.first, *node_.controller, node_.id, node_.options.dataDirectory);
     node_.followMetadata([this](const metadata::ImageRef& image, const metadata::Delta& delta) {
+      guard_->metadataChanged();
       if (!controller::changesConfigOf(node_.id, delta)) return;
       const config::BrokerConfig config = controller::configOf(node_.id, node_.options.config, *image);
       node_.directory().tune(storageTuning(config.settings(), node_.first.count()));
     });
-    co_return;
+    if (guard_->isContinued() || node_.directory().isNew()) co_await guard_->follow();
+  }
+
+  Co<void> serve() override {
+    co_await node_.directory().settleUnknown([this](const TopicIdPartition& id) {
+      const metadata::Image& image = *node_.controller->image();
+      const metadata::Partition* partition = image.partition(id);
+      // A replica that was not opened from these files has them under another name.
+      if (partition != nullptr && std::ranges::count(partition->replicas, node_.id) > 0)
+        return storage::Removal::unproven;
+      return replica::removalOf(image, node_.id, id, guard_->isContinued());
+    });
+    co_await guard_->follow();
   }
 
   Co<void> close() override {
     co_await node_.onShards(node_.logs, [](storage::LogShard& logs) { return logs.close(); });
+    if (guard_) co_await guard_->close();
   }
+
+ private:
+  std::unique_ptr<RollbackGuard> guard_;
 };
 
 }  // namespace

@@ -63,13 +63,6 @@ class Node::Impl {
     directory.adopt(serving.clusterId);
     node_.phase = Phase::recovering;
     co_await inOrder(&Module::recover);
-    // What nobody has opened goes only for a committed reason, else it is moved aside.
-    co_await directory.settleUnknown([this](const TopicIdPartition& id) {
-      const metadata::Image& image = *node_.controller->image();
-      const metadata::Partition* partition = image.partition(id);
-      if (partition == nullptr) return image.wasDeleted(id.topic);
-      return std::ranges::count(partition->replicas, node_.id) == 0;
-    });
     co_await inOrder(&Module::serve);
     node_.phase = Phase::serving;
     node_.hasServed = true;

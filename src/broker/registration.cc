@@ -73,7 +73,7 @@ void Registration::metadataChanged() {
 Co<void> Registration::reportLogs(Describe describe) {
   while (!wantsStop_) {
     hasMetadataChanged_ = false;
-    const bool isAwaited = controller_.image()->unverifiedCount() > 0;
+    const bool isAwaited = controller_.image()->leaderlessCount() > 0;
     if (isAwaited) {
       auto logs = co_await describe();
       if (!logs.empty()) std::ignore = co_await beatOnce(*interval_ * 4, std::move(logs));

@@ -1,16 +1,16 @@
 #include "broker/replica_logs.h"
 
-#include "controller/elections.h"
+#include <algorithm>
 
 namespace mq::broker {
 
 std::vector<TopicIdPartition> awaitingComparison(const metadata::Image& image, NodeId self) {
   std::vector<TopicIdPartition> ids;
-  if (image.unverifiedCount() == 0 || image.leaderlessCount() == 0) return ids;
+  if (image.leaderlessCount() == 0) return ids;
   for (const auto& [name, topic] : image.topics()) {
     for (int32_t index = 0; index < topic->partitionCount(); ++index) {
       const metadata::Partition& partition = *topic->partition(index);
-      if (partition.leader == kNoNode && controller::Elections::isUnverified(partition, self))
+      if (partition.leader == kNoNode && std::ranges::count(partition.replicas, self) > 0)
         ids.push_back({topic->id, index});
     }
   }

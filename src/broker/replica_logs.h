@@ -8,7 +8,7 @@
 
 namespace mq::broker {
 
-// The partitions without a leader in which `self` is unverified.
+// The partitions without a leader of which `self` is a replica.
 std::vector<TopicIdPartition> awaitingComparison(const metadata::Image& image, NodeId self);
 // On the shard of `partitions`. Leaves out a partition that is still opening, or that has a leader here.
 std::vector<controller::ReplicaLog> describeLogs(replica::Partitions& partitions, const metadata::Image& image,

@@ -12,11 +12,12 @@ const std::vector<Command>& allCommands() {
         serveCommand(),      versionCommand(), eventsCommand(), verifyCommand(), recoverCommand(),
     };
     for (auto group :
-         {aclCommands(),      benchCommands(), brokerCommands(),      clusterCommands(),   configCommands(),
-          featureCommands(),  groupCommands(), groupChangeCommands(), leaderCommands(),    logCommands(),
-          reassignCommands(), topicCommands(), topicRecordCommands(), txnChangeCommands(), txnCommands(),
-          debugCommands(),    diskCommands(),  pluginCommands(),      profileCommands(),   trimCommands(),
-          quotaCommands(),    userCommands(),  securityCommands(),    tierCommands(),      explainCommands()})
+         {aclCommands(),       benchCommands(), brokerCommands(),      clusterCommands(),   configCommands(),
+          featureCommands(),   groupCommands(), groupChangeCommands(), leaderCommands(),    logCommands(),
+          reassignCommands(),  topicCommands(), topicRecordCommands(), txnChangeCommands(), txnCommands(),
+          debugCommands(),     diskCommands(),  pluginCommands(),      profileCommands(),   trimCommands(),
+          quotaCommands(),     userCommands(),  securityCommands(),    tierCommands(),      explainCommands(),
+          quarantineCommands()})
       all.insert(all.end(), group.begin(), group.end());
     std::sort(all.begin(), all.end(), [](const Command& a, const Command& b) { return a.path < b.path; });
     return all;

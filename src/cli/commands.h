@@ -30,6 +30,7 @@ std::vector<Command> groupChangeCommands();
 std::vector<Command> groupCommands();
 std::vector<Command> leaderCommands();
 std::vector<Command> logCommands();
+std::vector<Command> quarantineCommands();
 std::vector<Command> pluginCommands();
 std::vector<Command> profileCommands();
 std::vector<Command> quotaCommands();

@@ -14,7 +14,7 @@ void BrokerSessions::begin(const metadata::Image& image, Instant now) {
   heard_.clear();
   paces_.clear();
   loads_.clear();
-  logs_.clear();
+  logs_ = {};
   // Who is known to be dead does not get the time of a session.
   for (const auto& [id, broker] : image.brokers()) {
     auto refused = refusedAt(id);
@@ -32,7 +32,7 @@ Result<void> BrokerSessions::open(const metadata::Image& image, const BrokerRegi
                    "broker id {} is in use by a broker with another data directory that is running or has just stopped",
                    registration.id);
   heard_[registration.id] = now;
-  logs_.erase(registration.id);
+  logs_.forget(registration.id);
   return {};
 }
 
@@ -42,11 +42,7 @@ void BrokerSessions::renew(const metadata::Image& image, const BrokerHeartbeat& 
   heard_[heartbeat.id] = now;
   paces_[heartbeat.id] = heartbeat.vitals.pace;
   loads_[heartbeat.id] = heartbeat.load;
-  if (image.unverifiedCount() == 0) return logs_.clear();
-  for (const ReplicaLog& log : heartbeat.logs) {
-    const metadata::Partition* partition = image.partition(log.id);
-    if (partition != nullptr && partition->leaderEpoch == log.leaderEpoch) logs_[heartbeat.id][log.id] = log;
-  }
+  logs_.add(image, heartbeat);
 }
 
 void BrokerSessions::excuse(Duration stall, Instant now) {

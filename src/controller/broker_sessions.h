@@ -4,6 +4,7 @@
 #include <map>
 #include <string>
 
+#include "controller/log_reports.h"
 #include "controller/peers.h"
 #include "controller/planner.h"
 
@@ -24,7 +25,8 @@ class BrokerSessions {
   std::map<NodeId, std::string> gone(const metadata::Image& image, Instant now);
   const Paces& paces() const { return paces_; }
   const Loads& loads() const { return loads_; }
-  const ReplicaLogs& logs() const { return logs_; }
+  const ReplicaLogs& logs() const { return logs_.all(); }
+  bool reviewLogs(const metadata::Image& image, Instant now) { return logs_.review(image, now); }
 
  private:
   std::optional<Instant> refusedAt(NodeId node) const;
@@ -35,7 +37,7 @@ class BrokerSessions {
   std::map<NodeId, Instant> heard_;
   Paces paces_;
   Loads loads_;
-  ReplicaLogs logs_;
+  LogReports logs_;
 };
 
 }  // namespace mq::controller

@@ -87,7 +87,7 @@ class Controller::Impl final : public StateMachine, private Members::Office {
     loadLog(newId(shard.random()));
     tellPeers();
     if (isLogEmpty() && !peers_) bootstrap({{{self(), true}}});
-    if (!isLogEmpty()) begin();
+    if (!isLogEmpty() && !(peers_ && isRecoveryTerm(log_->hardState().term))) begin();
     if (!peers_) checkAlone();
   }
 
@@ -96,15 +96,7 @@ class Controller::Impl final : public StateMachine, private Members::Office {
   Co<void> start() {
     if (peers_) tasks_.add(watchVoters());
     while (true) {
-      if (!driver_) {
-        FoundQuorum found = co_await findQuorum(shard_, *peers_, self(), settings_.controllers);
-        if (found.isNew && options_.mustExist)
-          throw broken(kj::Exception::Type::FAILED,
-                       "{} is missing or empty beside partitions, and no controller knows a cluster: restore it",
-                       options_.directory);
-        if (found.isNew) bootstrap(found.members);
-        begin();
-      }
+      if (!driver_) co_await enterQuorum();
       kj::Promise<void> joining = peers_ ? kj::Promise<void>(stayMember()).eagerlyEvaluate(nullptr) : kj::READY_NOW;
       co_await catchUp();
       if (!isSuperseded()) {
@@ -122,6 +114,7 @@ class Controller::Impl final : public StateMachine, private Members::Office {
     isStarted_ = true;
     checkCluster();
     if (peers_) tasks_.add(keepSettingsRecorded());
+    if (peers_ && raft::generationOf(committed_->epoch()) > 0) tasks_.add(endOtherGenerations());
   }
 
   kj::Promise<void> publish() {
@@ -283,6 +276,7 @@ class Controller::Impl final : public StateMachine, private Members::Office {
   const Publisher& publisher() const { return publisher_; }
   Publisher& publisher() { return publisher_; }
   bool isActive() const { return isLeading_; }
+  std::optional<int64_t> termAt(int64_t index) const { return driver_->core().log().termAt(index); }
   const RaftLog& log() const { return *log_; }
 
   // --- StateMachine
@@ -411,6 +405,44 @@ class Controller::Impl final : public StateMachine, private Members::Office {
 
   // --- the beginning
 
+  // The log is empty, or `mq cluster recover` has just written it.
+  Co<void> enterQuorum() {
+    if (!isLogEmpty()) {
+      const int64_t term = log_->hardState().term;
+      co_await shard_.after(kJoinEvery);  // the connections to the other nodes come up
+      contact_ = co_await findRivalQuorum(*peers_, addresses_.all(), term);
+      if (contact_ == kNoNode) co_return begin();
+      const std::string path = quarantineMetadata(shard_.files(), options_.directory, term);
+      shard_.log().warning("metadata-superseded",
+                           "node {} already belongs to another rebuilt quorum. This node's metadata log was moved to "
+                           "{}; the node joins as an observer",
+                           contact_, path);
+      loadLog(self().directory);
+      co_return begin();
+    }
+    const FoundQuorum found = co_await findQuorum(shard_, *peers_, self(), settings_.controllers);
+    if (found.isNew && options_.mustExist) {
+      contact_ = co_await awaitRebuiltQuorum(shard_, *peers_, addresses_.all());
+      if (contact_ == kNoNode)
+        throw broken(kj::Exception::Type::FAILED,
+                     "{} is missing or empty, and no active controller of this node's cluster was found. Rebuild the "
+                     "quorum from another node or from a backup; see: mq help recovery",
+                     options_.directory);
+    } else if (found.isNew) {
+      bootstrap(found.members);
+    }
+    begin();
+  }
+
+  Co<void> endOtherGenerations() {
+    while (!isStopping_ && !failure_) {
+      const JoinRequest own{self(), options_.address};
+      if (isLeading_)
+        co_await meetOtherGenerations(*peers_, addresses_.all(), driver_->core().membership(), own, leadsIn_);
+      co_await shard_.after(kJoinEvery);
+    }
+  }
+
   // The first entry, the same at each voter of a new cluster.
   void bootstrap(const raft::Membership& members) {
     raft::Entry entry = raft::bootstrapEntry(members);
@@ -464,7 +496,7 @@ class Controller::Impl final : public StateMachine, private Members::Office {
     const Uuid& cluster = committed_->clusterId();
     if (cluster.isZero())
       throw broken(kj::Exception::Type::FAILED,
-                   "the metadata log in {} does not say which cluster it belongs to: restore it from a copy",
+                   "the metadata log in {} does not say which cluster it belongs to; see: mq help recovery",
                    options_.directory);
     if (!options_.clusterId.isZero() && cluster != options_.clusterId)
       throw broken(kj::Exception::Type::FAILED, "the metadata log in {} belongs to cluster {}, not {}",
@@ -502,7 +534,7 @@ class Controller::Impl final : public StateMachine, private Members::Office {
   // A node that has no place in the quorum, or is out of touch with its leader, makes itself known, and learns where
   // the voters are: they need not be those that it was given.
   Co<void> stayMember() {
-    NodeId named = kNoNode;  // as leader, by another node
+    NodeId named = contact_;  // as leader, by another node
     while (!isStopping_) {
       const raft::Core& core = driver_->core();
       if (const NodeId witness = replacedAt(core, named, *peers_); witness != kNoNode && isStarted_)
@@ -557,6 +589,7 @@ class Controller::Impl final : public StateMachine, private Members::Office {
     while (leadsIn_ == term && !isStopping_) {
       co_await fenceGone();
       members_.dismissSilent(shard_.now() - std::chrono::milliseconds(settings_.brokerSessionTimeoutMs));
+      if (sessions_.reviewLogs(*decided_, shard_.now())) reviewedAt_ = -1;
       if (isLeading_ && std::exchange(reviewedAt_, decided_->offset()) != decided_->offset()) {
         std::ignore = co_await decide([&](Now now) { return planner_.electUnclean(now); });
         std::ignore = co_await decide([&](Now now) { return planner_.forgetSettings(now); });
@@ -653,6 +686,20 @@ class Controller::Impl final : public StateMachine, private Members::Office {
     co_return co_await decide([&](Now now) { return planner_.updateFeatures(now, request, nodes); });
   }
 
+  // An unclean election waits until the live replicas have reported their logs, or are overdue.
+  Co<Result<Answered>> electLeaders(ElectLeadersRequest request) {
+    auto lacksReport = [&] {
+      const auto made =
+          planner_.electLeaders({.image = *decided_, .random = shard_.random(), .logs = &sessions_.logs()}, request);
+      return std::ranges::any_of(made.response.partitions,
+                                 [](const auto& one) { return one.result.errorCode() == Error::leaderNotAvailable; });
+    };
+    const Instant end = shard_.now() + 2 * LogReports::kDueWithin;
+    while (request.unclean && isLeading_ && !isStopping_ && shard_.now() < end && lacksReport())
+      co_await shard_.after(kWatchEvery);
+    co_return co_await plan(&Planner::electLeaders, request);
+  }
+
   // --- decisions
 
   Co<Result<Answered>> perform(const Request& request) {
@@ -699,7 +746,7 @@ class Controller::Impl final : public StateMachine, private Members::Office {
   kj::Promise<Result<Answered>> performOne(const AlterSecurityRequest& r) { return plan(&Planner::alterSecurity, r); }
   kj::Promise<Result<Answered>> performOne(const AlterTierRequest& r) { return plan(&Planner::alterTier, r); }
   kj::Promise<Result<Answered>> performOne(const RestoreTopicRequest& r) { return plan(&Planner::restoreTopic, r); }
-  kj::Promise<Result<Answered>> performOne(const ElectLeadersRequest& r) { return plan(&Planner::electLeaders, r); }
+  kj::Promise<Result<Answered>> performOne(const ElectLeadersRequest& r) { return electLeaders(r); }
   kj::Promise<Result<Answered>> performOne(const AlterReassignmentsRequest& r) {
     return plan(&Planner::alterReassignments, r);
   }
@@ -875,6 +922,7 @@ class Controller::Impl final : public StateMachine, private Members::Office {
   ImageRef decided_;           // leading: with what is on its way
   std::deque<Decided> queue_;  // leading: that, by index
   int64_t startTerm_ = 0;
+  NodeId contact_ = kNoNode;  // a node of the quorum that the settings may not list
   StaleLeaders staleLeaders_;
   bool isStarted_ = false, isPublishing_ = false, isStopping_ = false;
   bool isLeading_ = false;   // and has taken up its office
@@ -929,6 +977,7 @@ const ImageRef& Controller::image() const { return impl_->committed(); }
 std::vector<Event> Controller::events() const { return impl_->publisher().events(); }
 void Controller::setEventLog(EventLog* log) { impl_->publisher().setEventLog(log); }
 uint64_t Controller::eventCount(std::string_view kind) const { return impl_->publisher().eventCount(kind); }
+std::optional<int64_t> Controller::termAt(int64_t index) const { return impl_->termAt(index); }
 bool Controller::isActive() const { return impl_->isActive(); }
 const Uuid& Controller::directoryId() const { return impl_->log().directoryId(); }
 

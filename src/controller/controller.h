@@ -41,7 +41,7 @@ struct ControllerOptions {
   NodeId node{0};
   std::string directory;   // of the metadata log: <data>/metadata
   Uuid clusterId;          // zero: the existing one, or a random one at the first start
-  bool mustExist = false;  // the data directory holds partitions: a missing log is not made anew without a cluster
+  bool mustExist = false;  // the node has belonged to a cluster: a missing log is not made anew without a cluster
   // What a new topic gets where a request leaves it open, and what configs are checked against: the settings this node
   // was started with. The committed dynamic ones are put on top of them here.
   config::BrokerConfig config;
@@ -114,6 +114,9 @@ class Controller {
   const metadata::ImageRef& image() const;  // the committed one; for shard 0 the same as its feed's
   const Uuid& directoryId() const;          // of this node's metadata log
   bool isActive() const;                    // it leads the quorum
+
+  // After start(). nullopt: the log does not reach that entry, or a snapshot has replaced it.
+  std::optional<int64_t> termAt(int64_t index) const;
 
   // The log gets the events of the entries that are applied after publish(). Null detaches it.
   void setEventLog(EventLog* log);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "controller/quorum_recovery.h"
 #include "runtime/tasks.h"
 
 namespace mq::controller {
@@ -10,6 +11,7 @@ namespace {
 constexpr Duration kAskEvery = 100ms;
 constexpr Duration kAnswerWithin = 1s;
 constexpr Duration kTellEvery = 5s;
+constexpr Duration kRebuiltQuorumCallsWithin = 10s;
 
 struct Heard {
   NodeId node;
@@ -25,6 +27,17 @@ Co<Heard> askOne(Peers& peers, NodeId node) {
     heard.problem = describe(caughtException());
   }
   co_return heard;
+}
+
+Co<std::vector<NodeStatus>> askKnown(Peers& peers, const KnownNodes& known) {
+  std::vector<kj::Promise<Heard>> asked;
+  for (const auto& [node, address] : known) asked.push_back(askOne(peers, node));
+  std::vector<NodeStatus> reached;
+  for (auto& response : asked) {
+    Heard heard = co_await response;
+    if (heard.status) reached.push_back(std::move(*heard.status));
+  }
+  co_return reached;
 }
 
 std::vector<NodeId> idsOf(const std::vector<config::Voter>& controllers) {
@@ -76,6 +89,37 @@ Co<FoundQuorum> findQuorum(Shard& shard, Peers& peers, raft::Replica self, std::
       tellAt = shard.now() + kTellEvery;
     }
     co_await shard.after(kAskEvery);
+  }
+}
+
+Co<NodeId> awaitRebuiltQuorum(Shard& shard, Peers& peers, const KnownNodes& known) {
+  for (const Instant end = shard.now() + kRebuiltQuorumCallsWithin; shard.now() < end;) {
+    const std::vector<NodeStatus> reached = co_await askKnown(peers, known);
+    for (const NodeStatus& status : reached)
+      if (status.leader == status.replica.id) co_return status.leader;
+    co_await shard.after(kAskEvery);
+  }
+  co_return kNoNode;
+}
+
+Co<NodeId> findRivalQuorum(Peers& peers, const KnownNodes& known, int64_t term) {
+  const std::vector<NodeStatus> reached = co_await askKnown(peers, known);
+  for (const NodeStatus& status : reached)
+    if (status.leader != kNoNode && isRivalRecovery(term, status.term)) co_return status.replica.id;
+  co_return kNoNode;
+}
+
+Co<void> meetOtherGenerations(Peers& peers, KnownNodes known, raft::Membership members, JoinRequest self,
+                              int64_t term) {
+  std::erase_if(known, [&](const auto& row) {
+    const raft::Member* member = members.find(row.first);
+    return member != nullptr && peers.directoryOf(row.first) == member->replica.directory;
+  });
+  const std::vector<NodeStatus> reached = co_await askKnown(peers, known);
+  for (const NodeStatus& status : reached) {
+    if (status.leader != status.replica.id || raft::generationOf(status.term) == raft::generationOf(term)) continue;
+    // The next call tries again.
+    co_await peers.join(status.leader, self, kAnswerWithin).then([](NodeStatus&&) {}, [](kj::Exception&&) {});
   }
 }
 

@@ -43,6 +43,9 @@ std::string whyLeaderless(const metadata::Image& image, const Partition& partiti
   const std::vector<NodeId> candidates = Elections::candidatesOf(partition);
   std::vector<NodeId> down = candidates;
   std::erase_if(down, [&](NodeId node) { return mayLead(image, node) != MayLead::no; });
+  if (candidates.empty() && !partition.absentDirectories.empty())
+    return "the broker that held all committed records has started with another data directory; start it with the "
+           "former one, or accept the loss with an unclean election (mq help leader elect)";
   if (candidates.empty())
     return "no replica is known to hold all committed records; an unclean election accepts the loss (mq help leader "
            "elect)";
@@ -75,6 +78,14 @@ void Elections::trimEligible(Partition& partition, const PartitionRules& rules) 
   std::erase_if(partition.unverified, [&](NodeId node) {
     return node == partition.leader || (!has(partition.isr, node) && !has(partition.eligibleLeaders, node));
   });
+  if (partition.leader == kNoNode) return;
+  partition.absentDirectories.clear();
+  std::erase_if(partition.diverged,
+                [&](NodeId node) { return has(partition.isr, node) && !isUnverified(partition, node); });
+}
+
+void Elections::markDiverged(Partition& partition) {
+  for (NodeId node : partition.replicas) insert(partition.diverged, node);
 }
 
 void Elections::setLeader(Partition& partition, NodeId leader) {
@@ -141,21 +152,6 @@ bool Elections::findLeader(Partition& partition, const Judge& judge, const Parti
   if (NodeId node = best(trusted(partition.eligibleLeaders)); node != kNoNode) {
     lead(partition, node, {node}, rules);
     return true;
-  }
-  // Two live replicas are about to be compared, which is better than a guess.
-  const auto isAlive = [&](NodeId node) { return judge(node) != MayLead::no; };
-  if (rules.unclean && (rules.isForced || std::ranges::count_if(partition.unverified, isAlive) < 2)) {
-    NodeId node = best(partition.unverified);
-    if (node == kNoNode) node = best(partition.lastKnownEligible);  // who led last lacks least
-    if (node == kNoNode) node = best(partition.replicas);
-    if (node != kNoNode) {
-      partition.isr = {node};
-      partition.eligibleLeaders.clear();
-      setLeader(partition, node);
-      // A reassignment to this replica alone is complete now, and no leader would report that.
-      finishReassignment(partition, judge, rules);
-      return true;
-    }
   }
   if (partition.leader != kNoNode) setLeader(partition, kNoNode);
   return false;

@@ -10,8 +10,8 @@
 //     operator accepts the loss (unclean.leader.election.enable, or an unclean ElectLeaders).
 //   - The exception to the first rule is an unverified replica (log_comparison.h). It leads only after a comparison of
 //     logs, or when it is the only in-sync or eligible replica.
-//   - Leaders come from the ISR, in the order of the replicas, else from the eligible ones; else unclean, where
-//   allowed. Among these, drained brokers come last.
+//   - Leaders come from the ISR, in the order of the replicas, else from the eligible ones. Among these, drained
+//     brokers come last. log_comparison.h has the unclean election.
 #pragma once
 #include <functional>
 #include <optional>
@@ -28,7 +28,6 @@ struct PartitionRules {
   size_t minInSync = 1;
   bool unclean = false;    // a replica that may lack records may lead, when no other can
   bool isSynced = true;    // durability=fsync: an unclean stop loses nothing that was acknowledged
-  bool isForced = false;   // the operator has asked for an unclean election, so nothing is waited for
   bool wasTiered = false;  // a recall may have lowered the log start
 };
 
@@ -65,6 +64,8 @@ class Elections {
   static void setLeader(metadata::Partition& partition, NodeId leader);
   // Makes `leader` the leader, with `isr` as the verified ISR. The other candidates stay eligible.
   static void lead(metadata::Partition& partition, NodeId leader, std::vector<NodeId> isr, const PartitionRules& rules);
+  // The next leader may lack acknowledged records, so every replica keeps what it has to give up.
+  static void markDiverged(metadata::Partition& partition);
   // The leader's proposal was found right.
   static void setInSync(metadata::Partition& partition, std::vector<NodeId> isr, const PartitionRules& rules);
   // While the ISR is large enough the high watermark moves on, and who is not in it falls behind.

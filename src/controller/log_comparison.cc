@@ -1,5 +1,7 @@
 #include "controller/log_comparison.h"
 
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <tuple>
 #include <vector>
@@ -30,14 +32,83 @@ bool isMoreComplete(const ReplicaLog& one, const ReplicaLog& other, const Partit
   return oneLacks != otherLacks ? otherLacks : contentOf(one, rules) > contentOf(other, rules);
 }
 
-const ReplicaLog* reportOf(const ReplicaLogs& logs, NodeId node, const TopicIdPartition& id) {
-  auto broker = logs.find(node);
-  if (broker == logs.end()) return nullptr;
-  auto found = broker->second.find(id);
-  return found == broker->second.end() ? nullptr : &found->second;
+// A log that cannot be compared may hold records, so it ranks above an empty one.
+enum class LogRank : uint8_t { empty, damaged, unknown, hasRecords };
+
+LogRank rankOf(const ReplicaLog& log) {
+  if (log.isOverdue) return LogRank::unknown;
+  if (log.end < Offset(0)) return LogRank::damaged;
+  return log.start < log.end ? LogRank::hasRecords : LogRank::empty;
+}
+
+// An empty log that starts behind all records of another one has deleted or tiered them. It is the newer log.
+bool hasOutlived(const ReplicaLog& log, const ReplicaLog& other) {
+  return rankOf(log) == LogRank::empty && rankOf(other) == LogRank::hasRecords && log.start >= other.end;
+}
+
+bool isBetter(const ReplicaLog& one, const ReplicaLog& other, const PartitionRules& rules) {
+  if (!rules.wasTiered && (hasOutlived(one, other) || hasOutlived(other, one))) return hasOutlived(one, other);
+  return rankOf(one) != rankOf(other) ? rankOf(one) > rankOf(other) : isMoreComplete(one, other, rules);
+}
+
+std::string describeLoss(const metadata::Partition& partition, const ReportedLog& best,
+                         const std::vector<ReportedLog>& live) {
+  const ReplicaLog& log = *best.log;
+  if (log.end < Offset(0))
+    return fmt::format("broker {} leads; its log {}, so the loss is unknown", best.node,
+                       log.isOverdue ? "was not reported" : "is damaged");
+  std::string text = fmt::format(
+      "broker {} leads with {}; acknowledged records from offset {} on are lost", best.node,
+      log.start < log.end ? fmt::format("offsets {} to {}", log.start, log.end - 1) : "an empty log", log.end);
+  std::vector<NodeId> unseen = partition.replicas;
+  for (const ReportedLog& other : live) {
+    if (other.log->end >= Offset(0)) std::erase(unseen, other.node);
+    if (lacksCommittedRecordsOf(log, *other.log))
+      text += fmt::format("; broker {} sets aside other records below offset {}", other.node, other.log->end);
+  }
+  if (!unseen.empty())
+    text += fmt::format("; broker {} may hold more, but is down, silent or damaged", fmt::join(unseen, " or "));
+  return text;
 }
 
 }  // namespace
+
+const ReplicaLog* reportOf(const ReplicaLogs& logs, NodeId node, const TopicIdPartition& id, LeaderEpoch epoch) {
+  auto broker = logs.find(node);
+  if (broker == logs.end()) return nullptr;
+  auto found = broker->second.find(id);
+  return found == broker->second.end() || found->second.leaderEpoch != epoch ? nullptr : &found->second;
+}
+
+Result<std::string> electBestLog(metadata::Partition& partition, const TopicIdPartition& id, const ReplicaLogs& logs,
+                                 const Elections::Judge& judge, const PartitionRules& rules) {
+  std::vector<ReportedLog> live;
+  for (NodeId node : partition.replicas) {
+    if (judge(node) == MayLead::no) continue;
+    live.push_back({node, reportOf(logs, node, id, partition.leaderEpoch)});
+    if (live.back().log == nullptr)
+      return failure(Error::leaderNotAvailable, "Broker {} has not reported its log yet. Try again.", node);
+  }
+  if (live.empty())
+    return failure(Error::eligibleLeadersNotAvailable, "None of the replicas {} is alive.",
+                   fmt::join(partition.replicas, ", "));
+  // Among equal or unknown logs the first one wins.
+  std::ranges::stable_sort(live, std::greater(), [&](const ReportedLog& one) {
+    return std::tuple(Elections::isUnverified(partition, one.node),
+                      std::ranges::count(partition.lastKnownEligible, one.node), judge(one.node));
+  });
+  ReportedLog best = live.front();
+  for (const ReportedLog& one : live)
+    if (isBetter(*one.log, *best.log, rules)) best = one;
+  std::string loss = describeLoss(partition, best, live);
+  Elections::markDiverged(partition);
+  partition.isr.clear();
+  partition.eligibleLeaders.clear();
+  Elections::lead(partition, best.node, {best.node}, rules);
+  // A reassignment to this replica alone is complete now, and no leader would report that.
+  Elections::finishReassignment(partition, judge, rules);
+  return loss;
+}
 
 bool electByComparison(metadata::Partition& partition, const TopicIdPartition& id, const ReplicaLogs& logs,
                        const Elections::Judge& judge, const PartitionRules& rules) {
@@ -46,14 +117,17 @@ bool electByComparison(metadata::Partition& partition, const TopicIdPartition& i
   std::vector<ReportedLog> readable;
   size_t reported = 0;
   for (NodeId node : candidates) {
-    const ReplicaLog* log = reportOf(logs, node, id);
-    if (log == nullptr || log->leaderEpoch != partition.leaderEpoch || judge(node) == MayLead::no) continue;
+    const ReplicaLog* log = reportOf(logs, node, id, partition.leaderEpoch);
+    if (log == nullptr || log->isOverdue || judge(node) == MayLead::no) continue;
     ++reported;
     if (log->end >= Offset(0)) readable.push_back({node, log});
   }
-  const bool isEnough =
-      reported == candidates.size() || (rules.isSynced && readable.size() >= 2) || (rules.unclean && reported >= 2);
-  if (readable.empty() || !isEnough) return false;
+  const bool isEnough = reported == candidates.size() || (rules.isSynced && readable.size() >= 2);
+  if (candidates.empty() || !isEnough) return false;
+  if (readable.empty()) {  // a damaged leader serves nothing, but the operator can trim its log
+    Elections::lead(partition, candidates.front(), {candidates.front()}, rules);
+    return true;
+  }
 
   // Among equal logs the first one wins: drained brokers last, otherwise in the order of the replicas.
   std::ranges::stable_partition(readable, [&](const ReportedLog& one) { return judge(one.node) == MayLead::yes; });

@@ -1,8 +1,8 @@
-// Elects a leader among unverified replicas by comparing their logs. Pure.
+// Elects a leader by comparing logs: among unverified replicas, or uncleanly among all live ones. Pure.
 //
 // After kill -9 a broker cannot tell whether its data directory is current or a snapshot that was put back. Under
-// page-cache it may also have lost what it acknowledged. The controller therefore marks its replicas unverified, and
-// each of them reports its log while the partition has no leader.
+// page-cache it may also have lost what it acknowledged. The controller therefore marks its replicas unverified.
+// Every replica reports its log while the partition has no leader.
 //
 //   fsync        any two in-sync or eligible replicas are compared: with one stale node, the better log is complete
 //   page-cache   all of them are compared, since each may have lost records
@@ -21,5 +21,14 @@ using ReplicaLogs = std::map<NodeId, std::map<TopicIdPartition, ReplicaLog>>;
 // equals the leader's are in sync at once.
 bool electByComparison(metadata::Partition& partition, const TopicIdPartition& id, const ReplicaLogs& logs,
                        const Elections::Judge& judge, const PartitionRules& rules);
+
+// The unclean election of a partition without a leader: the live replica with the best log leads. Returns a sentence
+// that says what is lost. Fails, and changes nothing, with LEADER_NOT_AVAILABLE while the report of a live replica is
+// still due, and with ELIGIBLE_LEADERS_NOT_AVAILABLE if no replica is alive.
+Result<std::string> electBestLog(metadata::Partition& partition, const TopicIdPartition& id, const ReplicaLogs& logs,
+                                 const Elections::Judge& judge, const PartitionRules& rules);
+
+// Null unless the broker has reported this log in that leader epoch.
+const ReplicaLog* reportOf(const ReplicaLogs& logs, NodeId node, const TopicIdPartition& id, LeaderEpoch epoch);
 
 }  // namespace mq::controller

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <tuple>
 
 #include "controller/elections.h"
 #include "controller/outage.h"
@@ -53,13 +54,17 @@ class Comeback {
         isMoved_(before && !before->directories.empty() && before->directories != broker.directories),
         mayLack_(registration.mayLack),
         verifies_(image.level(metadata::kClusterVersion) >= 1),
-        isProven_(registration.isAlone ? !mayLack_ : before && before->incarnation == registration.stoppedIncarnation) {
-  }
+        isProven_(registration.isAlone ? !mayLack_ : before && before->incarnation == registration.stoppedIncarnation),
+        isOutdated_(before && !isMoved_ && !isProven_ && before->incarnation != registration.incarnation &&
+                    !registration.stoppedIncarnation.isZero()),
+        formerDirectory_(isMoved_ ? before->directories.front() : Uuid()) {}
 
   bool concerns(const Partition& partition) const { return has(partition.replicas, id_); }
 
   void operator()(Partition& partition, const PartitionRules& rules, const TopicIdPartition&) const {
-    if (isMoved_ || (!verifies_ && mayLack_ && !rules.isSynced)) Elections::doubt(partition, id_, isMoved_);
+    if (isMoved_) changeDirectory(partition, rules);
+    if (!verifies_ && mayLack_ && !rules.isSynced) Elections::doubt(partition, id_, false);
+    if (verifies_ && isOutdated_ && Elections::candidatesOf(partition) == std::vector{id_}) compareAll(partition);
     const std::vector<NodeId> candidates = Elections::candidatesOf(partition);
     const bool isSuspect = verifies_ && !isProven_;
     if (isSuspect && candidates.size() > 1 && has(candidates, id_) && !Elections::isUnverified(partition, id_))
@@ -84,13 +89,33 @@ class Comeback {
   }
 
  private:
+  // The former directory may come back, as when a volume was not mounted. It counts again if no replica has led since.
+  void changeDirectory(Partition& partition, const PartitionRules& rules) const {
+    if (has(Elections::candidatesOf(partition), id_) && !Elections::isUnverified(partition, id_))
+      partition.absentDirectories.push_back(formerDirectory_);
+    Elections::doubt(partition, id_, true);
+    const bool isBack =
+        !broker_.directories.empty() && std::erase(partition.absentDirectories, broker_.directories.front()) > 0;
+    if (isBack && (rules.isSynced || !mayLack_ || partition.replicas.size() == 1))
+      partition.eligibleLeaders.push_back(id_);
+  }
+
+  // The only replica that had all committed records has lost some, so any other one may have the better log.
+  static void compareAll(Partition& partition) {
+    if (partition.replicas.size() == 1) return;
+    partition.eligibleLeaders = partition.unverified = partition.replicas;
+    Elections::markDiverged(partition);
+  }
+
   const Image& image_;
   const Broker& broker_;
   NodeId id_;
   bool isMoved_;  // its data lies elsewhere, or was wiped
   bool mayLack_;
-  bool verifies_;  // the cluster knows unverified replicas
-  bool isProven_;  // its directory is the one that its last registration left at a clean stop
+  bool verifies_;    // the cluster knows unverified replicas
+  bool isProven_;    // its directory is the one that its last registration left at a clean stop
+  bool isOutdated_;  // its directory is an older copy, or its files have changed since the stop
+  Uuid formerDirectory_;
 };
 
 // The only remaining candidate may be dead too without being fenced yet, and may return with an older copy. So one
@@ -298,8 +323,10 @@ Plan<std::monostate> Planner::electUnclean(Now now) const {
   return {{},
           Elections(now.image, settings)
               .change([](const Partition& partition) { return partition.leader == kNoNode; },
-                      [&](Partition& partition, const PartitionRules& rules, const TopicIdPartition&) {
-                        Elections::elect(partition, alive, rules);
+                      [&](Partition& partition, const PartitionRules& rules, const TopicIdPartition& id) {
+                        if (Elections::elect(partition, alive, rules) || !rules.unclean || now.logs == nullptr) return;
+                        if (!electByComparison(partition, id, *now.logs, alive, rules))
+                          std::ignore = electBestLog(partition, id, *now.logs, alive, rules);
                       })};
 }
 

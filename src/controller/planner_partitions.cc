@@ -49,6 +49,15 @@ Result<void> checkProposal(const Image& image, NodeId leader, const Partition& n
   return {};
 }
 
+// Whether a live replica has not just lost an unclean election against the leader.
+bool hasChallenger(Now now, const Partition& partition, const TopicIdPartition& id) {
+  return std::ranges::any_of(partition.replicas, [&](NodeId node) {
+    const bool hasLost = has(partition.diverged, node) && now.logs != nullptr &&
+                         reportOf(*now.logs, node, id, LeaderEpoch(partition.leaderEpoch.value() - 1)) != nullptr;
+    return node != partition.leader && mayLead(now.image, node) != MayLead::no && !hasLost;
+  });
+}
+
 }  // namespace
 
 Plan<AlterPartitionsResponse> Planner::alterPartitions(Now now, const AlterPartitionsRequest& request) const {
@@ -103,11 +112,15 @@ Plan<AlterPartitionsResponse> Planner::withdrawReplicas(Now now, const WithdrawR
       return failure(Error::notEnoughReplicas, "only the replicas {} are in sync", fmt::join(present->isr, ","));
     Partition next = *present;
     Elections::doubt(next, request.broker, true);
-    if (!Elections::elect(next, others, rules))
+    if (!Elections::elect(next, others, rules)) {
+      // Without a leader the replicas report their logs, and the unclean election follows. The files stay until then.
+      if (rules.unclean && asked.isDamaged && present->leader == request.broker &&
+          hasChallenger(now, *present, asked.id))
+        decided[{topic->name, asked.id.partition}] = std::move(next);
       return failure(Error::eligibleLeadersNotAvailable,
-                     "no other replica that holds all committed records is alive: start one, or accept the loss with "
-                     "unclean.leader.election.enable=true for {} (mq help topic alter)",
-                     topic->name);
+                     "no other replica that holds all committed records is alive: start one, or accept the loss "
+                     "(mq help recovery)");
+    }
     Elections::setLeader(next, next.leader);
     decided[{topic->name, asked.id.partition}] = std::move(next);
     return {};
@@ -139,21 +152,20 @@ Plan<ElectLeadersResponse> Planner::electLeaders(Now now, const ElectLeadersRequ
   config::BrokerSettings settings = effective(now.image).settings();
   Elections elections(now.image, settings);
   Decided decided;
-  auto elect = [&](const metadata::Topic& topic, int32_t index) -> Result<void> {
+  auto elect = [&](const metadata::Topic& topic, int32_t index, std::string& loss) -> Result<void> {
     const Partition& present = *topic.partition(index);
     Partition next = present;
     PartitionRules rules = elections.rulesOf(topic, next.replicationFactor());
     if (request.unclean) {
       if (present.leader != kNoNode)
         return failure(Error::electionNotNeeded, "Leader election not needed for topic partition.");
-      rules.unclean = rules.isForced = true;
       const metadata::TierHead& head = *now.image.tierHead({topic.id, index});
       rules.wasTiered = head.sequence > 0 && head.isEmpty();
       auto alive = [&](NodeId node) { return mayLead(now.image, node); };
-      const bool isCompared = now.logs && electByComparison(next, {topic.id, index}, *now.logs, alive, rules);
-      if (!isCompared && !Elections::elect(next, alive, rules))
-        return failure(Error::eligibleLeadersNotAvailable, "None of the replicas {} is alive.",
-                       fmt::join(present.replicas, ", "));
+      const ReplicaLogs none;
+      Result<std::string> elected = electBestLog(next, {topic.id, index}, now.logs ? *now.logs : none, alive, rules);
+      if (!elected) return elected.failure();
+      loss = std::move(*elected);
     } else {
       NodeId preferred = present.replicas.front();
       if (present.leader == preferred)
@@ -166,14 +178,15 @@ Plan<ElectLeadersResponse> Planner::electLeaders(Now now, const ElectLeadersRequ
     decided[{topic.name, index}] = std::move(next);
     return {};
   };
+  auto decide = [&](const metadata::Topic& topic, int32_t index) {
+    ElectLeadersResponse::Partition row{{topic.name, index}, {}};
+    row.result = elect(topic, index, row.loss);
+    if (!request.all || row.result.errorCode() != Error::electionNotNeeded)
+      plan.response.partitions.push_back(std::move(row));
+  };
   if (request.all) {
-    for (const auto& [name, topic] : now.image.topics()) {
-      for (int32_t i = 0; i < topic->partitionCount(); ++i) {
-        Result<void> result = elect(*topic, i);
-        if (result.errorCode() != Error::electionNotNeeded)
-          plan.response.partitions.push_back({{topic->name, i}, std::move(result)});
-      }
-    }
+    for (const auto& [name, topic] : now.image.topics())
+      for (int32_t i = 0; i < topic->partitionCount(); ++i) decide(*topic, i);
   }
   for (const TopicPartition& asked : request.partitions) {
     TopicRef topic = now.image.topic(asked.topic);
@@ -181,10 +194,10 @@ Plan<ElectLeadersResponse> Planner::electLeaders(Now now, const ElectLeadersRequ
       plan.response.partitions.push_back(
           {asked, failure(Error::unknownTopicOrPartition, "There is no such partition.")});
     } else {
-      plan.response.partitions.push_back({asked, elect(*topic, asked.partition)});
+      decide(*topic, asked.partition);
     }
   }
-  plan.records = recordsOf(now.image, std::move(decided));
+  if (!request.isPreview) plan.records = recordsOf(now.image, std::move(decided));
   return plan;
 }
 

@@ -7,17 +7,34 @@
 
 #include "controller/elections.h"
 #include "controller/quorum.h"
+#include "controller/safety_settings.h"
 #include "metadata/record.h"
 #include "raft/membership.h"
 
 namespace mq::controller {
 namespace {
 
-// The lost voters may have handed out numbers that the survivor has not seen. The new quorum starts far above them.
+// The lost voters may have handed out numbers that the survivor has not seen. Each generation skips this many.
 constexpr int64_t kSkippedEntries = 1'000'000;  // broker epochs are log indexes
 constexpr int32_t kSkippedEpochs = 1'000;
 constexpr int64_t kSkippedProducerIds = 100'000'000;
 constexpr size_t kReplayBytes = 4_MiB;
+
+constexpr int64_t kGenerationsPerRound = 4096;
+constexpr int64_t kRoundsMax = 255;  // Raft refuses terms from 2^60 on
+constexpr int64_t kRecoveryTermStep = int64_t{1} << 32;
+
+int64_t recoveryRoundOf(int64_t term) { return raft::generationOf(term) / kGenerationsPerRound; }
+
+// Tags fill half of a round, which keeps rounds far apart. Nearby node ids never draw the same tag. If one node draws
+// a tag twice, the random term within the generation still shows its brokers that the metadata is another one.
+int64_t drawRecoveryTerm(int64_t round, NodeId survivor, Prng& random) {
+  constexpr int64_t kNodeTags = 16;
+  auto below = [&](int64_t limit) { return static_cast<int64_t>(random.below(static_cast<uint64_t>(limit))); };
+  const int64_t tag = below(kGenerationsPerRound / 2 / kNodeTags) * kNodeTags + survivor.value() % kNodeTags;
+  return (round * kGenerationsPerRound + tag) * raft::kTermsPerGeneration +
+         below(raft::kTermsPerGeneration / kRecoveryTermStep) * kRecoveryTermStep;
+}
 
 [[noreturn]] void cannotRecover(const std::string& why) {
   kj::throwFatalException(kj::Exception(kj::Exception::Type::FAILED, __FILE__, __LINE__, kj::str(why.c_str())));
@@ -48,7 +65,8 @@ metadata::ImageRef imageOfWholeLog(const RaftLog& log) {
 
 // Every broker must register again, so no partition has a leader. Former voters stop being candidates wherever another
 // replica is one: the operator has said that they are lost.
-std::vector<metadata::Record> withoutLeaders(const metadata::Image& image, QuorumRecovery& recovery) {
+std::vector<metadata::Record> withoutLeaders(const metadata::Image& image, int32_t skippedEpochs,
+                                             QuorumRecovery& recovery) {
   auto isFormer = [&](NodeId node) { return std::ranges::count(recovery.formerVoters, node) > 0; };
   std::vector<metadata::Record> records;
   for (const auto& [name, topic] : image.topics()) {
@@ -64,8 +82,11 @@ std::vector<metadata::Record> withoutLeaders(const metadata::Image& image, Quoru
       const std::vector<NodeId> candidates = Elections::candidatesOf(next);
       if (image.level(metadata::kClusterVersion) >= 1 && candidates.size() > 1) next.unverified = candidates;
       next.leader = kNoNode;
-      next.leaderEpoch = next.leaderEpoch + kSkippedEpochs;
-      next.partitionEpoch += kSkippedEpochs;
+      Elections::markDiverged(next);
+      if (std::max(next.leaderEpoch.value(), next.partitionEpoch) > INT32_MAX - skippedEpochs)
+        cannotRecover(fmt::format("the epochs of {}-{} are used up", name, index));
+      next.leaderEpoch = next.leaderEpoch + skippedEpochs;
+      next.partitionEpoch += skippedEpochs;
       records.emplace_back(metadata::PartitionsRecord{topic->id, index, {metadata::recordOf(next)}, {}});
     }
   }
@@ -78,9 +99,24 @@ std::vector<metadata::Record> withoutLeaders(const metadata::Image& image, Quoru
   return records;
 }
 
+// The files of lost nodes cannot be changed any more. A node that returns records its safety settings again.
+void forgetOtherSettings(const metadata::Image& image, NodeId survivor, std::vector<metadata::Record>& records) {
+  for (NodeId node : nodesWithRecordedSettings(image)) {
+    if (node == survivor) continue;
+    const metadata::ConfigResource file = nodeFileOf(node);
+    const metadata::ConfigsRef values = image.configs(file);
+    for (const auto& [name, value] : *values)
+      records.emplace_back(metadata::ConfigRecord{static_cast<int8_t>(file.type), file.name, name, std::nullopt, {}});
+  }
+}
+
 }  // namespace
 
-QuorumRecovery planQuorumRecovery(const RaftLog& log) {
+bool isRecoveryTerm(int64_t term) { return term > 0 && term % kRecoveryTermStep == 0; }
+
+bool isRivalRecovery(int64_t own, int64_t other) { return recoveryRoundOf(other) >= recoveryRoundOf(own); }
+
+QuorumRecovery planQuorumRecovery(const RaftLog& log, int64_t seenTerm, Prng& random) {
   const metadata::ImageRef image = imageOfWholeLog(log);
   if (image->clusterId().isZero()) cannotRecover("this node has never joined a cluster; choose another survivor");
   QuorumRecovery recovery;
@@ -89,12 +125,18 @@ QuorumRecovery planQuorumRecovery(const RaftLog& log) {
   recovery.topics = image->topics().size();
   for (const metadata::Voter& voter : image->voters())
     if (voter.id != log.node()) recovery.formerVoters.push_back(voter.id);
+  recovery.wasVoter = recovery.formerVoters.size() < image->voters().size();
 
-  std::vector<metadata::Record> changes = withoutLeaders(*image, recovery);
+  const int64_t round = recoveryRoundOf(std::max(log.hardState().term, seenTerm)) + 1;
+  if (round > kRoundsMax) cannotRecover(fmt::format("a quorum cannot be rebuilt more than {} times", kRoundsMax));
+  const int64_t term = drawRecoveryTerm(round, log.node(), random);
+  const auto generations = static_cast<int32_t>(raft::generationOf(term) - raft::generationOf(log.lastTerm()));
+  std::vector<metadata::Record> changes = withoutLeaders(*image, generations * kSkippedEpochs, recovery);
+  forgetOtherSettings(*image, log.node(), changes);
   const raft::Member survivor{{log.node(), log.directoryId()}, true};
   changes.emplace_back(clusterRecord(image->clusterId(), raft::Membership{{survivor}}));
-  changes.emplace_back(metadata::ProducerIdsRecord{image->nextProducerId() + kSkippedProducerIds, {}});
-  const SnapshotId id{log.lastIndex() + kSkippedEntries, log.hardState().term + raft::kTermsPerGeneration};
+  changes.emplace_back(metadata::ProducerIdsRecord{image->nextProducerId() + generations * kSkippedProducerIds, {}});
+  const SnapshotId id{log.lastIndex() + generations * kSkippedEntries, term};
   const metadata::ImageRef rebuilt = metadata::apply(image, changes, id.index, id.term).image;
   recovery.snapshot = {id, metadata::encodeRecords(metadata::recordsOf(*rebuilt))};
   return recovery;

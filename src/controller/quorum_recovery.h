@@ -3,10 +3,15 @@
 // The survivor becomes the only voter of the next generation (raft::generationOf). Its log is replaced by one snapshot,
 // so no other node ever replays the former membership. A node of an earlier generation that meets the new one moves its
 // metadata log to quarantine/ and joins as an observer.
+//
+// A generation consists of a round, which counts recoveries, and a tag, which tells two recoveries of one round apart.
+// Log indexes, leader epochs and producer ids grow in proportion to the generation. So the later of any two generations
+// is above all numbers of the other one, also if neither survivor knew of the other.
 #pragma once
 #include <string>
 #include <vector>
 
+#include "base/random.h"
 #include "controller/raft_log.h"
 #include "metadata/image.h"
 
@@ -17,15 +22,22 @@ struct QuorumRecovery {
   raft::Position last;  // of the survivor's log; later entries are lost
   size_t topics = 0;
   std::vector<NodeId> formerVoters;
+  bool wasVoter = false;
   std::vector<TopicPartition> atRisk;   // a former voter held a replica, and is no longer counted on
   std::vector<TopicPartition> offline;  // only former voters hold all committed records
   Snapshot snapshot;
 };
 
 // Changes nothing. Throws kj::Exception with one line if the log names no cluster or cannot be decoded.
-QuorumRecovery planQuorumRecovery(const RaftLog& log);
+// `seenTerm` is from the file `metadata-position`, or 0.
+QuorumRecovery planQuorumRecovery(const RaftLog& log, int64_t seenTerm, Prng& random);
 // Can be repeated after a crash. Throws kj::Exception.
 void applyQuorumRecovery(RaftLog& log, const QuorumRecovery& recovery);
+
+// Whether a recovery has set this term, so that the node has not led its new quorum yet.
+bool isRecoveryTerm(int64_t term);
+// Whether the term `other` belongs to a recovery that the recovery of the term `own` did not know of.
+bool isRivalRecovery(int64_t own, int64_t other);
 
 // Moves a superseded metadata directory into quarantine/ beside it, and returns its new path. Blocks.
 std::string quarantineMetadata(FileSystem& files, const std::string& directory, int64_t term);

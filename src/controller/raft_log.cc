@@ -18,7 +18,8 @@ namespace {
 constexpr size_t kZerosBytes = 64 << 10;
 constexpr size_t kSnapshotsKept = 2;
 constexpr int64_t kUnknownTerm = -1;
-constexpr std::string_view kRestore = "restore the directory from a copy; nothing in it was changed";
+constexpr std::string_view kRestore =
+    "nothing in it was changed. To replace or restore the metadata log, see: mq help recovery";
 
 template <class... Args>
 [[noreturn]] void refuse(fmt::format_string<Args...> format, Args&&... args) {

@@ -125,6 +125,9 @@ struct ProducerIdBlock {  // [first, first + count), handed out once and never a
   int32_t count = 0;
 };
 
+// A `stoppedIncarnation` that matches no registration: files of the data directory have changed since the stop.
+inline const Uuid kAlteredDirectory = Uuid::fromHalves(0, 1);
+
 struct BrokerRegistration {
   NodeId id = kNoNode;
   Uuid clusterId;    // zero: whichever it is
@@ -155,7 +158,7 @@ struct BrokerLoad {
   std::vector<Partition> hottest;
 };
 
-// The log of an unverified replica, reported while its partition has no leader.
+// The log of a replica, reported while its partition has no leader.
 struct ReplicaLog {
   TopicIdPartition id;
   LeaderEpoch leaderEpoch = kNoLeaderEpoch;  // of the partition at that time; the log does not change within it
@@ -163,7 +166,8 @@ struct ReplicaLog {
   Offset lastEpochStart{-1};
   Offset start{-1};
   Offset highWatermark{-1};
-  Offset end{-1};  // -1: the log cannot be read
+  Offset end{-1};          // -1: the log cannot be read
+  bool isOverdue = false;  // set by the controller: the broker is alive, but has not reported this log in time
 };
 
 // The defaults for topics on which the controller and every leader must agree.
@@ -275,13 +279,15 @@ struct RestoreTopicRequest {
 // ElectLeaders (KIP-460).
 struct ElectLeadersRequest {
   std::vector<TopicPartition> partitions;
-  bool all = false;      // `partitions` is empty: every partition that needs it
-  bool unclean = false;  // else: to the preferred replica
+  bool all = false;        // `partitions` is empty: every partition that needs it
+  bool unclean = false;    // else: to the preferred replica
+  bool isPreview = false;  // changes nothing
 };
 struct ElectLeadersResponse {
   struct Partition {
     TopicPartition partition;
-    Result<void> result;  // electionNotNeeded, ...
+    Result<void> result;    // electionNotNeeded, ...
+    std::string loss = {};  // of an unclean election: which broker leads, and which records it lacks
   };
   std::vector<Partition> partitions;
 };

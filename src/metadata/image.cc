@@ -32,6 +32,8 @@ PartitionRef toPartition(const PartitionsRecord::Partition& from) {
   partition->removing = toNodes(from.removing);
   partition->directories = from.directories;
   partition->unverified = toNodes(from.unverified);
+  partition->diverged = toNodes(from.diverged);
+  partition->absentDirectories = from.absentDirectories;
   return partition;
 }
 
@@ -397,6 +399,8 @@ PartitionsRecord::Partition recordOf(const Partition& from) {
   record.removing = toNumbers(from.removing);
   record.directories = from.directories;
   record.unverified = toNumbers(from.unverified);
+  record.diverged = toNumbers(from.diverged);
+  record.absentDirectories = from.absentDirectories;
   return record;
 }
 

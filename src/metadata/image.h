@@ -38,6 +38,12 @@ struct Partition {
   std::vector<Uuid> directories;  // one per replica; empty: not told
   // Members of `isr` and `eligibleLeaders` that restarted without proof that their log is current.
   std::vector<NodeId> unverified;
+  // Brokers that may hold acknowledged records which the leader lacks, after an unclean election or a rebuilt quorum.
+  // Until they are in sync again, they set aside what they would otherwise truncate or delete.
+  std::vector<NodeId> diverged = {};
+  // Data directories that hold all committed records, but whose brokers have registered another one. Empty while the
+  // partition has a leader.
+  std::vector<Uuid> absentDirectories = {};
 
   // Those that are being added do not count: a reassignment changes it only when all its replicas are in sync.
   size_t replicationFactor() const { return replicas.size() - adding.size(); }

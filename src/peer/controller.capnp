@@ -32,6 +32,7 @@ struct Request {
     alterTier @18 :AlterTierRequest;  # from cluster.version 2
     restoreTopic @19 :RestoreTopicRequest;  # from cluster.version 2
     alterSecurity @20 :AlterSecurityRequest;  # from cluster.version 2
+    previewElection @21 :ElectLeadersRequest;  # not a flag, which an older controller would ignore
   }
 }
 
@@ -85,6 +86,7 @@ struct TopicIdPartition {
 struct PartitionStatus {
   partition @0 :TopicPartition;
   status @1 :Status;
+  loss @2 :Text;  # of an unclean election
 }
 struct PartitionStatuses {
   partitions @0 :List(PartitionStatus);

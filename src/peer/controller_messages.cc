@@ -618,12 +618,15 @@ void writeStatuses(schema::PartitionStatuses::Builder into, const std::vector<Pa
        [](schema::PartitionStatus::Builder item, const Partition& partition) {
          write(item.initPartition(), partition.partition);
          write(item.initStatus(), partition.result);
+         if constexpr (requires { partition.loss; }) item.setLoss(asText(partition.loss));
        });
 }
 template <class Partition>
 std::vector<Partition> readStatuses(schema::PartitionStatuses::Reader statuses) {
   return listOf(statuses.getPartitions(), [](schema::PartitionStatus::Reader item) {
-    return Partition{.partition = read(item.getPartition()), .result = readResult(item.getStatus())};
+    Partition partition{.partition = read(item.getPartition()), .result = readResult(item.getStatus())};
+    if constexpr (requires { partition.loss; }) partition.loss = asString(item.getLoss());
+    return partition;
   });
 }
 
@@ -766,7 +769,9 @@ void write(schema::Request::Builder into, const controller::Request& request) {
                  [&](const BrokerRegistration& broker) { write(into.initRegisterBroker(), broker); },
                  [&](const BrokerHeartbeat& beat) { write(into.initHeartbeat(), beat); },
                  [&](const AlterPartitionsRequest& asked) { write(into.initAlterPartitions(), asked); },
-                 [&](const ElectLeadersRequest& asked) { write(into.initElectLeaders(), asked); },
+                 [&](const ElectLeadersRequest& asked) {
+                   write(asked.isPreview ? into.initPreviewElection() : into.initElectLeaders(), asked);
+                 },
                  [&](const AlterReassignmentsRequest& asked) { write(into.initAlterReassignments(), asked); },
                  [&](const UnregisterBrokerRequest& asked) { into.initUnregisterBroker().setId(asked.id.value()); },
                  [&](const ChangeVoterRequest& asked) {
@@ -799,6 +804,11 @@ controller::Request read(schema::Request::Reader request) {
     case Kind::HEARTBEAT: return read(request.getHeartbeat());
     case Kind::ALTER_PARTITIONS: return read(request.getAlterPartitions());
     case Kind::ELECT_LEADERS: return read(request.getElectLeaders());
+    case Kind::PREVIEW_ELECTION: {
+      ElectLeadersRequest preview = read(request.getPreviewElection());
+      preview.isPreview = true;
+      return preview;
+    }
     case Kind::ALTER_REASSIGNMENTS: return read(request.getAlterReassignments());
     case Kind::UNREGISTER_BROKER: return UnregisterBrokerRequest{NodeId(request.getUnregisterBroker().getId())};
     case Kind::OBSOLETE13: break;

@@ -4,7 +4,7 @@
 
 namespace mq::raft {
 namespace {
-constexpr uint64_t kTermsSkippedMax = 1024;
+constexpr uint64_t kTermsSkippedMax = 65'536;  // DescribeQuorum has 31 bits for the term
 }  // namespace
 
 void Core::setElectionTimer() {
@@ -65,9 +65,10 @@ void Core::beginPreVote() {
 }
 
 void Core::beginElection(bool isTransfer) {
-  // No other voter can tell a sole voter that it has an older copy and has led the next term before. It skips some
-  // terms at random, so that its observers see a conflict instead of taking its new entries for the ones they hold.
-  const bool mayReuseTerm = termStart_ == 0 && memory_.committed.index > 0 && members_.latest().voterCount() == 1;
+  // After a start of the whole quorum, its voters may all have older copies and have used the next term before. Some
+  // terms are skipped at random, so that observers see a conflict instead of taking new entries for the ones they hold.
+  const bool isFirstLeader = members_.latest().voterCount() == 1 || commit_ < memory_.committed.index;
+  const bool mayReuseTerm = termStart_ == 0 && memory_.committed.index > 0 && isFirstLeader;
   beginTerm(hard_.term + 1 + (mayReuseTerm ? static_cast<int64_t>(random_.below(kTermsSkippedMax)) : 0), self_.id);
   discounted_.clear();
   state_ = State::candidate;

@@ -67,6 +67,7 @@ void Partition::setAssignment(const metadata::Partition& assignment) {
   const bool rechecks = wasLeader && tierHead_->sequence > 0 &&
                         (std::ranges::any_of(followers_.inSync(), leaves) || std::ranges::any_of(wereEligible, leaves));
   isInSync_ = std::ranges::count(assignment.isr, self_) > 0;
+  isDiverged_ = std::ranges::count(assignment.diverged, self_) > 0;
   callHealer();
   if (isLeader()) {
     if (isNews) {

@@ -412,6 +412,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   std::vector<NodeId> adding_;
   std::vector<NodeId> verifiedEligible_;  // the eligible leader replicas that are not unverified
   bool isInSync_ = false;
+  bool isDiverged_ = false;  // see metadata::Partition::diverged
   config::TopicSettings settings_;
 
   // Tiered storage.

@@ -157,11 +157,13 @@ void Partition::followStart() {
 // What becomes of the records from this offset on. Those that either replica has deleted are no loss.
 storage::Removed Partition::fateOf(Offset from) {
   from = std::max({from, leaderStart_, log_->start()});
-  if (from >= highWatermark_) return storage::Removed::discard;
+  // The high watermark of a replica may lag. Only a leader with all committed records proves the rest uncommitted.
+  const Offset committedEnd = isDiverged_ ? log_->end() : highWatermark_;
+  if (from >= committedEnd) return storage::Removed::discard;
   shard_.log().error(
       "committed-records-lost",
       "{}: leader {} lacks the committed offsets [{}, {}). This replica keeps them aside and truncates its log", name_,
-      leader_, from, highWatermark_);
+      leader_, from, committedEnd);
   return storage::Removed::setAside;
 }
 

@@ -5,6 +5,7 @@
 #include "base/saturating.h"
 #include "controller/dynamic_config.h"
 #include "controller/safety_settings.h"
+#include "replica/removal.h"
 
 namespace mq::replica {
 
@@ -119,7 +120,7 @@ void Partitions::follow(const metadata::ImageRef& image, const metadata::Delta& 
     if (resource.type == metadata::ResourceType::topic) applySettings(resource.name);
   }
   for (const metadata::TopicRef& topic : delta.deleted) {
-    for (int32_t i = 0; i < topic->partitionCount(); ++i) drop(*topic, i, Error::unknownTopicOrPartition);
+    for (int32_t i = 0; i < topic->partitionCount(); ++i) drop(*topic, i, storage::Removal::topicDeleted);
   }
   for (const metadata::TopicRef& topic : delta.created) {
     for (int32_t i = 0; i < topic->partitionCount(); ++i) take(*topic, i);
@@ -176,7 +177,7 @@ void Partitions::take(const metadata::Topic& topic, int32_t index) {
   if (shardOf(id, shard_.count()) != shard_.index()) return;
   const metadata::Partition& assignment = *topic.partition(index);
   // A committed record has taken it from us: what we have of it goes, as with its topic.
-  if (!isHeldHere(&assignment)) return drop(topic, index, Error::notLeaderOrFollower);
+  if (!isHeldHere(&assignment)) return drop(topic, index, removalFor(id));
   if (Partition* partition = find(id)) {
     partition->setAssignment(assignment);
     if (following_) following_->update(*partition, false);
@@ -207,13 +208,13 @@ kj::Promise<void> Partitions::open(TopicIdPartition id, TopicPartition name) {
     const metadata::Partition* assignment = self.image_->partition(id);
     // Taken from this node while it was being opened. remove() opens it again if it has been given back.
     if (!self.isHeldHere(assignment) || log.errorCode() == Error::notLeaderOrFollower) {
-      co_await self.remove(id, name);
+      co_await self.remove(id, name, self.removalFor(id));
     } else if (!log && !self.logs_.offlineReason() && self.logs_.refusesWrites()) {
       // Opening had to store an offset and found no space.
       self.tasks_.add(self.shard_.after(1s).then([&self, id, name] {
         metadata::TopicRef topic = self.image_->topic(id.topic);
         if (self.isHeldHere(self.image_->partition(id))) return self.take(*topic, id.partition);
-        self.tasks_.add(self.remove(id, name));  // frees the name
+        self.tasks_.add(self.remove(id, name, self.removalFor(id)));  // frees the name
       }));
     } else if (!log) {
       self.failed_.emplace(id, log.failure());
@@ -238,25 +239,49 @@ kj::Promise<void> Partitions::open(TopicIdPartition id, TopicPartition name) {
   return run(*this, id, std::move(name));
 }
 
-void Partitions::drop(const metadata::Topic& topic, int32_t index, Error why, storage::Removal how) {
+// A topic leaves the images of a running node only by its deletion.
+storage::Removal Partitions::removalFor(const TopicIdPartition& id) const {
+  return image_->topic(id.topic) ? removalOf(*image_, self_, id, true) : storage::Removal::topicDeleted;
+}
+
+void Partitions::drop(const metadata::Topic& topic, int32_t index, storage::Removal how) {
   TopicIdPartition id{topic.id, index};
   if (shardOf(id, shard_.count()) != shard_.index()) return;
-  if (following_) following_->drop(id);
   // Its open may be waiting for the name, which a newer topic holds and will never give up.
   if (opening_.contains(id)) logs_.cancelOpen({topic.name, index}, topic.id);
+  if (!partitions_.contains(id) && !failed_.contains(id)) return;
+  stopReplica(id,
+              how == storage::Removal::topicDeleted
+                  ? failure(Error::unknownTopicOrPartition, "{}-{} was deleted", topic.name, index)
+                  : failure(Error::notLeaderOrFollower, "{}-{} is no longer assigned to this node", topic.name, index));
+  tasks_.add(remove(id, {topic.name, index}, how));
+}
+
+void Partitions::stopReplica(const TopicIdPartition& id, const Failure& why) {
+  if (following_) following_->drop(id);
   active_.erase(id);
   offline_.erase(id);
-  bool failed = failed_.erase(id) > 0;
-  auto found = partitions_.find(id);
-  if (found == partitions_.end() && !failed) return;
-  if (found != partitions_.end()) {
-    auto partition = std::move(found->second);
-    partitions_.erase(found);
-    partition->stop(
-        failure(why, "{}-{} {}", topic.name, index,
-                why == Error::unknownTopicOrPartition ? "was deleted" : "is no longer assigned to this node"));
-  }
-  tasks_.add(remove(id, {topic.name, index}, how));
+  failed_.erase(id);
+  if (auto held = partitions_.extract(id)) held.mapped()->stop(why);
+}
+
+Co<Result<Offset>> Partitions::trimDamaged(TopicIdPartition id, Offset before) {
+  const std::shared_ptr<Partition> partition = partitions_.at(id);
+  const Result<Offset> start = co_await logs_.trimDamaged(partition->name(), id.topic, before);
+  if (!start || find(id) != partition.get()) co_return start;
+  shard_.log().warning("damage-trimmed", "{}: the records before offset {} are given up", partition->name(), *start);
+  stopReplica(id, failure(Error::notLeaderOrFollower, "{} is being opened", partition->name()));
+  opening_.insert(id);
+  tasks_.add(reopen(id, partition->name()));
+  co_await whenOpened();
+  if (const Partition* opened = find(id); opened != nullptr && opened->offlineReason())
+    co_return Failure(Error::corruptMessage, *opened->offlineReason());
+  co_return start;
+}
+
+Co<void> Partitions::reopen(TopicIdPartition id, TopicPartition name) {
+  co_await logs_.forget(name, id.topic);
+  co_await open(id, name);
 }
 
 Co<void> Partitions::remove(TopicIdPartition id, TopicPartition name, storage::Removal how) {
@@ -286,7 +311,8 @@ void Partitions::refill(const TopicIdPartition& id) {
   ++refills_;
   shard_.log().warning("replica-refilled", "{} is damaged on this node and is copied again from node {}",
                        find(id)->name(), image_->partition(id)->leader);
-  drop(*image_->topic(id.topic), id.partition, Error::notLeaderOrFollower, storage::Removal::quarantine);
+  const bool leaderHasAll = removalFor(id) != storage::Removal::unproven;
+  drop(*image_->topic(id.topic), id.partition, leaderHasAll ? storage::Removal::damaged : storage::Removal::unproven);
 }
 
 kj::Promise<Result<Buffer>> Partitions::copy(const CopyRequest& request) {

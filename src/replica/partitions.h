@@ -60,6 +60,9 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
   // A session of a follower on this shard. The session may outlive this object, and is over then.
   kj::Own<FollowerSession> serveFollower(Follower who);
   kj::Promise<Result<Buffer>> copy(const CopyRequest& request);
+  // DeleteRecords for a leader whose log is offline: stores the new log start, and opens the log again. It is served
+  // if all damage lay below `before`.
+  Co<Result<Offset>> trimDamaged(TopicIdPartition id, Offset before);
 
   // Null: this node holds no replica of it, or it is not on this shard, or it is still being opened. The pointer is
   // good until the end of the turn; what it returns as a promise is good for longer.
@@ -176,8 +179,11 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
 
   void follow(const metadata::ImageRef& image, const metadata::Delta& delta);
   void take(const metadata::Topic& topic, int32_t index);
-  void drop(const metadata::Topic& topic, int32_t index, Error why, storage::Removal how = storage::Removal::unlink);
-  Co<void> remove(TopicIdPartition id, TopicPartition name, storage::Removal how = storage::Removal::unlink);
+  void drop(const metadata::Topic& topic, int32_t index, storage::Removal how);
+  void stopReplica(const TopicIdPartition& id, const Failure& why);
+  storage::Removal removalFor(const TopicIdPartition& id) const;  // of a replica that an earlier image assigned
+  Co<void> reopen(TopicIdPartition id, TopicPartition name);
+  Co<void> remove(TopicIdPartition id, TopicPartition name, storage::Removal how);
   void tuneThrottles();
   void applySettings(const std::string& topic);
   kj::Promise<void> open(TopicIdPartition id, TopicPartition name);

@@ -91,6 +91,7 @@ class FileSystem {
   virtual bool makePrivate(const std::string& /*path*/) { return true; }
   virtual std::vector<DirectoryEntry> list(const std::string& directory) = 0;  // sorted by name; without . and ..
   virtual bool exists(const std::string& path) = 0;
+  virtual bool isLink(const std::string& /*path*/) { return false; }        // a symbolic one
   virtual void makeDirectory(const std::string& path) = 0;                  // with parents; fine if there
   virtual void removeDirectory(const std::string& path) = 0;                // must be empty
   virtual void remove(const std::string& path) = 0;                         // a file; must exist

@@ -45,8 +45,7 @@ Catalog::List decodeList(std::string_view text, const std::string& path) {
   const size_t tail = text.rfind("crc ");
   std::string_view body = text.substr(0, tail == std::string_view::npos ? 0 : tail);
   if (tail == std::string_view::npos || text.substr(tail) != crcLine(body)) {
-    refuseDirectory("{}, the list of partitions, is damaged. Restore it, or remove it and the partition directories",
-                    path);
+    refuseDirectory("{}, the list of partitions, is damaged. Remove only this file; the next start rebuilds it", path);
   }
   const auto version = takeLine(body);
   if (version != "1" || !takeLine(body)) {
@@ -65,7 +64,7 @@ Catalog::List decodeList(std::string_view text, const std::string& path) {
 
 }  // namespace
 
-void Catalog::load(FileSystem& files, Logger& log) {
+void Catalog::load(FileSystem& files, Logger& log, bool mayHaveJournal) {
   if (files.exists(path(kListFile))) {
     listed_ = decodeList(files.readFile(path(kListFile), kCatalogFileBytesMax), path(kListFile));
   }
@@ -81,15 +80,26 @@ void Catalog::load(FileSystem& files, Logger& log) {
     // Every other column can be found again. Without the log starts, deleted records would come back.
     if (column == logStart) {
       refuseDirectory(
-          "{} is damaged. It holds the log start offsets after DeleteRecords and retention. Restore it, or remove it "
-          "and accept that deleted records may reappear",
+          "{} is damaged. It holds the log start offsets after DeleteRecords and retention. Remove only this file. "
+          "Deleted records may then reappear, and a log whose first segments were deleted counts as damaged; see: mq "
+          "help recovery",
           file);
     }
     lostRecoveryPoints_ |= column == recoveryPoint;
     staleFiles_ |= 1U << column;
   }
+  if (!mayHaveJournal && files.exists(path(kCatalogJournalFile))) {
+    log.warning("stale-file", "{} is older than the last clean stop and is removed", path(kCatalogJournalFile));
+    files.remove(path(kCatalogJournalFile));
+  }
   hasJournal_ = files.exists(path(kCatalogJournalFile));
   if (hasJournal_) replay(files.readFile(path(kCatalogJournalFile), kCatalogFileBytesMax));
+  lostList_ = listed_.empty() && !columns_[recoveryPoint].empty() && !files.exists(path(kListFile));
+}
+
+std::string Catalog::fingerprint() const {
+  return crcLine(encodeList(listed_) + encodeCheckpoint(columns_[logStart]) +
+                 encodeCheckpoint(columns_[recoveryPoint]));
 }
 
 // The last process may not have synced what is read here. So the lines become pending again, and the first write
@@ -111,8 +121,8 @@ void Catalog::replay(std::string_view journal) {
     while (auto change = takeLine(block)) {
       if (isTorn || !apply(*change)) {
         refuseDirectory(
-            "{} is damaged before byte {}. Restore the data directory, or empty it and let the node copy "
-            "its partitions from other replicas",
+            "{} is damaged before byte {}. Remove only this file. Deleted records may then reappear, and a log "
+            "whose first segments were deleted counts as damaged; see: mq help recovery",
             path(kCatalogJournalFile), lineAt);
       }
     }

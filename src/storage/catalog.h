@@ -40,7 +40,11 @@ class Catalog {
   Catalog(std::string directory, size_t journalFrom) : directory_(std::move(directory)), journalFrom_(journalFrom) {}
 
   // Blocks. Throws a message for the operator if the list, the log starts or the journal are damaged.
-  void load(FileSystem& files, Logger& log);
+  // Without `mayHaveJournal` the files are complete. A journal is then left over from an earlier copy, and is deleted.
+  void load(FileSystem& files, Logger& log, bool mayHaveJournal);
+  bool lostList() const { return lostList_; }  // offsets are stored, but the list of their partitions is gone
+  // A line with a checksum of the list, the log starts and the recovery points.
+  std::string fingerprint() const;
   bool lostRecoveryPoints() const { return lostRecoveryPoints_; }
 
   const List& listed() const { return listed_; }
@@ -90,6 +94,7 @@ class Catalog {
   bool hasJournal_ = false;    // the file may exist
   uint64_t journalBytes_ = 0;  // that this process has synced
   bool lostRecoveryPoints_ = false;
+  bool lostList_ = false;
   uint64_t writes_ = 0;                              // that have begun
   std::map<TopicPartition, uint64_t> erasedStarts_;  // not durably; with the value of `writes_` at the time
 };

@@ -2,14 +2,41 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <array>
+
+#include "storage/file_names.h"
+#include "storage/journal_format.h"
+#include "storage/text_lines.h"
+
 namespace mq::storage {
 
-void removeTree(FileSystem& files, const std::string& path) {
+bool isPartitionFile(std::string_view name) {
+  constexpr std::string_view kTemporarySuffix = ".tmp";
+  constexpr std::array kNames = {kLeaderEpochFile, kPartitionMetadataFile, kCompactedFile, kSetAsideFile};
+  constexpr std::array kSuffixes = {kLogSuffix,      kOffsetIndexSuffix, kTimeIndexSuffix, kTransactionIndexSuffix,
+                                    kSnapshotSuffix, kCutSuffix,         kDeletedSuffix,   kCleanedSuffix,
+                                    kSwapSuffix};
+  if (name.ends_with(kTemporarySuffix)) name.remove_suffix(kTemporarySuffix.size());
+  if (!parseFileName(name)) return std::ranges::count(kNames, name) > 0;
+  return std::ranges::any_of(kSuffixes, [&](std::string_view suffix) { return name.ends_with(suffix); });
+}
+
+bool isJournalFile(std::string_view name) {
+  return name == kJournalHeadFile || parseNumber(name, INT32_MAX).has_value();
+}
+
+bool removeOwnDirectory(FileSystem& files, const std::string& path, IsOwnFile isOwn) {
+  if (files.isLink(path)) return false;
+  bool isEmptied = true;
   for (const DirectoryEntry& entry : files.list(path)) {
-    const std::string inside = path + "/" + entry.name;
-    entry.isDirectory ? removeTree(files, inside) : files.remove(inside);
+    if (!entry.isDirectory && isOwn(entry.name))
+      files.remove(path + "/" + entry.name);
+    else
+      isEmptied = false;
   }
-  files.removeDirectory(path);
+  if (isEmptied) files.removeDirectory(path);
+  return isEmptied;
 }
 
 std::string moveToQuarantine(FileSystem& files, const std::string& directory, std::string_view name) {

@@ -10,7 +10,17 @@ namespace mq::storage {
 inline constexpr std::string_view kReserveFile = "reserve";
 inline constexpr std::string_view kQuarantineDirectory = "quarantine";
 
-void removeTree(FileSystem& files, const std::string& path);
+// An empty file in a partition directory whose records may exist nowhere else (set_aside.h).
+inline constexpr std::string_view kSetAsideFile = "set-aside";
+
+// Whether mq makes files of this name in such a directory.
+using IsOwnFile = bool (*)(std::string_view name);
+bool isPartitionFile(std::string_view name);
+bool isJournalFile(std::string_view name);
+
+// Deletes mq's own files in a directory, and then the directory. Returns false if the directory stays, because it holds
+// something else or is a symbolic link. Nothing behind a link is deleted.
+bool removeOwnDirectory(FileSystem& files, const std::string& path, IsOwnFile isOwn);
 
 // Moves an entry of the data directory into quarantine/, under a name that is free there, and syncs nothing. Returns
 // the new path, or an empty string if there is no such entry.

@@ -24,6 +24,8 @@ struct DirectoryIdentity {
   int32_t node = 0;
   Uuid directoryId;
   Uuid journalId;  // zero: files in journal/ are void
+
+  bool mayHaveJournals() const { return format > 1; }
 };
 
 class IdentityFile {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstring>
 
+#include "base/check.h"
 #include "runtime/tasks.h"
 
 namespace mq::storage {
@@ -49,6 +50,7 @@ std::optional<uint64_t> Journal::add(const JournalEntry& entry) {
     }
   }
   Frame& frame = frames_.back();
+  MQ_CHECK(frame.bytes + bytes <= frame.capacity, frame.bytes, bytes, frame.capacity);
   encodeEntry(entry, frame.memory.get() + frame.bytes);
   frame.bytes += bytes;
   return frame.number;
@@ -74,6 +76,7 @@ void Journal::closeFrame() {
   if (!std::exchange(isOpen_, false)) return;
   const uint64_t bytes = paddedFrameBytes(frames_.back().bytes);
   position_ += bytes;
+  MQ_CHECK(position_ <= fileBytes_, position_, fileBytes_);  // a frame lies in one file
   liveBytes_ += bytes;
 }
 
@@ -85,6 +88,7 @@ bool Journal::nextFile() {
     if (file >= filesMax_ || !mayGrow_) return false;
     lastFrames_.push_back(0);
   }
+  MQ_CHECK(lastFrames_[file] < progress_.first, file, progress_.first);  // no live frame is overwritten
   file_ = file;
   position_ = 0;
   return true;
@@ -146,6 +150,7 @@ MutableBytes Journal::seal(Frame& frame) const {
 }
 
 void Journal::noteWritten(Frame frame) {
+  MQ_CHECK(frame.number == progress_.written + 1, frame.number, progress_.written);  // a replay takes a gap for damage
   progress_.written = frame.number;
   ++figures_.frames;
   figures_.writtenBytes += paddedFrameBytes(frame.bytes);
@@ -194,6 +199,7 @@ std::variant<Journal::Written, Journal::Busy, Journal::ShardWrite, Journal::Thre
 
 void Journal::finishShardWrite(Shard& here, std::optional<kj::Exception> failure) {
   std::unique_lock lock(mutex_);
+  MQ_CHECK(shardFrame_.has_value());
   Frame frame = std::exchange(shardFrame_, std::nullopt).value();
   if (!failure) {
     shardWritten_ = frame.number;
@@ -233,6 +239,7 @@ void Journal::useFiles(Work work) {
 std::optional<Journal::Frame> Journal::takeFrame(uint64_t last) {
   const std::scoped_lock lock(mutex_);
   if (!files_ || frames_.empty() || frames_.front().number > last) return std::nullopt;
+  MQ_CHECK(!shardFrame_, frames_.front().number);  // one frame is in flight, so only the last one can be torn
   if (frames_.size() == 1) closeFrame();
   Frame frame = std::move(frames_.front());
   frames_.pop_front();
@@ -275,6 +282,8 @@ void Journal::finishCheckpoint(uint64_t first) {
   useFiles([&](JournalFiles& files) {
     files.storeFirst(first);
     const std::scoped_lock lock(mutex_);
+    MQ_CHECK(progress_.first <= first && first <= next_, progress_.first, first, next_);
+    MQ_CHECK(checkpointBytes_ <= liveBytes_, checkpointBytes_, liveBytes_);
     progress_ = {.written = std::max(progress_.written, first - 1), .first = first};
     liveBytes_ -= checkpointBytes_;
     if (first == next_) isSuspended_ = false;

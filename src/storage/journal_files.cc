@@ -5,6 +5,7 @@
 #include <cstring>
 #include <new>
 
+#include "base/check.h"
 #include "runtime/tasks.h"
 #include "storage/text_lines.h"
 
@@ -55,6 +56,9 @@ JournalFiles::JournalFiles(FileSystem& system, Logger& log, std::shared_ptr<Iden
       head_{.id = id, .fileBytes = fileBytes} {}
 
 void JournalFiles::write(uint64_t number, size_t file, uint64_t position, Bytes frame) {
+  MQ_CHECK(file <= allocated_.size(), file, allocated_.size());
+  MQ_CHECK(position % kFrameAlignment == 0 && position + frame.size() <= head_.fileBytes, position, frame.size());
+  MQ_CHECK(number >= head_.first && number > head_.written, number, head_.first, head_.written);
   if (file == allocated_.size()) create(file);
   if (file_ == nullptr || file != openFile_) open(file);
   std::vector<Bytes> pieces{frame};

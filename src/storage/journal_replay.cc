@@ -211,6 +211,10 @@ Replayed writeSegments(FileSystem& files, Logger& log, const Catalog& catalog, c
 Replayed replayJournal(FileSystem& files, Logger& log, IdentityFile& identity, const Catalog& catalog,
                        const std::string& directory, JournalDamage onDamage) {
   const Uuid id = identity.read().journalId;
+  if (files.isLink(journalPath(directory))) {
+    refuseDirectory("{} is a symbolic link, but the journal must lie in the data directory. {}", journalPath(directory),
+                    id.isZero() ? "Remove the link" : "Replace the link by a copy of the directory behind it");
+  }
   if (id.isZero()) {
     if (files.exists(journalPath(directory))) removeJournal(files, identity, directory);
     return {};
@@ -218,8 +222,8 @@ Replayed replayJournal(FileSystem& files, Logger& log, IdentityFile& identity, c
   ScannedJournal journal = scanJournal(files, journalPath(directory), id);
   if (journal.damage && onDamage == JournalDamage::refuse) {
     refuseDirectory(
-        "the journal is damaged: {}. It may hold acknowledged records. Nothing was changed. Restore the data "
-        "directory, or continue without those records: mq log replay --accept-loss {}",
+        "the journal is damaged: {}. It may hold acknowledged records. Nothing was changed. To continue "
+        "without those records, or to copy them from other replicas: mq log replay --accept-loss {}",
         *journal.damage, directory);
   }
   Replayed replayed = writeSegments(files, log, catalog, directory, journal);
@@ -244,7 +248,7 @@ void removeJournal(FileSystem& files, IdentityFile& identity, const std::string&
     }
   }
   identity.endJournals();
-  if (files.exists(journalPath(directory))) removeTree(files, journalPath(directory));
+  if (files.exists(journalPath(directory))) removeOwnDirectory(files, journalPath(directory), isJournalFile);
 }
 
 Replayed replayDirectory(FileSystem& files, Logger& log, const std::string& directory, JournalDamage onDamage) {
@@ -253,7 +257,7 @@ Replayed replayDirectory(FileSystem& files, Logger& log, const std::string& dire
   identity.read();
   const std::unique_ptr<FileLock> lock = identity.lockDirectory();
   Catalog catalog(directory, SIZE_MAX);
-  catalog.load(files, log);
+  catalog.load(files, log, identity.read().mayHaveJournals());
   Replayed replayed = replayJournal(files, log, identity, catalog, directory, onDamage);
   const Catalog::Write write = catalog.beginWrite(true);
   if (write.journalAt) {

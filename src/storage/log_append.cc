@@ -587,7 +587,7 @@ void LogAppender::flush() {
   if (active != nullptr && end_ > end) {
     log_.derived.noteLogChanged();
     log_.home.touch(log_);
-    active->lastAppend = log_.home.wall.now();
+    active->lastAppend = log_.home.wall.steady();
     log_.metrics.appendedRecords.add(static_cast<uint64_t>(records));
     for (Queued& queued : writes) {
       if (queued.aborted) log_.segments.noteAborted(*queued.aborted);

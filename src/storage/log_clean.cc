@@ -77,7 +77,7 @@ std::optional<CleanPlan> LogCleaning::planClean(CleanRange range) {
   plan.uncleanable = range.uncleanable;
   plan.now = log_.home.wall.now();
   if (log_.offsets.limitsExpiry()) plan.expiresBelow = log_.offsets.compactedEverywhere();
-  plan.deleteRetentionMs = log_.settings().deleteRetentionMs;
+  plan.deleteRetentionMs = log_.home.wall.extended(log_.settings().deleteRetentionMs);
   plan.segmentBytesMax = static_cast<uint64_t>(log_.settings().segmentBytes);
   plan.indexBytesMax = static_cast<uint64_t>(log_.settings().segmentIndexBytes);
   plan.indexIntervalBytes = log_.segments.context().indexIntervalBytes;

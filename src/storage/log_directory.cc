@@ -16,6 +16,7 @@ namespace mq::storage {
 namespace {
 
 constexpr std::string_view kCleanFile = "clean-shutdown";
+constexpr std::string_view kCleanVersion = "1\n";  // older releases write only this line
 constexpr std::string_view kDeleteSuffix = "-delete";
 constexpr std::string_view kKafkaFiles[] = {"meta.properties", ".kafka_cleanshutdown", "cleaner-offset-checkpoint"};
 
@@ -36,6 +37,19 @@ bool looksLikePartition(std::string_view name) {
 std::string nameOf(const TopicPartition& name) { return fmt::format("{}", name); }
 std::string deletedName(const TopicId& topic, std::string_view partition) {
   return fmt::format("{}-{}{}", topic, partition, kDeleteSuffix);
+}
+
+bool isDeletedName(std::string_view name) {
+  if (!name.ends_with(kDeleteSuffix)) return false;
+  name.remove_suffix(kDeleteSuffix.size());
+  return looksLikePartition(name) && Uuid::parse(name.substr(0, name.rfind('-'))).has_value();
+}
+
+void unlinkPartition(FileSystem& files, Logger& log, const std::string& root, const std::string& name) {
+  const std::string path = root + "/" + name;
+  if (!files.exists(path) || removeOwnDirectory(files, path, isPartitionFile)) return;
+  const std::string kept = moveToQuarantine(files, root, name);
+  log.warning("quarantine", "a deleted partition is a link or holds files that mq did not make: moved to {}", kept);
 }
 
 // With the names of all that had to be made.
@@ -144,8 +158,18 @@ void LogDirectory::State::readLists() {
     files.remove(path(kReserveFile));
     reserved = false;
   }
-  catalog.load(files, shard.log());
-  clean = files.exists(path(kCleanFile)) && !catalog.lostRecoveryPoints();  // without them every log is scanned
+  catalog.load(files, shard.log(), identity->read().mayHaveJournals());
+  wasStopped = files.exists(path(kCleanFile));
+  altered = catalog.lostList();
+  if (wasStopped) {
+    const std::string stop = files.readFile(path(kCleanFile), 64_KiB);
+    altered |= stop != kCleanVersion && stop != std::string(kCleanVersion) + catalog.fingerprint();
+  }
+  if (altered)
+    shard.log().warning("directory-altered",
+                        "the list of partitions in {} or their offsets have changed since the node stopped",
+                        options.path);
+  clean = wasStopped && !altered && !catalog.lostRecoveryPoints();  // otherwise every log is scanned
   setAside = describeSetAside(files, options.path);
   for (const std::string& line : setAside) shard.log().error("records-set-aside", "{}", line);
   if (files.exists(path(kCleanFile))) {
@@ -168,7 +192,7 @@ void LogDirectory::State::survey() {
   }
   for (const auto& [name, there] : directories) {
     if (std::ranges::find(options.otherNames, name) != options.otherNames.end()) continue;
-    if (name.ends_with(kDeleteSuffix)) {
+    if (isDeletedName(name)) {
       deleted.push_back(name);
     } else if (looksLikePartition(name)) {
       unlisted[name] = true;
@@ -231,6 +255,9 @@ Co<OpenTicket> LogDirectory::State::prepareOpen(TopicPartition name, TopicId top
         .cleanedTo = catalog.get(Catalog::cleaned, name, topic),
         .replayed = tail ? tail.mapped() : ReplayedTail()};
   }
+  auto removalOf = [&](const std::optional<TopicId>& owner) {
+    return owner && wasDeleted && wasDeleted(*owner) ? Removal::topicDeleted : Removal::unproven;
+  };
   if (auto at = catalog.listed().find(name); at != catalog.listed().end()) {
     // The list may be older than the directory, so partition.metadata decides whose files these are.
     const TopicId other = at->second;
@@ -239,11 +266,11 @@ Co<OpenTicket> LogDirectory::State::prepareOpen(TopicPartition name, TopicId top
       catalog.remove(name, other);
       co_return OpenTicket{.files = true};
     }
-    co_await clearAway(name, other, owner == other && wasDeleted && wasDeleted(other));
+    co_await clearAway(name, other, owner == other ? removalOf(owner) : Removal::unproven);
   } else if (unlisted.contains(nameOf(name))) {
     // It was written but not yet listed when the process ended. Under page-cache it may hold acknowledged records.
     const std::optional<TopicId> owner = co_await topicOf(nameOf(name));
-    if (owner != topic) co_await clearAway(name, owner, owner && wasDeleted && wasDeleted(*owner));
+    if (owner != topic) co_await clearAway(name, owner, removalOf(owner));
     unlisted.erase(nameOf(name));  // only now: after a failure above, the next open must find the files again
     if (owner == topic) co_return OpenTicket{.files = true, .start = catalog.get(Catalog::logStart, name, topic)};
   }
@@ -259,17 +286,24 @@ void LogDirectory::State::cancelOpen(const TopicPartition& name, const TopicId& 
   for (auto& waiter : std::exchange(at->second.waiting, {})) waiter->fulfill();
 }
 
+// Every partition directory leaves through this function. Returns the name under which it may be unlinked, or an empty
+// string if it went to quarantine/.
+Co<std::string> LogDirectory::State::retire(std::string directory, TopicIdPartition id, Removal how) {
+  if (how != Removal::topicDeleted && how != Removal::reassigned) {
+    co_await quarantine(directory, how);
+    co_return std::string();
+  }
+  std::string doomed = deletedName(id.topic, std::to_string(id.partition));
+  co_await renameDurably(directory, doomed);
+  co_return doomed;
+}
+
 // Removes a directory that no open log owns. The caller holds its name in `open`.
-Co<void> LogDirectory::State::clearAway(TopicPartition name, std::optional<TopicId> topic, bool isDeleted) {
-  std::string doomed;
-  if (isDeleted && topic) {
-    shard.log().info("deleted", "deleting {}: its topic was deleted or reassigned while this node was down",
-                     path(nameOf(name)));
-    doomed = deletedName(*topic, std::to_string(name.partition));
-    co_await renameDurably(nameOf(name), doomed);
-  } else {
-    co_await quarantine(nameOf(name), topic ? fmt::format("has topic id {}, which is not known to this node", *topic)
-                                            : std::string("is not known to this node"));
+Co<void> LogDirectory::State::clearAway(TopicPartition name, std::optional<TopicId> topic, Removal how) {
+  const std::string doomed = co_await retire(nameOf(name), {topic.value_or(TopicId()), name.partition}, how);
+  if (!doomed.empty()) {
+    shard.log().info("deleted", "deleting {}: {} while this node was down", path(nameOf(name)),
+                     how == Removal::topicDeleted ? "its topic was deleted" : "it was reassigned");
   }
   const bool wasListed = catalog.listed().contains(name);
   catalog.remove(name, topic.value_or(TopicId()));
@@ -290,7 +324,7 @@ kj::Promise<std::optional<TopicId>> LogDirectory::State::topicOf(const std::stri
 }
 
 // Each name is held meanwhile: should the node get a partition of that name, its open() waits.
-Co<void> LogDirectory::State::settleUnknown(std::function<bool(const TopicIdPartition&)> wasTaken) {
+Co<void> LogDirectory::State::settleUnknown(RemovalOf removalOf) {
   surveyed = true;
   const std::map<std::string, bool> found = unlisted;
   for (const auto& entry : found) {
@@ -299,13 +333,17 @@ Co<void> LogDirectory::State::settleUnknown(std::function<bool(const TopicIdPart
     const size_t dash = directory.rfind('-');
     const TopicPartition name{directory.substr(0, dash), *number<int32_t>(directory.substr(dash + 1))};
     if (nameOf(name) != directory) {  // "t-01": no log has this name
-      co_await quarantine(directory, "is not known to this node");
+      co_await quarantine(directory, Removal::unproven);
       continue;
     }
     if (!open.try_emplace(name).second) continue;
     KJ_DEFER(release(name));
     const std::optional<TopicId> topic = co_await topicOf(directory);
-    co_await clearAway(name, topic, topic && wasTaken({*topic, name.partition}));
+    Removal how = topic ? removalOf({*topic, name.partition}) : Removal::unproven;
+    // A clean stop lists every log. A directory that was put here by hand was never assigned to this node.
+    const bool isPutHere = wasStopped || shard.files().exists(fmt::format("{}/{}", path(directory), kSetAsideFile));
+    if (how == Removal::reassigned && isPutHere) how = Removal::unproven;
+    co_await clearAway(name, topic, how);
     unlisted.erase(directory);
   }
   const Catalog::List listed = catalog.listed();
@@ -313,7 +351,8 @@ Co<void> LogDirectory::State::settleUnknown(std::function<bool(const TopicIdPart
     if (!catalog.isListed(entry.first, entry.second) || !open.try_emplace(entry.first).second) continue;
     KJ_DEFER(release(entry.first));
     const std::optional<TopicId> owner = co_await topicOf(nameOf(entry.first));
-    co_await clearAway(entry.first, entry.second, owner && wasTaken({*owner, entry.first.partition}));
+    co_await clearAway(entry.first, entry.second,
+                       owner ? removalOf({*owner, entry.first.partition}) : Removal::unproven);
   }
 }
 
@@ -367,10 +406,9 @@ Co<void> LogDirectory::State::removePartition(TopicPartition name, TopicId topic
     release(name);  // its open() failed before it had cleared away the files of another topic
     co_return;
   }
-  const std::string doomed = deletedName(topic, std::to_string(name.partition));
+  std::string doomed;
   try {
-    if (how == Removal::quarantine) co_await quarantine(nameOf(name), "is damaged");
-    co_await renameDurably(nameOf(name), doomed);
+    doomed = co_await retire(nameOf(name), {topic, name.partition}, how);
   } catch (...) {
     kj::Exception reason = caughtException();
     if (!isNoSpace(reason)) fail("deleting " + path(nameOf(name)), reason);
@@ -379,8 +417,27 @@ Co<void> LogDirectory::State::removePartition(TopicPartition name, TopicId topic
   catalog.remove(name, topic);
   // An earlier attempt that found no space has left the list entry's removal pending.
   if ((isListed || catalog.hasChanges()) && !offline) co_await stored();
-  tasks.add(unlinkDirectory(doomed));
+  if (!doomed.empty()) tasks.add(unlinkDirectory(doomed));
   release(name);
+}
+
+Co<Result<Offset>> LogDirectory::State::trimDamaged(TopicPartition name, TopicId topic, Offset start) {
+  const Offset lowest = catalog.get(Catalog::logStart, name, topic);
+  const Offset highest = std::max(lowest, catalog.get(Catalog::recoveryPoint, name, topic));
+  if (start == Offset(-1)) start = highest;
+  if (start < Offset(0) || start > highest)
+    co_return failure(Error::offsetOutOfRange, "{}: {} is not between 0 and the recovery point {}", name, start,
+                      highest);
+  start = std::max(start, lowest);
+  try {
+    co_await storeStart(name, start);
+    if (start == highest)
+      co_await runRetrying(Pool::sync,
+                           [&files = shard.files(), made = path(nameOf(name))] { makeDurably(files, made); });
+  } catch (const kj::Exception& reason) {
+    co_return Failure(Error::kafkaStorageError, describe(reason));
+  }
+  co_return start;
 }
 
 void LogDirectory::State::release(const TopicPartition& name) {
@@ -393,12 +450,13 @@ void LogDirectory::State::release(const TopicPartition& name) {
 
 // Does nothing if `from` is not there.
 Co<void> LogDirectory::State::renameDurably(std::string from, std::string to) {
-  const bool renamed = co_await runRetrying(Pool::sync, [&files = shard.files(), from = path(from), to = path(to)] {
-    if (!files.exists(from)) return false;
-    if (files.exists(to)) removeTree(files, to);
-    files.rename(from, to);
-    return true;
-  });
+  const bool renamed = co_await runRetrying(
+      Pool::sync, [&files = shard.files(), &log = shard.log(), root = options.path, from = path(from), to] {
+        if (!files.exists(from)) return false;
+        unlinkPartition(files, log, root, to);
+        files.rename(from, root + "/" + to);
+        return true;
+      });
   if (!renamed) co_return;
   co_await runRetrying(Pool::sync, [&files = shard.files(), root = options.path] { files.syncDirectory(root); });
 }
@@ -494,12 +552,16 @@ Co<std::optional<kj::Exception>> LogDirectory::State::writeCatalog() {
 Co<void> LogDirectory::State::watchSetAside() {
   while (!offline) {
     co_await shard.after(options.spaceCheckInterval + 5ms * static_cast<int64_t>(setAside.size()));
-    try {
-      setAside = co_await shard.run(
-          Pool::read, [&files = shard.files(), path = options.path] { return describeSetAside(files, path); });
-    } catch (...) {  // the operator may be removing the files; the last answer stays
-      shard.log().debug("records-set-aside", "{}", describe(caughtException()));
-    }
+    co_await refreshSetAside();
+  }
+}
+
+Co<void> LogDirectory::State::refreshSetAside() {
+  try {
+    setAside = co_await shard.run(
+        Pool::read, [&files = shard.files(), path = options.path] { return describeSetAside(files, path); });
+  } catch (...) {  // the operator may be removing the files; the last answer stays
+    shard.log().debug("records-set-aside", "{}", describe(caughtException()));
   }
 }
 
@@ -568,12 +630,15 @@ Co<void> LogDirectory::State::makeReserve(uint64_t bytes) {
 }
 
 Co<void> LogDirectory::State::unlinkDirectory(std::string name) {
-  co_await runRetrying(Pool::background, [&files = shard.files(), path = path(name)] {
-    if (files.exists(path)) removeTree(files, path);
+  co_await runRetrying(Pool::background, [&files = shard.files(), &log = shard.log(), root = options.path, name] {
+    unlinkPartition(files, log, root, name);
   });
 }
 
-Co<void> LogDirectory::State::quarantine(std::string name, std::string why) {
+Co<void> LogDirectory::State::quarantine(std::string name, Removal why) {
+  if (why == Removal::unproven)
+    co_await runRetrying(Pool::sync,
+                         [&files = shard.files(), directory = path(name)] { markSetAside(files, directory); });
   const std::string aside = path(kQuarantineDirectory);
   const std::string to = co_await shard.run(
       Pool::sync, [&files = shard.files(), root = options.path, name] { return moveToQuarantine(files, root, name); });
@@ -582,7 +647,11 @@ Co<void> LogDirectory::State::quarantine(std::string name, std::string why) {
     files.syncDirectory(aside);
     files.syncDirectory(root);
   });
-  shard.log().warning("quarantine", "{} {}: moved to {}", path(name), why, to);
+  shard.log().warning(
+      "quarantine", "{} {}: moved to {}", path(name),
+      why == Removal::damaged ? "is damaged" : "is no longer served here, and may hold the only copy of its records",
+      to);
+  if (setAside.empty()) co_await refreshSetAside();  // health must not be green in between
 }
 
 // A stop in the middle of the recovery that an unclean stop asked for: the rest of it is still to be done.
@@ -609,8 +678,9 @@ Co<void> LogDirectory::State::close() {
                           options.path, left);
       co_return;
     }
+    const std::string stop = std::string(kCleanVersion) + catalog.fingerprint();
     co_await runRetrying(Pool::sync,
-                         [&files = shard.files(), path = path(kCleanFile)] { files.replaceFile(path, "1\n"); });
+                         [&files = shard.files(), path = path(kCleanFile), stop] { files.replaceFile(path, stop); });
   } catch (...) {
     // Nothing is lost by it: the next start scans what a clean one would not.
     kj::Exception reason = caughtException();
@@ -638,6 +708,7 @@ const Uuid& LogDirectory::clusterId() const { return state_->clusterId; }
 void LogDirectory::adopt(const Uuid& clusterId) { state_->adopt(clusterId); }
 const Uuid& LogDirectory::directoryId() const { return state_->directoryId; }
 bool LogDirectory::isNew() const { return state_->isNew; }
+bool LogDirectory::wasAltered() const { return state_->altered; }
 bool LogDirectory::wasClean() const { return state_->clean; }
 
 std::vector<ListedPartition> LogDirectory::partitions() const {
@@ -665,8 +736,8 @@ void LogDirectory::tune(const Tuning& tuning) {
   }
 }
 
-kj::Promise<void> LogDirectory::settleUnknown(std::function<bool(const TopicIdPartition&)> wasTaken) {
-  return state_->settleUnknown(std::move(wasTaken));
+kj::Promise<void> LogDirectory::settleUnknown(RemovalOf removalOf) {
+  return state_->settleUnknown(std::move(removalOf));
 }
 
 kj::Promise<void> LogDirectory::close() { return state_->close(); }

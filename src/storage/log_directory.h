@@ -13,7 +13,7 @@
 //   compacted-everywhere-checkpoint   by topic id; see Log::compactedEverywhere()
 //   partitions.journal                recent changes to the six files above (catalog.h)
 //   journal/                          recent appends of all logs, until their segments are synced (journal.h)
-//   clean-shutdown                    there after a clean stop; removed durably before anything else is written
+//   clean-shutdown                    after a clean stop, with the catalog's fingerprint; a start removes it first
 //   reserve                           space that is given up when the disk is full at start
 //   quarantine/                       partition directories that are unknown or damaged: moved aside, never deleted
 //   quarantine/truncated/             committed records that a truncation removed (set_aside.h)
@@ -74,7 +74,14 @@ struct JournalFigures {
   uint64_t replayedBytes = 0;  // by this start
 };
 
-enum class Removal : uint8_t { unlink, quarantine };  // what becomes of the files
+// Why a partition's directory goes. Only the first two reasons delete it; the others move it to quarantine/.
+enum class Removal : uint8_t {
+  topicDeleted,  // by a committed record
+  reassigned,    // by a committed record that is newer than the files, and other replicas have all committed records
+  damaged,       // the replica is copied again
+  unproven,      // the records may exist nowhere else, so health reports them
+};
+using RemovalOf = std::function<Removal(const TopicIdPartition&)>;
 
 // Whether the metadata log has committed the deletion of the topic. Called on shard 0.
 using WasDeleted = std::function<bool(const TopicId&)>;
@@ -95,8 +102,9 @@ class LogDirectory {
   // The cluster that it belongs to from now on, durably. Throws when it is another one's. Blocks.
   void adopt(const Uuid& clusterId);
   const Uuid& directoryId() const;
-  bool isNew() const;                               // this is its first life
-  bool wasClean() const;                            // the last stop was clean
+  bool isNew() const;       // this is its first life
+  bool wasClean() const;    // the last stop was clean
+  bool wasAltered() const;  // the list of partitions or their offsets are not those that the last run left
   std::vector<ListedPartition> partitions() const;  // that have files, in order of name
   const std::optional<std::string>& offlineReason() const;
   bool writable() const;  // false at the free-disk floor
@@ -108,10 +116,8 @@ class LogDirectory {
   // New values for all shards, in force within Options::spaceCheckInterval.
   void tune(const Tuning& tuning);
 
-  // Settles what nobody opened, once all of the node's partitions have been: those that were taken from it (with their
-  // topic, or by a reassignment) are deleted, as remove() would have if the process had run; all else goes to
-  // quarantine.
-  kj::Promise<void> settleUnknown(std::function<bool(const TopicIdPartition&)> wasTaken);
+  // Removes the partition directories that are not open, once all of the node's partitions are.
+  kj::Promise<void> settleUnknown(RemovalOf removalOf);
 
   // After all LogShards are closed: writes marks, starts and the clean-shutdown mark.
   kj::Promise<void> close();
@@ -173,11 +179,15 @@ class LogShard {
   // Deletes a partition's data for good: what is in flight fails with UNKNOWN_TOPIC_OR_PARTITION, the directory is
   // renamed, the list synced (then this resolves), the files unlinked off the loop. Fine if there are no files. Also
   // for a partition that is not open.
-  kj::Promise<void> remove(TopicPartition name, TopicId topic, Removal how = Removal::unlink);
+  kj::Promise<void> remove(TopicPartition name, TopicId topic, Removal how);
+  // For a log that is offline: stores a higher log start, up to its recovery point (-1: that one), and returns it.
+  kj::Promise<Result<Offset>> trimDamaged(TopicPartition name, TopicId topic, Offset start);
+  // Closes such a log and keeps its files, so that open() recovers it again.
+  kj::Promise<void> forget(TopicPartition name, TopicId topic);
 
   bool writable() const;       // false at the free-disk floor
   bool refusesWrites() const;  // at the floor, or a write found no space within the last seconds
-  // One line for each partition of the node with truncated committed records (set_aside.h). Empty but on shard 0.
+  // One line for each partition of the node with records that were set aside (set_aside.h). Empty but on shard 0.
   std::vector<std::string> setAside() const;
   const std::optional<std::string>& offlineReason() const;
   void onOffline(std::function<void(const std::string& reason)> call);

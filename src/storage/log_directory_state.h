@@ -56,7 +56,8 @@ struct LogDirectory::State {
   Co<OpenTicket> prepareOpen(TopicPartition name, TopicId topic, WasDeleted wasDeleted);
   void cancelOpen(const TopicPartition& name, const TopicId& topic);
   kj::Promise<void> list(TopicPartition name, TopicId topic);
-  Co<void> removePartition(TopicPartition name, TopicId topic, Removal how = Removal::unlink);
+  Co<void> removePartition(TopicPartition name, TopicId topic, Removal how);
+  Co<Result<Offset>> trimDamaged(TopicPartition name, TopicId topic, Offset start);
   kj::Promise<void> storeStart(TopicPartition name, Offset start);
   kj::Promise<void> storeCleaned(TopicPartition name, Offset cleanedTo);
   bool takeClean();
@@ -66,7 +67,7 @@ struct LogDirectory::State {
   void goOffline(const std::string& reason);
   void wakeJournal();
 
-  Co<void> settleUnknown(std::function<bool(const TopicIdPartition&)> wasTaken);
+  Co<void> settleUnknown(RemovalOf removalOf);
   Co<void> close();
 
   // --- inside
@@ -84,13 +85,15 @@ struct LogDirectory::State {
     return runWithRetries(shard, pool, std::move(job),
                           [this](const kj::Exception& reason) { return mayRetry(reason); });
   }
-  Co<void> clearAway(TopicPartition name, std::optional<TopicId> topic, bool isDeleted);
+  Co<void> clearAway(TopicPartition name, std::optional<TopicId> topic, Removal how);
+  Co<std::string> retire(std::string directory, TopicIdPartition id, Removal how);
   Co<void> watchSetAside();
+  Co<void> refreshSetAside();
   Co<void> watchSpace();
   Co<void> trim(uint64_t bytes);
   size_t unrecovered() const;
   Co<void> unlinkDirectory(std::string name);
-  Co<void> quarantine(std::string name, std::string why);
+  Co<void> quarantine(std::string name, Removal why);
   Co<void> renameDurably(std::string from, std::string to);
   kj::Promise<std::optional<TopicId>> topicOf(const std::string& directory);
   Co<void> makeReserve(uint64_t bytes);
@@ -108,7 +111,9 @@ struct LogDirectory::State {
   Uuid clusterId;
   Uuid directoryId;
   bool isNew = false;
-  bool clean = false;                  // it was when it was claimed
+  bool clean = false;       // it was when it was claimed
+  bool wasStopped = false;  // cleanly, whatever has happened to the files since
+  bool altered = false;
   bool surveyed = false;               // every partition of the node has been opened
   std::set<TopicPartition> recovered;  // and closed in order
 

@@ -57,7 +57,8 @@ Co<Result<std::string>> LogTruncation::prepareSetAside(Offset from, std::optiona
       size = holder.size();
       segment = log_.home.shard.files().open(holder.path(), OpenMode::read);
     }
-    const OffsetRange committed{from, log_.offsets.highWatermark()};
+    const OffsetRange committed{
+        from, log_.offsets.highWatermark() > from ? log_.offsets.highWatermark() : log_.appender.end()};
     std::string directory = co_await log_.home.runRetrying(
         Pool::background, [&system = log_.home.shard.files(), root = log_.home.options.path, name = log_.name,
                            committed, segment, position, size] {
@@ -67,8 +68,7 @@ Co<Result<std::string>> LogTruncation::prepareSetAside(Offset from, std::optiona
         });
     log_.home.shard.log().error(
         "records-set-aside",
-        "{}: committed records at offsets [{}, {}) are being truncated and are kept in {}. Inspect "
-        "them, then remove that directory; see: mq help log dump",
+        "{}: committed records at offsets [{}, {}) are being truncated and are kept in {}; see: mq help quarantine",
         log_.name, committed.first, committed.end, directory);
     co_return directory;
   } catch (...) {

@@ -85,8 +85,10 @@ class Recovery {
     loadEpochs();
 
     if (!found.bases.empty() && found.bases.front() > settings_.start && settings_.mark > settings_.start) {
-      damage("{}: the log starts at offset {}, but its first segment is {}: the records in between are missing",
-             directory_, settings_.start, fileName(found.bases.front(), kLogSuffix));
+      damage(
+          "{}: the log starts at offset {}, but its first segment is {}: the records in between are missing. "
+          "If no replica has them, trim the partition before offset {}; see: mq help recovery",
+          directory_, settings_.start, fileName(found.bases.front(), kLogSuffix), found.bases.front());
     }
     size_t first = firstToScan(found.bases);
     const bool clean = settings_.clean && !found.bases.empty() && found.bases.back() <= settings_.mark;
@@ -157,14 +159,14 @@ class Recovery {
     std::vector<Offset> swaps;
     std::vector<std::string> swapNames;
     for (const DirectoryEntry& entry : entries) {
-      if (entry.isDirectory) continue;
       auto name = parseFileName(entry.name);
+      if (entry.isDirectory || !name) continue;
       if (entry.name.ends_with(kDeletedSuffix) || entry.name.ends_with(kCleanedSuffix)) {
         leftovers.push_back(entry.name);
-        if (name && name->suffix == ".log.cleaned") unfinished = std::min(unfinished, name->base);
+        if (name->suffix == ".log.cleaned") unfinished = std::min(unfinished, name->base);
       } else if (entry.name.ends_with(kSwapSuffix)) {
         swapNames.push_back(entry.name);
-        if (name && name->suffix == ".log.swap") swaps.push_back(name->base);
+        if (name->suffix == ".log.swap") swaps.push_back(name->base);
       }
     }
     bool isPart = !swaps.empty() && swaps.front() >= unfinished;
@@ -214,7 +216,7 @@ class Recovery {
     // Logs last: while one is missing here, the next start does all this again.
     std::vector<std::string> logs;
     for (const DirectoryEntry& entry : files_.list(directory_)) {
-      if (!entry.name.ends_with(kSwapSuffix)) continue;
+      if (!entry.name.ends_with(kSwapSuffix) || !parseFileName(entry.name)) continue;
       std::string target = entry.name.substr(0, entry.name.size() - kSwapSuffix.size());
       auto parsed = parseFileName(target);
       bool placed = parsed && !ends.empty() && std::ranges::find(swaps, parsed->base) != swaps.end();
@@ -426,7 +428,7 @@ class Recovery {
                                          below = below && batch.nextOffset() <= settings_.mark;
                                          if (below) take(batch, position);
                                        });
-      if (facts.end < settings_.mark && headers.stop != ScanStop::end) {
+      if (std::max(facts.end, settings_.start) < settings_.mark && headers.stop != ScanStop::end) {
         damage("{} is damaged below the recovery point {}, at byte {}, after offset {}: {}", pathOf(base, kLogSuffix),
                settings_.mark, headers.validEnd, facts.end, headers.problem);
         add(facts);

@@ -1,5 +1,7 @@
 #include "storage/retention.h"
 
+#include <algorithm>
+
 namespace mq::storage {
 
 RetentionDecision decideRetention(std::span<const SegmentInfo> segments, const RetentionRules& rules) {
@@ -11,7 +13,10 @@ RetentionDecision decideRetention(std::span<const SegmentInfo> segments, const R
     // Compaction may leave a segment empty. It is deleted together with the next segment that has records.
     if (segment.bytes == 0) continue;
     left -= segment.bytes;
-    const bool isTooOld = rules.ms >= 0 && rules.now - segment.ageFrom > rules.ms;
+    // A slow clock may have given the time of the append. That time counts only against a timestamp in the future.
+    const WallMs newest =
+        segment.maxTimestamp <= rules.now ? std::max(segment.maxTimestamp, segment.ageFrom) : segment.ageFrom;
+    const bool isTooOld = rules.ms >= 0 && rules.now - newest > rules.ms;
     const bool isTooLarge = rules.bytes >= 0 && left >= static_cast<uint64_t>(rules.bytes) && !segment.isActive;
     if (!isTooOld && !isTooLarge) break;
     if (segment.end > rules.start) decision = {.start = segment.end, .rollsActive = segment.isActive};

@@ -1,6 +1,9 @@
-// Committed records that a truncation removed from a log. They stay on disk until an operator removes them:
+// Records that a node no longer serves, and had no proof to delete. They stay on disk until an operator removes them:
 //
-//   <data>/quarantine/truncated/<topic>-<partition>/<first offset>-<high watermark>/<base offset>.log
+//   <data>/quarantine/truncated/<topic>-<partition>/<first offset>-<end>/   committed records that a truncation removed
+//   <data>/quarantine/<topic>-<partition>[.N]/ with a file `set-aside`      a partition that is not assigned to the
+//   node <data>/quarantine/<topic>-<partition>[.N]/ without it                   a damaged replica that was copied
+//   again
 //
 // The files are ordinary segments, so `mq log dump` reads them. All functions block.
 #pragma once
@@ -16,7 +19,17 @@ std::string makeSetAsideDirectory(FileSystem& files, const std::string& dataDire
                                   OffsetRange offsets);
 // Copies the bytes [from, end) of a segment to a new file, durably. Leaves no file behind if it fails.
 void copyAside(FileSystem& files, const File& segment, uint64_t from, uint64_t end, const std::string& target);
-// One line for each partition that has such files, for health reports.
+// Marks a partition directory before its move to quarantine/, unless it has no records.
+void markSetAside(FileSystem& files, const std::string& directory);
+
+struct QuarantineEntry {
+  enum class Kind : uint8_t { truncated, unassigned, replaced };  // replaced: also a journal or a metadata log
+  Kind kind;
+  std::string name;       // its path below quarantine/
+  std::string partition;  // the name of the directory that it came from
+};
+std::vector<QuarantineEntry> listQuarantine(FileSystem& files, const std::string& dataDirectory);
+// One line for each partition with truncated or unassigned records, for health reports.
 std::vector<std::string> describeSetAside(FileSystem& files, const std::string& dataDirectory);
 
 }  // namespace mq::storage

@@ -170,7 +170,16 @@ kj::Promise<void> ShardLogs::remove(TopicPartition name, TopicId topic, Removal 
   return detached(tasks_, removeNow(std::move(name), topic, how));
 }
 
-Co<void> ShardLogs::removeNow(TopicPartition name, TopicId topic, Removal how) {
+kj::Promise<Result<Offset>> ShardLogs::trimDamaged(TopicPartition name, TopicId topic, Offset start) {
+  return shard.call(
+      0, [&directory = directory_, name, topic, start] { return directory.trimDamaged(name, topic, start); });
+}
+
+kj::Promise<void> ShardLogs::forget(TopicPartition name, TopicId topic) {
+  return detached(tasks_, forgetNow(std::move(name), topic));
+}
+
+Co<void> ShardLogs::forgetNow(TopicPartition name, TopicId topic) {
   auto at = logs.find(name);
   if (at != logs.end() && at->second->topic() == topic) {
     std::unique_ptr<Log> log = std::move(at->second);
@@ -180,6 +189,10 @@ Co<void> ShardLogs::removeNow(TopicPartition name, TopicId topic, Removal how) {
     rolledLogs.erase(name);
     co_await log->parts().abandon();
   }
+}
+
+Co<void> ShardLogs::removeNow(TopicPartition name, TopicId topic, Removal how) {
+  co_await forgetNow(name, topic);
   co_await shard.call(
       0, [&directory = directory_, name, topic, how] { return directory.removePartition(name, topic, how); });
 }
@@ -334,9 +347,17 @@ Co<void> ShardLogs::syncPageCacheRegularly() {
 }
 
 Co<void> ShardLogs::enforceRetentionRegularly() {
+  constexpr int64_t kClockStepToldMs = 60'000;
+  int64_t toldStepMs = 0;
   while (true) {
     co_await shard.after(std::max(options.retentionInterval, kIntervalMin));
-    wall.now();
+    if (shard.index() == 0 && std::abs(wall.stepMs() - toldStepMs) > kClockStepToldMs) {
+      toldStepMs = wall.stepMs();
+      shard.log().warning("clock-stepped",
+                          "the clock has moved by {} s since the start. Retention may keep records that much longer "
+                          "until the next start",
+                          toldStepMs / 1000);
+    }
     for (auto& [name, log] : logs) log->enforceRetention();
   }
 }
@@ -458,6 +479,10 @@ kj::Promise<void> LogShard::remove(TopicPartition name, TopicId topic, Removal h
   return logs_->remove(std::move(name), topic, how);
 }
 int LogShard::checkLogs() { return logs_->checkLogs(); }
+kj::Promise<Result<Offset>> LogShard::trimDamaged(TopicPartition name, TopicId topic, Offset start) {
+  return logs_->trimDamaged(std::move(name), topic, start);
+}
+kj::Promise<void> LogShard::forget(TopicPartition name, TopicId topic) { return logs_->forget(std::move(name), topic); }
 bool LogShard::writable() const { return logs_->writable; }
 bool LogShard::refusesWrites() const { return logs_->refusesWrites(); }
 std::vector<std::string> LogShard::setAside() const { return logs_->setAside(); }

@@ -13,6 +13,7 @@
 #include "record/compression.h"
 #include "runtime/shard.h"
 #include "runtime/tasks.h"
+#include "storage/age_clock.h"
 #include "storage/file_cache.h"
 #include "storage/log.h"
 #include "storage/log_directory.h"
@@ -21,7 +22,6 @@
 #include "storage/log_watch.h"
 #include "storage/options.h"
 #include "storage/shard_journal.h"
-#include "storage/steady_wall.h"
 #include "storage/sync_rounds.h"
 
 namespace mq::storage {
@@ -45,6 +45,8 @@ class ShardLogs {
   int checkLogs() { return watch_.check(touched_); }
   size_t uncleanable() const;
   bool refusesWrites() const;
+  kj::Promise<Result<Offset>> trimDamaged(TopicPartition name, TopicId topic, Offset start);
+  kj::Promise<void> forget(TopicPartition name, TopicId topic);
   std::vector<std::string> setAside() const;
 
   // --- for the directory
@@ -97,7 +99,7 @@ class ShardLogs {
   SyncRounds syncs;
   ShardJournal journal;
   record::Workspace workspace;  // for work on the loop
-  SteadyWall wall;
+  AgeClock wall;
   LogShard::Figures figures;
   bool writable = true;
   size_t unlinking = 0;  // jobs of trim()
@@ -110,6 +112,7 @@ class ShardLogs {
   std::set<TopicPartition> rolledLogs;     // that have or had a sealed segment
 
  private:
+  Co<void> forgetNow(TopicPartition name, TopicId topic);
   Co<void> openNow(TopicPartition name, TopicId topic, config::TopicSettings settings, WasDeleted wasDeleted,
                    kj::PromiseFulfiller<Result<Log*>>& answer);
   Co<void> removeNow(TopicPartition name, TopicId topic, Removal how);

@@ -1,5 +1,5 @@
-// SteadyWall: wall time for judging age, which a step of the clock does not fool at once (retention must not delete
-// young data because the clock was wrong for a moment).
+// SteadyWall: wall time for judging age, which a step of the clock does not fool at once (a coordinator must not expire
+// young state because the clock was wrong for a moment).
 //
 // It follows the wall clock while that agrees with the monotonic one. After a step of more than kStepMin forward it
 // goes on by the monotonic clock until the step has lasted for kTrustAfter; a step back is followed at once, as it

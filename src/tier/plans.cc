@@ -42,8 +42,11 @@ std::vector<storage::SegmentInfo> objectsAndSegments(std::span<const ObjectEntry
   std::vector<storage::SegmentInfo> all;
   for (const ObjectEntry& object : objects) {
     if (object.offsets.end <= start) continue;
-    all.push_back(
-        {.base = object.offsets.first, .end = object.offsets.end, .bytes = object.bytes, .ageFrom = object.ageFrom});
+    all.push_back({.base = object.offsets.first,
+                   .end = object.offsets.end,
+                   .bytes = object.bytes,
+                   .maxTimestamp = object.maxTimestamp,
+                   .ageFrom = object.ageFrom});
   }
   const Offset tieredEnd = all.empty() ? Offset(0) : all.back().end;
   for (storage::SegmentInfo segment : segments) {

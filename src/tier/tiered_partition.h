@@ -13,7 +13,7 @@
 
 #include "config/broker_settings.h"
 #include "replica/partition.h"
-#include "storage/steady_wall.h"
+#include "storage/age_clock.h"
 #include "tier/head_proposer.h"
 #include "tier/objects.h"
 #include "tier/plans.h"
@@ -27,8 +27,8 @@ struct WorkContext {
   HeadProposer& proposer;
   config::BrokerSettings settings;  // with the dynamic values
   metadata::ImageRef image;
-  storage::SteadyWall wall{store.shard()};  // for ages, so that a wrong clock deletes nothing at once
-  Slots transfers{4};                       // uploads, sweeps and recalls
+  storage::AgeClock wall{store.shard()};  // for ages, so that a wrong clock deletes nothing
+  Slots transfers{4};                     // uploads, sweeps and recalls
   Slots compactions{1};
 
   Backoff backoff() const;

@@ -265,13 +265,10 @@ def test_a_restored_sole_voter_does_not_use_a_term_twice():
         def terms():
             return re.findall(r"active controller in term (\d+)", cluster[1].log_path.read_text())
 
-        for starts in (3, 4):  # it skips a random number of terms, and draws the same number again once in 1,024 times
-            cluster[1].stop()
-            restore(cluster[1], backup)
-            cluster[1].start()
-            assert eventually(lambda: len(terms()) == starts, 30), terms()
-            if len(set(terms())) == 3:
-                break
+        cluster[1].stop()
+        restore(cluster[1], backup)
+        cluster[1].start()
+        assert eventually(lambda: len(terms()) == 3, 30), terms()
         assert len(set(terms())) == 3, terms()
 
 

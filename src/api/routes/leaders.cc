@@ -22,11 +22,12 @@ constexpr std::string_view kTrafficRoute = "leaders.broker-traffic";
 Json electionResult(const controller::ElectLeadersResponse& response, bool isDryRun) {
   Json result = Json::object();
   result["elected"] = result["failed"] = Json::array();
-  for (const auto& [name, outcome] : response.partitions) {
+  for (const auto& [name, outcome, loss] : response.partitions) {
     if (outcome.errorCode() == Error::electionNotNeeded) continue;
     Json& row = result[outcome ? "elected" : "failed"].emplace_back(Json::object());
     row["topic"] = name.topic;
     row["partition"] = name.partition;
+    if (outcome && !loss.empty()) row["loss"] = loss;
     if (outcome) continue;
     row["error"] = kafkaName(outcome.errorCode());
     row["message"] = outcome.failure().message;
@@ -37,7 +38,9 @@ Json electionResult(const controller::ElectLeadersResponse& response, bool isDry
 
 Reply runElection(Call& call, controller::ElectLeadersRequest request) {
   Result<controller::ElectLeadersResponse> response;
-  if (call.isDryRun())
+  request.isPreview = call.isDryRun();
+  if (call.isDryRun() &&
+      !request.unclean)  // only the active controller knows the logs that an unclean election compares
     response =
         co_await admin::previewDecision(call.context, call.principal, &controller::Planner::electLeaders, request);
   else
@@ -167,7 +170,9 @@ Reply getHotLeaders(Call& call) {
 
 // --- the table
 
-constexpr Field kElectedRow[] = {kTopicArgument, kPartitionArgument};
+constexpr Field kElectedRow[] = {
+    kTopicArgument, kPartitionArgument,
+    optional("loss", text(), "Of an unclean election: which broker leads, and which records it lacks.")};
 constexpr Field kUnelectedRow[] = {kTopicArgument, kPartitionArgument,
                                    field("error", text(), "Kafka's name of the error."),
                                    field("message", text(), "Why no leader was elected.")};
@@ -180,7 +185,8 @@ constexpr Field kElectionArguments[] = {
     optional("partitions", kPartitionChoices, "The partitions."),
     optional("all", boolean(), "Take all partitions that need an election instead.", "false"),
     optional("unclean", boolean(),
-             "Elect an out-of-sync replica for each partition without a leader. The acknowledged records that this "
+             "Elect the live replica with the best log for each partition without a leader. The acknowledged records "
+             "that this "
              "replica lacks are lost.",
              "false"),
     kDryRunArgument,

@@ -3,11 +3,13 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <random>
 #include <tuple>
 
 #include "cli/client/admin.h"
 #include "cli/commands.h"
 #include "cli/output.h"
+#include "controller/metadata_position.h"
 #include "controller/quorum_recovery.h"
 #include "runtime/tasks.h"
 #include "runtime/uv/file_system.h"
@@ -36,6 +38,8 @@ void printRecovery(const controller::QuorumRecovery& recovery, NodeId node) {
   printLine("If a partition's ISR changed after that entry, the partition may lose the records written since.");
   if (!recovery.formerVoters.empty())
     printLine(fmt::format("These nodes lose their vote: {}.", fmt::join(recovery.formerVoters, ", ")));
+  if (!recovery.wasVoter)
+    printLine(fmt::format("Node {} is not a voter now. Add it to the setting controllers of the other nodes.", node));
   if (!recovery.atRisk.empty())
     printLine(fmt::format("{} partitions lose any record that only those nodes hold: {}.", recovery.atRisk.size(),
                           somePartitionsOf(recovery.atRisk)));
@@ -66,8 +70,14 @@ int runClusterRecover(const Arguments& arguments) {
     const NodeId node = ownerOfMetadata(*files, directory);
     const auto log =
         controller::RaftLog::load(*files, *logger, {.directory = directory, .node = node, .mustExist = true});
-    const controller::QuorumRecovery recovery = controller::planQuorumRecovery(*log);
+    const int64_t seenTerm =
+        controller::readMetadataPosition(*files, data).value_or(controller::MetadataPosition()).term;
+    Prng random(std::random_device{}());
+    const controller::QuorumRecovery recovery = controller::planQuorumRecovery(*log, seenTerm, random);
     printRecovery(recovery, node);
+    if (raft::generationOf(seenTerm) > raft::generationOf(recovery.last.term))
+      printLine(
+          fmt::format("This node has served under a later recovery. Compare it with the others by term {}.", seenTerm));
     if (arguments.has("dry-run")) return exitDone;
     confirm(arguments, fmt::format("rebuild the quorum from node {}?", node));
     const std::string copy = fmt::format("{}/quarantine/metadata.before-term{}", data, recovery.snapshot.id.term);
@@ -90,7 +100,7 @@ int runClusterRecover(const Arguments& arguments) {
 Command recoverCommand() {
   return {
       .path = "cluster recover",
-      .summary = "Rebuild the quorum from one stopped node after most controllers are lost",
+      .summary = "Rebuild the quorum from one stopped node after most controllers are lost or restored",
       .details =
           "The node becomes the only voter. Metadata changes that it has not received are lost, so choose the "
           "survivor whose --dry-run shows the highest term, and then the highest entry. Run the command as "

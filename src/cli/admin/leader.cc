@@ -10,6 +10,15 @@
 namespace mq::cli {
 namespace {
 
+// Apache Kafka and older releases of mq refuse the preview.
+void tellLosses(Client& client, const std::vector<TopicPartition>& partitions) {
+  try {
+    electLeaders(client, Election::uncleanPreview, partitions);
+  } catch (const CommandError& error) {
+    complain(fmt::format("the cluster cannot tell what would be lost ({})", error.message));
+  }
+}
+
 int foretell(Client& client, const Arguments& arguments, Election type) {
   const auto chosen = partitionsOf(client, arguments.positionals());
   size_t count = 0;
@@ -22,6 +31,7 @@ int foretell(Client& client, const Arguments& arguments, Election type) {
       ++count;
     }
   }
+  if (type == Election::unclean && count > 0) tellLosses(client, chosen);
   complain(fmt::format("would request a leader election for {}", counted(count, "partition")));
   return exitDone;
 }
@@ -128,7 +138,9 @@ std::vector<Command> leaderCommands() {
        .details =
            "The preferred replica is the first in a partition's replica list. It is elected if it is in "
            "sync.\n\n--unclean is for partitions that have no leader because every replica with all acknowledged "
-           "records is lost. It elects another online replica. Records that this replica lacks are lost.",
+           "records is lost. It elects the online replica with the most complete log. Records that this replica lacks "
+           "are lost; --dry-run names them for each partition. A replica that returns with such records sets them "
+           "aside (mq help quarantine).",
        .positionals = partitions,
        .flags = withBrokerFlags(
            {{.name = "all", .help = "all partitions that need an election"},

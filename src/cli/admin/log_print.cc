@@ -34,8 +34,7 @@ std::string_view remedyFor(LogFileKind kind) {
   switch (kind) {
     case LogFileKind::log:
       return "if this is the end of the log after a crash, the next start truncates it and keeps a .cut file; "
-             "otherwise restore the file from a replica or a backup, or copy out the intact records; see: mq help log "
-             "dump";
+             "otherwise the broker repairs it from another replica. If there is none, see: mq help recovery";
     case LogFileKind::metadataSnapshot: return "restore the file from another controller or a backup";
     case LogFileKind::offsetIndex:
     case LogFileKind::timeIndex:
@@ -44,7 +43,8 @@ std::string_view remedyFor(LogFileKind kind) {
       return "no data is lost: remove the file while the broker is stopped, and the next start rebuilds it";
     case LogFileKind::leaderEpochs: return "no data is lost: the next start rebuilds this file from the log";
     case LogFileKind::partitionMetadata:
-      return "restore the file from a backup: without it the directory belongs to no topic";
+      return "the next start rebuilds this file, or moves the directory to quarantine/ if it is not in the list of "
+             "partitions";
     default: return "";
   }
 }

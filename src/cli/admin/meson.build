@@ -27,6 +27,7 @@ cli_admin_sources = custom_target(kwargs: joined_many, input: files(
   'plugin_files.cc',
   'plugin_new.cc',
   'profile.cc',
+  'quarantine.cc',
   'quota.cc',
   'reassign.cc',
   'security.cc',

@@ -6,6 +6,8 @@
 #include "cli/output.h"
 #include "wire/delete_records_request.h"
 #include "wire/delete_records_response.h"
+#include "wire/list_offsets_request.h"
+#include "wire/list_offsets_response.h"
 
 namespace mq::cli {
 namespace {
@@ -70,6 +72,45 @@ Offsets deleteRecords(Client& client, const std::string& topic, const Offsets& b
   return deletion.starts;
 }
 
+// Whether the leader's log is offline, so that it cannot tell its offsets.
+bool isDamagedAtLeader(Client& client, const std::string& topic, int32_t partition) {
+  const std::vector<std::string> names = {topic};
+  for (const auto topics = client.metadata(&names).topics; const auto& found : topics) {
+    for (const auto& row : found.partitions) {
+      if (row.partitionIndex != partition) continue;
+      if (row.leaderId < 0)
+        failOrRetry(fmt::format("{}-{} has no leader", topic, partition), Error::leaderNotAvailable);
+      wire::ListOffsetsRequest request;
+      request.replicaId = -1;
+      request.topics = {{.name = topic, .partitions = {{.partitionIndex = partition, .timestamp = -2}}}};
+      const auto response = client.call(request, row.leaderId);
+      return !response.topics.empty() && !response.topics[0].partitions.empty() &&
+             response.topics[0].partitions[0].errorCode == Error::kafkaStorageError;
+    }
+  }
+  return false;
+}
+
+int trimDamaged(const Arguments& arguments, Client& client, const TopicPartition& at, const OffsetPoint& point) {
+  const bool isAll = point.kind == OffsetPoint::Kind::end;
+  if (!isAll && point.kind != OffsetPoint::Kind::absolute)
+    fail(exitFailed, "{} is damaged, so --before must be an offset; see: mq help recovery", fmt::to_string(at));
+  const std::string what = fmt::format("all records of the damaged partition {}{}", fmt::to_string(at),
+                                       isAll ? "" : fmt::format(" before offset {}", point.value));
+  if (arguments.has("dry-run")) {
+    complain(fmt::format("would delete {}; nothing was changed (--dry-run)", what));
+    return exitDone;
+  }
+  confirm(arguments, fmt::format("permanently delete {}?", what));
+  Outcome outcome;
+  for (auto [partition, start] : deleteRecords(client, at.topic, {{at.partition, isAll ? -1 : point.value}}, outcome)) {
+    Table table({"PARTITION", "OLD START", "NEW START"}, {true, true, true});
+    table.row({std::to_string(partition), "-", std::to_string(start)});
+    printTable(table, arguments);
+  }
+  return outcome.exitCode();
+}
+
 int trim(const Arguments& arguments, const OffsetPoint& point) {
   Client client(clientOptions(arguments));
   std::string topic;
@@ -78,6 +119,9 @@ int trim(const Arguments& arguments, const OffsetPoint& point) {
     topic = at.topic;
     partitions.push_back(at.partition);
   }
+  if (partitions.size() == 1 &&
+      retryDuringFailover(client, [&] { return isDamagedAtLeader(client, topic, partitions[0]); }))
+    return trimDamaged(arguments, client, {topic, partitions[0]}, point);
   Offsets starts = listOffsets(client, topic, partitions, -2, Read::uncommitted), wanted;
   int64_t count = 0;
   // Fixed before the question: what arrives while somebody thinks is kept.
@@ -119,7 +163,8 @@ std::vector<Command> trimCommands() {
       {.path = "topic trim",
        .summary = "Delete the oldest records of a topic",
        .details = "The remaining records keep their offsets. The deletion cannot be undone. Brokers reject it for a "
-                  "topic whose cleanup.policy is only compact.",
+                  "topic whose cleanup.policy is only compact.\n\nOne partition whose last replica is damaged can be "
+                  "trimmed to an offset behind the damage, and is then served again (mq help recovery).",
        .positionals = {topic},
        .flags = withBrokerFlags(
            withTableFlags({{.name = "before", .value = "POINT", .help = "the first record to keep (mq help offsets)"},

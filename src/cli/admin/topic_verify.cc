@@ -39,7 +39,8 @@ struct Source {
 // The batches of one replica, up to the first problem.
 class Replica {
  public:
-  Replica(const Source& source, int32_t broker, OffsetRange range) : broker(broker), source_(source), range_(range) {}
+  Replica(const Source& source, int32_t broker, mq::OffsetRange range)
+      : broker(broker), source_(source), range_(range) {}
 
   // Empty: there are no more.
   Bytes front() {
@@ -88,7 +89,7 @@ class Replica {
   }
 
   const Source& source_;
-  OffsetRange range_;  // still to come
+  mq::OffsetRange range_;  // still to come
   Buffer bytes_;
   Bytes left_, front_;
 };
@@ -107,7 +108,7 @@ bool agree(Bytes a, Bytes b, bool isCompacted) {
 
 Verdict verify(const Source& source, const std::vector<int32_t>& brokers, bool isCompacted) try {
   if (source.leader < 0) fail(exitFailed, "the partition has no leader");
-  const OffsetRange range{source.offsetAt(kEarliest), source.offsetAt(kLatest)};
+  const mq::OffsetRange range{source.offsetAt(kEarliest), source.offsetAt(kLatest)};
   std::list<Replica> replicas;
   for (int32_t broker : brokers)
     replicas.emplace(broker == source.leader ? replicas.begin() : replicas.end(), source, broker, range);
@@ -177,7 +178,8 @@ Command verifyCommand() {
               "a compacted topic are compacted independently, so only their checksums and leader epochs are checked. "
               "Exits with 10 if a replica is corrupt, differs, lags or cannot be read.\n\nA broker repairs a corrupt "
               "batch from another replica within seconds, so run the command again. To rebuild a replica that differs, "
-              "stop its broker, remove the partition's directory and start the broker.",
+              "stop its broker, move the partition's directory out of the data directory and start the broker. Keep "
+              "that copy until the replica is in sync.",
           .positionals = {{.name = "TOPIC[:N,...]", .help = "a topic, or some of its partitions", .repeats = true}},
           .flags = withBrokerFlags(withTableFlags({})),
           .examples = {{"mq topic verify orders", "verify all partitions of a topic"}},

@@ -193,10 +193,12 @@ int electLeaders(Client& client, Election type, const std::vector<TopicPartition
         continue;
       }
       elected += result.errorCode == Error::none;
+      if (type == Election::uncleanPreview && result.errorCode == Error::none)
+        printNote("{}-{}: {}", topic.topic, result.partitionId, result.errorMessage.value_or(""));
       outcome.add(fmt::format("{}-{}", topic.topic, result.partitionId), result.errorCode, result.errorMessage);
     }
   }
-  printNote("{} elected, {} needed no election", elected, needless);
+  if (type != Election::uncleanPreview) printNote("{} elected, {} needed no election", elected, needless);
   return outcome.exitCode();
 }
 

@@ -53,7 +53,7 @@ int startMoves(Client& client, const std::vector<Move>& moves);
 bool waitForMoves(Client& client, const std::set<TopicPartition>& partitions,
                   std::chrono::steady_clock::time_point deadline);
 
-enum class Election : int8_t { preferred = 0, unclean = 1 };  // ElectLeaders' numbers
+enum class Election : int8_t { preferred = 0, unclean = 1, uncleanPreview = 101 };  // ElectLeaders' numbers
 // No partitions: all that need it. Says on stderr how it went; the exit code.
 int electLeaders(Client& client, Election type, const std::vector<TopicPartition>& partitions);
 

@@ -1,4 +1,4 @@
-// ElectLeaders (KIP-460): the preferred replica of partitions, or, where nobody in sync is left, any that is alive.
+// ElectLeaders (KIP-460): the preferred replica of partitions, or, where nobody in sync is left, the best live log.
 #include "admin/reassignments.h"
 #include "kafka/handlers/handlers.h"
 #include "kafka/handlers/partition_results.h"
@@ -9,19 +9,23 @@
 namespace mq::kafka {
 
 namespace {
-enum class ElectionType : int8_t { preferred = 0, unclean = 1 };
+// uncleanPreview is mq's own. A broker that does not know it refuses the request, and so elects nothing.
+enum class ElectionType : int8_t { preferred = 0, unclean = 1, uncleanPreview = 101 };
 constexpr int16_t kErrorFrom = 1;  // of the request as a whole
 }  // namespace
 
 Co<wire::ElectLeadersResponse> electLeaders(Request& request, wire::ElectLeadersRequest asked) {
   wire::ElectLeadersResponse response;
   const auto type = static_cast<ElectionType>(asked.electionType);
-  if (type != ElectionType::preferred && type != ElectionType::unclean) {
+  const bool isPreview = type == ElectionType::uncleanPreview;
+  if (type != ElectionType::preferred && type != ElectionType::unclean && !isPreview) {
     response.errorCode = Error::invalidRequest;
     co_return response;
   }
-  controller::ElectLeadersRequest wish{
-      .partitions = {}, .all = !asked.topicPartitions, .unclean = type == ElectionType::unclean};
+  controller::ElectLeadersRequest wish{.partitions = {},
+                                       .all = !asked.topicPartitions,
+                                       .unclean = type != ElectionType::preferred,
+                                       .isPreview = isPreview};
   if (asked.topicPartitions) {
     for (const auto& topic : *asked.topicPartitions)
       for (int32_t partition : topic.partitions) wish.partitions.push_back({topic.topic, partition});
@@ -38,6 +42,7 @@ Co<wire::ElectLeadersResponse> electLeaders(Request& request, wire::ElectLeaders
       into.partitionResult.push_back({.partitionId = one.partition.partition,
                                       .errorCode = one.result.errorCode(),
                                       .errorMessage = messageOf(one.result)});
+      if (isPreview && one.result) into.partitionResult.back().errorMessage = one.loss;
     }
   });
   co_return response;

@@ -236,6 +236,13 @@ class RealFileSystem final : public FileSystem {
     throw ioError("look at", path, errno);
   }
 
+  bool isLink(const std::string& path) override {
+    struct stat status;
+    if (::lstat(path.c_str(), &status) == 0) return S_ISLNK(status.st_mode);
+    if (errno == ENOENT || errno == ENOTDIR) return false;
+    throw ioError("look at", path, errno);
+  }
+
   void makeDirectory(const std::string& path) override {
     if (::mkdir(path.c_str(), 0755) == 0) return;
     int error = errno;

@@ -318,7 +318,7 @@ TEST_CASE("Catalog: the journal replays, ignores a torn last block, and is folde
     };
     const auto loaded = [&] {
       Catalog catalog("/c", 1);
-      catalog.load(files, w.shard.log());
+      catalog.load(files, w.shard.log(), true);
       return catalog;
     };
     Catalog first = loaded();

@@ -134,10 +134,10 @@ class JournalSite {
     require(co_await it.log->deleteRecordsTo(Offset(static_cast<int64_t>(start))));
   }
 
-  Co<void> remove(int32_t partition, Removal how = Removal::unlink) {
+  Co<void> remove(int32_t partition, Removal how = Removal::topicDeleted) {
     ModelLog& it = model.at(partition);
     it.durable = 0;
-    it.isQuarantined = how == Removal::quarantine;
+    it.isQuarantined = how == Removal::damaged;
     co_await logs(partition).remove({"t", partition}, it.topic, how);
     it = {.topic = it.topic};
   }

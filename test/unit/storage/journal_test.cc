@@ -290,10 +290,10 @@ TEST_CASE("journal: compaction waits for the release of a segment") {
 }
 
 TEST_CASE("journal: power cuts while a partition is removed and comes back") {
-  Removal how = Removal::unlink;
+  Removal how = Removal::topicDeleted;
   TopicId topic = Life::idOf("t");
   SUBCASE("moved away and back") {}
-  SUBCASE("copied again after damage") { how = Removal::quarantine; }
+  SUBCASE("copied again after damage") { how = Removal::damaged; }
   SUBCASE("its topic is made anew") { topic = Life::idOf("another"); }
   // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): the lambda outlives its calls
   cutAtEveryStep(nullptr, journalRecords, [&](Site& s) -> Co<void> {

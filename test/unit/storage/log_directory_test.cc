@@ -163,7 +163,7 @@ TEST_CASE("LogDirectory: directories that nobody knows go to quarantine, one tha
   live(temp / "data", End::close, keep([](Life& life) -> Co<void> {
          Log* log = co_await life.open("known", plainSettings());
          CHECK(log->end() == Offset(1));
-         co_await life.directory.settleUnknown([](const TopicIdPartition&) { return false; });
+         co_await life.directory.settleUnknown([](const TopicIdPartition&) { return Removal::unproven; });
        }));
   CHECK(std::filesystem::exists(temp / "data/quarantine/stray-0"));
   CHECK_FALSE(std::filesystem::exists(temp / "data/stray-0"));
@@ -189,7 +189,8 @@ TEST_CASE("LogDirectory: a deletion that a stop cut short ends at the next start
   write(temp / "data/partitions", left);
   std::filesystem::rename(temp / "data/renamed-0", temp / fmt::format("data/{}-0-delete", Life::idOf("renamed")));
   auto deleted = [](const TopicIdPartition& id) {
-    return id.topic != Life::idOf("kept") && id.topic != Life::idOf("foreign");
+    return id.topic != Life::idOf("kept") && id.topic != Life::idOf("foreign") ? Removal::topicDeleted
+                                                                               : Removal::unproven;
   };
   for (End end : {End::kill, End::close}) {
     live(temp / "data", end, keep([&](Life& life) -> Co<void> {
@@ -225,7 +226,7 @@ TEST_CASE(
            auto racing = (*opened)->append({.bytes = second});
            auto waiting =
                (*opened)->whenDurable(Offset(100)).then([] { return false; }, [](kj::Exception&&) { return true; });
-           auto removed = life.logs.remove({"t", 0}, id);
+           auto removed = life.logs.remove({"t", 0}, id, Removal::topicDeleted);
            auto answer = co_await racing;
            CHECK((answer.has_value() || answer.errorCode() == Error::unknownTopicOrPartition));
            CHECK(co_await waiting);
@@ -559,7 +560,7 @@ TEST_CASE("LogDirectory: below the free-disk floor appends are refused and reads
   });
 }
 
-TEST_CASE("Log: a clock that is a month ahead for a moment deletes nothing that is young; one that stays there does") {
+TEST_CASE("Log: a clock that steps a month ahead deletes nothing early, and records still expire in their time") {
   sim::SimWorld world({.seed = 5});
   sim::SimNode& node = world.addNode();
   auto body = [&](Shard& first) -> Co<void> {
@@ -588,6 +589,12 @@ TEST_CASE("Log: a clock that is a month ahead for a moment deletes nothing that 
     CHECK(log->start() == Offset(0));
     node.jumpWallClock(30 * 24h);
     co_await world.sleep(1800s);
+    CHECK(log->start() == Offset(0));
+    settings.retentionMs = 3'600'000;  // the records are 2,900 s old
+    log->setSettings(settings);
+    co_await world.sleep(600s);
+    CHECK(log->start() == Offset(0));
+    co_await world.sleep(600s);
     CHECK(log->start() == Offset(10));
     co_await logs.close();
     co_await directory.close();
@@ -623,7 +630,7 @@ TEST_CASE("LogDirectory: a stop before all is recovered leaves the rest to the n
   std::filesystem::remove(temp / "data/clean-shutdown");
   live(temp / "data", End::close, keep([](Life& life) -> Co<void> {
          co_await life.open("a", plainSettings());
-         co_await life.directory.settleUnknown([](const TopicIdPartition&) { return false; });
+         co_await life.directory.settleUnknown([](const TopicIdPartition&) { return Removal::unproven; });
        }));
   CHECK(std::filesystem::exists(temp / "data/clean-shutdown"));
 }

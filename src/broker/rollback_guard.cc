@@ -1,0 +1,65 @@
+#include "broker/rollback_guard.h"
+
+#include <utility>
+
+#include "storage/text_lines.h"
+
+namespace mq::broker {
+
+RollbackGuard::RollbackGuard(Shard& shard, const controller::Controller& controller, NodeId self,
+                             std::string dataDirectory)
+    : shard_(shard),
+      controller_(controller),
+      self_(self),
+      directory_(std::move(dataDirectory)),
+      tasks_(shard.log(), "metadata-position-failed") {
+  const auto seen = controller::readMetadataPosition(shard.files(), directory_);
+  if (!seen) return;
+  const controller::MetadataPosition present = controller::metadataPositionOf(*controller.image(), self);
+  const controller::Lineage lineage = controller::lineageOf(present, *seen, controller.termAt(seen->index));
+  if (lineage == controller::Lineage::rolledBack) {
+    storage::refuseDirectory(
+        "the cluster's metadata was rolled back: it lacks entry {} of term {}, under which the partitions in {} were "
+        "written. No partition was changed. Stop all nodes and rebuild the quorum; see: mq help recovery",
+        seen->index, seen->term, directory_);
+  }
+  isContinued_ = lineage == controller::Lineage::continued;
+}
+
+Co<void> RollbackGuard::follow() {
+  if (isFollowing_) co_return;
+  if (!isContinued_) co_await store(true);
+  isFollowing_ = true;
+  metadataChanged();
+}
+
+void RollbackGuard::metadataChanged() {
+  hasChanged_ = true;
+  if (isFollowing_ && !std::exchange(isStoring_, true)) tasks_.add(storeChanges());
+}
+
+Co<void> RollbackGuard::close() {
+  if (!std::exchange(isFollowing_, false)) co_return;
+  while (isStoring_) co_await shard_.after(1ms);
+  co_await store(false);
+}
+
+Co<void> RollbackGuard::storeChanges() {
+  while (isFollowing_ && std::exchange(hasChanged_, false)) co_await store(false);
+  isStoring_ = false;
+}
+
+// After a failure the file keeps an older position, which only detects fewer rollbacks.
+Co<void> RollbackGuard::store(bool isDurable) {
+  auto write = [&files = shard_.files(), directory = directory_, isDurable,
+                position = controller::metadataPositionOf(*controller_.image(), self_)] {
+    controller::writeMetadataPosition(files, directory, position, isDurable);
+  };
+  try {
+    co_await shard_.run(Pool::sync, std::move(write));
+  } catch (const kj::Exception& reason) {
+    shard_.log().warning("metadata-position-failed", "{}", describe(reason));
+  }
+}
+
+}  // namespace mq::broker

@@ -1,0 +1,48 @@
+#include "controller/log_reports.h"
+
+#include <utility>
+
+namespace mq::controller {
+
+void LogReports::add(const metadata::Image& image, const BrokerHeartbeat& heartbeat) {
+  for (const ReplicaLog& log : heartbeat.logs) {
+    const metadata::Partition* partition = image.partition(log.id);
+    if (partition == nullptr || partition->leaderEpoch != log.leaderEpoch) continue;
+    hasNew_ |= reportOf(logs_, heartbeat.id, log.id, log.leaderEpoch) == nullptr;
+    logs_[heartbeat.id][log.id] = log;
+  }
+}
+
+bool LogReports::review(const metadata::Image& image, Instant now) {
+  if (image.leaderlessCount() > 0 && now >= nextScan_) {
+    nextScan_ = now + kDueWithin / 10;
+    for (auto& [broker, logs] : logs_)
+      std::erase_if(logs, [&](const auto& row) { return image.partition(row.first) == nullptr; });
+    markOverdue(image, now);
+  }
+  return std::exchange(hasNew_, false);
+}
+
+void LogReports::markOverdue(const metadata::Image& image, Instant now) {
+  Awaited before = std::exchange(awaitedSince_, {});
+  for (const auto& [name, topic] : image.topics()) {
+    for (int32_t index = 0; index < topic->partitionCount(); ++index) {
+      const metadata::Partition& partition = *topic->partition(index);
+      if (partition.leader != kNoNode) continue;
+      const TopicIdPartition id{topic->id, index};
+      for (NodeId node : partition.replicas) {
+        if (reportOf(logs_, node, id, partition.leaderEpoch) != nullptr || mayLead(image, node) == MayLead::no)
+          continue;
+        const auto awaited = before.try_emplace({node, id, partition.leaderEpoch}, now).first;
+        if (now - awaited->second < kDueWithin) {
+          awaitedSince_.insert(*awaited);
+        } else {
+          logs_[node][id] = {.id = id, .leaderEpoch = partition.leaderEpoch, .isOverdue = true};
+          hasNew_ = true;
+        }
+      }
+    }
+  }
+}
+
+}  // namespace mq::controller

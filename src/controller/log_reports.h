@@ -1,0 +1,32 @@
+// LogReports: the logs that brokers have reported for partitions without a leader. In the active controller's memory.
+#pragma once
+#include <map>
+#include <tuple>
+
+#include "controller/log_comparison.h"
+
+namespace mq::controller {
+
+class LogReports {
+ public:
+  // A broker with a stuck shard never reports, and one of an older release reports only unverified replicas.
+  static constexpr Duration kDueWithin = 5s;
+
+  void add(const metadata::Image& image, const BrokerHeartbeat& heartbeat);
+  void forget(NodeId broker) { logs_.erase(broker); }
+  // Marks the reports that are overdue. Returns whether any report is new since the last call.
+  bool review(const metadata::Image& image, Instant now);
+  const ReplicaLogs& all() const { return logs_; }
+
+ private:
+  using Awaited = std::map<std::tuple<NodeId, TopicIdPartition, LeaderEpoch>, Instant>;
+
+  void markOverdue(const metadata::Image& image, Instant now);
+
+  ReplicaLogs logs_;
+  Awaited awaitedSince_;
+  Instant nextScan_{};
+  bool hasNew_ = false;
+};
+
+}  // namespace mq::controller

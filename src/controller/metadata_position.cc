@@ -1,0 +1,54 @@
+#include "controller/metadata_position.h"
+
+#include <fmt/format.h>
+
+#include <sstream>
+
+#include "base/crc32c.h"
+
+namespace mq::controller {
+namespace {
+
+std::string positionPath(const std::string& dataDirectory) { return dataDirectory + "/metadata-position"; }
+
+std::string positionLine(const MetadataPosition& at) {
+  const std::string numbers =
+      fmt::format("{:019} {:019} {:019} {:019}", at.term, at.index, at.nextProducerId, at.brokerEpoch);
+  return fmt::format("{} {:08x}\n", numbers, crc32c(asBytes(numbers)));
+}
+
+}  // namespace
+
+MetadataPosition metadataPositionOf(const metadata::Image& image, NodeId broker) {
+  const metadata::Broker* registered = image.broker(broker);
+  return {image.epoch(), image.offset(), image.nextProducerId(), registered != nullptr ? registered->epoch : 0};
+}
+
+Lineage lineageOf(const MetadataPosition& present, const MetadataPosition& seen, std::optional<int64_t> termThere) {
+  if (raft::generationOf(present.term) > raft::generationOf(seen.term)) return Lineage::rebuilt;
+  const bool isBehind = present.term < seen.term || present.index < seen.index ||
+                        present.nextProducerId < seen.nextProducerId ||
+                        (present.brokerEpoch > 0 && present.brokerEpoch < seen.brokerEpoch);
+  return isBehind || termThere.value_or(seen.term) != seen.term ? Lineage::rolledBack : Lineage::continued;
+}
+
+std::optional<MetadataPosition> readMetadataPosition(FileSystem& files, const std::string& dataDirectory) {
+  if (!files.exists(positionPath(dataDirectory))) return std::nullopt;
+  MetadataPosition at;
+  Buffer bytes(positionLine(at).size());
+  bytes.resize(files.open(positionPath(dataDirectory), OpenMode::read)->read(0, bytes));
+  const std::string line(asText(bytes));
+  std::istringstream(line) >> at.term >> at.index >> at.nextProducerId >> at.brokerEpoch;
+  return positionLine(at) == line ? std::optional(at) : std::nullopt;
+}
+
+void writeMetadataPosition(FileSystem& files, const std::string& dataDirectory, const MetadataPosition& position,
+                           bool isDurable) {
+  const FileRef file = files.open(positionPath(dataDirectory), OpenMode::create);
+  file->write(0, asBytes(positionLine(position)));
+  if (!isDurable) return;
+  file->sync();
+  files.syncDirectory(dataDirectory);
+}
+
+}  // namespace mq::controller
