@@ -107,7 +107,8 @@ Result<metadata::TopicRef> previewRecordDeletion(Context& context, const Princip
   if (!found) return found;
   if (isInternal(topic))
     return failure(Error::invalidTopicException, "The records of the internal topic {} cannot be deleted.", topic);
-  if (!config::resolveTopic(context.settings().topicDefaults, *context.image().topicConfigs(topic)).cleanup.deletes)
+  const auto settings = config::resolveTopic(context.settings().topicDefaults, *context.image().topicConfigs(topic));
+  if (!settings.cleanup.deletes && !settings.remoteStorage)  // the leader decides whether tiered records are lost
     return failure(Error::policyViolation, "The records of {} cannot be deleted: its cleanup.policy lacks delete.",
                    topic);
   return found;

@@ -199,6 +199,7 @@ Result<std::vector<ConfigResource>> listConfigResources(Context& context, const 
   for (const ConfigType type : types) {
     switch (type) {
       case ConfigType::lostVote:
+      case ConfigType::tierStore:
       case ConfigType::nodeFile: break;  // not for clients
       case ConfigType::topic:
         for (const auto& [name, topic] : image.topics()) resources.push_back({type, name});

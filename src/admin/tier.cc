@@ -2,6 +2,7 @@
 
 #include "base/saturating.h"
 #include "tier/actions.h"
+#include "tier/garbage.h"
 #include "tier/inspect.h"
 #include "tier/restore.h"
 #include "tier/tiering.h"
@@ -83,6 +84,14 @@ kj::Promise<TierResult> inspectTieredPartition(Context& context, const Principal
   return tier::verifyObjects(store, context.feed(), id, Offset(request.offset));
 }
 
+Co<TierResult> claimStore(tier::Tiering& tiering, bool validateOnly) {
+  Result<std::vector<std::string>> notes = co_await tiering.guard().takeOver(validateOnly);
+  if (!notes) co_return notes.failure();
+  wire::TierResponse response;
+  response.notes = std::move(*notes);
+  co_return response;
+}
+
 kj::Promise<TierResult> dispatchTierAction(Context& context, const Principal& principal, tier::Tiering& tiering,
                                            const wire::TierRequest& request) {
   const Duration timeout = std::min(durationOfMs(request.timeoutMs), kTierListingMax);
@@ -93,11 +102,12 @@ kj::Promise<TierResult> dispatchTierAction(Context& context, const Principal& pr
     case tier::Action::list:
     case tier::Action::verify: return inspectTieredPartition(context, principal, tiering.store(), request);
     case tier::Action::collectGarbage:
-      return tier::collectGarbage(tiering.store(), context.feed().image(), request.validateOnly, timeout);
+      return tier::collectGarbage(tiering.context(), tiering.restoreSource(), request.validateOnly);
     case tier::Action::survey: return restore.source.survey(context.feed().image(), request.sourceCluster, timeout);
     case tier::Action::restoreSettings: return tier::restoreSettings(restore, request);
     case tier::Action::restoreTopic: return tier::restoreTopic(restore, request);
     case tier::Action::groupOffsets: return tier::readGroupOffsets(restore, request);
+    case tier::Action::claim: return claimStore(tiering, request.validateOnly);
   }
   return TierResult(failure(Error::invalidRequest, "this broker does not know action {}; upgrade it", request.action));
 }
@@ -108,6 +118,7 @@ void auditTierAction(Context& context, const Principal& principal, const wire::T
   const std::string cluster = security::Resource::cluster().toString();
   const std::string source = fmt::format("from cluster {}{}", request.sourceCluster, request.adopt ? ", adopted" : "");
   if (action == tier::Action::collectGarbage) context.audit().changed(principal, "TierGc", cluster, outcome);
+  if (action == tier::Action::claim) context.audit().changed(principal, "TierClaim", cluster, outcome);
   if (action == tier::Action::restoreSettings)
     context.audit().changed(principal, "TierRestore", cluster, outcome, source);
   if (action == tier::Action::restoreTopic) {
@@ -130,6 +141,10 @@ Co<TierResult> performTierAction(Context& context, const Principal& principal, w
                       context.node());
   }
   TierResult response = co_await dispatchTierAction(context, principal, *tiering, request);
+  if (response && action == tier::Action::restoreSettings && request.adopt && !request.validateOnly) {
+    const tier::Mark restored{tier::MarkKind::restored, {.cluster = request.sourceCluster}};  // for mq tier gc
+    if (Result<void> marked = co_await tier::putMark(tiering->store(), restored); !marked) response = marked.failure();
+  }
   auditTierAction(context, principal, request, response.errorCode());
   if (response) response->url = tiering->store().url();
   co_return response;

@@ -8,6 +8,8 @@ namespace mq::broker {
 namespace {
 
 void reportTiering(tier::Tiering& tiering, ConditionReport& report) {
+  const std::string ofStore = tiering.store().access().problem;
+  if (!ofStore.empty() && tiering.store().shard().index() == 0) report.add(ConditionId::tierFailing, "{}", ofStore);
   for (const tier::PartitionStatus& status : tiering.status())
     if (status.isFailing) report.add(ConditionId::tierFailing, "{}: {}", status.name, status.problem);
   if (tiering.purgeProblem()) report.add(ConditionId::tierFailing, "{}", *tiering.purgeProblem());
@@ -48,6 +50,7 @@ class TierModule final : public Module {
   Co<void> join() override {
     auto make = [this, rates = std::make_shared<tier::StoreRates>()](Shard& shard, ShardBase& base) {
       tier::TieringOptions options{node_.id, node_.options.config, node_.options.dataDirectory, store_, rates, {}};
+      options.gate = gate_;
       options.alter = [client = controller::ControllerClient(shard, *node_.controller)](auto request) mutable {
         return client.alterTier(std::move(request));
       };
@@ -84,6 +87,7 @@ class TierModule final : public Module {
 
  private:
   std::shared_ptr<plugin::SegmentStore> store_;
+  std::shared_ptr<tier::StoreGate> gate_ = std::make_shared<tier::StoreGate>();
   std::vector<TierCopies*> copies_;
 };
 

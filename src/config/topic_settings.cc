@@ -270,8 +270,8 @@ constexpr Setting kRemote[] = {
     {.name = "remote.log.delete.on.disable",
      .field = &kField<&T::remoteDeleteOnDisable>,
      .change = kLive,
-     .doc = "Permits remote.storage.enable=false while the store holds records of the topic. Those that are not on a "
-            "local disk are then lost."},
+     .doc = "Permits remote.storage.enable=false while the store holds records of the topic. Those that are not on the "
+            "disk of every in-sync replica are then lost."},
     {.name = "remote.log.recall",
      .field = &kField<&T::remoteRecall>,
      .change = kLive,

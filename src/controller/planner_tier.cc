@@ -87,8 +87,9 @@ std::vector<metadata::Record> tierRecordsForSettings(const metadata::Image& imag
   for (int32_t index = 0; index < topic->partitionCount(); ++index) {
     const TopicIdPartition id{topic->id, index};
     const metadata::TierHead& head = *image.tierHead(id);
-    records.push_back(metadata::recordOf(
-        id, {.sequence = head.sequence + 1, .manifest = {}, .start = head.start, .end = head.start}));
+    metadata::TierHead emptied{.sequence = head.sequence + 1, .manifest = {}, .start = head.start, .end = head.start};
+    emptied.discardedEnd = head.isEmpty() ? head.discardedEnd : head.end;
+    records.push_back(metadata::recordOf(id, emptied));
   }
   return records;
 }
@@ -97,7 +98,10 @@ std::vector<metadata::Record> tierRecordsForDeletion(const metadata::Image& imag
   const auto first = image.tierHeads().lowerBound(TopicIdPartition{topic.id, 0});
   const bool hasHead = first != image.tierHeads().end() && first->first.topic == topic.id;
   if (!hasHead && !isTieredTopic(*image.topicConfigs(topic.name))) return {};
-  return {metadata::TierPurgeRecord{topic.id, topic.name, false, {}}};
+  metadata::TierPurgeRecord purge{topic.id, topic.name, false, {}, {}};
+  for (int32_t index = 0; index < topic.partitionCount(); ++index)
+    purge.sequences.push_back(image.tierHead({topic.id, index})->sequence);
+  return {std::move(purge)};
 }
 
 Result<std::vector<metadata::Record>> tierRecordsForLevel(const metadata::Image& image, int16_t level) {
@@ -112,7 +116,7 @@ Result<std::vector<metadata::Record>> tierRecordsForLevel(const metadata::Image&
   if (!image.tierPurges().empty()) {
     return failure(Error::invalidUpdateVersion,
                    "the objects of the deleted topic {} are still being removed from tiered storage; try again later",
-                   image.tierPurges().begin()->second);
+                   image.tierPurges().begin()->second.name);
   }
   for (const auto& [id, head] : image.tierHeads())
     records.push_back(metadata::recordOf(id, {.sequence = -1, .manifest = {}}));
@@ -134,7 +138,12 @@ Plan<AlterPartitionsResponse> Planner::alterTier(Now now, const AlterTierRequest
   for (const auto& asked : request.partitions) plan.response.partitions.push_back({asked.id, decide(asked)});
   for (const TopicId& topic : request.purged) {
     if (now.image.tierPurges().find(topic) != nullptr && now.space != Space::none)
-      plan.records.emplace_back(metadata::TierPurgeRecord{topic, {}, true, {}});
+      plan.records.emplace_back(metadata::TierPurgeRecord{topic, {}, true, {}, {}});
+  }
+  if (request.claim && now.space != Space::none) {
+    const metadata::StoreClaim present = metadata::storeClaimOf(now.image);
+    const bool isNewer = request.claim->generation > present.generation;
+    std::ranges::move(metadata::recordsOf(isNewer ? *request.claim : present), std::back_inserter(plan.records));
   }
   return plan;
 }

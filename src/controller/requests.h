@@ -13,6 +13,7 @@
 #include "base/types.h"
 #include "config/setting.h"
 #include "metadata/image.h"
+#include "metadata/store_claim.h"
 #include "raft/types.h"
 
 namespace mq::controller {
@@ -262,6 +263,9 @@ struct AlterTierRequest {
   NodeId broker = kNoNode;
   std::vector<Partition> partitions;
   std::vector<TopicId> purged;  // deleted topics whose objects have all been removed
+  // Replaces the recorded claim if its generation is higher. An entry is committed either way, so the response proves
+  // that the sender's image has every earlier claim.
+  std::optional<metadata::StoreClaim> claim = std::nullopt;
 };
 
 // Creates a topic whose records are in tiered storage, together with its heads. Answered with a CreateTopicsResponse.

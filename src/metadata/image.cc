@@ -254,14 +254,14 @@ class Applier {
     now_->tierHeads_.set(
         id, std::make_shared<const TierHead>(record.sequence, record.manifest, Offset(record.start), Offset(record.end),
                                              LeaderEpoch(record.lastEpoch), record.bytes, WallMs(record.maxTimestamp),
-                                             Offset(record.compactedEnd)));
+                                             Offset(record.compactedEnd), Offset(record.discardedEnd)));
   }
 
   void operator()(const TierPurgeRecord& record) {
     if (record.isDone)
       now_->tierPurges_.erase(record.topicId);
     else
-      now_->tierPurges_.set(record.topicId, record.name);
+      now_->tierPurges_.set(record.topicId, TierPurge{record.name, record.sequences});
   }
 
   template <class Kind>
@@ -433,6 +433,7 @@ Record recordOf(const TopicIdPartition& id, const TierHead& head) {
   record.bytes = head.bytes;
   record.maxTimestamp = head.maxTimestamp.value();
   record.compactedEnd = head.compactedEnd.value();
+  record.discardedEnd = head.discardedEnd.value();
   return record;
 }
 
@@ -465,7 +466,8 @@ std::vector<Record> recordsOf(const Image& image) {
       records.push_back(ConfigRecord{static_cast<int8_t>(resource.type), resource.name, name, value, {}});
   std::ranges::move(recordsOf(image.security()), std::back_inserter(records));
   for (auto& [id, head] : image.tierHeads()) records.push_back(recordOf(id, *head));
-  for (auto& [id, name] : image.tierPurges()) records.push_back(TierPurgeRecord{id, name, false, {}});
+  for (auto& [id, purge] : image.tierPurges())
+    records.push_back(TierPurgeRecord{id, purge.name, false, purge.sequences, {}});
   return records;
 }
 

@@ -115,8 +115,9 @@ enum class ResourceType : int8_t {
   brokerLogger = 8,
   clientMetrics = 16,
   group = 32,
-  nodeFile = 64,  // the safety settings that a node was started with
-  lostVote = 65,  // the node was a voter and has returned with a new disk
+  nodeFile = 64,   // the safety settings that a node was started with
+  lostVote = 65,   // the node was a voter and has returned with a new disk
+  tierStore = 80,  // see store_claim.h
 };
 
 struct ConfigResource {
@@ -181,8 +182,8 @@ class Image {
 
   const TierHeadRef& tierHead(const TopicIdPartition& id) const;  // never null; a default head if there is none
   const SortedMap<TopicIdPartition, TierHeadRef>& tierHeads() const { return tierHeads_; }
-  // Deleted topics, with their names, whose objects have yet to be removed from tiered storage.
-  const SortedMap<TopicId, std::string>& tierPurges() const { return tierPurges_; }
+  // Deleted topics whose objects have yet to be removed from tiered storage.
+  const SortedMap<TopicId, TierPurge>& tierPurges() const { return tierPurges_; }
 
  private:
   friend class Applier;  // image.cc
@@ -204,7 +205,7 @@ class Image {
   std::shared_ptr<const std::vector<TopicId>> deletedTopics_ = std::make_shared<const std::vector<TopicId>>();
   ConfigsRef none_ = std::make_shared<const Configs>();
   SortedMap<TopicIdPartition, TierHeadRef> tierHeads_;
-  SortedMap<TopicId, std::string> tierPurges_;
+  SortedMap<TopicId, TierPurge> tierPurges_;
   TierHeadRef noTierHead_ = std::make_shared<const TierHead>();
 };
 

@@ -23,6 +23,7 @@ std::string_view nameOf(ResourceType type) {
     case ResourceType::group: return "group";
     case ResourceType::nodeFile: return "node-file";
     case ResourceType::lostVote: return "lost-vote";
+    case ResourceType::tierStore: return "tier-store";
   }
   return "unknown";
 }
@@ -74,7 +75,7 @@ std::string print(const Image& image) {
         id.topic, id.partition, head->sequence, head->start, head->end, head->lastEpoch, head->bytes,
         head->maxTimestamp, head->compactedEnd, head->manifest);
   }
-  for (auto& [id, name] : image.tierPurges()) text += fmt::format("tier-purge {} {}\n", name, id);
+  for (auto& [id, purge] : image.tierPurges()) text += fmt::format("tier-purge {} {}\n", purge.name, id);
   return text;
 }
 

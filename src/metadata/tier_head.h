@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "base/types.h"
 
@@ -18,10 +19,18 @@ struct TierHead {
   int64_t bytes = 0;                       // of the manifest's objects
   WallMs maxTimestamp = kNoTimestamp;      // of the manifest's objects
   Offset compactedEnd{0};                  // the objects below it have been compacted
+  // Tiering was turned off while the store had the records below this offset, so a replica may lack them.
+  Offset discardedEnd{0};
 
   bool isEmpty() const { return start >= end; }  // the store holds no record that may be read
   friend bool operator==(const TierHead&, const TierHead&) = default;
 };
 using TierHeadRef = std::shared_ptr<const TierHead>;
+
+// A deleted topic whose objects have yet to be removed.
+struct TierPurge {
+  std::string name;
+  std::vector<int64_t> sequences;  // of its last heads, by partition; empty: not recorded
+};
 
 }  // namespace mq::metadata

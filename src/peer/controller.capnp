@@ -327,6 +327,12 @@ struct AlterTierRequest {
   broker @0 :Int32;
   partitions @1 :List(Partition);
   purged @2 :List(Topic);
+  claim @3 :Claim;  # optional
+  struct Claim {
+    store @0 :Data;
+    generation @1 :Int64;
+    token @2 :Data;
+  }
   struct Partition {
     id @0 :TopicIdPartition;
     leaderEpoch @1 :Int32;

@@ -570,15 +570,24 @@ void write(schema::AlterTierRequest::Builder into, const AlterTierRequest& reque
   });
   fill(into.initPurged(countOf(request.purged)), request.purged,
        [](auto item, const TopicId& topic) { item.setId(asData(topic)); });
+  if (!request.claim) return;
+  auto claim = into.initClaim();
+  claim.setStore(asData(request.claim->store));
+  claim.setGeneration(request.claim->generation);
+  claim.setToken(asData(request.claim->token));
 }
 AlterTierRequest read(schema::AlterTierRequest::Reader request) {
+  std::optional<metadata::StoreClaim> claim;
+  if (const auto item = request.getClaim(); request.hasClaim())
+    claim = {asUuid(item.getStore()), item.getGeneration(), asUuid(item.getToken())};
   auto readPartition = [](auto item) {
     return AlterTierRequest::Partition{read(item.getId()), LeaderEpoch(atLeast(-1, item.getLeaderEpoch())),
                                        read(item.getHead()), item.getMovesStartOnly()};
   };
   return {.broker = NodeId(atLeast(0, request.getBroker())),
           .partitions = listOf(request.getPartitions(), readPartition),
-          .purged = listOf(request.getPurged(), [](auto item) { return asUuid(item.getId()); })};
+          .purged = listOf(request.getPurged(), [](auto item) { return asUuid(item.getId()); }),
+          .claim = claim};
 }
 void write(schema::RestoreTopicRequest::Builder into, const RestoreTopicRequest& request) {
   write(into.initTopic(), request.topic);

@@ -141,6 +141,11 @@ std::vector<NodeId> Followers::notRecalled() const {
   return nodes;
 }
 
+Offset Followers::startOf(NodeId node) const {
+  const auto found = others_.find(node);
+  return found == others_.end() ? Offset(-1) : found->second.start;
+}
+
 bool Followers::beginAt(Offset start) const {
   bool all = true;
   forThoseThatCount([&](const Other& other) { all = all && other.start >= start; });

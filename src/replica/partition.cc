@@ -582,7 +582,7 @@ Partition::EpochEnd Partition::boundaryOf(LeaderEpoch epoch) const {
 
 kj::Promise<Result<Offset>> Partition::deleteRecords(Offset before) {
   if (Error error = unserved(kNoLeaderEpoch); error != Error::none) return Result<Offset>(error);
-  if (!settings_.cleanup.deletes) {
+  if (!settings_.cleanup.deletes && tierHead_->isEmpty()) {  // see Tier::moveStart()
     return Result<Offset>(failure(Error::policyViolation,
                                   "{}: records of a topic without cleanup.policy=delete cannot be deleted", name_));
   }

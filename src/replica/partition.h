@@ -301,6 +301,9 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   storage::Log* tieredLog();
   // The local records below this offset are in the store or deleted, so the local log does not need them.
   Offset tieredEnd() const;
+  // This broker has seen the objects that hold its local records below this offset. A full disk deletes no others.
+  Offset seenInStore() const { return seenInStore_; }
+  void setSeenInStore(Offset end);
   void limitLocalRetention();  // to tieredEnd(), which grows while a follower catches up
   // The log cannot continue the head. Until seedFromTier(), a leader serves nothing and a follower fetches nothing.
   bool needsTierSeed() const { return needsTierSeed_; }
@@ -388,6 +391,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   void tierChanged();
   bool agreesWithTier() const;  // the log has the head's last record, or starts after it
   void compareWithTier();
+  void alignStartsAfterDiscard();
   bool awaitsTierSeed(Offset start);
   bool lacksTierHead(const Followed& news) const;
   std::vector<storage::ProducerView> unfinishedTieredTransactions() const;
@@ -419,6 +423,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   Tier* tier_ = nullptr;
   RemoteReader* remote_ = nullptr;
   metadata::TierHeadRef tierHead_ = std::make_shared<const metadata::TierHead>();
+  Offset seenInStore_{0};
   bool needsTierSeed_ = false;
   uint32_t downloads_ = 0;
 

@@ -138,6 +138,8 @@ void Partition::followHighWatermark() {
 // The leader waits for it when records are deleted, so it hears of what is durable.
 void Partition::followStart() {
   Offset start = std::min(leaderStart_, highWatermark_);
+  // The leader has not heard of local retention, which matters once the store no longer has those records.
+  start = std::max(start, std::min(log_->start(), tierHead_->discardedEnd));
   if (start <= durableStart_ || isMovingStart_) return;
   isMovingStart_ = true;
   shard_.spawn(log_->deleteRecordsTo(start)

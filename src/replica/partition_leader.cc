@@ -70,6 +70,7 @@ Followed Partition::follow(const FollowerId& who, const FollowPlace& place, bool
   if (isNew && followers_.placed(who, place.from, {place.logStart, place.durable}, shard_.now())) {
     followers_.setCompacted(who.node, place.compacted);
     followers_.setRecalled(who.node, place.isRecalled);
+    alignStartsAfterDiscard();
     advanceCompacted();
     advanceHighWatermark(who.node);
     releaseDeletions();
@@ -99,6 +100,7 @@ void Partition::report(const FollowerId& who, const DurableReport& report) {
   if (!isLeader() || stopped_ || report.leaderEpoch != leaderEpoch_) return;
   if (!followers_.reported(who, {report.logStart, report.durable}, shard_.now())) return;
   followers_.setCompacted(who.node, report.compacted);
+  alignStartsAfterDiscard();
   advanceCompacted();
   advanceHighWatermark(who.node);
   releaseDeletions();

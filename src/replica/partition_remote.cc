@@ -60,15 +60,22 @@ bool Partition::fetchRemote(const Fetch& request, Offset upTo, Fetched& fetched)
 // As boundaryOf(), including the epochs of tiered records. nullopt: they are being downloaded.
 Result<std::optional<Partition::EpochEnd>> Partition::tieredBoundaryOf(LeaderEpoch epoch) {
   const std::vector<storage::EpochStart>& local = log_->epochs();
-  const bool isLocal = epoch >= leaderEpoch_ || (!local.empty() && epoch >= local.front().epoch);
-  if (isLocal || epoch == kNoLeaderEpoch || logStart() >= localStart()) return boundaryOf(epoch);
-  if (remote_ == nullptr) return noSegmentStore(*this);
-  const auto tiered = remote_->epochs(*this);
-  if (!tiered) return tiered.failure();
-  if (!*tiered) return std::nullopt;
+  if (epoch >= leaderEpoch_ || epoch == kNoLeaderEpoch || tierHead_->sequence == 0) return boundaryOf(epoch);
+  std::vector<storage::EpochStart> older;
+  if (logStart() < localStart() && (local.empty() || epoch < local.front().epoch)) {
+    if (epoch >= tierHead_->lastEpoch) {
+      older = {{tierHead_->lastEpoch, logStart()}};  // only its end matters
+    } else {
+      if (remote_ == nullptr) return noSegmentStore(*this);
+      auto tiered = remote_->epochs(*this);
+      if (!tiered) return tiered.failure();
+      if (!*tiered) return std::nullopt;
+      older = std::move(**tiered);
+    }
+  }
   storage::LeaderEpochs all;
   for (const storage::EpochStart& entry : local) all.assign(entry.epoch, entry.start);
-  all.extendBackwards(**tiered, logStart());
+  all.extendBackwards(older, logStart());
   const auto end = all.endOffsetFor(std::min(epoch, all.latest().value_or(epoch)), log_->end());
   return end ? EpochEnd{end->epoch, end->end} : EpochEnd{};
 }

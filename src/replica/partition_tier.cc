@@ -24,8 +24,10 @@ void Partition::setTier(Tier* tier) {
 void Partition::setTierHead(metadata::TierHeadRef head) {
   const Offset before = logStart();
   tierHead_ = std::move(head);
+  seenInStore_ = std::min(seenInStore_, tierHead_->end);
   if (stopped_) return;
   tierChanged();
+  alignStartsAfterDiscard();
   if (logStart() == before) return;
   watcher_.startMoved(*this);
   if (isFollower() && isRecalled()) watcher_.followAnew(*this);  // a later start can complete a recall
@@ -60,13 +62,37 @@ Offset Partition::tieredEnd() const {
   return settings_.remoteRecall ? tierHead_->start : std::max(tierHead_->start, tierHead_->end);
 }
 
+void Partition::setSeenInStore(Offset end) {
+  seenInStore_ = std::min(end, tierHead_->end);
+  limitLocalRetention();
+}
+
 // tier/ applies retention to a tiered log. The log itself may only delete uploaded segments when its disk is full.
 void Partition::limitLocalRetention() {
   if (log_ == nullptr) return;
+  const Offset keepFrom = std::min(tieredEnd(), std::max(seenInStore_, tierHead_->start));
   log_->limitRetention(storage::RetentionOwner::tier,
-                       settings_.remoteStorage
-                           ? storage::RetentionLimits{.keepFrom = tieredEnd(), .ms = -1, .bytes = -1}
-                           : storage::RetentionLimits{});
+                       settings_.remoteStorage ? storage::RetentionLimits{.keepFrom = keepFrom, .ms = -1, .bytes = -1}
+                                               : storage::RetentionLimits{});
+}
+
+// When the tiered records are discarded, the replicas' logs start at different offsets. The partition then starts where
+// every replica that may be elected does, so that no election changes what it serves. Refilling the shorter logs
+// instead would restart them, and leave the newest records on the leader alone.
+void Partition::alignStartsAfterDiscard() {
+  if (tierHead_->discardedEnd <= tierHead_->start || isCutting_) return;
+  if (isFollower()) followStart();
+  if (!isLeader() || needsTierSeed_) return;
+  Offset start = log_->start();
+  for (const NodeId node : replicas_)
+    if (!mayHaveMissedRecall(node)) start = std::max(start, followers_.startOf(node));
+  start = std::min({start, tierHead_->discardedEnd, log_->durableEnd()});
+  if (start <= log_->start()) return;
+  shard_.log().info("retention", "{}: log start moves from {} to {}, because the tiered records were deleted", name_,
+                    log_->start(), start);
+  if (start > highWatermark_) setHighWatermark(start);  // tiered records were committed
+  // The log stores its start again if this fails.
+  shard_.spawn(log_->deleteRecordsTo(start).then([](Result<Offset>&&) {}, [](kj::Exception&&) {}));
 }
 
 // --- a log that has to start again at the head's end
@@ -193,7 +219,7 @@ Co<Result<void>> Partition::applyTierSeed(TierSeed seed) {
 // --- DeleteRecords and recall
 
 Co<Result<Offset>> Partition::deleteTieredRecords(Offset before) {
-  if (before <= tierHead_->start) co_return logStart();
+  if (before <= tierHead_->start && settings_.cleanup.deletes) co_return logStart();
   if (tier_ == nullptr) {
     co_return failure(Error::kafkaStorageError, "{} is tiered, but node {} has no remote.log.storage.url", name_,
                       self_);

@@ -28,6 +28,7 @@ class Tier {
   // TierSeed. The tier must not call back within this call.
   virtual void changed(Partition& partition) = 0;
   // Commits a new start in the partition's head. It needs the controller but not the store.
+  // Without cleanup.policy=delete it asks the store, because it may only give up records that end with a lost object.
   virtual kj::Promise<Result<void>> moveStart(Partition& partition, Offset start) = 0;
 };
 

@@ -280,7 +280,8 @@ Result<void> CleanJob::map(uint64_t bytes) {
                                                         .mapped = end(),
                                                         .uncleanable = plan_.uncleanable,
                                                         .expiresBelow = plan_.expiresBelow,
-                                                        .producers = std::move(plan_.producers)});
+                                                        .producers = std::move(plan_.producers),
+                                                        .isTail = plan_.isTail});
   at_ = 0;
   state_ = State::filtering;
   return {};

@@ -87,8 +87,9 @@ Result<TransactionWalk::Marker> TransactionWalk::marker(const BatchView& control
       if (found == aborting_.end()) return Marker{.isBare = true, .aborted = {}};
       Aborting aborting = found->second;
       aborting_.erase(found);
-      if (!aborting.met) return Marker{.isBare = true, .aborted = {}};
-      return Marker{.isBare = false, .aborted = aborting.entry};
+      // An entry from tiered storage may name a marker that was lost and then written again at another offset.
+      aborting.entry.last = control.lastOffset();
+      return Marker{.isBare = !aborting.met, .aborted = aborting.entry};
     }
     default: return Marker{};
   }
@@ -136,6 +137,7 @@ bool FilterPass::isLastOfProducer(const BatchView& batch) const {
 }
 
 bool FilterPass::isExpired(const BatchView& batch) const {
+  if (rules_.isTail) return false;
   return batch.hasDeleteHorizon() && *batch.deleteHorizon() <= rules_.now && batch.lastOffset() < rules_.expiresBelow;
 }
 
@@ -189,9 +191,10 @@ void append(Buffer& out, const Buffer& batch) { out.insert(out.end(), batch.begi
 Result<FilterPass::Fate> FilterPass::filterMarker(const BatchView& batch, record::Workspace& workspace, Buffer& out) {
   auto marker = transactions_.marker(batch, workspace);
   if (!marker) return marker.failure();
+  if (rules_.isTail) marker->isBare = false;
   bool isOver = marker->isBare && isExpired(batch);
   if ((isOver || batch.recordCount() == 0) && !staysEmpty(batch)) return Fate::dropped;
-  if (marker->aborted) abortedKept_.push_back(*marker->aborted);
+  if (marker->aborted && !marker->isBare) abortedKept_.push_back(*marker->aborted);
   figures_.recordsKept += static_cast<uint64_t>(batch.recordCount());
   if (!marker->isBare || batch.hasDeleteHorizon() || batch.recordCount() == 0) return Fate::kept;
 
@@ -242,7 +245,7 @@ Result<FilterPass::Fate> FilterPass::filterData(const BatchView& batch, record::
     record::emptied(batch, out);
     return Fate::rewritten;
   }
-  const bool needsHorizon = hasTombstone && !batch.hasDeleteHorizon();
+  const bool needsHorizon = hasTombstone && !batch.hasDeleteHorizon() && !rules_.isTail;
   if (kept == batch.recordCount() && !needsHorizon) return Fate::kept;
 
   auto records = record::openRecords(batch, workspace);

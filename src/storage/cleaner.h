@@ -80,7 +80,7 @@ class TransactionWalk {
   bool isAborted(const record::BatchView& data);  // of each batch that is not a control batch
   struct Marker {
     bool isBare = false;                        // no batch of its transaction was met
-    std::optional<AbortedTransaction> aborted;  // what the transaction index has to keep for it
+    std::optional<AbortedTransaction> aborted;  // its entry in the transaction index
   };
   Result<Marker> marker(const record::BatchView& control, record::Workspace& workspace);  // of each control batch
 
@@ -127,6 +127,8 @@ struct FilterRules {
   Offset uncleanable;              // the batch that ends here is kept
   Offset expiresBelow{INT64_MAX};  // tombstones and markers from here on stay, whatever their delete horizon
   std::map<ProducerId, LastOfProducer> producers;
+  // Earlier records exist outside this walk. So tombstones and markers stay, and get no delete horizon.
+  bool isTail = false;
 };
 
 class FilterPass {

@@ -20,6 +20,11 @@ std::optional<WallMs> firstTimestampOf(HeldSegment& held) {
   return held.firstTimestamp;
 }
 
+// The leader of a tiered partition compacts its objects in the store. Records that are not uploaded never get there.
+bool isCleanedLocally(const config::TopicSettings& settings) {
+  return !settings.remoteStorage || (settings.remoteCopyDisabled && !settings.remoteRecall);
+}
+
 }  // namespace
 
 LogCleaning::LogCleaning(LogParts& log, const RecoveredLog& recovered)
@@ -36,11 +41,12 @@ void LogCleaning::rollForCompaction() {
 }
 
 std::optional<CleanRange> LogCleaning::cleanRange() {
-  if (log_.settings().remoteStorage) return std::nullopt;  // the leader compacts its objects in the store instead
+  if (!isCleanedLocally(log_.settings())) return std::nullopt;
   if (log_.unusable() || log_.truncation.isRunning() || uncleanable_ || !log_.durability.isListed() ||
       !log_.settings().cleanup.compacts || log_.segments.size() < 2)
     return std::nullopt;
   CleanRange range{.dirty = std::max(cleanedTo_, log_.start.offset()), .uncleanable = Offset(0)};
+  if (log_.settings().remoteStorage) range.dirty = std::max(range.dirty, tailCleanedTo_);
   if (range.dirty > log_.appender.end()) range.dirty = log_.start.offset();
   // What a record is dropped for has to be safe itself: committed, stable, and on the disk with the marker that says
   // so.
@@ -75,6 +81,7 @@ std::optional<CleanPlan> LogCleaning::planClean(CleanRange range) {
   plan.directory = log_.directory;
   plan.dirty = range.dirty;
   plan.uncleanable = range.uncleanable;
+  plan.isTail = isCleaningTail_ = log_.settings().remoteStorage;
   plan.now = log_.home.wall.now();
   if (log_.offsets.limitsExpiry()) plan.expiresBelow = log_.offsets.compactedEverywhere();
   plan.deleteRetentionMs = log_.home.wall.extended(log_.settings().deleteRetentionMs);
@@ -104,7 +111,8 @@ std::optional<CleanPlan> LogCleaning::planClean(CleanRange range) {
 }
 
 bool LogCleaning::isReplaceable(const CleanedGroup& group) const {
-  if (log_.unusable() || log_.truncation.isRunning() || replacing_ || log_.settings().remoteStorage) return false;
+  if (log_.unusable() || log_.truncation.isRunning() || replacing_) return false;
+  if (!isCleanedLocally(log_.settings()) || isCleaningTail_ != log_.settings().remoteStorage) return false;
   auto at = log_.segments.find(group.replaced.front().base);
   for (const SegmentFacts& facts : group.replaced) {
     if (at == log_.segments.end() || std::next(at) == log_.segments.end()) return false;
@@ -206,6 +214,8 @@ Co<void> LogCleaning::finishClean(Offset end) {
   co_await log_.home.runRetrying(
       Pool::sync, [&system = log_.home.shard.files(), directory = log_.directory] { system.syncDirectory(directory); });
   if (cleanEpoch_ != epoch || log_.unusable()) co_return;
+  tailCleanedTo_ = end;
+  if (isCleaningTail_) co_return;
   cleanedTo_ = end;
   co_await log_.home.storeCleaned(log_.name, end);
   if (log_.observer != nullptr) log_.observer->compacted();
@@ -215,6 +225,7 @@ void LogCleaning::cancelCleans() { cleanEpoch_ = ++log_.home.cleanEpochs; }
 
 void LogCleaning::truncateTo(Offset end) {
   cleanedTo_ = std::min(cleanedTo_, end);
+  tailCleanedTo_ = std::min(tailCleanedTo_, end);
   uncleanable_ = false;
 }
 

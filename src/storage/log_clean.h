@@ -53,6 +53,9 @@ class LogCleaning {
 
   LogParts& log_;
   Offset cleanedTo_;
+  // The progress in a tiered log. It is not stored, because a recall brings back records that those cleans did not see.
+  Offset tailCleanedTo_{0};
+  bool isCleaningTail_ = false;  // by the latest plan
   uint64_t cleanEpoch_;
   std::optional<OffsetRange> replacing_;  // the bases of those segments
   bool uncleanable_ = false;

@@ -12,6 +12,8 @@ namespace {
 
 // Only below a stored start: a crash that brings records back must bring their epochs back too.
 void dropEpochsBelow(LogParts& log, Offset start) {
+  // A consumer at the local start of a tiered log asks for the epoch of the record before it.
+  if (log.settings().remoteStorage) start = start - 1;
   if (!log.appender.epochs().truncateFromStart(start)) return;
   log.derived.noteEpochsChanged();
   log.derived.startWork();

@@ -15,6 +15,7 @@ struct SegmentInfo {
   WallMs ageFrom = kNoTimestamp;      // the earlier of maxTimestamp and the time of the last append
   WallMs firstAppend = kNoTimestamp;  // by this broker's clock
   bool isActive = false;
+  WallMs lastAppend = kNoTimestamp;  // by this broker's clock
 };
 
 struct RetentionRules {

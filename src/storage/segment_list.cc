@@ -33,7 +33,8 @@ std::vector<SegmentInfo> SegmentList::describe() const {
                          .maxTimestamp = held.segment->maxTimestamp(),
                          .ageFrom = held.ageFrom(),
                          .firstAppend = held.firstAppend,
-                         .isActive = std::next(at) == segments_.end()});
+                         .isActive = std::next(at) == segments_.end(),
+                         .lastAppend = held.lastAppend});
   }
   return described;
 }

@@ -16,6 +16,7 @@ enum class Action : int8_t {
   restoreSettings,  // sourceCluster, validateOnly -> notes
   restoreTopic,     // sourceCluster, sourceTopic, topic, adopt, skipMissing, validateOnly -> partitions, notes, existed
   groupOffsets,     // sourceCluster -> offsets, notes
+  claim,            // validateOnly -> notes
 };
 
 // The values of TierObject::state.

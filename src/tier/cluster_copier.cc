@@ -140,6 +140,7 @@ Co<Result<void>> ClusterCopier::publish(std::string prefix, std::string key, Buf
   const Result<void> stored = co_await store_.put(key, std::move(bytes));
   if (!stored) co_return stored;
   store_.metrics().tierClusterCopies.add();
+  if (!store_.mayRemove()) co_return Result<void>();  // a later copy removes the old ones
   const auto listing = co_await store_.list(prefix);
   if (!listing) co_return listing.failure();
   const std::vector<std::string> copies = copiesByAge(*listing);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "storage/cleaner.h"
 
 namespace mq::tier {
@@ -76,6 +77,7 @@ class Compaction {
                                                     .uncleanable = rules_.end,
                                                     .producers = std::move(producers_)});
     if (Result<void> filtered = co_await filterObjects(); !filtered) co_return filtered.failure();
+    MQ_CHECK(written_.back().offsets.end == sources_.back().object.offsets.end, written_.back().offsets.end);
     written_.insert(written_.end(), manifest_.objects.begin() + std::ssize(sources_), manifest_.objects.end());
     manifest_.objects = std::move(written_);
     manifest_.compactedEnd = mapped;
@@ -89,15 +91,17 @@ class Compaction {
   };
 
   Co<Result<void>> loadSources() {
-    std::map<Offset, storage::AbortedTransaction> byMarker;
+    // A marker that was lost with the untiered tail has been written again, so its offset identifies no transaction.
+    std::map<std::pair<Offset, ProducerId>, storage::AbortedTransaction> byStart;
     for (const ObjectEntry& object : manifest_.objects) {
       if (object.offsets.end > rules_.end) break;
       Result<ObjectMeta> meta = co_await loadMeta(store_, object);
       if (!meta) co_return meta.failure();
-      for (const storage::AbortedTransaction& aborted : meta->aborted) byMarker.emplace(aborted.last, aborted);
+      for (const storage::AbortedTransaction& aborted : meta->aborted)
+        byStart[{aborted.first, aborted.producer}] = aborted;
       sources_.push_back({object, std::move(meta->chunks)});
     }
-    for (const auto& [marker, aborted] : byMarker) aborted_.push_back(aborted);
+    for (const auto& [start, aborted] : byStart) aborted_.push_back(aborted);
 
     const Result<Snapshot> snapshot = co_await loadSnapshot(store_, std::make_shared<const Manifest>(manifest_));
     if (!snapshot) co_return snapshot.failure();
@@ -139,7 +143,12 @@ class Compaction {
     };
     const uint64_t bytesMax = std::min(rules_.sizes.object, kCompactedObjectBytesMax);
     pending_ = {sources_.front().object.offsets.first, sources_.front().object.offsets.first};
+    uint64_t merged = 0;
     for (const auto& [object, chunks] : sources_) {
+      if (!passes_->output.empty() && merged + object.bytes > rules_.mergedBytesMax) {
+        if (Result<void> stored = co_await storePending(); !stored) co_return stored;
+      }
+      merged = (passes_->output.empty() ? 0 : merged) + object.bytes;
       for (const Chunk& chunk : chunks) {
         // A recalled object becomes a segment, whose offsets must lie within 31 bits of its base.
         const bool isFull = passes_->output.size() + chunk.bytes > bytesMax && !passes_->output.empty();
@@ -159,6 +168,9 @@ class Compaction {
     ObjectMeta meta = std::exchange(passes_->meta, {});
     meta.offsets = std::exchange(pending_, {pending_.end, pending_.end});
     meta.aborted = passes_->filtering->takeAborted();  // their records are gone, and only the markers are left
+    for (const storage::AbortedTransaction& aborted : meta.aborted)
+      MQ_CHECK(aborted.last >= meta.offsets.first && aborted.last < meta.offsets.end, aborted.last, meta.offsets.end);
+    if (meta.maxTimestamp() >= WallMs(0)) ageFrom_ = std::min(ageFrom_, meta.maxTimestamp());
     const ObjectEntry object{manifest_.folder, manifest_.attempt,   meta.offsets,
                              meta.bytes(),     meta.maxTimestamp(), std::exchange(ageFrom_, kNoTimestamp)};
     written_.push_back(object);

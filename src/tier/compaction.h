@@ -12,6 +12,8 @@ struct CompactionRules {
   uint64_t keyMapBytes = 0;  // when the map is full, the remaining objects wait for the next compaction
   double loadFactor = 0.9;
   ObjectSizes sizes;
+  // Retention deletes whole objects. So no new object takes the records of more than this many bytes of old ones.
+  uint64_t mergedBytesMax = UINT64_MAX;
 };
 
 // Stores the new objects under the manifest's attempt, and returns the manifest with them in place of the old ones.

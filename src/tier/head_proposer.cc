@@ -53,7 +53,15 @@ Co<void> HeadProposer::sendAll() {
 }
 
 Co<Result<void>> HeadProposer::reportPurged(TopicId topic) {
-  controller::AlterTierRequest request{.broker = self_, .partitions = {}, .purged = {topic}};
+  return send({.broker = self_, .partitions = {}, .purged = {topic}});
+}
+
+Co<Result<void>> HeadProposer::proposeClaim(metadata::StoreClaim claim) {
+  return send({.broker = self_, .partitions = {}, .purged = {}, .claim = claim});
+}
+
+Co<Result<void>> HeadProposer::send(controller::AlterTierRequest request) {
+  if (!alter_) co_return outcomeUnknown("the broker is stopping");
   const auto response = co_await alter_(std::move(request));
   if (!response) co_return outcomeUnknown(response.failure().message);
   co_return Result<void>();

@@ -22,7 +22,8 @@ class HeadProposer {
   // requestTimedOut: the change may still be committed. Any other failure: it never will be.
   kj::Promise<Result<void>> propose(Change change);
   Co<Result<void>> reportPurged(TopicId topic);
-  void close();  // later and waiting proposals fail
+  Co<Result<void>> proposeClaim(metadata::StoreClaim claim);  // the image then shows whether it was accepted
+  void close();                                               // later and waiting proposals fail
 
  private:
   struct Waiting {
@@ -30,6 +31,7 @@ class HeadProposer {
     kj::Own<kj::PromiseFulfiller<Result<void>>> outcome;
   };
   Co<void> sendAll();
+  Co<Result<void>> send(controller::AlterTierRequest request);
 
   const NodeId self_;
   AlterTier alter_;  // null once closed

@@ -12,7 +12,6 @@ using TierObject = wire::TierResponse::TierObject;
 
 constexpr Duration kVerifyStep = 1s;
 constexpr ptrdiff_t kVerifyChunksAtOnce = 8;
-constexpr size_t kGarbageDeletionsMax = 1000;
 
 TierObject describeObject(const ObjectEntry& object) {
   return {.key = object.bytes > 0 ? object.logKey() : object.metaKey(),
@@ -125,116 +124,6 @@ class Verification {
   wire::TierResponse response_;
 };
 
-// Decides who owns the objects of a listing.
-class Ownership {
- public:
-  Ownership(metadata::ImageRef image, const std::vector<plugin::ObjectInfo>& listing) : image_(std::move(image)) {
-    for (const plugin::ObjectInfo& object : listing) {
-      const std::optional<ParsedKey> key = parseKey(object.key);
-      if (key && key->kind == KeyKind::deleted && isOwn(*key)) markedDeleted_.insert(key->folder.topic);
-      if (key && key->kind == KeyKind::manifest) withManifest_.insert(key->folder);
-    }
-  }
-
-  void addManifest(const Manifest& manifest) {
-    needed_.merge(manifest.keys());
-    adopted_.insert(manifest.adopted.begin(), manifest.adopted.end());
-  }
-  void addUnreadable(const TopicIdPartition& id) { unreadable_.insert(id); }
-
-  struct Verdict {
-    std::string garbageBecause;  // empty: it stays
-    std::string owner;           // set if the operator should hear of it
-  };
-
-  Verdict judge(const std::string& name) const {
-    if (needed_.contains(name)) return {};
-    const std::optional<ParsedKey> key = parseKey(name);
-    if (!key) {
-      return {.owner = name.contains('/')
-                           ? fmt::format("files in {}/ that mq did not write", name.substr(0, name.find('/')))
-                           : "files that mq did not write"};
-    }
-    const bool isCopy = key->kind == KeyKind::clusterCopy || key->kind == KeyKind::offsetsCopy;
-    const bool isOfPartition = !isCopy && key->kind != KeyKind::deleted;
-    if (isOfPartition ? adopted_.contains(key->folder) : isWhollyAdopted(key->folder.cluster)) return {"adopted"};
-    if (!isOwn(*key)) return {.owner = fmt::format("cluster {}", key->folder.cluster)};
-    if (!isOfPartition) return {};
-
-    const TopicIdPartition id{key->folder.topic, key->folder.partition};
-    if (image_->topic(id.topic)) {
-      const bool isPast = key->attempt.sequence <= image_->tierHead(id)->sequence && !unreadable_.contains(id);
-      return {isPast ? "unreferenced" : ""};
-    }
-    // The broker that purges a deleted topic needs its manifests, which name the adopted folders.
-    if (image_->tierPurges().find(id.topic) != nullptr) return {key->kind == KeyKind::manifest ? "" : "topic deleted"};
-    if (image_->wasDeleted(id.topic) || markedDeleted_.contains(id.topic)) return {"topic deleted"};
-    return {.owner = fmt::format("topic id {}, which this cluster does not know", id.topic)};
-  }
-
- private:
-  bool isOwn(const ParsedKey& key) const { return key.folder.cluster == image_->clusterId(); }
-
-  // Then nothing is left to restore from that cluster's copies.
-  bool isWhollyAdopted(const Uuid& cluster) const {
-    const auto isThere = [&](const Folder& folder) { return folder.cluster == cluster; };
-    const auto isLeft = [&](const Folder& folder) { return isThere(folder) && !adopted_.contains(folder); };
-    return cluster != image_->clusterId() && std::ranges::any_of(adopted_, isThere) &&
-           std::ranges::none_of(withManifest_, isLeft);
-  }
-
-  metadata::ImageRef image_;
-  std::set<std::string> needed_;
-  std::set<Folder> adopted_, withManifest_;
-  std::set<TopicId> markedDeleted_;
-  std::set<TopicIdPartition> unreadable_;
-};
-
-Co<Result<void>> learnManifests(StoreClient& store, const metadata::Image& image, Ownership& ownership,
-                                std::vector<std::string>& notes) {
-  std::vector<std::pair<TopicIdPartition, std::string>> heads;
-  for (const auto& [id, head] : image.tierHeads()) {
-    if (!head->manifest.empty() && image.topic(id.topic)) heads.emplace_back(id, head->manifest);
-  }
-  // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): the lambda outlives its calls
-  auto learn = [&](size_t i) -> Co<Result<void>> {
-    const TopicIdPartition id = heads[i].first;
-    const Result<ManifestRef> manifest = co_await loadManifest(store, heads[i].second);
-    if (manifest.errorCode() == Error::kafkaStorageError) co_return manifest.failure();
-    if (manifest) {
-      ownership.addManifest(**manifest);
-    } else {
-      ownership.addUnreadable(id);
-      notes.push_back(
-          fmt::format("skipped {}-{}: {}", image.topic(id.topic)->name, id.partition, manifest.failure().message));
-    }
-    co_return Result<void>();
-  };
-  co_return co_await inParallel(heads.size(), learn);
-}
-
-std::vector<TierObject> findGarbage(const Ownership& ownership, const std::vector<plugin::ObjectInfo>& listing,
-                                    std::vector<std::string>& notes) {
-  std::vector<TierObject> manifests, others;
-  std::map<std::string, std::pair<size_t, uint64_t>> foreign;  // objects and bytes
-  for (const plugin::ObjectInfo& object : listing) {
-    const Ownership::Verdict verdict = ownership.judge(object.key);
-    if (!verdict.owner.empty()) {
-      ++foreign[verdict.owner].first;
-      foreign[verdict.owner].second += object.size;
-    } else if (!verdict.garbageBecause.empty()) {
-      (object.key.contains("/manifest/") ? manifests : others)
-          .push_back({.key = object.key, .bytes = static_cast<int64_t>(object.size), .state = verdict.garbageBecause});
-    }
-  }
-  for (const auto& [owner, sum] : foreign) {
-    notes.push_back(fmt::format("left alone: {} (objects: {}, bytes: {})", owner, sum.first, sum.second));
-  }
-  // Manifests go first, so that a restore does not meet one whose objects are gone.
-  std::ranges::move(others, std::back_inserter(manifests));
-  return manifests;
-}
-
 }  // namespace
 
 Co<Result<wire::TierResponse>> listObjects(StoreClient& store, controller::MetadataFeed& feed, TopicIdPartition id) {
@@ -253,27 +142,6 @@ Co<Result<wire::TierResponse>> verifyObjects(StoreClient& store, controller::Met
                                              Offset from) {
   Verification verification(store, feed, id);
   co_return co_await verification.run(from);
-}
-
-Co<Result<wire::TierResponse>> collectGarbage(StoreClient& store, metadata::ImageRef image, bool validateOnly,
-                                              Duration timeout) {
-  auto listing = co_await store.list("", timeout);
-  if (!listing) co_return listing.failure();
-  wire::TierResponse response;
-  Ownership ownership(image, *listing);
-  const Result<void> learned = co_await learnManifests(store, *image, ownership, response.notes);
-  if (!learned) co_return learned.failure();
-  auto job = [response = std::move(response), ownership = std::move(ownership), all = std::move(*listing)]() mutable {
-    response.objects = findGarbage(ownership, all, response.notes);
-    return std::move(response);
-  };
-  response = co_await store.shard().run(Pool::compute, std::move(job));
-  if (validateOnly) co_return response;
-  response.objects.resize(std::min(response.objects.size(), kGarbageDeletionsMax));
-  auto remove = [&](size_t i) { return store.remove(response.objects[i].key); };
-  const Result<void> removed = co_await inParallel(response.objects.size(), remove);
-  if (!removed) co_return removed.failure();
-  co_return response;
 }
 
 }  // namespace mq::tier

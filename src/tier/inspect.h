@@ -1,4 +1,4 @@
-// What `mq tier list`, `verify` and `gc` do on a broker. They need only the metadata and the store, so any broker can
+// What `mq tier list` and `verify` do on a broker. They need only the metadata and the store, so any broker can
 // serve them. actions.h describes the responses.
 #pragma once
 #include "controller/metadata_feed.h"
@@ -12,10 +12,5 @@ Co<Result<wire::TierResponse>> listObjects(StoreClient& store, controller::Metad
 // Downloads and checks the partition's objects from an offset on, for about a second.
 Co<Result<wire::TierResponse>> verifyObjects(StoreClient& store, controller::MetadataFeed& feed, TopicIdPartition id,
                                              Offset from);
-
-// Lists the whole store and deletes objects that this cluster owns and can never need again; at most 1,000 per call.
-// It reports the objects of other owners and leaves them alone. A stale image only makes it find less.
-Co<Result<wire::TierResponse>> collectGarbage(StoreClient& store, metadata::ImageRef image, bool validateOnly,
-                                              Duration timeout);
 
 }  // namespace mq::tier

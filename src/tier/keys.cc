@@ -1,5 +1,6 @@
 #include "tier/keys.h"
 
+#include <algorithm>
 #include <charconv>
 #include <vector>
 
@@ -7,6 +8,9 @@
 
 namespace mq::tier {
 namespace {
+
+constexpr std::array<std::string_view, 6> kMarkNames = {"identity", "claim",   "copied",
+                                                        "adopted",  "running", "restored"};
 
 std::string keyPart(const Uuid& id) { return fmt::format("{:02x}", fmt::join(id.bytes, "")); }
 std::string keyPart(const Attempt& attempt) {
@@ -65,6 +69,7 @@ std::string topicPrefix(const Uuid& cluster, const TopicId& topic) {
 std::string folderPrefix(const Folder& folder) {
   return fmt::format("{}{}/", topicPrefix(folder.cluster, folder.topic), folder.partition);
 }
+std::string manifestPrefix(const Folder& folder) { return folderPrefix(folder) + "manifest/"; }
 std::string clusterCopyPrefix(const Uuid& cluster) { return clusterPrefix(cluster) + "cluster/"; }
 std::string offsetsCopyPrefix(const Uuid& cluster) { return clusterPrefix(cluster) + "offsets/"; }
 std::string offsetsCopyPrefix(const Uuid& cluster, int32_t partition) {
@@ -72,7 +77,7 @@ std::string offsetsCopyPrefix(const Uuid& cluster, int32_t partition) {
 }
 
 std::string manifestKey(const Folder& folder, const Attempt& attempt) {
-  return fmt::format("{}manifest/{}", folderPrefix(folder), keyPart(attempt));
+  return manifestPrefix(folder) + keyPart(attempt);
 }
 std::string pageKey(const Folder& folder, const Attempt& attempt, Offset base) {
   return fmt::format("{}page/{}/{:020}", folderPrefix(folder), keyPart(attempt), base.value());
@@ -122,6 +127,34 @@ std::optional<ParsedKey> parseKey(std::string_view key) {
   }
   if (formatKey(parsed) != key) return std::nullopt;
   return parsed;
+}
+
+std::string markPrefix(const Uuid& cluster) { return clusterPrefix(cluster) + "store/"; }
+std::string adoptionPrefix(const Folder& folder) {
+  return fmt::format("{}adopted/{}/{}/", markPrefix(folder.cluster), keyPart(folder.topic), folder.partition);
+}
+
+std::string markKey(const Mark& mark) {
+  std::string key = fmt::format("{}{}", markPrefix(mark.folder.cluster), kMarkNames.at(static_cast<size_t>(mark.kind)));
+  switch (mark.kind) {
+    case MarkKind::identity: return fmt::format("{}/{}", key, keyPart(mark.id));
+    case MarkKind::claim: return fmt::format("{}/{:020}/{}", key, mark.number, keyPart(mark.id));
+    case MarkKind::adopted:
+      return fmt::format("{}{:020}/{}", adoptionPrefix(mark.folder), mark.number, keyPart(mark.id));
+    default: return key;
+  }
+}
+
+std::optional<Mark> parseMark(std::string_view key) {
+  const auto parts = splitKey(key, '/');
+  if (parts.size() < 3 || std::ranges::count(kMarkNames, parts[2]) == 0) return std::nullopt;
+  Mark mark{.kind = static_cast<MarkKind>(std::ranges::find(kMarkNames, parts[2]) - kMarkNames.begin()),
+            .folder = {.cluster = keyUuid(parts[0])},
+            .id = keyUuid(parts.back()),
+            .number = std::min(keyNumber<int64_t>(parts[parts.size() - 2]), INT64_MAX / 2)};
+  if (parts.size() > 5) mark.folder = {mark.folder.cluster, keyUuid(parts[3]), keyNumber<int32_t>(parts[4])};
+  if (markKey(mark) != key) return std::nullopt;
+  return mark;
 }
 
 }  // namespace mq::tier

@@ -41,6 +41,7 @@ struct Attempt {
 std::string clusterPrefix(const Uuid& cluster);
 std::string topicPrefix(const Uuid& cluster, const TopicId& topic);
 std::string folderPrefix(const Folder& folder);
+std::string manifestPrefix(const Folder& folder);
 std::string clusterCopyPrefix(const Uuid& cluster);
 std::string offsetsCopyPrefix(const Uuid& cluster);
 std::string offsetsCopyPrefix(const Uuid& cluster, int32_t partition);
@@ -63,7 +64,31 @@ struct ParsedKey {  // a part that the kind of key does not have is zero
   Offset offset{0};
 };
 
-// nullopt: the functions above make no such key, so the object is not mq's and must not be deleted.
+// nullopt: the functions above make no such key. Unless it is a mark, the object is not mq's.
 std::optional<ParsedKey> parseKey(std::string_view key);
+
+// --- marks: small objects below CLUSTER/store/ that say whose the cluster's objects are. Each contains its own key.
+
+enum class MarkKind : uint8_t {
+  identity,  // identity/ID: this is the store that the metadata records
+  claim,     // claim/NUMBER/ID: a claim that was committed to the metadata
+  copied,    // copied: two clusters with this id have used the store
+  adopted,   // adopted/TOPIC/PARTITION/NUMBER/ID: cluster ID has adopted the folder at that sequence
+  running,   // running: the cluster has run after another one adopted objects of it
+  restored,  // restored: another cluster has restored this one as a whole
+};
+
+struct Mark {  // a part that the kind of mark does not have is zero
+  MarkKind kind = MarkKind::identity;
+  Folder folder;
+  Uuid id = {};
+  int64_t number = 0;
+  friend bool operator==(const Mark&, const Mark&) = default;
+};
+
+std::string markPrefix(const Uuid& cluster);
+std::string adoptionPrefix(const Folder& folder);
+std::string markKey(const Mark& mark);
+std::optional<Mark> parseMark(std::string_view key);
 
 }  // namespace mq::tier

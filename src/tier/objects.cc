@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/crc32c.h"
+#include "tier/in_parallel.h"
 
 namespace mq::tier {
 namespace {
@@ -30,21 +31,59 @@ Co<Result<std::vector<ObjectEntry>>> loadPage(StoreClient& store, Folder folder,
   co_return objects;
 }
 
-}  // namespace
-
-Co<Result<ManifestRef>> loadManifest(StoreClient& store, std::string key, ManifestRef known) {
-  if (known && known->key() == key) co_return known;
+// Leaves out the objects of pages that lie outside `range`.
+Co<Result<Manifest>> loadManifestPart(StoreClient& store, std::string key, OffsetRange range, ManifestRef known) {
   Result<Manifest> manifest = co_await loadDecoded(store, key, decodeManifest);
-  if (!manifest) co_return manifest.failure();
+  if (!manifest) co_return manifest;
   if (manifest->key() != key) co_return store.damaged(key, fmt::format("it is a copy of {}", manifest->key()));
   std::vector<ObjectEntry> paged;
   for (const Page& page : manifest->pages) {
+    if (page.offsets.end <= range.first || page.offsets.first >= range.end) continue;
     const auto objects = co_await loadPage(store, manifest->folder, page, known);
     if (!objects) co_return objects.failure();
     paged.insert(paged.end(), objects->begin(), objects->end());
   }
   manifest->objects.insert(manifest->objects.begin(), paged.begin(), paged.end());
+  co_return manifest;
+}
+
+constexpr OffsetRange kAllOffsets{Offset(0), Offset(INT64_MAX)};
+
+}  // namespace
+
+Co<Result<ManifestRef>> loadManifest(StoreClient& store, std::string key, ManifestRef known) {
+  if (known && known->key() == key) co_return known;
+  Result<Manifest> manifest = co_await loadManifestPart(store, std::move(key), kAllOffsets, std::move(known));
+  if (!manifest) co_return manifest.failure();
   co_return std::make_shared<const Manifest>(std::move(*manifest));
+}
+
+Co<Result<ManifestRef>> loadManifestToRead(StoreClient& store, metadata::TierHead head, ManifestRef known) {
+  const Result<ManifestRef> named = co_await loadManifest(store, head.manifest, known);
+  const std::optional<ParsedKey> key = parseKey(head.manifest);
+  if (named.errorCode() != Error::resourceNotFound || !key) co_return named;
+  const Result<ListedKeys> others = co_await listPartitionKeys(store, manifestPrefix(key->folder));
+  if (!others || others->empty()) co_return named;
+  Result<Manifest> later = co_await loadManifestPart(store, others->back().key, kAllOffsets, known);
+  if (!later) co_return named;
+  std::erase_if(later->objects, [&](const ObjectEntry& object) { return object.attempt.sequence > head.sequence; });
+  std::erase_if(later->epochs, [&](const storage::EpochStart& epoch) { return epoch.start >= head.end; });
+  // Only an object of the head's own attempt proves that the later manifest descends from the head's.
+  if (std::ranges::count(later->objects, key->attempt, &ObjectEntry::attempt) == 0 ||
+      later->objectAt(head.start) == nullptr || later->end() != head.end)
+    co_return named;
+  later->attempt = key->attempt;
+  later->pages.clear();
+  co_return std::make_shared<const Manifest>(std::move(*later));
+}
+
+Co<Result<std::vector<ObjectEntry>>> loadEntries(StoreClient& store, std::string key, OffsetRange range) {
+  Result<Manifest> manifest = co_await loadManifestPart(store, std::move(key), range, nullptr);
+  if (!manifest) co_return manifest.failure();
+  std::erase_if(manifest->objects, [&](const ObjectEntry& object) {
+    return object.offsets.end <= range.first || object.offsets.first >= range.end;
+  });
+  co_return std::move(manifest->objects);
 }
 
 Co<Result<ManifestRef>> putManifest(StoreClient& store, Manifest manifest, size_t pageObjects) {
@@ -84,6 +123,45 @@ Co<Result<Snapshot>> loadSnapshot(StoreClient& store, ManifestRef manifest) {
     co_return store.damaged(manifest->snapshotKey(), "it belongs to another offset");
   }
   co_return snapshot;
+}
+
+Co<Result<ListedKeys>> listPartitionKeys(StoreClient& store, std::string prefix) {
+  Result<std::vector<plugin::ObjectInfo>> objects = co_await store.list(std::move(prefix));
+  if (!objects) co_return objects.failure();
+  auto parse = [all = std::move(*objects)]() mutable {
+    ListedKeys keys;
+    for (plugin::ObjectInfo& object : all) {
+      const std::optional<ParsedKey> parsed = parseKey(object.key);
+      if (parsed && parsed->kind != KeyKind::deleted) keys.push_back({std::move(object.key), *parsed});
+    }
+    return keys;
+  };
+  co_return co_await store.shard().run(Pool::compute, std::move(parse));
+}
+
+Co<Result<std::vector<Mark>>> listMarks(StoreClient& store, std::string prefix) {
+  const auto objects = co_await store.list(std::move(prefix));
+  if (!objects) co_return objects.failure();
+  std::vector<Mark> marks;
+  for (const plugin::ObjectInfo& object : *objects)
+    if (const std::optional<Mark> mark = parseMark(object.key)) marks.push_back(*mark);
+  co_return marks;
+}
+
+Co<Result<void>> putMark(StoreClient& store, const Mark& mark) {
+  const std::string key = markKey(mark);
+  return store.put(key, Buffer(key.begin(), key.end()));
+}
+
+// The key has all the information, so damaged content does no harm.
+Co<Result<void>> readMark(StoreClient& store, Mark mark) {
+  const Result<Buffer> byte = co_await store.get(markKey(mark), 0, 1);
+  co_return byte ? Result<void>() : byte.failure();
+}
+
+Co<Result<void>> removeMarks(StoreClient& store, std::vector<Mark> marks) {
+  auto remove = [&](size_t i) { return store.remove(markKey(marks[i])); };
+  co_return co_await inParallel(marks.size(), remove);
 }
 
 }  // namespace mq::tier

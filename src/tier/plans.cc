@@ -34,7 +34,7 @@ Segments dueForUpload(Segments segments, OffsetRange pending, const config::Topi
 bool isDueForRoll(const storage::SegmentInfo& active, const config::TopicSettings& settings, WallMs now) {
   if (active.bytes == 0 || settings.remoteCopyDisabled || settings.remoteRecall) return false;
   if (active.firstAppend != kNoTimestamp && now - active.firstAppend > settings.segmentMs) return true;
-  return localRetentionMs(settings) >= 0 && now - active.ageFrom > localRetentionMs(settings);
+  return localRetentionMs(settings) >= 0 && now - active.lastAppend > localRetentionMs(settings);
 }
 
 std::vector<storage::SegmentInfo> objectsAndSegments(std::span<const ObjectEntry> objects, Segments segments,

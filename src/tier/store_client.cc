@@ -65,6 +65,17 @@ Co<Result<Reply>> StoreClient::perform(Request request, Job job) {
   }
 }
 
+Co<Result<void>> StoreClient::awaitPermit(Permit StoreAccess::* permit) {
+  for (const Instant limit = shard_.now() + 1min; shard_.now() < limit;) {
+    const StoreAccess present = access();
+    if (present.*permit == Permit::granted) co_return Result<void>();
+    if (present.*permit == Permit::refused) co_return Failure(Error::kafkaStorageError, present.problem);
+    co_await shard_.after(20ms);
+  }
+  co_return failure(Error::kafkaStorageError, "the check of {} has not ended; check that the store is reachable",
+                    url());
+}
+
 Co<Result<void>> StoreClient::put(std::string key, Buffer bytes) {
   const auto shared = std::make_shared<const Buffer>(std::move(bytes));
   return put(std::move(key), shared->size(), [shared](uint64_t offset, MutableBytes into) {
@@ -79,6 +90,7 @@ Co<Result<void>> StoreClient::put(std::string key, FileRef file, uint64_t positi
 }
 
 Co<Result<void>> StoreClient::put(std::string key, uint64_t size, plugin::SegmentStore::Source source) {
+  if (Result<void> permitted = co_await awaitPermit(&StoreAccess::write); !permitted) co_return permitted;
   auto job = [size, source = std::move(source)](auto& store, const auto& call, const auto& name) {
     return store.put(call, name, size, source);
   };
@@ -113,6 +125,7 @@ Co<Result<Buffer>> StoreClient::getWhole(std::string key) {
 }
 
 Co<Result<void>> StoreClient::remove(std::string key) {
+  if (Result<void> permitted = co_await awaitPermit(&StoreAccess::remove); !permitted) co_return permitted;
   auto job = [](auto& store, const auto& call, const auto& name) { return store.remove(call, name); };
   Request request{"delete", std::move(key)};
   const auto reply = co_await perform<plugin::Outcome>(std::move(request), job);

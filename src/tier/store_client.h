@@ -15,6 +15,7 @@
 #include "plugin/segment_store.h"
 #include "replica/throttle.h"
 #include "runtime/shard.h"
+#include "tier/store_gate.h"
 
 namespace mq::tier {
 
@@ -49,6 +50,12 @@ class StoreClient {
   const std::string& url() const { return store_->url(); }
   void setOptions(Options options) { options_ = options; }
 
+  // With a gate, put() and remove() wait while their permit is pending, and fail if it is refused.
+  void setGate(const StoreGate& gate) { gate_ = &gate; }
+  StoreAccess access() const { return gate_ ? gate_->access() : StoreAccess{Permit::granted, Permit::granted}; }
+  bool mayRemove() const { return access().remove == Permit::granted; }
+  Co<Result<void>> awaitPermit(Permit StoreAccess::* permit);
+
   Co<Result<void>> put(std::string key, Buffer bytes);
   Co<Result<void>> put(std::string key, FileRef file, uint64_t position, uint64_t size);
   // The source runs on another thread and may outlive the promise, so it must own what it reads.
@@ -82,6 +89,7 @@ class StoreClient {
   StoreRates& rates_;
   metrics::ShardMetrics& metrics_;
   Options options_;
+  const StoreGate* gate_ = nullptr;
   std::optional<std::string> problem_;
 };
 

@@ -2,28 +2,12 @@
 
 #include <algorithm>
 
+#include "base/check.h"
+
 namespace mq::tier {
 namespace {
 
 constexpr size_t kRemovalsAtOnce = 4;
-
-struct ListedKey {
-  std::string key;
-  ParsedKey parsed;
-};
-using ListedKeys = std::vector<ListedKey>;
-
-// Leaves out what is not an object of a partition.
-Co<Result<ListedKeys>> listPartitionKeys(StoreClient& store, std::string prefix) {
-  Result<std::vector<plugin::ObjectInfo>> objects = co_await store.list(std::move(prefix));
-  if (!objects) co_return objects.failure();
-  ListedKeys keys;
-  for (plugin::ObjectInfo& object : *objects) {
-    const std::optional<ParsedKey> parsed = parseKey(object.key);
-    if (parsed && parsed->kind != KeyKind::deleted) keys.push_back({std::move(object.key), *parsed});
-  }
-  co_return keys;
-}
 
 // Manifests go first, so that a restore never finds one whose objects are missing.
 Co<Result<void>> removeKeys(StoreClient& store, ListedKeys keys) {
@@ -58,29 +42,84 @@ Co<Result<std::set<Folder>>> adoptedBy(StoreClient& store, const ListedKeys& key
   co_return adopted;
 }
 
-// Deletes the garbage of the partition's own folder, after that of its adopted folders: only its manifests name those.
-Co<Result<void>> removeUnnamed(StoreClient& store, ListedKeys own, ManifestRef manifest) {
-  std::set<Folder> adopted;
-  std::set<std::string> named;
-  if (manifest) {
-    adopted.insert(manifest->adopted.begin(), manifest->adopted.end());
-    auto collect = [manifest] { return manifest->keys(); };
-    named = co_await store.shard().run(Pool::upload, std::move(collect));
+bool holdsRecords(const ListedKey& key) { return key.parsed.kind == KeyKind::log; }
+
+bool mayBeCommitted(const SweepRules& rules, const Attempt& attempt) {
+  return attempt.sequence > rules.head.sequence && attempt.epoch >= rules.epoch && !rules.abandoned.contains(attempt);
+}
+
+// Leaves out the keys that the head needs.
+kj::Promise<ListedKeys> garbageAmong(Shard& shard, const SweepRules& rules, ListedKeys keys) {
+  MQ_CHECK(rules.head.manifest == (rules.manifest ? rules.manifest->key() : ""), rules.head.manifest);
+  if (!rules.manifest) return keys;
+  return shard.run(Pool::compute, [rules, keys = std::move(keys)]() mutable {
+    std::set<std::string> needed = rules.manifest->keys();
+    for (const ObjectEntry& object : rules.manifest->objects) {
+      if (!rules.dropsExpired || object.offsets.end > rules.head.start) break;
+      needed.erase(object.logKey());
+      needed.erase(object.metaKey());
+    }
+    std::erase_if(keys, [&](const ListedKey& key) { return needed.contains(key.key); });
+    return std::move(keys);
+  });
+}
+
+// Deletes the garbage of the adopted folders before that of the partition's own, whose manifests name those folders.
+Co<Result<void>> removeGarbage(WorkContext& context, const SweepRules& rules, std::vector<Folder> folders,
+                               ListedKeys garbage, Swept& swept) {
+  MQ_CHECK(swept.owned.has_value(), folderPrefix(rules.folder));
+  StoreClient& store = context.store;
+  swept.isComplete = garbage.empty() && folders.empty();
+  auto adoption = co_await context.adoptions.check(rules.folder.cluster, folders, rules.head.sequence);
+  if (!adoption) co_return adoption.failure();
+  swept.adoption = std::move(*adoption);
+  const Permit permit = swept.adoption.remove;
+  if (!store.mayRemove() || (!rules.manifest && permit == Permit::pending)) co_return Result<void>();
+
+  ListedKeys own, adopted;
+  for (ListedKey& key : garbage) {
+    const bool isOwn = key.parsed.folder == rules.folder;
+    MQ_CHECK(isOwn || std::ranges::count(folders, key.parsed.folder) > 0, key.key);
+    MQ_CHECK(key.key != rules.head.manifest, key.key);
+    (isOwn ? own : adopted).push_back(std::move(key));
+  }
+  // A predecessor that returns needs its manifest, so that stays for as long as all its records do.
+  if (permit == Permit::granted && (!rules.manifest || std::ranges::any_of(adopted, holdsRecords))) {
+    if (Result<void> removed = co_await removeKeys(store, std::move(adopted)); !removed) co_return removed;
+  }
+  if (!rules.manifest) {
+    if (Result<void> removed = co_await removeMarks(store, swept.adoption.marks); !removed) co_return removed;
+    swept.adoption = {};  // the other cluster keeps what was in dispute
+  }
+  const Result<void> removed = co_await removeKeys(store, std::move(own));
+  swept.isComplete = removed && swept.adoption.remove == Permit::granted;
+  co_return removed;
+}
+
+Co<Result<void>> appendListing(StoreClient& store, std::string prefix, ListedKeys& keys) {
+  Result<ListedKeys> more = co_await listPartitionKeys(store, std::move(prefix));
+  if (!more) co_return more.failure();
+  std::ranges::move(*more, std::back_inserter(keys));
+  co_return Result<void>();
+}
+
+// `keys` are all of the partition's own folder.
+Co<Result<void>> sweepListed(WorkContext& context, const SweepRules& rules, ListedKeys keys, Swept& swept) {
+  StoreClient& store = context.store;
+  swept.hasOpenAttempt =
+      std::erase_if(keys, [&](const ListedKey& key) { return mayBeCommitted(rules, key.parsed.attempt); }) > 0;
+  std::vector<Folder> folders;
+  if (rules.manifest) {
+    folders = rules.manifest->adopted;
   } else {
-    Result<std::set<Folder>> found = co_await adoptedBy(store, own);
+    const Result<std::set<Folder>> found = co_await adoptedBy(store, keys);
     if (!found) co_return found.failure();
-    adopted = std::move(*found);
+    folders.assign(found->begin(), found->end());
   }
-  const auto isNamed = [&](const ListedKey& key) { return named.contains(key.key); };
-  for (const Folder& folder : adopted) {
-    Result<ListedKeys> keys = co_await listPartitionKeys(store, folderPrefix(folder));
-    if (!keys) co_return keys.failure();
-    std::erase_if(*keys, isNamed);
-    const Result<void> removed = co_await removeKeys(store, std::move(*keys));
-    if (!removed) co_return removed;
-  }
-  std::erase_if(own, isNamed);
-  co_return co_await removeKeys(store, std::move(own));
+  for (const Folder& folder : folders)
+    if (Result<void> listed = co_await appendListing(store, folderPrefix(folder), keys); !listed) co_return listed;
+  ListedKeys garbage = co_await garbageAmong(store.shard(), rules, std::move(keys));
+  co_return co_await removeGarbage(context, rules, std::move(folders), std::move(garbage), swept);
 }
 
 ListedKeys replacedKeys(const Manifest& before, const Manifest& after) {
@@ -94,34 +133,74 @@ ListedKeys replacedKeys(const Manifest& before, const Manifest& after) {
   return replaced;
 }
 
+SweepRules purgeRules(const Folder& folder, const metadata::TierPurge& purge) {
+  const auto index = static_cast<size_t>(folder.partition);
+  const int64_t unknown = purge.sequences.empty() ? INT64_MAX : 0;
+  return {.folder = folder,
+          .head = {.sequence = index < purge.sequences.size() ? purge.sequences[index] : unknown},
+          .epoch = LeaderEpoch(INT32_MAX)};
+}
+
 }  // namespace
 
-Co<Result<void>> removeReplaced(StoreClient& store, ManifestRef before, ManifestRef after) {
-  auto compare = [before, after] { return replacedKeys(*before, *after); };
-  ListedKeys replaced = co_await store.shard().run(Pool::upload, std::move(compare));
-  co_return co_await removeKeys(store, std::move(replaced));
+Co<Result<Swept>> removeReplaced(WorkContext& context, SweepRules rules, ManifestRef before) {
+  StoreClient& store = context.store;
+  Swept swept;
+  if (!store.mayRemove()) co_return swept;
+  const Result<ListedKeys> manifests = co_await listPartitionKeys(store, manifestPrefix(rules.folder));
+  if (!manifests) co_return manifests.failure();
+  swept.owned = checkSequence(store.url(), rules.head, *manifests);
+  if (!swept.owned) co_return swept;
+
+  auto compare = [before, after = rules.manifest] { return replacedKeys(*before, *after); };
+  ListedKeys garbage = co_await store.shard().run(Pool::upload, std::move(compare));
+  std::vector<Folder> folders;
+  if (std::ranges::any_of(garbage, [&](const ListedKey& key) { return key.parsed.folder != rules.folder; }))
+    folders = rules.manifest->adopted;
+  for (const Folder& folder : folders) {
+    const Result<void> listed = co_await appendListing(store, manifestPrefix(folder), garbage);
+    if (!listed) co_return listed.failure();
+  }
+  swept.removed = co_await removeGarbage(context, rules, std::move(folders), std::move(garbage), swept);
+  co_return swept;
 }
 
-Co<Result<Swept>> sweepFolder(StoreClient& store, Folder folder, int64_t sequence, ManifestRef manifest) {
-  Result<ListedKeys> keys = co_await listPartitionKeys(store, folderPrefix(folder));
+Co<Result<Swept>> sweepFolder(WorkContext& context, SweepRules rules) {
+  Result<ListedKeys> keys = co_await listPartitionKeys(context.store, folderPrefix(rules.folder));
   if (!keys) co_return keys.failure();
-  int64_t highest = 0;
-  for (const ListedKey& key : *keys) highest = std::max(highest, key.parsed.attempt.sequence);
-  if (highest > sequence + 1) co_return Swept{highest, {}};
-  std::erase_if(*keys, [&](const ListedKey& key) { return key.parsed.attempt.sequence > sequence; });
-  Result<void> removed = co_await removeUnnamed(store, std::move(*keys), std::move(manifest));
-  co_return Swept{highest, std::move(removed)};
+  Swept swept{.owned = checkSequence(context.store.url(), rules.head, *keys)};
+  if (swept.owned) swept.removed = co_await sweepListed(context, rules, std::move(*keys), swept);
+  co_return swept;
 }
 
-Co<Result<bool>> purgeTopic(StoreClient& store, Uuid cluster, TopicId topic) {
+Co<Result<bool>> purgeTopic(WorkContext& context, TopicId topic, metadata::TierPurge purge) {
+  StoreClient& store = context.store;
+  const Uuid cluster = context.image->clusterId();
+  if (Result<void> may = co_await store.awaitPermit(&StoreAccess::remove); !may) co_return may.failure();
   Result<ListedKeys> keys = co_await listPartitionKeys(store, topicPrefix(cluster, topic));
   if (!keys) co_return keys.failure();
+  std::map<Folder, ListedKeys> folders;
+  for (ListedKey& key : std::exchange(*keys, {})) {
+    ListedKeys& listed = folders[key.parsed.folder];
+    listed.push_back(std::move(key));
+  }
+  for (const auto& [folder, listed] : folders) {
+    const Result<void> owned = checkSequence(store.url(), purgeRules(folder, purge).head, listed);
+    if (owned) continue;
+    store.shard().log().warning("tier-failed", "the objects of the deleted topic {} stay in the store: {}", purge.name,
+                                owned.failure().message);
+    co_return true;
+  }
+  // A full store takes the marker only after the deletions.
   const Result<void> marked = co_await store.put(deletedKey(cluster, topic), Buffer());
+  for (auto& folder : folders) {
+    const SweepRules rules = purgeRules(folder.first, purge);
+    Swept swept;
+    const Result<void> removed = co_await sweepListed(context, rules, std::move(folder.second), swept);
+    if (!removed) co_return removed.failure();
+  }
   if (!marked) co_return marked.failure();
-  if (keys->empty()) co_return false;
-  const Result<void> removed = co_await removeUnnamed(store, std::move(*keys), nullptr);
-  if (!removed) co_return removed.failure();
-  co_return true;
+  co_return folders.empty();  // a put may have arrived after the listing
 }
 
 }  // namespace mq::tier

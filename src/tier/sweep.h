@@ -1,24 +1,35 @@
-// The deletion of objects that no head names. It needs no clock, and is safe with an outdated head: a later manifest
-// can name only the objects of that head's manifest and those of later sequences.
+// The deletion of objects that no head names, after the checks of ownership.h. It is safe with an outdated head: a
+// later manifest can name only the objects of that head's manifest and those of later sequences.
 #pragma once
-#include "tier/objects.h"
+#include "tier/work_context.h"
 
 namespace mq::tier {
 
-// Deletes what `before` needed and its successor `after` does not. It needs no listing.
-Co<Result<void>> removeReplaced(StoreClient& store, ManifestRef before, ManifestRef after);
+// What decides which objects of a partition are garbage.
+struct SweepRules {
+  Folder folder;
+  metadata::TierHead head;
+  ManifestRef manifest = nullptr;  // the head's; null: it has none
+  // Attempts of the next sequence that can never be committed: those of earlier leader epochs, and the abandoned ones.
+  LeaderEpoch epoch{0};
+  std::set<Attempt> abandoned = {};
+  bool dropsExpired = false;  // also deletes the objects below the head's start that the manifest still names
+};
 
 struct Swept {
-  int64_t highestSequence = 0;  // in the partition's folder
-  Result<void> removed;
+  Result<void> owned = {};  // as checkSequence(); after a failure nothing was deleted
+  Result<void> removed = {};
+  Adoptions::Verdict adoption = {};
+  bool isComplete = false;      // no garbage waits for a permit
+  bool hasOpenAttempt = false;  // objects of the next sequence are left
 };
-// Lists the partition's folder and those that it has adopted, and deletes every object up to the head's sequence that
-// the head's manifest (null: it has none) does not name. It fails only if it cannot list the folder.
-//
-// A sequence beyond the head's and the next means that another writer uses the folder. Then it deletes nothing.
-Co<Result<Swept>> sweepFolder(StoreClient& store, Folder folder, int64_t sequence, ManifestRef manifest);
 
-// Marks a topic as deleted in the store, and deletes all its other objects. Returns whether it has found any.
-Co<Result<bool>> purgeTopic(StoreClient& store, Uuid cluster, TopicId topic);
+// Deletes what `before` needed and the head's manifest does not, without listing the whole folder.
+Co<Result<Swept>> removeReplaced(WorkContext& context, SweepRules rules, ManifestRef before);
+// Lists the partition's folder and those that it has adopted, and deletes their garbage. It fails only if it cannot
+// list the folder.
+Co<Result<Swept>> sweepFolder(WorkContext& context, SweepRules rules);
+// Deletes the objects of a deleted topic, and marks it as deleted in the store. True: nothing is left to do.
+Co<Result<bool>> purgeTopic(WorkContext& context, TopicId topic, metadata::TierPurge purge);
 
 }  // namespace mq::tier

@@ -152,7 +152,7 @@ Result<ManifestRef> TierReader::currentManifest(const ViewRef& view) {
 }
 
 Co<void> TierReader::downloadManifest(ViewRef view, std::string key) {
-  const Result<ManifestRef> loaded = co_await loadManifest(store_, key, view->manifest);
+  const Result<ManifestRef> loaded = co_await loadManifestToRead(store_, *view->head, view->manifest);
   view->isDownloading = false;
   if (const auto partition = view->partition.lock()) view->head = partition->tierHead();
   if (loaded) {

@@ -4,16 +4,18 @@
 
 #include <fmt/ranges.h>
 
-#include "base/saturating.h"
+#include "base/check.h"
 #include "tier/compaction.h"
+#include "tier/read_back.h"
 #include "tier/recall.h"
-#include "tier/sweep.h"
+#include "tier/store_guard.h"
 #include "tier/upload.h"
 
 namespace mq::tier {
 namespace {
 
 constexpr Duration kWarnAgainAfter = 60s;
+constexpr int kCommitsPerUpload = 20;  // then the objects themselves may be the cause
 
 ObjectSizes objectSizesOf(const config::BrokerSettings& settings) {
   return {static_cast<uint64_t>(settings.remoteObjectBytes), static_cast<uint32_t>(settings.remoteChunkBytes)};
@@ -34,15 +36,11 @@ metadata::TierHead headNaming(const Manifest& manifest) {
 
 }  // namespace
 
-Backoff WorkContext::backoff() const {
-  const Duration limit = durationOfMs(settings.remoteBackoffMaxMs);
-  return Backoff(std::min(durationOfMs(settings.remoteBackoffMs), limit), limit);
-}
-
 TieredPartition::TieredPartition(WorkContext& context, std::shared_ptr<replica::Partition> partition)
     : context_(context),
       shard_(context.store.shard()),
       partition_(std::move(partition)),
+      local_(context, *partition_),
       tasks_(shard_.log(), "tier-task-failed") {}
 
 Folder TieredPartition::folder() const {
@@ -57,11 +55,9 @@ bool TieredPartition::hasManifest() const { return head().manifest == (manifest_
 
 void TieredPartition::tick() {
   followEpoch();
-  if (storage::Log* log = partition_->tieredLog(); log != nullptr && settings().remoteStorage) {
-    partition_->limitLocalRetention();
-    if (isLeading()) applyRetention(*log);
-    applyLocalRetention(*log);
-  }
+  if (isLeading() && settings().remoteStorage) applyRetention(*partition_->tieredLog());
+  local_.tick();
+  watchPredecessors();
   if (isWorking_ || shard_.now() < retryAt_) return;
   if (!hasWork()) {
     problem_.reset();
@@ -78,12 +74,23 @@ void TieredPartition::followEpoch() {
     tasks_.cancelAll();
     isWorking_ = isMovingStart_ = false;
   }
-  isFolderChecked_ = false;
+  isFolderChecked_ = isTrimFailing_ = false;
+  unproposed_.clear();
+  uploaded_.reset();
+  adoptionProblem_.clear();
   if (!partition_->isLeader()) manifest_ = nullptr;
   sweptSequence_ = -1;
   retryAt_ = shard_.now();
   backoff_ = context_.backoff();
   problem_.reset();
+}
+
+// A sweep finds out what a predecessor's start or end means for the adopted objects.
+void TieredPartition::watchPredecessors() {
+  if (!manifest_ || !isLeading()) return;
+  const bool runs = std::ranges::any_of(
+      manifest_->adopted, [this](const Folder& adopted) { return context_.adoptions.isRunning(adopted.cluster); });
+  if (std::exchange(hasRunningPredecessor_, runs) != runs) sweepAt_ = shard_.now();
 }
 
 // --- retention
@@ -96,25 +103,17 @@ OffsetRange TieredPartition::deletable() const {
   return {partition_->logStart(), std::min(partition_->highWatermark(), partition_->retentionKeepFrom())};
 }
 
-storage::RetentionRules TieredPartition::localRetentionRules(const storage::Log& log, Segments segments) const {
-  const Offset committed = std::min({partition_->tieredEnd(), partition_->highWatermark(), log.durableEnd()});
-  storage::RetentionRules rules{.now = context_.wall.now(),
-                                .start = std::max(log.start(), std::min(head().start, committed)),
-                                .keepFrom = std::min(committed, segments.back().base)};
-  if (settings().remoteRecall) return rules;
-  rules.ms = localRetentionMs(settings());
-  rules.bytes = localRetentionBytes(settings());
-  // Readers are to get the compacted records, which only the store has.
-  for (const storage::SegmentInfo& segment : segments.first(segments.size() - 1))
-    if (segment.end <= std::min(head().compactedEnd, committed)) rules.start = std::max(rules.start, segment.end);
-  return rules;
-}
-
 void TieredPartition::applyRetention(storage::Log& log) {
-  if (isMovingStart_ || !hasManifest()) return;
+  if (isMovingStart_) return;
+  // Without their manifest, the tiered records expire together, when the newest of them does.
+  const ObjectEntry whole{.offsets = {head().start, head().end},
+                          .bytes = static_cast<uint64_t>(head().bytes),
+                          .ageFrom = head().maxTimestamp < WallMs(0) ? context_.wall.now() : head().maxTimestamp};
+  if (!hasManifest() && !problem_) return;
+  const std::span<const ObjectEntry> tiered = hasManifest() ? objects() : std::span(&whole, 1);
   const Offset start = partition_->logStart();
   const storage::RetentionDecision decision =
-      decideTotalRetention(objects(), log.segments(), deletable(), settings(), context_.wall.now());
+      decideTotalRetention(tiered, log.segments(), deletable(), settings(), context_.wall.now());
   if (decision.start <= start || (decision.rollsActive && !log.roll())) return;
   shard_.log().info("retention", "{}: log start moves from {} to {}", partition_->name(), start, decision.start);
   isMovingStart_ = true;
@@ -123,21 +122,6 @@ void TieredPartition::applyRetention(storage::Log& log) {
     isMovingStart_ = false;  // the next tick tries again
     if (!moved) shard_.log().debug("retention", "{}: {}", partition_->name(), moved.failure().message);
   }));
-}
-
-void TieredPartition::applyLocalRetention(storage::Log& log) {
-  const WallMs now = context_.wall.now();
-  std::vector<storage::SegmentInfo> segments = log.segments();
-  if (segments.empty()) return;
-  if (isDueForRoll(segments.back(), settings(), now)) {
-    if (!log.roll()) return;  // the log reports why
-    segments = log.segments();
-  }
-  const Offset start = storage::decideRetention(segments, localRetentionRules(log, segments)).start;
-  if (start <= log.start()) return;
-  shard_.log().debug("local-retention", "{}: the local start moves from {} to {}", partition_->name(), log.start(),
-                     start);
-  tasks_.add(log.deleteRecordsTo(start).ignoreResult());  // the log stores it again if that fails
 }
 
 // --- what there is to do
@@ -177,7 +161,8 @@ std::optional<Offset> TieredPartition::compactionEnd() const {
 }
 
 bool TieredPartition::needsSweep() const {
-  return isLeading() && (sweptSequence_ != head().sequence || shard_.now() >= sweepAt_);
+  const bool isDue = sweptSequence_ != head().sequence || shard_.now() >= sweepAt_;
+  return isLeading() && (!isFolderChecked_ || (isDue && context_.store.mayRemove()));
 }
 
 bool TieredPartition::hasWork() const {
@@ -232,19 +217,14 @@ Co<Result<void>> TieredPartition::work() {
 
 Co<Result<void>> TieredPartition::lead() {
   kj::Own<Slots::Slot> slot = co_await context_.transfers.take();
-  if (Result<void> loaded = co_await loadHeadManifest(); !loaded) co_return loaded;
-  if (!isFolderChecked_ && isLeading()) {
+  if (Result<void> loaded = co_await loadHeadManifest(); !loaded)
+    co_return co_await leadWithoutManifest(loaded.failure());
+  // After a failed attempt the sweep comes first, because the store may be full.
+  if (isLeading() && hasManifest() && (!isFolderChecked_ || !unproposed_.empty())) {
     if (Result<void> swept = co_await sweep(); !swept && !isFolderChecked_) co_return swept;
   }
-  if (!hasManifest()) co_return Result<void>();
-  Result<void> changed;
-  if (endsRecall()) {
-    changed = co_await commitWithoutManifest();
-  } else if (needsUpload()) {
-    changed = co_await upload();
-  } else if (needsTrim()) {
-    changed = co_await commit(nextManifest());
-  }
+  if (!hasManifest() || !isFolderChecked_) co_return Result<void>();
+  Result<void> changed = co_await changeHead();
   if (!changed) {
     sweptSequence_ = -1;
     co_return changed;
@@ -259,6 +239,30 @@ Co<Result<void>> TieredPartition::lead() {
   }
   // A refused deletion or a damaged old object must not hold back a waiting upload.
   co_return isFolderChecked_&& needsUpload() ? Result<void>() : changed;
+}
+
+// The head's manifest cannot be loaded. The partition goes on once no replica needs what that manifest lists.
+Co<Result<void>> TieredPartition::leadWithoutManifest(Failure why) {
+  if (why.error == Error::kafkaStorageError) co_return why;
+  const metadata::TierHead failed = head();
+  if (Result<void> may = co_await context_.store.awaitPermit(&StoreAccess::write); !may) co_return may;
+  const Result<ListedKeys> keys = co_await listPartitionKeys(context_.store, manifestPrefix(folder()));
+  if (!keys) co_return keys.failure();
+  if (Result<void> owned = checkSequence(context_.store.url(), failed, *keys); !owned) co_return owned;
+  if (!isLeading() || head().manifest != failed.manifest) co_return Result<void>();
+  if (head().isEmpty() || endsRecall()) co_return co_await commitWithoutManifest();
+  co_return failure(why.error, "{}. To go on without the tiered offsets below {}, see: mq help tiering", why.message,
+                    head().end);
+}
+
+Co<Result<void>> TieredPartition::changeHead() {
+  if (endsRecall()) co_return co_await commitWithoutManifest();
+  Result<void> changed;
+  if (needsTrim()) changed = co_await commit(nextManifest());  // before the upload, which may need the space
+  isTrimFailing_ = !changed;
+  if (changed && needsUpload()) changed = co_await context_.store.awaitPermit(&StoreAccess::write);
+  if (changed && needsUpload() && hasManifest()) changed = co_await upload();
+  co_return changed;
 }
 
 Co<Result<void>> TieredPartition::loadHeadManifest() {
@@ -304,31 +308,42 @@ Co<Result<void>> TieredPartition::recall() {
 }
 
 Co<Result<void>> TieredPartition::upload() {
-  const std::vector<storage::SegmentInfo> segments = partition_->segments();
-  Result<PinnedSegments> pinned =
-      pinSegments(*partition_->tieredLog(), dueSegments(segments), std::max(head().end, partition_->logStart()));
-  if (!pinned) co_return pinned.failure();
-  const size_t count = pinned->segments.size();
-  if (count == 0) {
-    readableAt_ = shard_.now() + durationOfMs(context_.settings.remoteTaskMs) / 2;
-    co_return Result<void>();
+  if (!uploaded_ || uploaded_->manifest.attempt.sequence != head().sequence + 1) {
+    uploaded_.reset();
+    const std::vector<storage::SegmentInfo> segments = partition_->segments();
+    Result<PinnedSegments> pinned =
+        pinSegments(*partition_->tieredLog(), dueSegments(segments), std::max(head().end, partition_->logStart()));
+    if (!pinned) co_return pinned.failure();
+    const size_t count = pinned->segments.size();
+    if (count == 0) {
+      readableAt_ = shard_.now() + durationOfMs(context_.settings.remoteTaskMs) / 2;
+      co_return Result<void>();
+    }
+    MQ_CHECK(pinned->segments.back().offsets.end <= partition_->lastStableOffset(), partition_->name());
+    Result<Manifest> manifest = co_await uploadSegments(context_.store, *partition_, std::move(*pinned), nextManifest(),
+                                                        objectSizesOf(context_.settings));
+    if (!manifest) co_return manifest.failure();
+    uploaded_ = Uploaded{std::move(*manifest), count, 0};
   }
-  Result<Manifest> manifest = co_await uploadSegments(context_.store, *partition_, std::move(*pinned), nextManifest(),
-                                                      objectSizesOf(context_.settings));
-  if (!manifest) co_return manifest.failure();
-  const Result<void> committed = co_await commit(std::move(*manifest));
-  if (committed) context_.store.metrics().tierUploadedSegments.add(count);
+  Uploaded uploaded = std::move(*uploaded_);
+  uploaded_.reset();
+  const Result<void> committed = co_await commit(uploaded.manifest);
+  if (committed) context_.store.metrics().tierUploadedSegments.add(uploaded.segments);
+  if (committed.errorCode() == Error::kafkaStorageError && ++uploaded.commits < kCommitsPerUpload)
+    uploaded_ = std::move(uploaded);
   co_return committed;
 }
 
 Co<Result<void>> TieredPartition::compact(Offset end) {
   const config::BrokerSettings& broker = context_.settings;
-  const CompactionRules rules{.end = end,
-                              .now = context_.wall.now(),
-                              .deleteRetentionMs = settings().deleteRetentionMs,
-                              .keyMapBytes = static_cast<uint64_t>(broker.cleanerDedupeBytes) / shard_.count(),
-                              .loadFactor = broker.cleanerLoadFactor,
-                              .sizes = objectSizesOf(broker)};
+  const CompactionRules rules{
+      .end = end,
+      .now = context_.wall.now(),
+      .deleteRetentionMs = settings().deleteRetentionMs,
+      .keyMapBytes = static_cast<uint64_t>(broker.cleanerDedupeBytes) / shard_.count(),
+      .loadFactor = broker.cleanerLoadFactor,
+      .sizes = objectSizesOf(broker),
+      .mergedBytesMax = settings().cleanup.deletes ? static_cast<uint64_t>(settings().segmentBytes) : UINT64_MAX};
   const uint64_t before = manifest_->bytes();
   Result<Manifest> manifest = co_await compactObjects(context_.store, nextManifest(), rules);
   if (!manifest) co_return manifest.failure();
@@ -341,21 +356,21 @@ Co<Result<void>> TieredPartition::compact(Offset end) {
 
 Co<Result<void>> TieredPartition::sweep() {
   const int64_t sequence = head().sequence;
-  const Result<Swept> swept = co_await sweepFolder(context_.store, folder(), sequence, manifest_);
+  SweepRules rules{folder(), head(), manifest_, epoch_, unproposed_, isTrimFailing_};
+  if (uploaded_) rules.abandoned.erase(uploaded_->manifest.attempt);
+  const Result<Swept> swept = co_await sweepFolder(context_, std::move(rules));
   if (!swept) co_return swept.failure();
-  isFolderChecked_ = swept->highestSequence <= head().sequence + 1;
-  if (!isFolderChecked_) {
-    co_return failure(Error::kafkaStorageError,
-                      "{} in {} has objects of sequence {}, but this cluster's head is at {}. A copy of this cluster "
-                      "writes there too, or the metadata was rolled back. Nothing is uploaded or deleted; see: mq help "
-                      "tiering",
-                      folderPrefix(folder()), context_.store.url(), swept->highestSequence, head().sequence);
-  }
+  isFolderChecked_ = swept->owned.has_value();
+  if (!isFolderChecked_) co_return swept->owned;
   if (!swept->removed) co_return swept->removed;
+  if (std::exchange(adoptionProblem_, swept->adoption.problem).empty() && !adoptionProblem_.empty())
+    shard_.log().warning("tier-failed", "{}: {}", partition_->name(), adoptionProblem_);
   sweptSequence_ = sequence;
-  sweepAt_ = saturatingAdd(shard_.now(), durationOfMs(context_.settings.remoteSweepMs));
+  sweepAt_ = saturatingAdd(shard_.now(), swept->isComplete ? durationOfMs(context_.settings.remoteSweepMs)
+                                                           : objectionTime(context_.settings));
   // An interrupted attempt may still be committed until the sequence has passed it. An upload will see to that.
-  if (swept->highestSequence <= sequence || head().sequence != sequence || !isLeading() || !settings().remoteStorage)
+  if (!swept->hasOpenAttempt || !context_.store.mayRemove() || head().sequence != sequence || !isLeading() ||
+      !settings().remoteStorage)
     co_return Result<void>();
   sweptSequence_ = -1;
   if (needsUpload()) co_return Result<void>();
@@ -364,11 +379,13 @@ Co<Result<void>> TieredPartition::sweep() {
 
 // --- changes of the head
 
-Manifest TieredPartition::nextManifest() const {
+Manifest TieredPartition::nextManifest() {
+  MQ_CHECK(hasManifest(), partition_->name(), head().manifest);
   Manifest next = manifest_ ? *manifest_ : Manifest();
   if (next.folder != folder()) next.pages.clear();
   next.folder = folder();
   next.attempt = {head().sequence + 1, epoch_, shard_.random().next()};
+  unproposed_.insert(next.attempt);
   next.topicName = partition_->name().topic;
   if (const metadata::TopicRef topic = context_.image->topic(next.folder.topic))
     next.partitionCount = topic->partitionCount();
@@ -378,16 +395,37 @@ Manifest TieredPartition::nextManifest() const {
   return next;
 }
 
+Co<Result<ManifestRef>> TieredPartition::putAndReadBack(Manifest manifest) {
+  StoreClient& store = context_.store;
+  const auto leavesGap = [](const ObjectEntry& a, const ObjectEntry& b) { return a.offsets.end != b.offsets.first; };
+  MQ_CHECK(std::ranges::adjacent_find(manifest.objects, leavesGap) == manifest.objects.end(), manifest.key());
+  std::vector<ObjectEntry> added;
+  std::ranges::copy_if(manifest.objects, std::back_inserter(added),
+                       [&](const ObjectEntry& object) { return object.attempt == manifest.attempt; });
+  const Result<ManifestRef> stored =
+      co_await putManifest(store, std::move(manifest), static_cast<size_t>(context_.settings.remotePageObjects));
+  if (!stored) co_return stored;
+  // The URL may have come to name another store since the guard's last check.
+  if (Result<void> same = co_await checkIdentity(store, context_.image); !same) co_return same.failure();
+  kj::Promise<Result<Buffer>> reading = store.get((*stored)->key(), 0, 1);
+  if (Result<void> seen = co_await readBack(store, std::move(added)); !seen) co_return seen.failure();
+  if (Result<Buffer> seen = co_await reading; !seen) co_return seen.failure();
+  co_return stored;
+}
+
 Co<Result<void>> TieredPartition::commit(Manifest manifest) {
-  const Result<ManifestRef> stored = co_await putManifest(context_.store, std::move(manifest),
-                                                          static_cast<size_t>(context_.settings.remotePageObjects));
+  MQ_CHECK(isFolderChecked_ && manifest.folder == folder() && manifest.attempt.epoch == epoch_, manifest.key());
+  const Result<ManifestRef> stored = co_await putAndReadBack(std::move(manifest));
   if (!stored) co_return stored.failure();
-  if (Result<void> committed = co_await commitHead(headNaming(**stored)); !committed) co_return committed;
+  unproposed_.erase((*stored)->attempt);
+  const SweepRules rules{folder(), headNaming(**stored), *stored};
+  if (Result<void> committed = co_await commitHead(rules.head); !committed) co_return committed;
+  unproposed_.clear();
   const ManifestRef before = std::exchange(manifest_, *stored);
-  const int64_t sequence = manifest_->attempt.sequence;
-  Result<void> removed;
-  if (before) removed = co_await removeReplaced(context_.store, before, manifest_);
-  if (removed && sweptSequence_ == sequence - 1) sweptSequence_ = sequence;  // else a sweep follows
+  Result<Swept> swept = Swept{.isComplete = true};
+  if (before) swept = co_await removeReplaced(context_, rules, before);
+  if (swept && swept->isComplete && sweptSequence_ == rules.head.sequence - 1)
+    ++sweptSequence_;  // else a sweep follows
   co_return Result<void>();
 }
 
@@ -419,17 +457,21 @@ PartitionStatus TieredPartition::status() const {
                          .localBytes = partition_->sizeBytes(),
                          .tieredBytes = static_cast<uint64_t>(head().bytes),
                          .state = "ok",
-                         .problem = problem_.value_or(""),
-                         .isFailing = problem_.has_value()};
+                         .problem = problem_.value_or(local_.problem().value_or(adoptionProblem_))};
+  status.isFailing = !status.problem.empty();
+  const std::string ofStore = context_.store.access().problem;  // the broker reports it once for all partitions
   if (status.isLeader && settings().remoteStorage && !settings().remoteRecall && !settings().remoteCopyDisabled) {
     for (const storage::SegmentInfo& segment : partition_->segments())
       if (!segment.isActive && segment.end > std::max(head().end, partition_->logStart()))
         status.lagBytes += segment.bytes;
   }
   // A job that waits for a slot, or whose request is still being repeated, has not failed yet.
-  if (!problem_ && isWorking_) status.problem = context_.store.problem().value_or("");
-  if (problem_) {
+  if (!status.isFailing && isWorking_) status.problem = context_.store.problem().value_or("");
+  if (status.isFailing) {
     status.state = "failing";
+  } else if (!ofStore.empty() && !settings().remoteRecall) {
+    status.state = "failing";
+    status.problem = ofStore;
   } else if (partition_->needsTierSeed()) {
     status.state = "seeding";
   } else if (settings().remoteRecall) {

@@ -1,6 +1,6 @@
 // TieredPartition: the work of tiered storage for one local replica.
 //
-// tick() applies retention and needs no store. Everything that does is one job, which runs its steps one at a time:
+// tick() applies retention, also through LocalRetention. The rest is one job, which runs its steps one at a time:
 //
 //   every replica   seed a log that cannot continue the head; recall
 //   the leader      upload, drop expired objects, compact, sweep; each step is one change of the head
@@ -11,28 +11,10 @@
 #include <optional>
 #include <string>
 
-#include "config/broker_settings.h"
-#include "replica/partition.h"
-#include "storage/age_clock.h"
-#include "tier/head_proposer.h"
-#include "tier/objects.h"
-#include "tier/plans.h"
-#include "tier/slots.h"
+#include "tier/local_retention.h"
+#include "tier/sweep.h"
 
 namespace mq::tier {
-
-// What the tiered partitions of one shard share.
-struct WorkContext {
-  StoreClient& store;
-  HeadProposer& proposer;
-  config::BrokerSettings settings;  // with the dynamic values
-  metadata::ImageRef image;
-  storage::AgeClock wall{store.shard()};  // for ages, so that a wrong clock deletes nothing
-  Slots transfers{4};                     // uploads, sweeps and recalls
-  Slots compactions{1};
-
-  Backoff backoff() const;
-};
 
 struct PartitionStatus {
   TopicIdPartition id;
@@ -61,8 +43,7 @@ class TieredPartition {
   bool hasManifest() const;                      // that of the head
   std::span<const ObjectEntry> objects() const;  // of the manifest that is loaded
   OffsetRange deletable() const;                 // by retention.ms and retention.bytes
-  // `segments` are those of the log, and not empty. Records below the result's start go whatever their age.
-  storage::RetentionRules localRetentionRules(const storage::Log& log, Segments segments) const;
+  const LocalRetention& localRetention() const { return local_; }
 
  private:
   const config::TopicSettings& settings() const { return partition_->settings(); }
@@ -72,7 +53,7 @@ class TieredPartition {
 
   void followEpoch();
   void applyRetention(storage::Log& log);
-  void applyLocalRetention(storage::Log& log);
+  void watchPredecessors();
 
   Segments dueSegments(Segments segments) const;
   bool needsRecall() const;
@@ -87,12 +68,15 @@ class TieredPartition {
   Co<Result<void>> work();
   Co<Result<void>> lead();
   Co<Result<void>> loadHeadManifest();
+  Co<Result<void>> leadWithoutManifest(Failure why);
+  Co<Result<void>> changeHead();
   Co<Result<void>> seed();
   Co<Result<void>> recall();
   Co<Result<void>> upload();
   Co<Result<void>> compact(Offset end);
   Co<Result<void>> sweep();
-  Manifest nextManifest() const;
+  Manifest nextManifest();
+  Co<Result<ManifestRef>> putAndReadBack(Manifest manifest);
   Co<Result<void>> commit(Manifest manifest);
   Co<Result<void>> commitWithoutManifest();
   Co<Result<void>> commitHead(metadata::TierHead next);
@@ -101,11 +85,22 @@ class TieredPartition {
   WorkContext& context_;
   Shard& shard_;
   const std::shared_ptr<replica::Partition> partition_;
+  LocalRetention local_;
   LeaderEpoch epoch_ = kNoLeaderEpoch;  // all that follows belongs to this epoch
   ManifestRef manifest_;                // null: none, or not loaded
   bool isFolderChecked_ = false;        // no other cluster writes there
   int64_t sweptSequence_ = -1;          // no garbage is known up to this sequence
   Instant sweepAt_;
+  std::set<Attempt> unproposed_;  // of the next sequence; the controller has never heard of them
+  struct Uploaded {               // objects whose commit has failed, so that a retry need not upload them again
+    Manifest manifest;
+    size_t segments = 0;
+    int commits = 0;
+  };
+  std::optional<Uploaded> uploaded_;
+  bool isTrimFailing_ = false;
+  std::string adoptionProblem_;
+  bool hasRunningPredecessor_ = false;
   Instant readableAt_;  // an upload waits for an index check until then
   Instant retryAt_;
   Backoff backoff_;

@@ -4,7 +4,7 @@
 
 #include "base/saturating.h"
 #include "controller/dynamic_config.h"
-#include "tier/sweep.h"
+#include "tier/read_back.h"
 
 namespace mq::tier {
 namespace {
@@ -23,8 +23,11 @@ Tiering::Tiering(Shard& shard, TieringOptions options, replica::Partitions& part
       reader_(store_, options_.dataDirectory, {}),
       proposer_(shard, options_.node, options_.alter),
       context_{store_, proposer_, options_.config.settings(), feed.image()},
+      guardStore_(shard, options_.store, unlimited_, metrics, {}),
       tasks_(shard.log(), "tier-task-failed") {
   applySettings();
+  store_.setGate(*options_.gate);
+  if (shard.index() == 0) tasks_.add(guard_.run(*options_.gate));
   subscription_ =
       feed.subscribe([this](const metadata::ImageRef& image, const metadata::Delta& delta) { follow(image, delta); });
   partitions_.setRemoteReader(&reader_);
@@ -59,7 +62,8 @@ void Tiering::applySettings() {
   options_.rates->upload.setRate(settings.remoteUploadRate);
   options_.rates->download.setRate(settings.remoteDownloadRate);
   const Duration timeout = durationOfMs(settings.remoteRequestTimeoutMs);
-  store_.setOptions({.timeout = timeout, .patience = std::min<Duration>(timeout, StoreClient::Options().patience)});
+  for (StoreClient* client : {&store_, &guardStore_})
+    client->setOptions({.timeout = timeout, .patience = std::min<Duration>(timeout, StoreClient::Options().patience)});
   reader_.setOptions({.cacheBytes = static_cast<uint64_t>(settings.remoteCacheBytes) / shard_.count()});
 }
 
@@ -101,13 +105,28 @@ Co<void> Tiering::tickAll() {
 }
 
 kj::Promise<Result<void>> Tiering::moveStart(replica::Partition& partition, Offset start) {
-  HeadProposer::Change change{partition.id(), partition.leaderEpoch(), {.manifest = {}, .start = start}, true};
-  return proposer_.propose(std::move(change)).then([](Result<void>&& moved) -> Result<void> {
-    // The client has named no leader epoch, and repeats the request only after this error.
-    if (moved.errorCode() == Error::fencedLeaderEpoch || moved.errorCode() == Error::policyViolation)
-      return Failure(Error::notLeaderOrFollower, moved.failure().message);
-    return std::move(moved);
-  });
+  return proposeStart(partition.shared_from_this(), start);
+}
+
+Co<Result<void>> Tiering::proposeStart(std::shared_ptr<replica::Partition> partition, Offset start) {
+  const HeadProposer::Change change{partition->id(), partition->leaderEpoch(), {.manifest = {}, .start = start}, true};
+  if (!partition->settings().cleanup.deletes) {
+    const metadata::TierHeadRef head = partition->tierHead();
+    const Result<bool> isLost = co_await isLostBefore(store_, *head, start);
+    if (!isLost) co_return isLost.failure();
+    // An upload or a compaction may have replaced what seemed lost.
+    if (!*isLost || partition->tierHead()->manifest != head->manifest) {
+      co_return failure(Error::policyViolation,
+                        "{}: without cleanup.policy=delete, records can be deleted only up to the end of a lost "
+                        "object; see mq tier verify",
+                        partition->name());
+    }
+  }
+  const Result<void> moved = co_await proposer_.propose(change);
+  // The client has named no leader epoch, and repeats the request only after this error.
+  if (moved.errorCode() == Error::fencedLeaderEpoch || moved.errorCode() == Error::policyViolation)
+    co_return Failure(Error::notLeaderOrFollower, moved.failure().message);
+  co_return moved;
 }
 
 std::vector<PartitionStatus> Tiering::status() const {
@@ -134,13 +153,13 @@ Co<void> Tiering::purgeDeletedTopics() {
     const metadata::ImageRef image = context_.image;
     co_await shard_.after(kLatePutsWithin);
     std::optional<std::string> problem;
-    for (const auto& [topic, name] : image->tierPurges()) {
-      // The topic is forgotten only when a listing has come back empty.
-      const Result<bool> hadObjects = co_await purgeTopic(store_, image->clusterId(), topic);
-      Result<void> outcome = hadObjects ? Result<void>() : hadObjects.failure();
-      if (hadObjects && !*hadObjects) {
+    for (const auto& [topic, purge] : image->tierPurges()) {
+      const std::string& name = purge.name;
+      const Result<bool> isDone = co_await purgeTopic(context_, topic, purge);
+      Result<void> outcome = isDone ? Result<void>() : isDone.failure();
+      if (isDone && *isDone) {
         outcome = co_await proposer_.reportPurged(topic);
-        if (outcome) shard_.log().info("tier-purged", "the objects of the deleted topic {} are removed", name);
+        if (outcome) shard_.log().info("tier-purged", "this cluster has no more objects of the deleted topic {}", name);
       }
       if (outcome) continue;
       problem = fmt::format("deleted topic {}: {}", name, outcome.failure().message);

@@ -9,6 +9,7 @@
 #include "controller/metadata_feed.h"
 #include "replica/partitions.h"
 #include "tier/restore_source.h"
+#include "tier/store_guard.h"
 #include "tier/tier_reader.h"
 #include "tier/tiered_partition.h"
 
@@ -21,6 +22,7 @@ struct TieringOptions {
   std::shared_ptr<plugin::SegmentStore> store;
   std::shared_ptr<StoreRates> rates;  // the same for all shards
   AlterTier alter;
+  std::shared_ptr<StoreGate> gate = nullptr;  // the same for all shards
 };
 
 class Tiering final : private replica::Tier {
@@ -32,6 +34,8 @@ class Tiering final : private replica::Tier {
 
   StoreClient& store() { return store_; }
   const config::BrokerSettings& settings() const { return context_.settings; }  // with the dynamic values
+  WorkContext& context() { return context_; }
+  StoreGuard& guard() { return guard_; }
   TierReader& reader() { return reader_; }
   RestoreSource& restoreSource() { return restoreSource_; }
   std::vector<PartitionStatus> status() const;
@@ -51,6 +55,7 @@ class Tiering final : private replica::Tier {
   kj::Promise<Result<void>> moveStart(replica::Partition& partition, Offset start) override;
 
   void follow(const metadata::ImageRef& image, const metadata::Delta& delta);
+  Co<Result<void>> proposeStart(std::shared_ptr<replica::Partition> partition, Offset start);
   void applySettings();
   void takeChanges();
   Co<void> tickAll();
@@ -65,6 +70,9 @@ class Tiering final : private replica::Tier {
   RestoreSource restoreSource_{store_};
   HeadProposer proposer_;
   WorkContext context_;
+  StoreRates unlimited_;
+  StoreClient guardStore_;  // without the gate and the rate limits
+  StoreGuard guard_{context_, guardStore_, options_.node};
   std::map<TopicIdPartition, std::unique_ptr<TieredPartition>> tiered_;
   std::set<TopicIdPartition> changed_;
   bool isTicking_ = false;

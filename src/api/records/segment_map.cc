@@ -52,7 +52,7 @@ void addDeletions(SegmentMap& map, const storage::Log& log, const tier::TieredPa
     if (status.isFailing) map.tierProblem = status.problem;
     if (map.settings.remoteCopyDisabled) map.tierProblem = "remote.log.copy.disable is set";
     if (!segments.empty()) {
-      const storage::RetentionRules local = tiered->localRetentionRules(log, segments);
+      const storage::RetentionRules local = tiered->localRetention().rules(log, segments);
       map.local = {true, local, forecastRetention(segments, local, bytesPerSecond)};
     }
   }

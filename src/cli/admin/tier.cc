@@ -195,6 +195,17 @@ int runTierGc(const Arguments& arguments) {
   return objects.empty() && isForPeople(arguments) ? exitDone : printTable(table, arguments);
 }
 
+int runTierClaim(const Arguments& arguments) {
+  TierClient tiers(arguments);
+  const auto found = tiers.require(tier::Action::claim, {.validateOnly = true}, "cannot examine the store");
+  if (found.notes.empty()) return printLine(fmt::format("this cluster already owns its objects in {}", found.url));
+  for (const std::string& note : found.notes) complain(note);
+  if (arguments.has("dry-run")) return printLine(fmt::format("would claim {} (--dry-run)", found.url));
+  confirm(arguments, fmt::format("let this cluster delete objects in {} that another cluster may need?", found.url));
+  tiers.require(tier::Action::claim, {}, "cannot claim the store");
+  return printLine(fmt::format("claimed {}", found.url));
+}
+
 int runTierRecall(const Arguments& arguments) {
   const auto began = std::chrono::steady_clock::now();
   const std::optional<std::chrono::milliseconds> wait = secondsFlag(arguments, "wait");
@@ -274,6 +285,15 @@ std::vector<Command> tierCommands() {
        .flags = withBrokerFlags(withTableFlags({kYes, kDryRun})),
        .examples = {{"mq tier gc --dry-run", "list the garbage"}},
        .run = runTierGc},
+      {.path = "tier claim",
+       .summary = "Make this cluster the only owner of its objects",
+       .details = "Brokers delete nothing in the store after a copy of the cluster has used it, or while two clusters "
+                  "need the same adopted objects. Run this command on the cluster that stays, once the other one is "
+                  "gone for good. It also accepts a new, empty store in place of a lost one. The command itself "
+                  "deletes no records, but retention and deletions resume within seconds.",
+       .flags = withBrokerFlags({kYes, kDryRun}),
+       .examples = {{"mq tier claim --dry-run", "show which clusters would be overruled"}},
+       .run = runTierClaim},
       {.path = "tier recall",
        .summary = "Copy a topic's records back to the brokers and stop tiering it",
        .details =

@@ -163,7 +163,8 @@ std::vector<Command> trimCommands() {
       {.path = "topic trim",
        .summary = "Delete the oldest records of a topic",
        .details = "The remaining records keep their offsets. The deletion cannot be undone. Brokers reject it for a "
-                  "topic whose cleanup.policy is only compact.\n\nOne partition whose last replica is damaged can be "
+                  "topic whose cleanup.policy is only compact, unless tiered storage has lost the records.\n\nOne "
+                  "partition whose last replica is damaged can be "
                   "trimmed to an offset behind the damage, and is then served again (mq help recovery).",
        .positionals = {topic},
        .flags = withBrokerFlags(

@@ -142,6 +142,7 @@ const Tiering::Needs& Tiering::needsOf(const TopicIdPartition& id) {
 }
 
 void Tiering::checkRemove(uint32_t node, const std::string& key) {
+  if (tier::parseMark(key)) return;
   const std::optional<tier::ParsedKey> parsed = tier::parseKey(key);
   MQ_CHECK(parsed.has_value(), key);
   if (!fleet_.brokers.at(node - 1)->ready) {
@@ -184,7 +185,8 @@ Co<void> Tiering::watch() {
 
 std::string Tiering::findBacklog() const {
   const metadata::Image& image = fleet_.metadata.latest();
-  for (const auto& [id, name] : image.tierPurges()) return fmt::format("the deleted topic {} is not purged", name);
+  for (const auto& [id, purge] : image.tierPurges())
+    return fmt::format("the deleted topic {} is not purged", purge.name);
   for (const auto& [name, topic] : image.topics()) {
     if (!hasConfig(*topic, "remote.storage.enable")) continue;
     for (int32_t index = 0; index < topic->partitionCount(); ++index) {
@@ -208,6 +210,7 @@ std::string Tiering::findBacklog() const {
 std::string Tiering::findOrphan() {
   for (const auto& [key, object] : store_.objects()) {
     const std::optional<tier::ParsedKey> parsed = tier::parseKey(key);
+    if (tier::parseMark(key)) continue;
     if (!parsed) return key;
     if (parsed->kind == tier::KeyKind::clusterCopy || parsed->kind == tier::KeyKind::offsetsCopy) continue;
     // A put may arrive after its topic was purged. Only `mq tier gc` finds such an object.

@@ -1,0 +1,266 @@
+#include "tier/store_guard.h"
+
+#include <algorithm>
+
+namespace mq::tier {
+namespace {
+
+constexpr size_t kWitnessesMax = 16;
+
+Failure wrongStore(const StoreClient& store, const Uuid& id) {
+  return failure(Error::kafkaStorageError,
+                 "{} is not this cluster's store: it lacks {}. Give every broker the same remote.log.storage.url, and "
+                 "check that a directory is mounted and shared. If the old store is lost, run: mq tier claim",
+                 store.url(), id.isZero() ? "the tiered records" : fmt::format("the identity {}", id));
+}
+
+std::string sharedWithCopy(const StoreClient& store, std::string_view stopped) {
+  return fmt::format(
+      "A copy of this cluster has used {} too, or the metadata was rolled back. Nothing is {}. If no "
+      "other cluster needs these objects, run: mq tier claim",
+      store.url(), stopped);
+}
+
+bool hasMark(const std::vector<Mark>& marks, const Mark& mark) { return std::ranges::count(marks, mark) > 0; }
+
+// What `mq tier claim` has to change.
+struct TakeOver {
+  std::vector<Mark> own;  // all of this cluster's marks
+  std::vector<Mark> removed, added;
+  std::set<std::string> notes;
+};
+
+TakeOver planTakeOver(const Uuid& self, const std::vector<plugin::ObjectInfo>& listing) {
+  std::vector<Mark> marks;
+  std::map<Folder, int64_t> newest;
+  std::set<Folder> adopted;
+  std::set<Uuid> predecessors;
+  for (const plugin::ObjectInfo& object : listing) {
+    if (const auto key = parseKey(object.key); key && key->kind == KeyKind::manifest)
+      newest[key->folder] = key->attempt.sequence;
+    const std::optional<Mark> mark = parseMark(object.key);
+    if (mark) marks.push_back(*mark);
+    if (!mark || mark->kind != MarkKind::adopted || mark->id != self) continue;
+    adopted.insert(mark->folder);
+    predecessors.insert(mark->folder.cluster);
+  }
+  TakeOver plan;
+  const auto overrule = [&](const Mark& mark, const Uuid& cluster) {
+    plan.removed.push_back(mark);
+    plan.notes.insert(fmt::format("{} loses its hold on the objects",
+                                  cluster == self ? "the copy of this cluster" : fmt::format("cluster {}", cluster)));
+  };
+  for (const Mark& mark : marks) {
+    const Uuid& cluster = mark.folder.cluster;
+    if (cluster == self) plan.own.push_back(mark);
+    if (mark.kind == MarkKind::copied && cluster == self) overrule(mark, self);
+    if (mark.kind == MarkKind::running && predecessors.contains(cluster)) overrule(mark, cluster);
+    if (mark.kind != MarkKind::adopted) continue;
+    if (mark.id != self && (cluster == self || adopted.contains(mark.folder))) overrule(mark, mark.id);
+    if (mark.id == self && mark.number < newest[mark.folder]) {
+      overrule(mark, cluster);
+      plan.added.push_back({MarkKind::adopted, mark.folder, self, newest[mark.folder]});
+    }
+  }
+  return plan;
+}
+
+}  // namespace
+
+Co<Result<void>> checkIdentity(StoreClient& store, metadata::ImageRef image) {
+  const Mark identity{MarkKind::identity, {.cluster = image->clusterId()}, metadata::storeClaimOf(*image).store};
+  if (identity.id.isZero()) co_return Result<void>();  // a controller of an earlier release records none
+  const Result<void> read = co_await readMark(store, identity);
+  if (read || read.errorCode() == Error::kafkaStorageError) co_return read;
+  co_return Failure(Error::resourceNotFound, wrongStore(store, identity.id).message);
+}
+
+Mark StoreGuard::mark(MarkKind kind, Uuid id, int64_t number) const {
+  return {kind, {.cluster = context_.image->clusterId()}, id, number};
+}
+
+// The newest one. Of two clusters, the one with the lower generation always finds one.
+std::optional<Mark> StoreGuard::foreignClaim(const std::vector<Mark>& marks) const {
+  const metadata::StoreClaim own = recorded();
+  std::optional<Mark> foreign;
+  for (const Mark& other : marks)
+    if (other.kind == MarkKind::claim && other.number >= own.generation && other.id != own.token) foreign = other;
+  return foreign;
+}
+
+Co<void> StoreGuard::run(StoreGate& gate) {
+  Shard& shard = store_.shard();
+  // Below that level no topic is tiered, and the controller may not know the request.
+  while (context_.image->level(metadata::kClusterVersion) < metadata::kClusterVersionSecurityAndTiers) {
+    gate.set({Permit::granted, Permit::granted});
+    co_await shard.after(100ms);
+  }
+  gate.set({});
+  for (;;) {
+    Result<StoreAccess> access = Error::unknownServerError;
+    try {
+      access = co_await check();
+    } catch (...) {
+      access = Failure(Error::kafkaStorageError, describe(caughtException()));
+    }
+    const StoreAccess before = gate.access();
+    if (!access) {
+      // Uploads may go on, because each commit checks the identity itself.
+      const Permit write = before.write == Permit::granted ? Permit::granted : Permit::refused;
+      access = StoreAccess{write, Permit::refused, access.failure().message};
+    }
+    if (before.problem.empty() && !access->problem.empty()) shard.log().warning("tier-failed", "{}", access->problem);
+    gate.set(std::move(*access));
+    co_await shard.after(markInterval(context_.settings));
+  }
+}
+
+Co<Result<StoreAccess>> StoreGuard::check() {
+  const Instant began = store_.shard().now();
+  Result<std::vector<Mark>> marks = co_await listMarks(store_, markPrefix(context_.image->clusterId()));
+  if (!marks) co_return marks.failure();
+  std::string dispute = co_await answerAdopters(*marks);
+  const Result<bool> yields = co_await yieldsToCopy(*marks);
+  if (!yields) co_return yields.failure();
+  if (*yields) co_return StoreAccess{Permit::refused, Permit::refused, sharedWithCopy(store_, "uploaded or deleted")};
+  if (hasMark(*marks, mark(MarkKind::copied))) dispute = sharedWithCopy(store_, "deleted");
+  if (claimedAt_ && began - *claimedAt_ >= objectionTime(context_.settings)) isEstablished_ = true;
+
+  Result<void> written = co_await checkIdentity(store_, context_.image);
+  if (written.errorCode() == Error::kafkaStorageError) co_return written.failure();
+  if (!written || recorded().store.isZero()) {
+    const metadata::StoreClaim before = recorded();
+    const Result<bool> may = co_await mayGiveIdentity();
+    if (!may) co_return may.failure();
+    if (!*may) co_return StoreAccess{Permit::refused, Permit::refused, wrongStore(store_, before.store).message};
+    if (!claimedAt_) claimedAt_ = began;
+    written = co_await giveIdentity(before.generation + 1);
+    // Another broker may have been first, with another store.
+    if (written) written = co_await checkIdentity(store_, context_.image);
+    if (written.errorCode() == Error::resourceNotFound)
+      co_return StoreAccess{Permit::refused, Permit::refused, written.failure().message};
+    if (marks->empty() && context_.image->tierHeads().empty()) isEstablished_ = true;  // the store is new
+  } else if (!claimedAt_ || (isEstablished_ && began - *claimedAt_ >= durationOfMs(context_.settings.remoteSweepMs))) {
+    // A regular new claim exposes a snapshot that was taken while this process ran.
+    const Result<void> claimed = co_await claim(recorded().store, recorded().generation + 1);
+    if (!claimed) co_return claimed.failure();
+  }
+  // A store that takes no mark may be full, so that failure does not stop deletions.
+  StoreAccess access{written ? Permit::granted : Permit::refused, isEstablished_ ? Permit::granted : Permit::pending};
+  if (written) written = co_await publishClaim(std::move(*marks));
+  if (!written) access.problem = written.failure().message;
+  if (!dispute.empty()) access = {access.write, Permit::refused, std::move(dispute)};
+  co_return access;
+}
+
+// Adds the mark `copied` if there is a foreign claim.
+Co<Result<bool>> StoreGuard::yieldsToCopy(std::vector<Mark>& marks) {
+  if (foreignClaim(marks) && foreignClaim(marks) != knownForeign_) {
+    // The claim may be another broker's, which this image does not have yet.
+    const Result<void> current = co_await context_.proposer.proposeClaim(recorded());
+    if (!current) co_return current.failure();
+  }
+  const std::optional<Mark> foreign = knownForeign_ = foreignClaim(marks);
+  if (!foreign) co_return false;
+  const Mark copied = mark(MarkKind::copied);
+  Result<void> marked;
+  if (!hasMark(marks, copied)) marked = co_await putMark(store_, copied);
+  marks.push_back(copied);
+  if (!isEstablished_) claimedAt_.reset();
+  if (!isEstablished_ || !marked) co_return true;
+  const Result<void> claimed = co_await claim(recorded().store, foreign->number + 1);
+  if (!claimed) co_return claimed.failure();
+  co_return false;
+}
+
+// A store gets a new identity if it has the cluster's tiered records, or if there are none. Brokers with different
+// stores must not take the identity from each other in turns, so at most one of them may replace it.
+Co<Result<bool>> StoreGuard::mayGiveIdentity() {
+  const metadata::ImageRef image = context_.image;
+  const bool replaces = !recorded().store.isZero();
+  size_t witnesses = 0;
+  for (const auto& entry : image->tierHeads()) {
+    if (entry.second->isEmpty()) continue;
+    const Result<Buffer> byte = co_await store_.get(entry.second->manifest, 0, 1);
+    if (byte.errorCode() == Error::kafkaStorageError) co_return byte.failure();
+    if (byte) co_return !wasAccepted_ || recorded().store == offered_;
+    if (++witnesses == kWitnessesMax || replaces) break;
+  }
+  const auto& brokers = image->brokers();
+  const auto first = std::ranges::find_if(brokers, [](const auto& entry) { return entry.second->mayHold(); });
+  co_return witnesses == 0 && (!replaces || (first != brokers.end() && first->first == self_));
+}
+
+Co<Result<void>> StoreGuard::giveIdentity(int64_t generation) {
+  if (std::exchange(wasAccepted_, false) || offered_.isZero()) offered_ = store_.shard().random().uuid();
+  const Mark identity = mark(MarkKind::identity, offered_);
+  Result<void> done = co_await putMark(store_, identity);
+  if (done) done = co_await readMark(store_, identity);
+  if (done) done = co_await claim(identity.id, generation);
+  wasAccepted_ = recorded().store == offered_;
+  co_return done;
+}
+
+// If another broker's claim wins, that one is new too.
+Co<Result<void>> StoreGuard::claim(Uuid store, int64_t generation) {
+  const metadata::StoreClaim next{store, generation, store_.shard().random().uuid()};
+  const Result<void> proposed = co_await context_.proposer.proposeClaim(next);
+  if (proposed && (!claimedAt_ || isEstablished_)) claimedAt_ = store_.shard().now();
+  co_return proposed;
+}
+
+Co<Result<void>> StoreGuard::publishClaim(std::vector<Mark> marks) {
+  const metadata::StoreClaim own = recorded();
+  const Mark latest = mark(MarkKind::claim, own.token, own.generation);
+  if (own.generation == 0 || hasMark(marks, latest)) co_return Result<void>();
+  if (Result<void> stored = co_await putMark(store_, latest); !stored) co_return stored;
+  // The previous claim stays, so that a concurrent listing cannot miss both.
+  std::erase_if(marks,
+                [&](const Mark& old) { return old.kind != MarkKind::claim || old.number + 1 >= own.generation; });
+  co_return co_await removeMarks(store_, std::move(marks));
+}
+
+// Keeps the mark `running` for as long as another cluster has adopted objects. Returns that problem, or nothing.
+Co<std::string> StoreGuard::answerAdopters(const std::vector<Mark>& marks) {
+  const auto adopter = std::ranges::find_if(
+      marks, [](const Mark& other) { return other.kind == MarkKind::adopted && other.id != other.folder.cluster; });
+  const bool isAdopted = adopter != marks.end();
+  const Mark running = mark(MarkKind::running);
+  Result<void> changed;
+  if (isAdopted && !hasMark(marks, running)) changed = co_await putMark(store_, running);
+  if (!isAdopted && hasMark(marks, running)) changed = co_await store_.remove(markKey(running));
+  if (!isAdopted) co_return changed ? std::string() : changed.failure().message;
+  co_return fmt::format(
+      "cluster {} has adopted objects of this cluster in {}, so nothing is deleted. Delete the "
+      "restored topics there. If that cluster is gone for good, run: mq tier claim{}",
+      adopter->id, store_.url(), changed ? "" : ". It has not been told: " + changed.failure().message);
+}
+
+Co<Result<std::vector<std::string>>> StoreGuard::takeOver(bool validateOnly) {
+  if (context_.image->level(metadata::kClusterVersion) < metadata::kClusterVersionSecurityAndTiers)
+    co_return std::vector<std::string>();
+  auto listing = co_await store_.list("");
+  if (!listing) co_return listing.failure();
+  auto job = [self = context_.image->clusterId(), all = std::move(*listing)] { return planTakeOver(self, all); };
+  TakeOver plan = co_await store_.shard().run(Pool::compute, std::move(job));
+  const Result<void> identified = co_await checkIdentity(store_, context_.image);
+  if (identified.errorCode() == Error::kafkaStorageError) co_return identified.failure();
+  const bool isNewStore = !identified || recorded().store.isZero();
+  const std::optional<Mark> foreign = foreignClaim(plan.own);
+  if (foreign) plan.notes.insert("the newer claim of a copy of this cluster is overruled");
+  if (isNewStore) plan.notes.insert(fmt::format("{} becomes the store of this cluster", store_.url()));
+  std::vector<std::string> notes(plan.notes.begin(), plan.notes.end());
+  if (validateOnly) co_return notes;
+
+  const int64_t generation = (foreign ? foreign->number : recorded().generation) + 1;
+  Result<void> done = co_await (isNewStore ? giveIdentity(generation) : claim(recorded().store, generation));
+  if (done && (foreignClaim(plan.own) || (isNewStore && !wasAccepted_)))
+    done = failure(Error::kafkaStorageError, "the controller has not recorded the claim; upgrade it, or try again");
+  for (const Mark& added : plan.added)
+    if (done) done = co_await putMark(store_, added);
+  if (done) done = co_await removeMarks(store_, std::move(plan.removed));
+  if (!done) co_return done.failure();
+  co_return notes;
+}
+
+}  // namespace mq::tier
