@@ -94,15 +94,15 @@ Only the CLI restores from tiered storage, compares replicas, lists the versions
 If any Kafka listener of the broker needs a login, so does the API, also on loopback. ACLs and the audit trail apply as on the Kafka port. GET /session shows who the caller is.
 
 *Password* (curl -u USER)
-	It is checked as on the first listener that has PLAIN or SCRAM.
+	It is checked as on the first listener that has PLAIN or SCRAM. A stream ends when its user is deleted or gets a new password.
 
 *Token* (Authorization: Bearer TOKEN)
 	It is checked as on the first listener that has OAUTHBEARER. A stream ends when its token expires.
 
 *Client certificate*
-	Set *http.tls=true* and *http.ssl.client.auth*. A certificate is a login if an SSL listener takes it as one too. *ssl.principal.mapping.rules* give the user name.
+	Set *http.tls=true* and *http.ssl.client.auth*. A certificate is a login if an SSL listener takes it as one too. Each request is checked against the present truststore of that listener, and its *ssl.principal.mapping.rules* give the user name. Unless the HTTP port has a truststore of its own, its handshake accepts the listeners' authorities too.
 
-If a SASL\_SSL listener requires a certificate besides the password or token, the API accepts its secrets only with *http.ssl.client.auth=required*. A broker whose listeners all need a login also refuses anonymous requests that other brokers forward.
+If a SASL\_SSL listener requires a certificate besides the password or token, the API accepts its secrets only with *http.ssl.client.auth=required* and a certificate that the listener accepts. A broker whose listeners all need a login also refuses anonymous requests that other brokers forward.
 
 The settings that 'mq security init' writes have three lines for the API with TLS. Remove their comment marks.
 

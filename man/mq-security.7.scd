@@ -43,10 +43,13 @@ _security.protocol_
 	plaintext, ssl, sasl\_plaintext or sasl\_ssl
 
 _ssl.ca.location_
-	the authorities that the command trusts (default: the system's). The broker's certificate must be for the host that the command connects to
+	the authorities that the command trusts (default: the system's). The broker's certificate must be for the host that the command connects to. A PKCS12 file also needs ssl.truststore.password
 
 _ssl.certificate.location_, _ssl.key.location_, _ssl.key.password_
 	a client certificate in PEM format. For PKCS12, use ssl.keystore.location and ssl.keystore.password
+
+_ssl.enabled.protocols_, _ssl.cipher.suites_
+	TLSv1.2, TLSv1.3 or both, and suites by IANA's or OpenSSL's names. Commands that use librdkafka, such as *mq produce*, always offer TLS 1.3 with its standard suites too
 
 _sasl.mechanism_, _sasl.username_
 	PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512, and the user name. For OAUTHBEARER see TOKENS
@@ -54,7 +57,7 @@ _sasl.mechanism_, _sasl.username_
 _sasl.password_
 	avoid it on the command line, which other users can see. Without it, the command reads MQ\_PASSWORD or prompts on the terminal
 
-*--command-config* also understands Java's sasl.jaas.config and its PEM and PKCS12 stores. JKS stores are not supported.
+*--command-config* also takes the file of a Java producer, consumer or admin client, with its sasl.jaas.config and its stores. The command names the keys that it does not use. It refuses unknown keys, and Java classes that could change records or logins.
 
 # USERS
 
@@ -73,7 +76,7 @@ The first user comes from *bootstrap.admin.file*, which contains USER:PASSWORD. 
 
 Before its login, a client can only ask for API versions, send 64 KiB at a time and stay for 10 seconds (*sasl.server.max.receive.size*, *connection.authentication.timeout.ms*). It gets the same answer for an unknown user and a wrong password. The broker's audit-login-failed line says which it was.
 
-A connection stays logged in after its user is deleted or gets a new password. With *connections.max.reauth.ms*, clients must log in again after that time, or their next request closes the connection. Most clients do that on the open connection (KIP-368); librdkafka before 2.2 reconnects.
+A connection stays logged in after its user is deleted or gets a new password. With *connections.max.reauth.ms*, clients must log in again after that time, or their next request closes the connection. Most clients do that on the open connection (KIP-368); librdkafka before 2.2 reconnects. The prefix *listener.name.NAME.MECHANISM.* sets the time for one mechanism. A stream of the HTTP API ends at once when its user is deleted or gets a new password.
 
 To check passwords or tokens elsewhere, for example in LDAP, name a plugin in *sasl.authenticator.plugin*. *mq help plugin* describes how to write one.
 
@@ -90,7 +93,9 @@ With OAUTHBEARER, clients log in with a JSON Web Token of your identity provider
 
 A token must be signed with ECDSA, or with RSA of at least 2048 bits. Its claim _sub_ is the user name, unless *sasl.oauthbearer.sub.claim.name* names another. The login ends when the token expires. The broker tells a client why its token was refused.
 
-A broker fetches the keys at its start and every hour. A token with an unknown key id makes it fetch them again, at most every five seconds. If a fetch fails, the broker keeps the keys that it has, logs jwks-failed and retries. The URL may also be file:PATH.
+For tokens without an audience, as Amazon Cognito issues them, leave out the expected audience and set *sasl.oauthbearer.allow.unverified.audience=true*. In ACLs, write a name that contains a colon with its type, as in User:system:serviceaccount:shop:app.
+
+A broker fetches the keys at its start and every hour. A token with an unknown key id makes it fetch them again, at most every five seconds. If a fetch fails, the broker keeps the keys that it has, logs jwks-failed and retries. It follows redirects, and logs jwks-key-skipped for a signing key that it cannot use. The URL may also be file:PATH; use that if the endpoint needs a login.
 
 mq's commands, with sasl.mechanism=OAUTHBEARER, take the token from one of these:
 
@@ -102,6 +107,8 @@ _sasl.oauthbearer.token.endpoint.url_
 
 _sasl.oauthbearer.token_, or the variable _MQ\_TOKEN_
 	the token itself
+
+sasl.oauthbearer.extensions=NAME=VALUE,... sends extensions with the token.
 
 # ACLS
 
@@ -201,13 +208,15 @@ A client that has been idle may use ten seconds' worth at once (*quota.window.nu
 
 # TLS
 
-A listener uses TLS 1.2 or 1.3 if *listener.security.protocol.map* gives it SSL or SASL\_SSL. *ssl.keystore.location* is a PEM file with the node's private key and its certificate chain, which any authority can issue. *http.tls=true* turns the HTTP port into HTTPS.
+A listener uses TLS 1.2 or 1.3 if *listener.security.protocol.map* gives it SSL or SASL\_SSL. *ssl.keystore.location* is a file with the node's private key and its certificate chain, which any authority can issue. If the key has a file of its own, as cert-manager's _tls.key_ beside _tls.crt_, name it in *ssl.key.location*. *http.tls=true* turns the HTTP port into HTTPS.
+
+Nodes and commands read keystores and truststores as PEM or PKCS12, whatever the file's name. PKCS12 needs *ssl.keystore.password* or *ssl.truststore.password*. Of several keys in a store, the first is used. For a true JKS file, the error has the keytool command that converts it.
 
 A TLS setting applies to all ports. With the prefix *listener.name.NAME.*, *peer.* or *http.*, it applies to one. When a handshake fails, both sides report the cause.
 
 ## Client certificates
 
-On an SSL listener with *ssl.client.auth=required*, the certificate is the login. *ssl.principal.mapping.rules* turns its subject into a user name; the rule of *mq security init* makes User:billing of CN=billing. Subjects are written as in RFC 2253, with an e-mail address as emailAddress=ADDRESS. Clients use only the brokers that have their listener, so give it to every node. This adds it to node 1:
+On an SSL listener with *ssl.client.auth=required*, the certificate is the login. *ssl.principal.mapping.rules* turns its subject into a user name; the rule of *mq security init* makes User:billing of CN=billing. A certificate without a subject names no user, so such a listener refuses it. Clients use only the brokers that have their listener, so give it to every node. This adds it to node 1:
 
 ```
 mq security add-client billing
@@ -221,13 +230,31 @@ mq profile add billing -b localhost:9094 $TLS -X ssl.certificate.location=$PEM -
 until mq profile check billing; do sleep 1; done
 ```
 
+## Two spellings of a subject
+
+Subjects are written as in RFC 2253, but OpenSSL and Java spell some attributes differently. These are the same subject:
+
+	```
+	CN=till,street=Elm Road,serialNumber=7
+	CN=till,STREET=Elm Road,2.5.4.5=#130137
+	```
+
+ACLs and *super.users* hold in both spellings, so those of a Kafka cluster work unchanged. A Deny in either spelling wins over an Allow. The first mapping rule that matches either spelling gives the user name. If it matches both, quotas and the audit trail use the name from OpenSSL's spelling. *mq acl check* sees no certificate, so it checks only the spelling that you give it.
+
 ## Peers
 
-Nodes authenticate each other by mutual TLS on *peer.listen*. A node's peer certificate must be for the host under which the others know it, and must be valid for both client and server use. ACLs do not apply to nodes, so peers need an authority that issues no client certificates. A node refuses to start if its peer port would accept the certificates of its clients, or if it has a secure listener and *peer.tls* is off.
+Nodes authenticate each other by mutual TLS on *peer.listen*. A node's peer certificate must be for the host under which the others know it, and must be valid for both client and server use. It needs no subject. ACLs do not apply to nodes, so peers need an authority that issues no client certificates. A node refuses to start if its peer port would accept the certificates of its clients, or if it has a secure listener and *peer.tls* is off. The peer port also refuses any chain that passes through an authority of clients. A controller without the role broker knows those authorities only if its settings have the brokers' listeners and truststores.
 
 ## Renewing certificates
 
-A node checks its key and certificate files every two seconds. New connections use the new files, and open connections stay. If the new files are incomplete, do not match or have expired, the node keeps the previous ones and reports it.
+A node checks its key and certificate files every two seconds. New connections use the new files, and open connections stay. The node tries new files first. It keeps the previous ones, and *mq cluster health* warns with certificate-reload-failed, in these cases:
+
+- A file is incomplete, or the key does not fit the certificate or the cipher suites.
+- The certificate, or every authority of the truststore, is outside its dates.
+- The certificate has lost the port's host, an intermediate authority, or a usage that the port needs.
+- On the peer port, a handshake with the previous files or with another node fails.
+
+A restart takes the files as they are, so repair them first. A node cannot know which authorities its clients trust or still use.
 
 ```
 mq security renew
@@ -235,6 +262,8 @@ mq cluster health --wait 60 && mq doctor
 ```
 
 On several machines, copy each node's _server.pem_ and _peer.pem_ to its host. *mq doctor* warns 30 days before a certificate expires, and the metric mq\_tls\_certificate\_expiry\_seconds has the time. To replace an authority, first append the new one to every truststore, then replace the certificates, and then remove the old one.
+
+*mq config set* can give a listener other files, as in listener.name.NAME.ssl.truststore.location. Each running broker that the change concerns tries them, and the change is refused if one cannot use them. After a restart, the listener opens with these files. If the truststore cannot be read then, the listener refuses every client certificate until it can. If the keystore cannot be read, the listener uses that of the node's configuration.
 
 # SECURING A RUNNING CLUSTER
 

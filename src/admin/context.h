@@ -21,6 +21,7 @@
 namespace mq::security {
 class CredentialChecker;
 class QuotaLedger;
+class TlsPorts;
 }  // namespace mq::security
 
 namespace mq::tier {
@@ -43,6 +44,11 @@ struct ContextOptions {
   security::CredentialChecker* credentials = nullptr;  // null: no client can log in
   security::QuotaLedger* quotas = nullptr;             // null: quotas are not enforced
   std::vector<tier::Tiering*> tiering = {};            // by shard; empty: the node has no tiered storage
+  const security::TlsPorts* tlsPorts = nullptr;        // for shard 0; null: the node has no TLS
+  // Has the brokers of a resource try the key files that these settings name. Called on the given shard. May be null.
+  std::function<kj::Promise<Result<void>>(Shard&, const Principal&, const metadata::ConfigResource&,
+                                          const metadata::Configs&)>
+      tryKeyStores = nullptr;
 };
 
 class Context {
@@ -65,6 +71,8 @@ class Context {
   plugin::PluginSet& plugins() { return *options_.plugins; }
   security::CredentialChecker* credentials() { return options_.credentials; }
   security::QuotaLedger* quotas() { return options_.quotas; }
+  const security::TlsPorts* tlsPorts() const { return options_.tlsPorts; }
+  const auto& keyStoreTrial() const { return options_.tryKeyStores; }
   security::AuditTrail& audit() { return audit_; }
   kj::Promise<std::vector<metrics::Condition>> conditions();
 

@@ -7,6 +7,7 @@
 #include "base/escape.h"
 #include "base/text_file.h"
 #include "config/group_settings.h"
+#include "config/security_names.h"
 #include "controller/planner.h"
 #include "plugin/names.h"
 
@@ -108,6 +109,23 @@ Result<void> alterRootLogger(Context& context, const controller::AlterConfigsReq
   return {};
 }
 
+kj::Promise<Result<void>> tryChangedKeyStores(Context& context, const Principal& principal,
+                                              const controller::AlterConfigsRequest::Resource& asked,
+                                              bool replacesAll) {
+  if (asked.resource.type != ConfigType::broker || !context.keyStoreTrial()) return Result<void>();
+  metadata::Configs present = *context.image().configs(asked.resource);
+  metadata::Configs next = replacesAll ? metadata::Configs() : present;
+  for (const config::Alteration& change : asked.changes) {
+    if (change.op == config::AlterOp::remove) next.erase(change.name);
+    if (change.op == config::AlterOp::set && change.value) next[change.name] = trimBlanks(*change.value);
+  }
+  for (metadata::Configs* settings : {&present, &next})
+    std::erase_if(*settings, [](const auto& entry) { return !config::splitPrefix(entry.first); });
+  if (present == next) return Result<void>();
+  if (Result<void> valid = config::checkBroker(next); !valid) return valid;
+  return context.keyStoreTrial()(context.shard(), principal, asked.resource, next);
+}
+
 // For the audit trail. Values are left out, because a client may send a secret under any name.
 std::string changedNames(const controller::AlterConfigsRequest::Resource& resource) {
   std::string text =
@@ -182,6 +200,17 @@ Co<controller::AlterConfigsResponse> alterConfigs(Context& context, const Princi
     decided.push_back({one.resource, std::move(result)});
     return true;
   });
+
+  auto untried = std::exchange(request.resources, {});
+  for (controller::AlterConfigsRequest::Resource& one : untried) {
+    Result<void> tried = co_await tryChangedKeyStores(context, principal, one, request.replaceAll);
+    if (tried) {
+      request.resources.push_back(std::move(one));
+    } else {
+      audit(one.resource, tried.errorCode());
+      decided.push_back({one.resource, std::move(tried)});
+    }
+  }
 
   controller::AlterConfigsResponse response;
   if (!request.resources.empty()) response = co_await context.controller().alterConfigs(std::move(request));

@@ -32,6 +32,10 @@ Result<void> checkUserChange(const metadata::ScramUsers& users, const UserChange
     return failure(Error::resourceNotFound, "the user {} has no {} credential", quoteShort(change.name),
                    mechanism->name);
   }
+  if ((change.name == Principal{}.user() || change.name == "*") && users.find(change.name) == nullptr) {
+    return failure(Error::unacceptableCredential, "in ACLs the name {} stands for other clients; choose another one",
+                   quoteShort(change.name));
+  }
   const auto& [salt, hash, iterations] = *change.password;
   if (iterations < security::kScramIterationsMin || iterations > security::kScramIterationsMax) {
     return failure(Error::unacceptableCredential, "the iteration count is {}, but it must be between {} and {}",

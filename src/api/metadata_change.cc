@@ -1,6 +1,7 @@
 #include "api/metadata_change.h"
 
 #include "admin/settings.h"
+#include "api/key_store_trial.h"
 #include "api/routes/tables.h"
 
 namespace mq::api {
@@ -15,7 +16,8 @@ Reply catchUp(Call& call) {
   co_return Json::object();
 }
 
-constexpr Route kMetadataChangeRoutes[] = {{.name = kCatchUpRoute, .handle = catchUp}};
+constexpr Route kMetadataChangeRoutes[] = {{.name = kCatchUpRoute, .handle = catchUp},
+                                           {.name = kTryKeyStoresRoute, .handle = tryKeyStoresHere}};
 
 }  // namespace
 

@@ -75,7 +75,8 @@ Co<Result<std::string>> Service::answerPeer(peer::ApiCall call) {
   if (!route->isInternal()) {
     if (auto checked = checkFields(route->arguments, *arguments); !checked) co_return checked.failure();
   }
-  security::Principal principal{.name = std::move(call.principal), .host = std::move(call.host)};
+  security::Principal principal{
+      .name = std::move(call.principal), .host = std::move(call.host), .alias = std::move(call.principalAlias)};
   Result<Json> result = co_await runHere(*route, std::move(principal), std::move(*arguments), {}, kCallTimeout);
   if (!result) co_return result.failure();
   co_return co_await textOffLoop(context_.shard(), std::move(*result));
@@ -101,7 +102,10 @@ Reply Service::runOn(NodeId broker, const Route& route, security::Principal prin
     co_return co_await runHere(route, std::move(principal), std::move(arguments), {}, limit);
   if (context_.image().broker(broker) == nullptr || !options_.forward)
     co_return failure(Error::brokerIdNotRegistered, "The cluster has no broker {}.", broker);
-  peer::ApiCall call{.route = std::string(route.name), .principal = principal.name, .host = principal.host};
+  peer::ApiCall call{.route = std::string(route.name),
+                     .principal = principal.name,
+                     .host = principal.host,
+                     .principalAlias = principal.alias};
   // Only a change has large arguments.
   if (route.method == Method::get)
     call.arguments = jsonText(arguments);

@@ -1,5 +1,6 @@
 // The module "kafka": the listeners and request handlers, and the registration that makes the node a broker.
 #include "api/explain/question.h"
+#include "api/key_store_trial.h"
 #include "base/saturating.h"
 #include "broker/incarnation_file.h"
 #include "broker/module.h"
@@ -39,6 +40,13 @@ class KafkaModule final : public Module {
       options.credentials = node_.credentials;
       options.quotas = node_.quotas;
       options.tiering = node_.tiering;
+      options.tlsPorts = node_.tls;
+      options.tryKeyStores = [this](Shard& from, const auto& principal, const auto& resource, const auto& next) {
+        return from.call(0, [this, principal, resource, next]() -> kj::Promise<Result<void>> {
+          if (node_.api != nullptr) return api::tryKeyStores(*node_.api, principal, resource, next);
+          return Result<void>(failure(Error::brokerNotAvailable, "Broker {} is starting or stopping.", node_.id));
+        });
+      };
       options.explain = [this](Shard& from, const security::Principal& principal,
                                const wire::ExplainRequest& question) {
         return from.call(0, [this, principal, question] { return explain(principal, question); });

@@ -66,6 +66,17 @@ void reportSecurityDifferences(const config::BrokerSettings& settings, const met
   }
 }
 
+std::vector<Address> otherNodes(const config::BrokerSettings& settings, const metadata::Image& image) {
+  std::vector<Address> addresses;
+  auto add = [&](int32_t id, const Address& address) {
+    if (id != settings.nodeId && std::ranges::count(addresses, address) == 0) addresses.push_back(address);
+  };
+  for (const config::Voter& voter : settings.controllers) add(voter.id, voter.address);
+  for (const auto& [id, broker] : image.brokers())
+    if (!broker->fenced && !broker->peer.host.empty()) add(id.value(), broker->peer);
+  return addresses;
+}
+
 class TlsModule final : public Module {
  public:
   explicit TlsModule(NodeParts& node)
@@ -74,6 +85,7 @@ class TlsModule final : public Module {
     if (!loaded)
       throw kj::Exception(kj::Exception::Type::FAILED, __FILE__, __LINE__, kj::str(loaded.failure().message.c_str()));
     ports_ = std::move(*loaded);
+    node.tls = &ports_;
     for (const security::TlsPorts::Entry& entry : ports_.entries()) node.tlsPorts.emplace(entry.name, entry.port);
 
     ConditionReport atStart;
@@ -94,8 +106,19 @@ class TlsModule final : public Module {
                                              [&entry, &set = shown->metrics] { measure(entry, set); });
       node_.first.atEnd([shown = std::move(shown)] {});
     }
-    if (!ports_.entries().empty()) tasks_.add(watchFiles());
+    if (!ports_.entries().empty()) tasks_.add(watchFiles(Stage::starting));
     co_return;
+  }
+
+  // The listeners open after this step, so their first connection already meets the stored settings.
+  Co<void> serve() override {
+    if (ports_.entries().empty()) co_return;
+    tasks_.cancelAll();
+    node_.followMetadata([this](const auto&, const metadata::Delta& delta) {
+      if (controller::changesConfigOf(node_.id, delta)) changed_.fulfiller->fulfill();
+    });
+    co_await reload(Stage::opening);
+    tasks_.add(watchFiles(Stage::serving));
   }
 
   Co<void> close() override {
@@ -104,6 +127,8 @@ class TlsModule final : public Module {
   }
 
  private:
+  using Stage = security::TlsPorts::Stage;
+
   struct ShownPort {
     metrics::TlsMetrics metrics;
     metrics::Registration registration;
@@ -120,13 +145,19 @@ class TlsModule final : public Module {
   }
 
   // It runs from the beginning of the start: a node may need a renewed certificate to reach its cluster.
-  Co<void> watchFiles() {
+  Co<void> watchFiles(Stage stage) {
     for (;;) {
-      co_await node_.first.after(durationOfMs(node_.settings.security.tlsReloadMs));
-      const config::BrokerConfig config =
-          controller::configOf(node_.id, node_.options.config, *node_.shards[0]->feed.image());
-      co_await ports_.reload(node_.first, config.settings());
+      co_await node_.first.after(durationOfMs(node_.settings.security.tlsReloadMs))
+          .exclusiveJoin(kj::mv(changed_.promise));
+      co_await reload(stage);
     }
+  }
+
+  Co<void> reload(Stage stage) {
+    changed_ = kj::newPromiseAndFulfiller<void>();
+    const metadata::Image& image = *node_.shards[0]->feed.image();
+    return ports_.reload(node_.first, controller::configOf(node_.id, node_.options.config, image).settings(), stage,
+                         otherNodes(node_.settings, image));
   }
 
   void report(ConditionReport& into) const {
@@ -158,6 +189,7 @@ class TlsModule final : public Module {
 
   const ConditionReport gaps_;
   security::TlsPorts ports_;
+  kj::PromiseFulfillerPair<void> changed_ = kj::newPromiseAndFulfiller<void>();  // the settings, since the last reload
   Tasks tasks_;
 };
 

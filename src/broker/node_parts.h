@@ -33,6 +33,7 @@ class Server;
 namespace mq::security {
 class CredentialChecker;
 class QuotaLedger;
+class TlsPorts;
 }  // namespace mq::security
 
 namespace mq::tier {
@@ -110,6 +111,7 @@ struct NodeParts {
   std::vector<ShardBase*> shards;
 
   TlsPortsByName tlsPorts;  // by listener name, or security::kPeerPort or kHttpPort
+  const security::TlsPorts* tls = nullptr;
 
   peer::Handlers peerHandlers;             // what other nodes may request; modules add theirs in build()
   std::unique_ptr<Neighbours> neighbours;  // null without a cluster

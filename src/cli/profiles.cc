@@ -15,6 +15,7 @@
 #include "cli/client/admin.h"
 #include "cli/client/client_properties.h"
 #include "cli/client/security.h"
+#include "cli/client/tls_properties.h"
 #include "cli/secrets.h"
 #include "cli/small_files.h"
 
@@ -212,7 +213,7 @@ std::string destinationText(const Destination& destination) {
 }
 
 void checkProperty(const std::string& key, const std::string& value) {
-  if (flagOf(key) || isTokenProperty(key)) return;
+  if (flagOf(key) || isTokenProperty(key) || isOwnTlsProperty(key)) return;
   rd_kafka_conf_t* conf = rd_kafka_conf_new();
   KJ_DEFER(rd_kafka_conf_destroy(conf));
   char error[512];

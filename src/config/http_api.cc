@@ -3,13 +3,6 @@
 #include <arpa/inet.h>
 
 namespace mq::config {
-namespace {
-
-bool requiresCertificate(const ListenerSecurity& listener) {
-  return listener.usesTls() && listener.tls.clientAuth == ClientAuth::required;
-}
-
-}  // namespace
 
 bool isLoopback(const std::string& host) {
   in_addr v4{};
@@ -19,7 +12,7 @@ bool isLoopback(const std::string& host) {
   return host == "localhost";
 }
 
-bool needsLogin(const ListenerSecurity& listener) { return listener.usesSasl() || requiresCertificate(listener); }
+bool needsLogin(const ListenerSecurity& listener) { return listener.usesSasl() || listener.requiresCertificate(); }
 
 ApiLogins apiLoginsOf(const BrokerSettings& settings) {
   const ClientAuth certificates = settings.security.httpTls ? settings.security.http().clientAuth : ClientAuth::none;
@@ -29,9 +22,9 @@ ApiLogins apiLoginsOf(const BrokerSettings& settings) {
     if (needsLogin(listener) && !logins.isRequired()) logins.requiredBy = listener.name;
     // Beside SASL, a certificate names no user.
     if (listener.protocol == SecurityProtocol::ssl && listener.tls.clientAuth != ClientAuth::none)
-      logins.acceptsCertificates = certificates != ClientAuth::none;
+      logins.certificateListeners.push_back(listener.name);
     // A secret that this listener accepts only together with a certificate is not enough for the API either.
-    if (!listener.usesSasl() || (requiresCertificate(listener) && certificates != ClientAuth::required)) continue;
+    if (!listener.usesSasl() || (listener.requiresCertificate() && certificates != ClientAuth::required)) continue;
     SaslSettings& sasl = listener.sasl;
     if (!logins.tokens && sasl.enables(SaslMechanism::oauthBearer)) logins.tokens = listener;
     const bool hasPlain = sasl.enables(SaslMechanism::plain);
@@ -39,7 +32,8 @@ ApiLogins apiLoginsOf(const BrokerSettings& settings) {
     if (!hasPlain) sasl.plugin.clear();  // the plugin checks no SCRAM login
     if (!logins.passwords && (hasPlain || hasScram)) logins.passwords = std::move(listener);
   }
-  if (!logins.isRequired()) logins.acceptsCertificates = certificates != ClientAuth::none;
+  logins.acceptsCertificates =
+      certificates != ClientAuth::none && (!logins.isRequired() || !logins.certificateListeners.empty());
   return logins;
 }
 

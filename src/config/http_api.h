@@ -3,6 +3,7 @@
 #pragma once
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "config/broker_settings.h"
 
@@ -16,6 +17,8 @@ struct ApiLogins {
   // The first listener that checks passwords, and the first that checks tokens. The API checks them in the same way.
   std::optional<ListenerSecurity> passwords, tokens;
   bool acceptsCertificates = false;
+  // The listeners on which a certificate is a login. The first that accepts one names its user. None: the port does.
+  std::vector<std::string> certificateListeners;
 
   bool isRequired() const { return !requiredBy.empty(); }
 };

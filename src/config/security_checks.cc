@@ -82,6 +82,8 @@ class SecurityChecks {
       refuse("{}, but has both ssl.keystore.location and an inline key or chain; remove one of them", why);
     } else if (hasKey != hasChain) {
       refuse("{}, but has only one of ssl.keystore.key and ssl.keystore.certificate.chain; set both", why);
+    } else if (hasKey && !tls.keyLocation.empty()) {
+      refuse("{}, but has both ssl.keystore.key and ssl.key.location; remove one of them", why);
     } else if (!tls.hasKeystore()) {
       refuse("{}, but has no certificate; set ssl.keystore.location or {}ssl.keystore.location", why, prefix);
     }
@@ -96,9 +98,11 @@ class SecurityChecks {
   void checkSasl(std::string_view why, const SaslSettings& sasl) {
     if (sasl.mechanisms.empty()) refuse("{}, but sasl.enabled.mechanisms is empty", why);
     if (!sasl.enables(SaslMechanism::oauthBearer) || (sasl.jwksUrl.empty() && !sasl.plugin.empty())) return;
-    for (auto [isMissing, name] : {std::pair{sasl.jwksUrl.empty(), "jwks.endpoint.url"},
-                                   {sasl.expectedIssuer.empty(), "expected.issuer"},
-                                   {sasl.expectedAudience.items.empty(), "expected.audience"}}) {
+    for (auto [isMissing, name] :
+         {std::pair{sasl.jwksUrl.empty(), "jwks.endpoint.url"},
+          {sasl.checksIssuer() && sasl.expectedIssuer.empty(), "expected.issuer"},
+          {sasl.checksAudience() && sasl.expectedAudience.items.empty(),
+           "expected.audience, or sasl.oauthbearer.allow.unverified.audience=true for tokens without one"}}) {
       if (isMissing) refuse("{} with OAUTHBEARER, but cannot verify tokens; set sasl.oauthbearer.{}", why, name);
     }
     auto hasScheme = [&](const char* scheme) { return sasl.jwksUrl.starts_with(scheme); };
@@ -199,9 +203,10 @@ class SecurityChecks {
     const BrokerSettings defaults;
     auto reportGiven = [&](std::span<const Setting> rows, std::string_view protocols) {
       for (const Setting& row : rows) {
-        // A size or a time alone asks for no protection.
+        // A size, a time, a format or a waiver alone asks for no protection.
         const bool isNumber = row.field->type == Type::int32 || row.field->type == Type::int64;
-        if (!isNumber && row.field->print(&settings_) != row.field->print(&defaults))
+        if (!isNumber && !row.name.ends_with(".type") && !row.name.contains(".allow.") &&
+            row.field->print(&settings_) != row.field->print(&defaults))
           reportUnused(fmt::format("{} is set, but no listener uses {}; see listener.security.protocol.map", row.name,
                                    protocols));
       }
@@ -219,8 +224,9 @@ class SecurityChecks {
     for (const auto& [name, value] : security_.prefixed) {
       const PrefixedName split = *splitPrefix(name);
       if (split.listener.empty() || value == split.row->field->print(&defaults)) continue;
-      auto listener = std::ranges::find_if(
-          listeners_, [&](const ListenerSecurity& each) { return isSameListener(each.name, split.listener); });
+      auto listener = std::ranges::find_if(listeners_, [&](const ListenerSecurity& each) {
+        return isSameListener(each.name, split.listener) || split.mechanismOn(each.name);
+      });
       if (listener == listeners_.end()) {
         refuse("{} is set, but there is no listener with the name {}", quoted(name), quoted(split.listener));
       } else if (split.row->name.starts_with("ssl.") ? !listener->usesTls() : !listener->usesSasl()) {

@@ -29,6 +29,8 @@ struct PrefixedName {
   std::string whole() const { return prefix + std::string(row->name); }
   // As in Kafka, the key files of a client listener can be replaced while the broker runs.
   bool isLive() const;
+  // Of listener.name.NAME.MECHANISM.connections.max.reauth.ms, if NAME is that listener.
+  std::optional<SaslMechanism> mechanismOn(std::string_view name) const;
 };
 std::optional<PrefixedName> splitPrefix(std::string_view name);
 // LISTENER_NAME_EXTERNAL_SSL_CLIENT_AUTH gives listener.name.external.ssl.client.auth.

@@ -20,7 +20,7 @@ struct Names<ClientAuth> {
 };
 template <>
 struct Names<StoreType> {
-  static constexpr std::array<std::string_view, 1> names = {"PEM"};
+  static constexpr std::array<std::string_view, 3> names = {"PEM", "PKCS12", "JKS"};
 };
 template <>
 struct Names<TlsVersion> {
@@ -97,9 +97,7 @@ struct Codec<ClientAuth> : WordCodec<ClientAuth> {};
 template <>
 struct Codec<PeerTls> : WordCodec<PeerTls> {};
 template <>
-struct Codec<StoreType> : WordCodec<StoreType> {
-  static std::string allowed(const Setting&) { return "PEM; `openssl pkcs12 -nodes` converts a PKCS12 store"; }
-};
+struct Codec<StoreType> : WordCodec<StoreType> {};
 template <>
 struct Codec<std::vector<TlsVersion>> : WordListCodec<TlsVersion> {};
 template <>
@@ -272,10 +270,22 @@ constexpr Setting kPortRows[] = {
 };
 
 constexpr Setting kTlsRows[] = {
-    {.name = "ssl.keystore.type", .field = kTlsField<&TlsSettings::keystoreType>, .doc = "Format of the keystore."},
+    {.name = "ssl.keystore.type",
+     .field = kTlsField<&TlsSettings::keystoreType>,
+     .doc = "No effect: the content of the keystore tells whether it is PEM or PKCS12. For a true JKS file, the node "
+            "prints the command that converts it."},
     {.name = "ssl.keystore.location",
      .field = kTlsField<&TlsSettings::keystoreLocation>,
-     .doc = "File with the private key and the certificate chain of this node. It is reloaded when it changes."},
+     .doc = "PEM or PKCS12 file with the private key and the certificate chain of this node. It is reloaded when it "
+            "changes."},
+    {.name = "ssl.keystore.password",
+     .field = kTlsField<&TlsSettings::keystorePassword>,
+     .secret = true,
+     .doc = "Password of a PKCS12 keystore."},
+    {.name = "ssl.key.location",
+     .field = kTlsField<&TlsSettings::keyLocation>,
+     .doc = "File with the private key, if ssl.keystore.location has only the certificates. It is reloaded when it "
+            "changes."},
     {.name = "ssl.keystore.key",
      .field = kTlsField<&TlsSettings::keystoreKey>,
      .secret = true,
@@ -290,10 +300,15 @@ constexpr Setting kTlsRows[] = {
      .doc = "Password of the private key, if it is encrypted."},
     {.name = "ssl.truststore.type",
      .field = kTlsField<&TlsSettings::truststoreType>,
-     .doc = "Format of the truststore."},
+     .doc = "No effect: the content of the truststore tells its format."},
     {.name = "ssl.truststore.location",
      .field = kTlsField<&TlsSettings::truststoreLocation>,
-     .doc = "File with the authorities whose client certificates are accepted. It is reloaded when it changes."},
+     .doc = "PEM or PKCS12 file with the authorities whose client certificates are accepted. It is reloaded when it "
+            "changes."},
+    {.name = "ssl.truststore.password",
+     .field = kTlsField<&TlsSettings::truststorePassword>,
+     .secret = true,
+     .doc = "Password of a PKCS12 truststore."},
     {.name = "ssl.truststore.certificates",
      .field = kTlsField<&TlsSettings::truststoreCertificates>,
      .secret = true,
@@ -328,7 +343,7 @@ constexpr Setting kSaslRows[] = {
      .field = kSaslField<&SaslSettings::reauthMaxMs>,
      .min = 0,
      .doc = "Time after which a client must log in again on the same connection. 0: a login with a password does not "
-            "expire."},
+            "expire. With the prefix listener.name.NAME.MECHANISM., it applies to one mechanism."},
     {.name = "sasl.authenticator.plugin",
      .field = kSaslField<&SaslSettings::plugin>,
      .doc = "Name of the plugin that checks PLAIN passwords and OAUTHBEARER tokens. Empty: the node checks them."},
@@ -348,6 +363,13 @@ constexpr Setting kSaslRows[] = {
     {.name = "sasl.oauthbearer.expected.audience",
      .field = kSaslField<&SaslSettings::expectedAudience>,
      .doc = "The aud claim of a token must contain one of these values. Required for OAUTHBEARER."},
+    {.name = "sasl.oauthbearer.allow.unverified.issuer",
+     .field = kSaslField<&SaslSettings::allowsAnyIssuer>,
+     .doc = "Whether sasl.oauthbearer.expected.issuer may be empty, so that the iss claim is not checked."},
+    {.name = "sasl.oauthbearer.allow.unverified.audience",
+     .field = kSaslField<&SaslSettings::allowsAnyAudience>,
+     .doc = "Whether sasl.oauthbearer.expected.audience may be empty, so that the aud claim is not checked. Tokens "
+            "that the provider issues for other services can then log in too."},
     {.name = "sasl.oauthbearer.sub.claim.name",
      .field = kSaslField<&SaslSettings::subjectClaim>,
      .min = 1,
@@ -416,6 +438,7 @@ SecuritySettings withOwnSettings(const SecuritySettings& general, bool inheritsC
   for (const auto& [row, value] : own) {
     if (row->name == "ssl.keystore.location" || row->name == "ssl.keystore.key") {
       tls.keystoreLocation.clear();
+      tls.keyLocation.clear();
       tls.keystoreKey = tls.keystoreChain = {};
     } else if (row->name == "ssl.truststore.location" || row->name == "ssl.truststore.certificates") {
       tls.truststoreLocation.clear();
@@ -448,7 +471,16 @@ std::optional<SecurityProtocol> protocolNamed(std::string_view name) {
 bool isSameListener(std::string_view a, std::string_view b) { return variableSpelling(a) == variableSpelling(b); }
 
 bool PrefixedName::isLive() const {
-  return !listener.empty() && (row->name.ends_with("store.location") || row->name.ends_with("store.type"));
+  return !listener.empty() && row->name.starts_with("ssl.") &&
+         (row->name.ends_with(".location") || row->name.ends_with(".type"));
+}
+
+std::optional<SaslMechanism> PrefixedName::mechanismOn(std::string_view name) const {
+  const auto& mechanisms = Names<SaslMechanism>::names;
+  for (size_t i = 0; i < mechanisms.size() && row->name == "connections.max.reauth.ms"; ++i) {
+    if (isSameListener(listener, fmt::format("{}.{}", name, mechanisms[i]))) return static_cast<SaslMechanism>(i);
+  }
+  return std::nullopt;
 }
 
 std::optional<PrefixedName> splitPrefix(std::string_view name) {
@@ -485,6 +517,11 @@ bool SaslSettings::enables(SaslMechanism mechanism) const {
   return std::ranges::find(mechanisms, mechanism) != mechanisms.end();
 }
 
+int64_t SaslSettings::reauthMsOf(SaslMechanism mechanism) const {
+  const auto found = reauthMsByMechanism.find(mechanism);
+  return found == reauthMsByMechanism.end() ? reauthMaxMs : found->second;
+}
+
 ListenerSecurity SecuritySettings::listener(std::string_view name) const {
   ListenerSecurity listener{.name = std::string(name)};
   if (auto listed = protocols.find(upperCaseName(name)); listed != protocols.end()) {
@@ -501,6 +538,11 @@ ListenerSecurity SecuritySettings::listener(std::string_view name) const {
   });
   listener.tls = std::move(own.tls);
   listener.sasl = std::move(own.sasl);
+  for (const auto& [key, value] : prefixed) {
+    const std::optional<PrefixedName> split = splitPrefix(key);
+    if (const std::optional<SaslMechanism> mechanism = split ? split->mechanismOn(name) : std::nullopt)
+      (void)Codec<int64_t>::parse(*split->row, value, listener.sasl.reauthMsByMechanism[*mechanism]);
+  }
   return listener;
 }
 

@@ -16,7 +16,7 @@ namespace mq::config {
 
 enum class SecurityProtocol : uint8_t { plaintext, ssl, saslPlaintext, saslSsl };
 enum class ClientAuth : uint8_t { none, requested, required };
-enum class StoreType : uint8_t { pem };
+enum class StoreType : uint8_t { pem, pkcs12, jks };
 enum class TlsVersion : uint8_t { tls12, tls13 };
 enum class SaslMechanism : uint8_t { plain, scramSha256, scramSha512, oauthBearer };
 // The steps from a plaintext peer port to mutual TLS. Nodes on neighbouring steps can talk to each other.
@@ -52,12 +52,15 @@ using ProtocolMap = std::map<std::string, SecurityProtocol, std::less<>>;  // by
 
 struct TlsSettings {
   StoreType keystoreType = StoreType::pem;
-  std::string keystoreLocation;  // private key and certificate chain in one file
+  std::string keystoreLocation;  // the certificate chain, and the private key unless keyLocation has it
+  Secret keystorePassword;
+  std::string keyLocation;
   Secret keystoreKey;
   Secret keystoreChain;
   Secret keyPassword;
   StoreType truststoreType = StoreType::pem;
   std::string truststoreLocation;
+  Secret truststorePassword;
   Secret truststoreCertificates;
   std::vector<TlsVersion> versions = {TlsVersion::tls12, TlsVersion::tls13};
   Words cipherSuites;  // IANA names; none: AEAD suites with forward secrecy
@@ -71,18 +74,24 @@ struct TlsSettings {
 
 struct SaslSettings {
   std::vector<SaslMechanism> mechanisms = {SaslMechanism::scramSha256, SaslMechanism::scramSha512};
-  int32_t receiveBytesMax = 65536;  // of one request before the login
-  int64_t reauthMaxMs = 0;          // 0: a login lasts as long as its connection
-  std::string plugin;               // checks PLAIN passwords and OAUTHBEARER tokens; empty: mq checks them
+  int32_t receiveBytesMax = 65536;                       // of one request before the login
+  int64_t reauthMaxMs = 0;                               // 0: a login lasts as long as its connection
+  std::map<SaslMechanism, int64_t> reauthMsByMechanism;  // overrides reauthMaxMs
+  std::string plugin;  // checks PLAIN passwords and OAUTHBEARER tokens; empty: mq checks them
   std::string jwksUrl;
   std::string jwksCaLocation;  // empty: the system's authorities
   int64_t jwksRefreshMs = 3600000;
   std::string expectedIssuer;
   Words expectedAudience;
+  bool allowsAnyIssuer = false;
+  bool allowsAnyAudience = false;
   std::string subjectClaim = "sub";
   int32_t clockSkewSeconds = 30;
 
   bool enables(SaslMechanism mechanism) const;
+  int64_t reauthMsOf(SaslMechanism mechanism) const;
+  bool checksIssuer() const { return !expectedIssuer.empty() || !allowsAnyIssuer; }
+  bool checksAudience() const { return !expectedAudience.items.empty() || !allowsAnyAudience; }
   friend bool operator==(const SaslSettings&, const SaslSettings&) = default;
 };
 
@@ -94,6 +103,7 @@ struct ListenerSecurity {
   SaslSettings sasl;
 
   bool usesTls() const { return protocol == SecurityProtocol::ssl || protocol == SecurityProtocol::saslSsl; }
+  bool requiresCertificate() const { return usesTls() && tls.clientAuth == ClientAuth::required; }
   bool usesSasl() const { return protocol == SecurityProtocol::saslPlaintext || protocol == SecurityProtocol::saslSsl; }
 };
 

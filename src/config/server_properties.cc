@@ -5,6 +5,7 @@
 
 #include "base/java_properties.h"
 #include "base/text_file.h"
+#include "config/java_security_keys.h"
 #include "config/names.h"
 #include "config/security_names.h"
 
@@ -39,8 +40,18 @@ constexpr std::pair<std::string_view, std::string_view> kSecurityOff[] = {
     {"ssl.client.auth", "none"},
     {"connections.max.reauth.ms", "0"},
     {"ssl.endpoint.identification.algorithm", "https"},
-    {"ssl.protocol", "tlsv1.3"},
 };
+
+// Keys for Kerberos, which no listener can enable, and for the logins of Kafka's brokers to each other.
+constexpr std::string_view kBrokerLoginPrefixes[] = {"sasl.client.",
+                                                     "sasl.kerberos.",
+                                                     "sasl.login.",
+                                                     "sasl.mechanism.",
+                                                     "sasl.oauthbearer.assertion.",
+                                                     "sasl.oauthbearer.client.",
+                                                     "sasl.oauthbearer.jwt.retriever.",
+                                                     "sasl.oauthbearer.scope",
+                                                     "sasl.oauthbearer.token."};
 
 // Whether a key only selects a Java class for something that mq has built in, or says how brokers log in to each other.
 bool isJavaLoginDetail(std::string_view key, std::string_view value) {
@@ -48,17 +59,16 @@ bool isJavaLoginDetail(std::string_view key, std::string_view value) {
     return value.contains(".ScramLoginModule") ||
            (value.contains(".OAuthBearerLoginModule") && !value.contains("unsecured"));
   }
-  return key == "sasl.mechanism.inter.broker.protocol" || key == "sasl.mechanism.controller.protocol" ||
-         (key.ends_with("sasl.server.callback.handler.class") && value.starts_with("org.apache.kafka.") &&
-          value.ends_with(".OAuthBearerValidatorCallbackHandler"));
+  return isJavaSecurityDetail(key, value) ||
+         std::ranges::any_of(kBrokerLoginPrefixes, [&](std::string_view prefix) { return key.starts_with(prefix); });
 }
 
 bool asksForSecurity(std::string_view key, std::string_view value) {
-  if (value.empty() || isJavaLoginDetail(key, value)) return false;
   if (key.starts_with(kListenerPrefix)) {  // listener.name.NAME.KEY, or listener.name.NAME.MECHANISM.sasl.KEY
-    if (key.contains(".sasl.")) return true;
-    key.remove_prefix(key.find('.', kListenerPrefix.size()) + 1);
+    const size_t nameEnd = key.find('.', kListenerPrefix.size()), sasl = key.find(".sasl.", nameEnd);
+    key.remove_prefix((sasl != key.npos ? sasl : nameEnd) + 1);
   }
+  if (value.empty() || isJavaLoginDetail(key, value)) return false;
   for (auto [name, off] : kSecurityOff) {
     if (key == name && lowerCase(value) == off) return false;
   }
@@ -105,6 +115,7 @@ class ServerProperties {
 
   FileSettings translate() && {
     readNode();
+    narrowSecurityLists();
     readListeners();
     readQuorum();
     giveAddresses();
@@ -155,6 +166,19 @@ class ServerProperties {
       refuse(directories, fmt::format("{} lists {} directories, but an mq node uses one; choose one, or combine the "
                                       "disks into one file system",
                                       directories.key, paths.size()));
+    }
+  }
+
+  // Kafka's lists often offer old TLS versions or Kerberos beside what the clients use.
+  void narrowSecurityLists() {
+    for (auto& [key, property] : left_) {
+      std::vector<std::string> items = listItems(property.value);
+      const size_t given = items.size();
+      if (key.ends_with("ssl.enabled.protocols")) items = listItems(withoutOldTlsVersions(property.value));
+      if (key.ends_with("sasl.enabled.mechanisms")) std::erase(items, "GSSAPI");
+      if (items.empty() || items.size() == given) continue;
+      property.value = joinList(items);
+      file_.notices.push_back(fmt::format("{}: mq supports only {} of this list", quoted(key), quoted(property.value)));
     }
   }
 
@@ -217,6 +241,13 @@ class ServerProperties {
         isSecured |= protocol->second != "PLAINTEXT" || name.contains("SSL") || name.contains("SASL");
       }
     }
+    // Kafka's default, which counts only on a SASL listener without a list of its own.
+    const bool usesGeneralList = std::ranges::any_of(used, [&](const auto& listener) {
+      return protocols[listener.first].starts_with("SASL") &&
+             valueOf(fmt::format("{}{}.sasl.enabled.mechanisms", kListenerPrefix, lowerCase(listener.first))).empty();
+    });
+    if (valueOf("sasl.enabled.mechanisms") == "GSSAPI" && !usesGeneralList)
+      file_.ignored.push_back(take("sasl.enabled.mechanisms").key);
     if (isSecured) give(mapKey.key, joinList(clientProtocols), mapKey.line != 0 ? mapKey : listenersKey_);
   }
 

@@ -42,6 +42,7 @@ struct Caller {
   std::string host;  // as Kafka prints it: "/127.0.0.1"
   int16_t version = 0;
   std::string principal = {};  // empty while ACLs are off
+  std::string principalAlias = {};
 };
 
 struct GroupSettings {

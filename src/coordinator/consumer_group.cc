@@ -264,7 +264,9 @@ Result<bool> ConsumerGroup::updateMember(const Caller& caller, const wire::Consu
                        !asked.rackId && asked.rebalanceTimeoutMs == -1;
   if (!isNew && isPlain && !isClassic(found->second) && found->second.wants.clientId == caller.clientId &&
       found->second.wants.clientHost == caller.host &&
-      found->second.wants.regexPrincipal == regexPrincipalOf(found->second.wants, caller)) {
+      found->second.wants.regexPrincipal == regexPrincipalOf(found->second.wants, caller) &&
+      (found->second.wants.regexPrincipal.empty() ||
+       found->second.wants.regexPrincipalAlias == caller.principalAlias)) {
     return false;  // the usual heartbeat, which must not pay for a copy of the subscription
   }
   wire::ConsumerGroupMemberMetadataValue wants = isNew ? noWishes() : found->second.wants;
@@ -281,7 +283,9 @@ Result<bool> ConsumerGroup::updateMember(const Caller& caller, const wire::Consu
   wants.clientId = caller.clientId;
   wants.clientHost = caller.host;
   wants.regexPrincipal = regexPrincipalOf(wants, caller);
-  bool changed = isNew || wants.regexPrincipal != found->second.wants.regexPrincipal ||
+  wants.regexPrincipalAlias = wants.regexPrincipal.empty() ? "" : caller.principalAlias.substr(0, INT16_MAX);
+  bool changed = isNew || wants.regexPrincipalAlias != found->second.wants.regexPrincipalAlias ||
+                 wants.regexPrincipal != found->second.wants.regexPrincipal ||
                  wants.subscribedTopicNames != found->second.wants.subscribedTopicNames ||
                  wants.subscribedTopicRegex != found->second.wants.subscribedTopicRegex;
   if (!isNew && wants == found->second.wants) return false;

@@ -116,6 +116,7 @@ void ConsumerGroup::applyMember(const std::string& id, const wire::ConsumerGroup
   auto& wants = member.wants = *value;
   security::Principal principal{.host = wants.clientHost.substr(wants.clientHost.starts_with('/') ? 1 : 0)};
   if (!wants.regexPrincipal.empty()) principal.name = wants.regexPrincipal;
+  principal.alias = wants.regexPrincipalAlias;
   const auto before =
       std::exchange(member.subscription,
                     subscriptions_.add(wants.subscribedTopicNames, wants.subscribedTopicRegex.value_or(""), principal));

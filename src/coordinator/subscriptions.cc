@@ -44,8 +44,8 @@ void TopicMatcher::follow(int64_t before, const metadata::Image& image, const me
 Subscriptions::Handle Subscriptions::add(const std::vector<std::string>& names, const std::string& expression,
                                          const security::Principal& member) {
   const bool isLimited = access_ != nullptr && access_->isOn && !expression.empty();
-  auto [handle, isNew] =
-      entries_.try_emplace(Key{names, expression, isLimited ? member.name : "", isLimited ? member.host : ""});
+  auto [handle, isNew] = entries_.try_emplace(isLimited ? Key{names, expression, member.name, member.alias, member.host}
+                                                        : Key{names, expression});
   ++handle->second.members;
   if (!isNew) return handle;
   hashedAt_.reset();
@@ -58,7 +58,8 @@ bool Subscriptions::isVisible(const Key& key, const Entry& entry, const std::str
                               const metadata::Image& image) {
   if (entry.access == nullptr) return true;
   const security::Operations allowed = security::allowedOperations(
-      *entry.access, *image.security().acls, {key.principal, key.host}, security::Resource::topic(topic));
+      *entry.access, *image.security().acls, {.name = key.principal, .host = key.host, .alias = key.alias},
+      security::Resource::topic(topic));
   return (allowed & security::bitOf(security::Operation::describe)) != 0;
 }
 
@@ -87,10 +88,10 @@ const TopicSet& Subscriptions::topicsOf(Handle handle, const metadata::Image& im
 
 std::vector<metadata::TopicRef> Subscriptions::topics(const metadata::Image& image) const {
   std::set<std::string_view> names;
-  std::set<std::tuple<std::string_view, std::string_view, std::string_view>> resolved;
+  std::set<std::tuple<std::string_view, std::string_view, std::string_view, std::string_view>> resolved;
   for (const auto& [key, entry] : entries_) {
     names.insert(key.names.begin(), key.names.end());
-    if (!entry.expression || !resolved.emplace(key.expression, key.principal, key.host).second) continue;
+    if (!entry.expression || !resolved.emplace(key.expression, key.principal, key.alias, key.host).second) continue;
     for (const std::string& name : entry.expression->matchesIn(image))
       if (isVisible(key, entry, name, image)) names.insert(name);
   }

@@ -49,7 +49,7 @@ class Subscriptions {
   struct Key {
     std::vector<std::string> names;
     std::string expression;
-    std::string principal, host;  // of the member, if ACLs limit what the expression matches
+    std::string principal, alias, host;  // of the member, if ACLs limit what the expression matches
     friend auto operator<=>(const Key&, const Key&) = default;
   };
   struct Entry {

@@ -98,11 +98,6 @@ kj::Promise<T> whileConnected(Exchange& exchange, kj::Promise<T> work) {
       []() -> kj::Promise<T> { return KJ_EXCEPTION(DISCONNECTED, "the client has left"); }));
 }
 
-Co<Result<Json>> whenLoginExpires(Shard& shard, Duration lifetime) {
-  co_await shard.after(lifetime);
-  co_return Failure(Error::saslAuthenticationFailed, "The login has expired.");
-}
-
 }  // namespace
 
 ApiFront::ApiFront(Shard& shard, const Options& options, const Providers& providers)
@@ -214,7 +209,7 @@ ApiFront::Outcome ApiFront::serveStream(Exchange& exchange, api::Service& servic
   EventStream stream({service.context(), caller.principal}, exchange, std::move(head));
   kj::Promise<Result<Json>> reply = service.call(route, caller.principal, std::move(arguments), {&stream, &memory});
   reply = reply.exclusiveJoin(stream.keepAlive().then([] { return Result<Json>(); }));
-  if (caller.lifetime) reply = reply.exclusiveJoin(whenLoginExpires(shard_, *caller.lifetime));
+  reply = reply.exclusiveJoin(whenLoginEnds(service, caller));
   Result<Json> result = co_await whileConnected(exchange, kj::mv(reply));
 
   if (!result && !stream.isOpen()) co_return std::unexpected(Problem(result.failure()));

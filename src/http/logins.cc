@@ -35,43 +35,103 @@ Claim claimOf(std::string_view authorization, const config::ApiLogins& rules) {
   return {"Basic", &*rules.passwords, pair.substr(0, colon), pair.substr(colon + 1)};
 }
 
-kj::Promise<security::Verdict> verify(admin::Context& context, const Claim& claim, const std::string& host) {
-  if (claim.listener == nullptr) {
-    return security::Verdict(std::unexpect,
-                             security::Refusal{"the Authorization header is malformed, or its scheme is not enabled"});
+// The user of the client's certificate on the first of the listeners that would accept it now.
+Co<Result<TlsName>> admitCertificate(admin::Context& context, std::vector<std::string> listeners,
+                                     const TlsPeer* client) {
+  Result<TlsName> user = failure(Error::saslAuthenticationFailed, "a client certificate is required");
+  if (client == nullptr) co_return std::move(user);
+  if (listeners.empty()) co_return client->user;
+  for (const std::string& name : listeners) {
+    auto job = [listener = context.tlsPorts()->contextOf(name), client = *client, now = context.shard().wallNow()] {
+      return listener->admit(client, now);
+    };
+    user = co_await context.shard().run(Pool::login, std::move(job));
+    if (user) break;
+    user = failure(user.errorCode(), "on listener {}, the {}", name, user.failure().message);
   }
-  security::LoginOrigin origin{claim.listener->name, host, claim.listener->sasl};
-  if (!claim.user) return context.credentials()->checkToken(context.shard(), std::move(origin), claim.secret);
-  return context.credentials()->checkPassword(context.shard(), std::move(origin), *claim.user, claim.secret);
+  co_return std::move(user);
 }
 
-std::optional<Duration> lifetimeOf(const security::Identity& identity, const config::SaslSettings& sasl, WallMs now) {
-  int64_t ms = sasl.reauthMaxMs > 0 ? sasl.reauthMaxMs : INT64_MAX;
+Co<security::Verdict> verify(admin::Context& context, const Claim& claim, const std::string& host,
+                             const TlsPeer* client) {
+  if (claim.listener == nullptr)
+    co_return std::unexpected(security::Refusal{"the Authorization header is malformed, or its scheme is not enabled"});
+  if (claim.listener->requiresCertificate()) {
+    const Result<TlsName> admitted = co_await admitCertificate(context, std::vector(1, claim.listener->name), client);
+    if (!admitted) co_return std::unexpected(security::Refusal{admitted.failure().message});
+  }
+  security::LoginOrigin origin{claim.listener->name, host, claim.listener->sasl};
+  if (!claim.user)
+    co_return co_await context.credentials()->checkToken(context.shard(), std::move(origin), claim.secret);
+  co_return co_await context.credentials()->checkPassword(context.shard(), std::move(origin), *claim.user,
+                                                          claim.secret);
+}
+
+// HTTP names no mechanism, so a password gets the shortest lifetime of those that take one.
+std::optional<Duration> lifetimeOf(const security::Identity& identity, const Claim& claim, WallMs now) {
+  const config::SaslSettings& sasl = claim.listener->sasl;
+  int64_t ms = INT64_MAX;
+  for (const config::SaslMechanism mechanism : sasl.mechanisms) {
+    const bool takesPassword = mechanism != config::SaslMechanism::oauthBearer;
+    if (takesPassword == claim.user.has_value() && sasl.reauthMsOf(mechanism) > 0)
+      ms = std::min(ms, sasl.reauthMsOf(mechanism));
+  }
   if (identity.expires != kNoTimestamp) ms = std::min(ms, saturatingSub(identity.expires.value(), now.value()));
   return ms == INT64_MAX ? std::nullopt : std::optional(durationOfMs(ms));
 }
 
 }  // namespace
 
+Co<Result<api::Json>> whenLoginEnds(api::Service& service, Caller caller) {
+  admin::Context& context = service.context();
+  auto revoked = kj::newPromiseAndFulfiller<std::string>();
+  kj::Own<void> subscription;
+  if (!caller.identity.storedKey.empty()) {
+    subscription = context.feed().subscribe([&](const auto&, const auto&) {
+      if (context.credentials()->isRevoked(caller.identity))
+        revoked.fulfiller->fulfill("The user was deleted or has a new password.");
+    });
+  }
+  kj::Promise<std::string> ended = kj::mv(revoked.promise);
+  if (caller.lifetime) {
+    ended = ended.exclusiveJoin(
+        context.shard().after(*caller.lifetime).then([] { return std::string("The login has expired."); }));
+  }
+  std::string why = co_await ended;
+  co_return Failure(Error::saslAuthenticationFailed, std::move(why));
+}
+
 Co<OrProblem<Caller>> Logins::identify(api::Service& service, Exchange& exchange) const {
   Caller caller;
   caller.principal.host = exchange.socket().peer().host;
   const std::string_view authorization = exchange.request().header("authorization");
+  admin::Context& context = service.context();
+  const TlsFacts* tls = exchange.socket().tls();
+  const TlsPeer* client = tls != nullptr ? tls->peer : nullptr;
+  const bool checksSecrets = rules_.passwords || rules_.tokens;
   // Where no secret can be checked, the header is meant for a proxy in front of the port.
-  if (authorization.empty() || (!rules_.passwords && !rules_.tokens)) {
-    const TlsFacts* tls = exchange.socket().tls();
-    const bool hasCertificate = rules_.acceptsCertificates && tls != nullptr && !tls->peerName.empty();
-    if (hasCertificate) caller.principal.setUser(tls->peerName);
-    caller.isAdmitted = hasCertificate || !rules_.isRequired();
-    co_return std::move(caller);
+  if (authorization.empty() || !checksSecrets) {
+    caller.isAdmitted = !rules_.isRequired();
+    if (!rules_.acceptsCertificates || client == nullptr) co_return std::move(caller);
+    const Result<TlsName> user = co_await admitCertificate(context, rules_.certificateListeners, client);
+    caller.isAdmitted = user && !user->name.empty();
+    if (caller.isAdmitted) {
+      caller.principal.setUser(user->name, user->alias);
+      co_return std::move(caller);
+    }
+    const std::string why = user ? "the certificate has no subject" : user.failure().message;
+    service.options().registries.front()->shard.loginFailures.add();
+    context.audit().loginFailed(caller.principal, security::kHttpPort, "TLS", why);
+    if (checksSecrets) co_return std::move(caller);  // it is asked for a password or a token instead
+    co_return std::unexpected(Problem(failure(Error::saslAuthenticationFailed, "The login failed: {}.", why)));
   }
 
-  admin::Context& context = service.context();
   const Claim claim = claimOf(authorization, rules_);
-  const security::Verdict verdict = co_await verify(context, claim, caller.principal.host);
+  const security::Verdict verdict = co_await verify(context, claim, caller.principal.host, client);
   if (verdict) {
     caller.principal.setUser(verdict->user);
-    caller.lifetime = lifetimeOf(*verdict, claim.listener->sasl, context.shard().wallNow());
+    caller.identity = *verdict;
+    caller.lifetime = lifetimeOf(*verdict, claim, context.shard().wallNow());
     co_return std::move(caller);
   }
 

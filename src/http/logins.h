@@ -5,6 +5,7 @@
 #include "api/service.h"
 #include "config/http_api.h"
 #include "http/problem.h"
+#include "security/identity.h"
 
 namespace mq::http {
 
@@ -12,7 +13,12 @@ struct Caller {
   security::Principal principal;
   bool isAdmitted = true;            // false: a login is needed, and the request has none
   std::optional<Duration> lifetime;  // of the login; a stream ends with it
+  security::Identity identity;       // of a password or a token
 };
+
+// The failure with which the caller's stream ends: its login has expired, or its user was deleted or got a new
+// password.
+Co<Result<api::Json>> whenLoginEnds(api::Service& service, Caller caller);
 
 class Logins {
  public:

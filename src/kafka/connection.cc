@@ -9,6 +9,7 @@
 #include "base/saturating.h"
 #include "kafka/handlers/sasl.h"
 #include "kafka/server.h"
+#include "runtime/tls_context.h"
 #include "wire/produce_request.h"
 #include "wire/sasl_authenticate_request.h"
 #include "wire/sasl_handshake_request.h"
@@ -83,7 +84,8 @@ Connection::Connection(Server& server, kj::Own<Stream> stream, const ListenerOpt
   abort_ = kj::mv(paf.fulfiller);
   aborted_ = kj::mv(paf.promise);
   const auto* tls = stream_->tls();
-  if (tls != nullptr && login_.isOpen() && !tls->peerName.empty()) session_.principal.setUser(tls->peerName);
+  if (tls != nullptr && login_.isOpen() && tls->peer != nullptr)
+    session_.principal.setUser(tls->peer->user.name, tls->peer->user.alias);
   followLogin(tls != nullptr ? tls->began : lastActive_);
 }
 

@@ -115,7 +115,8 @@ Login::Reply Login::failure() const {
 
 Login::Reply Login::succeed(const security::Identity& identity, std::string message) {
   Duration lifetime = Duration::max();
-  if (const int64_t limit = session_.listener.security.sasl.reauthMaxMs; limit > 0) lifetime = durationOfMs(limit);
+  if (const int64_t limit = session_.listener.security.sasl.reauthMsOf(*mechanism_); limit > 0)
+    lifetime = durationOfMs(limit);
   if (identity.expires != kNoTimestamp) {
     const int64_t left = identity.expires.value() - server_.shard().wallNow().value();
     lifetime = std::min(lifetime, durationOfMs(std::max<int64_t>(left, 1)));

@@ -33,7 +33,7 @@ Server::Server(Shard& shard, ServerOptions options, controller::MetadataFeed& fe
                metrics::Registry& metrics)
     : Context(shard,
               {options.node, options.config, options.logDirectory, options.conditions, options.plugins,
-               options.credentials, options.quotas, options.tiering},
+               options.credentials, options.quotas, options.tiering, options.tlsPorts, options.tryKeyStores},
               feed, controller, std::move(shards)),
       options_(std::move(options)),
       registry_(metrics),

@@ -42,6 +42,8 @@ struct ServerOptions {
   // Returns the JSON text that answers a question of `mq explain`. Called on the given shard. May be null.
   std::function<kj::Promise<Result<std::string>>(Shard&, const security::Principal&, wire::ExplainRequest)> explain =
       nullptr;
+  const security::TlsPorts* tlsPorts = nullptr;
+  decltype(admin::ContextOptions::tryKeyStores) tryKeyStores = nullptr;
 };
 
 class Server : public admin::Context {

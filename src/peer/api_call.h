@@ -9,6 +9,7 @@ struct ApiCall {
   std::string principal;  // of the client, whose access the other broker checks
   std::string host;
   std::string arguments = {};  // JSON text
+  std::string principalAlias = {};
 };
 
 }  // namespace mq::peer

@@ -161,6 +161,7 @@ class Link::Impl {
     auto call = up_->services.callApiRequest();
     call.setRoute(request.route);
     call.setPrincipal(kj::arrayPtr(request.principal.data(), request.principal.size()).asBytes());
+    call.setPrincipalAlias(kj::arrayPtr(request.principalAlias.data(), request.principalAlias.size()).asBytes());
     call.setHost(request.host);
     call.setArguments(kj::arrayPtr(request.arguments.data(), request.arguments.size()).asBytes());
     try {

@@ -44,5 +44,5 @@ interface Services {
   copy @7 (request :CopyRequest) -> (status :Controller.Status, batches :Data);
   groupOffsets @8 (request :Coordinator.GroupOffsetsRequest) -> (status :Controller.Status, offsets :List(Int64));
   # A route of the JSON API. `arguments` and `result` are JSON text.
-  callApi @9 (route :Text, principal :Data, host :Text, arguments :Data) -> (status :Controller.Status, result :Data);
+  callApi @9 (route :Text, principal :Data, host :Text, arguments :Data, principalAlias :Data) -> (status :Controller.Status, result :Data);
 }

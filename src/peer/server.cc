@@ -142,7 +142,8 @@ class ServicesOf final : public schema::Services::Server {
     ApiCall call{.route = textOf(params.getRoute()),
                  .principal = textOf(params.getPrincipal()),
                  .host = textOf(params.getHost()),
-                 .arguments = textOf(params.getArguments())};
+                 .arguments = textOf(params.getArguments()),
+                 .principalAlias = textOf(params.getPrincipalAlias())};
     context.releaseParams();
     auto answered = kj::newPromiseAndFulfiller<Result<std::string>>();
     tasks_.add(settle(handlers_.callApi(std::move(call)), kj::mv(answered.fulfiller)));

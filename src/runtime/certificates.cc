@@ -1,15 +1,20 @@
 #include "runtime/certificates.h"
 
+#include <arpa/inet.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 
+#include <array>
 #include <cctype>
 #include <cstring>
 #include <ctime>
 
 #include <fmt/chrono.h>
+#include <fmt/ranges.h>
+#include <kj/common.h>
 
+#include "base/bytes.h"
 #include "base/check.h"
 
 namespace mq {
@@ -42,6 +47,53 @@ WallMs wallMsOf(const ASN1_TIME* time) {
   return WallMs(ASN1_TIME_to_tm(time, &parts) == 1 ? int64_t{::timegm(&parts)} * 1000 : 0);
 }
 
+Bytes bytesOfAsn1(const ASN1_STRING* value) {
+  return {ASN1_STRING_get0_data(value), static_cast<size_t>(ASN1_STRING_length(value))};
+}
+
+// Empty: Java writes the attribute's number.
+std::string_view javaKeywordOf(int attribute) {
+  switch (attribute) {
+    case NID_streetAddress: return "STREET";
+    case NID_commonName:
+    case NID_countryName:
+    case NID_domainComponent:
+    case NID_localityName:
+    case NID_organizationName:
+    case NID_organizationalUnitName:
+    case NID_stateOrProvinceName:
+    case NID_userId: return OBJ_nid2sn(attribute);
+    default: return "";
+  }
+}
+
+std::string escapedAsInJava(std::string_view text) {
+  const size_t first = text.find_first_not_of(" \r"), last = text.find_last_not_of(" \r");
+  std::string escaped;
+  for (size_t i = 0; i < text.size(); ++i) {
+    if (i < first || i > last || std::string_view(R"(,=+<>#;"\)").contains(text[i])) escaped += '\\';
+    escaped += text[i] == '\0' ? "\\00" : text.substr(i, 1);
+  }
+  return escaped;
+}
+
+std::string javaAttributeOf(const X509_NAME_ENTRY* entry) {
+  constexpr unsigned long kTextTypes = B_ASN1_PRINTABLESTRING | B_ASN1_T61STRING | B_ASN1_IA5STRING |
+                                       B_ASN1_GENERALSTRING | B_ASN1_BMPSTRING | B_ASN1_UTF8STRING;
+  const ASN1_OBJECT* type = X509_NAME_ENTRY_get_object(entry);
+  const ASN1_STRING* value = X509_NAME_ENTRY_get_data(entry);
+  const std::string_view keyword = javaKeywordOf(OBJ_obj2nid(type));
+  const bool isText = !keyword.empty() && (ASN1_tag2bit(ASN1_STRING_type(value)) & kTextTypes) != 0;
+  unsigned char* data = nullptr;
+  KJ_DEFER(OPENSSL_free(data));
+  const int size = isText ? ASN1_STRING_to_UTF8(&data, value) : i2d_ASN1_PRINTABLE(value, &data);
+  const Bytes bytes(data, static_cast<size_t>(std::max(size, 0)));
+  if (isText) return fmt::format("{}={}", keyword, escapedAsInJava(asText(bytes)));
+  std::array<char, 256> number{};
+  OBJ_obj2txt(number.data(), number.size(), type, /*no_name=*/1);
+  return fmt::format("{}=#{:02x}", keyword.empty() ? number.data() : keyword, fmt::join(bytes, ""));
+}
+
 }  // namespace
 
 std::string takeOpenSslError() {
@@ -54,7 +106,7 @@ Result<std::vector<Certificate>> readCertificates(std::string_view pem) {
   ERR_clear_error();
   const MemoryBio bio = bioOver(pem);
   std::vector<Certificate> certificates;
-  while (X509* next = PEM_read_bio_X509(bio.get(), nullptr, givePassword, nullptr)) certificates.emplace_back(next);
+  while (X509* next = PEM_read_bio_X509_AUX(bio.get(), nullptr, givePassword, nullptr)) certificates.emplace_back(next);
   const bool isAtEnd = ERR_GET_REASON(ERR_peek_error()) == PEM_R_NO_START_LINE;
   const std::string reason = takeOpenSslError();
   if (!isAtEnd) return failure(Error::invalidConfig, "is incomplete or not valid PEM ({})", reason);
@@ -75,7 +127,8 @@ Result<PrivateKey> readPrivateKey(std::string_view pem, const std::string& passw
 }
 
 std::string pemOf(const X509& certificate) {
-  return printedBy([&](BIO* bio) { return PEM_write_bio_X509(bio, &certificate) == 1; });
+  const auto write = X509_trusted(&certificate) == 1 ? PEM_write_bio_X509_AUX : PEM_write_bio_X509;
+  return printedBy([&](BIO* bio) { return write(bio, &certificate) == 1; });
 }
 
 std::string pemOf(const EVP_PKEY& key) {
@@ -118,6 +171,51 @@ std::string subjectOf(const X509& certificate) {
     return true;
   });
   return isPrintable ? subject : std::string();
+}
+
+// Java reverses the sets of attributes, but keeps the order within a set.
+std::string javaSubjectOf(const X509& certificate) {
+  const X509_NAME* name = X509_get_subject_name(&certificate);
+  std::vector<std::string> sets;
+  for (int i = 0, set = -1; i < X509_NAME_entry_count(name); ++i) {
+    const X509_NAME_ENTRY* entry = X509_NAME_get_entry(name, i);
+    if (std::exchange(set, X509_NAME_ENTRY_set(entry)) != X509_NAME_ENTRY_set(entry)) sets.emplace_back();
+    sets.back().append(sets.back().empty() ? "" : "+").append(javaAttributeOf(entry));
+  }
+  return fmt::format("{}", fmt::join(sets.rbegin(), sets.rend(), ","));
+}
+
+std::vector<std::string> hostsOf(const X509& certificate) {
+  const OpenSslOwned<GENERAL_NAMES, GENERAL_NAMES_free> names(
+      static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(&certificate, NID_subject_alt_name, nullptr, nullptr)));
+  std::vector<std::string> hosts;
+  for (int i = 0; i < sk_GENERAL_NAME_num(names.get()); ++i) {
+    const GENERAL_NAME* name = sk_GENERAL_NAME_value(names.get(), i);
+    if (name->type == GEN_DNS) hosts.emplace_back(asText(bytesOfAsn1(name->d.dNSName)));
+    const Bytes address = name->type == GEN_IPADD ? bytesOfAsn1(name->d.iPAddress) : Bytes();
+    if (address.size() != sizeof(in_addr) && address.size() != sizeof(in6_addr)) continue;
+    std::array<char, INET6_ADDRSTRLEN> text{};
+    inet_ntop(address.size() == sizeof(in_addr) ? AF_INET : AF_INET6, address.data(), text.data(), text.size());
+    hosts.emplace_back(text.data());
+  }
+  return hosts;
+}
+
+std::string titleOf(const X509& certificate) {
+  if (std::string subject = subjectOf(certificate); !subject.empty()) return subject;
+  const std::vector<std::string> hosts = hostsOf(certificate);
+  return hosts.empty() ? "(no subject)" : hosts.front();
+}
+
+bool hasIssued(const X509& issuer, X509& certificate) {
+  KJ_DEFER(ERR_clear_error());
+  return X509_NAME_cmp(X509_get_subject_name(&issuer), X509_get_issuer_name(&certificate)) == 0 &&
+         X509_verify(&certificate, X509_get0_pubkey(&issuer)) == 1;
+}
+
+bool haveSameKey(const X509& a, const X509& b) {
+  KJ_DEFER(ERR_clear_error());
+  return EVP_PKEY_eq(X509_get0_pubkey(&a), X509_get0_pubkey(&b)) == 1;
 }
 
 Validity validityOf(const X509& certificate) {

@@ -31,13 +31,24 @@ std::string takeOpenSslError();
 
 Result<std::vector<Certificate>> readCertificates(std::string_view pem);  // at least one
 Result<PrivateKey> readPrivateKey(std::string_view pem, const std::string& password);
-std::string pemOf(const X509& certificate);
+std::string pemOf(const X509& certificate);  // with OpenSSL's trust settings, if it has any
 std::string pemOf(const EVP_PKEY& key);
 // Restores the line breaks of PEM text, which a continued line of a Java properties file loses.
 std::string rewrappedPem(std::string_view pem);
 
-bool isIpAddress(const std::string& host);       // as opposed to a name
-std::string subjectOf(const X509& certificate);  // RFC 2253, in UTF-8
+bool isIpAddress(const std::string& host);                  // as opposed to a name
+std::string subjectOf(const X509& certificate);             // RFC 2253 as OpenSSL writes it, in UTF-8
+std::string javaSubjectOf(const X509& certificate);         // RFC 2253 as Java, and so Kafka, writes it
+std::vector<std::string> hostsOf(const X509& certificate);  // its alternative names and addresses
+std::string titleOf(const X509& certificate);               // for messages: the subject, or else the first host
+
+bool hasIssued(const X509& issuer, X509& certificate);  // by name and signature
+bool haveSameKey(const X509& a, const X509& b);
+
+// What a TlsContext has read from the stores of its TlsOptions.
+struct TlsCertificates {
+  std::vector<Certificate> chain, authorities, excluded;
+};
 
 struct Validity {
   WallMs from{0};

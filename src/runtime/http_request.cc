@@ -53,6 +53,10 @@ Result<std::string> perform(const HttpRequest& request) {
 
   curl.set(handle, CURLOPT_URL, request.url.c_str());
   curl.set(handle, CURLOPT_PROTOCOLS_STR, "http,https");
+  curl.set(handle, CURLOPT_USERAGENT, "mq");
+  curl.set(handle, CURLOPT_FOLLOWLOCATION, request.form.empty() ? 1L : 0L);
+  curl.set(handle, CURLOPT_MAXREDIRS, 5L);
+  curl.set(handle, CURLOPT_REDIR_PROTOCOLS_STR, request.url.starts_with("http:") ? "http,https" : "https");
   curl.set(handle, CURLOPT_NOSIGNAL, 1L);
   curl.set(handle, CURLOPT_TIMEOUT_MS, static_cast<long>(request.timeout / 1ms));
   curl.set(handle, CURLOPT_ERRORBUFFER, reason);

@@ -11,7 +11,7 @@
 namespace mq {
 
 struct HttpRequest {
-  std::string url;     // http or https; redirects are not followed
+  std::string url;     // http or https; only a GET follows redirects, and never from https to http
   std::string caFile;  // empty: the system's authorities
   std::string form;    // if not empty, the body of a POST
   std::string user;    // if not empty, sent with the password by Basic authentication

@@ -13,10 +13,12 @@
 
 namespace mq {
 
+struct TlsPeer;  // tls_context.h
+
 // What the TLS handshake of a stream established.
 struct TlsFacts {
-  std::string peerName;  // from the other side's verified certificate; empty: it presented none
-  Instant began;         // when the handshake started
+  const TlsPeer* peer = nullptr;  // lives as long as the stream; null: the other side presented no certificate
+  Instant began;                  // when the handshake started
 };
 
 class Stream : public kj::AsyncIoStream {

@@ -4,9 +4,13 @@
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
+#include <algorithm>
+
+#include <kj/common.h>
+
 #include "base/check.h"
 #include "base/escape.h"
-#include "runtime/certificates.h"
+#include "runtime/key_store.h"
 
 namespace mq {
 namespace {
@@ -15,6 +19,8 @@ namespace {
 constexpr const char* kTls13Suites = "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256";
 constexpr const char* kTls12Suites = "ECDHE+AES128+AESGCM:ECDHE+AESGCM:ECDHE+CHACHA20";
 constexpr long kCertificateListBytesMax = 32 << 10;
+constexpr int kAuthorityNamesBytesMax = 15 << 10;
+constexpr size_t kSubjectShownBytes = 200;
 
 Result<void> useProtocols(SSL_CTX* native, const TlsOptions& options) {
   std::string tls12 = kTls12Suites, tls13 = kTls13Suites;
@@ -42,20 +48,53 @@ Result<void> useProtocols(SSL_CTX* native, const TlsOptions& options) {
 
 TlsContext::CertificateFacts factsOf(const X509& certificate) {
   const Validity validity = validityOf(certificate);
-  return {subjectOf(certificate), validity.from, validity.until};
+  return {titleOf(certificate), validity.from, validity.until};
 }
 
-Failure unusable(const Pem& pem, std::string_view why) {
-  return failure(Error::invalidConfig, "{} {}", pem.origin, why);
+std::string whyRefused(const X509& certificate, int error, const std::string& host) {
+  std::string reason = X509_verify_cert_error_string(error);
+  switch (error) {
+    case X509_V_ERR_CERT_HAS_EXPIRED: return "it expired at " + certificateTime(validityOf(certificate).until);
+    case X509_V_ERR_CERT_NOT_YET_VALID:
+      return "it is not valid before " + certificateTime(validityOf(certificate).from);
+    case X509_V_ERR_HOSTNAME_MISMATCH:
+    case X509_V_ERR_IP_ADDRESS_MISMATCH: return fmt::format("it is not for the host {} ({})", host, reason);
+    case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
+    case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
+    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
+    case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
+    case X509_V_ERR_CERT_SIGNATURE_FAILURE: return fmt::format("no trusted authority issued it ({})", reason);
+    default: return reason;
+  }
+}
+
+Result<void> appendAuthorities(const std::vector<KeyStore>& stores, std::vector<Certificate>& into) {
+  for (const KeyStore& store : stores) {
+    Result<std::vector<Certificate>> certificates = readAuthorities(store);
+    if (!certificates) return certificates.failure();
+    std::ranges::move(*certificates, std::back_inserter(into));
+  }
+  return {};
+}
+
+// A client chooses its certificate by the issuers that the server names. Clients refuse a very long list, and a part of
+// it would make some withhold a good certificate, so such a list is left out.
+void nameAuthorities(SSL_CTX* native, const std::vector<Certificate>& authorities) {
+  STACK_OF(X509_NAME)* names = sk_X509_NAME_new_null();
+  int bytes = 0;
+  for (const Certificate& each : authorities) {
+    const X509_NAME* name =
+        X509_check_ca(each.get()) != 0 ? X509_get_subject_name(each.get()) : X509_get_issuer_name(each.get());
+    bytes += i2d_X509_NAME(name, nullptr) + 2;
+    sk_X509_NAME_push(names, X509_NAME_dup(name));
+  }
+  if (bytes > kAuthorityNamesBytesMax) return sk_X509_NAME_pop_free(names, X509_NAME_free);
+  SSL_CTX_set_client_CA_list(native, names);
 }
 
 }  // namespace
 
-struct TlsContext::Authorities {
-  std::vector<Certificate> certificates;
-};
-
-TlsContext::TlsContext() : native_(SSL_CTX_new(TLS_method())), authorities_(std::make_unique<Authorities>()) {}
+TlsContext::TlsContext() : native_(SSL_CTX_new(TLS_method())), certificates_(std::make_unique<TlsCertificates>()) {}
 TlsContext::~TlsContext() { SSL_CTX_free(native_); }
 
 Result<std::shared_ptr<TlsContext>> TlsContext::make(TlsOptions options) {
@@ -81,58 +120,78 @@ Result<std::shared_ptr<TlsContext>> TlsContext::make(TlsOptions options) {
                      nullptr);
   Result<void> done = useProtocols(native, options);
   if (done && !options.key.origin.empty()) done = context->useCertificate(options);
-  if (done && !options.authorities.origin.empty()) done = context->useAuthorities(options.authorities);
+  if (done) done = context->useAuthorities(options);
   if (!done) return done.failure();
-  context->nameOf_ = std::move(options.nameOf);
+  context->userOf_ = std::move(options.userOf);
   return context;
 }
 
 Result<void> TlsContext::useCertificate(const TlsOptions& options) {
-  Result<std::vector<Certificate>> chain = readCertificates(options.chain.text);
-  if (!chain) return unusable(options.chain, chain.failure().message);
-  Result<PrivateKey> key = readPrivateKey(options.key.text, options.keyPassword);
-  if (!key) return unusable(options.key, key.failure().message);
-  for (const Certificate& certificate : *chain) chain_.push_back(factsOf(*certificate));
-  if (X509_check_private_key(chain->front().get(), key->get()) != 1) {
-    ERR_clear_error();
-    return unusable(options.key, fmt::format("has a private key that does not match the certificate {}",
-                                             quoteShort(chain_.front().subject)));
-  }
-  bool isUsed = SSL_CTX_use_cert_and_key(native_, chain->front().get(), key->get(), nullptr, 1) == 1 &&
-                SSL_CTX_select_current_cert(native_, chain->front().get()) == 1;
-  for (size_t i = 1; isUsed && i < chain->size(); ++i)
-    isUsed = SSL_CTX_add1_chain_cert(native_, (*chain)[i].get()) == 1;
-  if (!isUsed) return unusable(options.chain, fmt::format("cannot be used ({})", takeOpenSslError()));
+  Result<KeyAndChain> own = readKeyAndChain(options.key, options.chain, options.keyPassword);
+  if (!own) return own.failure();
+  const std::vector<Certificate>& chain = certificates_->chain = std::move(own->chain);
+  for (const Certificate& certificate : chain) chain_.push_back(factsOf(*certificate));
+  bool isUsed = SSL_CTX_use_cert_and_key(native_, chain.front().get(), own->key.get(), nullptr, 1) == 1 &&
+                SSL_CTX_select_current_cert(native_, chain.front().get()) == 1;
+  for (size_t i = 1; isUsed && i < chain.size(); ++i) isUsed = SSL_CTX_add1_chain_cert(native_, chain[i].get()) == 1;
+  if (!isUsed) return failure(Error::invalidConfig, "{} cannot be used ({})", options.chain.origin, takeOpenSslError());
   return {};
 }
 
-Result<void> TlsContext::useAuthorities(const Pem& pem) {
-  Result<std::vector<Certificate>> certificates = readCertificates(pem.text);
-  if (!certificates) return unusable(pem, certificates.failure().message);
-  for (const Certificate& certificate : *certificates) {
-    if (X509_STORE_add_cert(SSL_CTX_get_cert_store(native_), certificate.get()) != 1)
-      return unusable(pem, fmt::format("cannot be used ({})", takeOpenSslError()));
+Result<void> TlsContext::useAuthorities(const TlsOptions& options) {
+  if (Result<void> read = appendAuthorities(options.authorities, certificates_->authorities); !read) return read;
+  for (const Certificate& certificate : certificates_->authorities) {
     authorityFacts_.push_back(factsOf(*certificate));
-  }
-  authorities_->certificates = std::move(*certificates);
-  return {};
-}
-
-std::optional<std::string> TlsContext::sharedAuthority(const TlsContext& other) const {
-  std::optional<std::string> shared;
-  for (const Certificate& ours : authorities_->certificates) {
-    EVP_PKEY* key = X509_get0_pubkey(ours.get());
-    for (const Certificate& theirs : other.authorities_->certificates) {
-      if (EVP_PKEY_eq(key, X509_get0_pubkey(theirs.get())) == 1 || X509_verify(theirs.get(), key) == 1)
-        shared = subjectOf(*theirs);
+    if (X509_STORE_add_cert(SSL_CTX_get_cert_store(native_), certificate.get()) != 1) {
+      return failure(Error::invalidConfig, "the authority {} cannot be used ({})",
+                     quoteShort(authorityFacts_.back().subject), takeOpenSslError());
     }
   }
-  ERR_clear_error();
-  return shared;
+  nameAuthorities(native_, certificates_->authorities);
+  return appendAuthorities(options.excluded, certificates_->excluded);
 }
 
-std::optional<std::string> TlsContext::nameOf(const std::string& subject) const {
-  return nameOf_ ? nameOf_(subject) : subject;
+Result<TlsName> TlsContext::judge(X509_STORE_CTX& verification, bool isValid, const std::string& host) const {
+  const X509* current = X509_STORE_CTX_get_current_cert(&verification);
+  const X509& certificate = isValid || current == nullptr ? *X509_STORE_CTX_get0_cert(&verification) : *current;
+  auto refuse = [&](std::string_view why) {
+    if (isValid) X509_STORE_CTX_set_error(&verification, X509_V_ERR_CERT_REJECTED);
+    return failure(Error::saslAuthenticationFailed, "certificate {} was refused: {}",
+                   quoteShort(titleOf(certificate), kSubjectShownBytes), why);
+  };
+  if (!isValid) return refuse(whyRefused(certificate, X509_STORE_CTX_get_error(&verification), host));
+
+  const STACK_OF(X509)* path = X509_STORE_CTX_get0_chain(&verification);
+  for (const Certificate& authority : certificates_->excluded) {
+    for (int i = 0; i < sk_X509_num(path); ++i) {
+      if (haveSameKey(*authority, *sk_X509_value(path, i)))
+        return refuse(
+            fmt::format("its authority {} issues the certificates of clients", quoteShort(titleOf(*authority))));
+    }
+  }
+  if (!userOf_) return TlsName();
+  TlsName subject{subjectOf(certificate), javaSubjectOf(certificate)};
+  if (subject.alias == subject.name) subject.alias.clear();
+  if (std::optional<TlsName> user = userOf_(subject)) return std::move(*user);
+  return refuse(subject.name.empty() ? "it has no subject, so it names no user; issue it with a common name"
+                                     : "no rule of ssl.principal.mapping.rules gives it a user name");
+}
+
+Result<TlsName> TlsContext::admit(const TlsPeer& client, WallMs now) const {
+  KJ_DEFER(ERR_clear_error());
+  STACK_OF(X509)* presented = sk_X509_new_null();
+  KJ_DEFER(sk_X509_free(presented));
+  for (const auto& certificate : client.chain) sk_X509_push(presented, certificate.get());
+  const OpenSslOwned<X509_STORE_CTX, X509_STORE_CTX_free> verification(X509_STORE_CTX_new());
+  MQ_CHECK(verification != nullptr && X509_STORE_CTX_init(verification.get(), SSL_CTX_get_cert_store(native_),
+                                                          client.chain.front().get(), presented) == 1);
+  X509_STORE_CTX_set_default(verification.get(), "ssl_client");
+  X509_VERIFY_PARAM* checks = X509_STORE_CTX_get0_param(verification.get());
+  X509_VERIFY_PARAM_set1(checks, SSL_CTX_get0_param(native_));
+  X509_VERIFY_PARAM_set_auth_level(checks, SSL_CTX_get_security_level(native_));
+  X509_VERIFY_PARAM_set_time(checks, now.value() / 1000);
+  const bool isValid = X509_verify_cert(verification.get()) == 1;
+  return judge(*verification, isValid, "");
 }
 
 }  // namespace mq

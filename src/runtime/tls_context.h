@@ -14,30 +14,47 @@
 #include "base/types.h"
 
 struct ssl_ctx_st;
+struct x509_st;
+struct x509_store_ctx_st;
 
 namespace mq {
 
-// PEM text, and how messages refer to it: a path or the name of a setting.
-struct Pem {
-  std::string text;
-  std::string origin;  // empty: not given
-  friend bool operator==(const Pem&, const Pem&) = default;
+struct TlsCertificates;  // certificates.h
+
+// Keys or certificates in any format of key_store.h.
+struct KeyStore {
+  std::string bytes;
+  std::string origin;         // for messages: a path or the name of a setting; empty: not given
+  std::string password = {};  // of a PKCS12 store
+  friend bool operator==(const KeyStore&, const KeyStore&) = default;
+};
+
+// A certificate's subject, or the user name for it. OpenSSL and Java spell some subjects differently.
+struct TlsName {
+  std::string name;
+  std::string alias = {};  // the other spelling; empty: there is only one
+};
+
+// The other side of a connection, as its verified certificate shows it.
+struct TlsPeer {
+  TlsName user;
+  std::vector<std::shared_ptr<x509_st>> chain;  // as it was presented
 };
 
 struct TlsOptions {
   enum class Verify : uint8_t { never, ifPresented, always };
 
-  Pem key = {};
-  Pem chain = {};  // this side's certificate first
+  KeyStore key = {};
+  KeyStore chain = {};
   std::string keyPassword = {};
-  Pem authorities = {};
-  Verify verify = Verify::always;  // the other side's certificate
+  std::vector<KeyStore> authorities = {};
+  std::vector<KeyStore> excluded = {};  // authorities of clients; a chain that passes through one is refused
+  Verify verify = Verify::always;       // the other side's certificate
   bool allowsTls12 = true;
   bool allowsTls13 = true;
   std::vector<std::string> cipherSuites = {};  // IANA names; none: AEAD suites with forward secrecy
-  // The name for the subject of a verified certificate; nullopt refuses the certificate. Called on any thread.
-  // Without it, the name is the subject.
-  std::function<std::optional<std::string>(const std::string& subject)> nameOf = nullptr;
+  // The user for the subject of a verified certificate; nullopt refuses the certificate. Called on any thread.
+  std::function<std::optional<TlsName>(const TlsName& subject)> userOf = nullptr;
 };
 
 class TlsContext {
@@ -56,22 +73,25 @@ class TlsContext {
 
   const std::vector<CertificateFacts>& chain() const { return chain_; }
   const std::vector<CertificateFacts>& authorities() const { return authorityFacts_; }
-  // The subject of an authority of `other` whose certificates this context would accept too; nullopt: there is none.
-  std::optional<std::string> sharedAuthority(const TlsContext& other) const;
-  std::optional<std::string> nameOf(const std::string& subject) const;
+  const TlsCertificates& certificates() const { return *certificates_; }
+
+  // The verdict on the certificate at which OpenSSL's verification stands. `host` is the one that it must be for.
+  Result<TlsName> judge(x509_store_ctx_st& verification, bool isValid, const std::string& host) const;
+  // The verdict of a handshake, for a client that has proved its key at another port.
+  Result<TlsName> admit(const TlsPeer& client, WallMs now) const;
+
   ssl_ctx_st* native() const { return native_; }
 
  private:
-  struct Authorities;
   TlsContext();
   Result<void> useCertificate(const TlsOptions& options);
-  Result<void> useAuthorities(const Pem& pem);
+  Result<void> useAuthorities(const TlsOptions& options);
 
   ssl_ctx_st* native_;
   std::vector<CertificateFacts> chain_;
   std::vector<CertificateFacts> authorityFacts_;
-  std::unique_ptr<Authorities> authorities_;
-  decltype(TlsOptions::nameOf) nameOf_;
+  std::unique_ptr<TlsCertificates> certificates_;
+  decltype(TlsOptions::userOf) userOf_;
 };
 
 // Any thread may use it. Connections read it once, when they begin.

@@ -20,7 +20,6 @@ constexpr size_t kInputBytesMax = 4 * (kTlsRecordBytes + kRecordOverheadBytes);
 constexpr size_t kHandshakeBytesMax = 40 << 10;
 constexpr size_t kBytesWithoutDataMax = 4 * kInputBytesMax;
 constexpr size_t kUnrequestedOutputBytesMax = 4 << 10;
-constexpr size_t kSubjectShownBytes = 200;
 
 // Why the first bytes of a connection cannot be a TLS handshake that fits the bounds; empty: they can.
 std::string_view notTls(Bytes first) {
@@ -35,23 +34,6 @@ std::string_view notTls(Bytes first) {
     if (text.starts_with(method)) return "the other side sent a plaintext HTTP request, but this port requires TLS";
   }
   return "the other side sent plaintext, but this port requires TLS";
-}
-
-std::string whyRefused(const X509& certificate, int error, const std::string& host) {
-  std::string reason = X509_verify_cert_error_string(error);
-  switch (error) {
-    case X509_V_ERR_CERT_HAS_EXPIRED: return "it expired at " + certificateTime(validityOf(certificate).until);
-    case X509_V_ERR_CERT_NOT_YET_VALID:
-      return "it is not valid before " + certificateTime(validityOf(certificate).from);
-    case X509_V_ERR_HOSTNAME_MISMATCH:
-    case X509_V_ERR_IP_ADDRESS_MISMATCH: return fmt::format("it is not for the host {} ({})", host, reason);
-    case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
-    case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
-    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
-    case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
-    case X509_V_ERR_CERT_SIGNATURE_FAILURE: return fmt::format("no trusted authority issued it ({})", reason);
-    default: return reason;
-  }
 }
 
 // What a TLS alert of the other side means, as far as an operator can act on it.
@@ -124,22 +106,19 @@ struct TlsCallbacks {
   static int verify(int isValid, X509_STORE_CTX* store) {
     auto* ssl = static_cast<SSL*>(X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx()));
     TlsSession& session = sessionOf(SSL_get_rbio(ssl));
-    const X509* certificate = X509_STORE_CTX_get_current_cert(store);
-    if (certificate == nullptr || (isValid == 1 && X509_STORE_CTX_get_error_depth(store) > 0)) return isValid;
-    const std::string subject = subjectOf(*certificate);
-    std::string why;
-    if (isValid != 1) {
-      why = whyRefused(*certificate, X509_STORE_CTX_get_error(store), session.options_.host);
-    } else if (std::optional<std::string> name = session.context_->nameOf(subject)) {
-      session.peerName_ = std::move(*name);
-      return 1;
-    } else {
-      why = "no rule of ssl.principal.mapping.rules gives it a user name";
-      X509_STORE_CTX_set_error(store, X509_V_ERR_CERT_REJECTED);
+    if (isValid == 1 && X509_STORE_CTX_get_error_depth(store) > 0) return 1;
+    Result<TlsName> user = session.context_->judge(*store, isValid == 1, session.options_.host);
+    if (!user) {
+      session.refusal_ = "the other side's " + user.failure().message;
+      return 0;
     }
-    session.refusal_ =
-        fmt::format("the other side's certificate {} was refused: {}", quoteShort(subject, kSubjectShownBytes), why);
-    return 0;
+    session.peer_ = {.user = std::move(*user)};
+    const STACK_OF(X509)* presented = X509_STORE_CTX_get0_untrusted(store);
+    for (int i = 0; i < sk_X509_num(presented); ++i) {
+      X509_up_ref(sk_X509_value(presented, i));
+      session.peer_.chain.emplace_back(sk_X509_value(presented, i), X509_free);
+    }
+    return 1;
   }
 };
 
@@ -193,7 +172,7 @@ Result<void> TlsSession::begin() {
   BIO_set_data(bio, this);
   BIO_set_init(bio, 1);
   SSL_set_bio(ssl_, bio, bio);
-  SSL_set_verify(ssl_, SSL_get_verify_mode(ssl_), TlsCallbacks::verify);
+  SSL_set_verify(ssl_, options_.checksCertificate ? SSL_get_verify_mode(ssl_) : SSL_VERIFY_NONE, TlsCallbacks::verify);
   X509_VERIFY_PARAM* checks = SSL_get0_param(ssl_);
   X509_VERIFY_PARAM_set_time(checks, options_.now.value() / 1000);
   if (options_.role == Role::server) {

@@ -36,9 +36,10 @@ class TlsSession {
   enum class Role : uint8_t { server, client };
   struct Options {
     Role role = Role::server;
-    std::string host = {};   // of a client: the name or address that it connects to
-    bool checksHost = true;  // the server's certificate must be for that host
-    WallMs now{0};           // certificates must be valid at this time
+    std::string host = {};          // of a client: the name or address that it connects to
+    bool checksHost = true;         // the server's certificate must be for that host
+    bool checksCertificate = true;  // false: not even if the context asks for it
+    WallMs now{0};                  // certificates must be valid at this time
   };
 
   TlsSession(std::shared_ptr<const TlsContext> context, Options options);
@@ -61,7 +62,8 @@ class TlsSession {
   Ciphertext takeOutput() { return std::exchange(output_, {}); }
 
   bool isClosed() const { return isClosed_; }  // by the other side
-  const std::string& peerName() const { return peerName_; }
+  const TlsPeer* peer() const { return peer_.chain.empty() ? nullptr : &peer_; }
+  std::string whyFailed() const { return failure_ ? failure_->message : ""; }
 
  private:
   friend struct TlsCallbacks;
@@ -79,7 +81,7 @@ class TlsSession {
   size_t largeInputBytes_ = 0;
   size_t bytesWithoutData_ = 0;  // received after the last plaintext
   Ciphertext output_;
-  std::string peerName_;
+  TlsPeer peer_;
   std::string refusal_;  // why the other side's certificate was refused
   std::optional<Failure> failure_;
   bool isClosed_ = false;

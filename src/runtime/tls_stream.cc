@@ -26,7 +26,7 @@ kj::Exception tlsError(kj::Exception::Type type, std::string_view text) {
 class TlsStream final : public Stream {
  public:
   TlsStream(Shard& shard, kj::Own<Stream> inner, std::shared_ptr<TlsSession> session, Instant began)
-      : shard_(shard), inner_(kj::mv(inner)), session_(std::move(session)), facts_{session_->peerName(), began} {}
+      : shard_(shard), inner_(kj::mv(inner)), session_(std::move(session)), facts_{session_->peer(), began} {}
   ~TlsStream() noexcept(false) {
     if (session_ != nullptr) sendCloseNotice();
   }
@@ -221,6 +221,20 @@ Co<kj::Own<Stream>> shakeHands(Shard& shard, Pool pool, kj::Own<Stream> stream, 
   co_return kj::heap<TlsStream>(shard, kj::mv(stream), std::move(session), began);
 }
 
+Co<std::string> tryHandshake(Shard& shard, std::shared_ptr<TlsSession> session, Address address) {
+  try {
+    kj::Own<Stream> stream = co_await shard.network().connect(address);
+    stream = co_await shakeHands(shard, Pool::compute, kj::mv(stream), session, true);
+    // With TLS 1.3, the verdict on a client's certificate comes after the client's handshake has ended.
+    stream->shutdownWrite();
+    uint8_t byte = 0;
+    co_await stream->tryRead(&byte, 1, 1);
+    co_return "";
+  } catch (const kj::Exception&) {
+    co_return session->whyFailed();
+  }
+}
+
 }  // namespace
 
 Co<kj::Own<Stream>> acceptTls(Shard& shard, Pool pool, kj::Own<Stream> stream, std::shared_ptr<TlsPort> port,
@@ -242,6 +256,13 @@ Co<kj::Own<Stream>> connectTls(Shard& shard, Pool pool, kj::Own<Stream> stream, 
   TlsSession::Options options{.role = TlsSession::Role::client, .host = std::move(host), .now = shard.wallNow()};
   return shakeHands(shard, pool, kj::mv(stream), std::make_shared<TlsSession>(port->context(), std::move(options)),
                     true);
+}
+
+kj::Promise<std::string> whyHandshakeFails(Shard& shard, std::shared_ptr<const TlsContext> context, Address address) {
+  TlsSession::Options options{.role = TlsSession::Role::client, .host = address.host, .now = shard.wallNow()};
+  kj::Promise<std::string> tried =
+      tryHandshake(shard, std::make_shared<TlsSession>(std::move(context), std::move(options)), std::move(address));
+  return shard.within(2s, kj::mv(tried)).catch_([](kj::Exception&&) { return std::string(); });
 }
 
 MovedStream releaseStream(Stream& stream) {

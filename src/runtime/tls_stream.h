@@ -23,6 +23,9 @@ Co<kj::Own<Stream>> acceptTls(Shard& shard, Pool pool, kj::Own<Stream> stream, s
 Co<kj::Own<Stream>> connectTls(Shard& shard, Pool pool, kj::Own<Stream> stream, std::shared_ptr<TlsPort> port,
                                std::string host);
 
+// Connects only to try a handshake. Empty: it succeeded, or the other side did not answer within two seconds.
+kj::Promise<std::string> whyHandshakeFails(Shard& shard, std::shared_ptr<const TlsContext> context, Address address);
+
 // A connection on its way to another shard, with its TLS state if it has any.
 struct MovedStream {
   int descriptor = -1;

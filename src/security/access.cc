@@ -59,7 +59,9 @@ bool forEachMatchingAcl(const Acls& acls, const Principal& principal, const Reso
   bool isCovered = false;
   forEachCoveringPattern(acls, resource, [&](AclKey key) {
     isCovered = true;
-    for (const std::string_view name : {std::string_view(principal.name), metadata::kEveryUser}) {
+    for (const std::string_view name :
+         {std::string_view(principal.name), std::string_view(principal.alias), metadata::kEveryUser}) {
+      if (name.empty()) continue;
       key.principal = name;
       for (auto at = acls.lowerBound(key); at != acls.end(); ++at) {
         const Acl& acl = at->first;
@@ -72,7 +74,7 @@ bool forEachMatchingAcl(const Acls& acls, const Principal& principal, const Reso
 }
 
 bool isSuperUser(const AccessPolicy& policy, const Principal& principal) {
-  return std::ranges::find(policy.superUsers, principal.name) != policy.superUsers.end();
+  return std::ranges::any_of(policy.superUsers, [&](const std::string& name) { return principal.isNamed(name); });
 }
 
 }  // namespace
@@ -162,7 +164,7 @@ bool mayWriteSomeTopic(const AccessPolicy& policy, const Acls& acls, const Princ
   return std::ranges::any_of(acls, [&](const auto& entry) {
     const Acl& acl = entry.first;
     return acl.resource == ResourceType::topic && acl.permission == AclPermission::allow &&
-           (acl.principal == principal.name || acl.principal == metadata::kEveryUser) &&
+           (principal.isNamed(acl.principal) || acl.principal == metadata::kEveryUser) &&
            mayWrite(acl.name, acl.pattern == AclPattern::prefixed);
   });
 }

@@ -47,14 +47,17 @@ Operations Authorizer::cachedOperations(const Principal& principal, const Resour
     if (resource.type != ResourceType::any) return allowedOperations(policy_, *acls_, principal, resource);
     return security::mayWriteSomeTopic(policy_, *acls_, principal) ? bitOf(Operation::write) : 0;
   };
-  if (principal.name.size() + principal.host.size() + resource.name.size() > kCachedKeyBytesMax) return compute();
+  if (principal.name.size() + principal.alias.size() + principal.host.size() + resource.name.size() >
+      kCachedKeyBytesMax)
+    return compute();
 
   // The lengths keep the parts apart, whatever bytes the names contain.
-  const std::array<uint16_t, 3> header = {static_cast<uint16_t>(resource.type),
-                                          static_cast<uint16_t>(principal.name.size()),
-                                          static_cast<uint16_t>(principal.host.size())};
+  const std::array<uint16_t, 4> header = {
+      static_cast<uint16_t>(resource.type), static_cast<uint16_t>(principal.name.size()),
+      static_cast<uint16_t>(principal.alias.size()), static_cast<uint16_t>(principal.host.size())};
   const auto bytes = std::bit_cast<std::array<char, sizeof header>>(header);
-  key_.assign(bytes.data(), bytes.size()).append(principal.name).append(principal.host).append(resource.name);
+  key_.assign(bytes.data(), bytes.size()).append(principal.name).append(principal.alias);
+  key_.append(principal.host).append(resource.name);
   if (const auto found = cache_.find(key_); found != cache_.end()) return found->second;
   if (cache_.size() == kCachedDecisionsMax) cache_.clear();
   return cache_.emplace(key_, compute()).first->second;
@@ -75,10 +78,12 @@ Failure Authorizer::refuse(const Principal& principal, const Access& access) {
   Failure refusal = failure(denialOf(resource.type), "{} lacks the permission {} on {}: {}.",
                             escapeText(principal.name.substr(0, kHintNameBytesMax)), operation, target,
                             decision.rule ? "an ACL denies it" : "no ACL allows it");
-  if (principal.name.size() <= kHintNameBytesMax && resource.name.size() <= kHintNameBytesMax) {
+  const bool isByAlias = decision.rule && decision.rule->principal == principal.alias;
+  const std::string& name = isByAlias ? principal.alias : principal.name;
+  if (name.size() <= kHintNameBytesMax && resource.name.size() <= kHintNameBytesMax) {
     refusal.message +=
-        escapeText(fmt::format(" An administrator can run: mq acl check --as {} --host {} --op {} {}",
-                               shellWord(principal.name), shellWord(principal.host), operation, flagsOf(resource)));
+        escapeText(fmt::format(" An administrator can run: mq acl check --as {} --host {} --op {} {}", shellWord(name),
+                               shellWord(principal.host), operation, flagsOf(resource)));
   }
   return refusal;
 }

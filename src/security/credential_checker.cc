@@ -34,6 +34,11 @@ void CredentialChecker::stop() {
   for (const auto& [source, cache] : jwks_) cache->stop();
 }
 
+bool CredentialChecker::isRevoked(const Identity& identity) {
+  return !identity.storedKey.empty() &&
+         users_.find(options_.image()->security(), identity.user, nullptr).credential.storedKey != identity.storedKey;
+}
+
 JwksCache& CredentialChecker::jwksOf(const config::SaslSettings& settings) {
   auto& cache = jwks_[{settings.jwksUrl, settings.jwksCaLocation}];
   if (!cache) cache = std::make_unique<JwksCache>(home_, settings, metrics_);
@@ -116,7 +121,7 @@ Co<Verdict> CredentialChecker::verifyPassword(const Check& check) {
   const std::string fingerprint = hmac(Digest::sha256, acceptedKey_, stored.credential.storedKey + check.login.secret);
   if (const auto found = accepted_.find(user);
       found != accepted_.end() && equalInConstantTime(found->second, fingerprint)) {
-    co_return Identity{user};
+    co_return Identity{.user = user, .storedKey = stored.credential.storedKey};
   }
   const bool matches =
       co_await home_.run(Pool::login, [stored, password = check.login.secret, isWithdrawn = check.isWithdrawn] {
@@ -125,7 +130,7 @@ Co<Verdict> CredentialChecker::verifyPassword(const Check& check) {
   if (!matches) co_return refusedLogin(kInvalidCredentials, stored.mismatch());
   if (accepted_.size() >= kAcceptedUsersMax) accepted_.clear();
   accepted_[user] = fingerprint;
-  co_return Identity{user};
+  co_return Identity{.user = user, .storedKey = stored.credential.storedKey};
 }
 
 Co<Verdict> CredentialChecker::verifyToken(const Check& check) {
@@ -140,8 +145,9 @@ Co<Verdict> CredentialChecker::verifyToken(const Check& check) {
   if (!keys || (!keys->hasKeyFor(*header) && !jwks.lastError().empty())) {
     co_return refusedLogin("the broker cannot fetch the token's key from its JWKS endpoint", jwks.lastError());
   }
-  const TokenRules rules{settings.expectedIssuer, settings.expectedAudience.items, settings.subjectClaim,
-                         std::chrono::seconds(settings.clockSkewSeconds)};
+  const TokenRules rules{settings.expectedIssuer, settings.expectedAudience.items,
+                         settings.subjectClaim,   std::chrono::seconds(settings.clockSkewSeconds),
+                         settings.checksIssuer(), settings.checksAudience()};
   auto identity = co_await home_.run(Pool::login, [keys, rules, token = check.login.secret, now = home_.wallNow()] {
     return keys->verify(token, rules, now);
   });

@@ -40,9 +40,10 @@ class CredentialChecker {
   ~CredentialChecker() noexcept(false);
   KJ_DISALLOW_COPY(CredentialChecker);
 
-  // These two run on the checker's shard. prepare() begins to fetch the keys that tokens will need.
+  // These three run on the checker's shard. prepare() begins to fetch the keys that tokens will need.
   void prepare(const config::SaslSettings& settings);
   void stop();
+  bool isRevoked(const Identity& identity);  // since the login, its user was deleted or got another password
 
   // A plugin that the origin names is asked first. mq checks what the plugin does not know: a password against the
   // user's SCRAM credential, and a token against the JWKS.

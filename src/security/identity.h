@@ -10,6 +10,7 @@ namespace mq::security {
 struct Identity {
   std::string user;               // without "User:"
   WallMs expires = kNoTimestamp;  // when the client must log in again
+  std::string storedKey = {};     // of the credential that a password matched; empty for tokens and plugins
 };
 
 struct Refusal {

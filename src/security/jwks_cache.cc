@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <fmt/ranges.h>
+
 #include "base/saturating.h"
 #include "base/text_file.h"
 #include "runtime/http_request.h"
@@ -91,6 +93,10 @@ Co<void> JwksCache::fetch() {
                           withoutUrlSecrets(url_));
     } else if (!keys_ || !lastError_.empty()) {
       shard_.log().info("jwks-loaded", "{} keys from {}", keys->size(), withoutUrlSecrets(url_));
+    }
+    if (!keys->skipped().empty() && (!keys_ || keys_->skipped() != keys->skipped())) {
+      shard_.log().warning("jwks-key-skipped", "the JWKS from {} has keys that are skipped: {:.1000}",
+                           withoutUrlSecrets(url_), fmt::to_string(fmt::join(keys->skipped(), "; ")));
     }
     keys_ = std::make_shared<const KeySet>(std::move(*keys));
   }

@@ -68,6 +68,16 @@ bool namesAudience(const json_t* claim, const std::vector<std::string>& audience
   return isExpected(claim);
 }
 
+// Rewrites a parameter in base64url, because some providers use standard base64. False: it is neither.
+bool normalizeKeyParameter(json_t* key, const char* name) {
+  std::string value(jsonText(json_object_get(key, name)));
+  if (value.empty()) return true;
+  std::ranges::replace(value, '+', '-');
+  std::ranges::replace(value, '/', '_');
+  std::erase_if(value, [](char c) { return c == '=' || c == '\r' || c == '\n'; });
+  return !value.empty() && fromBase64Url(value) && json_object_set_new(key, name, json_string(value.c_str())) == 0;
+}
+
 template <class... Args>
 Failure badToken(fmt::format_string<Args...> format, Args&&... args) {
   return failure(Error::saslAuthenticationFailed, format, std::forward<Args>(args)...);
@@ -102,10 +112,10 @@ Result<Identity> checkClaims(std::string_view payload, const TokenRules& rules, 
     const auto begins = claimedTime(claim);
     if (!begins || begins->value() - skewMs > now.value()) return badToken("the token is not valid yet (nbf)");
   }
-  if (const auto issuer = jsonText(claims, "iss"); issuer.empty() || issuer != rules.issuer) {
+  if (const auto issuer = jsonText(claims, "iss"); rules.checksIssuer && (issuer.empty() || issuer != rules.issuer)) {
     return badToken("the token's issuer (iss) {} is not the expected one", quoteShort(issuer));
   }
-  if (!namesAudience(json_object_get(claims.get(), "aud"), rules.audiences)) {
+  if (rules.checksAudience && !namesAudience(json_object_get(claims.get(), "aud"), rules.audiences)) {
     return badToken("the token's audience (aud) is not the expected one");
   }
   const std::string_view user = jsonText(claims, rules.userClaim.c_str());
@@ -139,15 +149,21 @@ Result<KeySet> KeySet::parse(std::string_view json) {
     json_t* entry = json_array_get(list, i);
     auto field = [&](const char* name) { return jsonText(json_object_get(entry, name)); };
     const bool isRsa = field("kty") == "RSA";
-    if ((!isRsa && field("kty") != "EC") || (!field("use").empty() && field("use") != "sig")) continue;
-    if (field(isRsa ? "n" : "x").empty() || field(isRsa ? "e" : "y").empty()) continue;
-    auto isEncoded = [&](const char* name) { return fromBase64Url(field(name)).has_value(); };
-    if (!std::ranges::all_of(kKeyParameters, isEncoded)) continue;
+    if (!field("use").empty() && field("use") != "sig") continue;
+    auto isEncoded = [&](const char* name) { return normalizeKeyParameter(entry, name); };
+    const bool isKnownType = isRsa || field("kty") == "EC";
     auto key = std::make_shared<Key>();
-    key->jwk.reset(cjose_jwk_import_json(entry, nullptr));
-    if (!key->jwk) continue;
-    const size_t bits = cjose_jwk_get_keysize(key->jwk.get(), nullptr);
-    if (isRsa && bits < kRsaBitsMin) continue;
+    if (isKnownType && !field(isRsa ? "n" : "x").empty() && !field(isRsa ? "e" : "y").empty() &&
+        std::ranges::all_of(kKeyParameters, isEncoded))
+      key->jwk.reset(cjose_jwk_import_json(entry, nullptr));
+    const size_t bits = key->jwk ? cjose_jwk_get_keysize(key->jwk.get(), nullptr) : 0;
+    if (!key->jwk || (isRsa && bits < kRsaBitsMin)) {
+      set.skipped_.push_back(fmt::format("the key {} {}", quoteShort(field("kid")),
+                                         !isKnownType ? "is neither RSA nor ECDSA"
+                                         : key->jwk   ? "has fewer than 2048 bits"
+                                                      : "has a missing or invalid parameter"));
+      continue;
+    }
     key->id = field("kid");
     key->algorithm = field("alg");
     key->curveBits = isRsa ? 0 : bits;
@@ -169,6 +185,10 @@ Result<Identity> KeySet::verify(std::string_view token, const TokenRules& rules,
   for (std::string_view rest = token; !rest.empty();) {
     if (!fromBase64Url(takeField(rest, '.'))) return badToken("the token is not a signed JWT");
   }
+  // cjose ignores the last byte of an ECDSA signature of odd length.
+  const size_t curveBytes = (findSignatureAlgorithm(header->algorithm)->curveBits + 7) / 8;
+  if (curveBytes > 0 && fromBase64Url(token.substr(token.rfind('.') + 1)).value_or("").size() != 2 * curveBytes)
+    return badToken("the token's signature is not valid");
   KJ_DEFER(ERR_clear_error());
   cjose_err error{};
   cjose_jws_t* jws = cjose_jws_import(token.data(), token.size(), &error);

@@ -18,6 +18,8 @@ struct TokenRules {
   std::vector<std::string> audiences;  // a token must name one of them
   std::string userClaim = "sub";
   Duration clockSkew = 30s;
+  bool checksIssuer = true;
+  bool checksAudience = true;
 };
 
 struct TokenHeader {
@@ -37,12 +39,14 @@ class KeySet {
   static Result<KeySet> parse(std::string_view json);
 
   size_t size() const { return keys_.size(); }
+  const std::vector<std::string>& skipped() const { return skipped_; }  // a sentence for each unusable signing key
   bool hasKeyFor(const TokenHeader& header) const;
   Result<Identity> verify(std::string_view token, const TokenRules& rules, WallMs now) const;
 
  private:
   struct Key;
   std::vector<std::shared_ptr<const Key>> keys_;
+  std::vector<std::string> skipped_;
 };
 
 }  // namespace mq::security

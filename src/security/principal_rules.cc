@@ -2,6 +2,8 @@
 
 #include <re2/re2.h>
 
+#include <algorithm>
+
 #include "base/escape.h"
 #include "base/text_file.h"
 
@@ -12,6 +14,13 @@ RE2::Options quietPattern() {
   RE2::Options options;
   options.set_log_errors(false);
   return options;
+}
+
+// Java writes a named group as (?<name>...), and RE2 as (?P<name>...).
+std::string withRe2Groups(std::string pattern) {
+  static const RE2 group(R"((\(\?)(<[A-Za-z][A-Za-z0-9]*>))", RE2::Latin1);
+  if (!RE2(pattern, quietPattern()).ok()) RE2::GlobalReplace(&pattern, group, R"(\1P\2)");
+  return pattern;
 }
 
 bool takeRulePrefix(std::string_view& text, std::string_view prefix) {
@@ -37,7 +46,9 @@ struct PrincipalRules::Rule {
   enum class Case : uint8_t { keep, lower, upper };
 
   Rule(const std::string& patternText, std::string replacementText, Case newCase)
-      : pattern(patternText, quietPattern()), replacement(std::move(replacementText)), letterCase(newCase) {}
+      : pattern(withRe2Groups(patternText), quietPattern()),
+        replacement(std::move(replacementText)),
+        letterCase(newCase) {}
 
   // Takes the group reference that follows a '$'. As in Java, it has as many digits as name an existing group.
   std::optional<size_t> takeGroup(std::string_view& text) const {
@@ -118,12 +129,31 @@ Result<PrincipalRules> PrincipalRules::parse(std::string_view text) {
   return parsed;
 }
 
-std::optional<std::string> PrincipalRules::userOf(std::string_view subject) const {
-  for (const auto& rule : rules_) {
-    std::optional<std::string> name = rule != nullptr ? rule->apply(subject) : std::string(subject);
-    if (name) return name->empty() ? std::nullopt : name;
+std::pair<size_t, std::string> PrincipalRules::firstMatch(std::string_view subject) const {
+  for (size_t i = 0; i < rules_.size(); ++i) {
+    if (auto name = rules_[i] != nullptr ? rules_[i]->apply(subject) : std::string(subject))
+      return {i, std::move(*name)};
   }
-  return std::nullopt;
+  return {rules_.size(), ""};
+}
+
+std::optional<std::string> PrincipalRules::userOf(std::string_view subject) const {
+  std::optional<TlsName> names = namesOf({std::string(subject)});
+  return names ? std::optional(std::move(names->name)) : std::nullopt;
+}
+
+std::optional<TlsName> PrincipalRules::namesOf(const TlsName& subject) const {
+  auto first = firstMatch(subject.name), other = subject.alias.empty() ? first : firstMatch(subject.alias);
+  if (other.first < first.first) std::swap(first, other);
+  const auto& [rule, name] = first;
+  const auto& [otherRule, alias] = other;
+  if (name.empty()) return std::nullopt;
+  const bool keepsAlias = !alias.empty() && alias != name && (otherRule == rule || rules_[otherRule] == nullptr);
+  return TlsName{name, keepsAlias ? alias : ""};
+}
+
+bool PrincipalRules::hasDefault() const {
+  return std::ranges::any_of(rules_, [](const auto& rule) { return rule == nullptr; });
 }
 
 }  // namespace mq::security

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "base/error.h"
+#include "runtime/tls_context.h"
 
 namespace mq::security {
 
@@ -23,9 +24,15 @@ class PrincipalRules {
 
   // Nullopt: no rule matches, or the name would be empty.
   std::optional<std::string> userOf(std::string_view subject) const;
+  // The first rule that matches either spelling applies. A spelling that it does not match gets no name from a later
+  // pattern, which was written for other subjects, but it keeps the one that DEFAULT gives it.
+  std::optional<TlsName> namesOf(const TlsName& subject) const;
+  bool hasDefault() const;
 
  private:
   struct Rule;
+  std::pair<size_t, std::string> firstMatch(std::string_view subject) const;  // the rule's index, and the name
+
   std::vector<std::shared_ptr<const Rule>> rules_;  // null: DEFAULT
 };
 

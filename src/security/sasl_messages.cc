@@ -91,8 +91,10 @@ Result<BearerMessage> parseBearer(std::string_view message) {
   return bearer;
 }
 
-std::string bearerMessage(std::string_view token) {
-  return fmt::format("n,,{0}auth=Bearer {1}{0}{0}", kBearerSeparator, token);
+std::string bearerMessage(std::string_view token, const BearerExtensions& extensions) {
+  std::string message = fmt::format("n,,{0}auth=Bearer {1}{0}", kBearerSeparator, token);
+  for (const auto& [name, value] : extensions) message += fmt::format("{}={}{}", name, value, kBearerSeparator);
+  return message + kBearerSeparator;
 }
 
 }  // namespace mq::security

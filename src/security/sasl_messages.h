@@ -3,6 +3,7 @@
 #pragma once
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/error.h"
 
@@ -31,7 +32,8 @@ struct BearerMessage {
   std::string token;
 };
 Result<BearerMessage> parseBearer(std::string_view message);
-std::string bearerMessage(std::string_view token);
+using BearerExtensions = std::vector<std::pair<std::string, std::string>>;  // KIP-342
+std::string bearerMessage(std::string_view token, const BearerExtensions& extensions = {});
 
 // What a client answers to an OAUTHBEARER error, so that the server can fail the login.
 inline constexpr std::string_view kBearerAcknowledgement = "\x01";

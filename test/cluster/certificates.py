@@ -24,17 +24,31 @@ def self_signed(directory, subject="/CN=self", hosts="IP:127.0.0.1"):
     return path
 
 
+def pkcs12(source, *options):
+    """The path of a store with the password hunter2. Its name ends in .jks, as those of keytool's stores often do."""
+    path = _new_path(source.parent).with_suffix(".jks")
+    openssl("pkcs12", "-export", "-in", source, "-out", path, "-passout", "pass:hunter2", *options)
+    return path
+
+
+def replace(path, *sources):
+    """Gives the file the joined content of the others, in one step."""
+    path.with_suffix(".new").write_bytes(b"".join(source.read_bytes() for source in sources))
+    return path.with_suffix(".new").replace(path)
+
+
 class Authority:
-    def __init__(self, directory, name="test authority"):
+    def __init__(self, directory, name="test authority", issuer=None):
         self.directory = directory
-        self.pair = self_signed(directory, f"/CN={name}")
+        self.pair = issuer.issue(f"/CN={name}", extension="basicConstraints=CA:true") if issuer else self_signed(directory, f"/CN={name}")
         self.path = _new_path(directory)  # the certificate alone
         self.path.write_text(openssl("x509", "-in", self.pair))
+        self.intermediates = self.path.read_text() + issuer.intermediates if issuer else ""
 
-    def issue(self, subject="/CN=broker", hosts="IP:127.0.0.1", days=100):
-        """The path of a file with a key and its certificate. With days=-1 it has expired."""
+    def issue(self, subject="/CN=broker", hosts="IP:127.0.0.1", days=100, extension="basicConstraints=CA:false", key=KEY):
+        """The path of a file with a key, its certificate and the intermediate authorities. With days=-1 it has expired."""
         path = _new_path(self.directory)
-        request = openssl("req", "-new", *KEY, "-keyout", path, "-utf8", "-subj", subject, "-addext", f"subjectAltName={hosts}")
+        request = openssl("req", "-new", *key, "-keyout", path, "-utf8", "-subj", subject, "-addext", f"subjectAltName={hosts}", "-addext", extension)
         certificate = openssl("x509", "-req", "-CA", self.pair, "-days", days, "-copy_extensions", "copy", text=request)
-        path.write_text(path.read_text() + certificate)
+        path.write_text(path.read_text() + certificate + self.intermediates)
         return path

@@ -1,6 +1,7 @@
 """Files and flags as people have them: each gives the result of its clean twin, or a message that names the cause."""
 import contextlib
 import json
+import pathlib
 import socket
 import subprocess
 
@@ -120,11 +121,34 @@ def test_client_properties():
         sh(f"mq topic list --command-config {file} -X sasl.password=wrong", 4)
 
 
+def test_every_key_of_kafkas_clients_is_applied_or_named():
+    rows = [line.split() for line in pathlib.Path(__file__).with_name("kafka_client_defaults.txt").read_text().splitlines() if line[0] != "#"]
+    # These set a flag, or a property of another name.
+    translated = {"acks", "buffer.memory", "client.dns.lookup", "compression.type", "delivery.timeout.ms", "enable.auto.commit",
+                  "enable.idempotence", "fetch.max.wait.ms", "isolation.level", "linger.ms", "max.request.size", "receive.buffer.bytes",
+                  "request.timeout.ms", "send.buffer.bytes", "ssl.keystore.type", "ssl.truststore.type"}
+    with Node(*QUICK) as node, Shell(node.address) as sh:
+        for kind, command in ("A", "mq topic create t"), ("P", "echo x | mq produce t"), ("C", "mq consume t -e -g g"):
+            lines = [line for kinds, line in rows if kind in kinds]
+            (sh.home / kind).write_text("\n".join(lines))
+            out, said = sh.run(f"{command} --command-config {kind}")
+            named = said.splitlines()[0].partition("not used by this command: ")[2].split(", ")
+            applied = sh(f"{command.removeprefix('echo x | ')} --command-config {kind} -X dump").splitlines()
+            keys, applied_keys = ({line.partition("=")[0] for line in each} for each in (lines, applied))
+            assert not keys - applied_keys - set(named) - translated, keys - applied_keys - set(named) - translated
+            sh(f"mq kcat -L -b {node.address} -F {kind} && mq profile add {kind} -b {node.address} --command-config {kind}")
+        assert out == "x\n"
+        for line in "retries=0", "max.in.flight.requests.per.connection=9", "partition.assignment.strategy=org.apache.kafka.clients.consumer.StickyAssignor":
+            (sh.home / "other").write_text(line)
+            sh("echo y | mq produce t --command-config other")
+        assert sh("mq consume t -e -g g --command-config other") == "y\n" * 3
+
+
 def test_properties_that_cannot_be_honoured_are_refused():
     with Shell() as sh:
         file = sh.home / "p"
-        for line, named in {"ssl.truststore.location=trust.jks": "PEM", "ssl.keystore.location=keys.jks": "PKCS12", "secruity.protocol=SSL": "secruity",
-                            "ssl.protocol=TLSv1.2": "ssl.protocol", "partitioner.class=a.B": "Java classes", "value.serializer=a.AvroSerializer": "bytes",
+        for line, named in {"ssl.engine.factory.class=a.B": "ssl.engine", "ssl.provider=BCFIPS": "ssl.provider", "secruity.protocol=SSL": "secruity",
+                            "bootstrap.controllers=a:1": "controllers", "partitioner.class=a.B": "Java classes", "value.serializer=a.AvroSerializer": "bytes",
                             "sasl.jaas.config=a.Krb5LoginModule required;": "PlainLoginModule", "hunter2": "KEY=VALUE",
                             'sasl.jaas.config=a.PlainLoginModule required password="hunter2"': "username"}.items():
             file.write_text(f"client.id=a\n{line}\n")

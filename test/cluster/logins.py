@@ -227,12 +227,15 @@ class Issuer:
             def answer(self, status, text):
                 self.send_response(status)
                 self.send_header("Content-Length", str(len(text)))
+                self.send_header("Location", "/jwks")
                 self.end_headers()
                 self.wfile.write(text.encode())
 
             def do_GET(self):
+                if self.path == "/moved":
+                    return self.answer(302 if self.headers["User-Agent"] else 403, "")
                 issuer.fetches += 1
-                self.answer(200, issuer.jwks())
+                return self.answer(200, issuer.jwks())
 
             def do_POST(self):
                 form = self.rfile.read(int(self.headers["Content-Length"]))

@@ -2,7 +2,7 @@
 import hmac
 import time
 
-from logins import SASL_AUTHENTICATION_FAILED, Issuer, SaslNode, encoded, openssl, property_flags
+from logins import ADMIN, SASL_AUTHENTICATION_FAILED, Issuer, SaslNode, encoded, openssl, property_flags
 from wire import eventually
 
 
@@ -29,6 +29,7 @@ def test_cve_class_jwt_not_verified_every_flaw_of_a_token_is_named_on_both_sides
             (f"{head}.{encoded(issuer.claims(sub='admin'))}.{signature}", "signature is not valid"),
             (f"{head}.{encoded(issuer.claims())}.", "token"),
             (f"{encoded({'alg': 'ES256'})}.{encoded(issuer.claims())}.{encoded(bytes(64))}", "signature is not valid"),
+            (issuer.token("ec") + "A", "signature is not valid"),
             (stranger.token(headers={"jwk": stranger.keys["rsa"]}), "signature is not valid"),
             (issuer.token(headers={"kid": "ec"}), "no RS256 key"),
             (issuer.token(headers={"crit": ["x"]}), "(crit)"),
@@ -44,6 +45,33 @@ def test_cve_class_jwt_not_verified_every_flaw_of_a_token_is_named_on_both_sides
             assert cause in node.whole_log() and token not in node.whole_log(), cause
             time.sleep(0.25)  # the audit trail limits its lines per second
         assert "cannot act as 'admin'" in refusal(node, issuer.token(), act_as="admin")
+
+
+def test_keys_and_tokens_in_the_shapes_of_common_providers():
+    with Issuer() as issuer:
+        rsa = issuer.keys["rsa"]
+        rsa |= {"n": rsa["n"].replace("-", "+").replace("_", "/") + "==", "x5c": ["MIIB"], "issuer": "https://issuer.example"}
+        issuer.keys |= {"enc": {**rsa, "kid": "enc", "use": "enc", "alg": "RSA-OAEP"}, "edwards": {"kty": "OKP", "kid": "edwards"}}
+        waived = {"jwks.endpoint.url": issuer.url + "/moved", "allow.unverified.audience": "true", "allow.unverified.issuer": "true"}
+        with SaslNode(issuer.settings(**waived)) as node:
+            for provider, token in {
+                "Keycloak": issuer.token(aud=["account", "mq"], nbf=0, typ="Bearer", realm_access={"roles": ["a"]}),
+                "Entra": issuer.token(headers={"typ": "JWT", "x5t": "rsa"}, aud="mq", groups=["0" * 36] * 200),
+                "Kubernetes": issuer.token(sub="system:serviceaccount:shop:app", **{"kubernetes.io": {"namespace": "shop"}}),
+            }.items():
+                assert not refusal(node, token), provider
+            # An expected value is checked in spite of the waiver.
+            assert "(aud)" in refusal(node, issuer.token(aud=None)) and "(iss)" in refusal(node, issuer.token(iss="other"))
+            assert "'edwards' is neither RSA nor ECDSA" in node.whole_log() and "'enc'" not in node.whole_log()
+        with SaslNode(issuer.settings(**waived, **{"expected.audience": "", "sub.claim.name": "client_id"})) as node:
+            assert not refusal(node, issuer.token(aud=None, client_id="app", token_use="access")), "Cognito"
+
+
+def test_a_login_lifetime_for_one_mechanism():
+    with SaslNode({"connections.max.reauth.ms": 900_000, "listener.name.client.scram-sha-512.connections.max.reauth.ms": 600_000}) as node:
+        for mechanism, lifetime_ms in ("SCRAM-SHA-256", 900_000), ("SCRAM-SHA-512", 600_000):
+            with node.client(*ADMIN, mechanism) as client:
+                assert client.lifetime_ms == lifetime_ms
 
 
 def test_the_connection_of_an_expired_token_closes_at_its_next_request():
@@ -112,7 +140,8 @@ def test_commands_take_a_token_from_a_file_a_variable_or_an_endpoint():
         config = node.base / "client.properties"
         config.write_text(f"security.protocol=SASL_PLAINTEXT\nsasl.mechanism=OAUTHBEARER\nsasl.oauthbearer.token.endpoint.url={issuer.url}/token\n"
                           "sasl.jaas.config=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required "
-                          'clientId="app" clientSecret="app-secret";\n')
+                          'clientId="app" clientSecret="app-secret" extension_logicalCluster="a";\n')
+        node.mq("kcat", "-L", "-b", node.address, login=["-F", str(config)])
         node.mq("topic", "list", login=["--command-config", str(config)])
 
         node.environment["MQ_TOKEN"] = issuer.token("ec")

@@ -1,8 +1,9 @@
 """Three nodes that run with the files of `mq security init`, and long-running clients that log in to them."""
 import json
+import os
 import subprocess
 
-from node import Node
+from node import MQ, Node
 from shell import Shell
 from wire import eventually
 
@@ -21,15 +22,19 @@ class ConfiguredNode(Node):
 class SecureCluster:
     """`sh` runs commands as the first admin."""
 
-    def __init__(self, ports):
-        """ports: the client port and the peer port of each node."""
+    def __init__(self, ports, binary=MQ):
+        """ports: the client port and the peer port of each node. binary: of the nodes and the commands."""
         self.sh = Shell()
+        (self.sh.home / "bin/mq").unlink()
+        (self.sh.home / "bin/mq").symlink_to(os.path.abspath(binary))
         self.files = self.sh.home / "mq-security"
         self.authority = self.files / "ca.pem"
         self.brokers = ",".join(f"127.0.0.1:{port}" for port, _ in ports)
         self.sh("mq security init " + " ".join(f"127.0.0.1:{port}:{peer_port}" for port, peer_port in ports))
         self.sh.environment["MQ_PROFILE"] = "secure"
         self.nodes = {n: ConfiguredNode(self.files / f"node-{n}/mq.toml", *pair) for n, pair in enumerate(ports, 1)}
+        for node in self.nodes.values():
+            node.binary = binary
 
     def start(self):
         for node in [node.spawn() for node in self.nodes.values() if not node.running()]:

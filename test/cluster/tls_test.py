@@ -287,7 +287,7 @@ def test_incomplete_security_refuses_to_start():
             ({**tls, "listener.name.typo.ssl.client.auth": "required"}, "no listener with the name typo"),
             ({**tls, "ssl.keystore.location": "absent.pem"}, "absent.pem"),
             ({**tls, "ssl.keystore.location": authority.path}, "contains no private key"),
-            ({**tls, "ssl.keystore.type": "JKS"}, "PEM"),
+            ({**tls, "ssl.keystore.type": "PKCS11"}, "PEM"),
             ({**tls, "ssl.client.auth": "required"}, "trusts no authority"),
             ({**tls, "ssl.cipher.suites": "TLS_RSA_WITH_NULL_SHA"}, "unknown or insecure"),
             ({**tls, "ssl.enabled.protocols": "TLSv1.1"}, "does not support"),

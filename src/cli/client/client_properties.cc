@@ -8,9 +8,12 @@
 
 #include "base/escape.h"
 #include "cli/client/kafka_client.h"
+#include "cli/client/tls_properties.h"
 #include "cli/flag_values.h"
 #include "cli/output.h"
 #include "cli/small_files.h"
+#include "config/java_security_keys.h"
+#include "config/text.h"
 #include "runtime/certificates.h"
 
 namespace mq::cli {
@@ -43,7 +46,10 @@ class JavaTranslation {
       if (!entry.hasSeparator) fail(exitUsage, "{}:{}: expected KEY=VALUE", path_, entry.line);
       if (last_[entry.key] != &entry) continue;
       entry_ = &entry;
-      if (!translateSecurity(entry.key, entry.value)) translate(entry.key, entry.value);
+      if (hasNoEffect(entry.key, entry.value))
+        result_.unused.push_back(entry.key);
+      else if (!translateSecurity(entry.key, entry.value))
+        translate(entry.key, entry.value);
     }
   }
   ClientProperties take() { return std::move(result_); }
@@ -60,13 +66,32 @@ class JavaTranslation {
     return found == last_.end() ? otherwise : found->second->value;
   }
 
+  // Whether the line only tunes the Java client, or leaves its key unset.
+  bool hasNoEffect(const std::string& key, const std::string& value) const {
+    static const RE2 javaOnly(
+        R"(max\.poll\.records|max\.block\.ms|default\.api\.timeout\.ms|retry\.backoff\.max\.ms|metrics?\..*|)"
+        R"(metadata\.(max\.idle\.ms|recovery\..*|cluster\.check\.enable)|socket\.connection\.setup\.timeout\.max\.ms|)"
+        R"(enable\.metrics\.push|auto\.include\.jmx\.reporter|exclude\.internal\.topics|internal\.(throw|leave)\..*|)"
+        R"(bootstrap\.resolve\.timeout\.ms|buffer\.memory\.allocation\.strategy|compression\.\w+\.level|share\..*|)"
+        R"(partitioner\.(adaptive|availability|ignore|rack)\..*|group\.remote\.assignor|schema\.registry\..*|)"
+        R"(basic\.auth\..*|sasl\.oauthbearer\.(allow|clock|expected|jwks|sub)\..*)");
+    static const RE2 javaOnlyLine(
+        R"(group\.protocol=(?i:classic)|transaction\.two\.phase\.commit\.enable=false|)"
+        R"(client\.dns\.lookup=resolve_canonical_bootstrap_servers_only|auto\.offset\.reset=by_duration:.*|)"
+        R"(partitioner\.class=org\.apache\.kafka\..*|sasl\.kerberos\.kinit\.cmd=/usr/bin/kinit)");
+    if (value.empty())
+      return key != "ssl.endpoint.identification.algorithm" && key != "sasl.password" && key != "security.protocol";
+    if (RE2::FullMatch(key, javaOnly) || RE2::FullMatch(key + "=" + value, javaOnlyLine)) return true;
+    const bool logsIn = config::lowerCase(valueOf("security.protocol", "")).starts_with("sasl");
+    if (key == "sasl.mechanism") return value == "GSSAPI" && !logsIn;
+    if (key == "sasl.kerberos.min.time.before.relogin") return value == "60000";  // librdkafka has it too
+    if (key == "partition.assignment.strategy") return assignorNames(value).empty();
+    return config::isJavaSecurityDetail(key, value);
+  }
+
   void translate(const std::string& key, const std::string& value) {
     static const std::map<std::string, std::string> kRenamed = {{"max.request.size", "message.max.bytes"},
                                                                 {"fetch.max.wait.ms", "fetch.wait.max.ms"}};
-    static const RE2 javaOnly(
-        R"(max\.poll\.records|max\.block\.ms|default\.api\.timeout\.ms|retry\.backoff\.max\.ms|metrics?\..*|)"
-        R"(metadata\.(max\.idle\.ms|recovery\..*)|socket\.connection\.setup\.timeout\.max\.ms|enable\.metrics\.push|)"
-        R"(exclude\.internal\.topics|schema\.registry\..*|basic\.auth\..*)");
     if (auto renamed = kRenamed.find(key); renamed != kRenamed.end()) {
       add(renamed->second, value);
     } else if (key == "bootstrap.servers") {
@@ -82,14 +107,20 @@ class JavaTranslation {
     } else if (key == "partition.assignment.strategy") {
       add(key, assignorNames(value));
     } else if (key == "client.dns.lookup") {
-      if (value != "use_all_dns_ips") refuse("only use_all_dns_ips is supported");
+      if (value != "use_all_dns_ips") refuse("expected use_all_dns_ips");
+    } else if (key == "connections.max.idle.ms") {
+      add(key, value == "-1" ? "0" : value);  // both mean no limit
+    } else if (key == "group.protocol") {
+      add(key, config::lowerCase(value));
+    } else if ((key == "retries" && value == "0") ||
+               (key == "max.in.flight.requests.per.connection" && integerOf(value) > 5)) {
+      add(key, value);
+      if (!last_.contains("enable.idempotence")) add("enable.idempotence", "false");  // it cannot work with that value
     } else if (key.ends_with(".serializer") || key.ends_with(".deserializer")) {
       if (!RE2::FullMatch(value, R"(.*\.(String|ByteArray|Bytes|ByteBuffer)(Des|S)erializer)"))
         refuse("keys and values are passed as bytes, so only the String and ByteArray classes are supported");
     } else if (key == "interceptor.classes" || key == "partitioner.class" || key == "config.providers") {
-      if (!value.empty()) refuse("Java classes cannot be loaded; remove the line");
-    } else if (RE2::FullMatch(key, javaOnly)) {
-      result_.unused.push_back(key);
+      refuse("Java classes cannot be loaded; remove the line");
     } else {
       add(key, value);
     }
@@ -108,20 +139,24 @@ class JavaTranslation {
     return fmt::format("{}", fmt::join(addresses, ","));
   }
 
-  static std::string assignorNames(std::string classes) {
-    for (auto [java, name] :
-         {std::pair{"Range", "range"}, {"RoundRobin", "roundrobin"}, {"CooperativeSticky", "cooperative-sticky"}})
-      RE2::GlobalReplace(&classes, fmt::format(R"(org\.apache\.kafka\.clients\.consumer\.{}Assignor)", java), name);
-    return classes;
+  // Those that librdkafka has. It cannot mix eager and cooperative ones, and Java is eager with such a list too.
+  static std::string assignorNames(const std::string& list) {
+    std::vector<std::string> names;
+    for (const std::string& item : splitAt(list, ',')) {
+      std::string name(trimBlanks(item));
+      for (auto [java, ours] :
+           {std::pair{"Range", "range"}, {"RoundRobin", "roundrobin"}, {"CooperativeSticky", "cooperative-sticky"}})
+        if (name == fmt::format("org.apache.kafka.clients.consumer.{}Assignor", java)) name = ours;
+      if (!name.contains('.')) names.push_back(std::move(name));
+    }
+    if (names.size() > 1) std::erase(names, "cooperative-sticky");
+    return fmt::format("{}", fmt::join(names, ","));
   }
 
   // False: the key needs no translation as a security property.
   bool translateSecurity(const std::string& key, const std::string& value) {
     if (key == "sasl.jaas.config") {
       addLogin(value);
-    } else if (key == "sasl.login.callback.handler.class" && value.starts_with("org.apache.kafka.") &&
-               value.ends_with(".OAuthBearerLoginCallbackHandler")) {
-      return true;  // Kafka's handler asks the token endpoint, as mq does
     } else if (constexpr std::string_view kGrant = "sasl.oauthbearer.client.credentials."; key.starts_with(kGrant)) {
       add("sasl.oauthbearer." + key.substr(kGrant.size()), value);
     } else if (key == "ssl.endpoint.identification.algorithm") {
@@ -133,31 +168,11 @@ class JavaTranslation {
     } else if (key == "ssl.keystore.key") {
       add("ssl.key.pem", rewrappedPem(value));
     } else if (key == "ssl.truststore.location") {
-      if (!isPemStore("ssl.truststore"))
-        refuse(
-            "only PEM trust stores are supported; export the certificates with 'keytool -list -rfc' and set "
-            "ssl.truststore.type=PEM");
       add("ssl.ca.location", value);
-    } else if (key == "ssl.keystore.location" && isPemStore("ssl.keystore")) {
-      add("ssl.key.location", value);
-      add("ssl.certificate.location", value);
-    } else if (key == "ssl.keystore.location") {
-      if (!equalsIgnoringCase(valueOf("ssl.keystore.type", value.ends_with(".jks") ? "JKS" : "PKCS12"), "PKCS12"))
-        refuse(
-            "only PEM and PKCS12 key stores are supported; convert it with 'keytool -importkeystore "
-            "-deststoretype PKCS12'");
-      add(key, value);
-    } else if (key == "ssl.truststore.password" && last_.contains("ssl.truststore.location")) {
-      result_.unused.push_back(key);  // a PEM file has no password, and other stores are refused
     } else {
-      return key == "ssl.truststore.type" || key == "ssl.keystore.type";  // read with the location
+      return key == "ssl.truststore.type" || key == "ssl.keystore.type";  // the content tells the format
     }
     return true;
-  }
-
-  bool isPemStore(const std::string& store) const {
-    const bool hasPemName = RE2::PartialMatch(valueOf(store + ".location", ""), R"(\.(pem|crt)$)");
-    return equalsIgnoringCase(valueOf(store + ".type", hasPemName ? "PEM" : ""), "PEM");
   }
 
   // org.apache.kafka.common.security.plain.PlainLoginModule required username="anna" password="secret";
@@ -177,16 +192,23 @@ class JavaTranslation {
                                               {"scope", "sasl.oauthbearer.scope"}}
                                       : Names{{"username", "sasl.username"}, {"password", "sasl.password"}};
     bool hasUser = isBearer;
+    std::vector<std::string> extensions;
     while (RE2::Consume(&left, option, &name, &doubleQuoted, &singleQuoted, &bare)) {
       if (name == "serviceName") continue;  // Kerberos alone reads it
-      if (!properties.contains(name))
-        refuse(fmt::format("only the options {} are supported",
-                           isBearer ? "clientId, clientSecret and scope" : "username and password"));
       std::string value = doubleQuoted + singleQuoted;
       RE2::GlobalReplace(&value, escape, R"(\1)");
-      add(properties.at(name), value + bare);
+      value += bare;
+      if (constexpr std::string_view kExtension = "extension_"; isBearer && name.starts_with(kExtension)) {
+        extensions.push_back(fmt::format("{}={}", name.substr(kExtension.size()), value));
+      } else if (properties.contains(name)) {
+        add(properties.at(name), value);
+      } else {
+        refuse(fmt::format("only the options {} are supported",
+                           isBearer ? "clientId, clientSecret, scope and extension_NAME" : "username and password"));
+      }
       hasUser |= name == "username";
     }
+    if (!extensions.empty()) add("sasl.oauthbearer.extensions", fmt::format("{}", fmt::join(extensions, ",")));
     if (!hasUser || !RE2::FullMatch(left, R"(\s*;?\s*)"))
       refuse(R"(expected MODULE required username="NAME" password="SECRET"; end continued lines with a backslash)");
   }
@@ -253,9 +275,10 @@ Properties applyCommandConfig(Arguments& arguments) {
     const std::string& key = entry.key;
     if (setsFlag(arguments, key, entry.value)) continue;
     char error[512];
-    const auto verdict = key == "group.protocol" || isTokenProperty(key)  // newer than librdkafka 2.0
-                             ? RD_KAFKA_CONF_OK
-                             : rd_kafka_conf_set(trial.get(), key.c_str(), entry.value.c_str(), error, sizeof error);
+    const auto verdict =
+        key == "group.protocol" || isTokenProperty(key) || isOwnTlsProperty(key)  // not in librdkafka 2.0
+            ? RD_KAFKA_CONF_OK
+            : rd_kafka_conf_set(trial.get(), key.c_str(), entry.value.c_str(), error, sizeof error);
     if (verdict == RD_KAFKA_CONF_UNKNOWN)
       fail(exitUsage, "{}:{}: the property {} is not supported; correct or remove the line", *path, entry.line,
            quoteShort(key));

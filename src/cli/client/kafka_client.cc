@@ -9,6 +9,7 @@
 
 #include "base/escape.h"
 #include "cli/client/admin.h"
+#include "cli/client/tls_properties.h"
 #include "cli/output.h"
 #include "cli/secrets.h"
 
@@ -27,11 +28,16 @@ constexpr const char* kTokenConfig = "sasl.oauthbearer.config";
 
 // librdkafka calls it again after 80 % of the token's lifetime.
 void refreshToken(rd_kafka_t* handle, const char* config, void*) try {
-  const std::string token = TokenSource::parse(config ? config : "").token();
+  const TokenSource source = TokenSource::parse(config ? config : "");
+  const std::string token = source.token();
+  const auto extensions = source.extensions();
+  std::vector<const char*> words;
+  for (const auto& [name, value] : extensions) words.insert(words.end(), {name.c_str(), value.c_str()});
   // An expired token is sent too, so that the broker names the cause.
   const int64_t now = wallClockMs(), expiry = std::max(expiryOfToken(token).value_or(now + 60'000), now + 5'000);
   char error[512];
-  if (rd_kafka_oauthbearer_set_token(handle, token.c_str(), expiry, "mq", nullptr, 0, error, sizeof error))
+  if (rd_kafka_oauthbearer_set_token(handle, token.c_str(), expiry, "mq", words.data(), words.size(), error,
+                                     sizeof error))
     rd_kafka_oauthbearer_set_token_failure(handle, error);
 } catch (const CommandError& error) {
   complain(error.message);
@@ -75,6 +81,7 @@ std::string brokerList(const Arguments& arguments) {
 }
 
 void setProperty(rd_kafka_conf_t* conf, const std::string& key, const std::string& value) {
+  if (isOwnTlsProperty(key)) return;  // for configureLibraryTls()
   if (isTokenProperty(key)) {
     TokenSource source = TokenSource::parse(propertyOf(conf, kTokenConfig).value_or(""));
     source.properties[key] = value;
@@ -109,6 +116,7 @@ Conf makeConf(const Arguments& arguments, const Properties& own) {
     auto [key, value] = keyValue(given, "-X");
     setProperty(conf.get(), key, value);
   }
+  configureLibraryTls(securityOf(arguments), conf.get());
   rd_kafka_conf_set_log_cb(conf.get(), arguments.has("verbose") ? printLibraryLog : nullptr);
   return conf;
 }

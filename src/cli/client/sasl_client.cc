@@ -6,7 +6,7 @@ namespace mq::cli {
 
 SaslClient::SaslClient(const Security& settings) : isBearer_(settings.usesToken()) {
   if (isBearer_) {
-    first_ = security::bearerMessage(settings.token.token());
+    first_ = security::bearerMessage(settings.token.token(), settings.token.extensions());
   } else if (const security::ScramMechanism* mechanism = security::findScramMechanism(settings.mechanism)) {
     first_ = scram_.emplace(mechanism->digest, settings.user, settings.password.value_or("")).first();
   } else {

@@ -57,7 +57,11 @@ void settleSecurity(Arguments& arguments, bool mayAsk) {
     refuseSecurityProperty(fmt::format("security.protocol {} is not one of {}", quoteShort(security.protocol),
                                        fmt::join(kProtocols, ", ")));
   std::vector<std::string> properties = arguments.all("property");
+  // Java's defaults, which a file may spell out for any protocol.
+  constexpr std::string_view kDefaults[] = {"ssl.endpoint.identification.algorithm=https",
+                                            "ssl.enabled.protocols=TLSv1.2,TLSv1.3"};
   for (const std::string& text : properties) {
+    if (std::ranges::count(kDefaults, text) > 0) continue;
     if ((text.starts_with("sasl.") && !security.logsIn()) || (text.starts_with("ssl.") && !security.usesTls()))
       refuseSecurityProperty(
           fmt::format("{} has no effect with security.protocol={}", keyValue(text, "-X").first, security.protocol));

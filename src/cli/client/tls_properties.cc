@@ -1,15 +1,20 @@
 #include "cli/client/tls_properties.h"
 
-#include <openssl/pkcs12.h>
 #include <openssl/ssl.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
+#include <cstring>
 #include <filesystem>
+#include <mutex>
 
 #include "base/escape.h"
 #include "cli/client/security_errors.h"
 #include "cli/small_files.h"
+#include "config/java_security_keys.h"
+#include "config/text.h"
 #include "runtime/certificates.h"
 #include "runtime/tls_session.h"
 
@@ -49,28 +54,45 @@ class TlsProperties {
     return is(off);
   }
 
-  std::shared_ptr<TlsContext> context() const {
-    const std::string location = valueOf("ssl.ca.location");
+  bool has(std::string_view key) const { return !valueOf(key).empty(); }
+  bool hasAuthorityDirectory() const {
     std::error_code ignored;
-    const bool isDirectory = std::filesystem::is_directory(location, ignored);
+    return std::filesystem::is_directory(valueOf("ssl.ca.location"), ignored);
+  }
+  bool hasAuthorityFile() const {
+    return has("ssl.ca.location") && valueOf("ssl.ca.location") != "probe" && !hasAuthorityDirectory();
+  }
+  // Java lists IANA's names, and librdkafka takes OpenSSL's.
+  bool hasIanaSuites() const {
+    const std::string suites = valueOf("ssl.cipher.suites");
+    return suites.starts_with("TLS_") && suites.find_first_of(":-") == suites.npos;
+  }
+
+  std::shared_ptr<TlsContext> context() const {
+    const bool isDirectory = hasAuthorityDirectory();
     TlsOptions options{
-        .key = pem("ssl.key"),
-        .chain = pem("ssl.certificate"),
+        .key = fileOrText("ssl.key"),
+        .chain = fileOrText("ssl.certificate"),
         .keyPassword = valueOf("ssl.key.password"),
-        .authorities = isDirectory || location == "probe" ? Pem() : pem("ssl.ca"),
         .verify = isOff(kVerifyProperty, "true", "false") ? TlsOptions::Verify::never : TlsOptions::Verify::always};
-    if (!valueOf("ssl.keystore.location").empty()) options.key = options.chain = keystore();
+    if (has("ssl.keystore.location"))
+      options.key = options.chain = file("ssl.keystore.location", "ssl.keystore.password");
+    if (hasAuthorityFile()) options.authorities.push_back(file("ssl.ca.location", "ssl.truststore.password"));
+    if (has("ssl.ca.pem")) options.authorities.push_back(text("ssl.ca.pem"));
+    if (hasIanaSuites()) options.cipherSuites = config::listItems(valueOf("ssl.cipher.suites"));
+    if (has("ssl.enabled.protocols")) chooseVersions(options);
     if (options.key.origin.empty() != options.chain.origin.empty())
       refuseSecurityProperty("a client certificate needs both ssl.certificate.location and ssl.key.location");
     const bool trustsSystem =
-        options.authorities.origin.empty() && !isDirectory && options.verify != TlsOptions::Verify::never;
+        options.authorities.empty() && !isDirectory && options.verify != TlsOptions::Verify::never;
     Result<std::shared_ptr<TlsContext>> made = TlsContext::make(std::move(options));
     if (!made) refuseSecurityProperty(made.failure().message);
 
     SSL_CTX* native = (*made)->native();
     if (trustsSystem) SSL_CTX_set_default_verify_paths(native);
     if (isDirectory) apply("ssl.ca.location", [&](const char* path) { return SSL_CTX_load_verify_dir(native, path); });
-    apply("ssl.cipher.suites", [&](const char* list) { return SSL_CTX_set_cipher_list(native, list); });
+    if (!hasIanaSuites())
+      apply("ssl.cipher.suites", [&](const char* list) { return SSL_CTX_set_cipher_list(native, list); });
     apply("ssl.curves.list", [&](char* list) { return SSL_CTX_set1_groups_list(native, list); });
     apply("ssl.sigalgs.list", [&](char* list) { return SSL_CTX_set1_sigalgs_list(native, list); });
     apply("ssl.crl.location", [&](const char* path) {
@@ -81,32 +103,23 @@ class TlsProperties {
   }
 
  private:
-  // From NAME.location or NAME.pem.
-  Pem pem(const std::string& name) const {
-    if (const std::string path = valueOf(name + ".location"); !path.empty()) return {readSmallFile(path), path};
-    const std::string text = valueOf(name + ".pem");
-    return text.empty() ? Pem() : Pem{rewrappedPem(text), name + ".pem"};
+  KeyStore file(const std::string& key, std::string_view passwordKey) const {
+    return {readSmallFile(valueOf(key)), valueOf(key), valueOf(passwordKey)};
+  }
+  KeyStore text(const std::string& key) const {
+    return has(key) ? KeyStore{rewrappedPem(valueOf(key)), key} : KeyStore();
+  }
+  KeyStore fileOrText(const std::string& name) const {
+    return has(name + ".location") ? file(name + ".location", "ssl.keystore.password") : text(name + ".pem");
   }
 
-  // The key and the chain of a PKCS12 file.
-  Pem keystore() const {
-    const std::string path = valueOf("ssl.keystore.location"), bytes = readSmallFile(path);
-    const auto* begin = reinterpret_cast<const unsigned char*>(bytes.data());
-    const OpenSslOwned<PKCS12, PKCS12_free> store(d2i_PKCS12(nullptr, &begin, std::ssize(bytes)));
-    EVP_PKEY* key = nullptr;
-    X509* own = nullptr;
-    STACK_OF(X509)* issuers = nullptr;
-    if (store != nullptr) PKCS12_parse(store.get(), valueOf("ssl.keystore.password").c_str(), &key, &own, &issuers);
-    const PrivateKey ownedKey(key);
-    const Certificate ownedCertificate(own);
-    if (key == nullptr || own == nullptr) {
-      refuseSecurityProperty(fmt::format("{} is not a PKCS12 file with a key, or ssl.keystore.password is wrong ({})",
-                                         path, takeOpenSslError()));
-    }
-    std::string text = pemOf(*key) + pemOf(*own);
-    while (const Certificate issuer{sk_X509_shift(issuers)}) text += pemOf(*issuer);
-    sk_X509_free(issuers);
-    return {std::move(text), path};
+  void chooseVersions(TlsOptions& options) const {
+    std::vector<std::string> versions =
+        config::listItems(config::withoutOldTlsVersions(valueOf("ssl.enabled.protocols")));
+    options.allowsTls12 = std::erase(versions, "TLSv1.2") > 0;
+    options.allowsTls13 = std::erase(versions, "TLSv1.3") > 0;
+    if (!versions.empty() || (!options.allowsTls12 && !options.allowsTls13))
+      refuseSecurityProperty("ssl.enabled.protocols must list TLSv1.2, TLSv1.3 or both");
   }
 
   template <class Set>
@@ -119,11 +132,69 @@ class TlsProperties {
   const decltype(Security::tls)& given_;
 };
 
+// The path of a file in memory that lasts as long as the process. librdkafka 2.0 reads a chain only from a PEM file.
+std::string certificateFile(const std::vector<Certificate>& certificates) {
+  static std::mutex mutex;
+  static std::map<std::string, std::string> paths;
+  std::string text;
+  for (const Certificate& certificate : certificates) text += pemOf(*certificate);
+  const std::lock_guard lock(mutex);
+  std::string& path = paths[text];
+  if (!path.empty()) return path;
+  const int descriptor = ::memfd_create("certificates", MFD_CLOEXEC);
+  if (descriptor < 0 || ::write(descriptor, text.data(), text.size()) != std::ssize(text))
+    fail(exitFailed, "cannot pass the certificates to librdkafka: {}", std::strerror(errno));
+  return path = fmt::format("/proc/self/fd/{}", descriptor);
+}
+
+// librdkafka has no setting for TLS versions. Suites that need a pre-shared key leave it only TLS 1.3.
+std::string tls12SuitesOf(SSL_CTX* native) {
+  if (SSL_CTX_get_min_proto_version(native) == TLS1_3_VERSION) return "kPSK+AESGCM";
+  std::string list;
+  const STACK_OF(SSL_CIPHER)* suites = SSL_CTX_get_ciphers(native);
+  for (int i = 0; i < sk_SSL_CIPHER_num(suites); ++i) {
+    const std::string_view name = SSL_CIPHER_get_name(sk_SSL_CIPHER_value(suites, i));
+    if (!name.starts_with("TLS_")) list.append(list.empty() ? "" : ":").append(name);
+  }
+  return list;
+}
+
 }  // namespace
+
+void configureLibraryTls(const Security& security, rd_kafka_conf_t* conf) {
+  if (!security.usesTls()) return;
+  if (const std::string other = libraryOnlyTlsProperty(security); !other.empty()) {
+    for (const auto& [key, value] : security.tls)
+      if (isOwnTlsProperty(key))
+        refuseSecurityProperty(fmt::format("{} cannot be used with {}", key, quoteShort(other)));
+    return;
+  }
+  auto set = [&](const char* key, const char* value) {
+    if (char error[512]; rd_kafka_conf_set(conf, key, value, error, sizeof error) != RD_KAFKA_CONF_OK)
+      refuseSecurityProperty(error);
+  };
+  const TlsProperties properties(security);
+  const std::shared_ptr<TlsContext> context = properties.context();
+  const TlsCertificates& certificates = context->certificates();
+  if (!certificates.chain.empty()) {
+    for (const char* key : {"ssl.keystore.location", "ssl.key.location", "ssl.certificate.pem"}) set(key, nullptr);
+    set("ssl.certificate.location", certificateFile(certificates.chain).c_str());
+    set("ssl.key.pem", pemOf(*SSL_CTX_get0_privatekey(context->native())).c_str());
+  }
+  if (!certificates.authorities.empty() && !properties.hasAuthorityDirectory()) {
+    // Without this mark, librdkafka trusts an intermediate authority only together with its root.
+    for (const Certificate& each : certificates.authorities)
+      X509_add1_trust_object(each.get(), OBJ_nid2obj(NID_server_auth));
+    set("ssl.ca.pem", nullptr);
+    set("ssl.ca.location", certificateFile(certificates.authorities).c_str());
+  }
+  if (properties.hasIanaSuites() || properties.has("ssl.enabled.protocols"))
+    set("ssl.cipher.suites", tls12SuitesOf(context->native()).c_str());
+}
 
 std::string libraryOnlyTlsProperty(const Security& security) {
   for (const auto& [key, value] : security.tls) {
-    if (std::ranges::count(kThinTlsProperties, key) == 0) return key;
+    if (std::ranges::count(kThinTlsProperties, key) == 0 && !isOwnTlsProperty(key)) return key;
   }
   return "";
 }

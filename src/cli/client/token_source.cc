@@ -21,6 +21,7 @@ constexpr const char* kEndpointCaKey = "sasl.oauthbearer.token.endpoint.ca.locat
 constexpr const char* kClientIdKey = "sasl.oauthbearer.client.id";
 constexpr const char* kClientSecretKey = "sasl.oauthbearer.client.secret";
 constexpr const char* kScopeKey = "sasl.oauthbearer.scope";
+constexpr const char* kExtensionsKey = "sasl.oauthbearer.extensions";
 constexpr const char* kMethodKey = "sasl.oauthbearer.method";  // librdkafka's; the endpoint alone decides here
 constexpr std::string_view kEncodedSourcePrefix = "mq,";
 constexpr size_t kTokenBytesMax = 64 << 10;
@@ -69,15 +70,30 @@ std::string rawToken(const TokenSource& source) {
 
 bool isTokenProperty(std::string_view key) {
   return std::ranges::count(std::array{kTokenKey, kTokenFileKey, kEndpointKey, kEndpointCaKey, kClientIdKey,
-                                       kClientSecretKey, kScopeKey, kMethodKey},
+                                       kClientSecretKey, kScopeKey, kExtensionsKey, kMethodKey},
                             key) > 0;
 }
 
 bool TokenSource::isGiven() const {
-  return properties.size() > properties.count(kMethodKey) || std::getenv(kTokenVariable) != nullptr;
+  return properties.size() > properties.count(kMethodKey) + properties.count(kExtensionsKey) ||
+         std::getenv(kTokenVariable) != nullptr;
+}
+
+security::BearerExtensions TokenSource::extensions() const {
+  security::BearerExtensions extensions;
+  const std::string list = tokenProperty(*this, kExtensionsKey);
+  for (std::string_view left = list; !left.empty();) {
+    std::string_view value = trimBlanks(security::takeField(left, ','));
+    const std::string_view name = security::takeField(value, '=');
+    if (name.empty() || name == "auth" || value.empty() || list.contains('\x01'))
+      fail(exitUsage, "{} must be NAME=VALUE,... without the name auth", kExtensionsKey);
+    extensions.emplace_back(name, value);
+  }
+  return extensions;
 }
 
 void TokenSource::check() const {
+  extensions();
   if (properties.count(kTokenKey) + properties.count(kTokenFileKey) + properties.count(kEndpointKey) > 1) {
     fail(exitUsage, "set only one of {}, {} and {}", kTokenKey, kTokenFileKey, kEndpointKey);
   }

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace mq::cli {
 
@@ -19,6 +20,7 @@ struct TokenSource {
   void check() const;  // ends the command if the properties contradict each other
   // Reads the file or asks the endpoint anew, so a long command gets renewed tokens. A failure ends the command.
   std::string token() const;
+  std::vector<std::pair<std::string, std::string>> extensions() const;  // sent with the token (KIP-342)
 
   // As one word, for librdkafka to hand to its callback. parse() ignores text that encode() did not make.
   std::string encode() const;

@@ -10,6 +10,7 @@
 #include "base/units.h"
 #include "cli/client/admin.h"
 #include "cli/client/client_properties.h"
+#include "cli/client/tls_properties.h"
 #include "cli/commands.h"
 #include "cli/flag_values.h"
 #include "cli/output.h"
@@ -55,6 +56,7 @@ char parseWords(std::vector<std::string> words, Kcat& kcat) {
 
 void set(Kcat& kcat, const std::string& key, const std::string& value) {
   constexpr std::string_view kPrefix = "topic.";  // optional before properties of topics, and part of some other names
+  kcat.security.take(key, value);
   if (rd_kafka_conf_set(kcat.conf.get(), key.c_str(), value.c_str(), nullptr, 0) != RD_KAFKA_CONF_OK)
     setProperty(kcat.conf.get(), key.starts_with(kPrefix) ? key.substr(kPrefix.size()) : key, value);
 }
@@ -125,6 +127,7 @@ int runMode(const Arguments& unparsed) {
   }
   if (!configure(kcat)) return exitDone;
   if (!propertyOf(kcat.conf.get(), "metadata.broker.list")) fail(exitUsage, "-b HOST:PORT is missing");
+  configureLibraryTls(kcat.security, kcat.conf.get());
   if (kcat.verbosity == 0 && !kcat.arguments.has("debug")) rd_kafka_conf_set_log_cb(kcat.conf.get(), nullptr);
   if (!mode) {
     mode = ::isatty(STDIN_FILENO) ? 'C' : 'P';

@@ -2,6 +2,7 @@
 // librdkafka with its defaults, and knows neither profiles nor MQ_BROKERS. One function for each mode.
 #pragma once
 #include "cli/client/kafka_client.h"
+#include "cli/client/security.h"
 
 namespace mq::cli {
 
@@ -9,6 +10,7 @@ struct Kcat {
   Arguments arguments;
   std::vector<std::string> words;  // files of -P, topics of -G
   Conf conf;                       // until the mode makes its handle of it
+  Security security = {};
   int verbosity = 1;
 
   // As atoi() reads it, since scripts may count on that.

@@ -15,7 +15,7 @@ using admin::atCoordinator;
 inline coordinator::Caller callerOf(const Request& request) {
   const security::Principal& principal = request.session.principal;
   return {request.session.clientId, "/" + principal.host, request.version,
-          request.server.authorizer().policy().isOn ? principal.name : std::string()};
+          request.server.authorizer().policy().isOn ? principal.name : std::string(), principal.alias};
 }
 
 // Keeps the first of the items that have the same key. A short request that repeats a large group must not make a

@@ -32,6 +32,20 @@ TEST_CASE("principal rules: commas, slashes and references in a rule") {
   CHECK(mappedUser("RULE:CN=(.*)/$1/", R"(CN=$1\,)") == R"($1\,)");
 }
 
+TEST_CASE("principal rules: a rule holds in either spelling of a subject, and a later pattern adds no name") {
+  auto names = [](std::string_view rules) {
+    const auto user = PrincipalRules::parse(rules).value().namesOf({"CN=a,street=x", "CN=a,STREET=x"});
+    return user ? user->name + " " + user->alias : "(refused)";
+  };
+  CHECK(names("DEFAULT") == "CN=a,street=x CN=a,STREET=x");
+  CHECK(names("RULE:CN=(?<name>[^,]*).*/${name}/") == "a ");
+  CHECK(names("RULE:CN=(.*),STREET=x/$1/") == "a ");
+  CHECK(names("RULE:CN=(.*),STREET=x/$1/,DEFAULT") == "a CN=a,street=x");
+  CHECK(names("RULE:.*,STREET=x/guest/,RULE:CN=([^,]*).*/$1/") == "guest ");
+  CHECK(names("RULE:.*,street=x/guest/,RULE:CN=([^,]*).*/$1/") == "guest ");
+  CHECK(names("RULE:.*,STREET=x//,DEFAULT") == "(refused)");
+}
+
 TEST_CASE("principal rules: a malformed rule is an error, and is not skipped") {
   for (const char* rules : {"RULE:a/b", "RULE:a", "rule:a/b/", "RULE:a/b/X", "DEFAULTS", "RULE:(/x/", R"(RULE:a/b\/)",
                             "DEFAULT DEFAULT", "RULE:(?=a)/x/"}) {
