@@ -14,7 +14,7 @@ With *http.api.enable=true*, a broker serves the API and the console on *http.li
 mq serve --http-listen 127.0.0.1:9644 --set http.api.enable=true
 ```
 
-The console is at http://127.0.0.1:9644/console/, and /openapi.json describes the routes in OpenAPI 3.1. /livez, /readyz and /metrics never need a login.
+The console is at http://127.0.0.1:9644/console/, and /openapi.json describes the routes in OpenAPI 3.1. /livez and /readyz never need a login; for /metrics, see *mq-security*(7).
 
 # REQUESTS
 
@@ -27,6 +27,8 @@ curl -s $api/topics/orders/records --json '{"key": "k", "value": "hello", "parti
 ```
 
 A name in a path is percent-encoded. Clients remove the segments . and .. from a path, so such a name goes into the query, and - takes its place: /groups/-?group=..
+
+In a list of groups or transactions, a byte of an id that is not UTF-8 is shown as U+FFFD and two hex digits.
 
 Times end in \_ms and count from the epoch. What is unknown is null. Later versions may add fields to a result.
 
@@ -104,7 +106,7 @@ If any Kafka listener of the broker needs a login, so does the API, also on loop
 
 If a SASL\_SSL listener requires a certificate besides the password or token, the API accepts its secrets only with *http.ssl.client.auth=required* and a certificate that the listener accepts. A broker whose listeners all need a login also refuses anonymous requests that other brokers forward.
 
-The settings that 'mq security init' writes have three lines for the API with TLS. Remove their comment marks.
+The settings that 'mq security init' writes have four lines for the API with TLS. Remove their comment marks.
 
 # BEYOND LOOPBACK
 
@@ -116,9 +118,19 @@ A request gets 403 if its Host header is foreign, or if its Origin header differ
 
 - The URL and the headers together may have 64 KiB.
 - A body may have 8 MiB (*http.api.request.max.bytes*), 32 levels and 200,000 values. It must arrive within 10 s (*http.api.request.read.timeout.ms*).
-- A broker serves 128 requests at a time, of which 64 may be streams. It answers further ones with 429.
+- A chunked body closes its connection after the response. Trailers are ignored, and chunk extensions get 400.
 - A request may take 30 s, and a stream 24 hours. A stream ends when its client has read nothing for a minute.
 - A search stops in a partition, with an error, at a record that is too large for its patterns. A pattern of 250 instructions may test 1 MiB, and one of up to 64 any size.
+
+## Shares
+
+A broker serves 256 requests at a time, of which 128 may be streams and 8 searches. It holds eight bodies of the largest size, and 64 MiB of responses. A user gets more of each only while it holds less than what is free, so one user gets half at most. One address gets three quarters; after that, only its users that hold nothing are served. Clients without a login count as one user for each address.
+
+A request beyond its share gets 429. A read waits for memory instead. While it waits, the broker closes responses whose clients have read nothing for 5 s. A stream continues from its last event id.
+
+The port keeps 320 connections, or 64 without the API. A further one displaces the oldest connection without a call, of the address that has most of those. So silent connections keep neither probes nor users out.
+
+Quotas apply, with the client id mq-api. Over its *request\_percentage*, a user waits up to a second before each request and each step of a read. A connection counts against *connection\_creation\_rate* with its first call, so probes do not count.
 
 # ROUTES
 

@@ -6,7 +6,7 @@ mq-monitoring - metrics, alerts, the Grafana dashboard, and the history that bro
 
 # PROMETHEUS
 
-A node with *http.listen* serves /metrics without a login. Each metric has a help text there. Scrape every node, dedicated controllers too, with one job for each cluster:
+A node with *http.listen* serves /metrics without a login, unless *http.metrics.login.required* is set (*mq-security*(7)). Each metric has a help text there. Scrape every node, dedicated controllers too, with one job for each cluster:
 
 ```
 rule_files: [/usr/share/mq/alerts.yml]

@@ -130,6 +130,8 @@ mq acl check --as shop --producer --topic orders
 mq acl check --as reports --op write --topic orders || echo denied
 ```
 
+It prints no command that would allow more: none for the name '\*', and none if the Deny also holds back other access.
+
 ACLs are stored in the cluster's metadata, and outlive their topics and users. To keep them in version control:
 
 ```
@@ -168,6 +170,17 @@ _inspect the cluster_
 _change the cluster_
 	Alter on the cluster, for elections, reassignments, voters, brokers, feature levels, ACLs, users, and the other *mq tier* commands. So a user with Alter on the cluster can grant itself everything
 
+# METRICS
+
+/metrics and /readyz?verbose show the names of topics and groups. Put them behind a login on every node that has *http.listen*:
+
+	```
+	http.tls = true
+	http.metrics.login.required = true
+	```
+
+A broker then takes the logins of *mq-api*(7), also with the API off, and the user needs Describe on the cluster. While the broker starts or stops, both pages answer 503. A node that is only a controller takes any client certificate that its HTTP port trusts, so it needs *http.ssl.client.auth=requested*. /livez and /readyz stay open.
+
 # AUDIT
 
 Each node logs one line for a failed login (event audit-login-failed), a denial (audit-denied) and an administrative change (audit-change). In a JSON log, the fields are also members of the line's object.
@@ -177,9 +190,9 @@ Each node logs one line for a failed login (event audit-login-failed), a denial 
 	audit-change: principal=User:admin address=10.0.0.5 action=DeleteTopics resource=Topic:orders outcome=ok
 	```
 
-The detail of a denial is the deciding ACL. The outcome of a change is ok or Kafka's error name. Changed settings are listed without their values. Committed offsets count as a change when mq's commands or Kafka's admin client set them. Changes are logged at the level info, and the rest as warnings.
+The detail of a denial is the deciding ACL. The outcome of a change is ok or Kafka's error name. Changed settings are listed without their values. Setting offsets, removing a member and aborting a transaction count as changes when mq's commands or Kafka's admin client do them. Changes are logged at every *logging.level*, and the rest as warnings.
 
-Each thread of a node writes at most 10 failed logins, 10 denials and 200 changes per second for one client, and 50, 50 and 500 for all clients. An audit-suppressed line counts the rest.
+Every change that succeeds or times out has its line. Each thread of a node writes at most 10 failed logins, 10 denials and 200 refused changes per second for one client, and 50, 50 and 500 for all clients. An audit-suppressed line counts the rest.
 
 # QUOTAS
 

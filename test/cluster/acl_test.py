@@ -99,6 +99,60 @@ def test_check_names_the_rule_and_its_commands_allow_the_access():
         assert "super.users" in node.run("acl check --as 'User:CN=ops,O=a b' --op alter --cluster").stdout
 
 
+def test_advice_allows_no_more_than_was_asked():
+    with Guarded() as node:
+        def advice(question):
+            return [command.split()[2] for command in json.loads(node.run(f"acl check -J --op read {question}", check=False).stdout)["commands"]]
+
+        assert advice("--as app -t '*'") == advice("--as app -g '*'") == advice("--as '*' -t pay") == []
+        node.run("acl add --allow '*' --op all -t '*'")
+        for deny, expected in [("app --op read -t pay", ["remove"]), ("'*' --op read -t pay", []), ("app --op all -t pay", []), ("app --op read --prefix -t pay", [])]:
+            node.run(f"acl add --deny {deny}")
+            assert advice("--as app -t pay") == expected, deny
+            node.run(f"acl remove --yes --deny {deny}")
+
+
+def test_imports_are_checked_whole_and_dry_runs_alike():
+    with Guarded() as node:
+        node.add_users("app")
+        node.run("topic create t hidden")
+        node.run("acl add --allow app --op read -t t -g g")
+        node.run("acl add --allow app --op describe -t hidden -g other")
+        acls = node.run("acl export").stdout
+        rule = json.dumps({"permission": "Deny", "principal": "User:x", "host": "*", "operation": "Read", "resourceType": "Topic", "resourceName": "pay"})
+        offset = json.dumps({"group": "g", "topic": "t", "partition": 0, "offset": 0})
+        for command, user, line, old, new, code, cause in [
+                ("acl", "admin", rule, "pay", "pay*", 1, "line 2: 'pay*'"), ("acl", "admin", rule, "*", "db1", 1, "host names"),
+                ("acl", "admin", rule, "User", "USER", 1, "no user"), ("acl", "admin", rule, "Read", "ClusterAction", 1, "does not apply"),
+                ("acl", "admin", rule, "}", ', "host": "::1"}', 1, "twice"), ("acl", "admin", rule, "}", ",}", 1, f"column {len(rule) + 1}"),
+                ("group", "admin", offset, '"t"', '"u"', 5, "'u' does not exist"), ("group", "admin", offset, "0,", "1,", 5, "no partition 1"),
+                ("group", "admin", offset, '"g"', f'"h", "metadata": "{"m" * 4097}"', 1, "offset.metadata.max.bytes"),
+                ("group", "app", offset, '"t"', '"hidden"', 4, "TOPIC_AUTH"), ("group", "app", offset, '"g"', '"other"', 4, "GROUP_AUTH")]:
+            for flag in "--dry-run", "":
+                result = node.run(f"{command} import {flag}", user, input=f"{line}\n{line.replace(old, new)}\n", check=False)
+                assert result.returncode == code and cause in result.stderr, (new, result)
+        assert node.run("acl export").stdout == acls and node.run("group export --all").stdout == ""
+
+        for command, text, character in [("acl import", rule.replace("pay", "pay "), "U+0020"), ("group import", "g\u00a0,t,0,0", "U+00A0"),
+                                         ("user add \u200bnew", "secret", "U+200B"), ("user passwd app", "secret\t\r\n", "U+0009")]:
+            warning = node.run(command, input=text).stderr
+            assert character in warning and "secret" not in warning, warning
+
+
+def test_no_limit_or_log_level_hides_a_change_and_the_metadata_is_private():
+    with Guarded("--set", "logging.level=error") as node:
+        node.run("acl add --allow app --op read " + " ".join(f"-t t{number}" for number in range(600)))
+        assert sum(line["action"] == "CreateAcls" for line in node.audit("change")) == 600
+
+        def readable():
+            return [path for path in (node.data / "metadata", *(node.data / "metadata").iterdir()) if path.stat().st_mode & 0o077]
+        assert not readable()
+        node.stop()
+        subprocess.run(["chmod", "-R", "a+rX", node.data], check=True)
+        node.start()
+        assert not readable()
+
+
 def test_export_import_and_remove():
     with Guarded() as node:
         node.run("acl add --allow-principal a --allow-principal b --producer --consumer -t t -g 'g \"ä' --transactional-id x")

@@ -96,7 +96,7 @@ def test_dev_mode_turns_the_api_on_unless_that_would_break_a_start():
 
 def check_routing(api):
     created = api.request("POST", "/topics", {"name": "t"})
-    assert (created.status, created.headers["Location"]) == (201, "/topics/t")
+    assert (created.status, created.headers["Location"]) == (201, "topics/t")
     assert problem(api.request("POST", "/topics", {"name": "t"}), 409, error="TOPIC_ALREADY_EXISTS")["code"] == 36
     problem(api.request("GET", "/topics/absent"), 404, error="UNKNOWN_TOPIC_OR_PARTITION")
     for path in "/nothing", "/topics/", "//topics", "/topics/t/nothing", "/console/nothing":
@@ -118,7 +118,7 @@ def check_arguments(api):
     for query, saying in [("limit=x", "'limit' must be an integer"), ("limit=0", "from 1 to 1000"), ("limit=" + "9" * 30, "'limit'"),
                           ("limit=", "'limit'"), ("limit=1&limit=2", "twice"), ("limt=1", "'limt' is not known")]:
         problem(api.request("GET", f"/topics?{query}"), 400, saying)
-    for body, saying in [(b"{", "at byte 2"), (b"[]", "JSON object"), (b'{"name": "\xff"}', "not valid"), (b'{"name": "a"} x', "not valid"),
+    for body, saying in [(b"{", "at byte 2 (line 1, column 2): unexpected end"), (b"[]", "JSON object"), (b'{"name": "\xff"}', "not valid"), (b'{"name": "a"} x', "not valid"),
                          (b"[" * 1_000_000, "32 levels"), (b"[" + b"0," * 300_000 + b"0]", "200000 values"), (b'{"name": 1e999}', "not valid"),
                          ({}, "'name' is required"), ({"name": 7}, "'name' must be a string"), ({"name": "a", "x": 1}, "'x' is not known")]:
         problem(api.request("POST", "/topics", body), 400, saying)
@@ -157,12 +157,33 @@ def check_framing(node):
             assert read_response(connection)[0] == 404
 
 
+def check_rare_forms(node):
+    def responses(request, half_close=False):
+        with connect(node) as connection, connection.makefile("rb") as reader:
+            connection.sendall(request)
+            if half_close:
+                connection.shutdown(socket.SHUT_WR)
+            return reader.read().decode()
+
+    chunked = head(node, "POST /topics?dry_run=true", JSON, "Transfer-Encoding: chunked")
+    for request, status in [(chunked + b'c\r\n{"name":"a"}\r\n0\r\nDigest: x\r\n\r\n', "200"), (chunked + b"2;x=y\r\n{}\r\n0\r\n\r\n", "400"),
+                            (head(node, "GET /topics", "Transfer-Encoding: chunked") + b"0\r\n\r\n", "200"),
+                            (head(node, "DELETE /topics/t", "Transfer-Encoding: chunked") + b"2\r\n{}\r\n0\r\n\r\n", "400"),
+                            (head(node, f"GET http://{node.http}/topics/%74", "Connection: close"), "200"),
+                            (head(node, "GET http://other.example/topics", "Connection: close"), "403")]:
+        assert re.findall(r"HTTP/1.1 (\d+)", responses(request + head(node, "GET /livez"))) == [status], request
+    assert responses(head(node, "GET /topics"), half_close=True).startswith("HTTP/1.1 200")
+    old = responses(head(node, "GET /topics/t/search", "Accept: text/event-stream").replace(b"HTTP/1.1", b"HTTP/1.0"))
+    assert "chunked" not in old and "\r\n\r\n: open\n\nevent: end\n" in old and old.endswith("}\n\n"), old
+
+
 def test_routes_arguments_and_bad_input():
     with api_node() as node:
         check_routing(node.api)
         check_arguments(node.api)
         check_that_a_wrong_dry_run_changes_nothing(node.api)
         check_framing(node)
+        check_rare_forms(node)
         assert "http-failed" not in node.log()
 
 

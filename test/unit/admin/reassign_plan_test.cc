@@ -191,7 +191,8 @@ TEST_CASE("Reassignment plan: what is no plan is refused with its place") {
   };
   CHECK(refused("") == "not a reassignment plan: the input is empty");
   CHECK(refused("[]") == "not a reassignment plan: not a JSON object");
-  CHECK(refused(R"({"partitions":[]})") == "not a reassignment plan: \"version\" must be 1");
+  CHECK(refused(R"({"partitions":[]})") == "taken");
+  CHECK(refused("{\n\"\u00e4\":[1,]}").starts_with("not a reassignment plan: not valid JSON at line 2, column 8: "));
   CHECK(refused(R"({"version":2,"partitions":[]})") == "not a reassignment plan: \"version\" must be 1");
   CHECK(refused(R"({"version":1,"partitions":{}})") == "not a reassignment plan: \"partitions\" must be a list");
   auto row = [&](std::string_view text) { return refused(fmt::format(R"({{"version":1,"partitions":[{}]}})", text)); };

@@ -69,7 +69,7 @@ TEST_CASE("offsets as JSON lines: what is none is refused and says why") {
     auto parsed = parseOffsetLine(text);
     return parsed ? "taken" : parsed.failure().message;
   };
-  CHECK(why("") == "not valid JSON");
+  CHECK(why("").starts_with("not valid JSON at column 1: unexpected end of input"));
   CHECK(why("[]") == "not a JSON object");
   CHECK(why(R"({"partition":0,"offset":5})") == "\"topic\" is missing");
   CHECK(why(R"({"topic":"","partition":0,"offset":5})") == "\"topic\" is missing");

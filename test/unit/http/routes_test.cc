@@ -95,3 +95,10 @@ TEST_CASE("routes: everything is described, and a name stands for one type") {
       checkDeclarations(fields, named);
   }
 }
+
+TEST_CASE("routes: each that takes a body checks access before it") {
+  for (const Route* route : publicRoutes()) {
+    CAPTURE(route->name);
+    CHECK((route->admit != nullptr) == http::takesBody(*route));
+  }
+}

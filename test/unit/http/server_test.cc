@@ -236,29 +236,14 @@ TEST_CASE("http: a reader that fell asleep is cut off, others are served meanwhi
   });
 }
 
-TEST_CASE("http: connections beyond the limit are closed at once, and served again when others left") {
+TEST_CASE("http: a connection beyond the limit displaces the oldest silent one") {
   Site site;
   site.options.connectionsMax = 2;
   serving(site, [&](Shard& shard, const Address& address) -> Co<void> {
     kj::Own<Stream> first = co_await shard.network().connect(address);
     kj::Own<Stream> second = co_await shard.network().connect(address);
-    std::string refused;
-    try {
-      refused = co_await get(shard, address, "/livez");
-    } catch (const kj::Exception&) {
-    }
-    CHECK(refused == "");
-    first = nullptr;
-    second = nullptr;
-    for (int i = 0; i < 100; ++i) {
-      co_await shard.after(10ms);
-      try {
-        refused = co_await get(shard, address, "/livez");
-      } catch (const kj::Exception&) {
-      }
-      if (status(refused) == 200) break;
-    }
-    CHECK(status(refused) == 200);
+    CHECK(status(co_await get(shard, address, "/livez")) == 200);
+    CHECK(co_await readAll(*first) == "");
   });
 }
 

@@ -1,0 +1,66 @@
+"""Kafka's broker settings: in a file, as the variables of its container images, and under their names in DescribeConfigs."""
+import re
+from pathlib import Path
+
+from node import Node
+from shell import Shell
+
+LINES = (Path(__file__).parent.parent / "golden/kafka/broker-defaults.properties").read_text().splitlines()[1:]
+DEFAULTS = dict(line.split("=", 1) for line in LINES if not line.startswith("#"))
+
+
+def configuration(sh, flags="", variables=""):
+    """({key: (value, source)}, notices)"""
+    result = sh.run(f"env {variables} mq serve --print-config --format tsv --no-headers {flags}")
+    return {key: (value, source) for key, value, source in (line.split("\t") for line in result.stdout.splitlines())}, result.stderr
+
+
+def variable(key):
+    return "KAFKA_" + key.upper().replace(".", "_")
+
+
+def test_every_key_at_its_default_is_applied_or_named():
+    # These defaults say "none", which is also mq's default.
+    unset = {"broker.id", "controller.quorum.voters", "controller.quorum.bootstrap.servers", "listener.security.protocol.map"}
+    with Shell() as sh:
+        Path(sh.home, "server.properties").write_text("".join(f"{key}={value}\n" for key, value in DEFAULTS.items()))
+        variables = " ".join(f"{variable(key)}={value}" for key, value in DEFAULTS.items())
+        for settings, notices in configuration(sh, "--config server.properties"), configuration(sh, "--kafka-env", variables):
+            known = {source for _, source in settings.values()} | set(re.findall(r"[\w.]+", notices))
+            assert {key for line, key in enumerate(DEFAULTS, 1) if not known & {key, variable(key), f"server.properties:{line}"}} == unset
+            assert "did you mean" not in notices, notices
+        for key, value in DEFAULTS.items():
+            sh(f"{variable(key)}={value} mq serve --kafka-env --check-config")
+        for key in "delegation.token.secret.key", "create.topic.policy.class.name", "max.connections.per.ip.overrides":
+            sh.refuses(f"{variable(key)}=x mq serve --kafka-env --check-config", 2, variable(key))
+
+
+def test_variables_are_named_without_the_flag_and_used_with_it():
+    variables = ("KAFKA_CFG_LOG_RETENTION_HOURS=2 KAFKA_NUM_PARTITIONS=5 MQ_CFG_NUM_PARTITIONS=6 KAFKA_HEAP_OPTS=-Dpassword=hidden "
+                 "KAFKA_LISTENERS=PLAINTEXT://localhost:19092,QUORUM://localhost:19093")
+    with Shell() as sh:
+        settings, notices = configuration(sh, "", variables)
+        assert re.findall(r"KAFKA_\w+", notices) == ["KAFKA_LISTENERS", "KAFKA_NUM_PARTITIONS", "KAFKA_CFG_LOG_RETENTION_HOURS"], notices
+        assert "--kafka-env" in notices and settings["log.retention.ms"][1] == "default"
+
+        Path(sh.home, "server.properties").write_text("controller.listener.names=QUORUM\nlog.retention.hours=1\n")
+        Path(sh.home, "mq.toml").write_text("log.retention.ms = 1000\n")
+        for file, more in ("server.properties", ""), ("mq.toml", "KAFKA_CONTROLLER_LISTENER_NAMES=QUORUM"):
+            settings, notices = configuration(sh, f"--kafka-env --config {file}", f"{variables} {more}")
+            assert [settings[key][0] for key in ("log.retention.ms", "num.partitions", "peer.listen")] == ["7200000", "6", "localhost:19093"]
+            assert "KAFKA_HEAP_OPTS" in notices and "hidden" not in notices, notices
+        sh.refuses("MQ_CFG_LOG_DIRS=/data mq serve --check-config", 2, "MQ_CFG_DATA_DIR")
+
+
+def test_a_broker_leaves_the_controllers_port_alone():
+    with Shell() as sh:
+        for host, peer in ("127.0.0.1", "localhost:10092"), ("controller.example", "localhost:9093"):
+            variables = f"KAFKA_PROCESS_ROLES=broker KAFKA_NODE_ID=2 KAFKA_CONTROLLER_QUORUM_VOTERS=1@{host}:9093 KAFKA_LISTENERS=PLAINTEXT://localhost:9092"
+            assert configuration(sh, "--kafka-env", variables)[0]["peer.listen"][0] == peer
+
+
+def test_tools_find_settings_under_kafkas_names():
+    with Node("--set", "log.retention.minutes=90") as node:
+        assert node.mq("config", "get", "log.retention.minutes", "log.roll.hours", "log.dirs", "broker.id").stdout.split() == ["90", "168", str(node.data), "1"]
+        node.mq("config", "set", "log.retention.ms=3600000")
+        assert node.mq("config", "export").stdout == "log.retention.ms=3600000\n"
