@@ -70,7 +70,7 @@ std::vector<Given> readEnvironment(const std::vector<std::pair<std::string, std:
     std::ranges::replace(key, '_', '.');
     if (const std::string_view ours = equivalentOfKafkaKey(key); !ours.empty()) {
       problems.push_back(
-          {variable, fmt::format("in mq this setting is called {}; write {}{}", ours, kPrefix, environmentName(ours))});
+          {variable, fmt::format("the setting is called {}; write {}{}", ours, kPrefix, environmentName(ours))});
       continue;
     }
     std::vector<std::string_view> known;

@@ -72,21 +72,21 @@ Co<Result<Json>> whenHalfClosed(Shard& shard, Exchange& exchange) {
 // Calls a route that sends no events, and prints its result.
 Co<Result<Answer>> callAndPrint(Exchange& exchange, api::Service& service, const api::Route& route,
                                 const security::Principal& principal, Json arguments, Budget::Share& memory) {
-  const api::RequestTime time(service.context(), principal);
+  const api::RequestTime account(service.context(), principal);
   const bool isDryRun = arguments.value("dry_run", Json()) == true;
   const bool isRead = route.method == api::Method::get;  // a change runs to its end when its client leaves
-  const Instant began = time.shard().now();
+  const Instant began = account.shard().now();
   kj::Promise<Result<Json>> reply =
       service.call(route, principal, std::move(arguments), {.memory = isRead ? &memory : nullptr});
-  time.charge(time.shard().now() - began);
-  if (isRead) reply = reply.exclusiveJoin(whenHalfClosed(time.shard(), exchange));
+  account.charge(account.shard().now() - began);
+  if (isRead) reply = reply.exclusiveJoin(whenHalfClosed(account.shard(), exchange));
   Result<Json> result = co_await reply;
   if (!result) co_return result.failure();
 
   Answer success{isDryRun ? 200 : route.status, kJsonType};
   if (std::string location = success.status == 201 ? locationOf(route, *result) : ""; !location.empty())
     success.headers.emplace_back("Location", std::move(location));
-  success.body = co_await printJson(time, std::move(*result));
+  success.body = co_await printJson(account, std::move(*result));
   success.body += '\n';
   co_return std::move(success);
 }

@@ -88,10 +88,10 @@ Co<OrProblem<std::string>> readBody(Shard& shard, Exchange& exchange, const api:
   }
 }
 
-kj::Promise<Result<Json>> parseBody(const api::RequestTime& time, Json arguments, std::string body) {
+kj::Promise<Result<Json>> parseBody(const api::RequestTime& account, Json arguments, std::string body) {
   if (body.size() <= kSmallBytes) return withBody(arguments, body);
-  return time.run(Pool::compute,
-                  [arguments = std::move(arguments), body = std::move(body)] { return withBody(arguments, body); });
+  return account.run(Pool::compute,
+                     [arguments = std::move(arguments), body = std::move(body)] { return withBody(arguments, body); });
 }
 
 }  // namespace
@@ -114,19 +114,19 @@ Co<OrProblem<Json>> readArguments(admin::Context& context, const security::Princ
       exchange.closeAfterResponse();
       co_return std::unexpected(body.error());
     }
-    const api::RequestTime time(context, principal);
-    if (!body->empty()) arguments = co_await parseBody(time, std::move(*arguments), std::move(*body));
+    const api::RequestTime account(context, principal);
+    if (!body->empty()) arguments = co_await parseBody(account, std::move(*arguments), std::move(*body));
   }
   if (!arguments) co_return std::unexpected(Problem(arguments.failure()));
   co_return OrProblem<Json>(std::in_place, std::move(*arguments));
 }
 
-kj::Promise<std::string> printJson(const api::RequestTime& time, Json value) {
+kj::Promise<std::string> printJson(const api::RequestTime& account, Json value) {
   int64_t room = kSmallBytes;
   if (fitsInto(value, room)) return api::jsonText(value);
   // The job also frees the value, which takes about as long as printing it.
-  return time.run(Pool::compute,
-                  [value = std::move(value)]() mutable { return api::jsonText(std::exchange(value, {})); });
+  return account.run(Pool::compute,
+                     [value = std::move(value)]() mutable { return api::jsonText(std::exchange(value, {})); });
 }
 
 }  // namespace mq::http

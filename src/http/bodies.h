@@ -12,6 +12,6 @@ namespace mq::http {
 Co<OrProblem<api::Json>> readArguments(admin::Context& context, const security::Principal& principal,
                                        Exchange& exchange, const api::Route& route, api::Budget::Share& memory);
 
-kj::Promise<std::string> printJson(const api::RequestTime& time, api::Json value);
+kj::Promise<std::string> printJson(const api::RequestTime& account, api::Json value);
 
 }  // namespace mq::http

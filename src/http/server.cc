@@ -36,6 +36,11 @@ class Server::Impl {
       tasks_.add(admit(shard_.network().adopt(descriptor), isReserved ? spareConnections_ : connections_));
       // Displaced connections close meanwhile, and new ones get to send their requests.
       if (count % kSpareConnections == 0) co_await shard_.after(0ms);
+      if (displaced_ < kDisplacedPerPause) continue;
+      // A displaced connection may leave a handshake or a page in the pool's queue. This wait bounds that queue.
+      displaced_ = 0;
+      kj::Promise<void> drained = shard_.run(Pool::compute, [] {});
+      co_await drained.exclusiveJoin(shard_.after(1s));
     }
   }
 
@@ -43,6 +48,7 @@ class Server::Impl {
     const Address peer = stream->peer();
     ConnectionTable::Entry entry(table, peer.host);
     kj::Promise<void> displaced = entry.whenDisplaced().then([&] {
+      ++displaced_;
       shard_.log().warning("http-connections",
                            "closed the HTTP connection from {}, because other clients need its descriptor or memory",
                            peer.toString());
@@ -91,6 +97,7 @@ class Server::Impl {
   }
 
   static constexpr size_t kSpareConnections = 4;
+  static constexpr size_t kDisplacedPerPause = 64;
   static constexpr size_t kMetricsPageBytes = 16_MiB;  // reserved until the size of the page is known
 
   Shard& shard_;
@@ -102,6 +109,7 @@ class Server::Impl {
   ConnectionTable connections_;
   // These use descriptors that are reserved for logs and peers, so that probes get an answer when no other is left.
   ConnectionTable spareConnections_{kSpareConnections};
+  size_t displaced_ = 0;  // since the last pause
   kj::Own<Listener> listener_;
   Tasks tasks_;
 };

@@ -104,6 +104,7 @@ def test_a_dead_member_is_kicked_and_a_group_cloned():
         sh("mq group kick g first --dry-run")
         assert "first" in sh("mq group members g")
         sh("mq group kick g first --yes")
+        assert node.log_path.read_text().count("action=LeaveGroup") == 1
         assert "first" not in sh("mq group members g")
 
 

@@ -10,6 +10,7 @@ from certificates import Authority
 from logins import ADMIN, SaslNode, flags
 from quorum import Quorum
 from records import string
+from settings_range_test import is_sanitized
 from shell import Shell
 from wire import Raw, eventually, frame
 
@@ -55,7 +56,7 @@ def test_silent_connections_and_unread_tails_leave_room_and_memory():
         with admin.events("/topics/t/records", offset=11) as events:
             assert next(data["offset"] for event, data in events if event == "record") == 11
         assert len(app.get("/topics/t/records", limit=1)["records"]) == 1, "a stalled tail gives way"
-        assert node.rss_kb(peak=True) - before < 128 << 10
+        assert is_sanitized() or node.rss_kb(peak=True) - before < 128 << 10
 
 
 def test_probes_are_answered_when_descriptors_are_short():

@@ -16,6 +16,18 @@ def text_batch(size=10):
     return batch([b"a" * size], int(time.time() * 1000))
 
 
+def test_a_follower_lists_its_own_offsets_only_for_the_debugging_replica_id():
+    with Quorum(1, brokers=1) as cluster:
+        cluster.create("t", replicas=2)
+        cluster.mq("produce", "t", input="a\nb\n")
+        with Client(cluster[3 - cluster.leader_id("t")].port) as follower:
+            def answer(replica, timestamp):
+                follower.send(frame(2, 1, struct.pack(">ii", replica, 1) + string("t") + struct.pack(">iiq", 1, 0, timestamp)))
+                return struct.unpack(">h8xq", follower.receive()[-18:])
+            assert eventually(lambda: answer(-2, -1) == (0, 2), 60)
+            assert answer(-2, -2) == answer(-2, 1) == (0, 0) and answer(-1, -1) == (6, -1)
+
+
 def test_a_request_sees_the_effect_of_the_produce_requests_sent_before_it():
     with Node() as node, Client(node.port) as client:
         assert client.create_topic("t", 1) == 0

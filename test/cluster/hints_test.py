@@ -163,6 +163,8 @@ def test_acls():
         check = re.search(r"mq acl check .* --topic t", refusal)[0]
         for command in re.findall(r"^ +(mq acl .*)", sh(f"{check} {at}", 4), re.M):
             sh.paste(f"to allow it: {command}")
+        sh(f"mq acl add --allow other --op read -g '*' {at}")
+        sh.paste(sh(f"mq acl check --as app --op read -g '*' {at}", 4).splitlines()[-1])
         sh(f"mq topic create t {at}")
         sh(f"mq cluster finalize cluster.version=1 --downgrade -b {plain.address}")
         sh.paste(sh.refuses(f"mq quota set --user u producer_byte_rate=1M -b {plain.address}", 1).split(" (")[0])

@@ -73,6 +73,15 @@ def test_plain_lines_keep_every_byte_and_get_one_warning():
         assert node.produce(b"a\n\xfe\x01\r\n", "-q")[1] == ""
 
 
+def test_mistakes_in_json_lines_are_named():
+    with Topics() as node:
+        for data, cause in [('{"value":"ä",}\n', "column 14: unexpected '}'"), ('{"value":"1"}\r{"value":"2"}\r', "end with CR"),
+                            ('{"offset":1,"timestamp":1,"message":"m"}\n', "the field 'message'")]:
+            records, said = node.produce(data, "-J", "-Z", code=1)
+            assert not records and cause in said, said
+        assert "lower case" in node.produce('{"Key":"k","value":"v"}\n', "-J")[1]
+
+
 def test_json_of_other_tools():
     own = {"key": "k", "value": "v", "ts": 1700000000000, "headers": [["a", "1"], ["b", "2"]]}
     kcat = {"tstype": "create", "ts": 1700000000000, "broker": 1, "headers": ["a", "1", "b", "2"], "key": "k", "payload": "v"}

@@ -182,8 +182,8 @@ Co<ReadProgress> PartitionReader::read(int32_t partition, OffsetRange range, std
         return {.next = rest.first, .failure = Failure(Error::kafkaStorageError, describe(reason))};
       }
     };
-    const RequestTime time(call_.context, call_.principal);
-    ReadProgress step = co_await time.run(options_.pool, std::move(job));
+    const RequestTime account(call_.context, call_.principal);
+    ReadProgress step = co_await account.run(options_.pool, std::move(job));
     charge(partition, step.bytes);
     progress = {step.next, progress.bytes + step.bytes, progress.records + step.records, std::move(step.failure)};
   }

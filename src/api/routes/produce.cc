@@ -186,8 +186,8 @@ Co<Result<ProduceOutcome>> produceRecords(Call& call, Json records) {
   const BatchDefaults defaults{(*topic)->partitionCount(), randomLedPartition(shard.random(), **topic),
                                shard.wallNow()};
   auto build = [records = std::move(records), defaults] { return buildBatches(records, defaults); };
-  const RequestTime time(call.context, call.principal);
-  Result<BuiltBatches> built = co_await time.run(Pool::compute, std::move(build));
+  const RequestTime account(call.context, call.principal);
+  Result<BuiltBatches> built = co_await account.run(Pool::compute, std::move(build));
   if (!built) co_return built.failure();
 
   std::vector<std::pair<int32_t, kj::Promise<Result<Json>>>> pending;
