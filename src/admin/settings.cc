@@ -4,6 +4,7 @@
 #include <map>
 
 #include "admin/enforced_configs.h"
+#include "admin/policy_trial.h"
 #include "base/escape.h"
 #include "base/text_file.h"
 #include "config/group_settings.h"
@@ -201,9 +202,15 @@ Co<controller::AlterConfigsResponse> alterConfigs(Context& context, const Princi
     return true;
   });
 
+  PolicyTrial trial(context);
   auto untried = std::exchange(request.resources, {});
   for (controller::AlterConfigsRequest::Resource& one : untried) {
     Result<void> tried = co_await tryChangedKeyStores(context, principal, one, request.replaceAll);
+    if (tried && one.resource.type == ConfigType::topic) {
+      std::vector<config::Alteration> sets = one.changes;
+      std::erase_if(sets, [](const config::Alteration& change) { return change.op != config::AlterOp::set; });
+      tried = co_await trial.check(one.resource.name, sets);
+    }
     if (tried) {
       request.resources.push_back(std::move(one));
     } else {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "admin/lookup.h"
+#include "admin/policy_trial.h"
 #include "admin/settings.h"
 
 namespace mq::admin {
@@ -76,11 +77,17 @@ Co<controller::CreateTopicsResponse> createTopics(Context& context, const Princi
   const bool validateOnly = request.validateOnly;
   if (validateOnly) options.admit = nullptr;
   controller::CreateTopicsResponse response;
-  std::erase_if(request.topics, [&](const controller::NewTopic& topic) {
-    const Result<void> checked = checkTopicCreation(context, principal, topic, options.admit);
-    if (!checked) response.topics.push_back({topic.name, checked.failure()});
-    return !checked;
-  });
+  PolicyTrial trial(context);
+  std::vector<controller::NewTopic> topics = std::exchange(request.topics, {});
+  for (controller::NewTopic& topic : topics) {
+    Result<void> checked = checkTopicCreation(context, principal, topic, options.admit);
+    if (checked && !topic.configs.empty()) checked = co_await trial.check(topic.name, topic.configs);
+    if (checked) {
+      request.topics.push_back(std::move(topic));
+    } else {
+      response.topics.push_back({topic.name, checked.failure()});
+    }
+  }
   if (request.topics.empty()) co_return response;
 
   auto created = co_await context.controller().within(options.timeoutMs).createTopics(std::move(request));

@@ -8,6 +8,7 @@
 #include "coordinator/policy_retention.h"
 #include "coordinator/transaction_coordinator.h"
 #include "coordinator/transaction_gate.h"
+#include "tier/tiering.h"
 
 namespace mq::broker {
 namespace {
@@ -40,10 +41,20 @@ void showTransactions(const coordinator::TransactionCoordinator& source, metrics
   shown.transactionRecordsSkipped.value = ended.unknown;
 }
 
+std::vector<plugin::SegmentInfo> tieredObjectsOf(const tier::Tiering* tiering, const TopicIdPartition& id) {
+  const tier::TieredPartition* partition = tiering != nullptr ? tiering->find(id) : nullptr;
+  std::vector<plugin::SegmentInfo> objects;
+  if (partition == nullptr || !partition->hasManifest()) return objects;
+  for (const tier::ObjectEntry& object : partition->objects())
+    objects.push_back({object.offsets, object.bytes, object.maxTimestamp});
+  return objects;
+}
+
 struct ShardCoordinators {
   ShardCoordinators(Shard& shard, ShardBase& base, replica::Partitions& partitions,
                     const config::BrokerSettings& settings, std::shared_ptr<plugin::PluginSet> plugins)
-      : groups(shard, partitions, base.feed, coordinatorOptions(settings)),
+      : index(shard.index()),
+        groups(shard, partitions, base.feed, coordinatorOptions(settings)),
         transactions(shard, partitions, base.feed, transactionOptions(settings)),
         gate(shard, partitions, base.feed),
         retention(shard, partitions, base.feed,
@@ -62,6 +73,7 @@ struct ShardCoordinators {
     });
   }
 
+  const uint32_t index;
   coordinator::GroupCoordinator groups;
   coordinator::TransactionCoordinator transactions;
   coordinator::TransactionGate gate;
@@ -98,7 +110,9 @@ class CoordinatorModule final : public Module {
 
   Co<void> serve() override {
     const coordinator::CoordinatorNode self{node_.id, node_.coordinators, node_.neighbours.get()};
-    co_await node_.onShards(shards_, [self](ShardCoordinators& shard) { shard.retention.start(self); });
+    co_await node_.onShards(shards_, [self, tiering = node_.tiering](ShardCoordinators& shard) {
+      shard.retention.start(self, std::bind_front(tieredObjectsOf, tiering.empty() ? nullptr : tiering[shard.index]));
+    });
   }
 
   Co<void> interrupt() override {

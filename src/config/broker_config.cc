@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/text_file.h"
+#include "base/url_secrets.h"
 #include "config/broker_settings.h"
 #include "config/names.h"
 #include "config/security_names.h"
@@ -133,15 +134,8 @@ bool addPluginSetting(const Given& given, BrokerConfig::PluginTables& tables) {
   return true;
 }
 
-// The user information of a URL, and the query of a JWKS endpoint, may hold credentials.
 void hideUrlCredentials(const Setting& row, std::string& value) {
-  if (!row.name.ends_with(".url")) return;
-  const size_t query = value.find('?');
-  if (query != std::string::npos && row.name.starts_with("sasl.")) value.replace(query + 1, value.size(), "(secret)");
-  const size_t scheme = value.find("://");
-  if (scheme == std::string::npos) return;
-  const size_t host = scheme + 3, at = value.rfind('@', value.find('/', host));
-  if (at != std::string::npos && at > host) value.replace(host, at - host, "(secret)");
+  if (row.name.ends_with(".url")) value = maskedUrl(value);
 }
 
 // Lists each listener under the protocol of its name, if one of the names asks for a login.

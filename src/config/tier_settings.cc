@@ -31,7 +31,8 @@ constexpr Setting kTierRows[] = {
      .field = &kField<&BrokerSettings::remoteRequestTimeoutMs>,
      .min = 1,
      .change = Change::live,
-     .doc = "Time limit of one request to the store. Each MiB of the request adds a second."},
+     .doc = "How long a request to the store may go without progress, such as transferred bytes or a page of a "
+            "listing. Each MiB of the request adds a second."},
     {.name = "remote.list.offsets.request.timeout.ms",
      .field = &kField<&BrokerSettings::remoteListOffsetsTimeoutMs>,
      .min = 1,

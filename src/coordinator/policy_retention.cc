@@ -8,6 +8,8 @@ namespace mq::coordinator {
 namespace {
 
 constexpr Duration kPolicyWaitMax = 15s;  // for a coordinator, and for followers to move their log start
+constexpr Duration kPolicyCallOverlapsAfter = 50ms;
+constexpr Duration kPolicyCallSlow = 1s;
 
 std::string policyFailureText(const Failure& why) {
   return why.message.empty() ? std::string(meaningOf(why.error)) : why.message;
@@ -31,129 +33,209 @@ PolicyRetention::PolicyRetention(Shard& shard, replica::Partitions& partitions, 
       options_(std::move(options)),
       tasks_(shard.log(), "retention-policy-failed") {}
 
-void PolicyRetention::start(CoordinatorNode node) {
+void PolicyRetention::start(CoordinatorNode node, TieredObjects tieredObjects) {
   node_ = std::move(node);
+  tieredObjects_ = std::move(tieredObjects);
   tasks_.add(run());
 }
 
 std::vector<std::string> PolicyRetention::problems() const {
   std::vector<std::string> lines;
-  lines.reserve(problems_.size());
-  for (const auto& entry : problems_) lines.push_back(entry.second);
+  for (const auto& [id, topic] : topics_)
+    if (!topic->reported.empty()) lines.push_back(topic->reported);
   return lines;
 }
 
 Co<void> PolicyRetention::run() {
   for (;;) {
     co_await shard_.after(options_.interval);
-    std::map<TopicId, std::vector<TopicIdPartition>> topics;
-    for (const TopicIdPartition& id : partitions_.ledWithRetentionPolicy()) topics[id.topic].push_back(id);
-    std::erase_if(problems_, [&](const auto& entry) { return !topics.contains(entry.first); });
-    for (auto& entry : topics) co_await applyToTopic(std::move(entry.second));
+    std::map<TopicId, std::vector<TopicIdPartition>> led;
+    for (const TopicIdPartition& id : partitions_.ledWithRetentionPolicy()) led[id.topic].push_back(id);
+    std::erase_if(topics_, [&](const auto& entry) { return !led.contains(entry.first); });
+    for (auto& [id, ids] : led) {
+      const TopicRef topic = stateOf(*partitions_.find(ids.front()));
+      if (!topic->isBusy) tasks_.add(applyToTopic(topic, std::move(ids)));
+    }
+  }
+}
+
+PolicyRetention::TopicRef PolicyRetention::stateOf(const replica::Partition& partition) {
+  TopicRef& topic = topics_[partition.id().topic];
+  if (topic && topic->setting == partition.settings().retentionPolicy) return topic;
+  topic = std::make_shared<TopicState>();
+  topic->id = partition.id().topic;
+  topic->name = partition.name().topic;
+  topic->setting = partition.settings().retentionPolicy;
+  const plugin::PolicyChoice choice = plugin::parsePolicyChoice(topic->setting);
+  topic->argument = choice.argument;
+  topic->policy = options_.plugins->retentionPolicy(choice.name);
+  topic->lanes = &lanes_[choice.name];
+  return topic;
+}
+
+void PolicyRetention::report(TopicState& topic) {
+  std::string line = topic.problem;
+  for (auto at = topic.partitions.begin(); line.empty() && at != topic.partitions.end(); ++at)
+    line = at->second.problem;
+  if (!line.empty()) line = fmt::format("{}: retention.policy {}: {}", topic.name, quoteShort(topic.setting), line);
+  if (std::exchange(topic.reported, line) == line) return;
+  if (line.empty()) {
+    shard_.log().info("retention-policy-works", "{}: retention.policy works again", topic.name);
+  } else {
+    shard_.log().warning("retention-policy-failed", "{}. Retention deletes nothing meanwhile", line);
   }
 }
 
 replica::Partition* PolicyRetention::findLed(const TopicIdPartition& id, const std::string& setting) {
   replica::Partition* partition = partitions_.find(id);
-  const bool isCurrent =
-      partition != nullptr && partition->isLeader() && partition->settings().retentionPolicy == setting;
-  return isCurrent ? partition : nullptr;
+  if (partition == nullptr || !partition->isLeader() || partition->offlineReason() || partition->needsTierSeed())
+    return nullptr;
+  return partition->settings().retentionPolicy == setting ? partition : nullptr;
 }
 
 void PolicyRetention::keepAll(const TopicIdPartition& id) {
   if (replica::Partition* partition = partitions_.find(id)) partition->setPolicyKeepFrom(Offset(0));
 }
 
-Co<void> PolicyRetention::applyToTopic(std::vector<TopicIdPartition> ids) {
-  const replica::Partition* first = partitions_.find(ids.front());
-  if (first == nullptr || first->settings().retentionPolicy.empty()) co_return;
-  const TopicId topic = ids.front().topic;
-  const std::string name = first->name().topic, setting = first->settings().retentionPolicy;
-
-  const Result<TopicInput> input = co_await gatherInput(topic, name, setting);
-  std::optional<Failure> failed;
-  if (!input) failed = input.failure();
-  bool skipsRest = !input;
-  for (const TopicIdPartition& id : ids) {
-    if (skipsRest) {
-      keepAll(id);
-    } else if (const Result<void> applied = co_await applyToPartition(id, *input); !applied) {
-      keepAll(id);
-      if (!failed) failed = applied.failure();
-      skipsRest = applied.errorCode() == Error::requestTimedOut;  // each further call could hang as long
-    }
+Co<PolicyRetention::Turn> PolicyRetention::takeTurn(TopicState& topic, const TaskState& task) {
+  Turn turn;
+  if (task.wasSlow) {
+    turn.ofLane = co_await topic.lanes->slow.take();
+  } else {
+    turn.ofTopic = co_await topic.quick.take();
+    turn.ofLane = co_await topic.lanes->quick.take();
+    turn.starting = co_await topic.lanes->starting.take();
   }
-
-  if (!failed) {
-    if (problems_.erase(topic) > 0)
-      shard_.log().info("retention-policy-works", "{}: retention.policy works again", name);
-    co_return;
-  }
-  std::string line = fmt::format("{}: retention.policy {}: {}", name, quoteShort(setting), failed->message);
-  if (problems_[topic] != line)
-    shard_.log().warning("retention-policy-failed", "{}. Retention deletes nothing meanwhile", line);
-  problems_[topic] = std::move(line);
+  co_return std::move(turn);
 }
 
-Co<Result<PolicyRetention::TopicInput>> PolicyRetention::gatherInput(TopicId topic, std::string name,
-                                                                     std::string setting) {
-  plugin::PolicyChoice choice = plugin::parsePolicyChoice(setting);
-  TopicInput input{std::move(setting), std::move(choice.argument), options_.plugins->retentionPolicy(choice.name)};
-  if (input.policy == nullptr)
-    co_return Failure(Error::invalidConfig, "no plugin of this node has that policy; see mq help plugin");
+template <class Job>
+Co<std::invoke_result_t<Job>> PolicyRetention::callPolicy(Turn turn, TaskState& task, Job job) {
+  const Instant began = shard_.now();
+  const auto overlap =
+      shard_.after(kPolicyCallOverlapsAfter).then([&turn] { turn.starting = nullptr; }).eagerlyEvaluate(nullptr);
+  auto result = co_await shard_.run(Pool::plugin, std::move(job));
+  task.wasSlow = shard_.now() - began >= std::min(kPolicyCallSlow, options_.callTimeout);
+  turn = {};
+  co_return result;
+}
 
-  auto named = shard_.run(Pool::plugin, [policy = input.policy, call = plugin::Call{options_.callTimeout}, name,
-                                         argument = input.argument] { return policy->groups(call, name, argument); });
-  const plugin::GroupNames groups = co_await named;
+Co<void> PolicyRetention::applyToTopic(TopicRef topic, std::vector<TopicIdPartition> ids) {
+  topic->isBusy = true;
+  KJ_DEFER(topic->isBusy = false);
+  const Result<OffsetsByGroup> groups = co_await readOffsets(*topic);
+  topic->problem = groups ? "" : groups.failure().message;
+  std::erase_if(topic->partitions, [&](const auto& entry) {
+    return !entry.second.isBusy && findLed({topic->id, entry.first}, topic->setting) == nullptr;
+  });
+  report(*topic);
+  for (const TopicIdPartition& id : ids) {
+    if (!groups) keepAll(id);
+    const replica::Partition* partition = findLed(id, topic->setting);
+    if (!groups || partition == nullptr) continue;
+    PartitionState& state = topic->partitions[id.partition];
+    const std::map<std::string, Offset> before = std::exchange(state.beyondEnd, {});
+    state.groups.clear();
+    for (const auto& [group, offsets] : *groups) {
+      // An offset beyond the end proves no consumption, even after the log has grown past it.
+      const Offset offset = id.partition < std::ssize(offsets) ? offsets[id.partition] : Offset(-1);
+      const bool isBeyondEnd = offset > partition->logEnd() || (before.contains(group) && before.at(group) == offset);
+      if (isBeyondEnd) state.beyondEnd[group] = offset;
+      state.groups.push_back({group, isBeyondEnd ? Offset(-1) : offset});
+    }
+    if (!state.isBusy) tasks_.add(applyToPartition(topic, id));
+  }
+}
+
+Co<Result<PolicyRetention::OffsetsByGroup>> PolicyRetention::readOffsets(TopicState& topic) {
+  if (topic.policy == nullptr)
+    co_return Failure(Error::invalidConfig, "no plugin of this node has that policy; see mq help plugin");
+  auto job = [policy = topic.policy, call = plugin::Call{options_.callTimeout}, name = topic.name,
+              argument = topic.argument] { return policy->groups(call, name, argument); };
+  Turn turn = co_await takeTurn(topic, topic);
+  const plugin::GroupNames groups = co_await callPolicy(std::move(turn), topic, std::move(job));
   if (!groups.ok()) co_return Failure(Error::policyViolation, groups.message);
+  OffsetsByGroup all;
   for (const std::string& group : groups.names) {
     Result<GroupOffsets> offsets =
-        co_await policyWait(shard_, groupOffsets(shard_, node_, *feed_.image(), {group, topic}));
+        co_await policyWait(shard_, groupOffsets(shard_, node_, *feed_.image(), {group, topic.id}));
     if (!offsets) {
       co_return failure(offsets.errorCode(), "cannot read the offsets of group {}: {}", quoteShort(group),
                         policyFailureText(offsets.failure()));
     }
-    input.groups.emplace_back(group, std::move(*offsets));
+    all.emplace_back(group, std::move(*offsets));
   }
-  co_return input;
+  co_return all;
 }
 
-Co<Result<void>> PolicyRetention::applyToPartition(TopicIdPartition id, const TopicInput& input) {
-  replica::Partition* partition = findLed(id, input.setting);
-  if (partition == nullptr || partition->offlineReason()) co_return {};
+// The tiered objects below the local log, and then its segments. nullopt: the objects are not known yet.
+std::optional<PolicyRetention::Segments> PolicyRetention::segmentsOf(const replica::Partition& partition) const {
+  const std::vector<storage::SegmentInfo> local = partition.segments();
+  const OffsetRange remote{partition.logStart(), local.empty() ? partition.localStart() : local.front().base};
+  Segments segments;
+  if (remote.first < std::min(remote.end, partition.localStart())) {
+    segments = tieredObjects_(partition.id());
+    std::erase_if(segments, [&](const plugin::SegmentInfo& object) {
+      return object.offsets.end <= remote.first || object.offsets.first >= remote.end;
+    });
+    if (segments.empty()) return std::nullopt;
+    // Replicas roll at different offsets, so the last object may reach into the local log. No record counts twice.
+    plugin::SegmentInfo& last = segments.back();
+    if (last.offsets.end > remote.end) {
+      last.bytes = last.bytes / static_cast<uint64_t>(last.offsets.end - last.offsets.first) *
+                   static_cast<uint64_t>(remote.end - last.offsets.first);
+      last.offsets.end = remote.end;
+    }
+  }
+  for (const storage::SegmentInfo& segment : local)
+    if (segment.end > remote.first || segment.isActive)
+      segments.push_back({{segment.base, segment.end}, segment.bytes, segment.maxTimestamp});
+  return segments;
+}
+
+Co<void> PolicyRetention::applyToPartition(TopicRef topic, TopicIdPartition id) {
+  PartitionState& state = topic->partitions[id.partition];
+  state.isBusy = true;
+  KJ_DEFER(state.isBusy = false);
+  Turn turn = co_await takeTurn(*topic, state);
+  replica::Partition* partition = findLed(id, topic->setting);
+  if (partition == nullptr) co_return;
+  std::optional<Segments> segments = segmentsOf(*partition);
+  if (!segments || !topic->problem.empty()) co_return keepAll(id);  // tiered storage reports its own failures
+
   const LeaderEpoch epoch = partition->leaderEpoch();
   const Offset stable = partition->lastStableOffset();
-  plugin::PartitionInfo info{partition->name(), input.argument, shard_.wallNow(), {partition->logStart(), stable}};
-  for (const storage::SegmentInfo& segment : partition->segments())
-    info.segments.push_back({{segment.base, segment.end}, segment.bytes, segment.maxTimestamp});
-  for (const auto& [group, offsets] : input.groups)
-    info.groups.push_back({group, id.partition < std::ssize(offsets) ? offsets[id.partition] : Offset(-1)});
+  plugin::PartitionInfo info{.name = partition->name(),
+                             .argument = topic->argument,
+                             .now = shard_.wallNow(),
+                             .offsets = {partition->logStart(), stable},
+                             .segments = std::move(*segments),
+                             .groups = state.groups};
+  auto job = [policy = topic->policy, call = plugin::Call{options_.callTimeout}, info = std::move(info)]() mutable {
+    return policy->decide(call, std::move(info));
+  };
+  const plugin::Retention decision = co_await callPolicy(std::move(turn), state, std::move(job));
+  if (std::exchange(state.problem, decision.message) != decision.message) report(*topic);
+  if (!decision.ok()) co_return keepAll(id);
+  partition = findLed(id, topic->setting);
+  if (partition != nullptr && partition->leaderEpoch() == epoch) moveStart(*partition, decision, stable);
+}
 
-  auto deciding =
-      shard_.run(Pool::plugin, [policy = input.policy, call = plugin::Call{options_.callTimeout},
-                                info = std::move(info)]() mutable { return policy->decide(call, std::move(info)); });
-  const plugin::Retention decision = co_await deciding;
-  if (!decision.ok())
-    co_return Failure(decision.status == plugin::Status::tryAgain ? Error::requestTimedOut : Error::policyViolation,
-                      decision.message);
-  partition = findLed(id, input.setting);
-  if (partition == nullptr || partition->leaderEpoch() != epoch) co_return {};
-
+void PolicyRetention::moveStart(replica::Partition& partition, const plugin::Retention& decision, Offset stable) {
   // The policy has not seen the records from `stable` on, so it has not released them.
   const Offset keepFrom = std::min(decision.keepFrom.value_or(stable), stable);
-  partition->setPolicyKeepFrom(keepFrom);
+  partition.setPolicyKeepFrom(keepFrom);
   const Offset start = std::min(decision.deleteBefore.value_or(Offset(0)), keepFrom);
-  if (start <= partition->logStart()) co_return {};
-  shard_.log().info("retention", "{}: retention.policy moves the log start from {} to {}", partition->name(),
-                    partition->logStart(), start);
+  if (start <= partition.logStart()) return;
+  shard_.log().info("retention", "{}: retention.policy moves the log start from {} to {}", partition.name(),
+                    partition.logStart(), start);
   // The next round does not wait for the followers. It repeats a deletion that has failed here.
-  tasks_.add(policyWait(shard_, partition->deleteRecords(start))
-                 .then([this, name = partition->name()](Result<Offset>&& moved) {
-                   if (!moved)
-                     shard_.log().info("retention", "{}: the new log start is not confirmed: {}", name,
-                                       policyFailureText(moved.failure()));
-                 }));
-  co_return {};
+  tasks_.add(
+      policyWait(shard_, partition.deleteRecords(start)).then([this, name = partition.name()](Result<Offset>&& moved) {
+        if (!moved)
+          shard_.log().info("retention", "{}: the new log start is not confirmed: {}", name,
+                            policyFailureText(moved.failure()));
+      }));
 }
 
 }  // namespace mq::coordinator

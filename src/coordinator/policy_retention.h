@@ -2,7 +2,11 @@
 // and the offsets of the groups that the policy names, asks the plugin on a pool, and moves the log start.
 //
 // A partition whose policy is missing or fails keeps all its records, and is listed by problems().
+//
+// Each topic and each partition has a task of its own, and a round skips those that are still busy. The calls of one
+// policy run one after the other while they are quick, and overlap when they are slow.
 #pragma once
+#include <functional>
 #include <map>
 #include <string>
 #include <vector>
@@ -12,6 +16,7 @@
 #include "coordinator/remote.h"
 #include "plugin/plugin_set.h"
 #include "replica/partitions.h"
+#include "runtime/slots.h"
 #include "runtime/tasks.h"
 
 namespace mq::coordinator {
@@ -27,25 +32,60 @@ class PolicyRetention {
   PolicyRetention(Shard& shard, replica::Partitions& partitions, controller::MetadataFeed& feed, Options options);
   KJ_DISALLOW_COPY(PolicyRetention);
 
-  void start(CoordinatorNode node);  // once the partitions are open
+  using Segments = std::vector<plugin::SegmentInfo>;
+  // A partition's objects in tiered storage, oldest first. Empty while they are unknown.
+  using TieredObjects = std::function<Segments(const TopicIdPartition&)>;
+
+  void start(CoordinatorNode node, TieredObjects tieredObjects);  // once the partitions are open
   void stop() { tasks_.cancelAll(); }
 
   // One line for each topic whose policy could not be applied to a partition in the latest round.
   std::vector<std::string> problems() const;
 
  private:
-  // What the policy needs for all partitions of a topic.
-  struct TopicInput {
-    std::string setting;
-    std::string argument;
-    std::shared_ptr<plugin::RetentionPolicy> policy;
-    std::vector<std::pair<std::string, GroupOffsets>> groups;
+  // The limits on the calls of one policy.
+  struct Lanes {
+    Slots starting{1};  // held for the first moments of a call
+    Slots quick{32};
+    Slots slow{4};  // for the topics and partitions whose previous call was slow
   };
+  // Permission to call a policy.
+  struct Turn {
+    kj::Own<Slots::Slot> ofTopic, ofLane, starting;
+  };
+  struct TaskState {
+    bool isBusy = false;
+    bool wasSlow = false;
+    std::string problem;
+  };
+  struct PartitionState : TaskState {
+    std::vector<plugin::GroupOffset> groups;
+    std::map<std::string, Offset> beyondEnd;  // by group: a committed offset that the log had not reached
+  };
+  // For one value of a topic's retention.policy.
+  struct TopicState : TaskState {
+    TopicId id;
+    std::string name, setting, argument;
+    std::shared_ptr<plugin::RetentionPolicy> policy;
+    Lanes* lanes = nullptr;
+    Slots quick{16};  // its share of the policy's lane
+    std::map<int32_t, PartitionState> partitions;
+    std::string reported;
+  };
+  using TopicRef = std::shared_ptr<TopicState>;
+  using OffsetsByGroup = std::vector<std::pair<std::string, GroupOffsets>>;
 
   Co<void> run();
-  Co<void> applyToTopic(std::vector<TopicIdPartition> ids);
-  Co<Result<TopicInput>> gatherInput(TopicId topic, std::string name, std::string setting);
-  Co<Result<void>> applyToPartition(TopicIdPartition id, const TopicInput& input);
+  TopicRef stateOf(const replica::Partition& partition);
+  void report(TopicState& topic);
+  Co<void> applyToTopic(TopicRef topic, std::vector<TopicIdPartition> ids);
+  Co<Result<OffsetsByGroup>> readOffsets(TopicState& topic);
+  Co<void> applyToPartition(TopicRef topic, TopicIdPartition id);
+  void moveStart(replica::Partition& partition, const plugin::Retention& decision, Offset stable);
+  static Co<Turn> takeTurn(TopicState& topic, const TaskState& task);
+  template <class Job>
+  Co<std::invoke_result_t<Job>> callPolicy(Turn turn, TaskState& task, Job job);
+  std::optional<Segments> segmentsOf(const replica::Partition& partition) const;
   replica::Partition* findLed(const TopicIdPartition& id, const std::string& setting);
   void keepAll(const TopicIdPartition& id);
 
@@ -54,7 +94,9 @@ class PolicyRetention {
   controller::MetadataFeed& feed_;
   const Options options_;
   CoordinatorNode node_;
-  std::map<TopicId, std::string> problems_;
+  TieredObjects tieredObjects_;
+  std::map<std::string, Lanes> lanes_;  // by policy
+  std::map<TopicId, TopicRef> topics_;
   Tasks tasks_;  // last
 };
 

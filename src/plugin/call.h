@@ -29,7 +29,7 @@ struct [[nodiscard]] Outcome {
 using CancelFlag = std::shared_ptr<std::atomic<bool>>;
 
 struct Call {
-  Duration timeout = 30s;  // counts from the start of the call, not from when the job was queued
+  Duration timeout = 30s;  // counts from the start of the call, and for a store from the call's latest progress
   CancelFlag cancel;       // may be null; any thread may set it
 
   bool cancelled() const { return cancel && cancel->load(); }

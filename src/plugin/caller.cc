@@ -9,6 +9,7 @@
 #include <kj/exception.h>
 
 #include "base/escape.h"
+#include "base/url_secrets.h"
 #include "plugin/crash_note.h"
 
 namespace mq::plugin {
@@ -16,7 +17,9 @@ namespace {
 
 constexpr Duration kHungAfterDeadline = 1s;
 constexpr Duration kCancelPollInterval = 20ms;
-constexpr size_t kHungCallsMax = 8;         // of one operation; each holds a thread and its buffers
+constexpr size_t kHungCallsMax = 8;  // of one operation; each holds a thread and its buffers
+constexpr size_t kHungCallsOfScopeMax = 2;
+constexpr size_t kHungCallsOfAllScopesMax = 256;
 constexpr Duration kFailureShownFor = 60s;  // without it, an operation that is never repeated would fail forever
 constexpr Duration kFailureLogInterval = 60s;
 
@@ -40,14 +43,14 @@ std::string lineFromPlugin(const char* text) {
 }
 
 Invocation::Invocation(Operation operation, const Call& call)
-    : mq_call{.size = sizeof(mq_call)},
-      operation_(operation),
-      call_(call),
-      deadline_(Clock::now() + std::clamp<Duration>(call.timeout, 0s, 24h * 365)) {
+    : mq_call{.size = sizeof(mq_call)}, operation_(std::move(operation)), call_(call) {
+  restartDeadline();
+  progress = [](mq_call* base) { static_cast<Invocation*>(base)->noteProgress(); };
   remaining_ms = [](const mq_call* base) -> int64_t {
     const auto& self = *static_cast<const Invocation*>(base);
     if (self.isAbandoned_ || self.call_.cancelled()) return 0;
-    return std::max<int64_t>(std::chrono::ceil<std::chrono::milliseconds>(self.deadline_ - Clock::now()).count(), 0);
+    return std::max<int64_t>(std::chrono::ceil<std::chrono::milliseconds>(self.deadline_.load() - Clock::now()).count(),
+                             0);
   };
   fail = [](mq_call* base, mq_status status, const char* message) {
     auto& self = *static_cast<Invocation*>(base);
@@ -55,6 +58,14 @@ Invocation::Invocation(Operation operation, const Call& call)
     self.message_ = lineFromPlugin(message);
     return status;
   };
+}
+
+void Invocation::restartDeadline() { deadline_ = Clock::now() + std::clamp<Duration>(call_.timeout, 0s, 24h * 365); }
+
+Invocation::Clock::time_point Invocation::hungAt() const { return deadline_.load() + kHungAfterDeadline; }
+
+void Invocation::noteProgress() {
+  if (operation_.hasProgress && !isAbandoned_) restartDeadline();
 }
 
 mq_status Invocation::callBack(const std::function<mq_status()>& function) noexcept {
@@ -95,21 +106,17 @@ std::optional<std::string> Caller::start(const std::shared_ptr<Invocation>& invo
   return fmt::format("cannot start a thread for the call: {}", error.code().message());
 }
 
-Outcome Caller::run(Operation operation, std::string_view subject, const Call& call, Body body) {
+Outcome Caller::run(const Operation& operation, std::string_view subject, const Call& call, Body body) {
   Outcome cancelled{Status::tryAgain, "the call was cancelled"};
   const auto invocation = std::make_shared<Invocation>(operation, call);
-  const Clock::time_point hungAt = invocation->deadline_ + kHungAfterDeadline;
 
   std::unique_lock lock(mutex_);
   if (isStopped_ || call.cancelled()) return cancelled;
   ++stats_.calls;
-  std::optional<std::string> problem;
-  if (countHung(operation.name) >= kHungCallsMax) {
-    problem = fmt::format("{} earlier calls are hung; repair or remove the plugin and restart the node", kHungCallsMax);
-  } else {
-    problem = start(invocation, std::move(body));
-  }
+  std::optional<std::string> problem = whyBlocked(operation);
+  if (!problem) problem = start(invocation, std::move(body));
   while (!problem && !invocation->result_ && !isStopped_ && !call.cancelled()) {
+    const Clock::time_point hungAt = invocation->hungAt();
     if (Clock::now() >= hungAt) {
       problem = fmt::format("the call is hung: it has not returned by its deadline of {} ms", call.timeout / 1ms);
     } else {
@@ -126,13 +133,14 @@ Outcome Caller::run(Operation operation, std::string_view subject, const Call& c
 
   Outcome outcome = result ? outcomeOf(*invocation, *result) : Outcome{Status::tryAgain, problem.value_or("")};
   if (isCancelled && outcome.status == Status::tryAgain) return cancelled;
+  outcome.message = masked(std::move(outcome.message));
   record(operation, subject, outcome);
   return outcome;
 }
 
 void Caller::runDetached(Operation operation, Body body) {
   const std::lock_guard lock(mutex_);
-  (void)start(std::make_shared<Invocation>(operation, Call()), std::move(body));
+  (void)start(std::make_shared<Invocation>(std::move(operation), Call()), std::move(body));
 }
 
 Outcome Caller::outcomeOf(Invocation& invocation, mq_status result) const {
@@ -152,8 +160,8 @@ Outcome Caller::outcomeOf(Invocation& invocation, mq_status result) const {
   }
 }
 
-void Caller::record(Operation operation, std::string_view subject, const Outcome& outcome) {
-  if (operation.isAtStart) return;
+void Caller::record(const Operation& operation, std::string_view subject, const Outcome& outcome) {
+  if (operation.isAtStart || operation.isTrial) return;
   const Clock::time_point now = Clock::now();
   std::unique_lock lock(mutex_);
   History& history = histories_[operation.name];
@@ -176,23 +184,47 @@ void Caller::record(Operation operation, std::string_view subject, const Outcome
   log(Severity::warning, message);
 }
 
-size_t Caller::countHung(std::optional<std::string_view> operation) const {
+size_t Caller::countHung(std::string_view name, std::string_view scope) const {
   const Clock::time_point now = Clock::now();
   return std::ranges::count_if(running_, [&](const Invocation* invocation) {
-    return now >= invocation->deadline_ + kHungAfterDeadline &&
-           (!operation || invocation->operation_.name == operation);
+    const Operation& operation = invocation->operation_;
+    return now >= invocation->hungAt() && (name.empty() || operation.name == name) &&
+           (scope.empty() || operation.scope == scope);
   });
 }
 
-void Caller::log(Severity severity, std::string_view message) {
+std::optional<std::string> Caller::whyBlocked(const Operation& operation) const {
+  const size_t hung = countHung(operation.name);
+  const bool isBlocked =
+      operation.scope.empty()
+          ? hung >= kHungCallsMax
+          : hung >= kHungCallsOfAllScopesMax || countHung(operation.name, operation.scope) >= kHungCallsOfScopeMax;
+  if (!isBlocked) return std::nullopt;
+  return fmt::format("{} earlier calls are hung; repair or remove the plugin and restart the node", hung);
+}
+
+void Caller::hideSecretsOf(std::string_view url) {
   const std::lock_guard lock(logMutex_);
-  if (log_) log_(severity, name_, message);
+  urls_.push_back(escapeText(url));  // as lineFromPlugin() shows it
+}
+
+std::string Caller::masked(std::string text) {
+  if (text.empty()) return text;
+  const std::lock_guard lock(logMutex_);
+  for (const std::string& url : urls_) text = maskUrlSecrets(std::move(text), url);
+  return text;
+}
+
+void Caller::log(Severity severity, std::string_view message) {
+  const std::string line = masked(std::string(message));
+  const std::lock_guard lock(logMutex_);
+  if (log_) log_(severity, name_, line);
 }
 
 CallStats Caller::stats() const {
   const std::lock_guard lock(mutex_);
   CallStats stats = stats_;
-  stats.hung = countHung(std::nullopt);
+  stats.hung = countHung();
   stats.failing = std::ranges::any_of(histories_, [now = Clock::now()](const auto& entry) {
     return entry.second.failedAt && now - *entry.second.failedAt < kFailureShownFor;
   });
@@ -211,7 +243,7 @@ void Caller::stop() {
 
 bool Caller::drain() {
   std::unique_lock lock(mutex_);
-  idle_.wait_for(lock, kHungAfterDeadline, [&] { return running_.size() == countHung(std::nullopt); });
+  idle_.wait_for(lock, kHungAfterDeadline, [&] { return running_.size() == countHung(); });
   return running_.empty();
 }
 

@@ -23,6 +23,9 @@ struct Operation {
   bool mayRefuse = false;      // `refused` is an answer, and no failure of the plugin
   bool mayBeNotFound = false;  // otherwise `notFound` is a failure, and becomes `refused`
   bool isAtStart = false;      // the caller reports a failure itself, and a crash ends the process with code 1
+  bool isTrial = false;        // a failure says nothing about the plugin's health
+  bool hasProgress = false;    // progress restarts the time limit
+  std::string scope = {};      // such as a partition; hung calls of one scope do not block those of another
 };
 
 // One running call.
@@ -37,13 +40,17 @@ class Invocation : public mq_call {
   mq_status callBack(const std::function<mq_status()>& function) noexcept;
   // Fails the call with the host's reason. For a body that finds the plugin's output invalid.
   mq_status reject(mq_status status, const std::string& message) { return fail(this, status, message.c_str()); }
+  void noteProgress();
 
  private:
   friend class Caller;
 
+  void restartDeadline();
+  Clock::time_point hungAt() const;
+
   const Operation operation_;
   const Call call_;
-  const Clock::time_point deadline_;
+  std::atomic<Clock::time_point> deadline_;
   std::atomic<bool> isAbandoned_ = false;
 
   std::mutex callbackMutex_;
@@ -63,10 +70,12 @@ class Caller : public std::enable_shared_from_this<Caller> {
   Caller(std::string name, LogFunction log) : name_(std::move(name)), log_(std::move(log)) {}
 
   // Runs the body under the rules of plugin/call.h. `subject`, such as a key, is for the log.
-  Outcome run(Operation operation, std::string_view subject, const Call& call, Body body);
+  Outcome run(const Operation& operation, std::string_view subject, const Call& call, Body body);
   // Starts the body and does not wait for it. It also works after stop().
   void runDetached(Operation operation, Body body);
 
+  // Keeps the secrets of this URL out of all later messages of the plugin.
+  void hideSecretsOf(std::string_view url);
   void log(Severity severity, std::string_view message);
   CallStats stats() const;
   // Cancels the running calls, fails later ones, and ends logging.
@@ -84,12 +93,16 @@ class Caller : public std::enable_shared_from_this<Caller> {
 
   std::optional<std::string> start(const std::shared_ptr<Invocation>& invocation, Body body);
   Outcome outcomeOf(Invocation& invocation, mq_status result) const;
-  void record(Operation operation, std::string_view subject, const Outcome& outcome);
-  size_t countHung(std::optional<std::string_view> operation) const;  // needs the mutex
+  void record(const Operation& operation, std::string_view subject, const Outcome& outcome);
+  // These two need the mutex. An empty name or scope matches all.
+  size_t countHung(std::string_view name = {}, std::string_view scope = {}) const;
+  std::optional<std::string> whyBlocked(const Operation& operation) const;
+  std::string masked(std::string text);
 
   const std::string name_;
   std::mutex logMutex_;
   LogFunction log_;
+  std::vector<std::string> urls_;  // guarded by logMutex_
 
   mutable std::mutex mutex_;
   std::condition_variable idle_;

@@ -8,6 +8,9 @@
 namespace mq::plugin {
 namespace {
 
+constexpr int64_t kSampleNowMs = 1'700'000'000'000;
+constexpr size_t kLongListingKeys = 1100;  // more than one page of S3
+
 // Each rule returns its problem, or an empty string.
 class StoreContract {
  public:
@@ -49,16 +52,29 @@ class StoreContract {
   }
 
   std::string concurrentCalls() {
-    std::vector<std::future<std::string>> calls;
-    calls.reserve(kThreads);
-    for (size_t i = 0; i < kThreads; ++i) {
-      calls.push_back(std::async(std::launch::async, [this, i] {
-        return putAndGet(fmt::format("p/{}", i / 2), Bytes(content_).subspan(i / 2, 256_KiB));  // each key twice
-      }));
+    return onThreads(kThreads, [this](size_t i) {
+      return putAndGet(fmt::format("p/{}", i / 2), Bytes(content_).subspan(i / 2, 256_KiB));  // each key twice
+    });
+  }
+
+  // The keys are as deep as mq's, and differ only in their last byte.
+  std::string longKeys() {
+    std::string stem = fmt::format("long/{0:032}/0/data/{0:048}/", 0);
+    stem.resize(kKeyBytesMax - folder_.size() - 1, '0');
+    return withObjects({stem + "a", stem + "b"}, [&] {
+      const std::string problem = expectListing("long/", {{stem + "a", 1}, {stem + "b", 1}});
+      return problem.empty() ? expectBytes(stem + "b", Bytes(content_).subspan(1, 1), 0, 1) : problem;
+    });
+  }
+
+  std::string longListing() {
+    std::vector<std::string> keys(kLongListingKeys);
+    Listing expected;
+    for (size_t i = 0; i < keys.size(); ++i) {
+      keys[i] = fmt::format("many/{:04}", i);
+      expected.emplace(keys[i], 1);
     }
-    for (auto& call : calls)
-      if (std::string problem = call.get(); !problem.empty()) return problem;
-    return "";
+    return withObjects(keys, [&] { return expectListing("many/", expected); });
   }
 
   std::string removal() {
@@ -74,6 +90,33 @@ class StoreContract {
  private:
   using Listing = std::multimap<std::string, uint64_t>;
   static constexpr size_t kThreads = 8;
+
+  // Calls work(index) for each index below `count`. A thread ends at its first problem.
+  static std::string onThreads(size_t count, const std::function<std::string(size_t)>& work) {
+    std::vector<std::future<std::string>> threads;
+    threads.reserve(kThreads);
+    for (size_t first = 0; first < kThreads; ++first) {
+      threads.push_back(std::async(std::launch::async, [&, first] {
+        std::string problem;
+        for (size_t i = first; i < count && problem.empty(); i += kThreads) problem = work(i);
+        return problem;
+      }));
+    }
+    for (auto& thread : threads)
+      if (std::string problem = thread.get(); !problem.empty()) return problem;
+    return "";
+  }
+
+  // Puts one byte under each key, tries the rule, and removes the objects.
+  std::string withObjects(const std::vector<std::string>& keys, const std::function<std::string()>& rule) {
+    std::string problem = onThreads(keys.size(), [&](size_t i) {
+      return putBytes(store_, call_, folder_ + keys[i], Bytes(content_).subspan(i, 1)).message;
+    });
+    problem = problem.empty() ? rule() : "put: " + problem;
+    const std::string removal =
+        onThreads(keys.size(), [&](size_t i) { return store_.remove(call_, folder_ + keys[i]).message; });
+    return problem.empty() && !removal.empty() ? "remove: " + removal : problem;
+  }
 
   std::string putAndGet(const std::string& key, Bytes bytes) {
     if (const Outcome put = putBytes(store_, call_, folder_ + key, bytes); !put.ok()) return "put: " + put.message;
@@ -109,6 +152,9 @@ class StoreContract {
   }
 
   static std::string printed(const Listing& listing) {
+    constexpr size_t kPrintedMax = 10;
+    if (listing.size() > kPrintedMax)
+      return fmt::format("{} keys from {} to {}", listing.size(), listing.begin()->first, listing.rbegin()->first);
     std::string text;
     for (const auto& [key, size] : listing) text += fmt::format("{}{} ({} bytes)", text.empty() ? "" : ", ", key, size);
     return text.empty() ? "nothing" : text;
@@ -123,11 +169,11 @@ class StoreContract {
 // A partition of `segments` segments with 100 records each, in which all groups have committed `committed`.
 PartitionInfo samplePartition(const std::string& argument, const std::vector<std::string>& groups, int64_t segments,
                               Offset committed) {
-  constexpr int64_t kNowMs = 1'700'000'000'000, kHourMs = 3'600'000;
-  PartitionInfo partition{{"mq-plugin-check", 0}, argument, WallMs(kNowMs), {Offset(0), Offset(segments * 100)}};
+  constexpr int64_t kHourMs = 3'600'000;
+  PartitionInfo partition{{"mq-plugin-check", 0}, argument, WallMs(kSampleNowMs), {Offset(0), Offset(segments * 100)}};
   for (int64_t i = 0; i < segments; ++i)
     partition.segments.push_back(
-        {{Offset(i * 100), Offset(i * 100 + 100)}, 1_MiB, WallMs(kNowMs - (segments - i) * kHourMs)});
+        {{Offset(i * 100), Offset(i * 100 + 100)}, 1_MiB, WallMs(kSampleNowMs - (segments - i) * kHourMs)});
   for (const std::string& group : groups) partition.groups.push_back({group, committed});
   return partition;
 }
@@ -148,6 +194,8 @@ void checkStoreContract(SegmentStore& store, const std::string& folder, const Co
   options.report("store: list reports exactly the keys with a prefix", contract.listing());
   options.report("store: calls may run at the same time", contract.concurrentCalls());
   options.report("store: remove deletes objects and accepts missing keys", contract.removal());
+  options.report(fmt::format("store: a key may have {} bytes", kKeyBytesMax), contract.longKeys());
+  options.report(fmt::format("store: list reports all of {} keys", kLongListingKeys), contract.longListing());
 }
 
 void checkPolicyContract(RetentionPolicy& policy, const std::optional<std::string>& given,
@@ -156,10 +204,16 @@ void checkPolicyContract(RetentionPolicy& policy, const std::optional<std::strin
   const bool needsArgument =
       !given && (policy.groups(call, "mq-plugin-check", "").status == Status::refused ||
                  policy.decide(call, samplePartition("", {}, 3, Offset(-1))).status == Status::refused);
-  const std::string argument = given.value_or(needsArgument ? "1" : "");
+  const std::string argument = given.value_or(std::string(needsArgument ? kSampleArgument : ""));
   const GroupNames groups = policy.groups(call, "mq-plugin-check", argument);
-  options.report("policy: it accepts the argument and names its groups", groups.message);
-  if (!groups.ok()) return;
+  const std::string accepted = needsArgument
+                                   ? fmt::format("the sample argument '{}' (choose one with --argument)", argument)
+                               : given ? "the argument"
+                                       : "an empty argument";
+  const Outcome tried = groups.ok() ? policy.tryArgument(call, "mq-plugin-check", argument, WallMs(kSampleNowMs))
+                                    : Outcome{groups.status, groups.message};
+  options.report(fmt::format("policy: it accepts {} and names its groups", accepted), tried.message);
+  if (!tried.ok()) return;
   auto problemWith = [&](int64_t segments, Offset committed) {
     return policy.decide(call, samplePartition(argument, groups.names, segments, committed)).message;
   };

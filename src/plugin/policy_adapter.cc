@@ -43,12 +43,31 @@ mq_status callDecide(const Instance& instance, Invocation& call, const Partition
                                .segment_count = segments.size(),
                                .groups = groups.data(),
                                .group_count = groups.size()};
-  const mq_status status = instance.library().policy.decide(instance.state(), &call, &partition, &retention);
+  return instance.library().policy.decide(instance.state(), &call, &partition, &retention);
+}
+
+mq_status decideAndCheck(const Instance& instance, Invocation& call, const PartitionInfo& info,
+                         mq_retention& retention) {
+  const mq_status status = callDecide(instance, call, info, retention);
   if (status != MQ_OK || (retention.delete_before >= -1 && retention.keep_from >= -1)) return status;
   // Taken as "no opinion", a keep_from that has underflowed would release everything.
   return call.reject(MQ_REFUSED,
                      fmt::format("the plugin returned delete_before {} and keep_from {}; neither may be below -1",
                                  retention.delete_before, retention.keep_from));
+}
+
+mq_status tryEmptyPartition(const Instance& instance, Invocation& call, PartitionInfo info) {
+  std::vector<std::string> names;
+  if (const auto groups = instance.library().policy.groups) {
+    GroupsContext context{call, &names};
+    const mq_status status =
+        groups(instance.state(), &call, info.name.topic.c_str(), info.argument.c_str(), GroupsContext::add, &context);
+    if (status != MQ_OK) return status;
+  }
+  for (std::string& name : names) info.groups.push_back({std::move(name)});
+  info.segments.push_back({info.offsets});
+  mq_retention ignored{sizeof(mq_retention), -1, -1};
+  return callDecide(instance, call, info, ignored);
 }
 
 class PluginPolicy final : public RetentionPolicy {
@@ -59,7 +78,7 @@ class PluginPolicy final : public RetentionPolicy {
     if (plugin_.instance->library().policy.groups == nullptr) return {};
     std::vector<std::string> names;
     Outcome outcome = plugin_.instance->caller().run(
-        {.name = "groups"}, topic, call,
+        {.name = "groups", .scope = fmt::format("{}:{}", topic, argument)}, topic, call,
         [instance = plugin_.instance, topic = std::string(topic), argument = std::string(argument),
          names = &names](Invocation& running) {
           GroupsContext context{running, names};
@@ -72,15 +91,29 @@ class PluginPolicy final : public RetentionPolicy {
   Retention decide(const Call& call, PartitionInfo partition) override {
     const auto decided = std::make_shared<mq_retention>(mq_retention{sizeof(mq_retention), -1, -1});
     const std::string name = fmt::format("{}", partition.name);
+    const Operation operation{.name = "decide", .scope = name + ":" + partition.argument};
     Retention retention{plugin_.instance->caller().run(
-        {.name = "decide"}, name, call,
+        operation, name, call,
         [instance = plugin_.instance, partition = std::move(partition), decided](Invocation& running) {
-          return callDecide(*instance, running, partition, *decided);
+          return decideAndCheck(*instance, running, partition, *decided);
         })};
     if (!retention.ok()) return retention;
     if (decided->delete_before >= 0) retention.deleteBefore = Offset(decided->delete_before);
     if (decided->keep_from >= 0) retention.keepFrom = Offset(decided->keep_from);
     return retention;
+  }
+
+  Outcome tryArgument(const Call& call, std::string_view topic, std::string_view argument, WallMs now) override {
+    const PartitionInfo info{{std::string(topic), 0}, std::string(argument), now, {Offset(0), Offset(0)}};
+    Outcome outcome = plugin_.instance->caller().run(
+        {.name = "trial of an argument", .isTrial = true}, topic, call,
+        [instance = plugin_.instance, info](Invocation& running) -> mq_status {
+          return tryEmptyPartition(*instance, running, info) == MQ_REFUSED ? MQ_REFUSED : MQ_OK;
+        });
+    // A policy that takes no argument refuses for another reason. The sample shows whether it needs one.
+    if (outcome.status == Status::refused && argument.empty() && !tryArgument(call, topic, kSampleArgument, now).ok())
+      return {};
+    return outcome;
   }
 
  private:

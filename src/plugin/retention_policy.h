@@ -8,6 +8,9 @@
 
 namespace mq::plugin {
 
+// For a policy that needs an argument, when none is given. It is both a number and a name.
+inline constexpr std::string_view kSampleArgument = "1";
+
 struct SegmentInfo {
   OffsetRange offsets;
   uint64_t bytes = 0;
@@ -44,6 +47,8 @@ class RetentionPolicy {
   // The consumer groups whose offsets decide() needs for this topic.
   virtual GroupNames groups(const Call& call, std::string_view topic, std::string_view argument) = 0;
   virtual Retention decide(const Call& call, PartitionInfo partition) = 0;
+  // Asks about an empty partition of the topic. `refused` means that the policy rejects the argument.
+  virtual Outcome tryArgument(const Call& call, std::string_view topic, std::string_view argument, WallMs now) = 0;
 };
 
 }  // namespace mq::plugin

@@ -2,7 +2,8 @@
 // Several threads may call one store at once. The caller retries; plugin/call.h has the rules of a call.
 //
 // A key is a path relative to the store's URL. Its parts consist of letters, digits, '.', '_' and '-', and do not begin
-// with '.'. A key never gets two different contents, and is never a folder of other keys.
+// with '.'. A key never gets two different contents, and is never a folder of other keys. It has at most
+// kKeyBytesMax bytes.
 #pragma once
 #include <functional>
 #include <string_view>
@@ -11,6 +12,8 @@
 #include "plugin/call.h"
 
 namespace mq::plugin {
+
+inline constexpr size_t kKeyBytesMax = 200;
 
 struct ObjectRange : Outcome {
   Buffer bytes;
@@ -33,7 +36,7 @@ class SegmentStore {
 
   virtual ~SegmentStore() = default;
 
-  virtual const std::string& url() const = 0;
+  virtual const std::string& url() const = 0;  // for messages: without its secrets
   // `ok` means that the whole object is durable. After a failure, the whole object may exist or appear later.
   virtual Outcome put(const Call& call, std::string_view key, uint64_t size, const Source& source) = 0;
   // `ok` means exactly `length` bytes, or fewer only because the object ends earlier. `length` is at least 1, and that

@@ -1,5 +1,7 @@
+#include <bit>
 #include <stdexcept>
 
+#include "base/url_secrets.h"
 #include "plugin/adapters.h"
 
 namespace mq::plugin {
@@ -29,15 +31,21 @@ struct PutContext {
   Invocation& call;
   const SegmentStore::Source* source;
   uint64_t size;
+  uint64_t bytesRead = 0;
+
+  // A store may read the object for a checksum, and again after a redirect. Endless retries are no progress.
+  static constexpr uint64_t kPassesMax = 4;
 
   static mq_status read(void* context, uint64_t offset, void* buffer, size_t length) {
-    const auto& put = *static_cast<PutContext*>(context);
+    auto& put = *static_cast<PutContext*>(context);
     return put.call.callBack([&] {
       if (offset > put.size || length > put.size - offset) {
         throw std::out_of_range(
             fmt::format("the plugin read {} bytes at offset {} of an object of {} bytes", length, offset, put.size));
       }
       if (length > 0) (*put.source)(offset, {static_cast<uint8_t*>(buffer), length});
+      put.bytesRead += length;
+      if (length > 0 && put.bytesRead <= kPassesMax * put.size) put.call.noteProgress();
       return MQ_OK;
     });
   }
@@ -48,6 +56,16 @@ struct ListContext {
   const SegmentStore::Visitor* visit;
   const std::string& prefix;
   bool isEnded = false;
+  uint64_t count = 0;
+  std::string earlierKey = {};
+  bool hasRepeated = false;
+
+  // A listing that runs in a circle makes no progress. Brent's algorithm finds the circle with one remembered key.
+  void noteKey(std::string_view key) {
+    hasRepeated = hasRepeated || key == earlierKey;
+    if (std::has_single_bit(++count)) earlierKey = key;
+    if (!hasRepeated && !isEnded) call.noteProgress();
+  }
 
   static mq_status found(void* context, const char* key, uint64_t size, int64_t modifiedMs) {
     auto& list = *static_cast<ListContext*>(context);
@@ -56,6 +74,7 @@ struct ListContext {
       if (key == nullptr || !std::string_view(key).starts_with(list.prefix))
         throw std::out_of_range(
             fmt::format("the plugin listed the key '{}', which is outside the prefix", lineFromPlugin(key)));
+      list.noteKey(key);
       list.isEnded = list.isEnded || !(*list.visit)({key, size, WallMs(modifiedMs)});
       return list.isEnded ? MQ_REFUSED : MQ_OK;
     });
@@ -70,7 +89,7 @@ class PluginStore final : public SegmentStore {
   const std::string& url() const override { return url_; }
 
   Outcome put(const Call& call, std::string_view key, uint64_t size, const Source& source) override {
-    return caller().run({.name = "put"}, key, call,
+    return caller().run({.name = "put", .hasProgress = true}, key, call,
                         [handle = handle_, key = std::string(key), size, source = &source](Invocation& running) {
                           PutContext context{running, source, size};
                           return handle->table().put(handle->store, &running, key.c_str(), size, PutContext::read,
@@ -81,7 +100,7 @@ class PluginStore final : public SegmentStore {
   ObjectRange get(const Call& call, std::string_view key, uint64_t offset, size_t length) override {
     const auto range = std::make_shared<ObjectRange>();
     Outcome outcome = caller().run(
-        {.name = "get", .mayBeNotFound = true}, key, call,
+        {.name = "get", .mayBeNotFound = true, .hasProgress = true}, key, call,
         [handle = handle_, key = std::string(key), offset, length, range](Invocation& running) -> mq_status {
           range->bytes.resize(length);
           size_t copied = 0;
@@ -110,7 +129,7 @@ class PluginStore final : public SegmentStore {
   }
 
   Outcome list(const Call& call, std::string_view prefix, const Visitor& visit) override {
-    return caller().run({.name = "list"}, prefix, call,
+    return caller().run({.name = "list", .hasProgress = true}, prefix, call,
                         [handle = handle_, prefix = std::string(prefix), visit = &visit](Invocation& running) {
                           ListContext context{running, visit, prefix};
                           const mq_status status = handle->table().list(handle->store, &running, prefix.c_str(),
@@ -130,6 +149,7 @@ class PluginStore final : public SegmentStore {
 }  // namespace
 
 OpenedStore openPluginStore(const InstanceRef& plugin, const Call& call, std::string_view url) {
+  plugin.instance->caller().hideSecretsOf(url);
   const auto handle = std::make_shared<StoreHandle>(plugin.instance);
   Outcome outcome = plugin.instance->caller().run(
       {.name = "open"}, "the store", call, [handle, url = std::string(url)](Invocation& running) {
@@ -138,7 +158,7 @@ OpenedStore openPluginStore(const InstanceRef& plugin, const Call& call, std::st
         return status;
       });
   if (!outcome.ok()) return {std::move(outcome)};
-  return {{}, std::make_shared<PluginStore>(plugin.set, handle, std::string(url))};
+  return {{}, std::make_shared<PluginStore>(plugin.set, handle, maskedUrl(url))};
 }
 
 }  // namespace mq::plugin

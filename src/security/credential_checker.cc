@@ -9,6 +9,7 @@ namespace mq::security {
 namespace {
 
 constexpr size_t kCheckBytesMin = 4_KiB;
+constexpr size_t kLoginsPerPlugin = 4;
 constexpr size_t kAcceptedUsersMax = 10'000;
 
 Verdict refusedLogin(std::string reason, std::string detail = {}) {
@@ -97,6 +98,7 @@ Co<std::optional<Verdict>> CredentialChecker::askPlugin(const Check& check) {
   if (!authenticator) co_return refusedLogin("the login cannot be checked", "plugin " + name + " is not loaded");
   if (!authenticator->checks(check.login.credential)) co_return std::nullopt;
 
+  const kj::Own<Slots::Slot> slot = co_await pluginCalls_.try_emplace(name, kLoginsPerPlugin).first->second.take();
   const plugin::Call call{options_.pluginTimeout, check.isWithdrawn};
   plugin::Identity identity = co_await home_.run(
       Pool::plugin, [authenticator, call, login = check.login] { return authenticator->check(call, login); });

@@ -14,6 +14,7 @@
 #include "metrics/sets.h"
 #include "plugin/plugin_set.h"
 #include "runtime/shard.h"
+#include "runtime/slots.h"
 #include "security/identity.h"
 #include "security/user_directory.h"
 
@@ -70,6 +71,7 @@ class CredentialChecker {
   metrics::ShardMetrics& metrics_;
   UserDirectory users_;
   size_t waitingBytes_ = 0;
+  std::map<std::string, Slots> pluginCalls_;  // by plugin
   // A keyed hash of each user's last accepted password and credential. It saves PBKDF2 when a client reconnects, or
   // sends the password with every HTTP request.
   const std::string acceptedKey_ = secretBytes(32);

@@ -38,7 +38,7 @@ class Backoff {
 class StoreClient {
  public:
   struct Options {
-    Duration timeout = 30s;   // of one request, plus a second for each MiB
+    Duration timeout = 30s;   // without progress, plus a second for each MiB
     Duration patience = 10s;  // no attempt of a call starts later than this after its first
   };
 

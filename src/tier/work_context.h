@@ -2,10 +2,10 @@
 #pragma once
 #include "base/saturating.h"
 #include "config/broker_settings.h"
+#include "runtime/slots.h"
 #include "storage/age_clock.h"
 #include "tier/head_proposer.h"
 #include "tier/ownership.h"
-#include "tier/slots.h"
 
 namespace mq::tier {
 

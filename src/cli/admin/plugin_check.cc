@@ -145,7 +145,8 @@ Command pluginCheckCommand() {
           .details =
               "The command prints one line for each rule, and exits with 1 if the plugin breaks one, hangs or "
               "crashes. It runs the plugin's code with your permissions.\n\nA segment store is tried at --url. The "
-              "check writes about 4 MiB below a new prefix there and removes it again. A store for file:// is "
+              "check writes about 1,100 objects with 4 MiB in all below a new prefix there, and removes them again. A "
+              "store for file:// is "
               "tried in a temporary directory by default.",
           .positionals = {{.name = "PLUGIN", .help = "the name of a plugin, or the path of a .so file"}},
           .flags = withPluginFlags({{.name = "url", .value = "URL", .help = "the store to try a segment store on"},

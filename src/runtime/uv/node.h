@@ -34,7 +34,7 @@ struct UvNodeOptions {
   uint32_t backgroundThreads = 2;
   uint32_t uploadThreads = 4;
   uint32_t downloadThreads = 16;
-  uint32_t pluginThreads = 4;
+  uint32_t pluginThreads = 4096;  // callers limit their calls of each plugin, so that no plugin waits for another
   bool usesIoUring = true;
   uint64_t seed = 0;  // of Shard::random(); 0: the system's entropy
   // Descriptors that accepted connections leave free, as far as the limit allows (Network::isReserved).

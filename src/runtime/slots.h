@@ -4,7 +4,7 @@
 
 #include <kj/async.h>
 
-namespace mq::tier {
+namespace mq {
 
 class Slots {
  public:
@@ -45,4 +45,4 @@ class Slots {
   std::deque<kj::Own<kj::PromiseFulfiller<kj::Own<Slot>>>> waiting_;
 };
 
-}  // namespace mq::tier
+}  // namespace mq
