@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <cctype>
 #include <cerrno>
 #include <cstdio>
 #include <system_error>
@@ -51,6 +52,26 @@ Values AwsConfig::readProfile() const {
   return profile;
 }
 
+std::string AwsConfig::endpointOf(const std::string& service) const {
+  const Values profile = readProfile();
+  std::string ignores = variable("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS");
+  if (ignores.empty()) ignores = valueOf(profile, "ignore_configured_endpoint_urls");
+  if (lowerCase(ignores) == "true") return "";
+
+  std::string ofService = "AWS_ENDPOINT_URL_";
+  for (const char c : service) ofService += static_cast<char>(std::toupper(c));
+  for (const std::string& url : {variable(ofService), variable("AWS_ENDPOINT_URL")})
+    if (!url.empty()) return url;
+  if (const std::string name = valueOf(profile, "services"); !name.empty()) {
+    const std::optional<Values> services =
+        parseProfileSection(readSharedFile(*this, "AWS_CONFIG_FILE", "config").value_or(""), "services " + name);
+    if (!services)
+      fail(MQ_REFUSED, "the AWS profile '{}' needs a section [services {}] in ~/.aws/config", profileName(), name);
+    if (std::string url = valueOf(*services, service + ".endpoint_url"); !url.empty()) return url;
+  }
+  return valueOf(profile, "endpoint_url");
+}
+
 Values awsEnvironment() {
   Values values;
   for (char** entry = environ; *entry != nullptr; ++entry) {
@@ -64,7 +85,9 @@ Values awsEnvironment() {
 
 std::optional<Values> parseProfileSection(std::string_view text, std::string_view section) {
   std::optional<Values> values;
-  bool isInside = false, isNested = false;
+  bool isInside = false;
+  std::string parent;
+  size_t parentIndent = 0;
   while (!text.empty()) {
     const std::string_view whole = text.substr(0, text.find_first_of("\r\n"));
     text.remove_prefix(std::min(whole.size() + 1, text.size()));
@@ -72,16 +95,22 @@ std::optional<Values> parseProfileSection(std::string_view text, std::string_vie
     if (line.empty() || line[0] == '#' || line[0] == ';') continue;
     if (line[0] == '[') {
       isInside = trimmed(line.substr(1, line.find(']') - 1)) == section;
-      isNested = false;
+      parent.clear();
       if (isInside && !values) values.emplace();
       continue;
     }
     // The indented lines below a name without a value, such as "s3 =", are settings of that name.
     const size_t equals = line.find('=');
-    if (!isInside || equals == std::string_view::npos || (isNested && whole[0] != line[0])) continue;
+    if (!isInside || equals == std::string_view::npos) continue;
     const std::string_view value = trimmed(line.substr(equals + 1));
-    (*values)[lowerCase(trimmed(line.substr(0, equals)))] = value;
-    isNested = value.empty();
+    const std::string name = lowerCase(trimmed(line.substr(0, equals)));
+    const size_t indent = whole.find_first_not_of(" \t");
+    if (indent <= parentIndent) parent.clear();
+    (*values)[parent + name] = value;
+    if (parent.empty() && value.empty()) {
+      parent = name + ".";
+      parentIndent = indent;
+    }
   }
   return values;
 }

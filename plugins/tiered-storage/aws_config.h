@@ -22,12 +22,15 @@ struct AwsConfig {
   std::string profileName() const;
   // Reads the profile from the shared config and credentials files. Throws if a profile that was named does not exist.
   Values readProfile() const;
+  // The endpoint that the variables or the profile give a service, such as "s3", in AWS's order. Empty: none.
+  std::string endpointOf(const std::string& service) const;
 };
 
 // The variables of this process that an AwsConfig needs.
 Values awsEnvironment();
 
 // One section of a file in the format of ~/.aws/credentials; nullopt if the file has no such section.
+// An indented setting below "s3 =" gets the name "s3.NAME".
 std::optional<Values> parseProfileSection(std::string_view text, std::string_view section);
 
 // Reads a small file; nullopt if it does not exist.

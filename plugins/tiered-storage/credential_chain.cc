@@ -54,15 +54,24 @@ Url requireUrl(const std::string& text, std::string_view variable) {
   return *url;
 }
 
-// The URL in the first variable that is set, without a slash at the end.
-std::string endpointFrom(const AwsConfig& config, std::initializer_list<std::string_view> variables,
-                         std::string_view byDefault) {
-  for (const std::string_view variable : variables) {
-    if (config.variable(variable).empty()) continue;
-    const Url url = requireUrl(config.variable(variable), variable);
-    return url.origin() + url.path;
-  }
-  return std::string(byDefault);
+// Without a slash at the end.
+std::string endpointOr(const std::string& configured, std::string_view name, std::string_view byDefault) {
+  if (configured.empty()) return std::string(byDefault);
+  const Url url = requireUrl(configured, name);
+  return url.origin() + url.path;
+}
+
+std::string textField(const nlohmann::json& document, const std::string& name) {
+  const auto found = document.find(name);
+  return found != document.end() && found->is_string() ? found->get<std::string>() : std::string();
+}
+
+// STS explains an error in XML, and a container's agent in JSON.
+S3Error issuerError(const std::string& body) {
+  const auto document = nlohmann::json::parse(body, nullptr, false);
+  if (!document.is_object()) return S3Error::parse(body);
+  return {.code = excerpt(textField(document, "Code") + textField(document, "code")),
+          .message = excerpt(textField(document, "Message") + textField(document, "message"))};
 }
 
 }  // namespace
@@ -74,13 +83,19 @@ bool isTrustedContainerEndpoint(const Url& url) {
          url.host == "169.254.170.2" || url.host == "169.254.170.23" || url.host == "[fd00:ec2::23]";
 }
 
+std::string containerEndpoint(const AwsConfig& config) {
+  const std::string relative = config.variable("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI");
+  const std::string variable = relative.empty() ? "AWS_CONTAINER_CREDENTIALS_FULL_URI"  //
+                                                : "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI";
+  std::string url = relative.empty() ? config.variable(variable) : std::string(kContainerAgent) + relative;
+  if (!url.empty() && !isTrustedContainerEndpoint(requireUrl(url, variable)))
+    fail(MQ_REFUSED, "{} must use HTTPS, or name a loopback address or the agent of ECS or EKS", variable);
+  return url;
+}
+
 Credentials parseCredentialsJson(const std::string& body, std::string_view source) {
   const auto document = nlohmann::json::parse(body, nullptr, false);
-  auto field = [&](const char* name) {
-    const auto found = document.find(name);
-    return found != document.end() && found->is_string() ? found->get<std::string>() : std::string();
-  };
-  return issuedCredentials(field, "Token", source);
+  return issuedCredentials([&](const char* name) { return textField(document, name); }, "Token", source);
 }
 
 CredentialChain::CredentialChain(AwsConfig config, std::string region, HttpClient& http)
@@ -115,7 +130,7 @@ std::string CredentialChain::request(Deadline deadline, const HttpRequest& reque
     fail(failure.status(), "cannot get credentials from {}: {}", source, failure.what());
   }
   if (response.isSuccess()) return std::move(response.body);
-  const S3Error error = S3Error::parse(response.body);
+  const S3Error error = issuerError(response.body);
   const bool isTemporary = response.status >= 500 || response.status == 429 || error.code == "Throttling" ||
                            error.code == "IDPCommunicationError";
   fail(isTemporary ? MQ_TRY_AGAIN : MQ_REFUSED, "cannot get credentials from {}: HTTP {}{}; check it and the role",
@@ -135,7 +150,7 @@ std::optional<Credentials> CredentialChain::fromWebIdentity(Deadline deadline) c
                                         {"WebIdentityToken", readTokenFile(path, "AWS_WEB_IDENTITY_TOKEN_FILE")}});
   const Content content{form.size(), [&](uint64_t at, std::span<char> to) { form.copy(to.data(), to.size(), at); }};
   const std::string endpoint =
-      endpointFrom(config_, {"AWS_ENDPOINT_URL_STS", "AWS_ENDPOINT_URL"}, "https://" + awsHost("sts", region_));
+      endpointOr(config_.endpointOf("sts"), "the endpoint of STS", "https://" + awsHost("sts", region_));
   const std::string body = request(deadline,
                                    {.method = "POST",
                                     .url = endpoint + "/",
@@ -164,13 +179,8 @@ std::optional<Credentials> CredentialChain::fromProfile() const {
 
 std::optional<Credentials> CredentialChain::fromContainer(Deadline deadline) const {
   constexpr std::string_view kSource = "the container's credential endpoint";
-  const std::string relative = config_.variable("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI");
-  const std::string variable = relative.empty() ? "AWS_CONTAINER_CREDENTIALS_FULL_URI"  //
-                                                : "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI";
-  const std::string url = relative.empty() ? config_.variable(variable) : std::string(kContainerAgent) + relative;
+  const std::string url = containerEndpoint(config_);
   if (url.empty()) return std::nullopt;
-  if (!isTrustedContainerEndpoint(requireUrl(url, variable)))
-    fail(MQ_REFUSED, "{} must use HTTPS, or name a loopback address or the agent of ECS or EKS", variable);
   const std::string path = config_.variable("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE");
   const std::string token = path.empty() ? config_.variable("AWS_CONTAINER_AUTHORIZATION_TOKEN")
                                          : readTokenFile(path, "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE");
@@ -181,7 +191,8 @@ std::optional<Credentials> CredentialChain::fromContainer(Deadline deadline) con
 
 Credentials CredentialChain::fromInstanceMetadata(Deadline deadline) const {
   constexpr std::string_view kSource = "the instance metadata service";
-  const std::string endpoint = endpointFrom(config_, {"AWS_EC2_METADATA_SERVICE_ENDPOINT"}, kInstanceMetadata);
+  constexpr std::string_view kVariable = "AWS_EC2_METADATA_SERVICE_ENDPOINT";
+  const std::string endpoint = endpointOr(config_.variable(kVariable), kVariable, kInstanceMetadata);
   const Content empty;
   const std::string token = request(deadline,
                                     {.method = "PUT",

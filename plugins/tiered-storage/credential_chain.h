@@ -41,6 +41,8 @@ class CredentialChain {
 
 // Whether the container's authorization token may be sent there: over TLS, to loopback, or to AWS's agents.
 bool isTrustedContainerEndpoint(const Url& url);
+// The URL of the container's credentials; empty if there is none. Throws if it is not trusted.
+std::string containerEndpoint(const AwsConfig& config);
 
 // The response of the container's endpoint and of the instance metadata service.
 Credentials parseCredentialsJson(const std::string& body, std::string_view source);

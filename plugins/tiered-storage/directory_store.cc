@@ -194,6 +194,7 @@ class DirectoryStore final : public Store {
       if (count < 0 && errno != EINTR) failFromErrno("read the file");
       if (count == 0) fail(MQ_TRY_AGAIN, "the file shrank while it was read; check what else writes to the store");
       if (count > 0) copied.bytes += count;
+      deadline.noteProgress();
     }
     return copied;
   }

@@ -1,5 +1,8 @@
 #include "http.h"
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+
 #include <algorithm>
 #include <array>
 #include <exception>
@@ -12,6 +15,7 @@ namespace {
 constexpr size_t kBodyBytesMax = 8 << 20;  // a page of 1,000 keys of the largest size has about 3 MiB
 constexpr size_t kHeadersMax = 200;
 constexpr long kSocketBufferBytes = 256 << 10;
+constexpr uint64_t kProgressBytes = 16 << 10;  // a transfer that moves less within its time limit has stalled
 constexpr long kConnectTimeoutMs = 10'000;
 constexpr long kStallSeconds = 30;  // a connection without traffic for this long counts as dead
 constexpr long kLocalConnectTimeoutMs = 1000;
@@ -82,6 +86,13 @@ struct Transfer {
   }
 };
 
+// Without this limit the kernel accepts megabytes at once, and a put on a slow line seems stalled while they drain.
+int limitUnsentBytes(void*, curl_socket_t socket, curlsocktype) {
+  const int bytes = kSocketBufferBytes / 2;
+  ::setsockopt(socket, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &bytes, sizeof bytes);  // a put also works without it
+  return CURL_SOCKOPT_OK;
+}
+
 using HeaderList = std::unique_ptr<curl_slist, void (*)(curl_slist*)>;
 
 HeaderList headerListOf(const Headers& headers) {
@@ -148,7 +159,16 @@ class HttpClient::Connection {
     set(CURLOPT_CONNECTTIMEOUT_MS, request.isLocal ? kLocalConnectTimeoutMs : kConnectTimeoutMs);
     set(CURLOPT_LOW_SPEED_LIMIT, 1L);
     set(CURLOPT_LOW_SPEED_TIME, kStallSeconds);
-    if (!caFile.empty()) set(CURLOPT_CAINFO, caFile.c_str());
+    set(CURLOPT_SOCKOPTFUNCTION, &limitUnsentBytes);
+#if CURL_AT_LEAST_VERSION(7, 87, 0)
+    // A cancelled transfer does not wait for its name look-up. An older library rejects the option, and waits.
+    curl().easy_setopt(easy_.get(), CURLOPT_QUICK_EXIT, 1L);
+#endif
+    if (!caFile.empty()) {
+      set(CURLOPT_CAINFO, caFile.c_str());
+      // The file replaces the system's folder of certificates. A TLS library without such a folder rejects the option.
+      curl().easy_setopt(easy_.get(), CURLOPT_CAPATH, static_cast<const char*>(nullptr));
+    }
     if (request.isLocal) {
       set(CURLOPT_NOPROXY, "*");
       set(CURLOPT_TIMEOUT_MS, kLocalTimeoutMs);
@@ -176,18 +196,29 @@ class HttpClient::Connection {
     set(CURLOPT_CUSTOMREQUEST, request.method.c_str());
   }
 
+  uint64_t transferredBytes() const {
+    curl_off_t sent = 0, received = 0;
+    curl().easy_getinfo(easy_.get(), CURLINFO_SIZE_UPLOAD_T, &sent);
+    curl().easy_getinfo(easy_.get(), CURLINFO_SIZE_DOWNLOAD_T, &received);
+    return static_cast<uint64_t>(sent + received);
+  }
+
   CURLcode perform(Deadline deadline, const std::string& url) {
     auto require = [](CURLMcode result) {
       if (result != CURLM_OK) fail(MQ_TRY_AGAIN, "libcurl failed: {}", curl().multi_strerror(result));
     };
     require(curl().multi_add_handle(multi_.get(), easy_.get()));
-    for (;;) {
+    for (uint64_t reported = 0;;) {
       int count = 0;
       require(curl().multi_perform(multi_.get(), &count));
       if (const CURLMsg* done = curl().multi_info_read(multi_.get(), &count)) {
         const CURLcode result = done->data.result;
         require(curl().multi_remove_handle(multi_.get(), easy_.get()));
         return result;
+      }
+      if (const uint64_t moved = transferredBytes(); moved >= reported + kProgressBytes) {
+        reported = moved;
+        deadline.noteProgress();
       }
       if (deadline.hasExpired())
         fail(MQ_TRY_AGAIN, "timed out waiting for {}; check the store's load and the network", originOf(url));

@@ -19,7 +19,7 @@ constexpr mq_setting kSettings[] = {
     {"session.token", "The token of a temporary access key."},
     {"profile", "The profile in ~/.aws/credentials and ~/.aws/config. Default: AWS_PROFILE, or default."},
     {"ca.file", "A PEM file with the certificates to trust. Default: AWS_CA_BUNDLE, or those of the system."},
-    {"storage.class", "The storage class of new objects, such as STANDARD_IA. Default: that of the bucket."},
+    {"storage.class", "The storage class of new records, such as STANDARD_IA. Default: that of the bucket."},
     {nullptr, nullptr},
 };
 

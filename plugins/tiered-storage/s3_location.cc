@@ -41,7 +41,24 @@ bool usesPathStyle(const std::string& setting, bool byDefault) {
 }  // namespace
 
 std::string awsHost(std::string_view service, std::string_view region) {
-  return fmt::format("{}.{}.amazonaws.com{}", service, region, region.starts_with("cn-") ? ".cn" : "");
+  // The domains of AWS's partitions, by the prefix of their regions.
+  constexpr std::pair<std::string_view, std::string_view> kDomains[] = {
+      {"cn-", "amazonaws.com.cn"},   {"eusc-", "amazonaws.eu"},      {"us-iso-", "c2s.ic.gov"},
+      {"us-isob-", "sc2s.sgov.gov"}, {"eu-isoe-", "cloud.adc-e.uk"}, {"us-isof-", "csp.hci.ic.gov"},
+      {"", "amazonaws.com"}};
+  const auto* domain = std::ranges::find_if(kDomains, [&](const auto& row) { return region.starts_with(row.first); });
+  return fmt::format("{}.{}.{}", service, region, domain->second);
+}
+
+std::optional<Url> redirectTarget(const Url& from, const HttpResponse& response, std::string_view key) {
+  if (response.status != 307 && response.status != 308) return std::nullopt;
+  const std::string location = response.header("location");
+  std::optional<Url> target = Url::parse(location.starts_with('/') ? from.origin() + location : location);
+  if (!target || (from.scheme == "https" && target->scheme != "https")) return std::nullopt;
+  const std::string path = percentDecode(target->path);
+  if (!path.ends_with(key)) return std::nullopt;
+  target->path = path.empty() ? "/" : percentEncode(path, "/");
+  return target;
 }
 
 S3Location S3Location::resolve(std::string_view url, const AwsConfig& config) {
@@ -53,8 +70,8 @@ S3Location S3Location::resolve(std::string_view url, const AwsConfig& config) {
   if (percentEncode(location.region) != location.region)
     fail(MQ_REFUSED, "invalid region '{}'; use a name such as eu-west-1", excerpt(location.region));
 
-  const std::string endpoint = firstNonEmpty({config.setting("endpoint"), config.variable("AWS_ENDPOINT_URL_S3"),
-                                              config.variable("AWS_ENDPOINT_URL"), valueOf(profile, "endpoint_url")});
+  const std::string endpoint =
+      config.setting("endpoint").empty() ? config.endpointOf("s3") : config.setting("endpoint");
   const std::optional<Url> base = Url::parse(firstNonEmpty({endpoint, "https://" + awsHost("s3", location.region)}));
   if (!base) fail(MQ_REFUSED, "invalid endpoint; use https://HOST[:PORT] or http://HOST[:PORT], without a login");
   location.base = *base;

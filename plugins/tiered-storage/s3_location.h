@@ -21,4 +21,8 @@ struct S3Location {
 // Such as s3.eu-west-1.amazonaws.com.
 std::string awsHost(std::string_view service, std::string_view region);
 
+// Where a request for `key` (empty: a listing) must be sent again. nullopt: the response is no such redirect, or it
+// leads away from TLS or to something other than the key, such as a login page.
+std::optional<Url> redirectTarget(const Url& from, const HttpResponse& response, std::string_view key);
+
 }  // namespace mq::stores

@@ -15,29 +15,63 @@ bool isOneOf(std::string_view code, std::initializer_list<std::string_view> code
   return std::ranges::find(codes, code) != codes.end();
 }
 
-Verdict judge(const HttpResponse& response, const S3Error& error, std::string_view keySource) {
-  const std::string region = error.region.empty() ? excerpt(response.header("x-amz-bucket-region")) : error.region;
-  if (error.code == "NoSuchKey") return {MQ_NOT_FOUND, ""};
+bool mentions(const S3Error& error, std::initializer_list<std::string_view> phrases) {
+  const std::string text = lowerCase(error.code + " " + error.message);
+  return std::ranges::any_of(phrases, [&](std::string_view phrase) { return text.contains(phrase); });
+}
+
+Verdict judgeKms(const HttpResponse& response, const S3Error& error, std::string_view keySource) {
+  if (response.status >= 500 || mentions(error, {"throttling", "limitexceeded", "internalexception", "timeout"}))
+    return {MQ_TRY_AGAIN, "KMS is unavailable or limits the request rate; an S3 Bucket Key needs fewer requests"};
+  if (error.code.contains("AccessDenied"))
+    return {
+        MQ_REFUSED,
+        fmt::format("the credentials from {} need kms:GenerateDataKey and kms:Decrypt on the bucket's key", keySource)};
+  return {MQ_REFUSED, "check that the bucket's KMS key exists and is enabled"};
+}
+
+Verdict judgeAddress(const HttpResponse& response, const S3Error& error, std::string_view region) {
+  const std::string named = error.region.empty() ? excerpt(response.header("x-amz-bucket-region")) : error.region;
+  if (!named.empty() && named != region)
+    return {MQ_REFUSED, fmt::format("set region = \"{}\" in [plugins.tiered-storage]", named)};
+  if (response.status == 307)
+    return {MQ_TRY_AGAIN, "mq cannot follow this redirect; if it lasts, check endpoint in [plugins.tiered-storage]"};
+  return {MQ_REFUSED, "check endpoint and region in [plugins.tiered-storage]"};
+}
+
+Verdict judge(const HttpResponse& response, const S3Error& error, std::string_view keySource, std::string_view region) {
+  if (error.code == "NoSuchKey") {
+    const bool hasMarker = response.header("x-amz-delete-marker") == "true";
+    return {MQ_NOT_FOUND, hasMarker ? "remove its delete marker to get the previous version back" : ""};
+  }
+  if (error.code.starts_with("KMS") || mentions(error, {"kms:", " kms"})) return judgeKms(response, error, keySource);
   if (error.code == "NoSuchBucket") return {MQ_REFUSED, "create the bucket, or correct the store's URL"};
   if (error.rejectsCredentials()) return {MQ_REFUSED, fmt::format("check the credentials from {}", keySource)};
-  if (error.code == "RequestTimeTooSkewed") return {MQ_TRY_AGAIN, "correct the clock of this host"};
+  if (isOneOf(error.code, {"RequestTimeTooSkewed", "RequestExpired"}))
+    return {MQ_TRY_AGAIN, "correct the clock of this host"};
   if (error.code == "BadDigest") return {MQ_TRY_AGAIN, "the data changed on its way; check the network"};
   if (error.code == "InvalidObjectState") return {MQ_REFUSED, "restore the object from its archive storage class"};
   if (response.status == 507 || error.code.contains("Quota") || error.code.contains("StorageFull"))
     return {MQ_REFUSED, "the store is full; free some space or raise the bucket's quota"};
-  if (response.status / 100 == 3 || error.code == "AuthorizationHeaderMalformed")
-    return {MQ_REFUSED, region.empty() ? "check endpoint and region in [plugins.tiered-storage]"
-                                       : fmt::format("set region = \"{}\" in [plugins.tiered-storage]", region)};
+  if (response.status / 100 == 3 ||
+      isOneOf(error.code, {"AuthorizationHeaderMalformed", "IllegalLocationConstraintException"}))
+    return judgeAddress(response, error, region);
+  if (error.code == "InvalidStorageClass") return {MQ_REFUSED, "correct storage.class in [plugins.tiered-storage]"};
+  if (error.code == "ObjectLocked" || mentions(error, {"object lock", "worm protected", "legal hold"}))
+    return {MQ_REFUSED, "Object Lock protects the object; it stays until its retention period or legal hold ends"};
   if (response.status == 401 || response.status == 403)
     return {MQ_REFUSED, fmt::format("the credentials from {} need s3:GetObject, s3:PutObject, s3:DeleteObject and "
                                     "s3:ListBucket",
                                     keySource)};
-  if (response.status == 429 || error.code == "SlowDown") return {MQ_TRY_AGAIN, "the store limits the request rate"};
+  if (response.status == 429 ||
+      isOneOf(error.code, {"SlowDown", "Throttling", "ThrottlingException", "RequestLimitExceeded"}))
+    return {MQ_TRY_AGAIN, "the store limits the request rate"};
   const bool isTemporary =
       (response.status >= 500 && response.status != 501) || response.status == 408 ||
       isOneOf(error.code, {"RequestTimeout", "InternalError", "IncompleteBody", "OperationAborted"});
   if (isTemporary) return {MQ_TRY_AGAIN, "check the store if this lasts"};
-  return {MQ_REFUSED, "check that the endpoint is an S3 service"};
+  return {MQ_REFUSED, error.code.empty() ? "check that the endpoint is an S3 service"
+                                         : "look up this error code in the store's documentation"};
 }
 
 [[noreturn]] void failListing(std::string_view problem) {
@@ -72,13 +106,13 @@ S3Error S3Error::parse(const std::string& body) {
 }
 
 bool S3Error::rejectsCredentials() const {
-  return isOneOf(
-      code, {"ExpiredToken", "InvalidToken", "TokenRefreshRequired", "InvalidAccessKeyId", "SignatureDoesNotMatch"});
+  return isOneOf(code, {"ExpiredToken", "InvalidToken", "InvalidTokenId", "TokenRefreshRequired", "InvalidAccessKeyId",
+                        "SignatureDoesNotMatch"});
 }
 
-Failure explain(const HttpResponse& response, std::string_view keySource) {
+Failure explain(const HttpResponse& response, std::string_view keySource, std::string_view region) {
   const S3Error error = S3Error::parse(response.body);
-  const Verdict verdict = judge(response, error, keySource);
+  const Verdict verdict = judge(response, error, keySource, region);
   std::string text = fmt::format("HTTP {}", response.status);
   if (!error.code.empty()) text += " " + error.code;
   if (!error.message.empty()) text += fmt::format(" ({})", error.message);

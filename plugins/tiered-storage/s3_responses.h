@@ -17,8 +17,9 @@ struct S3Error {
   bool rejectsCredentials() const;
 };
 
-// What the call reports for a response that is not a success. `keySource` says where the access key came from.
-Failure explain(const HttpResponse& response, std::string_view keySource);
+// What the call reports for a response that is not a success. `keySource` says where the access key came from,
+// and `region` is the one that the request was signed for.
+Failure explain(const HttpResponse& response, std::string_view keySource, std::string_view region);
 
 // A page of ListObjectsV2.
 struct ListPage {

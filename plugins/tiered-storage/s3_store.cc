@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <random>
+#include <set>
 #include <thread>
 
 #include "credential_cache.h"
@@ -12,14 +13,16 @@ namespace mq::stores {
 namespace {
 
 constexpr uint64_t kPutBytesMax = 5ULL << 30;  // of one PUT; mq's objects are far smaller
-constexpr int kSignAttemptsMax = 3;            // the first, one for a wrong clock and one for old credentials
+constexpr int kSendAttemptsMax = 5;            // for a wrong clock, old credentials and redirects
+constexpr int kEmptyPagesMax = 10'000;         // in a row; delete markers cause empty pages
 constexpr int kPageAttemptsMax = 8;
 constexpr std::chrono::milliseconds kPageBackoff = 25ms;  // doubles with each attempt
 constexpr std::chrono::seconds kSkewMin = 1min;           // a smaller difference is not the reason for a rejection
+constexpr std::chrono::seconds kUnnamedSkewMin = 4min;    // the same, if the error does not name the time
 
 struct S3Request {
   std::string method;
-  std::string path;
+  std::string key;  // empty: the request is for the bucket
   Query query;
   Headers headers;
   const Content* content = nullptr;
@@ -35,11 +38,20 @@ void sleepWithJitter(Deadline deadline, std::chrono::milliseconds longest) {
     std::this_thread::sleep_until(std::min(end, now + Deadline::kPollInterval));
 }
 
+std::string readableClass(std::string name) {
+  if (lowerCase(name) == "glacier" || lowerCase(name) == "deep_archive")
+    fail(MQ_REFUSED,
+         "storage.class {} in [plugins.tiered-storage] makes objects unreadable until they are restored; use "
+         "STANDARD_IA or GLACIER_IR",
+         name);
+  return name;
+}
+
 class S3Store final : public Store {
  public:
   S3Store(std::string_view url, const AwsConfig& config, const Warn& warn)
       : location_(S3Location::resolve(url, config)),
-        storageClass_(config.setting("storage.class")),
+        storageClass_(readableClass(config.setting("storage.class"))),
         warn_(warn),
         http_(config.setting("ca.file").empty() ? config.variable("AWS_CA_BUNDLE") : config.setting("ca.file")),
         credentials_(CredentialChain(config, location_.region, http_), warn) {}
@@ -47,41 +59,57 @@ class S3Store final : public Store {
   // Content-MD5 is the one checksum that all stores verify. Some reject x-amz-checksum-* and aws-chunked bodies.
   void put(Deadline deadline, const std::string& key, const Content& content) override {
     if (content.size > kPutBytesMax) fail(MQ_REFUSED, "an object may have at most {} bytes", kPutBytesMax);
-    S3Request request{.method = "PUT", .path = location_.objectPath(key), .content = &content};
+    S3Request request{.method = "PUT", .key = key, .content = &content};
     request.headers = {{"content-md5", contentMd5(deadline, content)}, {"content-type", "application/octet-stream"}};
-    if (!storageClass_.empty()) request.headers["x-amz-storage-class"] = storageClass_;
-    // A web server that answers everything with a page must not pass for a store, or mq would delete its local copy.
+    // Only records get the class. The other objects are small or soon replaced, and cheaper classes bill minimums.
+    if (!storageClass_.empty() && key.ends_with(".log")) request.headers["x-amz-storage-class"] = storageClass_;
+    // A web server that answers everything with 200 must not pass for a store, or mq would delete its local copy.
     const HttpResponse response = send(deadline, request);
-    if (response.header("etag").empty() && !response.body.empty())
+    if (response.header("etag").empty())
       fail(MQ_REFUSED, "the response to the put has no ETag; check that the endpoint is an S3 service");
+    if (!response.header("x-amz-expiration").empty() && !hasWarnedOfExpiry_.exchange(true))
+      warn_(
+          fmt::format("a lifecycle rule of bucket {} will delete objects that mq may still need ({}); remove the rule",
+                      location_.bucket, excerpt(response.header("x-amz-expiration"))));
   }
 
   Copied get(Deadline deadline, const std::string& key, uint64_t offset, std::span<char> buffer) override {
     constexpr long kRangeNotSatisfiable = 416;
-    const std::string path = location_.objectPath(key);
     const std::string range = fmt::format("bytes={}-{}", offset, offset + buffer.size() - 1);
     const HttpResponse response = send(deadline, {.method = "GET",
-                                                  .path = path,
+                                                  .key = key,
                                                   .headers = {{"range", range}},
                                                   .buffer = buffer,
                                                   .expectedError = kRangeNotSatisfiable});
     if (response.isSuccess()) return checkRange(response, offset, buffer.size());
-    const auto size = parseNumber(send(deadline, {.method = "HEAD", .path = path}).header("content-length"));
+    const auto size = parseNumber(send(deadline, {.method = "HEAD", .key = key}).header("content-length"));
     if (!size || *size > offset) fail(MQ_TRY_AGAIN, "the store rejected the valid range {}; check the store", range);
     return {.bytes = 0, .objectSize = *size};
   }
 
   // Key by key, because DeleteObjects reports errors inside a successful response and needs a checksum header.
   void remove(Deadline deadline, const std::string& key) override {
-    send(deadline, {.method = "DELETE", .path = location_.objectPath(key)});
+    const HttpResponse response = send(deadline, {.method = "DELETE", .key = key});
+    if (response.header("x-amz-delete-marker") == "true" && !hasWarnedOfVersions_.exchange(true))
+      warn_(
+          fmt::format("bucket {} has versioning, so deleted objects keep their space until a lifecycle rule expires "
+                      "noncurrent versions; see: mq help s3",
+                      location_.bucket));
   }
 
   // A page may be empty although more keys follow. Only IsTruncated=false ends the listing.
   void list(Deadline deadline, const std::string& prefix, const ListCallback& found) override {
     const std::string fullPrefix = location_.prefix + prefix;
     Query query = {{"list-type", "2"}, {"encoding-type", "url"}, {"prefix", fullPrefix}};
-    for (;;) {
+    std::set<std::string> tokens;
+    std::string lastKey;
+    for (int emptyPages = 0;;) {
       ListPage page = listPage(deadline, query);
+      const bool hasNewKeys =
+          !page.objects.empty() && std::exchange(lastKey, page.objects.back().key) != page.objects.back().key;
+      if (!hasNewKeys && !page.objects.empty()) fail(MQ_TRY_AGAIN, "the listing repeats a page; check the store");
+      emptyPages = hasNewKeys ? 0 : emptyPages + 1;
+      if (emptyPages < kEmptyPagesMax) deadline.noteProgress();
       for (ListedObject& object : page.objects) {
         if (!object.key.starts_with(fullPrefix))
           fail(MQ_REFUSED, "the listing has the key '{}', which lacks the prefix; check the store",
@@ -91,7 +119,8 @@ class S3Store final : public Store {
         found(object);
       }
       if (!page.nextToken) return;
-      if (std::exchange(query["continuation-token"], *page.nextToken) == *page.nextToken)
+      query["continuation-token"] = *page.nextToken;
+      if (!tokens.insert(*page.nextToken).second)
         fail(MQ_TRY_AGAIN, "the listing repeats its continuation token; check the store");
     }
   }
@@ -101,7 +130,7 @@ class S3Store final : public Store {
   ListPage listPage(Deadline deadline, const Query& query) {
     for (int attempt = 1;; ++attempt) {
       try {
-        return ListPage::parse(send(deadline, {.method = "GET", .path = location_.bucketPath(), .query = query}).body);
+        return ListPage::parse(send(deadline, {.method = "GET", .query = query}).body);
       } catch (const Failure& failure) {
         if (failure.status() != MQ_TRY_AGAIN || !query.contains("continuation-token") || attempt == kPageAttemptsMax)
           throw;
@@ -111,46 +140,53 @@ class S3Store final : public Store {
     }
   }
 
-  // Sends the request again only if a new signature can help. mq retries other failures, with backoff and jitter.
+  // Sends the request again only after a redirect, or if a new signature can help. mq retries other failures.
   HttpResponse send(Deadline deadline, const S3Request& request) {
     Credentials credentials = credentials_.get(deadline, storeTime());
+    Url url = location_.base;
+    url.path = request.key.empty() ? location_.bucketPath() : location_.objectPath(request.key);
     for (int attempt = 1;; ++attempt) {
       const Time signedAt = storeTime();
-      HttpResponse response = http_.send(deadline, signedRequest(request, credentials.key, signedAt));
+      HttpResponse response = http_.send(deadline, signedRequest(request, url, credentials.key, signedAt));
       const S3Error error = S3Error::parse(response.body);  // a response with status 200 may hold one too
       if ((response.isSuccess() && error.code.empty()) || response.status == request.expectedError) return response;
-      bool canSignAgain = error.code == "RequestTimeTooSkewed" && correctClock(response, signedAt);
+      // Stores have several codes for a wrong time, and the response to a HEAD has none.
+      const bool mayBeSkew = response.status == 400 || response.status == 401 || response.status == 403;
+      bool canSendAgain = mayBeSkew && correctClock(response, signedAt, error.code == "RequestTimeTooSkewed");
+      if (const std::optional<Url> target = redirectTarget(url, response, request.key)) {
+        url = *target;
+        canSendAgain = true;
+      }
       if (error.rejectsCredentials()) {
         const AccessKey rejected = credentials.key;
         credentials_.reject(rejected);
         credentials = credentials_.get(deadline, storeTime());
-        canSignAgain = credentials.key != rejected;
+        canSendAgain = canSendAgain || credentials.key != rejected;
       }
-      if (!canSignAgain || attempt == kSignAttemptsMax) throw explain(response, credentials.source);
+      if (!canSendAgain || attempt == kSendAttemptsMax) throw explain(response, credentials.source, location_.region);
     }
   }
 
-  HttpRequest signedRequest(const S3Request& request, const AccessKey& key, Time now) const {
+  HttpRequest signedRequest(const S3Request& request, const Url& url, const AccessKey& key, Time now) const {
     RequestToSign toSign{.method = request.method,
-                         .path = request.path,
+                         .path = url.path,
                          .query = request.query,
                          .headers = request.headers,
                          .payloadHash = request.content != nullptr ? kUnsignedPayload : kEmptyPayloadHash};
-    toSign.headers["host"] = location_.base.authority();
-    return {
-        .method = request.method,
-        .url = location_.base.origin() + request.path + (request.query.empty() ? "" : "?") + encodeQuery(request.query),
-        .headers = sign(toSign, key, location_.region, now),
-        .content = request.content,
-        .buffer = request.buffer};
+    toSign.headers["host"] = url.authority();
+    return {.method = request.method,
+            .url = url.origin() + url.path + (request.query.empty() ? "" : "?") + encodeQuery(request.query),
+            .headers = sign(toSign, key, location_.region, now),
+            .content = request.content,
+            .buffer = request.buffer};
   }
 
   Time storeTime() const { return std::chrono::system_clock::now() + skew_.load(); }
 
   // Takes the store's time from the response. Returns whether it differs from the time in the signature.
-  bool correctClock(const HttpResponse& response, Time signedAt) {
+  bool correctClock(const HttpResponse& response, Time signedAt, bool isNamedAsReason) {
     const std::optional<Time> date = parseHttpTime(response.header("date"));
-    if (!date || std::chrono::abs(*date - signedAt) < kSkewMin) return false;
+    if (!date || std::chrono::abs(*date - signedAt) < (isNamedAsReason ? kSkewMin : kUnnamedSkewMin)) return false;
     const auto skew = std::chrono::round<std::chrono::seconds>(*date - std::chrono::system_clock::now());
     if (std::chrono::abs(skew_.exchange(skew) - skew) >= kSkewMin && std::chrono::abs(skew) >= kSkewMin)
       warn_(
@@ -165,6 +201,7 @@ class S3Store final : public Store {
   const Warn warn_;
   HttpClient http_;
   CredentialCache credentials_;
+  std::atomic<bool> hasWarnedOfVersions_ = false, hasWarnedOfExpiry_ = false;
   std::atomic<std::chrono::seconds> skew_ = 0s;  // the store's clock minus this host's
 };
 

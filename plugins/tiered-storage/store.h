@@ -34,14 +34,18 @@ class Deadline {
  public:
   static constexpr std::chrono::milliseconds kPollInterval = 100ms;  // of a call that waits
 
-  explicit Deadline(const mq_call& call) : call_(call) {}
+  explicit Deadline(mq_call& call) : call_(call) {}
   bool hasExpired() const { return call_.remaining_ms(&call_) <= 0; }
+  // Restarts the time limit.
+  void noteProgress() const {
+    if (MQ_HAS(mq_call, &call_, progress)) call_.progress(&call_);
+  }
   void check() const {
     if (hasExpired()) fail(MQ_TRY_AGAIN, "the call timed out or was cancelled");
   }
 
  private:
-  const mq_call& call_;
+  mq_call& call_;
 };
 
 // The content of a put. `read` fills the whole buffer or throws.

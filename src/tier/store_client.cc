@@ -47,9 +47,10 @@ Co<Result<Reply>> StoreClient::perform(Request request, Job job) {
     }
     if (reply.status == plugin::Status::notFound && request.pool == Pool::download) {
       problem_.reset();
-      co_return failure(Error::resourceNotFound,
-                        "object {} is missing from {}; put it back from a backup, or see mq tier verify", request.key,
-                        url());
+      const size_t advice = reply.message.rfind("; ");
+      co_return failure(Error::resourceNotFound, "object {} is missing from {}{}, or see mq tier verify", request.key,
+                        url(),
+                        advice == std::string::npos ? "; put it back from a backup" : reply.message.substr(advice));
     }
     metrics_.tierRequestErrors.add();
     const bool isTemporary = reply.status == plugin::Status::tryAgain;

@@ -15,7 +15,7 @@ void fuzzOne(Bytes input) {
       MQ_CHECK(failure.status() != MQ_OK && !std::string_view(failure.what()).contains('\n'), failure.what());
     }
   };
-  attempt([&] { throw stores::explain({.status = 400, .body = text}, "a test"); });
+  attempt([&] { throw stores::explain({.status = 400, .body = text}, "a test", "us-east-1"); });
   attempt([&] { MQ_CHECK(stores::ListPage::parse(text).nextToken != ""); });
   attempt([&] { MQ_CHECK(!stores::parseCredentialsJson(text, "a test").key.secret.empty()); });
   attempt([&] {
