@@ -1,6 +1,5 @@
 #include "admin/tier.h"
 
-#include "base/saturating.h"
 #include "tier/actions.h"
 #include "tier/garbage.h"
 #include "tier/inspect.h"
@@ -11,8 +10,6 @@ namespace mq::admin {
 namespace {
 
 using TierResult = Result<wire::TierResponse>;
-
-constexpr Duration kTierListingMax = 1h;
 
 // Of the partitions that this node leads. A failure of reads shows if nothing else is wrong.
 Co<std::map<TopicIdPartition, tier::PartitionStatus>> ledTierStatus(Context& context) {
@@ -94,16 +91,15 @@ Co<TierResult> claimStore(tier::Tiering& tiering, bool validateOnly) {
 
 kj::Promise<TierResult> dispatchTierAction(Context& context, const Principal& principal, tier::Tiering& tiering,
                                            const wire::TierRequest& request) {
-  const Duration timeout = std::min(durationOfMs(request.timeoutMs), kTierListingMax);
-  const tier::RestoreContext restore{tiering.store(), tiering.restoreSource(), context.feed(), context.controller(),
-                                     context.startConfig().settings()};
+  const tier::RestoreContext restore{tiering.store(),      tiering.restoreSource(),          context.feed(),
+                                     context.controller(), context.startConfig().settings(), tiering.settings()};
   switch (static_cast<tier::Action>(request.action)) {
     case tier::Action::status: return describeTiers(context, principal, request.topic);
     case tier::Action::list:
     case tier::Action::verify: return inspectTieredPartition(context, principal, tiering.store(), request);
     case tier::Action::collectGarbage:
       return tier::collectGarbage(tiering.context(), tiering.restoreSource(), request.validateOnly);
-    case tier::Action::survey: return restore.source.survey(context.feed().image(), request.sourceCluster, timeout);
+    case tier::Action::survey: return restore.source.survey(context.feed().image(), request.sourceCluster);
     case tier::Action::restoreSettings: return tier::restoreSettings(restore, request);
     case tier::Action::restoreTopic: return tier::restoreTopic(restore, request);
     case tier::Action::groupOffsets: return tier::readGroupOffsets(restore, request);

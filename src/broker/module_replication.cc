@@ -28,6 +28,9 @@ void reportTieredTopics(const metadata::Image& image, ConditionReport& report) {
     if (resource.type == metadata::ResourceType::topic && enabled != configs->end() && enabled->second == "true")
       report.add(ConditionId::tierFailing, "{} is tiered, but remote.log.storage.url is not set", resource.name);
   }
+  for (const auto& [id, purge] : image.tierPurges())
+    report.add(ConditionId::tierFailing,
+               "the deleted topic {} has objects to remove, but remote.log.storage.url is not set", purge.name);
 }
 
 void showReplicas(const replica::Partitions& partitions, metrics::ShardMetrics& shown,

@@ -207,7 +207,7 @@ Co<void> PolicyRetention::applyToPartition(TopicRef topic, TopicIdPartition id) 
   const Offset stable = partition->lastStableOffset();
   plugin::PartitionInfo info{.name = partition->name(),
                              .argument = topic->argument,
-                             .now = shard_.wallNow(),
+                             .now = clock_.now(),
                              .offsets = {partition->logStart(), stable},
                              .segments = std::move(*segments),
                              .groups = state.groups};

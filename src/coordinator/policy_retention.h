@@ -18,6 +18,7 @@
 #include "replica/partitions.h"
 #include "runtime/slots.h"
 #include "runtime/tasks.h"
+#include "storage/age_clock.h"
 
 namespace mq::coordinator {
 
@@ -93,6 +94,7 @@ class PolicyRetention {
   replica::Partitions& partitions_;
   controller::MetadataFeed& feed_;
   const Options options_;
+  const storage::AgeClock clock_{shard_};
   CoordinatorNode node_;
   TieredObjects tieredObjects_;
   std::map<std::string, Lanes> lanes_;  // by policy

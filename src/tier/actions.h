@@ -15,6 +15,7 @@ enum class Action : int8_t {
   survey,           // sourceCluster (zero: all) -> sources
   restoreSettings,  // sourceCluster, validateOnly -> notes
   restoreTopic,     // sourceCluster, sourceTopic, topic, adopt, skipMissing, validateOnly -> partitions, notes, existed
+                    // also keepAll, wholeCluster -> keptAll
   groupOffsets,     // sourceCluster -> offsets, notes
   claim,            // validateOnly -> notes
 };

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "config/group_settings.h"
 #include "config/security_names.h"
+#include "controller/safety_settings.h"
 #include "tier/formats.h"
 #include "wire/codec.h"
 
@@ -113,11 +114,23 @@ Result<Copy> decodeCopyAs(std::string_view magic, Bytes object) {
 
 }  // namespace
 
+config::Overrides topicDefaultsOf(const metadata::Image& image, const config::BrokerSettings& settings) {
+  config::TopicSettings enforced = controller::enforcedTopicDefaults(settings.topicDefaults, image);
+  if (!settings.cleanerEnable) enforced.minCompactionLagMs = enforced.maxCompactionLagMs;
+  config::Overrides defaults;
+  for (const config::Section& section : config::topicTable()) {
+    for (const config::Setting& row : section.rows)
+      if (!row.broker.empty() && !row.unused) defaults[std::string(row.name)] = row.field->print(&enforced);
+  }
+  return defaults;
+}
+
 MetadataCopy copyOfMetadata(const metadata::Image& image, const config::BrokerSettings& settings) {
   MetadataCopy copy;
   copy.nextProducerId = image.nextProducerId();
   copySecurity(settings, copy);
   copyTopics(image, copy);
+  for (const auto& [name, value] : topicDefaultsOf(image, settings)) copy.topicDefaults.push_back({name, value});
   for (const auto& [resource, configs] : image.allConfigs()) {
     if (resource.type != metadata::ResourceType::broker && resource.type != metadata::ResourceType::group) continue;
     copy.resources.push_back({.resourceType = std::to_underlying(resource.type),

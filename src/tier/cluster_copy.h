@@ -12,6 +12,8 @@ namespace mq::tier {
 
 // The copy's time is left at 0.
 MetadataCopy copyOfMetadata(const metadata::Image& image, const config::BrokerSettings& settings);
+// The value of each topic setting that a topic without an override has on a broker with these settings.
+config::Overrides topicDefaultsOf(const metadata::Image& image, const config::BrokerSettings& settings);
 // Refuses if a broker with these settings would admit clients that the copied cluster kept out.
 Result<void> checkAsSecureAs(const MetadataCopy& copy, const config::BrokerSettings& settings);
 

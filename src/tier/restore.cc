@@ -2,22 +2,16 @@
 
 #include <fmt/ranges.h>
 
-#include "base/saturating.h"
 #include "tier/in_parallel.h"
-#include "tier/restore_partition.h"
+#include "tier/restore_settings.h"
+#include "tier/restored_topics.h"
 
 namespace mq::tier {
 namespace {
 
-// The source cluster may have held elections and handed out producer ids after its last write to the store.
-constexpr int32_t kRestoreEpochMargin = 100;
+// The source cluster may have handed out producer ids after its last write to the store.
 constexpr int64_t kRestoreProducerIdMargin = 1'000'000;
 constexpr size_t kSecurityChangesPerEntry = 1000;
-
-// These name brokers of the source cluster, or an operation that was under way.
-bool isLeftOutOfRestore(std::string_view setting) {
-  return setting == "remote.log.recall" || setting == "broker.drained" || setting.ends_with(".throttled.replicas");
-}
 
 metadata::Acl aclOfCopy(const MetadataCopy::CopiedAcl& acl) {
   return {.resource = static_cast<metadata::AclResource>(acl.resourceType),
@@ -63,7 +57,10 @@ Co<Result<void>> restoreQuotas(RestoreContext& context, const MetadataCopy& copy
   for (const MetadataCopy::CopiedQuota& quota : copy.quotas) {
     metadata::QuotaEntity entity;
     for (const auto& part : quota.entity) entity[part.entityType] = part.entityName;
-    request.quotas.push_back({std::move(entity), quota.key, quota.value});
+    const auto* present = context.feed.image()->security().quotas->find(entity);
+    if (present == nullptr || !present->contains(quota.key))
+      request.quotas.push_back({std::move(entity), quota.key, quota.value});
+    if (request.quotas.empty()) continue;
     if (request.quotas.size() < kSecurityChangesPerEntry && &quota != &copy.quotas.back()) continue;
     const auto set = co_await context.controller.alterSecurity(std::exchange(request, {}));
     if (!set) co_return failure(set.errorCode(), "cannot restore the quotas: {}", set.failure().message);
@@ -78,38 +75,32 @@ Co<void> restoreDynamicSettings(RestoreContext& context, const MetadataCopy& cop
   for (const MetadataCopy::CopiedResource& resource : copy.resources) {
     controller::AlterConfigsRequest::Resource changed{
         .resource = {static_cast<metadata::ResourceType>(resource.resourceType), resource.name}};
-    for (const MetadataCopy::CopiedSetting& setting : resource.settings) {
-      if (!isLeftOutOfRestore(setting.name)) changed.changes.push_back({.name = setting.name, .value = setting.value});
-    }
+    changed.changes = restoredDynamicSettings(resource, *context.feed.image(), notes);
     if (!changed.changes.empty()) request.resources.push_back(std::move(changed));
   }
   if (request.resources.empty()) co_return;
   const controller::AlterConfigsResponse response = co_await context.controller.alterConfigs(std::move(request));
   for (const auto& [resource, result] : response.resources) {
     if (result) continue;
-    const std::string owner = resource.type == metadata::ResourceType::group ? "group " + resource.name
-                              : resource.name.empty()                        ? "all brokers"
-                                                                             : "broker " + resource.name;
-    notes.push_back(fmt::format("the settings of {} are not restored: {}", owner, result.failure().message));
+    notes.push_back(
+        fmt::format("the settings of {} are not restored: {}", ownerName(resource), result.failure().message));
   }
 }
 
 class TopicRestore {
  public:
   TopicRestore(RestoreContext& context, const wire::TierRequest& request)
-      : context_(context),
-        request_(request),
-        image_(context.feed.image()),
-        listings_(context.store, durationOfMs(request.timeoutMs)) {}
+      : context_(context), request_(request), image_(context.feed.image()), listings_(context.store) {}
 
   Co<Result<wire::TierResponse>> run() {
-    using Step = Co<Result<void>> (TopicRestore::*)();
-    static constexpr std::array<Step, 4> kSteps = {&TopicRestore::readDefinition, &TopicRestore::planPartitions,
-                                                   &TopicRestore::checkTarget, &TopicRestore::create};
-    for (const Step step : kSteps) {
-      const Result<void> done = co_await (this->*step)();
-      if (!done) co_return done.failure();
+    Result<void> done = co_await readDefinition();
+    if (done) done = co_await readObjectUses();
+    if (done) {
+      const metadata::TopicRef earlier = findEarlier();
+      done = co_await (earlier ? finish(earlier) : restore());
     }
+    if (!done) co_return done.failure();
+    response_.keptAll = request_.keepAll;
     co_return response_;
   }
 
@@ -151,9 +142,7 @@ class TopicRestore {
     if (copied != copy_->topics.end()) {
       source_ = *copied;
     } else if (manifest != nullptr) {
-      source_ = {.name = manifest->topicName, .replicationFactor = -1, .settings = {{"retention.ms", "-1"}}};
-      if (manifest->compactedEnd > Offset(0)) source_.settings.push_back({"cleanup.policy", "compact"});
-      response_.notes.emplace_back("the store has no copy of the topic's settings; it gets retention.ms=-1");
+      source_ = {.name = manifest->topicName, .replicationFactor = -1};
     } else {
       return failure(Error::unknownTopicOrPartition, "{} has no topic with id {} of cluster {}", context_.store.url(),
                      request_.sourceTopic, request_.sourceCluster);
@@ -164,101 +153,159 @@ class TopicRestore {
       if (count > kPartitionsMax) return context_.store.damaged(manifest->key(), "it claims too many partitions");
       source_.partitions.resize(std::max(source_.partitions.size(), static_cast<size_t>(count)));
     }
+    // The copy may be older than the first upload.
+    hasRecords_ = (manifest != nullptr && manifest->start < manifest->end()) ||
+                  std::ranges::any_of(source_.partitions, [](const auto& part) { return part.start < part.end; });
     return {};
   }
 
-  Co<Result<void>> planPartitions() {
+  Co<Result<void>> readObjectUses() {
+    auto uses = co_await objectUses(context_, *copy_, request_.sourceTopic);
+    if (!uses) co_return uses.failure();
+    others_ = std::move(*uses);
+    co_return Result<void>();
+  }
+
+  // The manifests decide for a topic whose id does not record its source.
+  bool isFromSource(const metadata::Topic& topic) const {
+    const TopicId& source = request_.sourceTopic;
+    const auto use = others_.find(topic.name);
+    return isRestoredFrom(topic.id, source) ||
+           (use != others_.end() && (use->second.reads.contains(source) || use->second.deletes.contains(source)));
+  }
+
+  // The topic that an earlier request has restored from the source; null if this request must create one.
+  metadata::TopicRef findEarlier() const {
+    metadata::TopicRef named = image_->topic(request_.topic);
+    if (named && isFromSource(*named)) return named;
+    // A topic that was restored with --as must not block the rest of the cluster.
+    for (const auto& [name, topic] : image_->topics()) {
+      if (!request_.wholeCluster || !isFromSource(*topic)) continue;
+      if (named || (others_.contains(name) && !others_.at(name).deletes.empty())) return topic;
+    }
+    const bool isSameAndEmpty = named && !hasRecords_ && named->partitions.size() == source_.partitions.size();
+    return isSameAndEmpty ? named : nullptr;
+  }
+
+  Co<Result<void>> restore() {
+    if (image_->topic(request_.topic)) {
+      co_return failure(Error::topicAlreadyExists,
+                        "this cluster has another topic of that name; delete it, or restore this one with --as NAME");
+    }
+    const auto isFromHere = [&](const TopicId& id) { return isRestoredFrom(id, request_.sourceTopic); };
+    for (const auto& [id, purge] : image_->tierPurges()) {
+      if (isFromHere(id))
+        co_return failure(Error::topicAlreadyExists,
+                          "topic {} was restored from the same objects and is still being deleted; try again later",
+                          purge.name);
+    }
+    // After an adoption the source's manifests may be gone, so this check comes first.
+    Result<void> done = checkNotShared(intendedUse(), others_);
+    if (done) done = co_await planPartitions(request_.skipMissing);
+    if (done.errorCode() == Error::resourceNotFound && request_.wholeCluster &&
+        std::ranges::any_of(image_->deletedTopics(), isFromHere)) {
+      response_.notes.emplace_back("it was restored earlier, and then deleted with its objects");
+      co_return Result<void>();
+    }
+    if (done) done = co_await checkTarget();
+    if (done && !request_.validateOnly) done = co_await create();
+    co_return done;
+  }
+
+  ObjectUse intendedUse() const {
+    ObjectUse use{.reads = {request_.sourceTopic}, .deletes = {request_.sourceTopic}};
+    for (const PartitionPlan& plan : plans_)
+      if (plan.manifest) use.add(*plan.manifest);
+    if (!request_.adopt) use.deletes.clear();
+    return use;
+  }
+
+  Co<Result<void>> planPartitions(bool skipMissing) {
     plans_.resize(source_.partitions.size());
     // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): the lambda outlives its calls
     auto planOne = [&](size_t i) -> Co<Result<void>> {
-      const PartitionSource source{sourceFolder(i), source_.partitions[i], request_.skipMissing};
+      const PartitionSource source{sourceFolder(i), source_.partitions[i], skipMissing};
       Result<PartitionPlan> plan = co_await planPartition(context_.store, listings_, source);
       if (!plan) co_return failure(plan.errorCode(), "partition {}: {}", i, plan.failure().message);
       plans_[i] = std::move(*plan);
       co_return Result<void>();
     };
-    // After an adoption the source's manifests are gone, so this cluster's topics are checked first.
-    const metadata::TopicRef existing = image_->topic(request_.topic);
-    if (existing) co_return co_await describeExisting(existing);
-    Result<void> planned = co_await checkNotShared();
-    if (planned) planned = co_await inParallel(plans_.size(), planOne);
-    if (!planned) co_return planned;
-    for (size_t i = 0; i < plans_.size(); ++i) {
-      addPartition(static_cast<int32_t>(i), headOf(plans_[i]));
-      for (const std::string& note : plans_[i].notes)
-        response_.notes.push_back(fmt::format("partition {}: {}", i, note));
-    }
-    co_return Result<void>();
+    const Result<void> planned = co_await inParallel(plans_.size(), planOne);
+    co_return planned ? checkNotShared(intendedUse(), others_) : planned;
   }
 
-  void addPartition(int32_t index, const metadata::TierHead& head) {
-    response_.partitions.push_back({.topic = request_.topic,
-                                    .partition = index,
+  void addPartition(const std::string& topic, size_t index, const metadata::TierHead& head) {
+    response_.partitions.push_back({.topic = topic,
+                                    .partition = static_cast<int32_t>(index),
                                     .start = head.start.value(),
                                     .tieredEnd = head.end.value(),
                                     .tieredBytes = head.bytes,
                                     .maxTimestamp = head.maxTimestamp.value()});
   }
 
-  bool isFromSource(const Folder& folder) const {
-    return folder.cluster == request_.sourceCluster && folder.topic == request_.sourceTopic;
-  }
-
-  // A topic that an earlier request has restored is no conflict. Reports the part of it that came from the source.
-  Co<Result<void>> describeExisting(metadata::TopicRef topic) {
-    for (int32_t index = 0; index < topic->partitionCount(); ++index) {
-      const metadata::TierHeadRef present = image_->tierHead({topic->id, index});
-      if (present->manifest.empty()) continue;
-      const Result<ManifestRef> manifest = co_await loadManifest(context_.store, present->manifest);
-      if (!manifest) co_return manifest.failure();
-      metadata::TierHead restored{.start = present->start};
-      for (const ObjectEntry& object : (*manifest)->objects) {
-        if (!isFromSource(object.folder)) continue;
-        restored.end = object.offsets.end;
-        restored.bytes += static_cast<int64_t>(object.bytes);
-        restored.maxTimestamp = std::max(restored.maxTimestamp, object.maxTimestamp);
-      }
-      if (!restored.isEmpty()) addPartition(index, restored);
-    }
-    const bool hadRecords =
-        std::ranges::any_of(source_.partitions, [](const auto& part) { return part.start < part.end; });
-    if (response_.partitions.empty() && (hadRecords || topic->partitions.size() != source_.partitions.size())) {
-      co_return failure(Error::topicAlreadyExists,
-                        "this cluster has another topic of that name; delete it, or restore this one with --as NAME");
-    }
+  // Reports the restored records of an existing topic.
+  Co<Result<void>> finish(metadata::TopicRef topic) {
     response_.existed = true;
-    response_.notes.clear();
-    co_return Result<void>();
+    if (!isFromSource(*topic)) co_return Result<void>();
+    if (topic->name != request_.topic) response_.notes.push_back("it was restored as " + topic->name);
+    const Result<std::vector<ManifestRef>> manifests = co_await manifestsOf(context_, topic);
+    if (!manifests) co_return manifests.failure();
+    std::vector<size_t> unadopted;
+    for (size_t i = 0; i < std::min(manifests->size(), source_.partitions.size()); ++i) {
+      const Manifest* manifest = (*manifests)[i].get();
+      const metadata::TierHead& head = *image_->tierHead({topic->id, static_cast<int32_t>(i)});
+      addPartition(topic->name, i, restoredPart(head, manifest, LeaderEpoch(source_.partitions[i].leaderEpoch)));
+      if (manifest == nullptr || std::ranges::count(manifest->adopted, sourceFolder(i)) == 0) unadopted.push_back(i);
+    }
+    if (!request_.adopt || unadopted.empty()) co_return Result<void>();
+    co_return co_await adoptLater(*topic, std::move(unadopted));
   }
 
-  // Two topics may share objects only if neither deletes them.
-  Co<Result<void>> checkNotShared() {
-    std::map<TopicId, std::string> manifests;  // one for each topic that was restored, which begins at a high epoch
-    for (const auto& [id, head] : image_->tierHeads()) {
-      const metadata::Partition* partition = image_->partition(id);
-      if (partition == nullptr || partition->leaderEpoch < LeaderEpoch(kRestoreEpochMargin)) continue;
-      if (!head->isEmpty()) manifests.emplace(id.topic, head->manifest);
+  Co<Result<void>> adoptLater(const metadata::Topic& topic, std::vector<size_t> partitions) {
+    others_.erase(topic.name);
+    const Result<void> planned = co_await planPartitions(true);
+    if (!planned) co_return planned;
+    std::erase_if(partitions, [&](size_t i) { return plans_[i].manifest == nullptr; });
+    if (partitions.empty()) co_return Result<void>();
+    for (const size_t i : partitions) {
+      if (image_->tierHead({topic.id, static_cast<int32_t>(i)})->manifest.empty())
+        co_return failure(Error::policyViolation,
+                          "partition {} does not use the old objects, so it cannot adopt them; leave out --adopt", i);
+      if (plans_[i].offsets.end.value() <= response_.partitions[i].tieredEnd) continue;
+      co_return failure(Error::policyViolation,
+                        "partition {}: the old cluster has uploaded offsets up to {} since the restore, and an "
+                        "adoption would delete them; leave out --adopt",
+                        i, plans_[i].offsets.end - 1);
     }
-    std::erase_if(manifests, [&](const auto& item) {
-      const std::string& name = image_->topic(item.first)->name;
-      return name != source_.name && std::ranges::count(copy_->topics, name, &MetadataCopy::CopiedTopic::name) > 0;
-    });
-    for (const auto& other : manifests) {
-      const Result<ManifestRef> manifest = co_await loadManifest(context_.store, other.second);
-      if (!manifest) co_return manifest.failure();
-      const bool hasAdopted = std::ranges::any_of((*manifest)->adopted, [&](auto& f) { return isFromSource(f); });
-      const bool uses = std::ranges::any_of((*manifest)->objects, [&](auto& o) { return isFromSource(o.folder); });
-      if (hasAdopted || (uses && request_.adopt)) {
-        co_return failure(Error::topicAlreadyExists,
-                          "topic {} was restored from the same objects, and --adopt lets one topic delete them",
-                          image_->topic(other.first)->name);
-      }
+    response_.notes.emplace_back("it adopts the old objects, and deletes those that it does not need any more");
+    if (request_.validateOnly) co_return Result<void>();
+    auto adoptOne = [&](size_t at) {
+      const Manifest& source = *plans_[partitions[at]].manifest;
+      std::vector<Folder> folders = source.adopted;
+      folders.push_back(source.folder);
+      return adoptFolders(context_, {topic.id, source.folder.partition}, std::move(folders));
+    };
+    co_return co_await inParallel(partitions.size(), adoptOne);
+  }
+
+  // Reports the partitions as they will be after the first check of retention.
+  void describePlans(const config::TopicSettings& settings) {
+    if (!isTiered_) response_.notes.emplace_back("the topic was not tiered, so it comes back empty");
+    for (size_t i = 0; i < plans_.size(); ++i) {
+      const PartitionPlan& plan = plans_[i];
+      const Offset start = retainedStart(plan, settings, context_.store.shard().wallNow());
+      addPartition(
+          topic_.name, i,
+          isTiered_ ? headOf({.manifest = plan.manifest, .offsets = {start, plan.offsets.end}}) : metadata::TierHead());
+      for (const std::string& note : plan.notes) response_.notes.push_back(fmt::format("partition {}: {}", i, note));
+      if (start == plan.offsets.first) continue;
+      response_.notes.push_back(fmt::format(
+          "partition {}: offsets {} to {} have expired by retention.ms={} and will be deleted; --keep-all keeps them",
+          i, plan.offsets.first, start - 1, settings.retentionMs));
     }
-    co_return Result<void>();
   }
 
   Co<Result<void>> checkTarget() {
-    if (response_.existed) co_return Result<void>();
     topic_ = {.name = request_.topic,
               .partitions = static_cast<int32_t>(plans_.size()),
               .replicationFactor = source_.replicationFactor};
@@ -268,19 +315,13 @@ class TopicRestore {
       response_.notes.push_back(fmt::format("the replication factor is {} instead of {}, for lack of brokers", brokers,
                                             source_.replicationFactor));
     }
-    metadata::Configs settings;
-    for (const auto& setting : source_.settings) settings[setting.name] = setting.value;
-    if (std::ranges::any_of(plans_, [](const PartitionPlan& plan) { return plan.manifest != nullptr; })) {
-      settings["remote.storage.enable"] = "true";
-    }
-    isTiered_ = config::resolveTopic({}, settings).remoteStorage;
-    if (!isTiered_) {
-      response_.notes.emplace_back("the topic was not tiered, so it comes back empty");
-      for (auto& partition : response_.partitions) partition.start = partition.tieredEnd = 0;
-    }
-    for (const auto& [name, value] : settings) {
-      if (!isLeftOutOfRestore(name)) topic_.configs.push_back({name, value});
-    }
+    const SettingsSource source{*copy_, source_.topicId.isZero() ? nullptr : &source_, plans_, request_.keepAll};
+    const config::Overrides overrides =
+        restoredTopicSettings(source, topicDefaultsOf(*image_, context_.dynamicSettings), response_.notes);
+    for (const auto& [name, value] : overrides) topic_.configs.push_back({name, value});
+    const config::TopicSettings settings = config::resolveTopic(context_.dynamicSettings.topicDefaults, overrides);
+    isTiered_ = settings.remoteStorage;
+    describePlans(settings);
     controller::CreateTopicsRequest trial{.topics = {topic_}, .validateOnly = true};
     const controller::CreateTopicsResponse tried = co_await context_.controller.createTopics(std::move(trial));
     if (!tried.topics.at(0).result) co_return tried.topics[0].result.failure();
@@ -302,7 +343,6 @@ class TopicRestore {
   }
 
   Co<Result<void>> create() {
-    if (response_.existed || request_.validateOnly) co_return Result<void>();
     const Result<void> secured = co_await createRestoredAcls(context_, missingAcls());
     if (!secured) co_return secured;
 
@@ -311,7 +351,7 @@ class TopicRestore {
     controller::RestoreTopicRequest request{
         .topic = topic_,
         .nextProducerId = std::min(producerIds, INT64_MAX / 2) + kRestoreProducerIdMargin,
-        .id = context_.store.shard().random().uuid()};
+        .id = restoredTopicId(request_.sourceTopic, context_.store.shard().random().uuid())};
     request.partitions.resize(plans_.size());
     // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): the lambda outlives its calls
     auto writeOne = [&](size_t i) -> Co<Result<void>> {
@@ -348,6 +388,8 @@ class TopicRestore {
 
   std::shared_ptr<const MetadataCopy> copy_;
   MetadataCopy::CopiedTopic source_;
+  bool hasRecords_ = false;
+  std::map<std::string, ObjectUse> others_;
   std::vector<PartitionPlan> plans_;
   controller::NewTopic topic_;
   bool isTiered_ = false;

@@ -1,5 +1,6 @@
 #include "tier/restore_partition.h"
 
+#include "record/builder.h"
 #include "storage/producer_state.h"
 
 namespace mq::tier {
@@ -26,7 +27,7 @@ Co<Result<CheckedManifest>> checkManifest(StoreClient& store, TopicListings& lis
     const auto log = (*sizes)->find(object.logKey());
     const bool hasLog = object.bytes == 0 || (log != (*sizes)->end() && log->second == object.bytes);
     if (hasLog && (*sizes)->contains(object.metaKey())) continue;
-    plan.lostObjects.insert(object.offsets.first);
+    plan.lostObjects.try_emplace(object.offsets.first);
     const std::string what = fmt::format("object {} in {} is missing or has the wrong size",
                                          hasLog ? object.metaKey() : object.logKey(), store.url());
     plan.notes.push_back(
@@ -75,8 +76,56 @@ void noteCutTransactions(PartitionPlan& plan) {
   }
 }
 
-bool isKeptByRestore(const PartitionPlan& plan, const ObjectEntry& object) {
-  return object.offsets.end > plan.offsets.first && !plan.lostObjects.contains(object.offsets.first);
+// `aborted` are the transactions that overlap the object before. Their markers must not be lost with this one.
+Placeholder placeholderFor(const ObjectEntry& object, const Manifest& manifest,
+                           const std::vector<storage::AbortedTransaction>& aborted) {
+  Placeholder placeholder{.meta = {.offsets = object.offsets}};
+  std::map<Offset, Buffer> batches;
+  for (const storage::AbortedTransaction& transaction : aborted) {
+    if (transaction.last < object.offsets.first) continue;
+    placeholder.meta.aborted.push_back(transaction);
+    if (transaction.last >= object.offsets.end) continue;
+    batches[transaction.last] =
+        record::endTxnMarker(record::ControlType::abort, transaction.producer, 0, 0, kNoTimestamp, transaction.last);
+  }
+  // A consumer advances only to the end of a batch, so the log must not end in a gap.
+  if (const Offset last = object.offsets.end - 1; object.offsets.end == manifest.end()) {
+    record::BatchBuilder empty({.baseOffset = last});
+    empty.setLastOffset(last);
+    record::Workspace workspace;
+    batches.emplace(last, empty.build(workspace));
+  }
+  for (auto& [offset, batch] : batches) {
+    record::setLeaderEpoch(batch, storage::epochAt(manifest.epochs, offset));
+    placeholder.meta.addBatch(batch);
+    placeholder.batches.insert(placeholder.batches.end(), batch.begin(), batch.end());
+  }
+  return placeholder;
+}
+
+Co<Result<void>> replaceLostObjects(StoreClient& store, PartitionPlan& plan) {
+  if (plan.lostObjects.empty()) co_return Result<void>();
+  Manifest manifest = *plan.manifest;
+  std::vector<storage::AbortedTransaction> aborted;
+  const ObjectEntry* before = nullptr;  // if it is not lost
+  for (ObjectEntry& object : manifest.objects) {
+    const auto lost = plan.lostObjects.find(object.offsets.first);
+    if (lost == plan.lostObjects.end()) {
+      before = &object;
+      continue;
+    }
+    if (before != nullptr) {
+      const Result<ObjectMeta> meta = co_await loadMeta(store, *before);
+      if (meta.errorCode() == Error::kafkaStorageError) co_return meta.failure();
+      if (meta) aborted = meta->aborted;
+      before = nullptr;
+    }
+    lost->second = placeholderFor(object, manifest, aborted);
+    object.bytes = lost->second.batches.size();
+    object.maxTimestamp = kNoTimestamp;
+  }
+  plan.manifest = std::make_shared<const Manifest>(std::move(manifest));
+  co_return Result<void>();
 }
 
 }  // namespace
@@ -84,7 +133,7 @@ bool isKeptByRestore(const PartitionPlan& plan, const ObjectEntry& object) {
 Co<Result<const TopicListings::Sizes*>> TopicListings::of(Uuid cluster, TopicId topic) {
   const std::string prefix = topicPrefix(cluster, topic);
   if (!byPrefix_.contains(prefix)) {
-    const auto listing = co_await store_.list(prefix, timeout_);
+    const auto listing = co_await store_.list(prefix);
     if (!listing) co_return listing.failure();
     Sizes sizes;
     for (const plugin::ObjectInfo& object : *listing) sizes.emplace(object.key, object.size);
@@ -146,6 +195,8 @@ Co<Result<PartitionPlan>> planPartition(StoreClient& store, TopicListings& listi
   PartitionPlan plan = chosen.value_or(PartitionPlan{.offsets = {knownEnd, knownEnd}});
   if (defect) plan.notes.push_back(fmt::format("the newest manifest was not usable: {}", defect->message));
   noteCutTransactions(plan);
+  const Result<void> replaced = co_await replaceLostObjects(store, plan);
+  if (!replaced) co_return replaced.failure();
   plan.highestEpoch = highestEpoch;
   plan.nextProducerId = nextProducerId;
   co_return plan;
@@ -161,7 +212,7 @@ metadata::TierHead headOf(const PartitionPlan& plan) {
     if (epoch.start < head.end) head.lastEpoch = epoch.epoch;
   }
   for (const ObjectEntry& object : plan.manifest->objects) {
-    if (!isKeptByRestore(plan, object)) continue;
+    if (object.offsets.end <= head.start) continue;
     head.bytes += static_cast<int64_t>(object.bytes);
     head.maxTimestamp = std::max(head.maxTimestamp, object.maxTimestamp);
   }
@@ -184,12 +235,13 @@ Co<Result<metadata::TierHead>> writePartition(StoreClient& store, const Partitio
   manifest.pages.clear();
   std::erase_if(manifest.objects, [&](const ObjectEntry& object) { return object.offsets.end <= head.start; });
 
-  // A lost object becomes an empty one, whose offsets readers skip.
   for (ObjectEntry& object : manifest.objects) {
-    if (isKeptByRestore(plan, object)) continue;
-    object = {target.folder, manifest.attempt, object.offsets, 0, kNoTimestamp, object.ageFrom};
-    const Buffer meta = encodeMeta({.offsets = object.offsets});
-    const Result<void> stored = co_await store.put(object.metaKey(), meta);
+    const auto lost = plan.lostObjects.find(object.offsets.first);
+    if (lost == plan.lostObjects.end()) continue;
+    object.folder = target.folder;
+    object.attempt = manifest.attempt;
+    Result<void> stored = co_await store.put(object.metaKey(), encodeMeta(lost->second.meta));
+    if (stored && object.bytes > 0) stored = co_await store.put(object.logKey(), lost->second.batches);
     if (!stored) co_return stored.failure();
   }
   Snapshot snapshot = plan.snapshot.value_or(Snapshot{.end = head.end});

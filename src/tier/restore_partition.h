@@ -14,12 +14,11 @@ class TopicListings {
  public:
   using Sizes = std::map<std::string, uint64_t>;  // by key
 
-  TopicListings(StoreClient& store, Duration timeout) : store_(store), timeout_(timeout) {}
+  explicit TopicListings(StoreClient& store) : store_(store) {}
   Co<Result<const Sizes*>> of(Uuid cluster, TopicId topic);
 
  private:
   StoreClient& store_;
-  Duration timeout_;
   std::map<std::string, Sizes> byPrefix_;
 };
 
@@ -32,9 +31,15 @@ struct PartitionSource {
   bool skipMissing = false;
 };
 
+// What replaces a lost object: no record, but the batches that readers need to get past its offsets.
+struct Placeholder {
+  ObjectMeta meta;
+  Buffer batches;
+};
+
 struct PartitionPlan {
-  ManifestRef manifest;          // null: no record comes back
-  std::set<Offset> lostObjects;  // by first offset
+  ManifestRef manifest;                       // null: no record comes back
+  std::map<Offset, Placeholder> lostObjects;  // by first offset; `manifest` has the sizes of the placeholders
   std::optional<Snapshot> snapshot;
   OffsetRange offsets;
   LeaderEpoch highestEpoch{0};

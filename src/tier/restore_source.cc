@@ -35,7 +35,7 @@ Co<Result<FirstDecoded<T>>> decodeFirstOf(StoreClient& store, std::vector<std::s
 
 struct RestoreSource::Listed {  // of one cluster
   WallMs modified = kNoTimestamp;
-  std::set<TopicId> deleted;
+  std::set<TopicId> deleted, withRecords;
   std::map<TopicId, std::vector<std::string>> manifests;  // newest first within a partition
 };
 
@@ -58,26 +58,35 @@ Co<Result<ManifestRef>> RestoreSource::firstReadable(std::vector<std::string> ke
   co_return first->value ? std::make_shared<const Manifest>(std::move(*first->value)) : nullptr;
 }
 
-Co<Result<wire::TierResponse>> RestoreSource::survey(metadata::ImageRef image, Uuid only, Duration timeout) {
-  const std::string prefix = only.isZero() ? std::string() : clusterPrefix(only);
-  const auto listing = co_await store_.list(prefix, timeout);
-  if (!listing) co_return listing.failure();
+std::map<Uuid, RestoreSource::Listed> RestoreSource::byCluster(const std::vector<plugin::ObjectInfo>& listing) {
   std::map<Uuid, Listed> clusters;
-  for (auto object = listing->rbegin(); object != listing->rend(); ++object) {
+  for (auto object = listing.rbegin(); object != listing.rend(); ++object) {
     const std::optional<ParsedKey> key = parseKey(object->key);
     if (!key) continue;
     Listed& listed = clusters[key->folder.cluster];
     listed.modified = std::max(listed.modified, object->modified);
     if (key->kind == KeyKind::deleted) listed.deleted.insert(key->folder.topic);
     if (key->kind == KeyKind::manifest) listed.manifests[key->folder.topic].push_back(object->key);
+    if (key->kind == KeyKind::log) listed.withRecords.insert(key->folder.topic);
   }
+  return clusters;
+}
+
+Co<Result<wire::TierResponse>> RestoreSource::survey(metadata::ImageRef image, Uuid only) {
+  const std::string prefix = only.isZero() ? std::string() : clusterPrefix(only);
+  auto listing = co_await store_.list(prefix);
+  if (!listing) co_return listing.failure();
+  auto group = [all = std::move(*listing)] { return byCluster(all); };
+  const std::map<Uuid, Listed> clusters = co_await store_.shard().run(Pool::compute, std::move(group));
   wire::TierResponse response;
   for (const auto& cluster : clusters) {
     auto source = co_await surveyCluster(cluster.first, cluster.second, response.notes);
     if (!source) co_return source.failure();
     const bool isOwn = cluster.first == image->clusterId();
     std::erase_if(source->topics, [&](const auto& topic) {
-      return isOwn && (image->topic(topic.topicId) || image->wasDeleted(topic.topicId));
+      // An interrupted restore leaves manifests of a topic that was never created. They are no second source.
+      const bool isLeftOver = clusters.size() > 1 && !cluster.second.withRecords.contains(topic.topicId);
+      return isOwn && (isLeftOver || image->topic(topic.topicId) || image->wasDeleted(topic.topicId));
     });
     if (!isOwn || !source->topics.empty()) response.sources.push_back(std::move(*source));
   }
@@ -114,7 +123,11 @@ Co<Result<wire::TierResponse::TierSource>> RestoreSource::surveyCluster(Uuid clu
     if (named.seen > holder.seen) holder = named;
   }
   wire::TierResponse::TierSource source{.clusterId = cluster, .written = listed.modified.value()};
-  for (const auto& [name, named] : topics) source.topics.push_back({.name = name, .topicId = named.id});
+  for (const auto& [name, named] : topics) {
+    source.topics.push_back({.name = name, .topicId = named.id});
+    source.written = std::max(source.written, named.seen);  // a store need not know the times of its objects
+  }
+  if (metadata->copy) source.written = std::max(source.written, copy.written);
   co_return source;
 }
 

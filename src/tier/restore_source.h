@@ -17,7 +17,7 @@ class RestoreSource {
 
   // The clusters that have something to restore, with their topics. `only`: zero for all. Of the cluster that `image`
   // describes, it lists only topics that the image does not know.
-  Co<Result<wire::TierResponse>> survey(metadata::ImageRef image, Uuid only, Duration timeout);
+  Co<Result<wire::TierResponse>> survey(metadata::ImageRef image, Uuid only);
   Co<Result<SourceMetadata>> metadataOf(Uuid cluster);
   Co<Result<wire::TierResponse>> groupOffsetsOf(Uuid cluster);
   // The first of these manifests that is not damaged, without the objects of its pages; null if all are.
@@ -25,6 +25,7 @@ class RestoreSource {
 
  private:
   struct Listed;
+  static std::map<Uuid, Listed> byCluster(const std::vector<plugin::ObjectInfo>& listing);
   Co<Result<wire::TierResponse::TierSource>> surveyCluster(Uuid cluster, const Listed& listed,
                                                            std::vector<std::string>& notes);
 

@@ -30,7 +30,7 @@ Co<Result<Reply>> StoreClient::perform(Request request, Job job) {
     while (request.rate->delay(shard_.now()) > 0s) co_await shard_.after(request.rate->delay(shard_.now()));
     request.rate->spend(request.bytes, shard_.now());
   }
-  const plugin::Call call{std::max(options_.timeout, request.timeoutMin) + std::chrono::seconds(request.bytes / 1_MiB),
+  const plugin::Call call{options_.timeout + std::chrono::seconds(request.bytes / 1_MiB),
                           std::make_shared<std::atomic<bool>>(false)};
   KJ_DEFER(call.cancel->store(true));
   const Instant giveUpAt = shard_.now() + options_.patience;
@@ -135,7 +135,7 @@ Co<Result<void>> StoreClient::remove(std::string key) {
   co_return Result<void>();
 }
 
-Co<Result<std::vector<plugin::ObjectInfo>>> StoreClient::list(std::string prefix, Duration timeoutMin) {
+Co<Result<std::vector<plugin::ObjectInfo>>> StoreClient::list(std::string prefix) {
   auto job = [](plugin::SegmentStore& store, const plugin::Call& call, const std::string& name) {
     std::vector<plugin::ObjectInfo> objects;
     plugin::Outcome outcome = store.list(call, name, [&](const plugin::ObjectInfo& object) {
@@ -145,7 +145,7 @@ Co<Result<std::vector<plugin::ObjectInfo>>> StoreClient::list(std::string prefix
     std::ranges::sort(objects, {}, &plugin::ObjectInfo::key);
     return ObjectListing{std::move(outcome), std::move(objects)};
   };
-  Request request{.verb = "list", .key = std::move(prefix), .timeoutMin = timeoutMin};
+  Request request{.verb = "list", .key = std::move(prefix)};
   auto reply = co_await perform<ObjectListing>(std::move(request), job);
   if (!reply) co_return reply.failure();
   co_return std::move(reply->objects);

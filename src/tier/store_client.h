@@ -63,8 +63,8 @@ class StoreClient {
   Co<Result<Buffer>> get(std::string key, uint64_t position, size_t length);  // exactly that many bytes
   Co<Result<Buffer>> getWhole(std::string key);                               // not for .log objects
   Co<Result<void>> remove(std::string key);
-  // Sorted by key. A listing of very many objects needs more than the usual timeout.
-  Co<Result<std::vector<plugin::ObjectInfo>>> list(std::string prefix, Duration timeoutMin = 0s);
+  // Sorted by key.
+  Co<Result<std::vector<plugin::ObjectInfo>>> list(std::string prefix);
 
   // The failure for an object whose content is wrong. `reason` is a clause, such as "its checksum is wrong".
   Failure damaged(std::string_view key, std::string_view reason);
@@ -79,7 +79,6 @@ class StoreClient {
     Pool pool = Pool::upload;
     replica::Throttle* rate = nullptr;
     uint64_t bytes = 0;
-    Duration timeoutMin{0};
   };
   template <class Reply, class Job>
   Co<Result<Reply>> perform(Request request, Job job);

@@ -78,7 +78,9 @@ class Restore {
     return {.sourceCluster = source_,
             .adopt = arguments_.has("adopt"),
             .skipMissing = arguments_.has("skip-missing"),
-            .validateOnly = validateOnly};
+            .validateOnly = validateOnly,
+            .keepAll = arguments_.has("keep-all"),
+            .wholeCluster = isWholeCluster_};
   }
 
   void chooseSource() {
@@ -122,7 +124,9 @@ class Restore {
     restoreTopics(true);
     if (outcome_.exitCode() != exitDone) fail(outcome_.exitCode(), "nothing was restored");
     for (const RestoredTopic& topic : topics_) {
-      if (topic.result.existed) printNote("topic {} exists already and is left as it is", topic.name);
+      if (arguments_.has("keep-all") && !topic.result.keptAll)
+        fail(exitFailed, "the broker does not support --keep-all; upgrade it. Nothing was restored");
+      if (topic.result.existed) printNote("topic {} exists already, and keeps its records and settings", topic.name);
       for (const std::string& note : topic.result.notes) printNote("topic {}: {}", topic.name, note);
     }
   }
@@ -145,6 +149,7 @@ class Restore {
       request.sourceTopic = topic.source;
       topic.result = tiers_.send(tier::Action::restoreTopic, request);
       progress_.clear();
+      if (!validateOnly && !topic.result.existed && !topic.result.partitions.empty()) lastCreated_ = topic.name;
       outcome_.add("topic " + quoteShort(topic.name), topic.result.errorCode, topic.result.errorMessage);
     }
     std::erase_if(topics_, [](const RestoredTopic& topic) { return topic.result.errorCode != Error::none; });
@@ -192,7 +197,7 @@ class Restore {
     const int32_t coordinator = client.coordinatorOf(group);
     wire::MetadataRequest request;
     request.allowAutoTopicCreation = false;
-    request.topics.emplace().emplace_back().name = topics_.back().name;  // the last one that was created
+    request.topics.emplace().emplace_back().name = lastCreated_.empty() ? offsets.begin()->first.topic : lastCreated_;
     const auto deadline = std::chrono::steady_clock::now() + client.timeout();
     while (std::chrono::steady_clock::now() < deadline) {
       const wire::MetadataResponse known = client.call(request, coordinator);
@@ -204,11 +209,12 @@ class Restore {
 
   // Empty if every leader serves. A leader does so once it has read the partition's producers from the store.
   std::string whyUnreadable(const RestoredTopic& topic) {
+    if (topic.result.partitions.empty()) return "";
     std::vector<int32_t> partitions;
     partitions.reserve(topic.result.partitions.size());
     for (const auto& partition : topic.result.partitions) partitions.push_back(partition.partition);
     try {
-      listOffsetsOnce(tiers_.client(), topic.name, partitions, -1, Read::uncommitted);
+      listOffsetsOnce(tiers_.client(), topic.result.partitions[0].topic, partitions, -1, Read::uncommitted);
       return "";
     } catch (const CommandError& error) {
       return error.message;
@@ -250,6 +256,7 @@ class Restore {
   StepProgress progress_;
   Outcome outcome_;
   std::string url_;
+  std::string lastCreated_;
   Uuid source_;
   std::vector<RestoredTopic> topics_;
 };
@@ -270,8 +277,11 @@ Command tierRestoreCommand() {
           "passwords and no secret settings, so create the users again. If the old cluster enforced ACLs or required a "
           "login, the new one must do so too; otherwise the command refuses.\n\n"
           "Without --adopt the old objects are never changed or deleted, which is safe for a rehearsal. With --adopt, "
-          "retention and the deletion of a topic remove them. Adopt only if the old cluster will never run again. An "
-          "interrupted restore can be repeated.",
+          "retention and the deletion of a topic remove them. Adopt only if the old cluster will never run again. A "
+          "restore can be repeated: it adds what is missing, and a later --adopt takes over the objects.\n\n"
+          "A topic gets the settings that were in effect, including the old brokers' defaults. If the store lacks "
+          "those, the topic keeps its records until you set its retention. Records that have expired since the loss "
+          "are deleted, unless you add --keep-all. START shows the first offset that stays.",
       .positionals = {{.name = "TOPIC", .help = "the topic to restore, with its settings and ACLs", .required = false}},
       .flags = withBrokerFlags(withTableFlags(
           {{.name = "cluster", .help = "restore everything instead of one topic", .aliases = "all"},
@@ -280,6 +290,7 @@ Command tierRestoreCommand() {
            {.name = "group-offsets", .help = "with one topic: also restore the offsets that groups committed for it"},
            {.name = "adopt", .help = "take over the old objects, so that retention deletes them"},
            {.name = "skip-missing", .help = "leave gaps for missing objects instead of failing"},
+           {.name = "keep-all", .help = "turn off retention for the restored records, so that expired ones stay"},
            kYes,
            kDryRun})),
       .examples = {{"mq tier restore --cluster --dry-run", "show what would come back"},
