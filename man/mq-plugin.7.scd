@@ -35,7 +35,7 @@ static const mq_plugin plugin = {
 MQ_PLUGIN(plugin);
 ```
 
-Build it, check it, and start a node with it:
+Build it, check it, and start a node with it. In a checkout of mq, first set PKG\_CONFIG\_PATH to its folder subprojects/mq-plugin.
 
 ```
 mkdir -m 755 plugins
@@ -80,15 +80,17 @@ _MQ\_TRY\_AGAIN_
 _MQ\_REFUSED_
 	a failure that lasts until a person changes something
 
-Explain a failure with call->fail(). A call that waits must ask call->remaining\_ms() several times a second, and return MQ\_TRY\_AGAIN at 0. One second after the deadline, mq counts the call as hung and goes on without it. While 8 calls of one operation are hung, further calls of it fail at once.
+Explain a failure with call->fail(). A call that waits must ask call->remaining\_ms() several times a second, and return MQ\_TRY\_AGAIN at 0. One second after the deadline, mq counts the call as hung and goes on without it. While 8 calls of one operation are hung, further calls of it fail at once. For a retention policy the limits are 2 hung calls for one partition and 256 in all.
 
 A failing or hung plugin affects only its own feature. It never makes mq delete data, and it delays a stop by two seconds at most. It is named in the log, in 'mq plugin list', in the metrics mq\_plugin\_\*, and in the conditions plugin-failing, plugin-hung and retention-policy-failed of 'mq cluster health'.
 
 # RETENTION POLICIES
 
-A topic selects a policy with retention.policy=NAME or NAME:ARGUMENT. A broker refuses the name of a policy that it has not loaded. The topic's cleanup.policy must include delete. The leader of each partition asks the policy every 30 seconds, or every log.retention.check.interval.ms if that is shorter. The deadline is plugin.call.timeout.ms. Followers take their log start from the leader.
+A topic selects a policy with retention.policy=NAME or NAME:ARGUMENT. A broker refuses the name of a policy that it has not loaded. It also asks the policy about an empty partition of the topic, and refuses the argument if the policy returns MQ\_REFUSED within two seconds. The topic's cleanup.policy must include delete. The leader of each partition asks the policy every 30 seconds, or every log.retention.check.interval.ms if that is shorter. The deadline is plugin.call.timeout.ms. Followers take their log start from the leader.
 
-The policy gets the partition's offsets and segments, and the committed offsets of the groups that it names. It can return two offsets. mq deletes the records below delete\_before, up to the last stable offset. It keeps the records from keep\_from on, whatever retention.ms, retention.bytes or a full disk ask for. Otherwise those settings apply as usual. Disk space is freed in whole segments.
+Each policy has its own limits, so a slow one delays no other plugin. On one shard, up to 32 calls of a policy overlap, and up to 16 for one topic. Partitions whose previous call took a second or more wait in a separate queue.
+
+The policy gets the partition's offsets and segments, and the committed offsets of the groups that it names. The segments reach back to the log start: in a tiered topic, each object in the store counts as one. A committed offset beyond the log's end is shown as -1 until the group commits another one. Only the leader that saw it remembers this. The policy can return two offsets. mq deletes the records below delete\_before, up to the last stable offset. It keeps the records from keep\_from on, whatever retention.ms, retention.bytes or a full disk ask for. Otherwise those settings apply as usual. Disk space is freed in whole segments.
 
 While a policy is missing or fails, or a group's coordinator cannot be reached, retention deletes nothing from the partition.
 
@@ -107,9 +109,14 @@ A store serves the URL schemes that it names, for remote.log.storage.url. It see
 - A successful put means that the whole object is durable, because mq may then delete its local copy. Write under a temporary name, sync, and rename.
 - A failed put leaves the whole object or nothing. A repeated put succeeds.
 - get returns exactly the requested range, unless the object ends earlier. mq treats a short read as a failure.
+- A key has at most 200 bytes. list reports every key, so it must follow the pages of its service.
 - open must not need the network, so that a node starts while the store is unreachable.
 
 'mq plugin check FILE --url URL' tries these rules, except durability.
+
+The deadline of put, get and list is remote.log.request.timeout.ms after their latest progress. Reading the object of a put and reporting a key count as progress. Report other progress, such as received bytes, with call->progress().
+
+mq hides the user information and the query of the URL, also in the plugin's messages.
 
 # PASSWORD AND TOKEN CHECKS
 

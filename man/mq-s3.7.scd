@@ -12,7 +12,7 @@ The plugin *tiered-storage* comes with mq. It serves two kinds of *remote.log.st
 	Amazon S3, or another service with its API. The bucket must exist. The prefix is optional. This needs libcurl.
 
 *file:///*_DIR_
-	A directory. In a cluster, all nodes must see the same files there, for example through NFS. mq creates the directory at first use if its parent exists.
+	A directory. In a cluster, all nodes must see the same files there, for example through NFS. mq creates the directory at first use if its parent exists. Under the systemd unit, add the directory to ReadWritePaths= with *systemctl edit mq*, and do not use /tmp or /var/tmp.
 
 A node starts while its store is unreachable. Errors of the store appear in the log, in *mq tier status* and in *mq cluster health*.
 
@@ -29,7 +29,7 @@ region = "eu-central-1"
 ```
 
 *endpoint*
-	The URL of the service. Default: AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL, endpoint_url of the profile, or Amazon S3.
+	The URL of the service. Default: AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL, endpoint_url for s3 in the profile's services section, endpoint_url of the profile, or Amazon S3 in the domain of the region's partition. AWS_IGNORE_CONFIGURED_ENDPOINT_URLS=true skips the first four.
 
 *region*
 	Default: AWS_REGION, AWS_DEFAULT_REGION, the region of the profile, or us-east-1.
@@ -44,12 +44,12 @@ region = "eu-central-1"
 	The profile in _~/.aws/credentials_ and _~/.aws/config_. Default: AWS_PROFILE, or "default".
 
 *ca.file*
-	A PEM file with the certificates to trust. Default: AWS_CA_BUNDLE, or those of the system.
+	A PEM file with the certificates to trust instead of the system's. Default: AWS_CA_BUNDLE, or those of the system.
 
 *storage.class*
-	The storage class of new objects, such as STANDARD_IA. Classes that need a restore before a read do not work.
+	The storage class of new records, such as STANDARD_IA. Manifests and other small objects get the default class. A node refuses to start with GLACIER or DEEP_ARCHIVE, because their objects cannot be read.
 
-Requests use the proxy in https_proxy or http_proxy, except for the hosts in no_proxy.
+Requests use the proxy in https_proxy or http_proxy, except for the hosts in no_proxy. mq follows the redirects 307 and 308, but never from HTTPS to HTTP. A 301 means that the region or the endpoint is wrong. If the store rejects the time of a request, mq uses the store's clock and logs a warning. An upload counts only if its response has an ETag.
 
 # CREDENTIALS
 
@@ -57,18 +57,20 @@ mq uses the first of these sources that is configured. If that source fails, mq 
 
 . *access.key.id* and *secret.access.key*.
 . AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN.
-. A web identity: AWS_WEB_IDENTITY_TOKEN_FILE and AWS_ROLE_ARN. AWS_ENDPOINT_URL_STS names another STS.
+. A web identity: AWS_WEB_IDENTITY_TOKEN_FILE and AWS_ROLE_ARN. AWS_ENDPOINT_URL_STS or the profile names another STS.
 . The access key of the profile. AWS_SHARED_CREDENTIALS_FILE and AWS_CONFIG_FILE name other files. Profiles with role_arn, SSO or credential_process are not supported.
-. The endpoint of a container (ECS, EKS Pod Identity): AWS_CONTAINER_CREDENTIALS_RELATIVE_URI or AWS_CONTAINER_CREDENTIALS_FULL_URI.
+. The endpoint of a container (ECS, EKS Pod Identity): AWS_CONTAINER_CREDENTIALS_RELATIVE_URI or AWS_CONTAINER_CREDENTIALS_FULL_URI, with AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE or AWS_CONTAINER_AUTHORIZATION_TOKEN. A URI without HTTPS must name loopback or the agent of ECS or EKS.
 . The role of an EC2 instance, through IMDSv2, unless AWS_EC2_METADATA_DISABLED is true. AWS_EC2_METADATA_SERVICE_ENDPOINT names another address.
 
 Temporary credentials are refreshed before they expire. The shared files are read again every five minutes, and when the store rejects their key.
 
-The credentials need s3:GetObject, s3:PutObject and s3:DeleteObject on the prefix, and s3:ListBucket on the bucket.
+The credentials need s3:GetObject, s3:PutObject and s3:DeleteObject on the prefix, and s3:ListBucket on the bucket. If the bucket encrypts with a KMS key, they also need kms:GenerateDataKey and kms:Decrypt on that key.
 
 # THE BUCKET
 
-Do not let a lifecycle rule expire or archive the current objects below the prefix: mq deletes them when the topic's retention ends. In a bucket with versioning, add a rule that expires old versions. For encryption at rest, set the bucket's default encryption.
+Do not let a lifecycle rule expire or archive the current objects below the prefix: mq deletes them when the topic's retention ends. mq logs a warning if the store announces an expiry. For encryption at rest, set the bucket's default encryption.
+
+In a bucket with versioning, a deletion only adds a delete marker; mq never deletes versions. Add a rule that expires noncurrent versions and delete markers. With Object Lock, those versions stay until their lock ends. A store that refuses to delete a locked object is reported, and mq tries again.
 
 Several clusters may share a prefix, because each writes below its own cluster id.
 

@@ -61,7 +61,7 @@ An object that is missing, short or damaged is never served. Its consumers get K
 
 # RESTORING
 
-The brokers also copy the cluster's topics, dynamic settings, ACLs, quotas and group offsets to the store. A change of the first four is copied within about a second. Offsets are copied every *remote.log.metadata.backup.interval.ms* and at a clean stop. Passwords, SCRAM credentials, secret settings and configuration files are never copied.
+The brokers also copy the cluster's topics, settings, ACLs, quotas and group offsets to the store. A change of the first four is copied within about a second. Offsets are copied every *remote.log.metadata.backup.interval.ms* and at a clean stop. Passwords, SCRAM credentials, secret settings and configuration files are never copied.
 
 After the loss of all disks, start a new cluster with empty data directories and the same URL. Then:
 
@@ -76,6 +76,12 @@ mq tier restore --cluster --adopt
 - A committed transaction may have lost its last records, or its records in other partitions. Aborted records stay hidden.
 - Topics that were not tiered come back empty. Topics get new ids, and the cluster has a new id, so restart the clients.
 - SCRAM users and secret settings must be created again.
+
+A topic keeps the settings that were in effect. The old brokers' defaults become settings of the topic if they differ from the new ones or decide about deletion. If the store lacks them, or has records that they would have deleted, the topic gets *retention.ms=-1* and *retention.bytes=-1*. Without them, a compacted topic also gets the largest *min.compaction.lag.ms*. The command prints these settings; change them with *mq config set*.
+
+Records that have expired since the loss are deleted. *--dry-run* names them, and *--keep-all* keeps them. A *retention.policy* may delete more, and needs its plugin's settings again.
+
+Repeat the command to finish an interrupted restore, or to add *--adopt* later. It keeps the topics, settings, quotas and offsets that the new cluster has by then, but it creates deleted ACLs again. It leaves out a dynamic default that could delete records of an existing topic.
 
 If the old cluster enforced ACLs or required a login, the command refuses a broker that does not. It checks only the broker that it talks to, so give all brokers the same security settings. The command needs Alter on the cluster; use a super user, because the restored ACLs apply at once.
 

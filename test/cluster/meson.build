@@ -25,6 +25,7 @@ foreach name, args : {
   'journal power losses': [files('crash.py'), '--rounds', '200', '--power', powerloss_dir, '--partitions', '100'],
   'exactly once': [files('eos_loop.py'), '--seconds', '600', '--worker', eos_worker.full_path()],
   'java reads a restored cluster': [files('run.py', 'tier_s3_test.py'), 'java_reads_a_restored_cluster'],
+  'seaweedfs restores': files('run.py', 'seaweed_restore.py'),
   'schemathesis': [files('run.py', 'api_schema_test.py'), 'many_generated_requests'],
   'quiet stream': [files('run.py', 'api_http_test.py'), 'a_quiet_stream_outlives_the_limit_of_a_connection'],
 }
@@ -33,5 +34,6 @@ endforeach
 test('long upgrades', python, args: files('run.py', '../released/upgrade_test.py'), suite: 'long', env: cluster_env, timeout: 0,
   is_parallel: false)
 test('long sim cluster', mq_sim, args: ['--fresh', '2000'], suite: 'long', timeout: 0)
+test('long sim restores', mq_sim, args: ['--restores', '--fresh', '1000'], suite: 'long', timeout: 0)
 test('long sim 60 nodes', mq_sim, args: ['--fresh', '1', '--nodes', '60'], suite: 'long', timeout: 0)
 test('long sim raft', mq_raft_sim, args: ['--fresh', '2000'], suite: 'long', timeout: 0)

@@ -108,9 +108,11 @@ def test_check_finds_broken_stores():
         ("strncmp(key, prefix, strlen(prefix)) != 0", "0", "outside the prefix"),
         ("read_object(context, offset, buffer, length)", "read_object(context, offset, buffer, sizeof buffer)", "the plugin read 65536 bytes"),
         ("unlink(path) == 0", "1", "remove deletes"),
+        ('"%s/%s", directory, key', '"%s/%.180s", directory, key', "a key may have 200 bytes"),
+        ("return found(", 'return strstr(key, "many/10") ? MQ_OK : found(', "reports 1000 keys"),
     ]
     for old, new, finding in mutants:
-        said = failed_rules(compiled(changed(store, old, new)), "--url", f"my-plugin://{directory()}")
+        said = failed_rules(compiled(changed(store, old, new)), "--url", f"my-plugin://{directory(in_memory=True)}")
         assert finding in said, (new, said)
 
 

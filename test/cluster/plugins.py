@@ -14,9 +14,9 @@ SHIPPED = pathlib.Path(MQ).parent / "plugins"
 FAULTY = (ROOT / "test/plugin/faulty.c").read_text()
 
 
-def directory():
+def directory(in_memory=False):
     """A new directory that lasts until the test process ends."""
-    path = pathlib.Path(tempfile.mkdtemp(prefix="mq-plugins-"))
+    path = pathlib.Path(tempfile.mkdtemp(prefix="mq-plugins-", dir="/dev/shm" if in_memory and os.access("/dev/shm", os.W_OK) else None))
     atexit.register(shutil.rmtree, path, ignore_errors=True)
     return path
 

@@ -1,12 +1,15 @@
 """retention.policy on real nodes: the shipped policy, policies that fail or hang, and both with tiered storage."""
 import json
+import shutil
+import struct
 import time
 
 import openmetrics
 from health_test import by_name, get, health, with_http
 from node import Node
-from plugins import FAULTY, SDK, changed, compiled, directory, loading
+from plugins import FAULTY, SDK, SHIPPED, changed, compiled, directory, loading
 from quorum import Quorum
+from records import Client, string
 from transactional import Producer
 from wire import eventually
 
@@ -199,3 +202,38 @@ def test_a_store_that_hangs_costs_no_data_and_does_not_hold_the_stop():
         node.start()
         assert eventually(lambda: local_segments(node, "t") <= 1, 60), node.log()
         assert node.mq("consume", "t", "-e").stdout.split() == [str(i) for i in range(100)]
+
+
+def test_a_policy_sees_the_objects_of_a_tiered_topic_and_checks_its_argument():
+    plugins = directory()
+    for path in compiled(FAULTY), SHIPPED / "tiered-storage.so":
+        shutil.copy(path, plugins)
+    with Node(*QUICK, *tiered(f"file://{directory()}"), "--set", f"plugin.dir={plugins}") as node:
+        fill(node, "t", "remote.storage.enable=true", "local.retention.ms=1")
+        assert eventually(lambda: local_segments(node, "t") <= 1, 60), node.log()
+        for words in ("topic", "create", "u", "-c"), ("config", "set", "--topic", "t"):
+            assert "there is no such fault" in node.mq(*words, "retention.policy=faulty:invalid", check=False).stderr
+        assert health(node)["healthy"]
+        node.mq("config", "set", "--topic", "t", "retention.policy=faulty:keeps-segment-of-35")
+        wait_for_starts(node, "t", [30])
+
+
+def test_partitions_whose_policy_hangs_or_fails_delay_no_other():
+    with Node(*QUICK, *loading(compiled(FAULTY)), "--set", "plugin.call.timeout.ms=3600000") as node:
+        fill(node, "t", "retention.policy=faulty:only-last-works", partitions=8)
+        wait_for_starts(node, "t", [0] * 7 + [100])
+        assert node.stop() == 0
+
+
+def test_an_offset_beyond_the_end_releases_nothing_even_after_the_log_has_passed_it():
+    with Node(*QUICK) as node, Client(node.port) as client:
+        fill(node, "t", "retention.policy=consumed:g")
+        commit(node, "g", "t", 0)
+        partition = struct.pack(">iiqh", 1, 0, 120, -1)  # mq group seek would refuse it
+        assert client.ask(8, 2, string("g") + struct.pack(">ihqi", -1, 0, -1, 1) + string("t") + partition).endswith(b"\0\0")
+        wait_for_more_calls(node, "retention-consumed")
+        node.mq("produce", "t", input="x\n" * 50)
+        wait_for_more_calls(node, "retention-consumed")
+        assert starts(node, "t") == [0]
+        commit(node, "g", "t", 60)
+        wait_for_starts(node, "t", [60])

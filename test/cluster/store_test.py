@@ -9,7 +9,7 @@ import subprocess
 import tempfile
 import time
 
-from s3 import CUT, SLOW_DOWN, Bucket, Response, error, http_date
+from s3 import CUT, SLOW_DOWN, Bucket, Response, Server, error, http_date
 from store_host import NOT_FOUND, REFUSED, TRY_AGAIN, Store, fails
 
 DATA = random.Random(1).randbytes(2_500_000)
@@ -97,7 +97,7 @@ def test_invalid_urls_and_settings_say_what_to_write():
     with Bucket(create=False) as bucket:
         for url, settings, word in [("s3://", {}, "s3://BUCKET/PREFIX"), ("s3://id:secret@b/p", {}, "s3://BUCKET/PREFIX"),
                                     ("s3://b/p?region=x", {}, "no parameters"), ("s3://b/p/../q", {}, "'..'"),
-                                    ("s3://b", {"endpoint": "127.0.0.1:1"}, "invalid endpoint"),
+                                    ("s3://b", {"endpoint": "127.0.0.1:1"}, "invalid endpoint"), ("s3://b", {"storage_class": "GLACIER"}, "unreadable"),
                                     ("s3://b", {"region": "a/b"}, "invalid region"), ("s3://b", {"path_style": "yes"}, "true, false or auto"),
                                     ("s3://b", {"access_key_id": "id"}, "secret.access.key"), ("s3://b", {"profile": "none"}, "'none'")]:
             with fails(REFUSED, word):
@@ -120,9 +120,8 @@ def test_s3_keeps_the_contract():
 def test_s3_prefixes_do_not_see_each_other():
     with Bucket() as bucket:
         for prefix in ["tier", "tier2/", "tier-3/deep/er"]:
-            with Store(f"s3://{bucket.name}/{prefix}", bucket.environment, storage_class="STANDARD_IA") as store:
+            with Store(f"s3://{bucket.name}/{prefix}", bucket.environment) as store:
                 store.put("k", prefix.encode())
-                assert bucket.requests[-1].headers["x-amz-storage-class"] == "STANDARD_IA"
                 assert store.keys() == ["k"] and store.get("k")[0] == prefix.encode()
         with Store(f"s3://{bucket.name}", bucket.environment) as store:
             assert store.keys() == ["tier-3/deep/er/k", "tier/k", "tier2/k"]
@@ -174,6 +173,11 @@ def test_s3_errors_say_what_to_do():
                     (error(200, "InternalError"), TRY_AGAIN, "InternalError"), (error(507, "XMinioStorageFull"), REFUSED, "is full"),
                     (error(403, "AccessDenied", "a\nb"), REFUSED, "(a?b); the credentials from the environment need"),
                     (error(301, "PermanentRedirect", **{"x-amz-bucket-region": "eu-west-1"}), REFUSED, 'region = "eu-west-1"'),
+                    (error(307, "TemporaryRedirect", **{"x-amz-bucket-region": "us-east-1"}), TRY_AGAIN, "cannot follow"),
+                    (error(400, "KMS.NotFoundException"), REFUSED, "KMS key"), (error(400, "KMS.ThrottlingException"), TRY_AGAIN, "rate"),
+                    (error(403, "AccessDenied", "not authorized to perform: kms:Decrypt"), REFUSED, "need kms:GenerateDataKey"),
+                    (error(403, "AccessDenied", "protected by object lock"), REFUSED, "Object Lock"), (Response(200), REFUSED, "ETag"),
+                    (error(403, "InvalidTokenId"), REFUSED, "check the credentials"), (error(400, "Unheard"), REFUSED, "look up"),
                     (Response(404, b"no such page"), REFUSED, "an S3 service"), (Response(200, b"<html>Welcome</html>"), REFUSED, "ETag")]:
                 bucket.fault = lambda _: response
                 with fails(status, word):
@@ -246,3 +250,28 @@ def test_s3_over_tls_verifies_the_certificate():
             with Store(bucket.url, bucket.environment, ca_file=f"{folder}/ca.pem") as store:
                 store.put("k", DATA)
                 assert store.get("k", 0, len(DATA))[0] == DATA
+
+
+def test_s3_gives_only_records_the_storage_class():
+    with Bucket() as bucket, Store(bucket.url, bucket.environment, storage_class="STANDARD_IA") as store:
+        for key in "0.log", "0.meta", "manifest/1":
+            store.put(key, b"x")
+        assert [request.headers.get("x-amz-storage-class") for request in bucket.requests] == ["STANDARD_IA", None, None]
+
+
+def test_s3_follows_a_temporary_redirect_with_a_new_signature():
+    def redirect(request):
+        return error(307, "TemporaryRedirect", location=bucket.endpoint + request.target)
+
+    with Bucket() as bucket, Server(redirect) as front, Store(bucket.url, bucket.environment, endpoint=front.endpoint) as store:
+        check_contract(store)
+        bucket.fault = redirect
+        with fails(TRY_AGAIN, "cannot follow"):
+            store.put("k", b"x")
+
+
+def test_s3_warns_once_of_a_bucket_with_versioning():
+    with Bucket() as bucket, Store(bucket.url, bucket.environment) as store:
+        bucket.service.send("PUT", f"/{bucket.name}", {"versioning": ""}, b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>")
+        check_contract(store)
+        assert len(store.warnings) == 1 and "noncurrent versions" in store.warnings[0], store.warnings

@@ -2,11 +2,12 @@
 import contextlib
 import json
 import shutil
+import time
 
 from node import Node
 from quorum import Quorum
 from records import Client, batch
-from tiered import LOCAL, TIERED, WITHIN, DirectoryStore, Reader, create, expected, fill, send, settings, wait_tiered
+from tiered import LOCAL, TIERED, WITHIN, DirectoryStore, Reader, create, expected, fill, rows, send, settings, wait_tiered
 from transactional import Producer, visible
 from wire import eventually
 
@@ -169,3 +170,85 @@ def test_a_secured_cluster_comes_back_with_its_acls_and_never_open():
         with Node(*store.arguments, *AUTHORIZER[:2]) as node:
             restore(node, "--cluster", code=4)
             assert node.mq("tier", "status", check=False).returncode == 4
+
+
+def setting(node, name, *owner):
+    return node.mq("config", "get", *owner, name).stdout.strip()
+
+
+def test_the_defaults_of_neither_cluster_delete_records_of_the_other():
+    inheriting = {name: value for name, value in TIERED.items() if name != "retention_ms"}
+    with DirectoryStore() as store:
+        with lost_cluster(store, *settings(log_retention_ms=-1)) as old:
+            create(old, "archive", **inheriting)
+            fill(old, "archive", 0, 300)
+            end = wait_tiered(old, "archive")[0]["tieredEnd"]
+            old.mq("config", "set", "log.retention.bytes=999999", "message.max.bytes=77777")
+        with Node(*store.arguments) as node, Reader(node) as reader:
+            create(node, "mine")
+            node.mq("config", "set", "message.max.bytes=88888")
+            told = restore(node, "--cluster", "--adopt")
+            assert "the existing topic mine" in told and "has set its own value" in told, told
+            names = "retention.ms", "retention.bytes", "max.message.bytes"
+            assert [setting(node, name, "-t", "archive") for name in names] == ["-1", "999999", "77777"]
+            assert [setting(node, name, "-t", "mine") for name in names] == ["604800000", "-1", "88888"]
+            assert reader.values("archive", 0, end) == expected(0, end)
+
+
+def test_a_dry_run_names_the_records_that_have_expired_since_the_loss():
+    with DirectoryStore() as store:
+        with lost_cluster(store) as old:
+            end = old.tiered_end
+            old.mq("config", "set", "-t", "t", f"retention.ms={int(time.time() * 1000) + 15_000}")  # the records are from 1970
+        with Node(*store.arguments) as node, Reader(node) as reader:
+            assert eventually(lambda: f"offsets 0 to {end - 1} have expired" in restore(node, "t", "--dry-run"), WITHIN, 1)
+            assert rows(node, "tier", "restore", "t", "--dry-run")[0]["start"] == end
+            restore(node, "t", "--keep-all", "--adopt")
+            assert setting(node, "retention.ms", "-t", "t") == "-1" and reader.values("t", 0, end) == expected(0, end)
+
+
+def test_a_restore_is_finished_and_adopted_later():
+    with DirectoryStore() as store:
+        with lost_cluster(store) as old:
+            end = old.tiered_end
+            create(old, "wide", 2, **TIERED, local_retention_ms=1)
+            fill(old, "wide", 0, 10, partition=1)
+            assert eventually(lambda: rows(old, "tier", "status", "wide")[1]["tieredEnd"] == 10, WITHIN)
+            create(old, "last")
+            old.mq("group", "seek", "g", "t=300", "wide:1=4")
+        with Node(*store.arguments) as node, Reader(node) as reader:
+            restore(node, "t")
+            assert reader.delete_records("t", 0, end) == (0, end)
+            fill(node, "t", end, 500)
+            wait_tiered(node, "t")
+            create(node, "wide")
+            restore(node, "wide", "--as", "renamed")
+            fill(node, "renamed", 0, 10)
+            wait_tiered(node, "renamed")
+            assert "same objects" in restore(node, "wide", "--as", "again", "--adopt", code=6)
+
+            assert "restored as renamed" in restore(node, "--cluster", "--adopt") and len(topics(node)) == 4
+            assert committed(node, "g") == {("t", 0): end, ("renamed", 1): 4}
+            node.mq("topic", "delete", "t", "renamed", "wide", "--yes")
+            assert eventually(lambda: not store.files("*.log"), WITHIN), (store.files(), node.log())
+            assert eventually(lambda: node.mq("tier", "restore", "--cluster", "--yes", check=False).returncode == 0, WITHIN, 0.5)
+            assert len(topics(node)) == 1
+
+
+def test_a_skipped_last_object_neither_stops_consumers_nor_revives_aborted_records():
+    with DirectoryStore() as store:
+        with Node(*store.arguments) as old:
+            create(old, "t", **TIERED, local_retention_ms=1)
+            send(old, "t", batch([b"kept"], 1))
+            producer = Producer(old, "p").init()
+            assert producer.add("t", [0]) == 0 and producer.write("t", 0, [b"aborted" * 1000]) == 0 and producer.end(False) == 0
+            assert eventually(lambda: rows(old, "tier", "status", "t")[0]["end"] == 3, WITHIN)
+            send(old, "t", batch([b"lost"], 1))
+            assert eventually(lambda: wait_tiered(old, "t")[0]["tieredEnd"] == 4, WITHIN)
+        for path in store.files("*.log")[2:]:
+            path.unlink()
+        with Node(*store.arguments) as node:
+            restore(node, "t", "--skip-missing")
+            for command in ("verify", "t"), ("recall", "t"):
+                node.mq("tier", *command)
+                assert node.mq("consume", "t", "-e", "-X", "isolation.level=read_committed").stdout == "kept\n"

@@ -1,5 +1,6 @@
 """Brokers that tier to S3: a whole cluster lost and restored, and stores that are slow, full, away or misconfigured."""
 import concurrent.futures
+import dataclasses
 import hashlib
 import json
 import shutil
@@ -12,7 +13,7 @@ import records
 from health_test import by_name, health, metric, with_http
 from node import MQ, ROOT, Node
 from quorum import Quorum
-from s3 import CUT, SLOW_DOWN, Bucket, error
+from s3 import CUT, SLOW_DOWN, Bucket, Response, error
 from tiered import STORAGE_ERROR
 from wire import eventually, frame
 
@@ -245,6 +246,23 @@ def test_readers_wait_for_a_store_that_is_away_and_share_the_downloads_of_a_slow
             assert list(read) == [text] * 4
         chunks = [(request.path, request.headers["range"]) for request in bucket.requests if request.path.endswith(".log")]
         assert len(chunks) == len(set(chunks)) > 5, chunks
+
+
+def test_a_listing_may_take_longer_than_the_timeout_while_its_pages_arrive():
+    def slow_empty_pages(request):
+        page = int(request.query.get("continuation-token", 0))
+        if not request.query.get("prefix", "").endswith("/0/") or "/offsets/" in request.query["prefix"]:
+            return None
+        if page == 15:
+            target = request.target.replace("continuation-token=15&", "")
+            return bucket.forward(dataclasses.replace(request, target=target, headers=bucket.service.signed_headers("GET", target)))
+        bucket.delay(0.2)
+        more = f"<IsTruncated>true</IsTruncated><NextContinuationToken>{page + 1}</NextContinuationToken>"
+        return Response(body=f"<ListBucketResult>{more}</ListBucketResult>".encode())
+
+    with Bucket() as bucket, node_on(bucket, remote_log_request_timeout_ms=2000) as node:
+        bucket.fault = slow_empty_pages
+        fill(node, "t", lines(10))
 
 
 def test_two_clusters_on_one_prefix_leave_each_other_alone():

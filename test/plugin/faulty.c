@@ -33,11 +33,19 @@ static void close_plugin(void* state) {
   (void)!write(STDERR_FILENO, "faulty is closed\n", 17);
 }
 
-/* Every fault first asks for the deletion of everything. */
+/* Every fault spares an empty partition, so that its topic can be created, and then asks to delete everything. */
 static mq_status decide(void* state, mq_call* call, const mq_partition* partition, mq_retention* retention) {
   (void)state;
   const char* fault = partition->argument;
+  if (strcmp(fault, "invalid") == 0) return call->fail(call, MQ_REFUSED, "there is no such fault");
+  if (partition->end_offset == 0) return MQ_OK;
   retention->delete_before = INT64_MAX;
+  if (strcmp(fault, "only-last-works") == 0 && partition->partition == 0) return MQ_TRY_AGAIN;
+  if (strcmp(fault, "only-last-works") == 0 && partition->partition < 7) hang();
+  if (strcmp(fault, "keeps-segment-of-35") == 0) {
+    for (size_t i = partition->segment_count; i-- > 0 && partition->segments[i].end_offset > 35;)
+      retention->keep_from = partition->segments[i].base_offset;
+  }
   if (strcmp(fault, "fails") == 0) return call->fail(call, MQ_REFUSED, "the database is gone");
   if (strcmp(fault, "hangs") == 0) hang();
   if (strcmp(fault, "crashes") == 0) (void)raise(SIGSEGV);

@@ -7,7 +7,7 @@
 //
 // Each of these with --nodes N: so many brokers, whatever the seeds say; above 5 with 500 partitions for each.
 // With --fault KIND, which may be repeated: these kinds of fault_kinds.h instead of the drawn ones; `none` for none.
-// With --availability, except --suite: the runs of availability.h instead.
+// With --availability, except --suite: the runs of availability.h instead. Likewise --restores.
 //
 // Prints a line per run; exit 1 when a promise was broken, with the command that repeats it.
 #include <fmt/format.h>
@@ -21,6 +21,7 @@
 #include <vector>
 
 #include "availability.h"
+#include "restores.h"
 #include "run.h"
 
 using namespace mq;
@@ -212,11 +213,11 @@ int suite() {
 int usage() {
   std::string names;
   for (const FaultKindInfo& info : kFaultKinds) names += fmt::format("{}, ", info.name);
-  fmt::print(
-      stderr,
-      "usage: mq_sim SEED [--trace] [--until SECONDS] | --runs N [--from SEED] [--keep-going] | --fresh N |"
-      " --suite\n       each with [--nodes N] [--fault KIND]..., or with --availability\nKIND is one of: {}none\n",
-      names);
+  fmt::print(stderr,
+             "usage: mq_sim SEED [--trace] [--until SECONDS] | --runs N [--from SEED] [--keep-going] | --fresh N |"
+             " --suite\n       each with [--nodes N] [--fault KIND]..., or with --availability or --restores\nKIND is "
+             "one of: {}none\n",
+             names);
   return 2;
 }
 
@@ -256,6 +257,9 @@ int main(int count, char** arguments) {
       keepsGoing = true;
     } else if (word == "--fault") {
       if (++i == count || !force(arguments[i])) return usage();
+    } else if (word == "--restores") {
+      runKind = runRestores;
+      runFlag = " --restores";
     } else if (word == "--fresh") {
       if (!value()) return usage();
       freshRuns = number;

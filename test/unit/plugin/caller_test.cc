@@ -109,5 +109,33 @@ TEST_CASE("caller: missing keys and rejected logins are no failures, and a repea
   CHECK(lines == std::vector<std::string>{"list of k failed: why", "list works again"});
 }
 
+TEST_CASE("caller: the hung calls of one partition block only that partition") {
+  const auto caller = std::make_shared<Caller>("p", nullptr);
+  const Operation first{.name = "decide", .scope = "t-0"}, second{.name = "decide", .scope = "t-1"};
+  std::array<StuckCall, 2> stuck;
+  for (StuckCall& each : stuck) CHECK_FALSE(caller->run(first, "", {0s}, each.body()).ok());
+  const auto works = [](Invocation&) { return MQ_OK; };
+  CHECK(caller->run(first, "", {}, works).message.contains("earlier calls are hung"));
+  CHECK(caller->run(second, "", {}, works).ok());
+  for (StuckCall& each : stuck) each.release();
+  waitUntilIdle(*caller);
+}
+
+TEST_CASE("caller: a plugin's messages do not show the secrets of its URL") {
+  const auto shown = [](const char* url, const char* message) {
+    const auto caller = std::make_shared<Caller>("p", nullptr);
+    caller->hideSecretsOf(url);
+    return caller->run({.name = "open"}, "", {}, [=](Invocation& call) { return call.reject(MQ_REFUSED, message); })
+        .message;
+  };
+  const std::map<std::string, std::string> urls = {{"x://me:pw@host/a?sig=abcd", "x://(secret)@host/a?(secret)"},
+                                                   {"x://me:p/w@d@host/a", "x://(secret)@host/a"},
+                                                   {"x://me:p?w@host/a", "x://(secret)"},
+                                                   {"x://token@host", "x://(secret)@host"},
+                                                   {"file:///srv/a@b", "file:///srv/a@b"}};
+  for (const auto& [url, masked] : urls) CHECK(shown(url.c_str(), url.c_str()) == masked);
+  CHECK(shown("x://me:horse@host?v=1&sig=abcd", "horse and abcd: 1 error") == "(secret) and (secret): 1 error");
+}
+
 }  // namespace
 }  // namespace mq::plugin

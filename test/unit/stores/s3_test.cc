@@ -73,4 +73,47 @@ TEST_CASE("Times are read with fractions and zones") {
   CHECK(!parseIsoTime("tomorrow"));
 }
 
+TEST_CASE("Each partition of AWS has its own domain") {
+  const Values domains = {{"us-gov-west-1", "amazonaws.com"},   {"eusc-de-east-1", "amazonaws.eu"},
+                          {"us-iso-east-1", "c2s.ic.gov"},      {"us-isob-east-1", "sc2s.sgov.gov"},
+                          {"eu-isoe-west-1", "cloud.adc-e.uk"}, {"us-isof-south-1", "csp.hci.ic.gov"}};
+  for (const auto& [region, domain] : domains) CHECK(awsHost("s3", region) == fmt::format("s3.{}.{}", region, domain));
+}
+
+TEST_CASE("A relative URI of a container names the agent of ECS, and goes before a full one") {
+  Values variables = {{"AWS_CONTAINER_CREDENTIALS_FULL_URI", "https://issuer.test/x?y"}};
+  CHECK(containerEndpoint({{}, variables}) == "https://issuer.test/x?y");
+  variables["AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"] = "/v2/id";
+  CHECK(containerEndpoint({{}, variables}) == "http://169.254.170.2/v2/id");
+  variables["AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"] = ".issuer.test/x";
+  CHECK_THROWS(containerEndpoint({{}, variables}));
+}
+
+TEST_CASE("A redirect is followed only to the same key, and never away from TLS") {
+  const auto targetOf = [](long status, const char* location) {
+    const auto url = redirectTarget(*Url::parse("https://s3.test/b/k"), {status, {{"location", location}}}, "k");
+    return url ? url->origin() + url->path : "";
+  };
+  CHECK(targetOf(307, "https://b.other.test/a%20b/k?x=1") == "https://b.other.test/a%20b/k");
+  CHECK(targetOf(308, "/c/k") == "https://s3.test/c/k");
+  CHECK(targetOf(301, "/c/k").empty());
+  for (const char* location : {"http://s3.test/b/k", "/login", ""}) CHECK(targetOf(307, location).empty());
+}
+
+TEST_CASE("A services section goes after AWS's variables and before the profile's endpoint") {
+  const std::unique_ptr<FILE, int (*)(FILE*)> file(std::tmpfile(), std::fclose);
+  fmt::print(file.get(),
+             "[default]\nendpoint_url = http://all.test\nservices = own\n[profile lost]\nservices = none\n"
+             "[services own]\nsqs =\n  endpoint_url = http://sqs.test\ns3 =\n  endpoint_url = http://s3.test\n");
+  REQUIRE(std::fflush(file.get()) == 0);
+  Values variables = {{"AWS_CONFIG_FILE", fmt::format("/proc/self/fd/{}", ::fileno(file.get()))}};
+  CHECK(addressOf("s3://b", {}, variables) == "http://s3.test/b/k");
+  CHECK(AwsConfig{{}, variables}.endpointOf("sts") == "http://all.test");
+  CHECK_THROWS(addressOf("s3://b", {{"profile", "lost"}}, variables));
+  variables["AWS_ENDPOINT_URL"] = "http://variable.test";
+  CHECK(addressOf("s3://b", {}, variables) == "http://variable.test/b/k");
+  variables["AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"] = "true";
+  CHECK(AwsConfig{{}, variables}.endpointOf("s3").empty());
+}
+
 }  // namespace mq::stores
