@@ -55,7 +55,7 @@ _tier-unreadable_
 	a consumer has asked for records that only tiered storage has, and the store has failed or an object is missing or damaged. The consumer waits and retries. Run 'mq tier verify'
 
 _tier-failing_
-	an upload or another operation on the store has failed and is being retried, or a broker with tiered replicas has no remote.log.storage.url. Local retention deletes only uploaded records, so disk usage grows. See 'mq help tiering'
+	an operation on the store has failed and is being retried, a broker sees the wrong store, another cluster uses the same objects, or a broker with tiered replicas has no remote.log.storage.url. Local retention deletes only uploaded records, so disk usage grows. See 'mq help tiering'
 
 _plugin-hung_
 	calls into a plugin have passed their deadline and have not returned. The node goes on without their results. Repair or remove the plugin, then restart the node

@@ -24,10 +24,10 @@ The URL _file:///DIR_ names a directory, which all brokers of a cluster must sha
 	apply to the whole partition, local and remote. DeleteRecords does too. The objects are deleted shortly afterwards.
 
 *local.retention.ms*, *local.retention.bytes*
-	apply to each replica's disk. A segment is deleted there only after its upload is committed. The default, -2, keeps a local copy of everything.
+	apply to each replica's disk. A segment is deleted there only after its upload is committed and that broker has read from its objects. The default, -2, keeps a local copy of everything.
 
 *segment.bytes*, *segment.ms*
-	decide when a segment is sealed, and so how many records are on the brokers only. A quiet segment is also sealed when *local.retention.ms* has passed. An open transaction holds back the upload of its segments.
+	decide when a segment is sealed, and so how many records are on the brokers only. A segment is also sealed when nothing has been written to it for *local.retention.ms*. An open transaction holds back the upload of its segments.
 
 A topic with *cleanup.policy=compact* is compacted in the store, by the usual settings. The replicas then delete their uncompacted copies, whatever the local retention is.
 
@@ -53,11 +53,34 @@ Nodes start, producers write and consumers read local records without the store.
 
 After an unclean election, a leader whose log lacks tiered records continues after them. The partition is offline until that leader has reached the store.
 
-A leader that finds objects which are newer than the cluster's metadata neither uploads nor deletes anything. Either a copy of this cluster with the same cluster id uses the store, or all controllers were restored from an old backup. Give a copy its own URL and a copy of the objects. After a rollback, restore the topic into a new cluster.
+The store gets an identity, which the metadata records. Each broker reads it every 5 seconds, and reads each upload back before the commit. A broker with a wrong, empty or unreadable store reports _tier-failing_, uploads nothing and keeps its local records. To move to another bucket, stop the brokers and copy all objects.
 
-An object that is missing, short or damaged is never served. Its consumers get KAFKA_STORAGE_ERROR until it is back; the broker's log names its key. *mq tier verify* finds all such objects. Put them back from a backup or from the bucket's versions, or give up the records with *mq topic trim*.
+*The store is full*
+	Run *mq topic trim*, lower the retention or delete a topic. The brokers delete those objects without having to write any. They also delete what a failed upload has left.
+
+*An object or a manifest is missing or damaged*
+	It is never served: its consumers get KAFKA_STORAGE_ERROR. *mq tier verify* finds all such objects. Put them back from a backup or from the bucket's versions. If all replicas still have those records, *mq tier recall* keeps them; then enable tiering again. Otherwise give them up with *mq topic trim TOPIC:PARTITION --before OFFSET*, also in a compacted topic. OFFSET is the object's END in *mq tier list*, or TIERED END in *mq tier status* for a manifest.
+
+*The whole store is lost*
+	Start the brokers with an empty one and run *mq tier claim*. Then treat each partition's manifest as missing.
 
 *mq tier gc* deletes objects that arrived after their partition was swept, and reports objects of other owners.
+
+# TWO CLUSTERS WITH THE SAME OBJECTS
+
+Brokers notice a copy of their cluster that uses the same store, and a cluster that has adopted their objects. Both clusters then report _tier-failing_ and stop deleting those objects. Of two copies, only the one that ran first uploads. Metadata that was restored from a backup counts as a copy. To let the other side object, a broker deletes nothing in the first 10 seconds after its start or an adoption.
+
+Stop one cluster for good, and run this on the other:
+
+```
+mq tier claim
+```
+
+To take back an adoption, delete the restored topics instead; the old cluster keeps its objects. To keep a copy of a cluster, give it its own URL and a copy of the objects from the same moment, and run *mq tier claim* there.
+
+A partition whose objects are newer than the cluster's metadata neither uploads nor deletes, also after *mq tier claim*. Restore its topic into a new cluster.
+
+A stopped cluster cannot object. A copy or an adopter that runs alone applies retention and deletions as the only owner.
 
 # RESTORING
 
@@ -95,6 +118,8 @@ To stop uploads and keep the tiered records readable:
 mq config set -t orders remote.log.copy.disable=true local.retention.ms=-2 local.retention.bytes=-2
 ```
 
+The brokers then compact new records on their disks. They keep all tombstones, and a tiered value stays in the store although a local record has replaced it. To erase such values, resume the uploads or recall the topic.
+
 To copy all records back to every replica, and then delete them from the store:
 
 ```
@@ -103,7 +128,7 @@ mq tier recall orders
 
 The brokers need disk space for the whole topic, and every replica must be running.
 
-To delete the tiered records and keep only those on the local disks:
+To delete the tiered records and keep only those that every in-sync replica has on its disk:
 
 ```
 mq config set -t orders remote.storage.enable=false remote.log.delete.on.disable=true

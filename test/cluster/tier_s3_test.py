@@ -208,6 +208,7 @@ def test_wrong_credentials_and_a_missing_bucket_are_named_and_cost_no_record():
 def test_uploads_resume_after_the_store_was_full_away_or_hanging():
     text = lines(2000)
     with Bucket() as bucket, node_on(bucket, remote_log_request_timeout_ms=1000) as node:
+        assert eventually(lambda: any("/cluster/" in key for key in bucket.keys()), 60)  # so the store has its identity
         bucket.fault = lambda request: error(507, "XMinioStorageFull") if request.method == "PUT" else None
         fill(node, "t", text, wait=False)
         problem(node, "tier-failing", bucket.url, ".log", "the store is full")
@@ -221,6 +222,23 @@ def test_uploads_resume_after_the_store_was_full_away_or_hanging():
         assert_kept_locally(node, "t", text)
         bucket.fault = None
         assert_recovers(node, "t", text)
+
+
+def test_failed_uploads_leave_no_copies_and_a_full_store_can_be_emptied():
+    def records_stored():
+        return [key for key in bucket.keys() if key.endswith(".log")]
+
+    def refuse(part):
+        bucket.fault = lambda request: error(403, "QuotaExceeded") if request.method == "PUT" and part in request.path else None
+
+    with Bucket() as bucket, node_on(bucket) as node:
+        fill(node, "t", "first\n")
+        refuse(".snapshot")
+        node.mq("produce", "t", input="second\n")
+        assert eventually(lambda: metric(node, "mq_tier_upload_errors_total") >= 6 and len(records_stored()) <= 2, 60, 0.2), records_stored()
+        refuse("/")
+        node.mq("topic", "delete", "t", "--yes")
+        assert eventually(lambda: not records_stored(), 60, 0.2), node.log()
 
 
 def test_readers_wait_for_a_store_that_is_away_and_share_the_downloads_of_a_slow_one():

@@ -9,15 +9,22 @@ import sys
 
 import planting
 
-PARTITION, SWEEP, UPLOAD, OBJECTS = (f"src/tier/{name}.cc" for name in ("tiered_partition", "sweep", "upload", "objects"))
+PARTITION, SWEEP, UPLOAD, OBJECTS, LOCAL, GUARD = (
+    f"src/tier/{name}.cc" for name in ("tiered_partition", "sweep", "upload", "objects", "local_retention", "store_guard"))
 
 FAULTS = {
-    "local retention does not wait for the upload": (PARTITION, "std::min({partition_->tieredEnd(), ", "std::min({"),
-    "a failed put is committed": (UPLOAD, "if (!stored) co_return stored.failure();", "if (false && !stored) co_return stored.failure();"),
-    "the sweep deletes attempts that may still be committed": (
-        SWEEP, "return key.parsed.attempt.sequence > sequence; }", "return key.parsed.attempt.sequence > sequence + 1; }"),
-    "the sweep leaves the objects of failed attempts": (
-        SWEEP, "return key.parsed.attempt.sequence > sequence; }", "return key.parsed.attempt.sequence >= 0; }"),
+    "a replica deletes what it has not read back": (LOCAL, "if (seen) seen = co_await readBack(context_.store, std::move(*objects));", ""),
+    "an upload is committed without a read-back": (PARTITION, "readBack(store, std::move(added))", "readBack(store, {})"),
+    "the store's identity is not checked": (GUARD, "if (identity.id.isZero()) co_return", "if (image) co_return"),
+    "a clone's claim is ignored": (GUARD, "if (!foreign) co_return false;", "if (!marks.empty() || !foreign) co_return false;"),
+    "an adopter ignores its predecessor": ("src/tier/ownership.cc", "if (*runs || newest > adoptedAt)", "if (adoptedAt < 0)"),
+    "a lost marker identifies its transaction": (
+        "src/tier/compaction.cc", "byStart[{aborted.first, aborted.producer}] = aborted", "byStart.insert({{aborted.last, {}}, aborted})"),
+    "the local cleaner drops tombstones of tiered keys": ("src/storage/log_clean.cc", "plan.isTail = isCleaningTail_", "plan.expiresBelow = range.uncleanable;\n  isCleaningTail_"),
+    "replicas start apart when tiering is off": ("src/controller/planner_tier.cc", "head.isEmpty() ? head.discardedEnd : head.end", "head.start"),
+    "freeing space needs a write": (PARTITION, "isTrimFailing_ = !changed;", ""),
+    "the sweep deletes attempts that may still be committed": (SWEEP, "attempt.epoch >= rules.epoch &&", "attempt.epoch < LeaderEpoch(0) &&"),
+    "the sweep leaves the objects of failed attempts": (SWEEP, "return attempt.sequence > rules.head.sequence &&", "return attempt.sequence > 0 &&"),
     "objects lack their aborted transactions": (UPLOAD, "meta.aborted = overlapping(pinned.aborted, meta.offsets);", ""),
     "a download is not checked": (OBJECTS, "return crc32c(bytes) == crc ?", "return crc32c(bytes) == crc || true ?"),
     "a recall does not wait for the followers": (PARTITION, " && partition_->followers().notRecalled().empty();", ";"),
@@ -30,10 +37,13 @@ TARGETS = ["test/sim/cluster/mq_sim"]
 
 def hunt(directory, seeds):
     program = str(pathlib.Path(directory).resolve() / TARGETS[0])
-    ran = planting.run([program, "--runs", str(seeds), "--fault", "tiered"], timeout=3600)
-    if broken := re.search(r"seed (\d+): BROKEN: (.*)", ran.stdout):
-        return [f"seed {broken[1]} ({broken[2][:110]})"]
-    return [f"a failed check in a run ({ran.stderr[:100]!r})"] if ran.returncode != 0 else []
+    for kind in (["--tiers"], ["--fault", "tiered"]):
+        ran = planting.run([program, "--runs", str(seeds), *kind], timeout=3600)
+        if broken := re.search(r"seed (\d+): BROKEN: (.*)", ran.stdout):
+            return [f"seed {broken[1]} with {' '.join(kind)} ({broken[2][:110]})"]
+        if ran.returncode != 0:
+            return [f"a failed check in a run ({ran.stderr[:100]!r})"]
+    return []
 
 
 if __name__ == "__main__":

@@ -7,7 +7,7 @@
 //
 // Each of these with --nodes N: so many brokers, whatever the seeds say; above 5 with 500 partitions for each.
 // With --fault KIND, which may be repeated: these kinds of fault_kinds.h instead of the drawn ones; `none` for none.
-// With --availability, except --suite: the runs of availability.h instead. Likewise --restores.
+// With --availability, except --suite: the runs of availability.h instead. Likewise --restores and --tiers.
 //
 // Prints a line per run; exit 1 when a promise was broken, with the command that repeats it.
 #include <fmt/format.h>
@@ -23,6 +23,7 @@
 #include "availability.h"
 #include "restores.h"
 #include "run.h"
+#include "tier_episodes.h"
 
 using namespace mq;
 using namespace mq::sim;
@@ -215,8 +216,8 @@ int usage() {
   for (const FaultKindInfo& info : kFaultKinds) names += fmt::format("{}, ", info.name);
   fmt::print(stderr,
              "usage: mq_sim SEED [--trace] [--until SECONDS] | --runs N [--from SEED] [--keep-going] | --fresh N |"
-             " --suite\n       each with [--nodes N] [--fault KIND]..., or with --availability or --restores\nKIND is "
-             "one of: {}none\n",
+             " --suite\n       each with [--nodes N] [--fault KIND]..., or with --availability, --restores or --tiers\n"
+             "KIND is one of: {}none\n",
              names);
   return 2;
 }
@@ -248,6 +249,9 @@ int main(int count, char** arguments) {
     auto value = [&] { return ++i < count && readNumber(arguments[i], &number); };
     if (word == "--trace") {
       trace = true;
+    } else if (word == "--tiers") {
+      runKind = runTierEpisodes;
+      runFlag = " --tiers";
     } else if (word == "--suite") {
       isSuite = true;
     } else if (word == "--availability") {

@@ -2,8 +2,8 @@ mq_sim_sources = files(
   'availability.cc', 'monitor.cc',
   'answers.cc', 'cluster_client.cc', 'fleet.cc', 'group_history.cc', 'group_members.cc', 'history.cc', 'kafka_client.cc',
   'last_epoch.cc', 'main.cc', 'operator.cc', 'outages.cc', 'peer_tls.cc', 'replicas.cc', 'reused_name.cc', 'rollback.cc', 'run.cc',
-  'safety_settings.cc', 'scarcity.cc', 'sim_store.cc', 'table.cc', 'tiering.cc', 'transactions.cc', 'twins.cc', 'workload.cc')
-mq_sim_sources += files('restores.cc')
+  'safety_settings.cc', 'scarcity.cc', 'sim_store.cc', 'table.cc', 'tier_episodes.cc', 'tiering.cc', 'transactions.cc',
+  'restores.cc', 'twin_tables.cc', 'twins.cc', 'workload.cc')
 # A run spends much of its time in the allocator. The other tests keep glibc's, in which Meson poisons freed memory.
 sim_allocator = get_option('b_sanitize') == 'none' ? cpp.find_library('mimalloc', required: false) : []
 mq_sim = executable('mq_sim', custom_target(kwargs: joined_many, input: mq_sim_sources),
@@ -13,3 +13,4 @@ test('sim availability', mq_sim, args: ['--availability', '--runs', '42'], suite
 test('sim cluster', mq_sim, args: ['--suite'], suite: 'sim', timeout: 1500, priority: 50)
 test('sim restores', mq_sim, args: ['--restores', '--runs', '20'], suite: 'sim', timeout: 900)
 test('sim more seeds', mq_sim, args: ['--runs', '10', '--from', '1307225378'], suite: 'sim', timeout: 900)
+test('sim tiers', mq_sim, args: ['--tiers', '--runs', '27'], suite: 'sim', timeout: 900)

@@ -11,7 +11,9 @@ class SimStore::Client final : public plugin::SegmentStore {
 
   const std::string& url() const override { return url_; }
 
-  plugin::Outcome put(const plugin::Call&, std::string_view key, uint64_t size, const Source& source) override {
+  plugin::Outcome put(const plugin::Call& call, std::string_view key, uint64_t size, const Source& source) override {
+    if (isStray()) return elsewhere().put(call, key, size, source);
+    if (store_.faults.dropsRecords && key.ends_with(".log")) return told("drop", key, {});
     if (store_.faults.isFull) return told("put", key, {plugin::Status::refused, "the store is full"});
     Buffer bytes(size);
     try {
@@ -23,8 +25,11 @@ class SimStore::Client final : public plugin::SegmentStore {
     return told("put", key, store_.change(node_, std::move(write)));
   }
 
-  plugin::ObjectRange get(const plugin::Call&, std::string_view key, uint64_t offset, size_t length) override {
+  plugin::ObjectRange get(const plugin::Call& call, std::string_view key, uint64_t offset, size_t length) override {
+    if (isStray()) return elsewhere().get(call, key, offset, length);
     plugin::Outcome outcome = store_.admit(node_);
+    if (store_.faults.deniedNodes.contains(node_) && key.ends_with(".log"))
+      outcome = {plugin::Status::refused, "denied"};
     const auto found = store_.objects_.find(key);
     if (outcome.ok() && found == store_.objects_.end()) outcome = {plugin::Status::notFound, "no such key"};
     plugin::ObjectRange range{told("get", key, std::move(outcome))};
@@ -35,19 +40,21 @@ class SimStore::Client final : public plugin::SegmentStore {
     range.objectSize = whole.size();
     if (!range.bytes.empty() && store_.happens(store_.faults.damageReadOneIn, "store-damaged-read"))
       range.bytes[store_.random_.below(range.bytes.size())] ^= 1U << store_.random_.below(8);
-    store_.marks_["tier-read"] += key.ends_with(".log");
+    store_.marks_["tier-read"] += key.ends_with(".log") && length > 1;
     store_.marks_["tier-snapshot-read"] += key.ends_with(".snapshot");
     return range;
   }
 
-  plugin::Outcome remove(const plugin::Call&, std::string_view key) override {
+  plugin::Outcome remove(const plugin::Call& call, std::string_view key) override {
+    if (isStray()) return elsewhere().remove(call, key);
     const std::string name(key);
-    store_.onRemove(node_, name);
+    if (store_.onRemove) store_.onRemove(node_, name);
     auto erase = [&store = store_, name] { store.marks_["tier-removed"] += store.objects_.erase(name); };
     return told("remove", key, store_.change(node_, std::move(erase)));
   }
 
-  plugin::Outcome list(const plugin::Call&, std::string_view prefix, const Visitor& visit) override {
+  plugin::Outcome list(const plugin::Call& call, std::string_view prefix, const Visitor& visit) override {
+    if (isStray()) return elsewhere().list(call, prefix, visit);
     plugin::Outcome outcome = told("list", prefix, store_.admit(node_));
     if (!outcome.ok()) return outcome;
     for (auto at = store_.objects_.lower_bound(prefix); at != store_.objects_.end(); ++at) {
@@ -59,6 +66,12 @@ class SimStore::Client final : public plugin::SegmentStore {
   }
 
  private:
+  bool isStray() const { return store_.faults.strayNodes.contains(node_); }
+  Client elsewhere() {
+    if (!store_.other_) store_.other_ = std::make_unique<SimStore>(store_.world_, store_.random_.fork(), store_.marks_);
+    return {*store_.other_, node_};
+  }
+
   plugin::Outcome told(std::string_view verb, std::string_view key, plugin::Outcome outcome) {
     store_.world_.tell("node {} store {} {}: {}", node_, verb, key, outcome.ok() ? "ok" : outcome.message);
     return outcome;

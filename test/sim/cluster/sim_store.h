@@ -23,7 +23,10 @@ class SimStore {
     uint64_t delayEffectOneIn = 0;   // the call fails, and has its effect seconds later
     uint64_t damageReadOneIn = 0;    // a get succeeds with a flipped bit
     bool isFull = false;
+    bool dropsRecords = false;  // the put of a .log succeeds and stores nothing
     std::set<uint32_t> cutOffNodes;
+    std::set<uint32_t> deniedNodes;  // may not read a .log
+    std::set<uint32_t> strayNodes;   // their URL names another store
   };
   struct Object {
     Buffer bytes;
@@ -57,6 +60,7 @@ class SimStore {
   std::map<std::string, Object, std::less<>> objects_;
   std::map<std::string, uint32_t> checksums_;  // of every key that was ever written
   std::multimap<Instant, Effect> delayed_;
+  std::unique_ptr<SimStore> other_;  // of the stray nodes
 };
 
 }  // namespace mq::sim

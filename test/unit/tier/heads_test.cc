@@ -82,9 +82,21 @@ TEST_CASE("tier heads: a deleted topic holds cluster.version until its objects a
   CHECK(cluster.lowerLevel() == Error::invalidUpdateVersion);
   cluster.commit(cluster.planner.deleteTopics(cluster.now(), {{{"t", {}}}}).records);
   CHECK(cluster.image->tierHeads().empty());
+  CHECK(cluster.image->tierPurges().find(cluster.id.topic)->sequences == std::vector<int64_t>{1});
   CHECK(cluster.lowerLevel() == Error::invalidUpdateVersion);
   cluster.commit(cluster.planner.alterTier(cluster.now(), {NodeId(1), {}, {cluster.id.topic}}).records);
   CHECK(cluster.lowerLevel() == Error::none);
+}
+
+TEST_CASE("tier heads: the first claim of a generation wins, and each proposal commits an entry") {
+  TieredCluster cluster;
+  const metadata::StoreClaim first{cluster.random.uuid(), 1, cluster.random.uuid()};
+  for (const metadata::StoreClaim& claim : {first, {cluster.random.uuid(), 1, cluster.random.uuid()}}) {
+    const auto plan = cluster.planner.alterTier(cluster.now(), {NodeId(1), {}, {}, claim});
+    CHECK(!plan.records.empty());
+    cluster.commit(plan.records);
+    CHECK(metadata::storeClaimOf(*cluster.image) == first);
+  }
 }
 
 TEST_CASE("tier heads: a restored topic begins above its epochs and producer ids") {

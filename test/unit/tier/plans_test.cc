@@ -47,6 +47,15 @@ TEST_CASE("tier plans: only sealed, stable segments that have waited long enough
   CHECK(due(0, 500) == std::vector<int64_t>{0});
 }
 
+TEST_CASE("tier plans: old timestamps do not seal a segment that is still being written") {
+  config::TopicSettings settings;
+  settings.localRetentionMs = 1000;
+  storage::SegmentInfo active = segmentsFrom(0, 1).back();
+  active.lastAppend = kPlanNow;
+  CHECK(!isDueForRoll(active, settings, kPlanNow + 1000));
+  CHECK(isDueForRoll(active, settings, kPlanNow + 1001));
+}
+
 TEST_CASE("tier plans: retention counts each record once, whether it is local, tiered or both") {
   const Manifest manifest = manifestOf(4);
   config::TopicSettings settings;

@@ -1,0 +1,159 @@
+"""A store that holds the only copy: wrong stores, lost objects, copies of the cluster, adopters, and the way out of each."""
+import json
+import shutil
+import time
+
+from node import Node
+from records import Client, keyed
+from tier_test import WITHIN, Store, assert_has, conditions, configure, create, fill, local_base, read, send, wait_local_base
+from tiered import Reader, rows, wait_tiered
+from wire import eventually
+
+POLICY_VIOLATION = 44
+
+
+def wait_reported(node, words):
+    assert eventually(lambda: words in json.dumps(conditions(node).get("tier-failing")), WITHIN, 0.1), (conditions(node), node.log())
+
+
+def wait_healthy(node):
+    assert eventually(lambda: "tier-failing" not in conditions(node), WITHIN, 0.1), conditions(node)
+
+
+def tiered_topic(node, store):
+    """Returns the end of its tiered records."""
+    create(node)
+    fill(node, 0, 100)
+    end = wait_tiered(node, "t")[0]["tieredEnd"]
+    assert eventually(store.is_tidy, WITHIN), store.objects()
+    return end
+
+
+def test_an_empty_store_is_reported_and_is_used_once_the_records_are_given_up():
+    with Store() as store, Node(*store.arguments) as node:
+        end = tiered_topic(node, store)
+        node.stop()
+        shutil.rmtree(next(store.path.iterdir()))
+        node.start()
+        fill(node, 100, 200)
+        wait_reported(node, "is not this cluster's store")
+        assert not list(store.path.iterdir()) and local_base(node) <= end
+        assert "becomes the store" in node.mq("tier", "claim", "--dry-run").stderr
+        node.mq("topic", "trim", "t", "--before", str(end), "--yes")
+        wait_local_base(node, 150)
+        wait_healthy(node)
+        assert_has(node, end, 200)
+
+
+def test_a_local_copy_outlives_its_lost_object_and_a_recall_keeps_it():
+    with Store() as store, Node(*store.arguments) as node:
+        create(node, local_retention_bytes=-2)
+        fill(node, 0, 100)
+        assert eventually(lambda: rows(node, "tier", "status")[0]["lagBytes"] == 0 and store.is_tidy(), WITHIN)
+        lost = store.objects("*.log")[0]
+        lost.unlink()
+        configure(node, "local.retention.bytes=1")
+        wait_reported(node, lost.name)
+        node.mq("tier", "recall", "t")
+        wait_healthy(node)
+        assert_has(node, 0, 100)
+
+
+def test_a_compacted_topic_can_be_trimmed_only_past_a_lost_object():
+    with Store() as store, Node(*store.arguments) as node, Client(node.port, timeout=WITHIN) as client:
+        create(node, cleanup_policy="compact", min_compaction_lag_ms=3_600_000)
+        for number in range(12):
+            send(node, keyed([(b"%d" % number, b"." * 1000)], int(time.time() * 1000)))
+        wait_tiered(node, "t")
+        lost = rows(node, "tier", "list", "t")[1]
+        assert client.delete_records("t", 0, lost["end"])[0] == POLICY_VIOLATION
+        (store.path / lost["key"]).unlink()
+        node.mq("topic", "trim", "t", "--before", str(lost["end"]), "--yes")
+        assert [offset for offset, _, _ in read(node)] == list(range(lost["end"], 12))
+
+
+def test_a_copy_that_ran_first_leaves_the_original_readable_and_stops_deleting():
+    with Store() as store, Node(*store.arguments) as original, Node(*store.arguments, start=False) as copy:
+        tiered_topic(original, store)
+        original.stop()
+        shutil.copytree(original.data, copy.data)
+        fill(copy.start(), 100, 200)
+        wait_tiered(copy, "t")
+        assert eventually(store.is_tidy, WITHIN)
+        original.start()
+        for node in (original, copy):
+            wait_reported(node, "mq tier claim")
+            assert node.mq("tier", "gc", "--yes", check=False).returncode == 1
+        copy.mq("topic", "delete", "t", "--yes")
+        wait_reported(copy, "deleted topic t")
+        assert_has(original, 0, 100)
+
+        original.stop()
+        assert copy.mq("tier", "claim", check=False).returncode == 2
+        copy.mq("tier", "claim", "--yes")
+        assert eventually(lambda: not store.objects("*.log"), WITHIN), copy.log()
+
+
+def test_an_adopter_deletes_nothing_until_it_overrules_a_predecessor_that_has_returned():
+    with Store() as store, Node(*store.arguments) as old, Node(*store.arguments) as new:
+        tiered_topic(old, store)
+        old.stop()
+        new.mq("tier", "restore", "t", "--adopt", "--yes")
+        wait_reported(old.start(), "has adopted objects")
+        wait_reported(new, "has run after")
+        fill(old, 100, 200)
+        wait_tiered(old, "t")
+        new.mq("topic", "trim", "t", "--before", "end", "--yes")
+        assert "skipped t-0" in new.mq("tier", "gc", "--yes").stderr
+        assert_has(old, 0, 200)
+
+        old.stop()
+        new.mq("tier", "claim", "--yes")
+        assert eventually(lambda: not store.objects("*.log"), WITHIN), new.log()
+        wait_healthy(new)
+        new.mq("tier", "gc", "--yes")
+        assert len({path.parent for path in store.path.glob("*/cluster/*")}) == 2, "only one topic was restored"
+
+
+def test_the_epoch_before_the_local_start_is_known_without_the_store():
+    with Store() as store, Node(*store.arguments) as node:
+        create(node, local_retention_bytes=-2, segment_ms=100)
+        epochs = []
+        for first in (0, 5):
+            fill(node, first, first + 5)
+            with Reader(node) as reader:
+                epochs.append(reader.position("t", -1)[3])
+                assert eventually(lambda: reader.position("t", -6)[2] == first + 5, WITHIN)
+            node.kill()
+            node.start()
+        configure(node, "local.retention.bytes=1")
+        wait_local_base(node, 5)
+        store.path.rename(store.base / "away")
+        with Reader(node) as reader:
+            assert reader.epoch_end("t", epochs[0]) == (0, epochs[0], 5)
+
+
+def test_compaction_goes_on_without_uploads_and_keeps_the_tombstones_of_tiered_keys():
+    with Store() as store, Node(*store.arguments, "--set", "log.cleaner.backoff.ms=50") as node:
+        create(node, cleanup_policy="compact", local_retention_bytes=-2, segment_ms=50, min_cleanable_dirty_ratio="0.0", delete_retention_ms=0)
+
+        def put(key, data):
+            return send(node, keyed([(key, data)], int(time.time() * 1000)))
+
+        put(b"gone", b"tiered")
+        wait_local_base(node, 1)
+        configure(node, "remote.log.copy.disable=true")
+        put(b"gone", None)
+        for _ in range(3):
+            old = put(b"busy", b"old")
+            assert eventually(lambda: put(b"busy", b"new") and (old, b"busy", b"old") not in read(node), WITHIN, 0.1)
+        assert {key: data for _, key, data in read(node)} == {b"gone": None, b"busy": b"new"}
+
+
+def test_compaction_does_not_merge_what_retention_deletes_separately():
+    with Store() as store, Node(*store.arguments, "--set", "remote.log.object.bytes=1000000") as node:
+        create(node, cleanup_policy="compact,delete", local_retention_bytes=-2, min_cleanable_dirty_ratio="0.0")
+        for number in range(4):
+            send(node, keyed([(b"%d" % number, b"." * 3000)], int(time.time() * 1000)))
+        wait_local_base(node, 3)
+        assert [row["start"] for row in rows(node, "tier", "list", "t")] == [0, 1, 2]
