@@ -74,7 +74,7 @@ A broker remembers 500 different incidents of clients, and at most 50 of one kin
 	A follower left the ISR because it was shut down.
 
 *follower-unresponsive* (warning)
-	A follower left the ISR because it sends no heartbeats.
+	A follower left the ISR because it sends no heartbeats or is stalled.
 
 *follower-restarted* (warning)
 	A follower has restarted and has not caught up yet.
@@ -128,7 +128,7 @@ Topics, partitions and brokers have these causes. A stage is slow if at least fi
 	Its process ended without a shutdown.
 
 *broker-unresponsive* (problem)
-	It is fenced for missing heartbeats. It hangs or cannot be reached.
+	It is stalled, or is fenced for missing heartbeats because it hangs or cannot be reached.
 
 *broker-stopped* (problem)
 	It was shut down.

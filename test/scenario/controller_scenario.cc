@@ -16,6 +16,7 @@
 //   ids                               allocates a block of producer ids
 //   fence ID ...                      those are dead
 //   beat ID [stop] [behind]           a heartbeat of its present registration; behind: its image does not show that yet
+//   beat ID slow|stalled              a heartbeat that reports this pace
 //   isr TOPIC-P=1,2,3 [by=ID] [old|future|stale]  proposed by the leader, of the present epochs unless said otherwise
 //   elect [unclean] all|TOPIC-P ...
 //   reassign [same] TOPIC-P=1,2|cancel ...  same: the replication factor may not change
@@ -346,9 +347,13 @@ class ControllerWorld {
     beat.epoch = broker ? broker->epoch : 1;
     beat.offset = has("behind") ? beat.epoch - 1 : image_->offset();
     beat.wantsStop = has("stop");
+    beat.vitals = {has("stalled") ? Pace::stalled : has("slow") ? Pace::slow : Pace::normal, "its disk hangs"};
+    paces_[beat.id] = beat.vitals.pace;
     auto plan = planner_.heartbeat(now(), beat);
     std::string text = plan.response ? fmt::format("{}{}\n", plan.response->isFenced ? "fenced" : "alive",
-                                                   plan.response->mayStop ? ", may stop" : "")
+                                                   plan.response->mayStop     ? ", may stop"
+                                                   : plan.response->isStalled ? ", stalled"
+                                                                              : "")
                                      : show(plan.response.failure()) + "\n";
     return text + quietly(plan.records);
   }
@@ -491,7 +496,7 @@ class ControllerWorld {
   }
   static std::string list(const std::vector<NodeId>& nodes) { return fmt::format("{}", fmt::join(nodes, ",")); }
 
-  Now now() { return {.image = *image_, .random = random_, .space = space_, .logs = &logs_}; }
+  Now now() { return {.image = *image_, .random = random_, .space = space_, .logs = &logs_, .paces = &paces_}; }
   static std::string show(const Failure& failure) { return fmt::format("{} {}", failure.error, failure.message); }
   static std::string show(const Result<void>& result) { return result ? "ok" : show(result.failure()); }
 
@@ -527,6 +532,7 @@ class ControllerWorld {
   Planner planner_{{NodeId(1), {}, 1000}};
   metadata::ImageRef image_ = metadata::emptyImage();
   ReplicaLogs logs_;
+  Paces paces_;
   Prng random_{1};
   Space space_ = Space::plenty;
   std::map<std::string, std::string> names_;  // topic id to its short name

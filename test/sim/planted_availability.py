@@ -25,6 +25,7 @@ FAULTS = {
     "stall: a slow voter takes the office": forced(CONTROLLER, "voters_.isFit(driver_->core(), *next, shard_.now())", True),
     "stall: slow brokers take partitions": forced(BROKERS, "now.paces->at(id) == Pace::normal", True),
     "stall: old metadata is served": forced("src/broker/module_kafka.cc", "node_.controller->waits().staleOffset", False),
+    "stall: /livez hears only shard 0": forced("src/broker/watchdog.cc", "shards_[i].response >= kStalledTicks", False),
     "clone: a refused process goes on": forced(CONTROLLER, "witness != kNoNode", False),
     "clone: a later registration is ignored": forced("src/broker/registration.cc", "latest->epoch <= epoch_", True),
     "health: voters are not reported": forced(VOTERS, "!problem.empty()", False),

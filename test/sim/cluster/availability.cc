@@ -7,6 +7,7 @@ namespace mq::sim {
 namespace {
 
 constexpr uint32_t kListedVoters = 3;
+constexpr uint16_t kProbePort = 9644;
 constexpr Duration kWritesResumeWithin = 45s;
 constexpr Duration kHealthNoticesWithin = 12s;
 
@@ -81,6 +82,7 @@ class AvailabilityRun {
     set("listeners", addressOf(*broker).toString());
     set("controllers", fmt::format("1@{}:9093,2@{}:9093,3@{}:9093", SimNetwork::hostName(1), SimNetwork::hostName(2),
                                    SimNetwork::hostName(3)));
+    set("http.listen", Address{broker->node.host(), kProbePort}.toString());
     set("disk.reserve.bytes", "0");
     set("log.journal.bytes", "262144");
     set("auto.leader.rebalance.enable", "false");
@@ -167,6 +169,11 @@ class AvailabilityRun {
     co_await cause(anyOf({Trouble::hungDisk, Trouble::stuckShard, Trouble::fullDisk}), victim);
     const Instant by = world_.now() + kWritesResumeWithin;
     co_await requireWrites("writes-resume", kWritesResumeWithin);
+    co_await require("livez", by, [&] {
+      return monitor_->isLive({victim.node.host(), kProbePort}).then([this](bool isLive) {
+        return isLive != (trouble_ == Trouble::stuckShard);
+      });
+    });
     co_await require("no-stale-view", by, [&] {
       return monitor_->metadataAt(addressOf(victim)).then([&](auto&& view) {
         auto isOwn = [&](const auto& partition) { return partition.leaderId == victim.id().value(); };

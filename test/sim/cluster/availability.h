@@ -4,6 +4,7 @@
 //   vote-returns    a voter with a new disk votes again; one that has left does not
 //   writes-resume   within 45 s of a hung or full disk or a stuck shard
 //   no-stale-view   the stalled broker does not go on naming itself as a leader
+//   livez           fails for a stuck shard, and not for a disk
 //   no-flapping     no leader changes when all disks hang together
 //   one-process     a broker that wakes up after a copy has taken its place ends
 //   clean-stop      a stop at any moment of the start succeeds

@@ -99,6 +99,15 @@ Co<bool> Monitor::isGreen() {
   co_return admin::healthOf(facts).isHealthy();
 }
 
+Co<bool> Monitor::isLive(Address http) {
+  constexpr std::string_view kRequest = "GET /livez HTTP/1.1\r\nHost: node\r\n\r\n", kLive = "HTTP/1.1 200";
+  kj::Own<Stream> stream = co_await shard_.network().connect(http);
+  co_await stream->write(kRequest.data(), kRequest.size());
+  std::string status(kLive.size(), ' ');
+  co_await stream->read(status.data(), status.size());
+  co_return status == kLive;
+}
+
 Co<Error> Monitor::changeVoter(metadata::Voter member, bool becomesVoter) {
   auto send = [&](auto request) {
     request.clusterId.reset();

@@ -26,6 +26,7 @@ class Monitor {
   Co<bool> changeMetadata(size_t bytes = 0);  // commits an entry of at least this size
   Co<bool> produceToAll();                    // acks=all, to each partition
   Co<bool> isGreen();                         // as `mq cluster health` judges it
+  Co<bool> isLive(Address http);              // by /livez
   Co<Error> changeVoter(metadata::Voter member, bool becomesVoter);
   Co<std::optional<wire::MetadataResponse>> metadataAt(Address broker);
 

@@ -77,7 +77,8 @@ class ControllerSamples {
                                .epoch = number(),
                                .offset = number(),
                                .wantsStop = flag(),
-                               .load = {number(), {{{Uuid::fromHalves(1, 2), 3}, number()}}}};
+                               .load = {number(), {{{Uuid::fromHalves(1, 2), 3}, number()}}},
+                               .vitals = {flag() ? Pace::slow : Pace::stalled, "a cause"}};
       case 9:
         return AlterPartitionsRequest{
             .broker = node(),
@@ -161,7 +162,7 @@ class ControllerSamples {
         })};
       case 5: return ProducerIdBlock{.first = number(), .count = small()};
       case 6: return RegisteredBroker{number()};
-      case 7: return BrokerState{.isFenced = flag(), .mayStop = flag()};
+      case 7: return BrokerState{.isFenced = flag(), .mayStop = flag(), .isStalled = flag()};
       case 8:
         return AlterPartitionsResponse{some<AlterPartitionsResponse::Partition>(
             [&] { return AlterPartitionsResponse::Partition{.id = idPartition(), .result = status()}; })};
