@@ -104,9 +104,10 @@ class KafkaModule final : public Module {
   void followState(const controller::BrokerState& state) {
     node_.isRelieved = state.isStalled;
     const bool isStale = state.isStalled && node_.controller->waits().staleOffset;
-    if (std::exchange(isStale_, isStale) == isStale) return;
+    const std::pair next(isStale, isStale && state.isFenced);
+    if (std::exchange(staleAndFenced_, next) == next) return;
     for (uint32_t i = 0; i < node_.servers.size(); ++i)
-      node_.first.post(i, [server = node_.servers[i], isStale] { server->setMetadataStale(isStale); });
+      node_.first.post(i, [server = node_.servers[i], next] { server->setMetadataStale(next.first, next.second); });
   }
 
   void storeIncarnation(bool isStopped) {
@@ -180,7 +181,7 @@ class KafkaModule final : public Module {
   std::vector<kj::Own<Listener>> sockets_;  // reserved until the acceptor takes them
   std::unique_ptr<Registration> registration_;
   std::unique_ptr<kafka::Acceptor> acceptor_;
-  bool isStale_ = false;
+  std::pair<bool, bool> staleAndFenced_;  // as the servers were last told
 };
 
 }  // namespace

@@ -1,5 +1,7 @@
 #include "kafka/server.h"
 
+#include <kj/debug.h>
+
 #include <algorithm>
 
 #include "base/check.h"
@@ -73,7 +75,7 @@ void Server::countFetched(const TopicIdPartition& id, uint64_t bytes) {
 }
 
 void Server::serve(kj::Own<Stream> stream, const ListenerOptions& listener, kj::Own<void> ticket) {
-  if (draining_) return;
+  if (draining_ || refusesClients_) return;
   auto connection = kj::heap<Connection>(*this, kj::mv(stream), listener);
   uint64_t id = nextConnection_++;
   connections_.emplace(id, connection.get());
@@ -114,7 +116,8 @@ kj::Promise<void> Server::drain() {
   return kj::mv(paf.promise);
 }
 
-void Server::setMetadataStale(bool isStale) {
+void Server::setMetadataStale(bool isStale, bool isFenced) {
+  refusesClients_ = isStale && isFenced;
   isMetadataStale_ = isStale;
   if (!isStale) return;
   for (const auto& [id, connection] : connections_) connection->abort("this broker is stalled");

@@ -60,8 +60,9 @@ class Server : public admin::Context {
   // Answers what is pending, long polls at once, and resolves when no connection is left. Serves nobody from then on.
   kj::Promise<void> drain();
   // Closes all connections when the metadata becomes stale. While it is, requireCurrentMetadata() throws, which closes
-  // the connection of that request. Clients then turn to another broker.
-  void setMetadataStale(bool isStale);
+  // the connection of that request. Clients then turn to another broker. A stale broker that is fenced takes no
+  // connections.
+  void setMetadataStale(bool isStale, bool isFenced);
   void requireCurrentMetadata() const;
   size_t connectionCount() const { return connections_.size(); }
   std::vector<const Session*> sessions() const;  // of the clients that have logged in; valid until the next wait
@@ -113,7 +114,7 @@ class Server : public admin::Context {
   std::map<uint64_t, Connection*> connections_;  // by order of arrival
   uint64_t nextConnection_ = 0;
   bool draining_ = false;
-  bool isMetadataStale_ = false;
+  bool isMetadataStale_ = false, refusesClients_ = false;
   kj::Own<kj::PromiseFulfiller<void>> drained_;
   kj::Own<void> subscription_;
   Tasks tasks_;  // last: what it runs uses the rest

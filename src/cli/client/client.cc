@@ -181,7 +181,19 @@ wire::MetadataResponse Client::metadata(const std::vector<std::string>* topics) 
   } else {
     request.topics = std::nullopt;
   }
-  auto response = call(request, kAnyBroker);
+  // A stalled broker closes the connection, so the other listed brokers are tried too.
+  const Clock::time_point deadline = Clock::now() + options_.timeout;
+  wire::MetadataResponse response;
+  for (size_t left = options_.brokers.size();; --left) {
+    versionOf(wire::kApiVersionsKey, 0, 0, kAnyBroker);  // connects
+    try {
+      response = call(request, kAnyBroker);
+      break;
+    } catch (const TransientError&) {
+      if (left <= 1 || Clock::now() >= deadline) throw;
+      std::ranges::rotate(options_.brokers, options_.brokers.begin() + 1);
+    }
+  }
   addresses_.clear();
   for (const auto& broker : response.brokers) {
     addresses_[broker.nodeId] = Address{broker.host, static_cast<uint16_t>(broker.port)}.toString();

@@ -119,6 +119,9 @@ Co<wire::MetadataResponse> metadata(Request& request, wire::MetadataRequest aske
   }
   response.clusterId = image.clusterId().toString();
   response.controllerId = response.brokers.empty() ? -1 : response.brokers.front().nodeId;
+  const auto working = std::ranges::find_if(
+      response.brokers, [&](const auto& broker) { return image.broker(NodeId(broker.nodeId))->whyStalled.empty(); });
+  if (working != response.brokers.end()) response.controllerId = working->nodeId;
   if (asked.includeClusterAuthorizedOperations)
     response.clusterAuthorizedOperations = authorizedOperations(request, security::Resource::cluster());
   bool operations = asked.includeTopicAuthorizedOperations;
