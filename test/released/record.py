@@ -50,7 +50,8 @@ def main(folder):
                     (folder / "interface.txt").write_text("".join(f"{line}\n" for line in sorted(release.interface(node))))
             with tarfile.open(folder / f"nodes-{count}.tar.xz", "w:xz") as archive:
                 for path in sorted(directory.iterdir()):
-                    archive.add(path, path.name)
+                    # The reserve of disk space is 16 MiB of random bytes, and a node makes it again.
+                    archive.add(path, path.name, filter=lambda entry: None if entry.name.endswith("/reserve") else entry)
 
 
 if __name__ == "__main__":
