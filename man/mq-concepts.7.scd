@@ -32,7 +32,7 @@ The controller and all leaders enforce the same *durability*, *min.insync.replic
 
 # GUARANTEES
 
-- mq deletes data only for a committed reason, such as retention or a deleted topic. A tail that recovery truncates is kept beside the log. A partition directory that the metadata does not know is moved to _quarantine/_.
+- mq deletes data only for a committed reason, such as retention or a deleted topic. A tail that recovery truncates is kept beside the log. A partition directory without such a reason is moved to _quarantine/_, and health reports it.
 - A batch that is known to be damaged is not served, and is repaired from another replica. The batches around it are still served.
 - Damage is found by a background scan, or when a consumer fetches the same batch repeatedly. Until then only the consumer's own checksum test detects it (librdkafka: check.crcs=true).
 - Memory, file descriptors and waiting times have limits that clients cannot exceed.

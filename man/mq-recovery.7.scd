@@ -2,7 +2,7 @@ mq-recovery(7)
 
 # NAME
 
-mq-recovery - back up and restore a node, and rebuild a lost quorum
+mq-recovery - restore a node, rebuild the quorum, and get records back
 
 # DESCRIPTION
 
@@ -48,23 +48,14 @@ mq consume orders -e | wc -l #=> 200
 A restored snapshot looks like a node that was killed. So after any start that does not follow the clean stop of its last run, a node's replicas are *unverified*. An unverified replica leads only when one of these holds:
 
 - Its log was compared with that of another in-sync or eligible replica, and is the more complete one. With *durability=page-cache* all of those replicas are compared.
-- It is the only in-sync or eligible replica.
+- It is the only in-sync or eligible replica. If its directory is an older cold backup, or its list of partitions has changed since the stop, it is compared with another replica first.
 - You ask for it with *mq leader elect --unclean*, or the topic allows unclean elections.
 
 *mq cluster health* names the broker that a partition waits for. While a partition has a leader, an unverified replica is shown as out of sync until it has caught up with that leader.
 
 A restored voter gets the missing metadata from the active controller. The voters remember how much of the metadata log each of them has acknowledged, and do not count the vote of one that has less, unless all voters agree.
 
-# WHAT CANNOT BE DETECTED
-
-- The restored node was the only in-sync replica of a partition, for example with *min.insync.replicas=1*. It leads, and the others truncate their logs. They keep the committed records that they remove in files beside the log, log an error, and show it in *mq cluster health* until you delete those files. A replica stores its high watermark every few seconds, so one that was killed may truncate its newest committed records without keeping them.
-- Two replicas of a partition are restored together, and are compared before the third one starts. Start the nodes that were not restored first.
-- A voter is restored while the voter with the newest metadata is down, and the third voter has been away since the backup. The two then look like the cluster at the time of the backup, and elect a controller. When the newest voter returns, it stops with an error and keeps its log. To keep its metadata, stop all nodes and rebuild the quorum from it. To give that metadata up, move its *metadata* directory away and start it.
-- The only voter is restored. Brokers that hold newer metadata stop with an error and keep their logs; the same two remedies apply.
-- *durability* is changed from *page-cache* to *fsync* between a power cut and the next election. Two logs are then compared instead of all.
-- A topic is no longer tiered, records are deleted from one of its idle partitions, and a backup from before the deletion is restored while all replicas are down. The deletion looks like a recall that the other replicas have missed, so the records come back. Delete them again.
-- Compaction has removed all records of a leader epoch, the leader has copied its log since, and a returning replica still ends in that epoch. This looks like a loss, so the replica keeps its records aside and reports them. It logs *epoch-compacted* first. Unless there was an unclean election, delete those files.
-- Part of a directory is restored, or a node without a cluster is restored.
+If only a node's _metadata_ directory is damaged and the other voters have a quorum, move that directory away and start the node. If a broker has started on an empty directory by mistake, stop it and start it on the right one.
 
 # AFTER A CRASH
 
@@ -72,15 +63,19 @@ After a power cut, the newest acknowledged records may be only in the node's jou
 
 A node refuses to start if its journal is damaged or missing. *mq log replay --accept-loss* _DIR_ saves the records that continue each log without a gap. The node's replicas are then unverified, and copy what they lack from the others. A partition without another replica may have lost its newest records.
 
-# REBUILDING A LOST QUORUM
+If the start refuses a damaged _partitions_, _partitions.journal_ or _log-start-offset-checkpoint_, remove only that file. Without the last two, a log whose first segments were deleted counts as damaged. It is copied from another replica, or you trim it as described below.
 
-If most voters have lost their disks, no controller can be elected:
+# REBUILDING THE QUORUM
+
+This is the one procedure for metadata that is lost or has gone back in time: most voters have lost their disks, or were restored from backups. A broker that has seen newer metadata than the controller refuses to start until you follow it. Do not remove _metadata_ directories to get past that error, since they may be the newest copy.
+
+Here two of three voters are lost:
 
 ```
 stop 2; stop 3; rm -r n2 n3
 ```
 
-Stop every node. Run *mq cluster recover --dry-run* on each survivor, and choose the one with the highest term, then the highest entry. The output says what may be lost. Rebuild the quorum on that node only, and start it first:
+Stop every node. Run *mq cluster recover --dry-run* on each node that has a metadata log, brokers included, and choose the one with the highest term, then the highest entry. The output says what may be lost. Rebuild the quorum on that node only, and start it first:
 
 ```
 stop 1
@@ -97,10 +92,43 @@ mq consume orders -e | wc -l #=> 200
 
 The other nodes join as observers, with empty disks or with their old ones, and *mq cluster join* makes them voters. A node that still has the former metadata log moves it to *quarantine/* as soon as it reaches the rebuilt quorum. If that node was already serving clients, it exits, and joins at its next start. Former voters that cannot reach the rebuilt quorum cannot learn of it, so keep them stopped until they can.
 
-Until a partition has *min.insync.replicas* replicas again, it refuses writes with *acks=all*, and consumers may not see its newest records. Lower that setting if the other nodes will not return soon.
+Producer ids, leader epochs and broker epochs continue far above the former ones. A partition that the rebuilt metadata does not assign to its broker is set aside.
 
-A partition whose in-sync replicas were all on lost nodes stays offline. *mq leader elect --unclean* accepts the loss.
+If the chosen node was not a voter, add it to *controllers* on the other nodes before you start them. An only controller with an empty disk would otherwise found a new cluster. Once the controllers have joined, *mq cluster leave* takes the vote from the chosen node.
+
+If you have run the command on two nodes, the one that starts second joins the first. If both have served without reaching each other, one quorum ends when they meet, and its nodes set their newer records aside.
+
+Until a partition has *min.insync.replicas* replicas again, it refuses writes with *acks=all*, and consumers may not see its newest records. Lower that setting if the other nodes will not return soon. The values in their files count again when they return.
+
+# ACCEPTING A LOSS
+
+A partition whose in-sync replicas are all lost stays offline. Start every broker that still has a replica. *mq leader elect --all --unclean --dry-run* says for each partition which broker would lead and which offsets would be lost. Without *--dry-run* it elects them.
+
+An unclean election takes the most complete log of the live replicas. It waits up to 5 seconds for each to report. A log that is damaged or not reported ranks below one with records, and above an empty one.
+
+If the last in-sync replica is damaged, it stays the leader and serves nothing. *mq cluster health* names the damaged file. Choose one of these:
+
+- Set *unclean.leader.election.enable=true* on the topic, if another replica has records. That replica leads, and the damaged one is set aside.
+- Copy the intact records into another topic with *mq quarantine restore* _DIR/TOPIC-N_ *--to* _OTHER_. Then give up everything before the segment that follows the damage, with *mq topic trim* _TOPIC:N_ *--before* _OFFSET_. If the last segment is damaged, use *mq topic empty* _TOPIC:N_.
+
+# RECORDS THAT WERE SET ASIDE
+
+A broker deletes a replica only if its topic was deleted, or if a reassignment has moved all its records to other brokers. It moves any other replica that it no longer serves into _quarantine/_. The same goes for acknowledged records that a new leader lacks. *mq cluster health* reports both until you delete them. On that node:
+
+. *mq quarantine list* _DIR_ shows each path with its partition and offsets, and *mq log dump -r* _PATH_ prints the records.
+. *mq quarantine restore* _PATH_ appends them to their partition, or with *--to* to another topic.
+. *mq quarantine delete* _PATH_ deletes them.
+
+When a partition is deleted, files that mq did not make go to _quarantine/_. So does a partition directory that is a symbolic link; the files behind it stay.
+
+# WHAT CANNOT BE DETECTED
+
+- *Every node that knows better is down or restored too.* The running nodes then look like the cluster at the time of the backup. So start the nodes that were not restored first. A node that returns later sets its newer records aside, or refuses the older metadata. If it was killed, it may truncate its last few seconds without keeping them.
+- *The only in-sync replica returns with less than it acknowledged*, from a snapshot of the running node. It leads, and the other replicas set the newer records aside in the same way. The same can follow if *durability* becomes *fsync* between a power cut and the next election.
+- *A node starts with a clock that is ahead.* Retention then deletes early. A step of the clock while the node runs only delays retention, by at most the size of the step.
+- *A deletion looks like a missed recall* if the topic is no longer tiered, and a backup from before the deletion is restored while all replicas are down. The records come back; delete them again.
+- *Compaction looks like a loss* if it has removed the whole leader epoch in which a returning replica ends. That replica logs *epoch-compacted* and sets records aside. Unless there was an unclean election, you can delete them.
 
 # SEE ALSO
 
-*mq-cluster-recover*(1), *mq-cluster-health*(1), *mq-log-replay*(1), *mq-cluster*(7), *mq-upgrading*(7)
+*mq-cluster-recover*(1), *mq-cluster-health*(1), *mq-leader-elect*(1), *mq-log-replay*(1), *mq-quarantine*(1), *mq-cluster*(7), *mq-upgrading*(7)

@@ -339,7 +339,7 @@ Co<Result<void>> TieredPartition::compact(Offset end) {
   const CompactionRules rules{
       .end = end,
       .now = context_.wall.now(),
-      .deleteRetentionMs = settings().deleteRetentionMs,
+      .deleteRetentionMs = context_.wall.extended(settings().deleteRetentionMs),
       .keyMapBytes = static_cast<uint64_t>(broker.cleanerDedupeBytes) / shard_.count(),
       .loadFactor = broker.cleanerLoadFactor,
       .sizes = objectSizesOf(broker),

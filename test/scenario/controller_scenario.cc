@@ -5,8 +5,10 @@
 //   disk plenty|low|none
 //   broker ID [rack=R] [fenced] [may-lack] [wiped] [starting]  registers, or changes, a broker
 //   broker ID starting proven         restarts after a clean stop; without `proven` its directory may be an older copy
+//   broker ID starting [disk=N] [altered]  on that data directory; with files that changed after a clean stop
 //   version LEVEL                     sets cluster.version
 //   log ID TOPIC-P EPOCH END [HIGH-WATERMARK EPOCH-START]  a heartbeat that reports this log; END -1: unreadable
+//   overdue ID TOPIC-P                that broker has not reported its log in time
 //   file ID MIN-ISR fsync|page-cache clean|unclean  the safety settings that this node was started with
 //   create NAME [partitions=N] [rf=N] [assign=1,2/2,3] [KEY=VALUE ...] [; NAME ...] [validate]
 //   ensure NAME ...
@@ -18,7 +20,7 @@
 //   beat ID [stop] [behind]           a heartbeat of its present registration; behind: its image does not show that yet
 //   beat ID slow|stalled              a heartbeat that reports this pace
 //   isr TOPIC-P=1,2,3 [by=ID] [old|future|stale]  proposed by the leader, of the present epochs unless said otherwise
-//   elect [unclean] all|TOPIC-P ...
+//   elect [unclean|preview] all|TOPIC-P ...
 //   reassign [same] TOPIC-P=1,2|cancel ...  same: the replication factor may not change
 //   withdraw TOPIC-P ID damaged|full  that replica is not to be counted on
 //   drain                             what drained brokers lead goes to others
@@ -117,6 +119,7 @@ class ControllerWorld {
     if (verb == "broker") return broker(words);
     if (verb == "version") return version(words[0]);
     if (verb == "log") return log(words);
+    if (verb == "overdue") return overdue(words);
     if (verb == "file") return file(words);
     if (verb == "create") return create(words);
     if (verb == "ensure") return ensure(words);
@@ -167,6 +170,9 @@ class ControllerWorld {
       if (words[i] == "fenced") fenced = true;
       if (words[i] == "starting") registration.isAlone = false;
       if (words[i] == "proven") registration.stoppedIncarnation = image_->broker(registration.id)->incarnation;
+      if (words[i] == "altered") registration.stoppedIncarnation = kAlteredDirectory;
+      if (words[i].starts_with("disk="))
+        registration.directories = {Uuid::fromHalves(2, static_cast<uint64_t>(numberOf(words[i].substr(5))))};
       if (words[i] == "may-lack") registration.mayLack = true;
       if (words[i] == "wiped") registration.directories = {random_.uuid()};
       if (words[i].starts_with("rack=")) registration.rack = words[i].substr(5);
@@ -378,6 +384,13 @@ class ControllerWorld {
     return "";
   }
 
+  std::string overdue(const Words& words) {
+    const TopicIdPartition id = idOf(words[1]);
+    logs_[NodeId(numberOf(words[0]))][id] = {
+        .id = id, .leaderEpoch = image_->partition(id)->leaderEpoch, .isOverdue = true};
+    return "";
+  }
+
   std::string file(const Words& words) {
     const SafetySettings safety{numberOf(words[1]), words[2] == "fsync", words[3] == "unclean"};
     std::string text = quietly(planner_.recordSettings(now(), {NodeId(numberOf(words[0])), safety}).records);
@@ -447,7 +460,8 @@ class ControllerWorld {
 
   std::string elect(Words words) {
     ElectLeadersRequest request;
-    if (words[0] == "unclean") {
+    request.isPreview = words[0] == "preview";
+    if (words[0] == "unclean" || request.isPreview) {
       request.unclean = true;
       words.erase(words.begin());
     }
@@ -456,7 +470,8 @@ class ControllerWorld {
       for (auto& word : words) request.partitions.push_back(partitionOf(word));
     auto plan = planner_.electLeaders(now(), request);
     std::string text;
-    for (auto& row : plan.response.partitions) text += fmt::format("{}: {}\n", row.partition, show(row.result));
+    for (auto& row : plan.response.partitions)
+      text += fmt::format("{}: {}\n", row.partition, row.loss.empty() ? show(row.result) : row.loss);
     return text + quietly(plan.records);
   }
 
@@ -488,6 +503,7 @@ class ControllerWorld {
       if (!p.eligibleLeaders.empty()) text += " eligible " + list(p.eligibleLeaders);
       if (!p.lastKnownEligible.empty()) text += " last " + list(p.lastKnownEligible);
       if (!p.unverified.empty()) text += " unverified " + list(p.unverified);
+      if (!p.diverged.empty()) text += " diverged " + list(p.diverged);
       if (!p.adding.empty()) text += " adding " + list(p.adding);
       if (!p.removing.empty()) text += " removing " + list(p.removing);
       text += "\n";

@@ -37,10 +37,10 @@ FAULTS = {
     "ISR: a fenced leader proposes": ("src/replica/in_sync.cc", " || self->fenced", ""),
     "ISR: a refusal that is explained is waited out": ("src/replica/in_sync.cc", "isOvertaken_ = true;", ""),
     "cold: the middle of a slice is not looked at": ("src/storage/segment.cc", "if (disk == Disk::avoid) cached.probe(", "if (false) cached.probe("),
-    "ISR: a wiped replica stays": ("src/controller/planner_brokers.cc", "if (isMoved_ || (!verifies_", "if ((!verifies_"),
+    "ISR: a wiped replica stays": ("src/controller/planner_brokers.cc", "if (isMoved_) changeDirectory", "if (false) changeDirectory"),
     "ISR: an unverified replica stays without catching up": (
         "src/controller/planner_brokers.cc", "for (NodeId node : partition.unverified) Elections::leave(partition, node);", "partition.unverified.clear();"),
-    "election: any replica may lead": (ELECTIONS, "if (rules.unclean && (", "if (("),
+    "election: any replica may lead": ("src/controller/planner_brokers.cc", " || !rules.unclean", ""),
     "election: who is eligible stays so while the others commit": (
         ELECTIONS, "partition.isr.size() >= rules.minInSync", "partition.isr.size() > rules.minInSync"),
     "election: a removed replica stays eligible": (ELECTIONS, " || !has(partition.replicas, node)", ""),
@@ -53,7 +53,7 @@ FAULTS = {
     "order: a gap behind a refused batch breaks the sequence": ("src/storage/log_append.cc", "(isUnknown || leavesGap)", "isUnknown"),
     "healing: records that the others have deleted are waited for": (HEALER, "outcome.errorCode() == Error::offsetOutOfRange", "false"),
     "healing: a suspicion in a gap stays in its segment": ("src/storage/scrubber.cc", "    offset = *next;\n", "    break;\n"),
-    "start: a replica that was moved away is kept": ("src/broker/node.cc", "return std::ranges::count(partition", "return false && std::ranges::count(partition"),
+    "start: a replica that was moved away is kept": ("src/broker/module_storage.cc", "id, guard_->isContinued())", "id, false)"),
     "peers: a greeting tells no address": ("src/peer/server.cc", "if (handlers_.greeted)", "if (false)"),
     "peers: nobody tells where the voters are": ("src/controller/controller.cc", "addresses_.heard(id, address);", "std::ignore = address;"),
     "a deposed leader acknowledges what waited": (PARTITION, "      ++reign_;\n", ""),

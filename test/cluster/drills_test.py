@@ -1,0 +1,210 @@
+"""Each test stages a trouble, follows the advice of mq or of mq-recovery(7), and counts the acknowledged records."""
+import contextlib
+import os
+import re
+import shutil
+
+import records
+from node import Node
+from quorum import Quorum
+from restore_test import QUICK, assert_has, cold_backup, kill_all, produce, restore
+from wire import eventually
+
+
+def refusal(node):
+    """What a start that fails prints."""
+    assert node.spawn().process.wait(90) > 0, node.log()
+    return node.log_path.read_bytes()[node.began:].decode()
+
+
+def stop_all(cluster):
+    for number in sorted(cluster.nodes, reverse=True):
+        if cluster[number].running():
+            cluster[number].stop()
+
+
+def keep_running(cluster, condition):
+    """Restarts the nodes that exit, as a service manager does, until the condition holds."""
+    def holds():
+        for node in cluster.nodes.values():
+            if not node.running():
+                node.spawn()
+        with contextlib.suppress(AssertionError, OSError):
+            return all(node.is_ready() for node in cluster.nodes.values()) and condition()
+    assert eventually(holds, 90), cluster.logs()
+
+
+def kept(node, kind):
+    return re.findall(rf"^(\S+)\s+{kind}\s", node.mq("quarantine", "list", str(node.data)).stdout, re.M)
+
+
+def is_reported(cluster):
+    return "committed-records-set-aside" in cluster.mq("cluster", "health", "-J", check=False).stdout
+
+
+def get_back(cluster, node, kind, count):
+    assert eventually(lambda: is_reported(cluster), 60), cluster.logs()
+    [path] = kept(node, kind)
+    assert f"would append {count} records" in cluster.mq("quarantine", "restore", path, "--dry-run").stdout
+    node.mq("quarantine", "delete", path, "--dry-run")
+    cluster.mq("quarantine", "restore", path)
+    node.mq("quarantine", "delete", path, "--yes")
+    assert eventually(lambda: not is_reported(cluster), 60), cluster.logs()
+
+
+def fill_segments(cluster):
+    """Ten records in each of three segments."""
+    for first in (0, 10, 20):
+        lines = "".join(f"{n:0150}\n" for n in range(first, first + 10))
+        cluster.mq("produce", "t", "-X", "linger.ms=1000", input=lines)
+
+
+SMALL_SEGMENTS = ("-c", "internal.segment.bytes=2000", "-c", "compression.type=uncompressed")
+
+
+def numbers(cluster, topic="t"):
+    return list(map(int, cluster.mq("consume", topic, "-e").stdout.split()))
+
+
+def test_metadata_from_before_a_reassignment_is_refused_and_deletes_nothing():
+    with Quorum(1, *QUICK, brokers=2) as cluster:
+        cluster.create("t", replicas=1)
+        cluster.mq("reassign", "move", "t", "--to", "2", "--wait", "60")
+        backup = cold_backup(cluster, 1)
+        cluster.mq("reassign", "move", "t", "--to", "3", "--wait", "60")
+        produce(cluster, 0, 50)
+        stop_all(cluster)
+        restore(cluster[1], backup)
+        cluster[1].start()
+        shutil.rmtree(cluster[3].data / "metadata")
+        assert "metadata was rolled back" in refusal(cluster[3])
+        stop_all(cluster)
+        cluster[1].mq("cluster", "recover", str(cluster[1].data), "--yes")
+        cluster.start().wait_in_sync("t", replicas=1)
+        produce(cluster, 50, 60)
+        get_back(cluster, cluster[3], "unassigned", 50)
+        assert_has(cluster, 60)
+
+
+def test_the_only_controller_loses_its_metadata_and_joins_the_quorum_of_a_broker():
+    with Quorum(1, brokers=1) as cluster:
+        cluster.create("t", replicas=1)
+        produce(cluster, 0, 50)
+        stop_all(cluster)
+        shutil.rmtree(cluster[1].data)
+        assert "Add it to the setting controllers" in cluster[2].mq("cluster", "recover", str(cluster[2].data), "--yes").stdout
+        listed = cluster[1].arguments.index("--controllers") + 1
+        cluster[1].arguments[listed] += f",2@{cluster[2].host}:{cluster[2].peer_port}"
+        keep_running(cluster, lambda: cluster.mq("cluster", "join", "1"))
+        cluster.mq("cluster", "leave", "2", "--yes")
+        produce(cluster, 50, 60)
+        assert_has(cluster, 60)
+
+
+def test_a_second_recovery_gives_way_to_the_one_that_serves():
+    with Quorum(3, *QUICK) as cluster:
+        cluster.create("t")
+        produce(cluster, 0, 50)
+        kill_all(cluster)
+        for node in cluster.nodes.values():
+            node.mq("cluster", "recover", str(node.data), "--yes")
+        cluster[1].arguments += ["--set", "min.insync.replicas=1"]
+        cluster[1].start()
+        produce(cluster, 50, 60)
+        cluster.start().wait_in_sync("t")
+        assert_has(cluster, 60)
+
+
+def test_an_unclean_election_names_its_loss_and_a_killed_replica_keeps_it():
+    with Quorum(1, *QUICK, brokers=3) as cluster:
+        cluster.create("t", min_insync_replicas=1)
+        cluster.wait_in_sync("t")
+        first, second, last = cluster.describe("t")[0]["replicas"]
+        cluster[first].stop()
+        produce(cluster, 0, 20)
+        cluster[second].stop()
+        produce(cluster, 20, 50)
+        cluster[last].kill()
+        cluster[first].start()
+        cluster[second].start()
+        assert eventually(lambda: cluster.leader_id("t") < 0, 60)
+        told = cluster.mq("leader", "elect", "t", "--unclean", "--dry-run").stderr
+        assert f"broker {second} leads with offsets 0 to 19" in told and cluster.leader_id("t") < 0, told
+        cluster.mq("leader", "elect", "t", "--unclean", "--yes")
+        cluster.start().wait_in_sync("t")
+        get_back(cluster, cluster[last], "truncated", 30)
+        assert_has(cluster, 50)
+
+
+def test_one_node_is_refilled_after_its_files_were_moved_away():
+    with Quorum(3, *QUICK) as cluster:
+        cluster.create("t")
+        produce(cluster, 0, 50)
+        for names in (["t-0"], ["t-0", "partitions"], ["metadata"]):
+            node = cluster.leader("t")
+            node.stop()
+            for name in names:
+                (node.data / name).rename(node.base / f"{name}.{len(names)}")
+            cluster.start().wait_in_sync("t")
+            cluster.wait_equal("t")
+            assert_has(cluster, 50)
+
+
+def test_a_damaged_list_or_checkpoint_is_removed():
+    with Node() as node:
+        node.mq("topic", "create", "t")
+        produce(node, 0, 50)
+        for name in ("partitions", "log-start-offset-checkpoint", "partitions.journal"):
+            node.stop()
+            (node.data / name).write_text("damaged\ncrc 00000000\n")
+            if name == "partitions.journal":  # after a clean stop it is a leftover, whatever it says
+                line = b"1 t 0 40\n"
+                (node.data / name).write_bytes(line + b"crc %08x\n" % records.crc32c(line))
+            else:
+                assert re.search(f"{name}.*Remove only this file", refusal(node))
+                (node.data / name).unlink()
+            assert_has(node.start(), 50)
+
+
+def test_a_damaged_last_replica_is_copied_out_and_trimmed():
+    with Node() as node:
+        node.mq("topic", "create", "t", *SMALL_SEGMENTS)
+        fill_segments(node)
+        node.stop()
+        segments = sorted(node.data.glob("t-0/*.log"))
+        segments[0].unlink()
+        start = int(re.search(r"trim the partition before offset (\d+)", node.start().log())[1])
+        node.mq("topic", "trim", "t:0", "--before", str(start), "--yes")
+        assert start == int(segments[1].stem) and numbers(node) == list(range(start, 30))
+
+        node.stop()
+        os.truncate(segments[-1], 100)
+        node.start().mq("topic", "create", "rescued")
+        assert node.mq("quarantine", "restore", str(node.data / "t-0"), "--to", "rescued", check=False).returncode == 10
+        assert numbers(node, "rescued") == list(range(start, int(segments[-1].stem)))
+        node.mq("topic", "empty", "t:0", "--yes")
+        produce(node, 30, 31)
+        assert numbers(node) == [30]
+
+
+def test_links_and_foreign_files_survive():
+    with Node() as node:
+        for topic in ("linked", "annotated"):
+            node.mq("produce", topic, "--create", input="1\n")
+        node.stop()
+        elsewhere = (node.data / "linked-0").rename(node.base / "elsewhere")
+        (node.data / "linked-0").symlink_to(elsewhere)
+        (node.data / "journal").symlink_to(elsewhere)
+        (node.data / "do-not-delete").mkdir()
+        foreign = [elsewhere / "0", node.data / "do-not-delete/notes", node.data / "annotated-0/notes.deleted"]
+        for path in foreign:
+            path.write_text("foreign")
+        assert "Remove the link" in refusal(node)
+        (node.data / "journal").unlink()
+        node.start().mq("topic", "delete", "linked", "annotated", "--yes")
+        assert eventually(lambda: len(kept(node, "replaced")) == 2, 30), node.log()
+        for path in kept(node, "replaced"):
+            assert node.mq("quarantine", "delete", path, "--yes", check=False).returncode == 6
+        assert node.mq("quarantine", "delete", str(node.data / "metadata"), "--yes", check=False).returncode == 2
+        assert foreign[0].exists() and foreign[1].exists() and list(elsewhere.glob("*.log"))
+        assert list(node.data.glob("quarantine/*/notes.deleted"))
