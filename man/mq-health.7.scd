@@ -31,7 +31,7 @@ _high-watermark-stalled_
 	producers are waiting, but the partition's high watermark has not advanced for 5 seconds. A follower or a disk is stuck
 
 _committed-records-set-aside_
-	a replica had to truncate records that were already committed, for example after an unclean election. It kept them in the named files. Read them with 'mq log dump', and produce them again if you need them. The condition ends when you remove the files
+	a broker keeps records that the cluster may lack, for example after an unclean election or a rebuilt quorum. On its node, 'mq quarantine list' shows them and 'mq quarantine restore' produces them again. The condition ends with 'mq quarantine delete'
 
 _shard-unresponsive_
 	an event loop of the node did not report its state within 3 seconds

@@ -40,20 +40,24 @@ void RollbackGuard::metadataChanged() {
 
 Co<void> RollbackGuard::close() {
   if (!std::exchange(isFollowing_, false)) co_return;
-  while (isStoring_) co_await shard_.after(1ms);
-  co_await store(false);
+  tasks_.cancelAll();
+  if (isStoring_) co_await store(false);
 }
 
 Co<void> RollbackGuard::storeChanges() {
-  while (isFollowing_ && std::exchange(hasChanged_, false)) co_await store(false);
+  constexpr Duration kPause = 100ms;  // a burst of changes shares one sync
+  while (std::exchange(hasChanged_, false)) {
+    co_await store(false);
+    co_await shard_.after(kPause);
+  }
   isStoring_ = false;
 }
 
 // After a failure the file keeps an older position, which only detects fewer rollbacks.
-Co<void> RollbackGuard::store(bool isDurable) {
-  auto write = [&files = shard_.files(), directory = directory_, isDurable,
+Co<void> RollbackGuard::store(bool mayBeNew) {
+  auto write = [&files = shard_.files(), directory = directory_, mayBeNew,
                 position = controller::metadataPositionOf(*controller_.image(), self_)] {
-    controller::writeMetadataPosition(files, directory, position, isDurable);
+    controller::writeMetadataPosition(files, directory, position, mayBeNew);
   };
   try {
     co_await shard_.run(Pool::sync, std::move(write));

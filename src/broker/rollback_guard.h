@@ -25,7 +25,7 @@ class RollbackGuard {
 
  private:
   Co<void> storeChanges();
-  Co<void> store(bool isDurable);
+  Co<void> store(bool mayBeNew);
 
   Shard& shard_;
   const controller::Controller& controller_;

@@ -43,12 +43,11 @@ std::optional<MetadataPosition> readMetadataPosition(FileSystem& files, const st
 }
 
 void writeMetadataPosition(FileSystem& files, const std::string& dataDirectory, const MetadataPosition& position,
-                           bool isDurable) {
+                           bool mayBeNew) {
   const FileRef file = files.open(positionPath(dataDirectory), OpenMode::create);
   file->write(0, asBytes(positionLine(position)));
-  if (!isDurable) return;
   file->sync();
-  files.syncDirectory(dataDirectory);
+  if (mayBeNew) files.syncDirectory(dataDirectory);
 }
 
 }  // namespace mq::controller
