@@ -256,7 +256,7 @@ ACLs and *super.users* hold in both spellings, so those of a Kafka cluster work 
 
 ## Peers
 
-Nodes authenticate each other by mutual TLS on *peer.listen*. A node's peer certificate must be for the host under which the others know it, and must be valid for both client and server use. It needs no subject. ACLs do not apply to nodes, so peers need an authority that issues no client certificates. A node refuses to start if its peer port would accept the certificates of its clients, or if it has a secure listener and *peer.tls* is off. The peer port also refuses any chain that passes through an authority of clients. A controller without the role broker knows those authorities only if its settings have the brokers' listeners and truststores.
+Nodes authenticate each other by mutual TLS on *peer.listen*. A node's peer certificate must be for the host under which the others know it, and must be valid for both client and server use. It needs no subject. ACLs do not apply to nodes, so peers need an authority that issues no client certificates. A node refuses to start if its peer port would accept the certificates of its clients, or if it has a secure listener and *peer.tls* is off. The peer port also refuses any chain that passes through an authority of clients. A controller without the role broker knows those authorities only if its settings have the brokers' listeners and truststores. A broker knows those of a truststore from *mq config set* once it has read the metadata.
 
 ## Renewing certificates
 

@@ -156,7 +156,7 @@ def test_acls_hold_in_both_spellings_of_a_subject_at_every_broker():
             admin = TlsApi(node, server.path, server.issue("/street=top"))
             for topic in "abcd":
                 admin.post("/topics", {"name": topic})
-            admin.get("/brokers/2/settings")  # broker 2 checks this access
+            assert eventually(lambda: admin.request("GET", "/brokers/2/settings").status == 200, 30)  # broker 2 checks the access
             for subject, ours, java in spellings:
                 for topic, allowed, denied in ("a", ours, "nobody"), ("b", java, "nobody"), ("c", ours, java), ("d", java, ours):
                     node.mq("acl", "add", "--allow-principal", allowed, "--deny-principal", denied, "--operation", "All", "--topic", topic)
@@ -166,6 +166,11 @@ def test_acls_hold_in_both_spellings_of_a_subject_at_every_broker():
                 assert eventually(lambda: [row["name"] for row in api.items("/topics")] == ["a", "b"], 30), subject
                 login = f"-b 127.0.0.1:{node.certs_port} -X security.protocol=ssl -X ssl.ca.location={server.path} {certificate_flags(pem)}"
                 assert sh(f"mq topic list --no-headers {login} | cut -c1").split() == ["a", "b"], subject
+            # The group's coordinator decides which topics an expression matches.
+            node.mq("acl", "add", "--allow-principal", java, "--operation", "Read", "--group", "g")
+            node.mq("produce", "b", input="x\n")
+            assert eventually(lambda: cluster[2].mq("acl", "export").stdout == node.mq("acl", "export").stdout, 30)
+            assert sh(f"mq consume -r '[b-d]' -g g --protocol consumer -n 1 {login}") == "x\n"
 
 
 def test_a_tail_ends_with_its_password():

@@ -151,3 +151,16 @@ def test_peers_replace_their_authority_only_in_an_order_that_keeps_them_connecte
             replace(second.truststore, new.path)
             second.kill()
             cluster.start(60).mq("cluster", "health", "--wait", "50")
+
+
+def test_security_lines_of_a_kafka_broker_that_ask_for_no_more_than_mq_does():
+    harmless = ["ssl.protocol=TLSv1.2", "ssl.enabled.protocols=TLSv1.2,TLSv1.1,TLSv1", "ssl.secure.random.implementation=SHA1PRNG",
+                "sasl.enabled.mechanisms=GSSAPI,PLAIN", "sasl.oauthbearer.scope.claim.name=scp",
+                "listener.name.sasl_ssl.oauthbearer.sasl.login.callback.handler.class=example.Handler"]
+    with Shell() as sh:
+        start = f"listeners=SASL_SSL://127.0.0.1:9092\nssl.keystore.location={Authority(sh.home).issue()}\n"
+        for line in [*harmless, "sasl.enabled.mechanisms=GSSAPI", "ssl.provider=BCFIPS", "sasl.oauthbearer.jwt.validator.class=example.Validator",
+                     "listener.name.sasl_ssl.plain.sasl.server.callback.handler.class=example.Handler"]:
+            written(sh.home / "server.properties", start + line)
+            said = sh.run("mq serve --config server.properties --check-config", 0 if line in harmless else 2)[1]
+            assert line.partition("=")[0] in said, said

@@ -312,6 +312,8 @@ void Connection::logIn() {
   const Security& security = options_.security;
   logInAgainAt_ = Clock::time_point::max();
   auto refuse = [&](Error error, const std::optional<std::string>& why) {
+    warnOfInvisibleEdge("the user name", security.user);
+    warnOfInvisibleEdge("the password", security.password.value_or(""));
     failSecurity(exitDenied, "{} refused the login{}: {}", address_,
                  security.user.empty() ? "" : fmt::format(" of '{}'", security.user), describeError(error, why));
   };
