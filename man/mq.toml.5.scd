@@ -24,6 +24,13 @@ may have the unit ms, s, m, h, d or w, and a size the unit B, k, M, G or T. Unit
 KiB all mean 1024 bytes. TOML needs quotes: *log.retention.ms = "7d"*. Values are stored and shown as plain numbers.
 Admin clients must send plain numbers, as they must with Kafka.
 
+# KAFKA'S VARIABLES
+
+With *mq serve --kafka-env*, the variables KAFKA\_NAME and KAFKA\_CFG\_NAME of Kafka's container images are read as
+lines of a server.properties. In NAME, one underscore stands for a dot, two for an underscore and three for a hyphen.
+They override the file, and MQ\_CFG\_NAME overrides them. Those without effect are listed at the start. Without the
+flag, all are ignored, and a warning lists those that name a setting.
+
 # SERVER.PROPERTIES
 
 A file is read as Java properties if it is not a valid mq.toml and its name ends in .properties. A file with another
@@ -34,7 +41,8 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 - log.dirs and log.dir are data.dir. mq uses one directory, and it does not read Kafka's data.
 - controller.quorum.voters is controllers. controller.quorum.bootstrap.servers is accepted if it lists only this node.
 - The first listener in controller.listener.names is peer.listen. A node without such a listener uses port 9093 of its
-  advertised host, unless peer.listen is set. The other listeners are for clients.
+  advertised host, unless peer.listen is set. If a controller or a listener has that port, it uses its client port plus
+  1000. The other listeners are for clients.
 - Keys that have no meaning in mq are ignored and listed once at the start.
 - A controller listener with SSL means peer.tls=require, and its TLS settings apply to peer.listen.
 - A key that configures security or an access policy that mq does not have stops the start. Keys and certificates must
@@ -107,8 +115,8 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 	Allowed: a list of \[NAME=]HOST:PORT, an IPv6 host in brackets. Default: 127.0.0.1:9093.
 
 *http.listen*
-	Address that serves /livez, /readyz and /metrics. Empty: HTTP is off. These three need no login, so
-	use an internal address. http.api.enable adds the JSON API and the console.
+	Address that serves /livez, /readyz and /metrics. Empty: HTTP is off. Use an internal address, or
+	set http.metrics.login.required. http.api.enable adds the JSON API and the console.
 
 	Allowed: a list of \[NAME=]HOST:PORT, an IPv6 host in brackets. Default: empty.
 
@@ -188,6 +196,12 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 
 	Allowed: true or false. Default: false.
 
+*http.metrics.login.required*
+	Whether /metrics and /readyz?verbose need a login as the API does, and Describe on the cluster. On a
+	node that is only a controller, they need a client certificate. /livez and /readyz stay open.
+
+	Allowed: true or false. Default: false.
+
 *http.api.allowed.hosts*
 	Host names under which clients may reach the API, without ports. IP addresses, localhost and the
 	hosts of http.listen, listeners and advertised.listeners are always allowed. Any other Host header
@@ -254,12 +268,25 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 # TLS
 
 *ssl.keystore.type*
-	Format of the keystore.
+	No effect: the content of the keystore tells whether it is PEM or PKCS12. For a true JKS file, the
+	node prints the command that converts it.
 
-	Allowed: PEM; `openssl pkcs12 -nodes` converts a PKCS12 store. Default: PEM.
+	Allowed: one of PEM, PKCS12, JKS. Default: PEM.
 
 *ssl.keystore.location*
-	File with the private key and the certificate chain of this node. It is reloaded when it changes.
+	PEM or PKCS12 file with the private key and the certificate chain of this node. It is reloaded when
+	it changes.
+
+	Allowed: text. Default: empty.
+
+*ssl.keystore.password*
+	Password of a PKCS12 keystore.
+
+	Allowed: text, which is never shown. Default: empty.
+
+*ssl.key.location*
+	File with the private key, if ssl.keystore.location has only the certificates. It is reloaded when
+	it changes.
 
 	Allowed: text. Default: empty.
 
@@ -279,14 +306,20 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 	Allowed: text, which is never shown. Default: empty.
 
 *ssl.truststore.type*
-	Format of the truststore.
+	No effect: the content of the truststore tells its format.
 
-	Allowed: PEM; `openssl pkcs12 -nodes` converts a PKCS12 store. Default: PEM.
+	Allowed: one of PEM, PKCS12, JKS. Default: PEM.
 
 *ssl.truststore.location*
-	File with the authorities whose client certificates are accepted. It is reloaded when it changes.
+	PEM or PKCS12 file with the authorities whose client certificates are accepted. It is reloaded when
+	it changes.
 
 	Allowed: text. Default: empty.
+
+*ssl.truststore.password*
+	Password of a PKCS12 truststore.
+
+	Allowed: text, which is never shown. Default: empty.
 
 *ssl.truststore.certificates*
 	The authorities as PEM text, instead of ssl.truststore.location.
@@ -333,7 +366,7 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 
 *connections.max.reauth.ms*
 	Time after which a client must log in again on the same connection. 0: a login with a password does
-	not expire.
+	not expire. With the prefix listener.name.NAME.MECHANISM., it applies to one mechanism.
 
 	Allowed: a number of milliseconds, at least 0. Default: 0.
 
@@ -366,6 +399,17 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 	The aud claim of a token must contain one of these values. Required for OAUTHBEARER.
 
 	Allowed: a list. Default: empty.
+
+*sasl.oauthbearer.allow.unverified.issuer*
+	Whether sasl.oauthbearer.expected.issuer may be empty, so that the iss claim is not checked.
+
+	Allowed: true or false. Default: false.
+
+*sasl.oauthbearer.allow.unverified.audience*
+	Whether sasl.oauthbearer.expected.audience may be empty, so that the aud claim is not checked.
+	Tokens that the provider issues for other services can then log in too.
+
+	Allowed: true or false. Default: false.
 
 *sasl.oauthbearer.sub.claim.name*
 	Claim of a token that contains the user name.
@@ -655,7 +699,8 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 	Allowed: a number of bytes, at least 1048576. Default: 1073741824. Live.
 
 *remote.log.request.timeout.ms*
-	Time limit of one request to the store. Each MiB of the request adds a second.
+	How long a request to the store may go without progress, such as transferred bytes or a page of a
+	listing. Each MiB of the request adds a second.
 
 	Allowed: a number of milliseconds, at least 1. Default: 30000. Live.
 
@@ -868,6 +913,13 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 
 	Allowed: a number of milliseconds from 20 to 3600000. Default: 500.
 
+*node.stall.timeout.ms*
+	A node whose disk, metadata or one of whose shards makes no progress for this long hands its work
+	over to nodes that are not slow. Health reports it after a third of this time. Use the same value on
+	all nodes.
+
+	Allowed: a number of milliseconds from 1000 to 3600000. Default: 15000.
+
 *broker.drained*
 	Whether this broker gives up every leadership that another in-sync replica can take, for example
 	before maintenance. It can only be set for one broker while the cluster runs (mq broker drain).
@@ -908,7 +960,8 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 # METRICS
 
 *metrics.series.max*
-	Maximum number of label sets in one /metrics response. The response counts those that it omits.
+	Maximum number of label sets in one /metrics response. The response counts those that it omits, and
+	those of groups whose id has over 1,024 bytes.
 
 	Allowed: a whole number, at least 100. Default: 50000.
 
@@ -1421,7 +1474,7 @@ Set these with *mq topic create -c* or *mq topic alter -c*. Changes take effect 
 
 *remote.log.delete.on.disable*
 	Permits remote.storage.enable=false while the store holds records of the topic. Those that are not
-	on a local disk are then lost.
+	on the disk of every in-sync replica are then lost.
 
 	Allowed: true or false. Default: false.
 
