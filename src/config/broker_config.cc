@@ -151,7 +151,9 @@ void mapListenersByName(BrokerSettings& settings) {
   if (asksForLogin) settings.security.protocols = std::move(protocols);
 }
 
-std::string noEffectNotice(std::vector<std::string> keys) {
+// A long list takes several notices, because a long message is cut.
+void addListNotices(std::string_view lead, std::vector<std::string> keys, std::vector<std::string>& notices) {
+  constexpr size_t kKeysPerNotice = 64;
   constexpr size_t kKeysShown = 400;  // more than Kafka has
   std::ranges::sort(keys);
   keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
@@ -160,7 +162,10 @@ std::string noEffectNotice(std::vector<std::string> keys) {
     keys.resize(kKeysShown);
     keys.push_back(fmt::format("and {} more", omitted));
   }
-  return fmt::format("these settings have no effect in mq and are ignored: {}", fmt::join(keys, ", "));
+  for (size_t at = 0; at < keys.size(); at += kKeysPerNotice) {
+    const auto part = std::span(keys).subspan(at, std::min(kKeysPerNotice, keys.size() - at));
+    notices.push_back(fmt::format("{}: {}", lead, fmt::join(part, ", ")));
+  }
 }
 
 }  // namespace
@@ -169,9 +174,10 @@ std::string Problem::toString() const { return where.empty() ? text : fmt::forma
 
 std::expected<BrokerConfig, std::vector<Problem>> BrokerConfig::load(const StartInput& input) {
   std::vector<KafkaVariable> variables = kafkaVariables(input);
-  const std::string unused = input.usesKafkaEnvironment ? "" : unusedVariablesNotice(std::exchange(variables, {}));
+  std::vector<std::string> unused;
+  if (!input.usesKafkaEnvironment) unused = variablesOfSettings(std::exchange(variables, {}));
   FileSettings file = readConfigFile(input.tomlPath, input.toml, variables);
-  if (!unused.empty()) file.notices.push_back(unused);
+  addListNotices("these variables name settings, but are ignored without --kafka-env", std::move(unused), file.notices);
   const std::vector<Given> ofVariables = addRemarks(readKafkaVariables(variables), file);
   std::vector<Problem>& problems = file.problems;
   BrokerConfig config;
@@ -228,7 +234,7 @@ std::expected<BrokerConfig, std::vector<Problem>> BrokerConfig::load(const Start
   }
   if (!problems.empty()) return std::unexpected(std::move(problems));
   config.notices_ = std::move(file.notices);
-  if (!file.ignored.empty()) config.notices_.push_back(noEffectNotice(std::move(file.ignored)));
+  addListNotices("these settings have no effect in mq and are ignored", std::move(file.ignored), config.notices_);
   return config;
 }
 

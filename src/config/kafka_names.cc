@@ -1,8 +1,6 @@
 // Kafka's other names for broker settings: the variables of its container images, and the names in DescribeConfigs.
 #include <algorithm>
 
-#include <fmt/ranges.h>
-
 #include "base/text_file.h"
 #include "config/names.h"
 #include "config/security_names.h"
@@ -56,13 +54,12 @@ std::vector<KafkaVariable> kafkaVariables(const StartInput& input) {
   return variables;
 }
 
-std::string unusedVariablesNotice(std::span<const KafkaVariable> variables) {
+std::vector<std::string> variablesOfSettings(std::span<const KafkaVariable> variables) {
   std::vector<std::string> names;
   for (const KafkaVariable& variable : variables)
     if (variable.name.starts_with(kBitnamiVariablePrefix) || isKnownKafkaKey(variable.key))
       names.push_back(quoted(variable.name));
-  if (names.empty()) return "";
-  return fmt::format("these variables name settings, but are ignored without --kafka-env: {}", fmt::join(names, ", "));
+  return names;
 }
 
 std::vector<Entry> BrokerConfig::describeKafkaNames() const {

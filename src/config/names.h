@@ -81,8 +81,8 @@ struct KafkaVariable {
   std::string name, key, value;
 };
 std::vector<KafkaVariable> kafkaVariables(const StartInput& input);  // the later one of two for a key wins
-// The notice about those that name a setting; empty if none does.
-std::string unusedVariablesNotice(std::span<const KafkaVariable> variables);
+// The names of those that name a setting, ready to print.
+std::vector<std::string> variablesOfSettings(std::span<const KafkaVariable> variables);
 
 // Kafka's server.properties, translated into mq's settings. Nullopt if the file is not meant to be one. The variables
 // replace its lines.

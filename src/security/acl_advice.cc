@@ -43,11 +43,11 @@ bool coversNames(const metadata::Acl& wide, const metadata::Acl& narrow) {
 }
 
 // Whether `deny` keeps `allow` from granting anything besides `asked`. `deny` applies to `asked`.
-bool holdsBackMore(const metadata::Acl& deny, const metadata::Acl& allow, const metadata::Acl& asked) {
+bool holdsBackMore(const metadata::Acl& deny, const metadata::Acl& allow, const metadata::Acl& asked,
+                   const Principal& asker) {
   if (allow.permission != metadata::AclPermission::allow || allow.resource != deny.resource) return false;
   const bool deniesEveryUser = deny.principal == metadata::kEveryUser;
-  const bool allowsAsker =
-      allow.principal == asked.principal || (!deniesEveryUser && allow.principal == deny.principal);
+  const bool allowsAsker = asker.isNamed(allow.principal);
   const bool shareUser = deniesEveryUser || allowsAsker || allow.principal == metadata::kEveryUser;
   const bool shareName = coversNames(deny, allow) || coversNames(allow, deny);
   const bool shareOperation = (operationsGovernedBy(deny) & operationsGovernedBy(allow)) != 0;
@@ -154,7 +154,7 @@ std::vector<std::string> commandsThatAllow(const AccessPolicy& policy, metadata:
     const metadata::Acl& deny = *decision.rule;
     if (policy.allowEveryoneIfNoAcl && !isOneName(deny)) return {};
     for (const auto& [other, nothing] : acls)
-      if (holdsBackMore(deny, other, allow)) return {};
+      if (holdsBackMore(deny, other, allow, principal)) return {};
     commands.push_back("acl remove " + aclFlagsText(deny) + " --yes");
     acls.erase(deny);
   }

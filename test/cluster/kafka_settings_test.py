@@ -40,7 +40,7 @@ def test_variables_are_named_without_the_flag_and_used_with_it():
                  "KAFKA_LISTENERS=PLAINTEXT://localhost:19092,QUORUM://localhost:19093")
     with Shell() as sh:
         settings, notices = configuration(sh, "", variables)
-        assert re.findall(r"KAFKA_\w+", notices) == ["KAFKA_LISTENERS", "KAFKA_NUM_PARTITIONS", "KAFKA_CFG_LOG_RETENTION_HOURS"], notices
+        assert re.findall(r"KAFKA_\w+", notices) == ["KAFKA_CFG_LOG_RETENTION_HOURS", "KAFKA_LISTENERS", "KAFKA_NUM_PARTITIONS"], notices
         assert "--kafka-env" in notices and settings["log.retention.ms"][1] == "default"
 
         Path(sh.home, "server.properties").write_text("controller.listener.names=QUORUM\nlog.retention.hours=1\n")
