@@ -1,8 +1,10 @@
 #include "http/bodies.h"
 
 #include <algorithm>
+#include <sstream>
 
 #include "admin/context.h"
+#include "api/large_text.h"
 #include "base/escape.h"
 #include "base/saturating.h"
 #include "base/text_file.h"
@@ -25,6 +27,19 @@ bool fitsInto(const Json& value, int64_t& room) {
   room -= kValueBytes + (value.is_string() ? std::ssize(value.get_ref<const std::string&>()) : 0);
   if (!value.is_structured()) return room >= 0;
   return room >= 0 && std::all_of(value.begin(), value.end(), [&](const Json& item) { return fitsInto(item, room); });
+}
+
+// As jsonText(), without the copies of a growing string.
+std::string printLarge(const Json& value) {
+  if (int64_t room = api::kLargeTextBytes; fitsInto(value, room)) return api::jsonText(value);
+  try {
+    std::ostringstream text(api::textWithRoom(api::kLargeTextBytes));
+    text.exceptions(std::ios::badbit);
+    text << value;
+    return std::move(text).str();
+  } catch (const Json::type_error&) {
+    return api::jsonText(value);  // a stream cannot replace bytes that are not UTF-8
+  }
 }
 
 std::unexpected<Problem> tooLarge(const config::HttpApiSettings& settings) {
@@ -126,7 +141,7 @@ kj::Promise<std::string> printJson(const api::RequestTime& account, Json value) 
   if (fitsInto(value, room)) return api::jsonText(value);
   // The job also frees the value, which takes about as long as printing it.
   return account.run(Pool::compute,
-                     [value = std::move(value)]() mutable { return api::jsonText(std::exchange(value, {})); });
+                     [value = std::move(value)]() mutable { return printLarge(std::exchange(value, {})); });
 }
 
 }  // namespace mq::http

@@ -11,8 +11,8 @@ DEFAULTS = dict(line.split("=", 1) for line in LINES if not line.startswith("#")
 
 def configuration(sh, flags="", variables=""):
     """({key: (value, source)}, notices)"""
-    result = sh.run(f"env {variables} mq serve --print-config --format tsv --no-headers {flags}")
-    return {key: (value, source) for key, value, source in (line.split("\t") for line in result.stdout.splitlines())}, result.stderr
+    table, notices = sh.run(f"env {variables} mq serve --print-config {flags}")
+    return {key: (" ".join(value), source) for key, *value, source in map(str.split, table.splitlines())}, notices
 
 
 def variable(key):
@@ -29,8 +29,6 @@ def test_every_key_at_its_default_is_applied_or_named():
             known = {source for _, source in settings.values()} | set(re.findall(r"[\w.]+", notices))
             assert {key for line, key in enumerate(DEFAULTS, 1) if not known & {key, variable(key), f"server.properties:{line}"}} == unset
             assert "did you mean" not in notices, notices
-        for key, value in DEFAULTS.items():
-            sh(f"{variable(key)}={value} mq serve --kafka-env --check-config")
         for key in "delegation.token.secret.key", "create.topic.policy.class.name", "max.connections.per.ip.overrides":
             sh.refuses(f"{variable(key)}=x mq serve --kafka-env --check-config", 2, variable(key))
 

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "api/large_text.h"
+
 namespace mq::api {
 namespace {
 
@@ -76,7 +78,7 @@ Result<ShownRecord> showRecord(RecordJson& writer, const PrintedRecord& record, 
   std::string text;
   writer.appendRecord(text, shown);
   ShownRecord result{.json = Json::parse(text), .bytes = text.size() + largeBytes};
-  if (largeValue) result.json["value"] = asText(*largeValue);
+  if (largeValue) result.json["value"] = std::move(textWithRoom(largeValue->size()).append(asText(*largeValue)));
   if (!cut.is_null()) result.json["cut"] = std::move(cut);
   return result;
 }
