@@ -75,7 +75,7 @@ Here two of three voters are lost:
 stop 2; stop 3; rm -r n2 n3
 ```
 
-Stop every node. Run *mq cluster recover --dry-run* on each node that has a metadata log, brokers included, and choose the one with the highest term, then the highest entry. The output says what may be lost. Rebuild the quorum on that node only, and start it first:
+Stop every node. Run *mq cluster recover --dry-run* on each node that has kept its own metadata log, brokers included, and choose the one with the highest term, then the highest entry. Choose a restored node only if there is no other: its start raises its term, but not what it knows. The output says what may be lost. Rebuild the quorum on that node only, and start it first:
 
 ```
 stop 1
@@ -96,6 +96,8 @@ Producer ids, leader epochs and broker epochs continue far above the former ones
 
 If the chosen node was not a voter, add it to *controllers* on the other nodes before you start them. An only controller with an empty disk would otherwise found a new cluster. Once the controllers have joined, *mq cluster leave* takes the vote from the chosen node.
 
+A rebuilt quorum replaces the former one, even if that still works. If you have run the command by mistake, move that node's _metadata_ directory away before you start it.
+
 If you have run the command on two nodes, the one that starts second joins the first. If both have served without reaching each other, one quorum ends when they meet, and its nodes set their newer records aside.
 
 Until a partition has *min.insync.replicas* replicas again, it refuses writes with *acks=all*, and consumers may not see its newest records. Lower that setting if the other nodes will not return soon. The values in their files count again when they return.
@@ -106,26 +108,26 @@ A partition whose in-sync replicas are all lost stays offline. Start every broke
 
 An unclean election takes the most complete log of the live replicas. It waits up to 5 seconds for each to report. A log that is damaged or not reported ranks below one with records, and above an empty one.
 
-If the last in-sync replica is damaged, it stays the leader and serves nothing. *mq cluster health* names the damaged file. Choose one of these:
+If the last in-sync replica is damaged, it stays the leader and serves nothing. *mq cluster health* names the damaged file. Start the brokers of the other replicas. If none has all records, choose one of these:
 
-- Set *unclean.leader.election.enable=true* on the topic, if another replica has records. That replica leads, and the damaged one is set aside.
-- Copy the intact records into another topic with *mq quarantine restore* _DIR/TOPIC-N_ *--to* _OTHER_. Then give up everything before the segment that follows the damage, with *mq topic trim* _TOPIC:N_ *--before* _OFFSET_. If the last segment is damaged, use *mq topic empty* _TOPIC:N_.
+- Set *unclean.leader.election.enable=true* on the topic, if another replica has records. That replica leads, and the damaged one is set aside. Then unset it again.
+- Give up everything before the segment that follows the damage, with *mq topic trim* _TOPIC:N_ *--before* _OFFSET_. If the last segment is damaged, use *mq topic empty* _TOPIC:N_. The segments are set aside, so you can restore their intact records.
 
 # RECORDS THAT WERE SET ASIDE
 
-A broker deletes a replica only if its topic was deleted, or if a reassignment has moved all its records to other brokers. It moves any other replica that it no longer serves into _quarantine/_. The same goes for acknowledged records that a new leader lacks. *mq cluster health* reports both until you delete them. On that node:
+A broker deletes a replica only if its topic was deleted, or if a reassignment has moved all its records to other brokers. It moves any other replica that it no longer serves into _quarantine/_. The same goes for acknowledged records that a new leader lacks. *mq cluster health* reports both until you delete them. It also reports a replica that was reassigned while its broker was down for the upgrade from a release without _metadata-position_. On that node:
 
 . *mq quarantine list* _DIR_ shows each path with its partition and offsets, and *mq log dump -r* _PATH_ prints the records.
-. *mq quarantine restore* _PATH_ appends them to their partition, or with *--to* to another topic.
+. *mq quarantine restore* _PATH_ appends them to their partition, or with *--to* to another topic. *--from* skips the offsets that the partition still has. For an internal topic, reset the offsets of the groups instead.
 . *mq quarantine delete* _PATH_ deletes them.
 
 When a partition is deleted, files that mq did not make go to _quarantine/_. So does a partition directory that is a symbolic link; the files behind it stay.
 
 # WHAT CANNOT BE DETECTED
 
-- *Every node that knows better is down or restored too.* The running nodes then look like the cluster at the time of the backup. So start the nodes that were not restored first. A node that returns later sets its newer records aside, or refuses the older metadata. If it was killed, it may truncate its last few seconds without keeping them.
+- *Every node that knows better is down or restored too.* The running nodes then look like the cluster at the time of the backup. So start the nodes that were not restored first. A broker knows better only once it has written the file _metadata-position_, which older releases do not. A node that returns later sets its newer records aside, or refuses the older metadata. If it was killed, it may truncate its last few seconds without keeping them.
 - *The only in-sync replica returns with less than it acknowledged*, from a snapshot of the running node. It leads, and the other replicas set the newer records aside in the same way. The same can follow if *durability* becomes *fsync* between a power cut and the next election.
-- *A node starts with a clock that is ahead.* Retention then deletes early. A step of the clock while the node runs only delays retention, by at most the size of the step.
+- *A node starts with a clock that is ahead.* Retention then deletes early. A step of the clock while the node runs only delays retention, by at most the size of the step. Records that got their timestamps from a slow clock may expire by those.
 - *A deletion looks like a missed recall* if the topic is no longer tiered, and a backup from before the deletion is restored while all replicas are down. The records come back; delete them again.
 - *Compaction looks like a loss* if it has removed the whole leader epoch in which a returning replica ends. That replica logs *epoch-compacted* and sets records aside. Unless there was an unclean election, you can delete them.
 

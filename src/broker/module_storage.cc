@@ -44,7 +44,8 @@ class StorageModule final : public Module {
   }
 
   Co<void> join() override {
-    guard_ = std::make_unique<RollbackGuard>(node_.first, *node_.controller, node_.id, node_.options.dataDirectory);
+    guard_ = std::make_unique<RollbackGuard>(node_.first, *node_.controller, node_.id, node_.options.dataDirectory,
+                                             node_.directory().directoryId());
     node_.followMetadata([this](const metadata::ImageRef& image, const metadata::Delta& delta) {
       guard_->metadataChanged();
       if (!controller::changesConfigOf(node_.id, delta)) return;

@@ -7,7 +7,7 @@
 namespace mq::broker {
 
 RollbackGuard::RollbackGuard(Shard& shard, const controller::Controller& controller, NodeId self,
-                             std::string dataDirectory)
+                             std::string dataDirectory, const Uuid& directoryId)
     : shard_(shard),
       controller_(controller),
       self_(self),
@@ -23,7 +23,12 @@ RollbackGuard::RollbackGuard(Shard& shard, const controller::Controller& control
         "written. No partition was changed. Stop all nodes and rebuild the quorum; see: mq help recovery",
         seen->index, seen->term, directory_);
   }
-  isContinued_ = lineage == controller::Lineage::continued;
+  // The decisions since the broker registered another directory were not about these files. The next registration
+  // hides that, so the position goes until they are settled.
+  const metadata::Broker* registered = controller.image()->broker(self);
+  const bool wasReplaced = registered != nullptr && registered->directories != std::vector{directoryId};
+  if (wasReplaced) controller::removeMetadataPosition(shard.files(), directory_);
+  isContinued_ = lineage == controller::Lineage::continued && !wasReplaced;
 }
 
 Co<void> RollbackGuard::follow() {

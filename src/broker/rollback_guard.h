@@ -13,7 +13,8 @@ namespace mq::broker {
 class RollbackGuard {
  public:
   // The controller has caught up with its quorum. Blocks, and throws one line if the metadata was rolled back.
-  RollbackGuard(Shard& shard, const controller::Controller& controller, NodeId self, std::string dataDirectory);
+  RollbackGuard(Shard& shard, const controller::Controller& controller, NodeId self, std::string dataDirectory,
+                const Uuid& directoryId);
 
   // Whether the metadata has every entry that this directory has seen. Only then is a missing assignment a decision
   // that is newer than the data.

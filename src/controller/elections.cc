@@ -49,6 +49,10 @@ std::string whyLeaderless(const metadata::Image& image, const Partition& partiti
   if (candidates.empty())
     return "no replica is known to hold all committed records; an unclean election accepts the loss (mq help leader "
            "elect)";
+  if (down.empty() && Elections::isSoleCandidateInDoubt(partition))
+    return "its only in-sync replica may hold an older copy; start another replica so that the logs can be compared, "
+           "or "
+           "run an unclean election (mq help leader elect)";
   if (down.empty()) return "the logs of its replicas are being compared";
   if (down.size() == candidates.size())
     return fmt::format("every replica that holds all committed records is down; start broker {}",
@@ -70,6 +74,12 @@ std::vector<NodeId> Elections::candidatesOf(const Partition& partition) {
 }
 
 bool Elections::isUnverified(const Partition& partition, NodeId broker) { return has(partition.unverified, broker); }
+
+bool Elections::isSoleCandidateInDoubt(const Partition& partition) {
+  const std::vector<NodeId> candidates = candidatesOf(partition);
+  return candidates.size() == 1 && partition.replicas.size() > 1 && isUnverified(partition, candidates.front()) &&
+         has(partition.diverged, candidates.front());
+}
 
 void Elections::trimEligible(Partition& partition, const PartitionRules& rules) {
   if (partition.leader != kNoNode && partition.isr.size() >= rules.minInSync) partition.eligibleLeaders.clear();
@@ -140,7 +150,7 @@ bool Elections::findLeader(Partition& partition, const Judge& judge, const Parti
     }
     return atNeed;
   };
-  const bool hasOneCandidate = candidatesOf(partition).size() == 1;
+  const bool hasOneCandidate = candidatesOf(partition).size() == 1 && !isSoleCandidateInDoubt(partition);
   auto trusted = [&](std::vector<NodeId> nodes) {
     std::erase_if(nodes, [&](NodeId node) { return !hasOneCandidate && isUnverified(partition, node); });
     return nodes;

@@ -51,6 +51,8 @@ class Elections {
   // The ISR and the eligible replicas together, in the order of the replicas.
   static std::vector<NodeId> candidatesOf(const metadata::Partition& partition);
   static bool isUnverified(const metadata::Partition& partition, NodeId broker);
+  // The only candidate may have lost records. It leads only after a comparison with the other live replicas.
+  static bool isSoleCandidateInDoubt(const metadata::Partition& partition);
 
   // The broker leaves the ISR and stops leading. It stays eligible until elect() finds a leader and a large enough ISR.
   static void leave(metadata::Partition& partition, NodeId broker);

@@ -68,6 +68,7 @@ std::string describeLoss(const metadata::Partition& partition, const ReportedLog
   }
   if (!unseen.empty())
     text += fmt::format("; broker {} may hold more, but is down, silent or damaged", fmt::join(unseen, " or "));
+  if (!partition.absentDirectories.empty()) text += "; a former data directory of a broker holds all records";
   return text;
 }
 
@@ -127,6 +128,11 @@ bool electByComparison(metadata::Partition& partition, const TopicIdPartition& i
   if (readable.empty()) {  // a damaged leader serves nothing, but the operator can trim its log
     Elections::lead(partition, candidates.front(), {candidates.front()}, rules);
     return true;
+  }
+  if (Elections::isSoleCandidateInDoubt(partition)) {
+    const auto live =
+        std::ranges::count_if(partition.replicas, [&](NodeId node) { return judge(node) != MayLead::no; });
+    return live >= 2 && electBestLog(partition, id, logs, judge, rules).has_value();
   }
 
   // Among equal logs the first one wins: drained brokers last, otherwise in the order of the replicas.

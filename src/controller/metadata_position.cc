@@ -42,6 +42,11 @@ std::optional<MetadataPosition> readMetadataPosition(FileSystem& files, const st
   return positionLine(at) == line ? std::optional(at) : std::nullopt;
 }
 
+void removeMetadataPosition(FileSystem& files, const std::string& dataDirectory) {
+  files.remove(positionPath(dataDirectory));
+  files.syncDirectory(dataDirectory);
+}
+
 void writeMetadataPosition(FileSystem& files, const std::string& dataDirectory, const MetadataPosition& position,
                            bool mayBeNew) {
   const FileRef file = files.open(positionPath(dataDirectory), OpenMode::create);

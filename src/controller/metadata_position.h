@@ -35,6 +35,7 @@ Lineage lineageOf(const MetadataPosition& present, const MetadataPosition& seen,
 
 // These block. A missing or damaged file is nullopt.
 std::optional<MetadataPosition> readMetadataPosition(FileSystem& files, const std::string& dataDirectory);
+void removeMetadataPosition(FileSystem& files, const std::string& dataDirectory);
 void writeMetadataPosition(FileSystem& files, const std::string& dataDirectory, const MetadataPosition& position,
                            bool mayBeNew);
 

@@ -57,6 +57,7 @@ class Comeback {
         isProven_(registration.isAlone ? !mayLack_ : before && before->incarnation == registration.stoppedIncarnation),
         isOutdated_(before && !isMoved_ && !isProven_ && before->incarnation != registration.incarnation &&
                     !registration.stoppedIncarnation.isZero()),
+        isUsed_(mayLack_ || !registration.stoppedIncarnation.isZero()),
         formerDirectory_(isMoved_ ? before->directories.front() : Uuid()) {}
 
   bool concerns(const Partition& partition) const { return has(partition.replicas, id_); }
@@ -94,16 +95,17 @@ class Comeback {
     if (has(Elections::candidatesOf(partition), id_) && !Elections::isUnverified(partition, id_))
       partition.absentDirectories.push_back(formerDirectory_);
     Elections::doubt(partition, id_, true);
+    if (isUsed_ && !has(partition.diverged, id_)) partition.diverged.push_back(id_);
     const bool isBack =
         !broker_.directories.empty() && std::erase(partition.absentDirectories, broker_.directories.front()) > 0;
     if (isBack && (rules.isSynced || !mayLack_ || partition.replicas.size() == 1))
       partition.eligibleLeaders.push_back(id_);
   }
 
-  // The only replica that had all committed records has lost some, so any other one may have the better log.
-  static void compareAll(Partition& partition) {
+  // The only replica that had all committed records may have lost some, so any other one may have the better log.
+  void compareAll(Partition& partition) const {
     if (partition.replicas.size() == 1) return;
-    partition.eligibleLeaders = partition.unverified = partition.replicas;
+    partition.unverified = {id_};
     Elections::markDiverged(partition);
   }
 
@@ -115,6 +117,7 @@ class Comeback {
   bool verifies_;    // the cluster knows unverified replicas
   bool isProven_;    // its directory is the one that its last registration left at a clean stop
   bool isOutdated_;  // its directory is an older copy, or its files have changed since the stop
+  bool isUsed_;      // its directory is not new
   Uuid formerDirectory_;
 };
 

@@ -80,6 +80,7 @@ std::vector<metadata::Record> withoutLeaders(const metadata::Image& image, int32
       }
       // The survivor's ISR may be outdated, so even a replica that stopped cleanly must be compared.
       const std::vector<NodeId> candidates = Elections::candidatesOf(next);
+      next.unverified.clear();
       if (image.level(metadata::kClusterVersion) >= 1 && candidates.size() > 1) next.unverified = candidates;
       next.leader = kNoNode;
       Elections::markDiverged(next);
@@ -129,14 +130,16 @@ QuorumRecovery planQuorumRecovery(const RaftLog& log, int64_t seenTerm, Prng& ra
 
   const int64_t round = recoveryRoundOf(std::max(log.hardState().term, seenTerm)) + 1;
   if (round > kRoundsMax) cannotRecover(fmt::format("a quorum cannot be rebuilt more than {} times", kRoundsMax));
-  const int64_t term = drawRecoveryTerm(round, log.node(), random);
+  // A second run repeats the first. A new round would outrank a recovery on another node that serves by now.
+  const bool isRepeated = isRecoveryTerm(log.hardState().term) && seenTerm < log.hardState().term;
+  const int64_t term = isRepeated ? log.hardState().term : drawRecoveryTerm(round, log.node(), random);
   const auto generations = static_cast<int32_t>(raft::generationOf(term) - raft::generationOf(log.lastTerm()));
   std::vector<metadata::Record> changes = withoutLeaders(*image, generations * kSkippedEpochs, recovery);
   forgetOtherSettings(*image, log.node(), changes);
   const raft::Member survivor{{log.node(), log.directoryId()}, true};
   changes.emplace_back(clusterRecord(image->clusterId(), raft::Membership{{survivor}}));
   changes.emplace_back(metadata::ProducerIdsRecord{image->nextProducerId() + generations * kSkippedProducerIds, {}});
-  const SnapshotId id{log.lastIndex() + generations * kSkippedEntries, term};
+  const SnapshotId id{log.lastIndex() + 1 + generations * kSkippedEntries, term};
   const metadata::ImageRef rebuilt = metadata::apply(image, changes, id.index, id.term).image;
   recovery.snapshot = {id, metadata::encodeRecords(metadata::recordsOf(*rebuilt))};
   return recovery;

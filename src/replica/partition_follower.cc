@@ -158,7 +158,8 @@ void Partition::followStart() {
 
 // What becomes of the records from this offset on. Those that either replica has deleted are no loss.
 storage::Removed Partition::fateOf(Offset from) {
-  from = std::max({from, leaderStart_, log_->start()});
+  // The leader of a diverged replica may have deleted other records with the same offsets.
+  from = isDiverged_ && from <= leaderStart_ ? log_->start() : std::max({from, leaderStart_, log_->start()});
   // The high watermark of a replica may lag. Only a leader with all committed records proves the rest uncommitted.
   const Offset committedEnd = isDiverged_ ? log_->end() : highWatermark_;
   if (from >= committedEnd) return storage::Removed::discard;

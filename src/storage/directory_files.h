@@ -10,7 +10,7 @@ namespace mq::storage {
 inline constexpr std::string_view kReserveFile = "reserve";
 inline constexpr std::string_view kQuarantineDirectory = "quarantine";
 
-// An empty file in a partition directory whose records may exist nowhere else (set_aside.h).
+// In a partition directory whose records may exist nowhere else (set_aside.h). It holds the log start.
 inline constexpr std::string_view kSetAsideFile = "set-aside";
 
 // Whether mq makes files of this name in such a directory.

@@ -28,7 +28,7 @@ void Log::setCompactedEverywhere(Offset offset) { parts_->offsets.setCompactedEv
 
 uint64_t Log::sizeBytes() const { return parts_->segments.bytes(); }
 size_t Log::segmentCount() const { return parts_->segments.size(); }
-std::vector<SegmentInfo> Log::segments() const { return parts_->segments.describe(); }
+std::vector<SegmentInfo> Log::segments() const { return agedSegments(*parts_); }
 Offset Log::sealedEnd() const { return parts_->segments.empty() ? end() : parts_->segments.active().segment->base(); }
 const std::vector<EpochStart>& Log::epochs() const { return parts_->appender.epochs().entries(); }
 LeaderEpoch Log::lastEpoch() const { return parts_->appender.epochs().latest().value_or(kNoLeaderEpoch); }

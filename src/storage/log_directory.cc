@@ -34,6 +34,11 @@ bool looksLikePartition(std::string_view name) {
   return dash != std::string_view::npos && dash > 0 && number<int32_t>(name.substr(dash + 1)).has_value();
 }
 
+TopicPartition partitionNamed(const std::string& directory) {
+  const size_t dash = directory.rfind('-');
+  return {directory.substr(0, dash), number<int32_t>(directory.substr(dash + 1)).value_or(-1)};
+}
+
 std::string nameOf(const TopicPartition& name) { return fmt::format("{}", name); }
 std::string deletedName(const TopicId& topic, std::string_view partition) {
   return fmt::format("{}-{}{}", topic, partition, kDeleteSuffix);
@@ -244,6 +249,13 @@ Co<OpenTicket> LogDirectory::State::prepareOpen(TopicPartition name, TopicId top
   if (offline) co_return OpenTicket{};
   open[name].topic = topic;
   const auto tail = replayedTails.extract(name);
+  // Only a listed log has these offsets, so the list has lost it. Its recovery point still tells damage from a torn
+  // tail.
+  if (!catalog.listed().contains(name) && catalog.get(Catalog::recoveryPoint, name, topic) > Offset(0) &&
+      catalog.get(Catalog::highWatermark, name, topic) > Offset(0)) {
+    catalog.list(name, topic);
+    unlisted.erase(nameOf(name));
+  }
   if (catalog.isListed(name, topic)) {
     co_return OpenTicket{
         .files = true,
@@ -330,8 +342,7 @@ Co<void> LogDirectory::State::settleUnknown(RemovalOf removalOf) {
   for (const auto& entry : found) {
     const std::string directory = entry.first;
     if (!unlisted.contains(directory)) continue;  // an open() has dealt with it meanwhile
-    const size_t dash = directory.rfind('-');
-    const TopicPartition name{directory.substr(0, dash), *number<int32_t>(directory.substr(dash + 1))};
+    const TopicPartition name = partitionNamed(directory);
     if (nameOf(name) != directory) {  // "t-01": no log has this name
       co_await quarantine(directory, Removal::unproven);
       continue;
@@ -340,9 +351,9 @@ Co<void> LogDirectory::State::settleUnknown(RemovalOf removalOf) {
     KJ_DEFER(release(name));
     const std::optional<TopicId> topic = co_await topicOf(directory);
     Removal how = topic ? removalOf({*topic, name.partition}) : Removal::unproven;
-    // A clean stop lists every log. A directory that was put here by hand was never assigned to this node.
+    // A clean stop lists every log. A directory that was put here by hand is not mq's to delete.
     const bool isPutHere = wasStopped || shard.files().exists(fmt::format("{}/{}", path(directory), kSetAsideFile));
-    if (how == Removal::reassigned && isPutHere) how = Removal::unproven;
+    if (isPutHere && holdsRecords(shard.files(), path(directory))) how = Removal::unproven;
     co_await clearAway(name, topic, how);
     unlisted.erase(directory);
   }
@@ -431,9 +442,10 @@ Co<Result<Offset>> LogDirectory::State::trimDamaged(TopicPartition name, TopicId
   start = std::max(start, lowest);
   try {
     co_await storeStart(name, start);
-    if (start == highest)
-      co_await runRetrying(Pool::sync,
-                           [&files = shard.files(), made = path(nameOf(name))] { makeDurably(files, made); });
+    co_await runRetrying(Pool::sync, [&files = shard.files(), root = options.path, name, lowest, start, highest] {
+      if (start == highest) makeDurably(files, root + "/" + nameOf(name));
+      moveSegmentsAside(files, root, name, {lowest, start}, start == highest);
+    });
   } catch (const kj::Exception& reason) {
     co_return Failure(Error::kafkaStorageError, describe(reason));
   }
@@ -637,8 +649,10 @@ Co<void> LogDirectory::State::unlinkDirectory(std::string name) {
 
 Co<void> LogDirectory::State::quarantine(std::string name, Removal why) {
   if (why == Removal::unproven)
-    co_await runRetrying(Pool::sync,
-                         [&files = shard.files(), directory = path(name)] { markSetAside(files, directory); });
+    co_await runRetrying(Pool::sync, [&files = shard.files(), directory = path(name),
+                                      start = catalog.get(Catalog::logStart, partitionNamed(name), {})] {
+      markSetAside(files, directory, start);
+    });
   const std::string aside = path(kQuarantineDirectory);
   const std::string to = co_await shard.run(
       Pool::sync, [&files = shard.files(), root = options.path, name] { return moveToQuarantine(files, root, name); });
@@ -656,11 +670,16 @@ Co<void> LogDirectory::State::quarantine(std::string name, Removal why) {
 
 // A stop in the middle of the recovery that an unclean stop asked for: the rest of it is still to be done.
 size_t LogDirectory::State::unrecovered() const {
-  if (clean) return 0;
-  return static_cast<size_t>(std::ranges::count_if(catalog.listed(), [this](const auto& row) {
-    bool unclaimed = surveyed && !open.contains(row.first);
-    return !recovered.contains(row.first) && !unclaimed;
-  }));
+  // So is a removal. After a clean stop, its unlisted directory would look like one that was put here by hand.
+  size_t left = wasStopped || surveyed ? 0 : unlisted.size();
+  for (const auto& [name, holder] : open)
+    if (!recovered.contains(name) && !catalog.listed().contains(name) && shard.files().exists(path(nameOf(name))))
+      ++left;
+  if (clean) return left;
+  return left + static_cast<size_t>(std::ranges::count_if(catalog.listed(), [this](const auto& row) {
+           bool unclaimed = surveyed && !open.contains(row.first);
+           return !recovered.contains(row.first) && !unclaimed;
+         }));
 }
 
 Co<void> LogDirectory::State::close() {

@@ -21,6 +21,14 @@ void dropEpochsBelow(LogParts& log, Offset start) {
 
 }  // namespace
 
+// Under LogAppendTime the timestamps come from the leader's wall clock, which may have been behind.
+std::vector<SegmentInfo> agedSegments(const LogParts& log) {
+  std::vector<SegmentInfo> segments = log.segments.describe();
+  if (log.settings().timestampType == config::TimestampType::logAppendTime)
+    for (SegmentInfo& segment : segments) segment.ageFrom = segment.lastAppend;
+  return segments;
+}
+
 kj::Promise<Result<Offset>> LogStart::deleteRecordsTo(Offset offset) {
   log_.appender.flush();
   if (auto failure = log_.unusable()) return Result<Offset>(std::move(*failure));
@@ -200,7 +208,7 @@ RetentionRules LogStart::retentionRules() const {
 void LogStart::enforceRetention() {
   if (log_.unusable() || log_.truncation.isRunning() || log_.segments.empty()) return;
   if (!log_.settings().cleanup.deletes) return;
-  const auto [start, rollActive] = decideRetention(log_.segments.describe(), retentionRules());
+  const auto [start, rollActive] = decideRetention(agedSegments(log_), retentionRules());
   if (start <= start_) {
     // What could not be stored before (the disk was full) still holds up the files below it.
     if (storedStart_ < start_ && startStores_ == 0) storeStart({});

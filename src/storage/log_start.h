@@ -11,6 +11,9 @@
 
 namespace mq::storage {
 
+// The segments as retention sees them.
+std::vector<SegmentInfo> agedSegments(const LogParts& log);
+
 class LogStart {
  public:
   using Answer = kj::Own<kj::PromiseFulfiller<Result<Offset>>>;  // null: nobody waits

@@ -428,7 +428,7 @@ class Recovery {
                                          below = below && batch.nextOffset() <= settings_.mark;
                                          if (below) take(batch, position);
                                        });
-      if (std::max(facts.end, settings_.start) < settings_.mark && headers.stop != ScanStop::end) {
+      if (facts.end < settings_.mark && headers.stop != ScanStop::end) {
         damage("{} is damaged below the recovery point {}, at byte {}, after offset {}: {}", pathOf(base, kLogSuffix),
                settings_.mark, headers.validEnd, facts.end, headers.problem);
         add(facts);

@@ -16,6 +16,16 @@ constexpr uint64_t kAsideCopyBytes = 1_MiB;
 
 std::string setAsideRoot(const std::string& dataDirectory) { return dataDirectory + "/quarantine/truncated"; }
 
+std::vector<DirectoryEntry> segmentsIn(FileSystem& files, const std::string& directory) {
+  if (!files.exists(directory)) return {};
+  std::vector<DirectoryEntry> entries = files.list(directory);
+  std::erase_if(entries, [](const DirectoryEntry& entry) {
+    const auto name = parseFileName(entry.name);
+    return !name || name->suffix != kLogSuffix;
+  });
+  return entries;
+}
+
 void listTruncated(FileSystem& files, const std::string& root, std::vector<QuarantineEntry>& entries) {
   for (const DirectoryEntry& partition : files.list(root)) {
     if (!partition.isDirectory) continue;
@@ -70,14 +80,36 @@ void copyAside(FileSystem& files, const File& segment, uint64_t from, uint64_t e
   }
 }
 
-void markSetAside(FileSystem& files, const std::string& directory) {
-  auto hasRecords = [](const DirectoryEntry& entry) {
-    return entry.size > 0 && parseFileName(entry.name) && entry.name.ends_with(kLogSuffix);
-  };
-  if (!files.exists(directory) || std::ranges::none_of(files.list(directory), hasRecords)) return;
-  for (const DirectoryEntry& entry : files.list(directory))  // the journal no longer covers them
-    if (hasRecords(entry)) files.open(directory + "/" + entry.name, OpenMode::read)->sync();
-  files.open(fmt::format("{}/{}", directory, kSetAsideFile), OpenMode::create);
+bool holdsRecords(FileSystem& files, const std::string& directory) {
+  return std::ranges::any_of(segmentsIn(files, directory), [](const DirectoryEntry& entry) { return entry.size > 0; });
+}
+
+void markSetAside(FileSystem& files, const std::string& directory, Offset logStart) {
+  if (!holdsRecords(files, directory)) return;
+  for (const DirectoryEntry& entry : segmentsIn(files, directory))  // the journal no longer covers them
+    files.open(directory + "/" + entry.name, OpenMode::read)->sync();
+  const FileRef mark = files.open(fmt::format("{}/{}", directory, kSetAsideFile), OpenMode::create);
+  try {
+    if (logStart > Offset(0)) mark->write(0, asBytes(fmt::to_string(logStart)));
+  } catch (const kj::Exception& reason) {
+    if (!isNoSpace(reason)) throw;  // an empty file marks the directory as well
+  }
+  mark->sync();
+  files.syncDirectory(directory);
+}
+
+void moveSegmentsAside(FileSystem& files, const std::string& dataDirectory, const TopicPartition& name,
+                       OffsetRange offsets, bool isAll) {
+  const std::string directory = fmt::format("{}/{}", dataDirectory, name);
+  const std::vector<DirectoryEntry> segments = segmentsIn(files, directory);
+  std::string aside;
+  for (size_t i = 0; i < segments.size(); ++i) {
+    if (!isAll && (i + 1 == segments.size() || segments[i + 1].name > fileName(offsets.end, kLogSuffix))) break;
+    if (aside.empty()) aside = makeSetAsideDirectory(files, dataDirectory, name, offsets);
+    files.rename(directory + "/" + segments[i].name, aside + "/" + segments[i].name);
+  }
+  if (aside.empty()) return;
+  files.syncDirectory(aside);
   files.syncDirectory(directory);
 }
 
@@ -93,7 +125,7 @@ std::vector<QuarantineEntry> listQuarantine(FileSystem& files, const std::string
       listTruncated(files, path, entries);
     } else {
       const bool isMarked = files.exists(fmt::format("{}/{}", path, kSetAsideFile));
-      entries.push_back({isMarked ? Kind::unassigned : Kind::replaced, entry.name, withoutCopyNumber(entry.name)});
+      entries.push_back({isMarked ? Kind::unassigned : Kind::other, entry.name, withoutCopyNumber(entry.name)});
     }
   }
   return entries;

@@ -1,9 +1,8 @@
 // Records that a node no longer serves, and had no proof to delete. They stay on disk until an operator removes them:
 //
-//   <data>/quarantine/truncated/<topic>-<partition>/<first offset>-<end>/   committed records that a truncation removed
-//   <data>/quarantine/<topic>-<partition>[.N]/ with a file `set-aside`      a partition that is not assigned to the
-//   node <data>/quarantine/<topic>-<partition>[.N]/ without it                   a damaged replica that was copied
-//   again
+//   quarantine/truncated/<topic>-<partition>/<first offset>-<end>/   records that were cut from a log
+//   quarantine/<topic>-<partition>[.N]/ with a file `set-aside`      a replica that was taken from the node
+//   quarantine/<topic>-<partition>[.N]/ without it                   a damaged replica, or one of an older release
 //
 // The files are ordinary segments, so `mq log dump` reads them. All functions block.
 #pragma once
@@ -20,10 +19,14 @@ std::string makeSetAsideDirectory(FileSystem& files, const std::string& dataDire
 // Copies the bytes [from, end) of a segment to a new file, durably. Leaves no file behind if it fails.
 void copyAside(FileSystem& files, const File& segment, uint64_t from, uint64_t end, const std::string& target);
 // Marks a partition directory before its move to quarantine/, unless it has no records.
-void markSetAside(FileSystem& files, const std::string& directory);
+void markSetAside(FileSystem& files, const std::string& directory, Offset logStart);
+bool holdsRecords(FileSystem& files, const std::string& directory);
+// For a log that is offline: moves the segments that end within `offsets` aside, and the last one too if `isAll`.
+void moveSegmentsAside(FileSystem& files, const std::string& dataDirectory, const TopicPartition& name,
+                       OffsetRange offsets, bool isAll);
 
 struct QuarantineEntry {
-  enum class Kind : uint8_t { truncated, unassigned, replaced };  // replaced: also a journal or a metadata log
+  enum class Kind : uint8_t { truncated, unassigned, other };  // other: also a journal or a metadata log
   Kind kind;
   std::string name;       // its path below quarantine/
   std::string partition;  // the name of the directory that it came from

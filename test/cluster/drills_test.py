@@ -5,6 +5,7 @@ import re
 import shutil
 
 import records
+import transactional
 from node import Node
 from quorum import Quorum
 from restore_test import QUICK, assert_has, cold_backup, kill_all, produce, restore
@@ -106,7 +107,7 @@ def test_a_second_recovery_gives_way_to_the_one_that_serves():
         cluster.create("t")
         produce(cluster, 0, 50)
         kill_all(cluster)
-        for node in cluster.nodes.values():
+        for node in [*cluster.nodes.values(), cluster[3]]:
             node.mq("cluster", "recover", str(node.data), "--yes")
         cluster[1].arguments += ["--set", "min.insync.replicas=1"]
         cluster[1].start()
@@ -143,6 +144,8 @@ def test_one_node_is_refilled_after_its_files_were_moved_away():
         for names in (["t-0"], ["t-0", "partitions"], ["metadata"]):
             node = cluster.leader("t")
             node.stop()
+            if names == ["metadata"]:  # by mistake
+                node.mq("cluster", "recover", str(node.data), "--yes")
             for name in names:
                 (node.data / name).rename(node.base / f"{name}.{len(names)}")
             cluster.start().wait_in_sync("t")
@@ -166,7 +169,7 @@ def test_a_damaged_list_or_checkpoint_is_removed():
             assert_has(node.start(), 50)
 
 
-def test_a_damaged_last_replica_is_copied_out_and_trimmed():
+def test_a_damaged_last_replica_is_trimmed():
     with Node() as node:
         node.mq("topic", "create", "t", *SMALL_SEGMENTS)
         fill_segments(node)
@@ -179,12 +182,76 @@ def test_a_damaged_last_replica_is_copied_out_and_trimmed():
 
         node.stop()
         os.truncate(segments[-1], 100)
+        (node.data / "partitions").unlink()  # the damage must not pass for a torn tail then
+        node.start().mq("topic", "empty", "t:0", "--yes")
+        assert node.mq("quarantine", "restore", *kept(node, "truncated"), check=False).returncode == 10
+        assert numbers(node) == list(range(start, int(segments[-1].stem)))
+
+
+def test_a_damaged_leader_gives_way_once_unclean_elections_are_allowed():
+    with Quorum(1, *QUICK, brokers=2) as cluster:
+        cluster.mq("topic", "create", "t", "-r", "2", *SMALL_SEGMENTS)
+        cluster.wait_in_sync("t", replicas=2)
+        fill_segments(cluster)
+        cluster[2].stop()
+        produce(cluster, 30, 40)
+        cluster[3].stop()
+        min(cluster[3].data.glob("t-0/*.log")).unlink()
+        cluster.start().mq("config", "set", "-t", "t", "unclean.leader.election.enable=true")
+        cluster.wait_in_sync("t", replicas=2)
+        cluster.mq("quarantine", "restore", *kept(cluster[3], "unassigned"), "--from", "30")
+        assert_has(cluster, 40)
+
+
+def test_a_disk_that_returns_after_its_partition_was_given_up_and_moved():
+    with Quorum(1, *QUICK, brokers=2) as cluster:
+        cluster.create("t", replicas=1)
+        produce(cluster, 0, 50)
+        cluster.mq("topic", "trim", "t", "--before", "10", "--yes")
+        node, other = cluster.leader("t"), 5 - cluster.leader_id("t")
+        node.stop()
+        disk = node.data.rename(node.base / "disk")
+        node.start().mq("leader", "elect", "t", "--unclean", "--yes")
+        cluster.mq("reassign", "move", "t", "--to", str(other), "--wait", "60")
+        node.stop()
+        restore(node, disk)
+        get_back(cluster, node.start(), "unassigned", 40)
+        assert numbers(cluster) == list(range(10, 50))
+
+
+def test_the_copy_of_a_deleted_topic_stays_and_gives_back_its_committed_records():
+    with Node() as node:
+        node.mq("topic", "create", "t")
+        producer = transactional.Producer(node, "drill")
+        producer.init()
+        for value, commits in ((b"0", False), (b"1", True), (b"2", None)):
+            producer.add("t", [0])
+            producer.write("t", 0, [value])
+            if commits is not None:
+                producer.end(commits)
+        shutil.copytree(node.data / "t-0", node.data / "copy-0")
+        node.mq("topic", "delete", "t", "--yes")
+        node.stop()
         node.start().mq("topic", "create", "rescued")
-        assert node.mq("quarantine", "restore", str(node.data / "t-0"), "--to", "rescued", check=False).returncode == 10
-        assert numbers(node, "rescued") == list(range(start, int(segments[-1].stem)))
-        node.mq("topic", "empty", "t:0", "--yes")
-        produce(node, 30, 31)
-        assert numbers(node) == [30]
+        restored = node.mq("quarantine", "restore", *kept(node, "unassigned"), "--to", "rescued", check=False)
+        assert restored.returncode == 10 and "left out 1 record" in restored.stderr, restored
+        assert numbers(node, "rescued") == [1]
+
+
+def test_a_broker_with_newer_metadata_is_chosen_over_the_restored_controller():
+    with Quorum(1, brokers=1) as cluster:
+        backup = cold_backup(cluster, 1)
+        cluster.create("t", replicas=1)
+        produce(cluster, 0, 50)
+        stop_all(cluster)
+        restore(cluster[1], backup)
+        cluster[1].start()
+        assert "mq help recovery" in refusal(cluster[2])
+        stop_all(cluster)
+        cluster[2].mq("cluster", "recover", str(cluster[2].data), "--yes")
+        cluster[2].start()
+        keep_running(cluster, lambda: cluster.mq("cluster", "join", "1"))
+        assert_has(cluster, 50)
 
 
 def test_links_and_foreign_files_survive():
@@ -202,8 +269,8 @@ def test_links_and_foreign_files_survive():
         assert "Remove the link" in refusal(node)
         (node.data / "journal").unlink()
         node.start().mq("topic", "delete", "linked", "annotated", "--yes")
-        assert eventually(lambda: len(kept(node, "replaced")) == 2, 30), node.log()
-        for path in kept(node, "replaced"):
+        assert eventually(lambda: len(kept(node, "other")) == 2, 30), node.log()
+        for path in kept(node, "other"):
             assert node.mq("quarantine", "delete", path, "--yes", check=False).returncode == 6
         assert node.mq("quarantine", "delete", str(node.data / "metadata"), "--yes", check=False).returncode == 2
         assert foreign[0].exists() and foreign[1].exists() and list(elsewhere.glob("*.log"))

@@ -31,10 +31,11 @@ std::string somePartitionsOf(std::vector<mq::TopicPartition> partitions) {
 }
 
 void printRecovery(const controller::QuorumRecovery& recovery, NodeId node) {
-  printLine(fmt::format("Node {} becomes the only voter of cluster {}. It knows {} topics.", node, recovery.cluster,
-                        recovery.topics));
+  printLine(fmt::format("Node {} becomes the only voter of cluster {}. It knows {}.", node, recovery.cluster,
+                        counted(recovery.topics, "topic")));
   printLine(fmt::format("Metadata changes after entry {} (term {}) are lost: topics, settings and reassignments.",
                         recovery.last.index, recovery.last.term));
+  printLine("If this node was restored from a backup, prefer one that was not, whatever their terms are.");
   printLine("If a partition's ISR changed after that entry, the partition may lose the records written since.");
   if (!recovery.formerVoters.empty())
     printLine(fmt::format("These nodes lose their vote: {}.", fmt::join(recovery.formerVoters, ", ")));
@@ -103,7 +104,9 @@ Command recoverCommand() {
       .summary = "Rebuild the quorum from one stopped node after most controllers are lost or restored",
       .details =
           "The node becomes the only voter. Metadata changes that it has not received are lost, so choose the "
-          "survivor whose --dry-run shows the highest term, and then the highest entry. Run the command as "
+          "survivor whose --dry-run shows the highest term, and then the highest entry. Choose a node that was "
+          "restored from a backup only if no other node has kept its metadata log. Stop all nodes first. Run the "
+          "command as "
           "the user who owns the directory, on one node only.\n\nA former voter that reaches the rebuilt "
           "quorum moves its metadata log to quarantine/ and joins as an observer. `mq help recovery` has all steps.",
       .positionals = {{.name = "DIR", .help = "the data directory of the survivor"}},

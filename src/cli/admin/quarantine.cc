@@ -14,10 +14,13 @@
 #include "record/records.h"
 #include "runtime/tasks.h"
 #include "runtime/uv/file_system.h"
+#include "runtime/uv/log.h"
+#include "storage/catalog.h"
 #include "storage/directory_files.h"
 #include "storage/identity_file.h"
 #include "storage/segment_scan.h"
 #include "storage/set_aside.h"
+#include "storage/text_lines.h"
 
 namespace mq::cli {
 namespace {
@@ -99,6 +102,21 @@ std::optional<QuarantineEntry> quarantineEntryAt(FileSystem& files, const std::f
   return std::nullopt;
 }
 
+// The first segment may still hold records that were deleted.
+Offset keptLogStart(FileSystem& files, const std::filesystem::path& path) {
+  const std::string name = path.filename(), mark = path / storage::kSetAsideFile;
+  if (const auto partition = partitionOf(name);
+      partition && storage::IdentityFile(files, path.parent_path()).exists()) {
+    storage::Catalog catalog(path.parent_path(), SIZE_MAX);
+    catalog.load(files, *stderrLogger(LogLevel::error), true);
+    return catalog.get(storage::Catalog::logStart, {partition->topic, partition->partition}, {});
+  }
+  std::string start;
+  if (files.exists(mark)) start = files.readFile(mark, 1_KiB);
+  if (path.parent_path().parent_path().filename() == "truncated") start = name.substr(0, name.find('-'));
+  return Offset(storage::parseNumber(start, INT64_MAX).value_or(0));
+}
+
 uint64_t keptBytes(FileSystem& files, const std::string& directory) {
   uint64_t bytes = 0;
   for (const DirectoryEntry& entry : files.list(directory)) bytes += entry.size;
@@ -106,7 +124,7 @@ uint64_t keptBytes(FileSystem& files, const std::string& directory) {
 }
 
 int listKept(const Arguments& arguments, FileSystem& files) {
-  constexpr std::string_view kKindNames[] = {"truncated", "unassigned", "replaced"};
+  constexpr std::string_view kKindNames[] = {"truncated", "unassigned", "other"};
   const std::string& data = arguments.positionals().front();
   if (!storage::IdentityFile(files, data).exists()) fail(exitNotFound, "{} is not a data directory of mq", data);
   Table table({"PATH", "KIND", "PARTITION", "RECORDS", "FIRST", "LAST", "SIZE"},
@@ -115,10 +133,11 @@ int listKept(const Arguments& arguments, FileSystem& files) {
   for (const QuarantineEntry& entry : storage::listQuarantine(files, data)) {
     const std::string path = std::filesystem::path(data) / storage::kQuarantineDirectory / entry.name;
     const bool isPartition = partitionOf(entry.partition).has_value();
-    const auto found = isPartition ? KeptSegments(files, path).read(Offset(0)) : KeptSegments::Summary();
+    const auto found =
+        isPartition ? KeptSegments(files, path).read(keptLogStart(files, path)) : KeptSegments::Summary();
     const uint64_t bytes = keptBytes(files, path);
     table.row({path, std::string(kKindNames[static_cast<size_t>(entry.kind)]), isPartition ? entry.partition : "-",
-               std::to_string(found.records), offset(found.first), offset(found.last),
+               std::to_string(found.records + found.undecided), offset(found.first), offset(found.last),
                isForPeople(arguments) ? humanBytes(bytes) : std::to_string(bytes)});
   }
   return printTable(table, arguments);
@@ -158,7 +177,7 @@ int restoreKept(const Arguments& arguments, FileSystem& files) {
   auto target = partitionOf(entry ? entry->partition : path.filename().string());
   if (!target) fail(exitUsage, "{} is not the directory of a partition; see: mq help quarantine list", path.string());
   target->topic = arguments.text("to").value_or(target->topic);
-  const Offset from(arguments.number("from", 0, INT64_MAX).value_or(0));
+  const Offset from(arguments.number("from", 0, INT64_MAX).value_or(keptLogStart(files, path).value()));
   Client client(clientOptions(arguments));
   std::optional<TopicLayout> layout = findLayout(client, checkedTopicName(target->topic));
   if (!layout) failUnknownTopic(client, target->topic);
@@ -176,9 +195,10 @@ int restoreKept(const Arguments& arguments, FileSystem& files) {
   if (summary.undecided > 0)
     complain(fmt::format("left out {} of transactions whose outcome is unknown; see: mq help log dump",
                          counted(summary.undecided, "record")));
-  if (!kept.isDamaged()) return exitDone;
-  complain("left out damaged batches; see: mq help log verify");
-  return exitUnhealthy;
+  if (kept.isDamaged())
+    complain(
+        "left out damaged batches, and the rest of a file whose next batch cannot be found; see: mq help log verify");
+  return kept.isDamaged() || summary.undecided > 0 ? exitUnhealthy : exitDone;
 }
 
 bool isMetadataLogFile(std::string_view name) {
@@ -217,12 +237,11 @@ std::vector<Command> quarantineCommands() {
       {.path = "quarantine", .summary = "List, restore and delete the records that a node has set aside"},
       {.path = "quarantine list",
        .summary = "List what a node has set aside",
-       .details =
-           "Run it on the node's machine. It only reads, and works while the node runs.\n\nKIND is truncated for "
-           "records that a new leader lacked, and unassigned for a whole replica that was taken from "
-           "this node. Both may be the only copy, so health reports them. KIND is replaced for a damaged replica "
-           "that was copied again, a damaged journal or a former metadata log.\n\n'mq log dump -r PATH' prints the "
-           "records.",
+       .details = "Run it on the node's machine. It only reads, and works while the node runs.\n\nKIND is truncated "
+                  "for records that a new leader lacked, and unassigned for a whole replica that was taken from this "
+                  "node. Both may be the only copy, so health reports them. KIND is other for a damaged replica that "
+                  "was copied again, a damaged journal, a former metadata log, and any partition that an older release "
+                  "has moved there. The last may be the only copy too.\n\n'mq log dump -r PATH' prints the records.",
        .positionals = {{.name = "DIR", .help = "a data directory"}},
        .flags = withTableFlags({}),
        .run = onLocalFiles<listKept>},
@@ -230,15 +249,17 @@ std::vector<Command> quarantineCommands() {
        .summary = "Produce the records that were set aside again",
        .details =
            "The records are appended to the partition with the same number, and get new offsets. They keep their "
-           "order, key, headers and timestamp. Aborted and unfinished transactions are left out. The files stay. "
-           "PATH may also be the directory of a damaged partition; the command exits with 10 if it leaves out damaged "
-           "batches.\n\n"
-           "The command does not detect duplicates, and several replicas may have set the same records aside. In a "
-           "compacted topic, a restored record replaces a newer one with the same key. Use --to to compare first.",
+           "order, key, headers and timestamp. Aborted and unfinished transactions are left out. The files stay. PATH "
+           "may also be the directory of a damaged partition. The command exits with 10 if it leaves out damaged "
+           "batches or unfinished transactions.\n\nThe command does not detect duplicates, and several replicas may "
+           "have set the same records aside. In a compacted topic, a restored record replaces a newer one with the "
+           "same key. Retention counts from the old timestamps. Use --to to compare first.",
        .positionals = {path},
        .flags = withBrokerFlags(
            {{.name = "to", .value = "TOPIC", .help = "an existing topic (default: the one that the records came from)"},
-            {.name = "from", .value = "OFFSET", .help = "leave out the records before this offset"},
+            {.name = "from",
+             .value = "OFFSET",
+             .help = "leave out the records before this offset (default: the log start)"},
             kDryRun}),
        .run = onLocalFiles<restoreKept>},
       {.path = "quarantine delete",

@@ -153,7 +153,7 @@ Co<std::string> Ledger::findProblem() {
   const size_t readable = found.size();
   for (auto& broker : fleet_.brokers) {
     for (const storage::QuarantineEntry& entry : storage::listQuarantine(*mountDiskOf(*broker), "/data")) {
-      if (entry.kind == storage::QuarantineEntry::Kind::replaced) continue;
+      if (entry.kind == storage::QuarantineEntry::Kind::other) continue;
       for (uint64_t number : numbersBelow(*broker, "/data/quarantine/" + entry.name)) found.insert(number);
     }
   }
