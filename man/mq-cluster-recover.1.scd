@@ -2,7 +2,7 @@ mq-cluster-recover(1)
 
 # NAME
 
-mq-cluster-recover - rebuild the quorum from one stopped node after most controllers are lost
+mq-cluster-recover - rebuild the quorum from one stopped node after most controllers are lost or restored
 
 # SYNOPSIS
 
@@ -10,7 +10,7 @@ mq-cluster-recover - rebuild the quorum from one stopped node after most control
 
 # DESCRIPTION
 
-The node becomes the only voter. Metadata changes that it has not received are lost, so choose the survivor whose --dry-run shows the highest term, and then the highest entry. Run the command as the user who owns the directory, on one node only.
+The node becomes the only voter. Metadata changes that it has not received are lost, so choose the survivor whose --dry-run shows the highest term, and then the highest entry. Choose a node that was restored from a backup only if no other node has kept its metadata log. Stop all nodes first. Run the command as the user who owns the directory, on one node only.
 
 A former voter that reaches the rebuilt quorum moves its metadata log to quarantine/ and joins as an observer. \`mq help recovery\` has all steps.
 

@@ -12,7 +12,7 @@ mq-leader-elect - run a preferred or unclean leader election
 
 The preferred replica is the first in a partition's replica list. It is elected if it is in sync.
 
-\--unclean is for partitions that have no leader because every replica with all acknowledged records is lost. It elects another online replica. Records that this replica lacks are lost.
+\--unclean is for partitions that have no leader because every replica with all acknowledged records is lost. It elects the online replica with the most complete log. Records that this replica lacks are lost; --dry-run names them for each partition. A replica that returns with such records sets them aside (mq help quarantine).
 
 # ARGUMENTS
 

@@ -10,7 +10,9 @@ mq-topic-trim - delete the oldest records of a topic
 
 # DESCRIPTION
 
-The remaining records keep their offsets. The deletion cannot be undone. Brokers reject it for a topic whose cleanup.policy is only compact.
+The remaining records keep their offsets. The deletion cannot be undone. Brokers reject it for a topic whose cleanup.policy is only compact, unless tiered storage has lost the records.
+
+One partition whose last replica is damaged can be trimmed to an offset behind the damage, and is then served again (mq help recovery).
 
 # ARGUMENTS
 

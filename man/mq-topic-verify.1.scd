@@ -12,7 +12,7 @@ mq-topic-verify - verify the checksums of all replicas and compare the replicas
 
 Reads the committed records of each replica from its broker and compares them byte by byte. Replicas of a compacted topic are compacted independently, so only their checksums and leader epochs are checked. Exits with 10 if a replica is corrupt, differs, lags or cannot be read.
 
-A broker repairs a corrupt batch from another replica within seconds, so run the command again. To rebuild a replica that differs, stop its broker, remove the partition's directory and start the broker.
+A broker repairs a corrupt batch from another replica within seconds, so run the command again. To rebuild a replica that differs, stop its broker, move the partition's directory out of the data directory and start the broker. Keep that copy until the replica is in sync.
 
 # ARGUMENTS
 

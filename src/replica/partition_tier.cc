@@ -174,7 +174,7 @@ kj::Promise<Result<void>> Partition::seedFromTier(TierSeed seed) {
 
 // Committed records of this log that the store has in another version are kept aside.
 storage::Removed Partition::fateBefore(const TierSeed& seed) const {
-  const Offset last = highWatermark_ - 1;
+  const Offset last = (isDiverged_ ? log_->end() : highWatermark_) - 1;
   if (seed.epochs.empty() || last < std::max(tierHead_->start, log_->start())) return storage::Removed::discard;
   if (storage::epochAt(seed.epochs, last) == storage::epochAt(log_->epochs(), last)) return storage::Removed::discard;
   if (last >= seed.end && agreesWithTier()) return storage::Removed::discard;
