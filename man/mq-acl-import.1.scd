@@ -10,7 +10,7 @@ mq-acl-import - add the ACLs of a file
 
 # DESCRIPTION
 
-Each line is a JSON object with permission, principal, operation, resourceType and resourceName. The field host defaults to \*, and patternType to Literal. The whole file is validated before anything changes.
+Each line is a JSON object with permission, principal, operation, resourceType and resourceName. The field host defaults to \*, and patternType to Literal. Each new ACL is checked as by 'mq acl add' before anything changes.
 
 # ARGUMENTS
 

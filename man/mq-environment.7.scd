@@ -24,6 +24,9 @@ _VISUAL, EDITOR_
 _NO\_COLOR_
 	turns off colored output
 
+_KAFKA\_NAME_
+	a setting for 'mq serve --kafka-env'; see mq.toml(5)
+
 _MQ\_CFG\_NAME_
 	a setting for 'mq serve', such as MQ\_CFG\_NUM\_PARTITIONS=3
 

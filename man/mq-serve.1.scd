@@ -19,6 +19,9 @@ On SIGTERM, SIGHUP or Ctrl-C the node answers pending requests, flushes its logs
 *--config* FILE
 	settings in TOML, or Kafka's server.properties
 
+*--kafka-env*
+	also read the KAFKA\_\* and KAFKA\_CFG\_\* variables of Kafka's container images
+
 *--set* KEY=VALUE
 	set any setting by name; overrides the file (may be repeated)
 

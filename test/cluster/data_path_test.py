@@ -17,7 +17,7 @@ def text_batch(size=10):
 
 
 def test_a_follower_lists_its_own_offsets_only_for_the_debugging_replica_id():
-    with Quorum(1, brokers=1) as cluster:
+    with Quorum(2) as cluster:
         cluster.create("t", replicas=2)
         cluster.mq("produce", "t", input="a\nb\n")
         with Client(cluster[3 - cluster.leader_id("t")].port) as follower:

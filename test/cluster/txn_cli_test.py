@@ -167,7 +167,7 @@ def test_what_is_open_is_shown_and_can_be_aborted():
         assert node.mq("txn", "abort", "a", "--dry-run").returncode == 0
         assert rows(node, "describe", "a")[0]["state"] == "Ongoing"
         node.mq("txn", "abort", "a", "--yes")
-        assert node.log_path.read_text().count("action=InitProducerId") == 1
+        assert node.log_path.read_text().count("action=InitProducerId resource=TransactionalId:a outcome=ok") == 1
         assert_committed(node, "t", list(range(10)))
         assert rows(node, "producers", "--open", "t") == []
         # The id is there, and has begun nothing that could be old.
