@@ -6,9 +6,10 @@ project('mq', 'cpp', 'c',
                     'default_library=static'])
 
 cpp = meson.get_compiler('cpp')
-if cpp.get_id() == 'gcc' and cpp.version().version_compare('<13')
-  error('g++ before 13 miscompiles coroutines (temporaries of a co_await expression are destroyed twice): ' +
-        'use CXX=clang++-19, as ./dev does')
+if cpp.get_id() == 'gcc' and cpp.version().version_compare('<14')
+  error('g++ before 14 cannot compile the coroutines of mq correctly: use CXX=clang++-19, as ./dev does')
+elif cpp.get_id() == 'gcc' and cpp.version().version_compare('<15')
+  add_project_arguments('-include', meson.project_source_root() / 'src/runtime/old_gcc.h', language: 'cpp')
 endif
 
 # Debian's meson does not know the level by name.
@@ -16,7 +17,7 @@ add_project_arguments('-std=c++23', language: 'cpp')
 add_project_arguments(cpp.get_supported_arguments(
   '-fvisibility=hidden', '-fvisibility-inlines-hidden', '-fno-omit-frame-pointer', '-mno-omit-leaf-frame-pointer',
   '-Wno-unused-parameter', '-Wno-missing-field-initializers', '-Wno-sign-compare', '-Wno-gnu-zero-variadic-macro-arguments',
-  '-Wno-vla-cxx-extension', '-Wimplicit-fallthrough', '-Wthread-safety'), language: 'cpp')
+  '-Wno-vla-cxx-extension', '-Wno-subobject-linkage', '-Wimplicit-fallthrough', '-Wthread-safety'), language: 'cpp')
 if cpp.get_id() == 'clang'
   # A precompiled header is told from its content: times would make one out of a compiler cache useless.
   add_project_arguments('-Xclang', '-fno-pch-timestamp', language: 'cpp')

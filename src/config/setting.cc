@@ -61,7 +61,7 @@ std::string nearest(std::string_view misspelt, std::span<const std::string_view>
   return std::string(best);
 }
 
-std::string quoted(std::string_view value) {
+std::string Quoted::operator()(std::string_view value) const {
   constexpr size_t kShown = 100;
   // Without quotes, an empty value or blanks at an end would be invisible.
   bool plain = !value.empty() && value.size() <= kShown && value.front() != ' ' && value.back() != ' ';

@@ -116,7 +116,10 @@ std::string withoutUnit(std::string_view name, std::string_view value);
 void canonicalize(Table table, Overrides& overrides);
 
 // A value as a message shows it: without control characters, at most a line, in quotes if a blank would hide.
-std::string quoted(std::string_view value);
+// It is an object, because a call of a function would find std::quoted for a std::string.
+inline constexpr struct Quoted {
+  std::string operator()(std::string_view value) const;
+} quoted{};
 
 // For the simulation: about half of the settings that have a `sim` range, with a value from it.
 Overrides simulated(Table table, Prng& random);

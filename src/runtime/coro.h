@@ -70,6 +70,7 @@ class [[nodiscard]] Co : public kj::Promise<T> {
 namespace coro_detail {
 
 using OwnNode = decltype(kj::_::PromiseNode::from(std::declval<kj::Promise<void> >()));
+inline constexpr bool kOwnersNeverThrow = std::is_nothrow_destructible_v<OwnNode>;  // see old_gcc.h
 
 // A promise node that lives in a coroutine's frame. Its owner destroys the whole frame.
 #if defined(KJ_HAS_COROUTINE)  // KJ 1
@@ -144,7 +145,7 @@ class AwaiterBase {
   explicit AwaiterBase(OwnNode&& node) : node_(kj::mv(node)) {}
   AwaiterBase(const AwaiterBase&) = delete;
   AwaiterBase& operator=(const AwaiterBase&) = delete;
-  ~AwaiterBase() noexcept(false) {
+  ~AwaiterBase() noexcept(kOwnersNeverThrow) {
     forget();
     // A destructor in the awaited chain may throw; it must not while this frame unwinds already.
     unwind_.catchExceptionsIfUnwinding([this] { node_ = nullptr; });
@@ -205,7 +206,7 @@ class Coroutine final : public CoroutineBase, public Returns<T> {
   using Value = kj::_::FixVoid<T>;
 
   Coroutine() : CoroutineBase(std::coroutine_handle<Coroutine>::from_promise(*this), result_) {}
-  ~Coroutine() noexcept(false) {}
+  ~Coroutine() noexcept(kOwnersNeverThrow) {}
 
   Co<T> get_return_object() { return Co<T>(kj::_::PromiseNode::to<kj::Promise<T> >(own())); }
   void get(kj::_::ExceptionOrValue& output) noexcept override { output.as<Value>() = kj::mv(result_); }

@@ -153,7 +153,7 @@ Result<void> TlsContext::useAuthorities(const TlsOptions& options) {
 
 Result<TlsName> TlsContext::judge(X509_STORE_CTX& verification, bool isValid, const std::string& host) const {
   const X509* current = X509_STORE_CTX_get_current_cert(&verification);
-  const X509& certificate = isValid || current == nullptr ? *X509_STORE_CTX_get0_cert(&verification) : *current;
+  const X509& certificate = *(isValid || current == nullptr ? X509_STORE_CTX_get0_cert(&verification) : current);
   auto refuse = [&](std::string_view why) {
     if (isValid) X509_STORE_CTX_set_error(&verification, X509_V_ERR_CERT_REJECTED);
     return failure(Error::saslAuthenticationFailed, "certificate {} was refused: {}",

@@ -325,7 +325,7 @@ def structure(message, fields, owner, name):
 def tables(messages, namespace, folder):
     out = ["// Descriptor tables. Generated; see generate.py.", "#include <bit>", "#include <cstddef>", "",
            '#include "wire/access.h"', *(f'#include "{folder}/{m.stem}.h"' for m in messages), "",
-           '#pragma clang diagnostic ignored "-Winvalid-offsetof"', "", f"namespace {namespace} {{", "namespace {",
+           '#pragma GCC diagnostic ignored "-Winvalid-offsetof"', "", f"namespace {namespace} {{", "namespace {",
            "using namespace wire;" if namespace != "mq::wire" else "", ""]
     definitions = []
     for m in messages:

@@ -102,8 +102,8 @@ def lines_of(paths):
 
 
 def area_of(path, root):
-    """Files of one area may share a batch. In src/config, quoted() would mean std::quoted once another file includes that."""
-    return "config" if path.is_relative_to(root / "src/config") else path.relative_to(root).parts[0]
+    """Files of one area may share a batch."""
+    return path.relative_to(root).parts[0]
 
 
 def fits(path, batch, root):
