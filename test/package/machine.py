@@ -29,8 +29,9 @@ def mmdebstrap(release, root, *options):
 
 def chroot(root, *words, **options):
     """Runs a command in the root. Its mounts and its processes end with it."""
-    enter = '''mkdir -p "$0"/proc "$0"/dev "$0"/sys && mount --rbind /dev "$0"/dev && mount --rbind /sys "$0"/sys &&
-               mount -t proc none "$0"/proc && chroot "$0" "$@"'''
+    # The root is moved to /, because Linux refuses user namespaces in a plain chroot.
+    enter = '''mount --rbind "$0" "$0" && cd "$0" && mkdir -p proc dev sys && mount --rbind /dev dev && mount --rbind /sys sys &&
+               mount -t proc none proc && mount --move . / && chroot . "$@"'''
     return run("unshare", "--mount", "--pid", "--kill-child", "sh", "-c", enter, root, *words, env=ENVIRONMENT, **options)
 
 
