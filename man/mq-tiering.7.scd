@@ -53,13 +53,13 @@ Nodes start, producers write and consumers read local records without the store.
 
 After an unclean election, a leader whose log lacks tiered records continues after them. The partition is offline until that leader has reached the store.
 
-The store gets an identity, which the metadata records. Each broker reads it every 5 seconds, and reads each upload back before the commit. A broker with a wrong, empty or unreadable store reports _tier-failing_, uploads nothing and keeps its local records. To move to another bucket, stop the brokers and copy all objects.
+The store gets an identity, which the metadata records. Each broker reads it every 5 seconds, and reads each upload back before the commit. Leaders also take turns to read from their oldest objects, and rewrite a manifest that is lost while they lead. A broker with a wrong, empty or unreadable store reports _tier-failing_, uploads nothing and keeps its local records. To move to another bucket, stop the brokers and copy all objects.
 
 *The store is full*
-	Run *mq topic trim*, lower the retention or delete a topic. The brokers delete those objects without having to write any. They also delete what a failed upload has left.
+	Run *mq topic trim*, lower the retention or delete a topic; for a compacted topic, run *mq tier recall*. The brokers delete those objects without having to write any. They also delete what a failed upload has left.
 
 *An object or a manifest is missing or damaged*
-	It is never served: its consumers get KAFKA_STORAGE_ERROR. *mq tier verify* finds all such objects. Put them back from a backup or from the bucket's versions. If all replicas still have those records, *mq tier recall* keeps them; then enable tiering again. Otherwise give them up with *mq topic trim TOPIC:PARTITION --before OFFSET*, also in a compacted topic. OFFSET is the object's END in *mq tier list*, or TIERED END in *mq tier status* for a manifest.
+	It is never served: its consumers get KAFKA_STORAGE_ERROR. *mq tier verify* finds all such objects. Put them back from a backup or from the bucket's versions. If all replicas still have those records, *mq tier recall* keeps them; then enable tiering again. Otherwise give them up with *mq topic trim TOPIC:PARTITION --before OFFSET*, also in a compacted topic. OFFSET is the object's END in *mq tier list*, or TIERED END in *mq tier status* for a manifest. That also deletes the intact records before OFFSET; *mq tier restore --skip-missing* into a new cluster keeps them.
 
 *The whole store is lost*
 	Start the brokers with an empty one and run *mq tier claim*. Then treat each partition's manifest as missing.
@@ -68,7 +68,7 @@ The store gets an identity, which the metadata records. Each broker reads it eve
 
 # TWO CLUSTERS WITH THE SAME OBJECTS
 
-Brokers notice a copy of their cluster that uses the same store, and a cluster that has adopted their objects. Both clusters then report _tier-failing_ and stop deleting those objects. Of two copies, only the one that ran first uploads. Metadata that was restored from a backup counts as a copy. To let the other side object, a broker deletes nothing in the first 10 seconds after its start or an adoption.
+Brokers notice a copy of their cluster that uses the same store, and a cluster that has adopted their objects. Both clusters then report _tier-failing_ and stop deleting: the adopter in the adopted folders, any other cluster in all its topics. Of two copies, only the one that ran first uploads. Metadata that was restored from a backup counts as a copy. To let the other side object, a broker deletes nothing in the first 10 seconds after its start or an adoption.
 
 Stop one cluster for good, and run this on the other:
 
@@ -76,11 +76,13 @@ Stop one cluster for good, and run this on the other:
 mq tier claim
 ```
 
-To take back an adoption, delete the restored topics instead; the old cluster keeps its objects. To keep a copy of a cluster, give it its own URL and a copy of the objects from the same moment, and run *mq tier claim* there.
+To take back an adoption, start the old cluster and wait until both report _tier-failing_. Only then delete the restored topics; before that, the deletion removes the objects.
+
+To keep a copy of a cluster, give it its own URL and a copy of the objects from the same moment, and run *mq tier claim* there.
 
 A partition whose objects are newer than the cluster's metadata neither uploads nor deletes, also after *mq tier claim*. Restore its topic into a new cluster.
 
-A stopped cluster cannot object. A copy or an adopter that runs alone applies retention and deletions as the only owner.
+A stopped cluster cannot object. A copy or an adopter that runs alone applies retention and deletions as the only owner. A cluster that was restored without *--adopt* does not object either.
 
 # RESTORING
 

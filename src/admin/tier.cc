@@ -98,7 +98,8 @@ kj::Promise<TierResult> dispatchTierAction(Context& context, const Principal& pr
     case tier::Action::list:
     case tier::Action::verify: return inspectTieredPartition(context, principal, tiering.store(), request);
     case tier::Action::collectGarbage:
-      return tier::collectGarbage(tiering.context(), tiering.restoreSource(), request.validateOnly);
+      return tier::collectGarbage(tiering.context(), tiering.restoreSource(), request.validateOnly,
+                                  static_cast<size_t>(std::max<int64_t>(request.offset, 1000)));
     case tier::Action::survey: return restore.source.survey(context.feed().image(), request.sourceCluster);
     case tier::Action::restoreSettings: return tier::restoreSettings(restore, request);
     case tier::Action::restoreTopic: return tier::restoreTopic(restore, request);

@@ -65,6 +65,7 @@ class TierModule final : public Module {
 
   Co<void> serve() override {
     auto make = [this](Shard& shard, ShardBase& base) {
+      node_.tiering[shard.index()]->startGuard();
       auto copies =
           std::make_unique<TierCopies>(node_.tiering[shard.index()]->store(), base.feed,
                                        node_.coordinators[shard.index()], node_.tiering[shard.index()]->settings());

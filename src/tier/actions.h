@@ -11,7 +11,7 @@ enum class Action : int8_t {
   status,           // topic (empty: all) -> partitions that the broker leads, and those without a leader
   list,             // topic, partition -> objects
   verify,           // topic, partition, offset (-1 at first) -> objects that were checked, nextOffset
-  collectGarbage,   // validateOnly -> objects that were deleted or would be, notes
+  collectGarbage,   // validateOnly, offset (most deletions; at least 1,000) -> objects to delete, notes
   survey,           // sourceCluster (zero: all) -> sources
   restoreSettings,  // sourceCluster, validateOnly -> notes
   restoreTopic,     // sourceCluster, sourceTopic, topic, adopt, skipMissing, validateOnly -> partitions, notes, existed

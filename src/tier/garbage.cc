@@ -1,13 +1,12 @@
 #include "tier/garbage.h"
 
 #include "tier/in_parallel.h"
+#include "tier/store_guard.h"
 
 namespace mq::tier {
 namespace {
 
 using GarbageList = std::vector<wire::TierResponse::TierObject>;
-
-constexpr size_t kGarbageDeletionsMax = 1000;
 
 // What is known about the objects of a listing.
 struct Inventory {
@@ -81,9 +80,14 @@ Co<Result<void>> learnPartition(WorkContext& context, Inventory& inventory, Topi
   inventory.needed.merge((*manifest)->keys());
 
   const std::vector<Folder>& folders = (*manifest)->adopted;
-  const auto adoption = co_await context.adoptions.check(folder.cluster, folders, head.sequence);
+  const auto adoption = co_await context.adoptions.check(folder.cluster, folders);
   if (!adoption) co_return adoption.failure();
   if (adoption->remove == Permit::refused) co_return skip(adoption->problem);
+  for (const ObjectEntry& object : (*manifest)->objects) {
+    if (object.folder == folder || object.offsets.end <= head.start) continue;
+    if (!std::ranges::binary_search(inventory.listing, object.metaKey(), {}, &plugin::ObjectInfo::key))
+      co_return skip(fmt::format("{} is missing, and another object may have its records", object.metaKey()));
+  }
   if (adoption->remove == Permit::granted) inventory.adopted.insert(folders.begin(), folders.end());
   if (adoption->remove == Permit::pending) inventory.undecided.push_back(id);
   co_return Result<void>();
@@ -140,7 +144,8 @@ GarbageList findGarbage(const Inventory& inventory, std::vector<std::string>& no
 
 }  // namespace
 
-Co<Result<wire::TierResponse>> collectGarbage(WorkContext& context, RestoreSource& source, bool validateOnly) {
+Co<Result<wire::TierResponse>> collectGarbage(WorkContext& context, RestoreSource& source, bool validateOnly,
+                                              size_t limit) {
   StoreClient& store = context.store;
   if (Result<void> may = co_await store.awaitPermit(&StoreAccess::remove); !may) co_return may.failure();
   auto listing = co_await store.list("");
@@ -161,7 +166,11 @@ Co<Result<wire::TierResponse>> collectGarbage(WorkContext& context, RestoreSourc
   };
   response = co_await store.shard().run(Pool::compute, std::move(job));
   if (validateOnly) co_return response;
-  response.objects.resize(std::min(response.objects.size(), kGarbageDeletionsMax));
+  response.objects.resize(std::min(response.objects.size(), limit));
+  const Result<bool> isOwner = co_await isUndisputed(context);
+  if (!isOwner) co_return isOwner.failure();
+  if (!*isOwner)
+    co_return failure(Error::kafkaStorageError, "another cluster may need the objects; see: mq tier status");
   auto remove = [&](size_t i) { return store.remove(response.objects[i].key); };
   const Result<void> removed = co_await inParallel(response.objects.size(), remove);
   if (!removed) co_return removed.failure();

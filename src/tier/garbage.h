@@ -6,8 +6,9 @@
 
 namespace mq::tier {
 
-// Lists the whole store and deletes objects that this cluster owns and can never need again; at most 1,000 per call.
+// Lists the whole store and deletes objects that this cluster owns and can never need again; at most `limit` of them.
 // It reports the objects of other owners and leaves them alone. A stale image only makes it find less.
-Co<Result<wire::TierResponse>> collectGarbage(WorkContext& context, RestoreSource& source, bool validateOnly);
+Co<Result<wire::TierResponse>> collectGarbage(WorkContext& context, RestoreSource& source, bool validateOnly,
+                                              size_t limit);
 
 }  // namespace mq::tier

@@ -30,11 +30,10 @@ Result<void> checkSequence(std::string_view url, const metadata::TierHead& head,
 Adoptions::Adoptions(StoreClient& store, const config::BrokerSettings& settings)
     : store_(store), settings_(settings), tasks_(store.shard().log(), "tier-task-failed") {}
 
-Co<Result<Adoptions::Verdict>> Adoptions::check(Uuid self, std::vector<Folder> folders, int64_t sequence) {
+Co<Result<Adoptions::Verdict>> Adoptions::check(Uuid self, std::vector<Folder> folders) {
   Verdict verdict;
   for (const Folder& folder : folders) {
-    // A restored head begins one above the manifest that it came from.
-    const Mark own{MarkKind::adopted, folder, self, std::max<int64_t>(sequence - 1, 0)};
+    const Mark own{MarkKind::adopted, folder, self};
     if (Result<void> checked = co_await checkFolder(own, folders, verdict); !checked) co_return checked.failure();
   }
   if (verdict.problem.empty()) co_return verdict;
@@ -53,7 +52,7 @@ Co<Result<void>> Adoptions::checkFolder(Mark own, const std::vector<Folder>& fol
   if (!marks) co_return marks.failure();
   const int64_t newest = manifests->empty() ? 0 : manifests->back().parsed.attempt.sequence;
   if (std::ranges::count(*marks, own.id, &Mark::id) == 0) {
-    own.number = std::min(own.number, newest);
+    own.number = newest;
     // A full store takes no mark, and must still be emptied.
     if (const Result<void> marked = co_await putMark(store_, own)) markedAt_.erase(folder);
     marks->push_back(own);

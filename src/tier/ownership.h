@@ -28,8 +28,8 @@ class Adoptions {
     std::string problem = {};      // why it is refused
     std::vector<Mark> marks = {};  // that the partition removes when it gives up the folders
   };
-  // `folders` are all that one partition of cluster `self` has adopted, and `sequence` is that of its head.
-  Co<Result<Verdict>> check(Uuid self, std::vector<Folder> folders, int64_t sequence);
+  // `folders` are all that one partition of cluster `self` has adopted.
+  Co<Result<Verdict>> check(Uuid self, std::vector<Folder> folders);
   // Whether that cluster has lately been seen to run. A call refreshes the answer in the background.
   bool isRunning(const Uuid& cluster);
 

@@ -23,6 +23,12 @@ std::string sharedWithCopy(const StoreClient& store, std::string_view stopped) {
 
 bool hasMark(const std::vector<Mark>& marks, const Mark& mark) { return std::ranges::count(marks, mark) > 0; }
 
+bool isForeignClaim(const Mark& mark, const metadata::StoreClaim& own) {
+  return mark.kind == MarkKind::claim && mark.number >= own.generation && mark.id != own.token;
+}
+
+bool isForeignAdoption(const Mark& mark) { return mark.kind == MarkKind::adopted && mark.id != mark.folder.cluster; }
+
 // What `mq tier claim` has to change.
 struct TakeOver {
   std::vector<Mark> own;  // all of this cluster's marks
@@ -75,6 +81,29 @@ Co<Result<void>> checkIdentity(StoreClient& store, metadata::ImageRef image) {
   co_return Failure(Error::resourceNotFound, wrongStore(store, identity.id).message);
 }
 
+Co<Result<bool>> isUndisputed(WorkContext& context) {
+  const Result<std::vector<Mark>> marks = co_await listMarks(context.store, markPrefix(context.image->clusterId()));
+  if (!marks) co_return marks.failure();
+  const metadata::StoreClaim own = metadata::storeClaimOf(*context.image);
+  co_return std::ranges::none_of(*marks, [&](const Mark& mark) {
+    return mark.kind == MarkKind::copied || isForeignAdoption(mark) || isForeignClaim(mark, own);
+  });
+}
+
+Co<Result<void>> reportOtherWriter(WorkContext& context, Folder folder) {
+  StoreClient& store = context.store;
+  if (Result<void> same = co_await checkIdentity(store, context.image); !same) co_return same;
+  const Result<ListedKeys> manifests = co_await listPartitionKeys(store, manifestPrefix(folder));
+  if (!manifests) co_return manifests.failure();
+  // The other writer may be a new leader that this image does not have yet.
+  const Result<void> current = co_await context.proposer.proposeClaim(metadata::storeClaimOf(*context.image));
+  if (!current || !context.image->topic(folder.topic)) co_return current;
+  if (checkSequence(store.url(), *context.image->tierHead({folder.topic, folder.partition}), *manifests))
+    co_return Result<void>();
+  const Mark copied{MarkKind::copied, {.cluster = folder.cluster}};
+  co_return co_await putMark(store, copied);
+}
+
 Mark StoreGuard::mark(MarkKind kind, Uuid id, int64_t number) const {
   return {kind, {.cluster = context_.image->clusterId()}, id, number};
 }
@@ -84,7 +113,7 @@ std::optional<Mark> StoreGuard::foreignClaim(const std::vector<Mark>& marks) con
   const metadata::StoreClaim own = recorded();
   std::optional<Mark> foreign;
   for (const Mark& other : marks)
-    if (other.kind == MarkKind::claim && other.number >= own.generation && other.id != own.token) foreign = other;
+    if (isForeignClaim(other, own)) foreign = other;
   return foreign;
 }
 
@@ -135,6 +164,7 @@ Co<Result<StoreAccess>> StoreGuard::check() {
     if (!*may) co_return StoreAccess{Permit::refused, Permit::refused, wrongStore(store_, before.store).message};
     if (!claimedAt_) claimedAt_ = began;
     written = co_await giveIdentity(before.generation + 1);
+    hasReplaced_ = hasReplaced_ || (wasAccepted_ && !before.store.isZero());
     // Another broker may have been first, with another store.
     if (written) written = co_await checkIdentity(store_, context_.image);
     if (written.errorCode() == Error::resourceNotFound)
@@ -183,9 +213,10 @@ Co<Result<bool>> StoreGuard::mayGiveIdentity() {
     if (entry.second->isEmpty()) continue;
     const Result<Buffer> byte = co_await store_.get(entry.second->manifest, 0, 1);
     if (byte.errorCode() == Error::kafkaStorageError) co_return byte.failure();
-    if (byte) co_return !wasAccepted_ || recorded().store == offered_;
+    if (byte) co_return !hasReplaced_ || recorded().store == offered_;
     if (++witnesses == kWitnessesMax || replaces) break;
   }
+  if (replaces && !image->tierPurges().empty()) co_return false;  // their objects are in the recorded store
   const auto& brokers = image->brokers();
   const auto first = std::ranges::find_if(brokers, [](const auto& entry) { return entry.second->mayHold(); });
   co_return witnesses == 0 && (!replaces || (first != brokers.end() && first->first == self_));
@@ -222,8 +253,7 @@ Co<Result<void>> StoreGuard::publishClaim(std::vector<Mark> marks) {
 
 // Keeps the mark `running` for as long as another cluster has adopted objects. Returns that problem, or nothing.
 Co<std::string> StoreGuard::answerAdopters(const std::vector<Mark>& marks) {
-  const auto adopter = std::ranges::find_if(
-      marks, [](const Mark& other) { return other.kind == MarkKind::adopted && other.id != other.folder.cluster; });
+  const auto adopter = std::ranges::find_if(marks, isForeignAdoption);
   const bool isAdopted = adopter != marks.end();
   const Mark running = mark(MarkKind::running);
   Result<void> changed;
@@ -248,7 +278,11 @@ Co<Result<std::vector<std::string>>> StoreGuard::takeOver(bool validateOnly) {
   const bool isNewStore = !identified || recorded().store.isZero();
   const std::optional<Mark> foreign = foreignClaim(plan.own);
   if (foreign) plan.notes.insert("the newer claim of a copy of this cluster is overruled");
-  if (isNewStore) plan.notes.insert(fmt::format("{} becomes the store of this cluster", store_.url()));
+  if (isNewStore)
+    plan.notes.insert(
+        fmt::format("{} becomes the store of this cluster. It lacks the recorded identity: unless the old store is "
+                    "lost, correct this broker's URL instead",
+                    store_.url()));
   std::vector<std::string> notes(plan.notes.begin(), plan.notes.end());
   if (validateOnly) co_return notes;
 

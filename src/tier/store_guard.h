@@ -15,6 +15,12 @@ namespace mq::tier {
 // Fails unless the store returns the identity that the image records.
 Co<Result<void>> checkIdentity(StoreClient& store, metadata::ImageRef image);
 
+// Whether no other cluster has a mark on this one's objects. The gate may be seconds old, so every deletion of records
+// asks here too.
+Co<Result<bool>> isUndisputed(WorkContext& context);
+// Leaves the mark `copied` if another writer is ahead in the folder: it may need the other folders too.
+Co<Result<void>> reportOtherWriter(WorkContext& context, Folder folder);
+
 class StoreGuard {
  public:
   // `store` has no gate.
@@ -45,6 +51,7 @@ class StoreGuard {
   std::optional<Mark> knownForeign_;  // the controller has confirmed that it does not know this claim
   Uuid offered_;                      // the identity that this process has last put into the store
   bool wasAccepted_ = false;          // the metadata has recorded `offered_`
+  bool hasReplaced_ = false;          // this process has given a store an identity in place of another
 };
 
 }  // namespace mq::tier

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "tier/store_guard.h"
 
 namespace mq::tier {
 namespace {
@@ -70,11 +71,16 @@ Co<Result<void>> removeGarbage(WorkContext& context, const SweepRules& rules, st
   MQ_CHECK(swept.owned.has_value(), folderPrefix(rules.folder));
   StoreClient& store = context.store;
   swept.isComplete = garbage.empty() && folders.empty();
-  auto adoption = co_await context.adoptions.check(rules.folder.cluster, folders, rules.head.sequence);
+  auto adoption = co_await context.adoptions.check(rules.folder.cluster, folders);
   if (!adoption) co_return adoption.failure();
   swept.adoption = std::move(*adoption);
   const Permit permit = swept.adoption.remove;
   if (!store.mayRemove() || (!rules.manifest && permit == Permit::pending)) co_return Result<void>();
+  if (std::ranges::any_of(garbage, holdsRecords)) {
+    const Result<bool> isOwner = co_await isUndisputed(context);
+    if (!isOwner) co_return isOwner.failure();
+    if (!*isOwner) co_return Result<void>();  // the guard reports it
+  }
 
   ListedKeys own, adopted;
   for (ListedKey& key : garbage) {
@@ -103,9 +109,32 @@ Co<Result<void>> appendListing(StoreClient& store, std::string prefix, ListedKey
   co_return Result<void>();
 }
 
+bool isListed(std::span<const ListedKey> sorted, const std::string& key) {
+  return std::ranges::binary_search(sorted, key, {}, &ListedKey::key);
+}
+
+void describeListing(const SweepRules& rules, const ListedKeys& keys, Swept& swept) {
+  std::set<Attempt> abandoned;
+  for (const ListedKey& key : keys)
+    if (holdsRecords(key) && rules.abandoned.contains(key.parsed.attempt)) abandoned.insert(key.parsed.attempt);
+  swept.abandonedUploads = abandoned.size();
+  if (!rules.manifest) return;
+  swept.lacksManifest = !isListed(keys, rules.head.manifest);
+  for (const Page& page : rules.manifest->pages)
+    if (!isListed(keys, pageKey(rules.manifest->folder, page.attempt, page.offsets.first))) swept.lacksManifest = true;
+}
+
+// If the predecessor has replaced an object that the head needs, what looks like garbage may be the only copy.
+bool lacksAdoptedObject(const SweepRules& rules, const Folder& folder, std::span<const ListedKey> keys) {
+  return rules.manifest && std::ranges::any_of(rules.manifest->objects, [&](const ObjectEntry& object) {
+           return object.folder == folder && object.offsets.end > rules.head.start && !isListed(keys, object.metaKey());
+         });
+}
+
 // `keys` are all of the partition's own folder.
 Co<Result<void>> sweepListed(WorkContext& context, const SweepRules& rules, ListedKeys keys, Swept& swept) {
   StoreClient& store = context.store;
+  describeListing(rules, keys, swept);
   swept.hasOpenAttempt =
       std::erase_if(keys, [&](const ListedKey& key) { return mayBeCommitted(rules, key.parsed.attempt); }) > 0;
   std::vector<Folder> folders;
@@ -116,8 +145,11 @@ Co<Result<void>> sweepListed(WorkContext& context, const SweepRules& rules, List
     if (!found) co_return found.failure();
     folders.assign(found->begin(), found->end());
   }
-  for (const Folder& folder : folders)
+  for (const Folder& folder : folders) {
+    const size_t known = keys.size();
     if (Result<void> listed = co_await appendListing(store, folderPrefix(folder), keys); !listed) co_return listed;
+    if (lacksAdoptedObject(rules, folder, std::span(keys).subspan(known))) keys.resize(known);
+  }
   ListedKeys garbage = co_await garbageAmong(store.shard(), rules, std::move(keys));
   co_return co_await removeGarbage(context, rules, std::move(folders), std::move(garbage), swept);
 }
@@ -139,6 +171,17 @@ SweepRules purgeRules(const Folder& folder, const metadata::TierPurge& purge) {
   return {.folder = folder,
           .head = {.sequence = index < purge.sequences.size() ? purge.sequences[index] : unknown},
           .epoch = LeaderEpoch(INT32_MAX)};
+}
+
+// The last head of a deleted partition. It had a manifest if objects up to its sequence are left.
+metadata::TierHead lastHead(int64_t sequence, const ListedKeys& keys) {
+  metadata::TierHead head{.sequence = sequence};
+  for (const auto& [name, key] : keys) {
+    if (key.attempt.sequence > sequence) continue;
+    head.end = Offset(INT64_MAX);
+    if (key.kind == KeyKind::manifest) head.manifest = name;
+  }
+  return head;
 }
 
 }  // namespace
@@ -184,8 +227,12 @@ Co<Result<bool>> purgeTopic(WorkContext& context, TopicId topic, metadata::TierP
     ListedKeys& listed = folders[key.parsed.folder];
     listed.push_back(std::move(key));
   }
+  const auto marker = co_await store.list(deletedKey(cluster, topic));
+  if (!marker) co_return marker.failure();
   for (const auto& [folder, listed] : folders) {
-    const Result<void> owned = checkSequence(store.url(), purgeRules(folder, purge).head, listed);
+    metadata::TierHead head = purgeRules(folder, purge).head;
+    if (marker->empty()) head = lastHead(head.sequence, listed);  // else this purge has deleted the manifest
+    const Result<void> owned = checkSequence(store.url(), head, listed);
     if (owned) continue;
     store.shard().log().warning("tier-failed", "the objects of the deleted topic {} stay in the store: {}", purge.name,
                                 owned.failure().message);

@@ -22,6 +22,8 @@ struct Swept {
   Adoptions::Verdict adoption = {};
   bool isComplete = false;      // no garbage waits for a permit
   bool hasOpenAttempt = false;  // objects of the next sequence are left
+  bool lacksManifest = false;   // or one of its pages
+  size_t abandonedUploads = 0;  // that had left records
 };
 
 // Deletes what `before` needed and the head's manifest does not, without listing the whole folder.

@@ -15,6 +15,7 @@ namespace mq::tier {
 namespace {
 
 constexpr Duration kWarnAgainAfter = 60s;
+constexpr Duration kProbeInterval = 60s;
 constexpr int kCommitsPerUpload = 20;  // then the objects themselves may be the cause
 
 ObjectSizes objectSizesOf(const config::BrokerSettings& settings) {
@@ -58,6 +59,9 @@ void TieredPartition::tick() {
   if (isLeading() && settings().remoteStorage) applyRetention(*partition_->tieredLog());
   local_.tick();
   watchPredecessors();
+  if (head().isEmpty()) patrolProblem_.reset();
+  if (isLeading() && !head().isEmpty() && hasManifest() && shard_.now() >= patrolAt_ && !isPatrolling_)
+    tasks_.add(patrol());
   if (isWorking_ || shard_.now() < retryAt_) return;
   if (!hasWork()) {
     problem_.reset();
@@ -74,7 +78,9 @@ void TieredPartition::followEpoch() {
     tasks_.cancelAll();
     isWorking_ = isMovingStart_ = false;
   }
-  isFolderChecked_ = isTrimFailing_ = false;
+  isFolderChecked_ = isTrimFailing_ = isManifestLost_ = isOtherWriterReported_ = false;
+  patrolProblem_.reset();
+  patrolAt_ = probeAt_ = shard_.now();
   unproposed_.clear();
   uploaded_.reset();
   adoptionProblem_.clear();
@@ -91,6 +97,29 @@ void TieredPartition::watchPredecessors() {
   const bool runs = std::ranges::any_of(
       manifest_->adopted, [this](const Folder& adopted) { return context_.adoptions.isRunning(adopted.cluster); });
   if (std::exchange(hasRunningPredecessor_, runs) != runs) sweepAt_ = shard_.now();
+}
+
+// The leaders of a shard take turns to read from their manifests. They also read from their oldest objects, which a
+// bucket's lifecycle rule would archive or delete first.
+Co<void> TieredPartition::patrol() {
+  isPatrolling_ = true;
+  KJ_DEFER(isPatrolling_ = false);
+  const kj::Own<Slots::Slot> slot = co_await context_.proofs.take();
+  const metadata::TierHead checked = head();
+  const ObjectEntry* oldest = manifest_ && hasManifest() ? manifest_->objectAt(checked.start) : nullptr;
+  if (oldest == nullptr) co_return;
+  if (patrolProblem_ || shard_.now() >= probeAt_) {
+    std::vector<ObjectEntry> probed{*oldest};
+    const Result<void> seen = co_await readBack(context_.store, std::move(probed));
+    if (seen) probeAt_ = shard_.now() + kProbeInterval;
+    patrolProblem_.reset();
+    if (!seen && head() == checked) patrolProblem_ = seen.failure().message;
+  }
+  const Result<Buffer> byte = co_await context_.store.get(checked.manifest, 0, 1);
+  if (byte.errorCode() == Error::resourceNotFound && head() == checked) sweepAt_ = shard_.now();
+  const Duration pause = markInterval(context_.settings);
+  patrolAt_ = shard_.now() + pause;
+  if (!patrolProblem_) patrolAt_ = context_.lastPatrol = std::max(patrolAt_, context_.lastPatrol + pause);
 }
 
 // --- retention
@@ -150,7 +179,7 @@ bool TieredPartition::needsUpload() const {
 
 // A restore takes the log start from the manifest, so every move of the start is written.
 bool TieredPartition::needsTrim() const {
-  return isLeading() && manifest_ && hasManifest() && manifest_->start < partition_->logStart();
+  return isLeading() && manifest_ && hasManifest() && (manifest_->start < partition_->logStart() || isManifestLost_);
 }
 
 std::optional<Offset> TieredPartition::compactionEnd() const {
@@ -219,12 +248,15 @@ Co<Result<void>> TieredPartition::lead() {
   kj::Own<Slots::Slot> slot = co_await context_.transfers.take();
   if (Result<void> loaded = co_await loadHeadManifest(); !loaded)
     co_return co_await leadWithoutManifest(loaded.failure());
+  slot = nullptr;  // a long listing must not hold up the uploads of other partitions
   // After a failed attempt the sweep comes first, because the store may be full.
   if (isLeading() && hasManifest() && (!isFolderChecked_ || !unproposed_.empty())) {
     if (Result<void> swept = co_await sweep(); !swept && !isFolderChecked_) co_return swept;
   }
+  slot = co_await context_.transfers.take();
   if (!hasManifest() || !isFolderChecked_) co_return Result<void>();
   Result<void> changed = co_await changeHead();
+  slot = nullptr;
   if (!changed) {
     sweptSequence_ = -1;
     co_return changed;
@@ -232,7 +264,6 @@ Co<Result<void>> TieredPartition::lead() {
   // After each upload rather than when none is due, which under a steady load may never happen.
   if (needsSweep() && hasManifest()) changed = co_await sweep();
   if (changed && compactionEnd()) {
-    slot = nullptr;
     slot = co_await context_.compactions.take();
     if (const std::optional<Offset> end = compactionEnd()) changed = co_await compact(*end);
     if (!changed) sweptSequence_ = -1;
@@ -248,11 +279,27 @@ Co<Result<void>> TieredPartition::leadWithoutManifest(Failure why) {
   if (Result<void> may = co_await context_.store.awaitPermit(&StoreAccess::write); !may) co_return may;
   const Result<ListedKeys> keys = co_await listPartitionKeys(context_.store, manifestPrefix(folder()));
   if (!keys) co_return keys.failure();
-  if (Result<void> owned = checkSequence(context_.store.url(), failed, *keys); !owned) co_return owned;
+  if (Result<void> owned = checkSequence(context_.store.url(), failed, *keys); !owned)
+    co_return co_await stopAtOtherWriter(owned.failure());
   if (!isLeading() || head().manifest != failed.manifest) co_return Result<void>();
   if (head().isEmpty() || endsRecall()) co_return co_await commitWithoutManifest();
   co_return failure(why.error, "{}. To go on without the tiered offsets below {}, see: mq help tiering", why.message,
                     head().end);
+}
+
+Co<Result<void>> TieredPartition::stopAtOtherWriter(Failure why) {
+  if (!isOtherWriterReported_ && context_.store.access().write != Permit::refused)
+    isOtherWriterReported_ = (co_await reportOtherWriter(context_, folder())).has_value();
+  co_return why;
+}
+
+// While the objects of failed attempts cannot be deleted, each further attempt waits twice as long.
+Result<void> TieredPartition::admitAttempt() {
+  const Duration wait = 2s * (1 << std::min<size_t>(undeletedUploads_, 11));
+  if (undeletedUploads_ > 1 && shard_.now() - attemptedAt_ < wait)
+    return Failure(Error::kafkaStorageError, problem_.value_or("the objects of failed uploads cannot be deleted"));
+  attemptedAt_ = shard_.now();
+  return {};
 }
 
 Co<Result<void>> TieredPartition::changeHead() {
@@ -310,6 +357,7 @@ Co<Result<void>> TieredPartition::recall() {
 Co<Result<void>> TieredPartition::upload() {
   if (!uploaded_ || uploaded_->manifest.attempt.sequence != head().sequence + 1) {
     uploaded_.reset();
+    if (Result<void> admitted = admitAttempt(); !admitted) co_return admitted;
     const std::vector<storage::SegmentInfo> segments = partition_->segments();
     Result<PinnedSegments> pinned =
         pinSegments(*partition_->tieredLog(), dueSegments(segments), std::max(head().end, partition_->logStart()));
@@ -335,6 +383,7 @@ Co<Result<void>> TieredPartition::upload() {
 }
 
 Co<Result<void>> TieredPartition::compact(Offset end) {
+  if (Result<void> admitted = admitAttempt(); !admitted) co_return admitted;
   const config::BrokerSettings& broker = context_.settings;
   const CompactionRules rules{
       .end = end,
@@ -355,19 +404,24 @@ Co<Result<void>> TieredPartition::compact(Offset end) {
 }
 
 Co<Result<void>> TieredPartition::sweep() {
+  const kj::Own<Slots::Slot> slot = co_await context_.sweeps.take();
+  if (!hasManifest()) co_return Result<void>();
   const int64_t sequence = head().sequence;
   SweepRules rules{folder(), head(), manifest_, epoch_, unproposed_, isTrimFailing_};
   if (uploaded_) rules.abandoned.erase(uploaded_->manifest.attempt);
   const Result<Swept> swept = co_await sweepFolder(context_, std::move(rules));
   if (!swept) co_return swept.failure();
   isFolderChecked_ = swept->owned.has_value();
-  if (!isFolderChecked_) co_return swept->owned;
+  if (!isFolderChecked_) co_return co_await stopAtOtherWriter(swept->owned.failure());
+  isManifestLost_ = swept->lacksManifest;
+  undeletedUploads_ = swept->isComplete ? 0 : swept->abandonedUploads;
   if (!swept->removed) co_return swept->removed;
   if (std::exchange(adoptionProblem_, swept->adoption.problem).empty() && !adoptionProblem_.empty())
     shard_.log().warning("tier-failed", "{}: {}", partition_->name(), adoptionProblem_);
   sweptSequence_ = sequence;
-  sweepAt_ = saturatingAdd(shard_.now(), swept->isComplete ? durationOfMs(context_.settings.remoteSweepMs)
-                                                           : objectionTime(context_.settings));
+  sweepAt_ = saturatingAdd(shard_.now(), swept->isComplete
+                                             ? durationOfMs(context_.settings.remoteSweepMs)
+                                             : objectionTime(context_.settings) * (adoptionProblem_.empty() ? 1 : 6));
   // An interrupted attempt may still be committed until the sequence has passed it. An upload will see to that.
   if (!swept->hasOpenAttempt || !context_.store.mayRemove() || head().sequence != sequence || !isLeading() ||
       !settings().remoteStorage)
@@ -382,7 +436,7 @@ Co<Result<void>> TieredPartition::sweep() {
 Manifest TieredPartition::nextManifest() {
   MQ_CHECK(hasManifest(), partition_->name(), head().manifest);
   Manifest next = manifest_ ? *manifest_ : Manifest();
-  if (next.folder != folder()) next.pages.clear();
+  if (next.folder != folder() || isManifestLost_) next.pages.clear();
   next.folder = folder();
   next.attempt = {head().sequence + 1, epoch_, shard_.random().next()};
   unproposed_.insert(next.attempt);
@@ -421,6 +475,8 @@ Co<Result<void>> TieredPartition::commit(Manifest manifest) {
   const SweepRules rules{folder(), headNaming(**stored), *stored};
   if (Result<void> committed = co_await commitHead(rules.head); !committed) co_return committed;
   unproposed_.clear();
+  undeletedUploads_ = 0;
+  isManifestLost_ = false;
   const ManifestRef before = std::exchange(manifest_, *stored);
   Result<Swept> swept = Swept{.isComplete = true};
   if (before) swept = co_await removeReplaced(context_, rules, before);
@@ -449,15 +505,16 @@ Co<Result<void>> TieredPartition::commitHead(metadata::TierHead next) {
 // --- status
 
 PartitionStatus TieredPartition::status() const {
-  PartitionStatus status{.id = partition_->id(),
-                         .name = partition_->name(),
-                         .isLeader = partition_->isLeader(),
-                         .localStart = partition_->localStart(),
-                         .localEnd = partition_->logEnd(),
-                         .localBytes = partition_->sizeBytes(),
-                         .tieredBytes = static_cast<uint64_t>(head().bytes),
-                         .state = "ok",
-                         .problem = problem_.value_or(local_.problem().value_or(adoptionProblem_))};
+  PartitionStatus status{
+      .id = partition_->id(),
+      .name = partition_->name(),
+      .isLeader = partition_->isLeader(),
+      .localStart = partition_->localStart(),
+      .localEnd = partition_->logEnd(),
+      .localBytes = partition_->sizeBytes(),
+      .tieredBytes = static_cast<uint64_t>(head().bytes),
+      .state = "ok",
+      .problem = problem_.value_or(local_.problem().value_or(patrolProblem_.value_or(adoptionProblem_)))};
   status.isFailing = !status.problem.empty();
   const std::string ofStore = context_.store.access().problem;  // the broker reports it once for all partitions
   if (status.isLeader && settings().remoteStorage && !settings().remoteRecall && !settings().remoteCopyDisabled) {

@@ -54,6 +54,7 @@ class TieredPartition {
   void followEpoch();
   void applyRetention(storage::Log& log);
   void watchPredecessors();
+  Co<void> patrol();
 
   Segments dueSegments(Segments segments) const;
   bool needsRecall() const;
@@ -70,6 +71,8 @@ class TieredPartition {
   Co<Result<void>> loadHeadManifest();
   Co<Result<void>> leadWithoutManifest(Failure why);
   Co<Result<void>> changeHead();
+  Co<Result<void>> stopAtOtherWriter(Failure why);
+  Result<void> admitAttempt();
   Co<Result<void>> seed();
   Co<Result<void>> recall();
   Co<Result<void>> upload();
@@ -98,7 +101,14 @@ class TieredPartition {
     int commits = 0;
   };
   std::optional<Uploaded> uploaded_;
+  size_t undeletedUploads_ = 0;  // abandoned ones that the last sweep has left
+  Instant attemptedAt_;
   bool isTrimFailing_ = false;
+  bool isManifestLost_ = false;  // only this leader's memory has it
+  bool isOtherWriterReported_ = false;
+  bool isPatrolling_ = false;
+  Instant patrolAt_, probeAt_;
+  std::optional<std::string> patrolProblem_;
   std::string adoptionProblem_;
   bool hasRunningPredecessor_ = false;
   Instant readableAt_;  // an upload waits for an index check until then

@@ -27,7 +27,6 @@ Tiering::Tiering(Shard& shard, TieringOptions options, replica::Partitions& part
       tasks_(shard.log(), "tier-task-failed") {
   applySettings();
   store_.setGate(*options_.gate);
-  if (shard.index() == 0) tasks_.add(guard_.run(*options_.gate));
   subscription_ =
       feed.subscribe([this](const metadata::ImageRef& image, const metadata::Delta& delta) { follow(image, delta); });
   partitions_.setRemoteReader(&reader_);
@@ -38,6 +37,10 @@ Tiering::~Tiering() noexcept(false) {
   stop();
   partitions_.setTier(nullptr);
   partitions_.setRemoteReader(nullptr);
+}
+
+void Tiering::startGuard() {
+  if (shard_.index() == 0 && !isStopped_) tasks_.add(guard_.run(*options_.gate));
 }
 
 void Tiering::stop() {

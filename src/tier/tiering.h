@@ -47,6 +47,8 @@ class Tiering final : private replica::Tier {
   // Why the objects of deleted topics cannot be removed; nullopt if nothing has failed.
   const std::optional<std::string>& purgeProblem() const { return purgeProblem_; }
 
+  // Once the node has caught up with the metadata. Nothing is written or deleted before.
+  void startGuard();
   // Cancels all writing. The next leader finishes or sweeps what was under way.
   void stop();
 

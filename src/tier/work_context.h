@@ -15,9 +15,11 @@ struct WorkContext {
   config::BrokerSettings settings;  // with the dynamic values
   metadata::ImageRef image;
   storage::AgeClock wall{store.shard()};  // for ages, so that a wrong clock deletes nothing
-  Slots transfers{4};                     // uploads, sweeps and recalls
+  Slots transfers{4};                     // uploads and recalls
   Slots compactions{1};
+  Slots sweeps{3};
   Slots proofs{2};
+  Instant lastPatrol = {};  // the latest turn that a leader has reserved
   Adoptions adoptions{store, settings};
 
   Backoff backoff() const {

@@ -37,7 +37,7 @@ def test_an_empty_store_is_reported_and_is_used_once_the_records_are_given_up():
         node.start()
         fill(node, 100, 200)
         wait_reported(node, "is not this cluster's store")
-        assert not list(store.path.iterdir()) and local_base(node) <= end
+        assert not list(store.path.iterdir()) and local_base(node) <= end, (list(store.path.rglob("*")), local_base(node), end)
         assert "becomes the store" in node.mq("tier", "claim", "--dry-run").stderr
         node.mq("topic", "trim", "t", "--before", str(end), "--yes")
         wait_local_base(node, 150)
@@ -57,6 +57,19 @@ def test_a_local_copy_outlives_its_lost_object_and_a_recall_keeps_it():
         node.mq("tier", "recall", "t")
         wait_healthy(node)
         assert_has(node, 0, 100)
+
+
+def test_a_leader_rewrites_its_lost_manifest_and_reports_a_lost_old_object():
+    with Store() as store, Node(*store.arguments) as node:
+        tiered_topic(node, store)
+        for path in store.objects():
+            if {"manifest", "page"} & set(path.parts):
+                path.unlink()
+        assert eventually(lambda: node.mq("tier", "verify", check=False).returncode == 0, WITHIN, 0.1), node.log()
+        node.stop()
+        oldest = store.objects("*.log")[0]
+        oldest.unlink()
+        wait_reported(node.start(), oldest.name)
 
 
 def test_a_compacted_topic_can_be_trimmed_only_past_a_lost_object():

@@ -16,7 +16,7 @@ FAULTS = {
     "a replica deletes what it has not read back": (LOCAL, "if (seen) seen = co_await readBack(context_.store, std::move(*objects));", ""),
     "an upload is committed without a read-back": (PARTITION, "readBack(store, std::move(added))", "readBack(store, {})"),
     "the store's identity is not checked": (GUARD, "if (identity.id.isZero()) co_return", "if (image) co_return"),
-    "a clone's claim is ignored": (GUARD, "if (!foreign) co_return false;", "if (!marks.empty() || !foreign) co_return false;"),
+    "a clone's claim is ignored": (GUARD, "mark.number >= own.generation &&", "mark.number < 0 &&"),
     "an adopter ignores its predecessor": ("src/tier/ownership.cc", "if (*runs || newest > adoptedAt)", "if (adoptedAt < 0)"),
     "a lost marker identifies its transaction": (
         "src/tier/compaction.cc", "byStart[{aborted.first, aborted.producer}] = aborted", "byStart.insert({{aborted.last, {}}, aborted})"),

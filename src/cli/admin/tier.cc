@@ -160,6 +160,7 @@ int runTierVerify(const Arguments& arguments) {
 }
 
 int runTierGc(const Arguments& arguments) {
+  constexpr int64_t kDeletionsPerListing = 50'000;
   TierClient tiers(arguments);
   StepProgress progress;
   progress.show("listing the store");
@@ -183,7 +184,8 @@ int runTierGc(const Arguments& arguments) {
                                    counted(found.objects.size(), "object"), bytesOf(found.objects), found.url));
     while (objects.size() < found.objects.size()) {
       progress.show(fmt::format("deleted {} of {} objects", objects.size(), found.objects.size()));
-      const auto step = tiers.require(tier::Action::collectGarbage, {}, "cannot delete the garbage");
+      const auto step =
+          tiers.require(tier::Action::collectGarbage, {.offset = kDeletionsPerListing}, "cannot delete the garbage");
       if (step.objects.empty()) break;
       objects.insert(objects.end(), step.objects.begin(), step.objects.end());
     }

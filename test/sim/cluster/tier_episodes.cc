@@ -250,7 +250,7 @@ class TierEpisodes {
     cloneDirectory(*mount(original), *mount(*clone.brokers[0]), "/data");
     co_await fleet().settle();
     co_await shard_->after(4s);
-    if (random_.chance(1, 3)) co_await writeAndUpload();
+    if (random_.chance(1, 2)) co_await writeAndUpload();
     co_await clone.ensureServing();
     co_await outlive(clone);
   }
