@@ -235,7 +235,7 @@ def test_failed_uploads_leave_no_copies_and_a_full_store_can_be_emptied():
         fill(node, "t", "first\n")
         refuse(".snapshot")
         node.mq("produce", "t", input="second\n")
-        assert eventually(lambda: metric(node, "mq_tier_upload_errors_total") >= 6 and len(records_stored()) <= 2, 60, 0.2), records_stored()
+        assert eventually(lambda: metric(node, "mq_tier_upload_errors") >= 6 and len(records_stored()) <= 2, 60, 0.2), records_stored()
         refuse("/")
         node.mq("topic", "delete", "t", "--yes")
         assert eventually(lambda: not records_stored(), 60, 0.2), node.log()
