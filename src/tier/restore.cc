@@ -279,6 +279,15 @@ class TopicRestore {
     }
     response_.notes.emplace_back("it adopts the old objects, and deletes those that it does not need any more");
     if (request_.validateOnly) co_return Result<void>();
+    // Only a leader may change a head. The command repeats the request on the other leaders.
+    std::erase_if(partitions, [&](size_t i) {
+      const NodeId leader = topic.partitions[i]->leader;
+      if (leader == NodeId(context_.settings.nodeId)) return false;
+      response_.partitions[i].leader = leader.value();
+      response_.errorCode = Error::notLeaderOrFollower;
+      response_.errorMessage = fmt::format("partition {} needs its leader to adopt the objects; repeat the command", i);
+      return true;
+    });
     auto adoptOne = [&](size_t at) {
       const Manifest& source = *plans_[partitions[at]].manifest;
       std::vector<Folder> folders = source.adopted;

@@ -35,18 +35,22 @@ const config::Setting* topicRowOf(std::string_view brokerSetting) {
 Overrides knownDefaults(const MetadataCopy& copy) {
   Overrides known;
   for (const auto& setting : copy.topicDefaults) known[setting.name] = setting.value;
-  std::vector<std::string> ofOneBroker;
+  std::vector<std::pair<std::string, std::string>> ofOneBroker;
   for (const MetadataCopy::CopiedResource& resource : copy.resources) {
     if (static_cast<metadata::ResourceType>(resource.resourceType) != metadata::ResourceType::broker) continue;
     for (const auto& setting : resource.settings) {
       const config::Setting* row = topicRowOf(setting.name);
       if (row == nullptr) continue;
-      if (!resource.name.empty()) ofOneBroker.emplace_back(row->name);
-      if (row->broker == setting.name) known.emplace(row->name, setting.value);
+      if (!resource.name.empty()) {
+        ofOneBroker.emplace_back(row->name, setting.value);
+      } else if (row->broker == setting.name) {
+        known.emplace(row->name, setting.value);
+      }
     }
   }
-  // With several brokers, nothing tells which value applied to a partition.
-  for (const std::string& name : ofOneBroker) known.erase(name);
+  // Where the brokers differed, nothing tells which value applied to a partition.
+  for (const auto& [name, value] : ofOneBroker)
+    if (decidesDeletion(name, {true, true}) && known.contains(name) && known.at(name) != value) known.erase(name);
   std::erase_if(known, [](const auto& entry) { return !config::checkTopic({}, {entry}); });
   return known;
 }

@@ -27,8 +27,8 @@ Co<Result<void>> proposeAdoption(RestoreContext& context, TopicIdPartition id, c
   const metadata::ImageRef image = context.feed.image();
   const metadata::Partition* partition = image->partition(id);
   metadata::TierHead head = *image->tierHead(id);
-  if (partition == nullptr || partition->leader == kNoNode || head.manifest.empty())
-    co_return failure(Error::leaderNotAvailable, "it has no leader, or is not tiered any more");
+  if (partition == nullptr || partition->leader != NodeId(context.settings.nodeId) || head.manifest.empty())
+    co_return failure(Error::leaderNotAvailable, "its leader has changed, or it is not tiered any more");
   const Result<ManifestRef> present = co_await loadManifest(context.store, head.manifest);
   if (!present) co_return present.failure();
   Manifest next = **present;

@@ -32,8 +32,8 @@ Result<void> checkNotShared(const ObjectUse& use, const std::map<std::string, Ob
 // What is left of a partition's restored records. `sourceEpoch` is its leader epoch in the source.
 metadata::TierHead restoredPart(const metadata::TierHead& head, const Manifest* manifest, LeaderEpoch sourceEpoch);
 
-// Makes a restored partition the owner of the folders. It changes the head in the leader's name, so the controller
-// refuses either this change or one that the leader makes at the same time.
+// Makes a restored partition, which this broker leads, the owner of the folders. If an upload changes the head at the
+// same time, the controller refuses one of the two, and that one is repeated.
 Co<Result<void>> adoptFolders(RestoreContext& context, TopicIdPartition id, std::vector<Folder> folders);
 
 }  // namespace mq::tier

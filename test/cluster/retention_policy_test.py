@@ -232,7 +232,7 @@ def test_an_offset_beyond_the_end_releases_nothing_even_after_the_log_has_passed
         partition = struct.pack(">iiqh", 1, 0, 120, -1)  # mq group seek would refuse it
         assert client.ask(8, 2, string("g") + struct.pack(">ihqi", -1, 0, -1, 1) + string("t") + partition).endswith(b"\0\0")
         wait_for_more_calls(node, "retention-consumed")
-        node.mq("produce", "t", input="x\n" * 50)
+        node.mq("produce", "t", "-X", "batch.num.messages=10", input="x\n" * 50)
         wait_for_more_calls(node, "retention-consumed")
         assert starts(node, "t") == [0]
         commit(node, "g", "t", 60)

@@ -190,7 +190,7 @@ def test_the_defaults_of_neither_cluster_delete_records_of_the_other():
             told = restore(node, "--cluster", "--adopt")
             assert "the existing topic mine" in told and "has set its own value" in told, told
             names = "retention.ms", "retention.bytes", "max.message.bytes"
-            assert [setting(node, name, "-t", "archive") for name in names] == ["-1", "999999", "77777"]
+            assert [setting(node, name, "-t", "archive") for name in names] == ["-1", "999999", "77777"], told
             assert [setting(node, name, "-t", "mine") for name in names] == ["604800000", "-1", "88888"]
             assert reader.values("archive", 0, end) == expected(0, end)
 
@@ -252,3 +252,18 @@ def test_a_skipped_last_object_neither_stops_consumers_nor_revives_aborted_recor
             for command in ("verify", "t"), ("recall", "t"):
                 node.mq("tier", *command)
                 assert node.mq("consume", "t", "-e", "-X", "isolation.level=read_committed").stdout == "kept\n"
+
+
+def test_a_later_adoption_reaches_every_leader():
+    with DirectoryStore() as store:
+        with Node(*store.arguments) as old:
+            create(old, "t", 3, **TIERED, local_retention_ms=1)
+            for partition in range(3):
+                fill(old, "t", 0, 5, partition)
+            wait_tiered(old, "t")
+        with Quorum(3, *store.arguments) as cluster:
+            restore(cluster[1], "t")
+            assert len({row["leader"] for row in cluster.describe("t").values()}) > 1
+            restore(cluster[1], "t", "--adopt")
+            cluster.mq("topic", "delete", "t", "--yes")
+            assert eventually(lambda: not store.files("*.log"), WITHIN), cluster.logs()

@@ -29,10 +29,10 @@ TierClient::TierClient(const Arguments& arguments)
   requireTierSupport(quick_);  // an unreachable broker is reported within the usual timeout
 }
 
-wire::TierResponse TierClient::send(tier::Action action, wire::TierRequest request) {
+wire::TierResponse TierClient::send(tier::Action action, wire::TierRequest request, int32_t broker) {
   request.action = std::to_underlying(action);
   request.timeoutMs = patient_.brokerTimeoutMs();
-  return patient_.call(request);
+  return patient_.call(request, broker);
 }
 
 wire::TierResponse TierClient::require(tier::Action action, wire::TierRequest request, std::string_view what) {

@@ -16,7 +16,7 @@ class TierClient {
   explicit TierClient(const Arguments& arguments);
 
   Client& client() { return quick_; }  // for all other requests
-  wire::TierResponse send(tier::Action action, wire::TierRequest request);
+  wire::TierResponse send(tier::Action action, wire::TierRequest request, int32_t broker = Client::kAnyBroker);
   // Ends the command with "WHAT: " and the broker's message if the request fails.
   wire::TierResponse require(tier::Action action, wire::TierRequest request, std::string_view what);
 

@@ -139,6 +139,17 @@ class Restore {
     return arguments_.has("adopt") ? text + "." : text + "?";
   }
 
+  // In a later adoption, each broker adopts for the partitions that it leads, and names the leaders of the others.
+  wire::TierResponse sendToLeaders(const wire::TierRequest& request) {
+    wire::TierResponse response = tiers_.send(tier::Action::restoreTopic, request);
+    for (size_t left = response.partitions.size() * 3; left > 0; --left) {
+      const auto next = std::ranges::find_if(response.partitions, [](const auto& row) { return row.leader >= 0; });
+      if (response.errorCode != Error::notLeaderOrFollower || next == response.partitions.end()) break;
+      response = tiers_.send(tier::Action::restoreTopic, request, next->leader);
+    }
+    return response;
+  }
+
   void restoreTopics(bool validateOnly) {
     size_t done = 0;
     for (RestoredTopic& topic : topics_) {
@@ -147,7 +158,7 @@ class Restore {
       wire::TierRequest request = requestOf(validateOnly);
       request.topic = topic.name;
       request.sourceTopic = topic.source;
-      topic.result = tiers_.send(tier::Action::restoreTopic, request);
+      topic.result = sendToLeaders(request);
       progress_.clear();
       if (!validateOnly && !topic.result.existed && !topic.result.partitions.empty()) lastCreated_ = topic.name;
       outcome_.add("topic " + quoteShort(topic.name), topic.result.errorCode, topic.result.errorMessage);

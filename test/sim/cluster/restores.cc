@@ -164,7 +164,7 @@ class RestoreRun {
     if (name == kTiered) {
       configs = {{"remote.storage.enable", "true"}, {"local.retention.bytes", "0"}, {"internal.segment.bytes", "2000"}};
     } else {
-      configs = {{"cleanup.policy", ""}};
+      configs = {{"cleanup.policy", "delete"}, {"retention.ms", "-1"}, {"retention.bytes", "-1"}};
     }
     co_await ask(std::move(request), 7);
   }
