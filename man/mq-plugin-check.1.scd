@@ -12,7 +12,7 @@ mq-plugin-check - load a plugin in a child process and try the rules of the inte
 
 The command prints one line for each rule, and exits with 1 if the plugin breaks one, hangs or crashes. It runs the plugin's code with your permissions.
 
-A segment store is tried at --url. The check writes about 4 MiB below a new prefix there and removes it again. A store for file:// is tried in a temporary directory by default.
+A segment store is tried at --url. The check writes about 1,100 objects with 4 MiB in all below a new prefix there, and removes them again. A store for file:// is tried in a temporary directory by default.
 
 # ARGUMENTS
 

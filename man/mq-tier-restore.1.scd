@@ -14,7 +14,9 @@ Start a new cluster with the remote.log.storage.url of the lost one, and run thi
 
 \--cluster restores all topics, the dynamic settings, ACLs, quotas and group offsets. The store has no passwords and no secret settings, so create the users again. If the old cluster enforced ACLs or required a login, the new one must do so too; otherwise the command refuses.
 
-Without --adopt the old objects are never changed or deleted, which is safe for a rehearsal. With --adopt, retention and the deletion of a topic remove them. Adopt only if the old cluster will never run again. An interrupted restore can be repeated.
+Without --adopt the old objects are never changed or deleted, which is safe for a rehearsal. With --adopt, retention and the deletion of a topic remove them. Adopt only if the old cluster will never run again. A restore can be repeated: it adds what is missing, and a later --adopt takes over the objects.
+
+A topic gets the settings that were in effect, including the old brokers' defaults. If the store lacks those, the topic keeps its records until you set its retention. Records that have expired since the loss are deleted, unless you add --keep-all. START shows the first offset that stays.
 
 # ARGUMENTS
 
@@ -40,6 +42,9 @@ _TOPIC_
 
 *--skip-missing*
 	leave gaps for missing objects instead of failing
+
+*--keep-all*
+	turn off retention for the restored records, so that expired ones stay
 
 *-y*, *--yes*
 	do not ask for confirmation

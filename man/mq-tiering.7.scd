@@ -102,9 +102,11 @@ mq tier restore --cluster --adopt
 - Topics that were not tiered come back empty. Topics get new ids, and the cluster has a new id, so restart the clients.
 - SCRAM users and secret settings must be created again.
 
-A topic keeps the settings that were in effect. The old brokers' defaults become settings of the topic if they differ from the new ones or decide about deletion. If the store lacks them, or has records that they would have deleted, the topic gets *retention.ms=-1* and *retention.bytes=-1*. Without them, a compacted topic also gets the largest *min.compaction.lag.ms*. The command prints these settings; change them with *mq config set*.
+A topic keeps the settings that were in effect. The old brokers' defaults become settings of the topic if they differ from the new ones or decide about deletion. If the store lacks them, or the old brokers differed, the topic gets values that delete nothing: *retention.ms=-1*, *retention.bytes=-1*, the largest *min.compaction.lag.ms*, or an empty *cleanup.policy*. A topic with a *retention.policy* gets the first two, because the store has no settings of plugins. The command prints these settings; change them with *mq config set*.
 
-Records that have expired since the loss are deleted. *--dry-run* names them, and *--keep-all* keeps them. A *retention.policy* may delete more, and needs its plugin's settings again.
+Records that have expired since the loss are deleted. *--dry-run* names them, and *--keep-all* keeps them. A *retention.policy* may delete more.
+
+A restore writes small objects, so first raise the quota of a full store. If the oldest objects are missing because they were trimmed while the store was full, add *--skip-missing*. The command waits 15 minutes for a listing; *--request-timeout* allows more.
 
 Repeat the command to finish an interrupted restore, or to add *--adopt* later. It keeps the topics, settings, quotas and offsets that the new cluster has by then, but it creates deleted ACLs again. It leaves out a dynamic default that could delete records of an existing topic.
 

@@ -1,5 +1,6 @@
 #include "sigv4.h"
 
+#include <fmt/ranges.h>
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
 

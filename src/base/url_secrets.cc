@@ -14,8 +14,10 @@ constexpr size_t kQuotedSecretBytesMin = 4;  // a shorter text also occurs by ch
 std::vector<std::string_view> secretPartsOf(std::string_view url) {
   constexpr size_t kNone = std::string_view::npos;
   if (const size_t scheme = url.find("://"); scheme != kNone) url.remove_prefix(scheme + 3);
-  const size_t query = url.find_first_of("?#");
-  const size_t at = url.find_first_of(":@") < url.find_first_of("/?#") ? url.rfind('@') : kNone;
+  const size_t query = url.find_first_of(url.starts_with('/') ? "?" : "?#;");
+  const bool hasLogin = !url.starts_with('/') && (url.find(':') < std::min(url.rfind('@'), query) ||
+                                                  url.find('@') < std::min(url.find('/'), query));
+  const size_t at = hasLogin ? url.rfind('@') : kNone;
   if (at != kNone && query < at) return {url};  // the host cannot be told from the secrets
   std::vector<std::string_view> parts;
   if (at != kNone) parts.push_back(url.substr(0, at));

@@ -28,6 +28,11 @@ EncodedMetadata encodeMetadataCopy(MetadataCopy copy, WallMs now) {
   return encoded;
 }
 
+Attempt attemptAt(const metadata::Image& image, Prng& random) {
+  return {image.offset(), LeaderEpoch(static_cast<int32_t>(std::min<int64_t>(image.epoch(), INT32_MAX))),
+          random.next()};
+}
+
 }  // namespace
 
 ClusterCopier::ClusterCopier(StoreClient& store, controller::MetadataFeed& feed, OffsetsSource& offsets,
@@ -70,6 +75,7 @@ Co<void> ClusterCopier::run() {
 }
 
 Co<Result<void>> ClusterCopier::copyAll() {
+  if (const Result<void> copied = co_await copyDefaults(); !copied) co_return copied;
   if (writesMetadata()) {
     const Result<void> copied = co_await copyMetadata();
     if (!copied) co_return copied;
@@ -98,8 +104,7 @@ Co<Result<void>> ClusterCopier::copyMetadata() {
   const bool hasChanged = !metadata_ || encoded.crc != metadata_->crc;
   const bool mayWait = metadata_ && encoded.definitionsCrc == definitionsCrc_ && !isDue(*metadata_);
   if (hasChanged && !mayWait) {
-    const LeaderEpoch term(static_cast<int32_t>(std::min<int64_t>(image->epoch(), INT32_MAX)));
-    const Attempt attempt{image->offset(), term, shard_.random().next()};
+    const Attempt attempt = attemptAt(*image, shard_.random());
     const Result<void> published = co_await publish(
         clusterCopyPrefix(image->clusterId()), clusterCopyKey(image->clusterId(), attempt), std::move(encoded.bytes));
     if (!published) co_return published;
@@ -109,6 +114,20 @@ Co<Result<void>> ClusterCopier::copyMetadata() {
   checkedImage_ = image->offset();
   if (encoded.crc == metadata_->crc) copiedImage_ = image->offset();
   co_return Result<void>();
+}
+
+// Each leader applies its own defaults, and only it knows them.
+Co<Result<void>> ClusterCopier::copyDefaults() {
+  const metadata::ImageRef image = feed_.image();
+  if (shard_.index() != 0 || image->brokers().size() < 2) co_return Result<void>();
+  config::Overrides defaults = topicDefaultsOf(*image, settings_);
+  if (defaults == copiedDefaults_) co_return Result<void>();
+  MetadataCopy copy;
+  for (const auto& [name, value] : defaults) copy.topicDefaults.push_back({name, value});
+  const std::string key = defaultsCopyKey(image->clusterId(), settings_.nodeId, attemptAt(*image, shard_.random()));
+  const Result<void> published = co_await publish(key.substr(0, key.rfind('/') + 1), key, encodeCopy(copy));
+  if (published) copiedDefaults_ = std::move(defaults);
+  co_return published;
 }
 
 Co<Result<void>> ClusterCopier::copyOffsets(OffsetsSource::Led led) {

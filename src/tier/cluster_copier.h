@@ -52,6 +52,7 @@ class ClusterCopier {
   Co<Result<void>> copyAll();
   bool writesMetadata() const;
   Co<Result<void>> copyMetadata();
+  Co<Result<void>> copyDefaults();
   Co<Result<void>> copyOffsets(OffsetsSource::Led led);
   Co<Result<void>> publish(std::string prefix, std::string key, Buffer bytes);
   Duration interval() const;
@@ -67,6 +68,7 @@ class ClusterCopier {
   int64_t copiedImage_ = -1;   // the offset of the image that the store reflects
   int64_t checkedImage_ = -1;  // and of the latest one that was compared with it
   uint32_t definitionsCrc_ = 0;
+  config::Overrides copiedDefaults_;
   std::optional<Written> metadata_;
   std::map<int32_t, OffsetsState> offsetsStates_;
   std::optional<std::string> problem_;

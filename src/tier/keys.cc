@@ -71,6 +71,7 @@ std::string folderPrefix(const Folder& folder) {
 }
 std::string manifestPrefix(const Folder& folder) { return folderPrefix(folder) + "manifest/"; }
 std::string clusterCopyPrefix(const Uuid& cluster) { return clusterPrefix(cluster) + "cluster/"; }
+std::string defaultsCopyPrefix(const Uuid& cluster) { return clusterPrefix(cluster) + "defaults/"; }
 std::string offsetsCopyPrefix(const Uuid& cluster) { return clusterPrefix(cluster) + "offsets/"; }
 std::string offsetsCopyPrefix(const Uuid& cluster, int32_t partition) {
   return fmt::format("{}{}/", offsetsCopyPrefix(cluster), partition);
@@ -95,6 +96,9 @@ std::string deletedKey(const Uuid& cluster, const TopicId& topic) { return topic
 std::string clusterCopyKey(const Uuid& cluster, const Attempt& attempt) {
   return clusterCopyPrefix(cluster) + keyPart(attempt);
 }
+std::string defaultsCopyKey(const Uuid& cluster, int32_t node, const Attempt& attempt) {
+  return fmt::format("{}{}/{}", defaultsCopyPrefix(cluster), node, keyPart(attempt));
+}
 std::string offsetsCopyKey(const Uuid& cluster, int32_t partition, const Attempt& attempt) {
   return offsetsCopyPrefix(cluster, partition) + keyPart(attempt);
 }
@@ -108,6 +112,10 @@ std::optional<ParsedKey> parseKey(std::string_view key) {
   if (parts[1] == "cluster") {
     parsed.kind = KeyKind::clusterCopy;
     parsed.attempt = keyAttempt(parts[2]);
+  } else if (parts[1] == "defaults" && parts.size() == 4) {
+    parsed.kind = KeyKind::clusterCopy;
+    parsed.attempt = keyAttempt(parts[3]);
+    if (defaultsCopyKey(parsed.folder.cluster, keyNumber<int32_t>(parts[2]), parsed.attempt) == key) return parsed;
   } else if (parts[1] == "offsets" && parts.size() == 4) {
     parsed.kind = KeyKind::offsetsCopy;
     parsed.folder.partition = keyNumber<int32_t>(parts[2]);

@@ -7,6 +7,7 @@
 //   CLUSTER/TOPIC/PARTITION/data/ATTEMPT/END.snapshot   producer state
 //   CLUSTER/TOPIC/deleted                               the topic was deleted
 //   CLUSTER/cluster/ATTEMPT                             a copy of the cluster's metadata
+//   CLUSTER/defaults/NODE/ATTEMPT                       the same, with only the topic defaults of one broker
 //   CLUSTER/offsets/PARTITION/ATTEMPT                   a copy of the group offsets in a partition of
 //   __consumer_offsets
 //
@@ -43,6 +44,7 @@ std::string topicPrefix(const Uuid& cluster, const TopicId& topic);
 std::string folderPrefix(const Folder& folder);
 std::string manifestPrefix(const Folder& folder);
 std::string clusterCopyPrefix(const Uuid& cluster);
+std::string defaultsCopyPrefix(const Uuid& cluster);
 std::string offsetsCopyPrefix(const Uuid& cluster);
 std::string offsetsCopyPrefix(const Uuid& cluster, int32_t partition);
 
@@ -53,6 +55,7 @@ std::string metaKey(const Folder& folder, const Attempt& attempt, Offset base);
 std::string snapshotKey(const Folder& folder, const Attempt& attempt, Offset end);
 std::string deletedKey(const Uuid& cluster, const TopicId& topic);
 std::string clusterCopyKey(const Uuid& cluster, const Attempt& attempt);
+std::string defaultsCopyKey(const Uuid& cluster, int32_t node, const Attempt& attempt);
 std::string offsetsCopyKey(const Uuid& cluster, int32_t partition, const Attempt& attempt);
 
 enum class KeyKind : uint8_t { manifest, page, log, meta, snapshot, deleted, clusterCopy, offsetsCopy };

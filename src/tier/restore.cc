@@ -208,6 +208,7 @@ class TopicRestore {
       co_return Result<void>();
     }
     if (done) done = co_await checkTarget();
+    if (done && hasRecords_) done = co_await context_.store.awaitPermit(&StoreAccess::write);
     if (done && !request_.validateOnly) done = co_await create();
     co_return done;
   }
@@ -243,6 +244,12 @@ class TopicRestore {
                                     .maxTimestamp = head.maxTimestamp.value()});
   }
 
+  static Failure cannotKeepAll() {
+    return failure(
+        Error::topicAlreadyExists,
+        "it is restored already, and --keep-all changes no existing topic; use --keep-all --as NAME without --adopt");
+  }
+
   // Reports the restored records of an existing topic.
   Co<Result<void>> finish(metadata::TopicRef topic) {
     response_.existed = true;
@@ -250,6 +257,9 @@ class TopicRestore {
     if (topic->name != request_.topic) response_.notes.push_back("it was restored as " + topic->name);
     const Result<std::vector<ManifestRef>> manifests = co_await manifestsOf(context_, topic);
     if (!manifests) co_return manifests.failure();
+    const config::TopicSettings settings =
+        config::resolveTopic(context_.dynamicSettings.topicDefaults, *image_->topicConfigs(topic->name));
+    if (request_.keepAll && hasRecords_ && hasRetention(settings)) co_return cannotKeepAll();
     std::vector<size_t> unadopted;
     for (size_t i = 0; i < std::min(manifests->size(), source_.partitions.size()); ++i) {
       const Manifest* manifest = (*manifests)[i].get();
@@ -258,26 +268,26 @@ class TopicRestore {
       if (manifest == nullptr || std::ranges::count(manifest->adopted, sourceFolder(i)) == 0) unadopted.push_back(i);
     }
     if (!request_.adopt || unadopted.empty()) co_return Result<void>();
-    co_return co_await adoptLater(*topic, std::move(unadopted));
+    co_return co_await adoptLater(*topic, *manifests, std::move(unadopted));
   }
 
-  Co<Result<void>> adoptLater(const metadata::Topic& topic, std::vector<size_t> partitions) {
+  Co<Result<void>> adoptLater(const metadata::Topic& topic, const std::vector<ManifestRef>& manifests,
+                              std::vector<size_t> partitions) {
     others_.erase(topic.name);
     const Result<void> planned = co_await planPartitions(true);
     if (!planned) co_return planned;
     std::erase_if(partitions, [&](size_t i) { return plans_[i].manifest == nullptr; });
     if (partitions.empty()) co_return Result<void>();
     for (const size_t i : partitions) {
-      if (image_->tierHead({topic.id, static_cast<int32_t>(i)})->manifest.empty())
-        co_return failure(Error::policyViolation,
-                          "partition {} does not use the old objects, so it cannot adopt them; leave out --adopt", i);
-      if (plans_[i].offsets.end.value() <= response_.partitions[i].tieredEnd) continue;
-      co_return failure(Error::policyViolation,
-                        "partition {}: the old cluster has uploaded offsets up to {} since the restore, and an "
-                        "adoption would delete them; leave out --adopt",
-                        i, plans_[i].offsets.end - 1);
+      const OffsetRange restored{Offset(response_.partitions[i].start), Offset(response_.partitions[i].tieredEnd)};
+      if (Result<void> may = checkAdoptable(manifests[i].get(), restored, plans_[i]); !may) co_return may;
+      if (restored.first <= plans_[i].offsets.first) continue;
+      response_.notes.push_back(fmt::format(
+          "partition {}: the adoption deletes the old objects of offsets {} to {}, which the topic has dropped", i,
+          plans_[i].offsets.first, std::min(restored.first, plans_[i].offsets.end) - 1));
+      if (request_.keepAll) co_return cannotKeepAll();
     }
-    response_.notes.emplace_back("it adopts the old objects, and deletes those that it does not need any more");
+    response_.notes.emplace_back("it adopts the old objects");
     if (request_.validateOnly) co_return Result<void>();
     // Only a leader may change a head. The command repeats the request on the other leaders.
     std::erase_if(partitions, [&](size_t i) {
@@ -308,9 +318,9 @@ class TopicRestore {
           isTiered_ ? headOf({.manifest = plan.manifest, .offsets = {start, plan.offsets.end}}) : metadata::TierHead());
       for (const std::string& note : plan.notes) response_.notes.push_back(fmt::format("partition {}: {}", i, note));
       if (start == plan.offsets.first) continue;
-      response_.notes.push_back(fmt::format(
-          "partition {}: offsets {} to {} have expired by retention.ms={} and will be deleted; --keep-all keeps them",
-          i, plan.offsets.first, start - 1, settings.retentionMs));
+      response_.notes.push_back(
+          fmt::format("partition {}: offsets {} to {} have expired and will be deleted; --keep-all keeps them", i,
+                      plan.offsets.first, start - 1));
     }
   }
 

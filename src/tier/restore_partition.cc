@@ -34,6 +34,14 @@ Co<Result<CheckedManifest>> checkManifest(StoreClient& store, TopicListings& lis
         fmt::format("offsets {} to {} are lost: {}", object.offsets.first, object.offsets.end - 1, what));
     if (!checked.defect) checked.defect = Failure(Error::resourceNotFound, what);
   }
+  // A listing also shows archived objects, and a lifecycle rule archives the oldest first.
+  const auto oldest = std::ranges::find_if(manifest->objects, [&](const ObjectEntry& object) {
+    return object.offsets.end > start && object.bytes > 0 && !plan.lostObjects.contains(object.offsets.first);
+  });
+  if (oldest != manifest->objects.end()) {
+    const Result<Buffer> byte = co_await store.get(oldest->logKey(), 0, 1);
+    if (!byte) co_return byte.failure();
+  }
   Result<Snapshot> snapshot = co_await loadSnapshot(store, manifest);
   if (snapshot.errorCode() == Error::kafkaStorageError) co_return snapshot.failure();
   if (snapshot) {

@@ -86,6 +86,10 @@ Overrides cautiousSettings(const SettingsSource& source, const Overrides& known)
   Overrides cautious = {
       {"cleanup.policy", wasCompacted ? "compact" : "delete"}, {"retention.ms", "-1"}, {"retention.bytes", "-1"}};
   const config::TopicSettings settings = config::resolveTopic(config::resolveTopic({}, cautious), known);
+  // The topic's own retention had no effect if the unknown cleanup.policy was compact.
+  if (hasRetention(settings)) cautious["cleanup.policy"] = "";
+  if (known.contains("min.compaction.lag.ms") || known.contains("max.compaction.lag.ms"))
+    cautious["delete.retention.ms"] = std::to_string(config::TopicSettings::kUnlimited);
   cautious["min.compaction.lag.ms"] = std::to_string(settings.maxCompactionLagMs);
   std::erase_if(cautious, [&](const auto& entry) {
     return known.contains(entry.first) || !decidesDeletion(entry.first, settings.cleanup);
@@ -93,8 +97,8 @@ Overrides cautiousSettings(const SettingsSource& source, const Overrides& known)
   return cautious;
 }
 
-// Whether the source still had records that these settings delete. Then it worked with others: its leader had other
-// defaults than the broker that wrote the copy, or a plugin kept the records.
+// Whether the source still had records that these settings delete. Then its leader had other defaults than the
+// store shows.
 bool contradictsSource(const SettingsSource& source, const config::TopicSettings& settings) {
   return std::ranges::any_of(source.plans, [&](const PartitionPlan& plan) {
     if (plan.manifest == nullptr) return false;
@@ -148,25 +152,33 @@ Overrides restoredTopicSettings(const SettingsSource& source, const Overrides& d
   if (hasRestoredRecords(source)) {
     settings["remote.storage.enable"] = "true";
     impose(cautiousSettings(source, settings), source.topic != nullptr
-                                                   ? "the store does not have the old brokers' defaults"
+                                                   ? "the old brokers' defaults differed or are not in the store"
                                                    : "the store has no copy of the topic's settings");
     const config::TopicSettings resolved = config::resolveTopic({}, settings);
     Overrides unlimited = {{"retention.ms", "-1"}, {"retention.bytes", "-1"}};
+    const std::string limits =
+        fmt::format("retention.ms={} and retention.bytes={}", resolved.retentionMs, resolved.retentionBytes);
     if (source.keepsAll) {
       if (!resolved.retentionPolicy.empty()) unlimited["retention.policy"] = "";
       impose(unlimited, "--keep-all is given");
-    } else if (contradictsSource(source, resolved)) {
-      impose(unlimited, fmt::format("the old cluster kept records beyond retention.ms={} and retention.bytes={}",
-                                    resolved.retentionMs, resolved.retentionBytes));
+    } else if (resolved.cleanup.deletes && !resolved.retentionPolicy.empty()) {
+      impose(unlimited,
+             fmt::format("retention.policy={} may have kept records beyond {}, by plugin settings that the store lacks",
+                         resolved.retentionPolicy, limits));
+    } else if (contradictsSource(source,
+                                 config::resolveTopic({.cleanup = resolved.cleanup, .retentionMs = -1}, inherited))) {
+      impose(unlimited, "the old cluster kept records beyond " + limits);
     }
-    if (!source.keepsAll && !resolved.retentionPolicy.empty())
-      notes.push_back(fmt::format("retention.policy={} may delete records, and the store has no settings of plugins",
-                                  resolved.retentionPolicy));
   }
   if (!inherited.empty())
     notes.push_back("these defaults of the old brokers become its settings: " + listedSettings(inherited));
   reconcileSettings(settings, defaults);
   return settings;
+}
+
+bool hasRetention(const config::TopicSettings& settings) {
+  return settings.cleanup.deletes &&
+         (settings.retentionMs >= 0 || settings.retentionBytes >= 0 || !settings.retentionPolicy.empty());
 }
 
 Offset retainedStart(const PartitionPlan& plan, const config::TopicSettings& settings, WallMs time) {

@@ -17,6 +17,8 @@ struct SettingsSource {
 config::Overrides restoredTopicSettings(const SettingsSource& source, const config::Overrides& defaults,
                                         std::vector<std::string>& notes);
 
+// Whether a limit or a policy may delete records.
+bool hasRetention(const config::TopicSettings& settings);
 // The log start to which retention.ms and retention.bytes move the partition at that time.
 Offset retainedStart(const PartitionPlan& plan, const config::TopicSettings& settings, WallMs time);
 

@@ -31,6 +31,24 @@ Co<Result<FirstDecoded<T>>> decodeFirstOf(StoreClient& store, std::vector<std::s
   co_return first;
 }
 
+// Removes the topic defaults on which the brokers did not agree, so that they count as unknown.
+Co<Result<void>> dropDisputedDefaults(StoreClient& store, Uuid cluster, MetadataCopy& copy) {
+  const auto listing = co_await store.list(defaultsCopyPrefix(cluster));
+  if (!listing) co_return listing.failure();
+  const std::vector<std::string> keys = copiesByAge(*listing);
+  std::set<std::string> brokers;
+  for (const std::string& key : keys) {
+    if (!brokers.insert(key.substr(0, key.rfind('/'))).second) continue;
+    const auto other = co_await decodeFirstOf(store, std::vector(1, key), decodeMetadataCopy);
+    if (!other) co_return other.failure();
+    std::erase_if(copy.topicDefaults, [&](const MetadataCopy::CopiedSetting& own) {
+      const auto isSame = [&](const auto& setting) { return setting.name == own.name && setting.value == own.value; };
+      return !other->value || std::ranges::none_of(other->value->topicDefaults, isSame);
+    });
+  }
+  co_return Result<void>();
+}
+
 }  // namespace
 
 struct RestoreSource::Listed {  // of one cluster
@@ -47,6 +65,8 @@ Co<Result<SourceMetadata>> RestoreSource::metadataOf(Uuid cluster) {
   auto first = co_await decodeFirstOf(store_, std::move(keys), decodeMetadataCopy);
   if (!first) co_return first.failure();
   if (!first->value) co_return SourceMetadata{nullptr, first->defect};
+  const Result<void> compared = co_await dropDisputedDefaults(store_, cluster, *first->value);
+  if (!compared) co_return compared.failure();
   cachedKey_ = first->key;
   cached_ = std::make_shared<const MetadataCopy>(std::move(*first->value));
   co_return SourceMetadata{cached_, first->defect};

@@ -5,13 +5,7 @@
 namespace mq::tier {
 namespace {
 
-constexpr size_t kIdHalfBytes = 8;
 constexpr int kAdoptionAttemptsMax = 8;
-
-uint64_t halfOfId(const TopicId& id, size_t index) {
-  return loadBigEndian<uint64_t>(&id.bytes.at(index * kIdHalfBytes));
-}
-uint64_t sourceHalfOf(const TopicId& id) { return halfOfId(id, 0) ^ halfOfId(id, 1); }
 
 // The leader deletes a manifest as soon as the next one is committed.
 Co<Result<ManifestRef>> manifestOfHead(RestoreContext& context, TopicIdPartition id) {
@@ -47,19 +41,13 @@ Co<Result<void>> proposeAdoption(RestoreContext& context, TopicIdPartition id, c
 
 }  // namespace
 
-TopicId restoredTopicId(const TopicId& source, TopicId random) {
-  return Uuid::fromHalves(halfOfId(random, 0), halfOfId(random, 0) ^ halfOfId(source, 0));
-}
-
-bool isRestoredFrom(const TopicId& id, const TopicId& source) { return sourceHalfOf(id) == halfOfId(source, 0); }
-
 Co<Result<std::vector<ManifestRef>>> manifestsOf(RestoreContext& context, metadata::TopicRef topic) {
   std::vector<ManifestRef> manifests(topic->partitions.size());
   // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): the lambda outlives its calls
   auto load = [&](size_t i) -> Co<Result<void>> {
     const Result<ManifestRef> manifest = co_await manifestOfHead(context, {topic->id, static_cast<int32_t>(i)});
-    if (!manifest) co_return manifest.failure();
-    manifests[i] = *manifest;
+    if (manifest.errorCode() == Error::kafkaStorageError) co_return manifest.failure();
+    if (manifest) manifests[i] = *manifest;
     co_return Result<void>();
   };
   const Result<void> loaded = co_await inParallel(manifests.size(), load);
@@ -87,8 +75,13 @@ Co<Result<std::map<std::string, ObjectUse>>> objectUses(RestoreContext& context,
     if (!mayBeRestored || siblings.contains(sourceHalfOf(topic->id))) continue;
     const Result<std::vector<ManifestRef>> manifests = co_await manifestsOf(context, topic);
     if (!manifests) co_return manifests.failure();
-    for (const ManifestRef& manifest : *manifests)
-      if (manifest) uses[topic->name].add(*manifest);
+    for (int32_t index = 0; index < topic->partitionCount(); ++index) {
+      if (const ManifestRef& manifest = (*manifests)[index]) {
+        uses[topic->name].add(*manifest);
+      } else if (isRestoredFrom(topic->id, source) && !image->tierHead({topic->id, index})->isEmpty()) {
+        uses[topic->name].reads.insert(source);  // its lost manifest may come back
+      }
+    }
   }
   co_return uses;
 }
@@ -120,6 +113,24 @@ metadata::TierHead restoredPart(const metadata::TierHead& head, const Manifest* 
     restored.maxTimestamp = std::max(restored.maxTimestamp, object.maxTimestamp);
   }
   return restored;
+}
+
+Result<void> checkAdoptable(const Manifest* own, OffsetRange restored, const PartitionPlan& source) {
+  const auto refuse = [&](std::string_view reason) {
+    return failure(
+        Error::policyViolation,
+        "partition {} cannot adopt the old objects: {}. Leave out --adopt; to read them, restore with --as NAME",
+        source.manifest->folder.partition, reason);
+  };
+  if (own == nullptr) return refuse("it does not use them");
+  if (source.offsets.end > restored.end) return refuse("the old cluster has uploaded more records since the restore");
+  for (const ObjectEntry& object : own->objects) {
+    if (object.folder == own->folder || object.offsets.end <= std::max(restored.first, source.offsets.first)) continue;
+    const ObjectEntry* present = source.manifest->objectAt(object.offsets.first);
+    if (present == nullptr || present->metaKey() != object.metaKey())
+      return refuse("the old cluster has compacted them since the restore");
+  }
+  return {};
 }
 
 Co<Result<void>> adoptFolders(RestoreContext& context, TopicIdPartition id, std::vector<Folder> folders) {

@@ -3,18 +3,14 @@
 #pragma once
 #include "tier/restore.h"
 #include "tier/restore_partition.h"
+#include "tier/restored_id.h"
 
 namespace mq::tier {
 
 // The source cluster may have held elections after its last write to the store.
 inline constexpr int32_t kRestoreEpochMargin = 100;
 
-// The id of a restored topic records its source, also after its last restored record is gone: the first half is
-// random, and the XOR of both halves is the first half of the source's id.
-TopicId restoredTopicId(const TopicId& source, TopicId random);
-bool isRestoredFrom(const TopicId& id, const TopicId& source);
-
-// The manifests that the heads of a topic name, by partition; null where a head names none.
+// The manifests that the heads of a topic name, by partition; null where a head names none, or a lost one.
 Co<Result<std::vector<ManifestRef>>> manifestsOf(RestoreContext& context, metadata::TopicRef topic);
 
 // The topics in whose folders a topic reads objects, and those in which it deletes them.
@@ -31,6 +27,10 @@ Result<void> checkNotShared(const ObjectUse& use, const std::map<std::string, Ob
 
 // What is left of a partition's restored records. `sourceEpoch` is its leader epoch in the source.
 metadata::TierHead restoredPart(const metadata::TierHead& head, const Manifest* manifest, LeaderEpoch sourceEpoch);
+
+// Refuses a later adoption if the source has changed since the restore, because the adoption would delete the only
+// copy of records. `own` is the restored partition's manifest, and `restored` are the offsets of restoredPart().
+Result<void> checkAdoptable(const Manifest* own, OffsetRange restored, const PartitionPlan& source);
 
 // Makes a restored partition, which this broker leads, the owner of the folders. If an upload changes the head at the
 // same time, the controller refuses one of the two, and that one is repeated.

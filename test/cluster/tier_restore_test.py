@@ -203,7 +203,9 @@ def test_a_dry_run_names_the_records_that_have_expired_since_the_loss():
         with Node(*store.arguments) as node, Reader(node) as reader:
             assert eventually(lambda: f"offsets 0 to {end - 1} have expired" in restore(node, "t", "--dry-run"), WITHIN, 1)
             assert rows(node, "tier", "restore", "t", "--dry-run")[0]["start"] == end
-            restore(node, "t", "--keep-all", "--adopt")
+            restore(node, "t", "--as", "expired")
+            assert "changes no existing topic" in restore(node, "t", "--as", "expired", "--keep-all", "--adopt", code=6)
+            restore(node, "t", "--keep-all")
             assert setting(node, "retention.ms", "-t", "t") == "-1" and reader.values("t", 0, end) == expected(0, end)
 
 
@@ -267,3 +269,26 @@ def test_a_later_adoption_reaches_every_leader():
             restore(cluster[1], "t", "--adopt")
             cluster.mq("topic", "delete", "t", "--yes")
             assert eventually(lambda: not store.files("*.log"), WITHIN), cluster.logs()
+
+
+def test_a_default_on_which_the_old_brokers_differed_deletes_nothing():
+    with DirectoryStore() as store:
+        with Quorum(3, *store.arguments, prepare=lambda number, node: node.arguments.extend(settings(log_retention_hours=number))) as old:
+            old.mq("topic", "create", "t", "-p", "1", "-c", "remote.storage.enable=true", "-c", "local.retention.ms=1")
+            old.mq("produce", "t", input="x\n")
+            wait_tiered(old.leader("t"), "t")
+            assert eventually(lambda: len({path.parent for path in store.files("defaults/*/*")}) == 3, WITHIN)
+            assert old[1].stop() == 0
+        with Node(*store.arguments) as node:
+            assert "defaults differed" in restore(node, "t") and setting(node, "retention.ms", "-t", "t") == "-1"
+
+
+def test_a_later_adoption_is_refused_after_the_old_cluster_has_compacted():
+    with DirectoryStore() as store, Node(*store.arguments) as old, Node(*store.arguments) as node:
+        create(old, "t", **TIERED, local_retention_ms=1)
+        old.mq("produce", "t", "-K", ":", input="k:1\nk:2\n")
+        assert eventually(lambda: wait_tiered(old, "t")[0]["tieredEnd"] == 2, WITHIN)
+        restore(node, "t")
+        old.mq("config", "set", "-t", "t", "cleanup.policy=compact")
+        assert eventually(lambda: "tier-compacted" in old.log(), WITHIN)
+        assert "has compacted them" in restore(node, "t", "--adopt", code=1)

@@ -9,6 +9,7 @@
 #include "cli/client/group_admin.h"
 #include "cli/client/offset_range.h"
 #include "cli/output.h"
+#include "tier/restored_id.h"
 #include "wire/metadata_request.h"
 
 namespace mq::cli {
@@ -111,6 +112,24 @@ class Restore {
     printNote("the source is cluster {} in {}", describeSources(sources), url_);
     for (const auto& topic : sources[0].topics) {
       if (isWanted(topic)) topics_.push_back({arguments_.text("as", topic.name), topic.topicId, {}});
+    }
+    if (!arguments_.has("adopt")) return;
+    warnOfOtherReaders(arguments_.has("from") ? tiers_.require(tier::Action::survey, {}, "cannot list the store")
+                                              : survey);
+  }
+
+  void warnOfOtherReaders(const wire::TierResponse& survey) const {
+    for (const TierSource& other : survey.sources) {
+      for (const auto& theirs : other.topics) {
+        const auto isShared = [&](const RestoredTopic& own) {
+          return tier::isRestoredFrom(theirs.topicId, own.source);
+        };
+        if (std::ranges::none_of(topics_, isShared)) continue;
+        printNote(
+            "warning: topic {} of cluster {} was restored from the same objects, and loses those that this cluster "
+            "deletes",
+            theirs.name, other.clusterId);
+      }
     }
   }
 

@@ -131,6 +131,7 @@ TEST_CASE("caller: a plugin's messages do not show the secrets of its URL") {
   const std::map<std::string, std::string> urls = {{"x://me:pw@host/a?sig=abcd", "x://(secret)@host/a?(secret)"},
                                                    {"x://me:p/w@d@host/a", "x://(secret)@host/a"},
                                                    {"x://me:p?w@host/a", "x://(secret)"},
+                                                   {"x://a/b:pw@host;key=k", "x://(secret)@host;(secret)"},
                                                    {"x://token@host", "x://(secret)@host"},
                                                    {"file:///srv/a@b", "file:///srv/a@b"}};
   for (const auto& [url, masked] : urls) CHECK(shown(url.c_str(), url.c_str()) == masked);

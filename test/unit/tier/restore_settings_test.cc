@@ -47,6 +47,7 @@ TEST_CASE("A copy without the brokers' defaults lets only proven settings delete
 
   lost.copy.resources = {{4, "", {{"log.retention.ms", "5000"}}}};
   CHECK(lost.restored(here).retentionMs == 5000);
+  CHECK_FALSE(lost.restored(here).cleanup.deletes);
   lost.copy.resources.push_back({4, "2", {{"log.retention.ms", "7000"}}});
   CHECK(lost.restored(here).retentionMs == -1);
   lost.topic.settings = {{"cleanup.policy", "compact"}};
