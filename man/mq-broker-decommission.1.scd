@@ -10,7 +10,7 @@ mq-broker-decommission - move all replicas off a broker and remove it from the c
 
 # DESCRIPTION
 
-Drains the broker, reassigns its replicas to the least loaded brokers across racks, and waits until the new replicas are in sync. Then stop the broker and run the command again to unregister it. The command also works for a broker that is already down. It refuses to run if fewer brokers would remain than a partition has replicas.
+Drains the broker, reassigns its replicas to the least loaded brokers across racks, and waits until the new replicas are in sync. Then stop the broker and run the command again to unregister it. The command also works for a broker that is already down. It refuses to run if fewer brokers would remain than a partition has replicas, or if the quorum needs the broker's vote.
 
 If the command is interrupted or times out, run it again to continue. To keep the broker instead, run 'mq reassign cancel --all' and 'mq broker resume ID'.
 

@@ -10,7 +10,7 @@ mq-cluster-health - check the quorum, the brokers and every partition
 
 # DESCRIPTION
 
-The cluster is healthy if the controller quorum works, every broker responds and reports no problem, and every partition has a leader and all replicas in sync. Otherwise the command lists what is wrong and exits with 10. 'mq help health' explains each condition.
+The cluster is healthy if every voter of the controller quorum works, every broker responds and reports no problem, and every partition has a leader and all replicas in sync. Otherwise the command lists what is wrong and exits with 10. 'mq help health' explains each condition.
 
 With --wait or --watch, a cluster that does not respond counts as unhealthy. Text output shows ten entries of each list; -J prints all of them.
 

@@ -10,7 +10,7 @@ mq-cluster-join - add a node to the voters of the controller quorum
 
 # DESCRIPTION
 
-The node must be running and listed as an observer by 'mq cluster quorum'. A new node that was started with --controllers is an observer. So is a former voter that has lost its data directory.
+The node must be running and listed as an observer by 'mq cluster quorum'. A new node that was started with --controllers is an observer. The command refuses a node that is down or has not caught up. It does nothing if the node is already a voter.
 
 # ARGUMENTS
 
@@ -43,7 +43,7 @@ _ID_
 # EXAMPLES
 
 *mq cluster join 2*
-	make node 2 a voter again after its disk was replaced
+	make node 2 a voter
 
 # SEE ALSO
 

@@ -8,6 +8,10 @@ mq-cluster-leave - remove a node from the voters of the controller quorum
 
 *mq cluster leave* \[options] _ID_
 
+# DESCRIPTION
+
+The command refuses unless most of the remaining voters are live, so remove dead voters first. The node stays an observer until 'mq cluster join', even if it is listed in --controllers.
+
 # ARGUMENTS
 
 _ID_

@@ -40,7 +40,7 @@ mq-cluster - inspect the cluster and manage its controller quorum
 	Show the voters and observers of the controller quorum, and their lag.
 
 *mq-cluster-recover*(1)
-	Rebuild the quorum from one stopped node after most controllers are lost.
+	Rebuild the quorum from one stopped node after most controllers are lost or restored.
 
 
 # SEE ALSO

@@ -22,7 +22,7 @@ _log-directory-failed_
 	a write or fsync failed, and the node no longer uses the directory. Check the disk, then restart the node
 
 _replicas-offline_
-	replicas are corrupt or could not be opened, or their files have disappeared. The broker's log has the reason
+	replicas are corrupt or could not be opened, or their files have disappeared. Each shard looks for the files of about 200 logs a second. The broker's log has the reason
 
 _coordinator-not-loaded_
 	a partition of \_\_consumer\_offsets or \_\_transaction\_state failed to load, or its load has made no progress for 10 seconds. Its groups or transactional ids are unavailable

@@ -90,7 +90,7 @@ mq cluster health --wait 60
 mq consume orders -e | wc -l #=> 200
 ```
 
-The other nodes join as observers, with empty disks or with their old ones, and *mq cluster join* makes them voters. A node that still has the former metadata log moves it to *quarantine/* as soon as it reaches the rebuilt quorum. If that node was already serving clients, it exits, and joins at its next start. Former voters that cannot reach the rebuilt quorum cannot learn of it, so keep them stopped until they can.
+The other nodes join as observers, with empty disks or with their old ones. The former voters regain their votes once there can be three voters; *mq cluster join* does not wait for that. A node that still has the former metadata log moves it to *quarantine/* as soon as it reaches the rebuilt quorum. If that node was already serving clients, it exits, and joins at its next start. Former voters that cannot reach the rebuilt quorum cannot learn of it, so keep them stopped until they can.
 
 Producer ids, leader epochs and broker epochs continue far above the former ones. A partition that the rebuilt metadata does not assign to its broker is set aside.
 

@@ -14,6 +14,9 @@ void Neighbours::serve(kj::Own<Listener> socket, controller::Controller& control
   self_.directory = controller.directoryId();
   tellShards();
   handlers.greeted = [&controller](const peer::Identity& caller) { controller.greeted(caller.node, caller.address); };
+  handlers.isKnown = [&controller](const peer::Identity& caller) {
+    return controller.status().members.has({caller.node, caller.directory});
+  };
   handlers.raft = [&controller](raft::Message message) { controller.receive(std::move(message)); };
   handlers.status = [&controller] { return controller.status(); };
   handlers.join = [&controller](const controller::JoinRequest& request) { controller.join(request); };

@@ -15,6 +15,11 @@ constexpr Duration kTellEvery = 5s;
 
 bool isFinal(Error error) { return error == Error::inconsistentClusterId || error == Error::invalidRegistration; }
 
+bool isListedAsStalled(const metadata::Image& image, NodeId id) {
+  const metadata::Broker* broker = image.broker(id);
+  return broker != nullptr && !broker->fenced && !broker->whyStalled.empty();
+}
+
 }  // namespace
 
 Registration::Registration(Shard& shard, controller::Controller& controller, controller::BrokerRegistration broker,
@@ -129,6 +134,9 @@ Co<void> Registration::beat() {
       co_await registerAgain();
     }
     if (onState_) onState_(state);
+    // A controller of an older release ignores whyStalled, and drops it only when it fences the broker.
+    if (answer && !state.isStalled && controller_.image()->offset() == answer->offset)
+      while (isListedAsStalled(*controller_.image(), broker_.id)) co_await shard_.after(*interval_);
   }
 }
 

@@ -21,6 +21,7 @@ class Watchdog {
 
   // Names a shard that has not responded for node.stall.timeout.ms. Empty if there is none.
   std::string stuckShard() const;
+  bool isLate(uint32_t shard) const { return shards_[shard].response > 0; }  // by at least one tick
 
  private:
   struct ShardWaits {

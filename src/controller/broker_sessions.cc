@@ -54,7 +54,7 @@ std::map<NodeId, std::string> BrokerSessions::gone(const metadata::Image& image,
   std::map<NodeId, std::string> gone;
   if (!peers_) return gone;
   for (const auto& [id, broker] : image.brokers()) {
-    if (broker->fenced && !isStarting(*broker)) continue;
+    if (!hasSession(*broker)) continue;
     // A broker sends no heartbeats while it recovers its logs, but it may be named as a leader already.
     if (broker->fenced && (id == self_ || peers_->directoryOf(id))) heard_[id] = now;
     const Instant heard = heard_.try_emplace(id, now).first->second;

@@ -669,7 +669,7 @@ class Controller::Impl final : public StateMachine, private Members::Office {
     // Also what the leader itself has begun: in a new cluster, its name.
     if (!co_await committedUpTo(decided_->offset()))
       co_return failure(Error::notController, "node {} is no longer the active controller", options_.node);
-    co_return Answered{committed_->offset(), quorumState(driver_->core(), shard_.now(), shard_.wallNow())};
+    co_return Answered{committed_->offset(), voters_.describe(driver_->core(), shard_.now(), shard_.wallNow())};
   }
 
   // A level of cluster.version comes into force only when every node has said that it supports it.

@@ -30,8 +30,8 @@ bool isDrained(const metadata::Image& image, NodeId node) {
 }
 
 MayLead mayLead(const metadata::Image& image, const metadata::Broker& broker) {
-  if (!broker.mayHold()) return MayLead::no;
-  return isDrained(image, broker.id) ? MayLead::atNeed : MayLead::yes;
+  if (broker.fenced || broker.stopping) return MayLead::no;
+  return isDrained(image, broker.id) || !broker.whyStalled.empty() ? MayLead::atNeed : MayLead::yes;
 }
 
 MayLead mayLead(const metadata::Image& image, NodeId node) {
@@ -196,10 +196,10 @@ bool Elections::finishReassignment(Partition& partition, const Judge& judge, con
     if (!has(partition.removing, node)) target.push_back(node);
   auto isInSync = [&](NodeId node) { return has(partition.isr, node) && !isUnverified(partition, node); };
   // A replica that stays and is down does not hold up the move if each removed copy has an in-sync replacement. One of
-  // the original replicas must be in sync too: after an unclean election, the new ones may lack records.
+  // those that stay must be in sync too: after an unclean election, the new ones may lack records.
   const bool isReplaced = partition.adding.size() >= partition.removing.size() &&
                           std::ranges::all_of(partition.adding, isInSync) &&
-                          std::ranges::count_if(partition.replicas, isInSync) > std::ssize(partition.adding);
+                          std::ranges::count_if(target, isInSync) > std::ssize(partition.adding);
   if (!isReplaced && !std::ranges::all_of(target, isInSync)) return false;
   partition.replicas = target;
   partition.adding.clear();

@@ -22,21 +22,22 @@ Result<void> checkLiveMajority(const std::vector<MemberLiveness>& members, NodeI
   if (voters.empty())
     return failure(Error::invalidRequest, "the last voter cannot be removed; make another node a voter first");
   if (silent.size() * 2 < voters.size()) return {};
-  return failure(Error::ineligibleReplica,
-                 "the voters {} would have no live majority, because node {} {} not respond; first start {} or remove "
-                 "{} from the voters",
-                 fmt::to_string(fmt::join(voters, ", ")), fmt::to_string(fmt::join(silent, " and node ")),
-                 silent.size() == 1 ? "does" : "do", silent.size() == 1 ? "it" : "them",
-                 silent.size() == 1 ? "it" : "them");
+  return failure(
+      Error::ineligibleReplica,
+      "the voters {} would have no live majority, because node {} {} down or stalled; first repair {} or remove "
+      "{} from the voters",
+      fmt::to_string(fmt::join(voters, ", ")), fmt::to_string(fmt::join(silent, " and node ")),
+      silent.size() == 1 ? "is" : "are", silent.size() == 1 ? "it" : "them", silent.size() == 1 ? "it" : "them");
 }
 
 Result<void> predictLiveMajority(const QuorumState& quorum, NodeId node, bool becomesVoter) {
   int64_t now = -1;
   for (const QuorumState::Replica& voter : quorum.voters) now = std::max(now, voter.lastFetch.value());
   std::vector<MemberLiveness> members;
-  for (const auto* list : {&quorum.voters, &quorum.observers})
-    for (const QuorumState::Replica& member : *list)
-      members.push_back({member.id, list == &quorum.voters, member.lastFetch.value() >= now - kLiveWithin / 1ms});
+  const int64_t since = now - kLiveWithin / 1ms;
+  members.reserve(quorum.voters.size() + quorum.observers.size());
+  for (const auto& voter : quorum.voters) members.push_back({voter.id, true, voter.lastCaughtUp.value() >= since});
+  for (const auto& other : quorum.observers) members.push_back({other.id, false, other.lastFetch.value() >= since});
   return checkLiveMajority(members, node, becomesVoter);
 }
 

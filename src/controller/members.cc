@@ -16,13 +16,6 @@ metadata::ConfigResource lostVoteOf(NodeId node) {
   return {metadata::ResourceType::lostVote, fmt::to_string(node.value())};
 }
 
-std::vector<metadata::Record> lostVoteRecords(NodeId node, bool isLost) {
-  const metadata::ConfigResource resource = lostVoteOf(node);
-  metadata::ConfigRecord record{std::to_underlying(resource.type), resource.name, "reason", std::nullopt, {}};
-  if (isLost) record.value = "new-disk";
-  return {std::move(record)};
-}
-
 std::vector<MemberLiveness> livenessByEntry(const raft::Core& core, int64_t index) {
   std::vector<MemberLiveness> members;
   for (const raft::Member& member : core.membership().members) {
@@ -41,6 +34,13 @@ Failure noSuchMember(NodeId node) {
 
 }  // namespace
 
+std::vector<metadata::Record> lostVoteRecords(NodeId node, bool isLost) {
+  const metadata::ConfigResource resource = lostVoteOf(node);
+  metadata::ConfigRecord record{std::to_underlying(resource.type), resource.name, "reason", std::nullopt, {}};
+  if (isLost) record.value = "new-disk";
+  return {std::move(record)};
+}
+
 bool hasLostVote(const metadata::Image& image, NodeId node) {
   return !image.configs(lostVoteOf(node))->empty() &&
          std::ranges::count(image.observers(), node, &metadata::Voter::id) > 0;
@@ -55,6 +55,9 @@ void Members::admit(const raft::Replica& replica, const Peers& peers) {
                          replica.id, present->replica.directory, replica.directory);
     return;
   }
+  // After a restart of this node, the present member may only be slower to reconnect.
+  const raft::Progress* progress = driver->core().progressOf(replica.id);
+  if (progress != nullptr && shard_.now() - progress->heardAt < kLiveWithin) return;
   const bool wasVoter = present != nullptr && present->isVoter;
   // This entry comes first, so that the demotion is never committed without it.
   if (wasVoter) std::ignore = office_.propose(lostVoteRecords(replica.id, true));

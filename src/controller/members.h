@@ -12,8 +12,9 @@
 
 namespace mq::controller {
 
-// Whether the node is an observer only because it has returned with a new disk.
+// Whether the node is an observer only because it has returned with a new disk, or to a rebuilt quorum.
 bool hasLostVote(const metadata::Image& image, NodeId node);
+std::vector<metadata::Record> lostVoteRecords(NodeId node, bool isLost);
 
 class Members {
  public:

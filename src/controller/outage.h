@@ -12,6 +12,11 @@ inline constexpr std::string_view kNoHeartbeat = "no heartbeat";            // t
 // It has registered, and has not sent its first heartbeat.
 inline bool isStarting(const metadata::Broker& broker) { return broker.fenced && broker.whyFenced.empty(); }
 
+// As far as the metadata knows, its process runs. Such a broker may be fenced already.
+inline bool hasSession(const metadata::Broker& broker) {
+  return !broker.fenced || isStarting(broker) || !broker.whyStalled.empty();
+}
+
 // "stopped", "stalled", "died", "unresponsive" or "restarted". Empty if the broker is in service.
 inline std::string_view outageOf(const metadata::Broker& broker) {
   if (broker.stopping) return "stopped";

@@ -141,10 +141,20 @@ void settleUnverified(Partition& partition, const TopicIdPartition& id, NodeId s
   Elections::trimEligible(partition, rules);
 }
 
+bool isAwaitedAsLeader(const Image& image, NodeId broker) {
+  if (image.leaderlessCount() == 0) return false;
+  for (const auto& [name, topic] : image.topics())
+    for (const metadata::PartitionRef& partition : topic->partitions)
+      if (partition->leader == kNoNode && has(Elections::candidatesOf(*partition), broker)) return true;
+  return false;
+}
+
 // The next value of Broker::whyStalled. It is set only if another broker is not slow, and it stays until the broker's
 // own pace is normal again. So nothing moves when all brokers are equally slow, or back and forth when one is.
+// A slow leader is better than none, so a broker that an offline partition needs is not kept out.
 std::string stallOf(const Now& now, const Broker& broker, const Vitals& vitals) {
   if (vitals.pace == Pace::normal) return "";
+  if (vitals.pace != Pace::stalled && isAwaitedAsLeader(now.image, broker.id)) return "";
   bool hasOther = false, hasFaster = false;
   for (const auto& [id, other] : now.image.brokers()) {
     if (id == broker.id || !other->mayHold()) continue;
@@ -195,11 +205,12 @@ Plan<std::monostate> Planner::fence(Now now, const std::map<NodeId, std::string>
   std::set<NodeId> gone;
   for (const auto& [id, why] : reasons) {
     const Broker* broker = now.image.broker(id);
-    if (!broker || (broker->fenced && !isStarting(*broker))) continue;
+    if (!broker || !hasSession(*broker)) continue;
     gone.insert(id);
     Broker next = *broker;
     next.fenced = true;
     next.whyFenced = why;
+    next.whyStalled.clear();
     plan.records.push_back(metadata::recordOf(next));
   }
   if (gone.empty() || now.space == Space::none) return {};
@@ -227,7 +238,10 @@ Plan<Result<BrokerState>> Planner::relieve(Now now, Broker stalled) const {
   const Broker& before = *now.image.broker(stalled.id);
   Plan<Result<BrokerState>> plan;
   bool stillLeads = false;
-  auto others = [&](NodeId node) { return node == stalled.id ? MayLead::no : mayLead(now.image, node); };
+  auto others = [&](NodeId node) {
+    const Broker* other = now.image.broker(node);
+    return node != stalled.id && other != nullptr && other->mayHold() ? mayLead(now.image, node) : MayLead::no;
+  };
   auto handOver = [&](Partition& partition, PartitionRules rules, const TopicIdPartition&) {
     rules.unclean = false;
     Partition without = partition;

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "controller/elections.h"
+#include "controller/members.h"
 #include "controller/quorum.h"
 #include "controller/safety_settings.h"
 #include "metadata/record.h"
@@ -136,6 +137,10 @@ QuorumRecovery planQuorumRecovery(const RaftLog& log, int64_t seenTerm, Prng& ra
   const auto generations = static_cast<int32_t>(raft::generationOf(term) - raft::generationOf(log.lastTerm()));
   std::vector<metadata::Record> changes = withoutLeaders(*image, generations * kSkippedEpochs, recovery);
   forgetOtherSettings(*image, log.node(), changes);
+  // The former voters regain their votes when they return. A single one would only make a quorum of two.
+  if (recovery.formerVoters.size() > 1)
+    for (NodeId voter : recovery.formerVoters)
+      std::ranges::move(lostVoteRecords(voter, true), std::back_inserter(changes));
   const raft::Member survivor{{log.node(), log.directoryId()}, true};
   changes.emplace_back(clusterRecord(image->clusterId(), raft::Membership{{survivor}}));
   changes.emplace_back(metadata::ProducerIdsRecord{image->nextProducerId() + generations * kSkippedProducerIds, {}});

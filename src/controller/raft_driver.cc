@@ -1,5 +1,6 @@
 #include "controller/raft_driver.h"
 
+#include <cerrno>
 #include <deque>
 #include <map>
 #include <utility>
@@ -192,7 +193,10 @@ class RaftDriver::Impl {
     isSavingMemory_ = true;
     savedMemory_ = core_.memory();
     try {
-      co_await onLog([file = memoryFile_, memory = savedMemory_, isProbe](RaftLog&) {
+      co_await onLog([file = memoryFile_, memory = savedMemory_, isProbe, &files = shard_.files(),
+                      directory = options_.memoryDirectory](RaftLog&) {
+        // Writes to the open files would still succeed.
+        if (isProbe && !files.exists(directory)) throw ioError("find", directory, ENOENT);
         file->write(memory);
         if (isProbe) file->sync();
         return true;

@@ -8,6 +8,7 @@
 
 #include "controller/live_majority.h"
 #include "controller/members.h"
+#include "controller/quorum.h"
 
 namespace mq::controller {
 namespace {
@@ -71,10 +72,17 @@ std::vector<std::string> VoterWatch::problems(const raft::Core& core, const meta
   }
   for (const raft::Member& member : core.membership().members) {
     std::string problem = member.isVoter ? problemOf(core, member.replica, now) : "";
-    if (hasLostVote(image, member.replica.id)) problem = "it has a new disk and has not regained its vote";
+    if (hasLostVote(image, member.replica.id)) problem = "it has lost its metadata log and has not regained its vote";
     if (!problem.empty()) lines.push_back(fmt::format("node {}: {}", member.replica.id, problem));
   }
   return lines;
+}
+
+QuorumState VoterWatch::describe(const raft::Core& core, Instant now, WallMs wall) const {
+  QuorumState state = quorumState(core, now, wall);
+  for (QuorumState::Replica& voter : state.voters)
+    voter.lastCaughtUp = problemOf(core, {voter.id, voter.directory}, now).empty() ? voter.lastFetch : kNoTimestamp;
+  return state;
 }
 
 bool VoterWatch::isFit(const raft::Core& core, const raft::Replica& replica, Instant now) const {
@@ -96,11 +104,15 @@ std::optional<raft::Replica> VoterWatch::successor(const raft::Core& core, Insta
 
 std::optional<raft::Replica> VoterWatch::dueForVote(const raft::Core& core, const metadata::Image& image,
                                                     Instant now) const {
+  std::vector<raft::Replica> due;
   for (const auto& [replica, isVoter] : core.membership().members) {
     if (isVoter || !hasLostVote(image, replica.id) || !isFit(core, replica, now)) continue;
-    if (std::ranges::count(statuses_.at(replica.id).controllers | std::views::keys, replica.id) > 0) return replica;
+    if (std::ranges::count(statuses_.at(replica.id).controllers | std::views::keys, replica.id) > 0)
+      due.push_back(replica);
   }
-  return std::nullopt;
+  // Two voters fail more often than one, so a sole voter waits until there can be three.
+  if (due.empty() || core.membership().voterCount() + due.size() < 3) return std::nullopt;
+  return due.front();
 }
 
 }  // namespace mq::controller

@@ -16,7 +16,7 @@ class VoterWatch {
  public:
   static constexpr Duration kPollEvery = 1s;
 
-  // `peers` outlive this object. If they are null, the node is alone and calls no method.
+  // `peers` outlive this object. If they are null, the node is alone and only calls describe().
   VoterWatch(NodeId self, Peers* peers, Duration electionTimeout);
 
   kj::Promise<void> poll(const raft::Core& core, const metadata::Image& image);  // every kPollEvery
@@ -27,6 +27,8 @@ class VoterWatch {
   std::vector<std::string> problems(const raft::Core& core, const metadata::Image& image, Instant now) const;
 
   // The rest is for the leader.
+  QuorumState describe(const raft::Core& core, Instant now,
+                       WallMs wall) const;  // a voter with a problem is not caught up
   bool isFit(const raft::Core& core, const raft::Replica& replica, Instant now) const;
   // The best of the other voters that can be reached: a fit one if possible, then by the length of its log.
   std::optional<raft::Replica> successor(const raft::Core& core, Instant now) const;

@@ -151,7 +151,7 @@ bool Acceptor::handOver(int descriptor, Bound& bound) {
   ++count_;
   bound.metrics.connections.add();
   ++perAddress_[host];
-  const uint32_t target = nextShard_;
+  const uint32_t target = isAvoided_ && isAvoided_(nextShard_) ? shard_.index() : nextShard_;
   nextShard_ = (nextShard_ + 1) % static_cast<uint32_t>(servers_.size());
   const ConnectionRates::Admission admission = rates_.admit(host);
   auto adopt = [this, &server = *servers_[target], &bound, descriptor, host, admission] {

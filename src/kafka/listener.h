@@ -32,6 +32,8 @@ class Acceptor {
   KJ_DISALLOW_COPY(Acceptor);
 
   void start();
+  // The acceptor's own shard takes the new connections of each shard for which this is true.
+  void avoidShards(std::function<bool(uint32_t)> isAvoided) { isAvoided_ = std::move(isAvoided); }
   // Takes no more connections and gives the ports back.
   void stop();
 
@@ -64,6 +66,7 @@ class Acceptor {
   size_t count_ = 0;
   std::map<std::string, size_t> perAddress_;  // always kept, since a limit may be set later
   uint32_t nextShard_ = 0;
+  std::function<bool(uint32_t)> isAvoided_;
   Tasks tasks_;
 };
 

@@ -333,6 +333,7 @@ class Server::Impl {
       if (there == sessions_.end()) continue;
       const Session& session = *there->second;
       const Identity& first = session.greeting.identity;
+      if (handlers_.isKnown && handlers_.isKnown(caller) && !handlers_.isKnown(first)) continue;
       if (first.directory != caller.directory) {
         return fmt::format("{} by the node at {} (directory {}, the caller's is {})", idInUse(caller.node),
                            session.from.toString(), first.directory, caller.directory);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "runtime/shortage.h"
 #include "storage/shard_logs.h"
 
 namespace mq::storage {
@@ -16,12 +17,18 @@ std::string requiredPath(LogParts& log) {
   return hasRecords ? log.segments.active().segment->path() : log.directory;
 }
 
+bool isInPlace(FileSystem& files, const std::string& path, uint64_t bytesMin) try {
+  return files.exists(path) && (bytesMin == 0 || files.open(path, OpenMode::read)->size() >= bytesMin);
+} catch (const kj::Exception& reason) {
+  return isShortage(reason);
+}
+
 // An offline log cannot release its journal entries, and they would block every later checkpoint.
 Co<void> takeOffline(LogParts& log, std::string missing) {
   log.journal.stopAdding();
   co_await log.journal.releaseAll();
   if (log.unusable()) co_return;
-  const std::string reason = fmt::format("{} has disappeared while the node was running", missing);
+  const std::string reason = fmt::format("{} has disappeared or was replaced while the node was running", missing);
   log.home.shard.log().error("log-damaged", "{} is offline: {}", log.name, reason);
   log.goOffline(reason);
 }
@@ -64,8 +71,17 @@ LogWatch::Paths LogWatch::nextPaths(const std::map<TopicPartition, LogParts*>& w
 // A path must be missing twice, because the log may have been truncated or replaced during one look.
 Co<void> LogWatch::lookFor(Paths paths) {
   if (paths.empty()) co_return;
-  auto findMissing = [&files = logs_.shard.files(), paths = std::move(paths)]() mutable {
-    std::erase_if(paths, [&](const auto& entry) { return files.exists(entry.second); });
+  // A file that was replaced by a copy does not grow with its log.
+  std::map<TopicPartition, uint64_t> sizes;
+  for (const auto& [name, path] : paths) {
+    const auto found = logs_.logs.find(name);
+    if (found == logs_.logs.end()) continue;
+    LogParts& log = found->second->parts();
+    if ((log.isTouched || missing_.contains(name)) && path != log.directory && path == requiredPath(log))
+      sizes[name] = log.segments.active().segment->size();
+  }
+  auto findMissing = [&files = logs_.shard.files(), sizes = std::move(sizes), paths = std::move(paths)]() mutable {
+    std::erase_if(paths, [&](const auto& entry) { return isInPlace(files, entry.second, sizes[entry.first]); });
     return std::move(paths);
   };
   const Paths missing = co_await logs_.shard.run(Pool::read, std::move(findMissing));

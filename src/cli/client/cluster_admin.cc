@@ -27,7 +27,9 @@ Quorum describeQuorum(Client& client) {
 
 Result<void> predictLiveMajority(const Quorum& quorum, int32_t node, bool becomesVoter) {
   auto contactOf = [](const auto& member) -> controller::QuorumState::Replica {
-    return {.id = NodeId(member.replicaId), .lastFetch = WallMs(member.lastFetchTimestamp)};
+    return {.id = NodeId(member.replicaId),
+            .lastFetch = WallMs(member.lastFetchTimestamp),
+            .lastCaughtUp = WallMs(member.lastCaughtUpTimestamp)};
   };
   controller::QuorumState state;
   std::ranges::transform(quorum.currentVoters, std::back_inserter(state.voters), contactOf);
