@@ -10,6 +10,9 @@ The brokers access the store, so these commands need none of its credentials. Se
 
 # COMMANDS
 
+*mq-tier-claim*(1)
+	Make this cluster the only owner of its objects.
+
 *mq-tier-gc*(1)
 	Delete objects that no partition uses.
 

@@ -53,7 +53,9 @@ struct Inventory {
 
     const TopicIdPartition id{key->folder.topic, key->folder.partition};
     if (image->topic(id.topic)) return {key->attempt.sequence <= image->tierHead(id)->sequence ? "unreferenced" : ""};
-    if (image->tierPurges().find(id.topic) != nullptr) return {};  // a broker is purging it
+    // The broker that purges a deleted topic needs its manifests, which name the adopted folders.
+    const bool isPurging = image->tierPurges().find(id.topic) != nullptr;
+    if (isPurging && (key->kind == KeyKind::manifest || !markedDeleted.contains(id.topic))) return {};
     if (markedDeleted.contains(id.topic)) return {"topic deleted"};
     return {.owner = fmt::format("topic id {}, which this cluster does not know", id.topic)};
   }

@@ -226,6 +226,7 @@ class TierEpisodes {
     co_await fleet().stop(behind);
     co_await tables_->transact(false, random_.between(8, 15));
     co_await shard_->after(2s);
+    const int64_t lostEnd = co_await tables_->offsetAt(kTopic, -1);
     co_await fleet().stop(lost);
     fleet().start(behind);
     wire::ElectLeadersRequest request{.electionType = 1, .timeoutMs = 5000};
@@ -235,6 +236,8 @@ class TierEpisodes {
       co_await shard_->after(1s);
       co_await insist(*shard_, *client_, request, 2);
     }
+    const int64_t gap = lostEnd - co_await tables_->offsetAt(kTopic, -1);
+    if (gap > 1 && random_.chance(2, 3)) co_await tables_->transact(false, gap - 1);  // ends where the lost one did
     for (int count = 0; count < 3; ++count) co_await tables_->transact(random_.chance(1, 2), 1);
     co_await fleet().settle();
     co_await writeAndUpload();
