@@ -45,7 +45,7 @@ std::string whyLeaderless(const metadata::Image& image, const Partition& partiti
   std::erase_if(down, [&](NodeId node) { return mayLead(image, node) != MayLead::no; });
   if (candidates.empty() && !partition.absentDirectories.empty())
     return "the broker that held all committed records has started with another data directory; start it with the "
-           "former one, or accept the loss with an unclean election (mq help leader elect)";
+           "former one. Otherwise an unclean election accepts the loss (mq help leader elect)";
   if (candidates.empty())
     return "no replica is known to hold all committed records; an unclean election accepts the loss (mq help leader "
            "elect)";

@@ -43,6 +43,7 @@ class RecoveryRun {
                                                            {"controllers", fmt::format("{}", fmt::join(voters, ","))},
                                                            {"disk.reserve.bytes", "0"},
                                                            {"log.journal.bytes", "262144"},
+                                                           {"log.flush.offset.checkpoint.interval.ms", "60000"},
                                                            {"log.retention.check.interval.ms", "1000"},
                                                            {"broker.session.timeout.ms", "3000"},
                                                            {"replica.lag.time.max.ms", "3000"}};
