@@ -25,7 +25,7 @@ Budget::Share::~Share() {
 bool Budget::Share::hasRoom() const {
   const size_t free = budget_.limit_ - std::min(budget_.used_, budget_.limit_);
   const size_t held = heldBy(budget_.byUser_, user_);
-  return held < free && (held == 0 || heldBy(budget_.byAddress_, address_) < 3 * free);
+  return held < free && heldBy(budget_.byAddress_, address_) < (held == 0 ? 7 : 3) * free;
 }
 
 Result<void> Budget::Share::take(size_t amount) {

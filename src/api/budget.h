@@ -1,7 +1,7 @@
 // Budget: a bound on something that all clients of the API share, such as requests, streams or bytes.
 //
 // A user gets more only while it holds less than what is free. So one user can take half of a budget, and the next one
-// half of the rest. An address gets up to three quarters; beyond that, only its users that hold nothing get more.
+// half of the rest. An address gets three quarters, and up to seven eighths for its users that hold nothing.
 // Clients without a login count as one user for each address.
 #pragma once
 #include <list>

@@ -21,6 +21,20 @@ std::string keyOfKafkaVariable(std::string_view words) {
   return words.contains("__") ? key : prefixedNameOfVariable(words).value_or(key);
 }
 
+// The images have some variables that are no keys of Kafka.
+void translateImageVariable(KafkaVariable& variable) {
+  constexpr std::string_view kTls = "tls.", kClientAuth = "client.auth";
+  std::string& key = variable.key;
+  if (key == "ssl.keystore.filename" || key == "ssl.truststore.filename") {
+    key = key.substr(0, key.rfind('.')) + ".location";
+    if (!variable.value.empty()) variable.value.insert(0, "/etc/kafka/secrets/");
+  } else if (key.starts_with(kTls) && key.ends_with(kClientAuth)) {  // KAFKA_TLS_[LISTENER_]CLIENT_AUTH
+    const std::string listener = key.substr(kTls.size(), key.size() - kTls.size() - kClientAuth.size());
+    key = fmt::format("{}{}ssl.client.auth", listener.empty() ? "" : kListenerPrefix, listener);
+    key = prefixedNameOfVariable(key).value_or(key);
+  }
+}
+
 // The value that was given under the alias, or else the default if that is in force and the alias can express it.
 std::optional<Entry> entryOfAlias(Entry entry, const Alias& alias) {
   if (auto given = std::ranges::find(entry.synonyms, alias.name, &Synonym::name); given != entry.synonyms.end()) {
@@ -48,6 +62,12 @@ std::vector<KafkaVariable> kafkaVariables(const StartInput& input) {
     if (name.starts_with(prefix) && name != prefix)
       variables.push_back({name, keyOfKafkaVariable(name.substr(prefix.size())), std::string(trimBlanks(value))});
   }
+  std::ranges::for_each(variables, translateImageVariable);
+  // Compose passes a variable that is not defined as an empty one.
+  std::erase_if(variables, [](const KafkaVariable& variable) {
+    const Setting* row = variable.value.empty() ? meaningOf(variable.key).row : nullptr;
+    return row != nullptr && row->field->type != Type::string && row->field->type != Type::list;
+  });
   std::ranges::sort(variables, {}, [](const KafkaVariable& variable) {
     return std::pair(variable.name.starts_with(kBitnamiVariablePrefix), std::string_view(variable.name));
   });

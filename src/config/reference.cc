@@ -50,6 +50,9 @@ lines of a server.properties. In NAME, one underscore stands for a dot, two for 
 They override the file, and MQ\_CFG\_NAME overrides them. Those without effect are listed at the start. Without the
 flag, all are ignored, and a warning lists those that name a setting.
 
+KAFKA\_SSL\_KEYSTORE\_FILENAME and KAFKA\_SSL\_TRUSTSTORE\_FILENAME name files in /etc/kafka/secrets, and
+KAFKA\_TLS\_CLIENT\_AUTH is ssl.client.auth. An empty variable for a number or a switch counts as unset.
+
 # SERVER.PROPERTIES
 
 A file is read as Java properties if it is not a valid mq.toml and its name ends in .properties. A file with another

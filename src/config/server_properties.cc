@@ -376,6 +376,10 @@ class ServerProperties {
         refuse(property, fmt::format("{}: mq does not read passwords from its configuration; remove the key, and "
                                      "create the users in the running cluster",
                                      quoted(key)));
+      } else if (key.starts_with("ssl.") && key.ends_with(".credentials")) {
+        refuse(property,
+               "mq does not read a password from this file; replace _CREDENTIALS with _PASSWORD in the name, and give "
+               "the password itself");
       } else if (asksForSecurity(key, property.value)) {
         refuse(property, fmt::format("{} is a security setting that mq cannot enforce; remove it to run without that "
                                      "protection",

@@ -148,8 +148,9 @@ ApiFront::Outcome ApiFront::servePage(Exchange& exchange) {
 ApiFront::Outcome ApiFront::serveRoute(Exchange& exchange, const api::Route& route) {
   api::Service* service = providers_.api();
   if (service == nullptr) {
-    co_return std::unexpected(Problem(503, Failure(Error::brokerNotAvailable, "The broker is starting or stopping."),
-                                      "GET /readyz?verbose shows its state."));
+    co_return std::unexpected(Problem(
+        503, Failure(Error::brokerNotAvailable, "The broker is starting or stopping."),
+        options_.metricsLogin != nullptr ? "Its log shows its state." : "GET /readyz?verbose shows its state."));
   }
   exchange.renewDeadline();
   const Result<void> connected = co_await awaitConnectionQuota(service->context(), exchange);

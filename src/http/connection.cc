@@ -20,6 +20,7 @@ constexpr Duration kDiscardTime = 2s;
 // A client that needs longer for one piece of a response has stopped reading.
 constexpr size_t kPieceBytes = 64_KiB;
 constexpr Duration kStallTime = 5s;
+constexpr Duration kSlowReadTime = 15s;  // how long a client that does read may keep others waiting for its memory
 
 kj::Duration kjDuration(Duration duration) { return duration.count() * kj::NANOSECONDS; }
 std::string fromKj(kj::StringPtr text) { return {text.cStr(), text.size()}; }
@@ -129,6 +130,7 @@ class Connection final : private kj::HttpService,
       memory_.reset();
       output_ = nullptr;
     });
+    const kj::Promise<void> watching = displaceIfSlow();
     co_await handler_(*this);
     request_.reset();
     if (output_.get() == nullptr) co_await finish();  // the response went directly to the socket
@@ -211,14 +213,21 @@ class Connection final : private kj::HttpService,
     kj::AsyncOutputStream& output = output_.get() != nullptr ? *output_ : stream_;
     for (size_t at = 0; at < text.size(); at += kPieceBytes) {
       const std::string_view piece = text.substr(at, kPieceBytes);
-      const kj::Promise<void> watching = displaceIfStalled();
+      writingSince_ = shard_.now();
       co_await output.write(piece.data(), piece.size());
     }
+    writingSince_.reset();
   }
 
-  Co<void> displaceIfStalled() {
-    co_await shard_.after(kStallTime);
-    while (!memory_ || !memory_->isWanted()) co_await shard_.after(kStallTime / 10);
+  Co<void> displaceIfSlow() {
+    for (Instant wantedSince = shard_.now();;) {
+      co_await shard_.after(1s);
+      const Instant now = shard_.now();
+      if (!writingSince_ || !memory_ || !memory_->isWanted())
+        wantedSince = now;
+      else if (now - *writingSince_ >= kStallTime || now - wantedSince >= kSlowReadTime)
+        break;
+    }
     entry_.displace();
   }
 
@@ -247,6 +256,7 @@ class Connection final : private kj::HttpService,
   Response* response_ = nullptr;
   kj::Own<kj::AsyncOutputStream> output_;  // it must not outlive the promise that KJ has for the request
   std::optional<api::Budget::Share> memory_;
+  std::optional<Instant> writingSince_;  // of the piece that the client has not taken yet
 
   const kj::HttpHeaderTable headerTable_;
   kj::HttpServer server_;

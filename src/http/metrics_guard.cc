@@ -17,7 +17,7 @@ Co<OrProblem<void>> MetricsGuard::check(Exchange& exchange) const {
                         "This page needs a login, because http.metrics.login.required is true.");
   if (!isBroker_) {
     const TlsFacts* tls = exchange.socket().tls();
-    if (tls != nullptr && tls->peer != nullptr) co_return {};
+    if (tls != nullptr && tls->peer != nullptr && !tls->peer->user.name.empty()) co_return {};
     co_return std::unexpected(Problem(403, noLogin, "Send a client certificate (curl --cert FILE)."));
   }
   api::Service* service = providers_.api();

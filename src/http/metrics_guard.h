@@ -1,7 +1,7 @@
 // MetricsGuard: the login that http.metrics.login.required puts before /metrics and /readyz?verbose.
 //
 // A broker takes the logins of the API, and the user needs Describe on the cluster. A node that is only a controller
-// checks no passwords and no ACLs, so it takes any client certificate that its HTTP port has verified.
+// checks no passwords and no ACLs, so it takes any client certificate for which its HTTP port names a user.
 #pragma once
 #include <optional>
 

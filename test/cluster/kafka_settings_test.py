@@ -50,6 +50,15 @@ def test_variables_are_named_without_the_flag_and_used_with_it():
         sh.refuses("MQ_CFG_LOG_DIRS=/data mq serve --check-config", 2, "MQ_CFG_DATA_DIR")
 
 
+def test_the_images_own_variables_for_tls():
+    variables = "KAFKA_LISTENERS=SSL://localhost:9092 KAFKA_SSL_KEYSTORE_FILENAME=k.p12 KAFKA_SSL_TRUSTSTORE_FILENAME=t.p12 KAFKA_NUM_PARTITIONS="
+    with Shell() as sh:
+        for name, key in ("KAFKA_TLS_CLIENT_AUTH", "ssl.client.auth"), ("KAFKA_TLS_SSL_CLIENT_AUTH", "listener.name.ssl.ssl.client.auth"):
+            settings, _ = configuration(sh, "--kafka-env", f"{variables} {name}=required")
+            assert settings[key] == ("required", name) and settings["ssl.keystore.location"][0] == "/etc/kafka/secrets/k.p12"
+        sh.refuses(f"{variables} KAFKA_SSL_KEY_CREDENTIALS=file mq serve --kafka-env --check-config", 2, "_PASSWORD")
+
+
 def test_a_broker_leaves_the_controllers_port_alone():
     with Shell() as sh:
         for host, peer in ("127.0.0.1", "localhost:10092"), ("controller.example", "localhost:9093"):

@@ -23,6 +23,7 @@ TEST_CASE("budget: a user gets half of what is left, and an address three quarte
   CHECK(takeAll("User:c", "10.0.0.1") == 1);
   CHECK(takeAll("User:ANONYMOUS", "10.0.0.2") == 8);
   CHECK(takeAll("User:ANONYMOUS", "10.0.0.3") == 4);
+  CHECK(takeAll("User:d", "10.0.0.1") == 0);
   shares.clear();
   CHECK(takeAll("User:c", "10.0.0.1") == 32);
 }
