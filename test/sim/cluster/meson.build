@@ -9,7 +9,7 @@ sim_allocator = get_option('b_sanitize') == 'none' ? cpp.find_library('mimalloc'
 mq_sim = executable('mq_sim', custom_target(kwargs: joined_many, input: mq_sim_sources),
   override_options: cold_options,
   cpp_pch: '../../../src/runtime/precompiled.h', dependencies: [sim_world_dep, broker_dep, tier_dep, wire_dep, record_dep, sim_allocator])
-test('sim availability', mq_sim, args: ['--availability', '--runs', '42'], suite: 'sim', timeout: 900)
+test('sim availability', mq_sim, args: ['--availability', '--runs', '84'], suite: 'sim', timeout: 900)
 test('sim cluster', mq_sim, args: ['--suite'], suite: 'sim', timeout: 1500, priority: 50)
 test('sim recovery', mq_sim, args: ['--recovery', '--runs', '30'], suite: 'sim', timeout: 900)
 test('sim restores', mq_sim, args: ['--restores', '--runs', '20'], suite: 'sim', timeout: 900)
