@@ -252,11 +252,13 @@ Subjects are written as in RFC 2253, but OpenSSL and Java spell some attributes 
 	CN=till,STREET=Elm Road,2.5.4.5=#130137
 	```
 
-ACLs and *super.users* hold in both spellings, so those of a Kafka cluster work unchanged. A Deny in either spelling wins over an Allow. The first mapping rule that matches either spelling gives the user name. If it matches both, quotas and the audit trail use the name from OpenSSL's spelling. *mq acl check* sees no certificate, so it checks only the spelling that you give it.
+ACLs, quotas and *super.users* hold in both spellings, so those of a Kafka cluster work unchanged. A Deny in either spelling wins over an Allow. The first mapping rule that matches either spelling gives the user name. If it matches both, the audit trail uses OpenSSL's. The name that the rules make of OpenSSL's spelling always holds too, so write a rule that restricts a subject for both spellings. *mq acl check* sees no certificate, so it checks only the spelling that you give it.
 
 ## Peers
 
-Nodes authenticate each other by mutual TLS on *peer.listen*. A node's peer certificate must be for the host under which the others know it, and must be valid for both client and server use. It needs no subject. ACLs do not apply to nodes, so peers need an authority that issues no client certificates. A node refuses to start if its peer port would accept the certificates of its clients, or if it has a secure listener and *peer.tls* is off. The peer port also refuses any chain that passes through an authority of clients. A controller without the role broker knows those authorities only if its settings have the brokers' listeners and truststores. A broker knows those of a truststore from *mq config set* once it has read the metadata.
+Nodes authenticate each other by mutual TLS on *peer.listen*. A node's peer certificate must be for the host under which the others know it, and must be valid for both client and server use. It needs no subject. ACLs do not apply to nodes, so peers need an authority that issues no client certificates. A node refuses to start if its peer port would accept the certificates of its clients, or if it has a secure listener and *peer.tls* is off. The peer port also refuses any chain that passes through an authority of clients.
+
+Do not let the peers trust a root above the clients' authority, because these checks cover only the authorities that the node's listeners have at the time. They miss an authority that was removed, and one from *mq config set* until a starting node has read the metadata. A controller without the role broker makes them only if its settings have the brokers' listeners and truststores.
 
 ## Renewing certificates
 
@@ -265,9 +267,10 @@ A node checks its key and certificate files every two seconds. New connections u
 - A file is incomplete, or the key does not fit the certificate or the cipher suites.
 - The certificate, or every authority of the truststore, is outside its dates.
 - The certificate has lost the port's host, an intermediate authority, or a usage that the port needs.
+- The truststore has the authority of the previous certificate, but not that of the new one.
 - On the peer port, a handshake with the previous files or with another node fails.
 
-A restart takes the files as they are, so repair them first. A node cannot know which authorities its clients trust or still use.
+A restart takes the files as they are, so repair them first. A node cannot know which authorities its clients trust or still use. So it takes a truststore without an earlier authority, and logs tls-authority-removed. Open connections and streams of that authority's clients stay.
 
 ```
 mq security renew
@@ -276,7 +279,7 @@ mq cluster health --wait 60 && mq doctor
 
 On several machines, copy each node's _server.pem_ and _peer.pem_ to its host. *mq doctor* warns 30 days before a certificate expires, and the metric mq\_tls\_certificate\_expiry\_seconds has the time. To replace an authority, first append the new one to every truststore, then replace the certificates, and then remove the old one.
 
-*mq config set* can give a listener other files, as in listener.name.NAME.ssl.truststore.location. Each running broker that the change concerns tries them, and the change is refused if one cannot use them. After a restart, the listener opens with these files. If the truststore cannot be read then, the listener refuses every client certificate until it can. If the keystore cannot be read, the listener uses that of the node's configuration.
+*mq config set* can give a listener other files, as in listener.name.NAME.ssl.truststore.location. Each running broker that the change concerns tries them, and the change is refused if one cannot use them. The log names a broker that did not answer (tls-change-untried). Passwords are not stored in the metadata, so a new PKCS12 file needs the configured one. After a restart, the listener opens with these files. If the truststore cannot be read then, the listener refuses every client certificate until it can. If the keystore cannot be read, the listener uses that of the node's configuration.
 
 # SECURING A RUNNING CLUSTER
 

@@ -29,19 +29,22 @@ Co<Result<void>> tryKeyStores(Service& service, security::Principal principal, m
   auto settingsOf = [&](const std::string& name) {
     return name == resource.name ? next : *image->configs({resource.type, name});
   };
-  std::vector<kj::Promise<Result<Json>>> replies;
+  std::vector<std::pair<NodeId, kj::Promise<Result<Json>>>> replies;
   for (const auto& [id, broker] : image->brokers()) {
     const std::string name = std::to_string(id.value());
     if (!resource.name.empty() && resource.name != name) continue;
     Json arguments = Json::object();
     arguments["cluster"] = settingsOf("");
     arguments["own"] = settingsOf(name);
-    replies.push_back(
-        service.callBroker(id, kTryKeyStoresRoute, principal, std::move(arguments), kKeyStoreTrialWithin));
+    replies.emplace_back(
+        id, service.callBroker(id, kTryKeyStoresRoute, principal, std::move(arguments), kKeyStoreTrialWithin));
   }
-  for (kj::Promise<Result<Json>>& reply : replies) {
-    const Result<Json> tried = co_await reply;
+  for (auto& reply : replies) {
+    const Result<Json> tried = co_await reply.second;
     if (tried.errorCode() == Error::invalidConfig) co_return tried.failure();
+    if (tried) continue;
+    service.context().shard().log().warning("tls-change-untried", "broker {} could not try its new key files: {}",
+                                            reply.first, tried.failure().message);
   }
   co_return {};
 }

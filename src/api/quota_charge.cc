@@ -9,14 +9,17 @@ namespace {
 security::ClientQuotas metersOf(admin::Context& context, const security::Principal& principal) {
   security::ClientQuotas meters;
   if (context.quotas() != nullptr)
-    meters.update(*context.quotas(), context.image().security().quotas, principal.user(), kApiClientId,
+    meters.update(*context.quotas(), context.image().security().quotas,
+                  security::quotaUserOf(*context.image().security().quotas, principal), kApiClientId,
                   context.shard().now());
   return meters;
 }
 
 void recordDelay(admin::Context& context, const security::Principal& principal, security::QuotaKind kind,
                  Duration delay, std::string_view topic = {}) {
-  const auto quota = security::quotaOfClient(*context.image().security().quotas, kind, principal.user(), kApiClientId);
+  const auto quota =
+      security::quotaOfClient(*context.image().security().quotas, kind,
+                              security::quotaUserOf(*context.image().security().quotas, principal), kApiClientId);
   security::IncidentTally occurrence{.reason = quota ? quota->toString() : "", .longestDelay = delay};
   if (kind == security::QuotaKind::produce) occurrence.topics.emplace(topic);
   context.audit().throttled(principal, keyOf(kind), std::move(occurrence));

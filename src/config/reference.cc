@@ -68,7 +68,7 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 - Keys that have no meaning in mq are ignored and listed once at the start.
 - A controller listener with SSL means peer.tls=require, and its TLS settings apply to peer.listen.
 - A key that configures security or an access policy that mq does not have stops the start. Keys and certificates must
-  be PEM. See *mq-security*(7).
+  be PEM or PKCS12. See *mq-security*(7).
 )scd";
 
 // Words in lines that fit `width`.

@@ -272,7 +272,7 @@ constexpr Setting kPortRows[] = {
 constexpr Setting kTlsRows[] = {
     {.name = "ssl.keystore.type",
      .field = kTlsField<&TlsSettings::keystoreType>,
-     .doc = "No effect: the content of the keystore tells whether it is PEM or PKCS12. For a true JKS file, the node "
+     .doc = "The content of the keystore tells whether it is PEM or PKCS12. For a true JKS file, the node "
             "prints the command that converts it."},
     {.name = "ssl.keystore.location",
      .field = kTlsField<&TlsSettings::keystoreLocation>,
@@ -300,7 +300,7 @@ constexpr Setting kTlsRows[] = {
      .doc = "Password of the private key, if it is encrypted."},
     {.name = "ssl.truststore.type",
      .field = kTlsField<&TlsSettings::truststoreType>,
-     .doc = "No effect: the content of the truststore tells its format."},
+     .doc = "The content of the truststore tells its format."},
     {.name = "ssl.truststore.location",
      .field = kTlsField<&TlsSettings::truststoreLocation>,
      .doc = "PEM or PKCS12 file with the authorities whose client certificates are accepted. It is reloaded when it "

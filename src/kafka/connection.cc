@@ -51,8 +51,9 @@ Buffer withSlicesRead(const Response& response) {
 
 void recordThrottling(const Request& request) {
   const Session& session = request.session;
-  const auto quota = security::quotaOfClient(*request.server.image().security().quotas, request.throttledBy,
-                                             session.principal.user(), session.clientId);
+  const auto quota = security::quotaOfClient(
+      *request.server.image().security().quotas, request.throttledBy,
+      security::quotaUserOf(*request.server.image().security().quotas, session.principal), session.clientId);
   request.server.audit().throttled(session.principal, keyOf(request.throttledBy),
                                    {.reason = quota ? quota->toString() : "",
                                     .longestDelay = request.throttle,
@@ -115,7 +116,8 @@ void Connection::followLogin(Instant began) {
 bool Connection::updateQuotas() {
   const auto& quotas = server_.image().security().quotas;
   if (quotas_.isCurrent(quotas) || server_.quotas() == nullptr) return false;
-  return quotas_.update(*server_.quotas(), quotas, session_.principal.user(), session_.clientId, server_.shard().now());
+  return quotas_.update(*server_.quotas(), quotas, security::quotaUserOf(*quotas, session_.principal),
+                        session_.clientId, server_.shard().now());
 }
 
 Co<void> Connection::whenUnthrottled() {

@@ -1,5 +1,6 @@
 #include "runtime/key_store.h"
 
+#include <dlfcn.h>
 #include <openssl/err.h>
 #include <openssl/pkcs12.h>
 #include <openssl/provider.h>
@@ -28,7 +29,16 @@ struct StoreContent {
 
 // Java 8 encrypts certificates with RC2, which only OpenSSL's legacy provider has.
 bool loadLegacyCiphers() {
-  static const OSSL_PROVIDER* const provider = OSSL_PROVIDER_try_load(nullptr, "legacy", /*retain_fallbacks=*/1);
+  static const OSSL_PROVIDER* const provider = [] {
+    // A package that brings its own libcrypto has the matching provider beside it.
+    Dl_info library{};
+    const std::string path = dladdr(OpenSSL_version(OPENSSL_VERSION), &library) != 0 ? library.dli_fname : "";
+    auto load = [](const std::string& name) {
+      return OSSL_PROVIDER_try_load(nullptr, name.c_str(), /*retain_fallbacks=*/1);
+    };
+    const OSSL_PROVIDER* own = path.starts_with('/') ? load(path.substr(0, path.rfind('/')) + "/legacy.so") : nullptr;
+    return own != nullptr ? own : load("legacy");
+  }();
   return provider != nullptr;
 }
 

@@ -144,11 +144,13 @@ std::optional<std::string> PrincipalRules::userOf(std::string_view subject) cons
 
 std::optional<TlsName> PrincipalRules::namesOf(const TlsName& subject) const {
   auto first = firstMatch(subject.name), other = subject.alias.empty() ? first : firstMatch(subject.alias);
-  if (other.first < first.first) std::swap(first, other);
+  const bool isJavaFirst = other.first < first.first;
+  if (isJavaFirst) std::swap(first, other);
   const auto& [rule, name] = first;
   const auto& [otherRule, alias] = other;
   if (name.empty()) return std::nullopt;
-  const bool keepsAlias = !alias.empty() && alias != name && (otherRule == rule || rules_[otherRule] == nullptr);
+  const bool keepsAlias =
+      !alias.empty() && alias != name && (isJavaFirst || otherRule == rule || rules_[otherRule] == nullptr);
   return TlsName{name, keepsAlias ? alias : ""};
 }
 

@@ -24,8 +24,9 @@ class PrincipalRules {
 
   // Nullopt: no rule matches, or the name would be empty.
   std::optional<std::string> userOf(std::string_view subject) const;
-  // The first rule that matches either spelling applies. A spelling that it does not match gets no name from a later
-  // pattern, which was written for other subjects, but it keeps the one that DEFAULT gives it.
+  // The first rule that matches either spelling gives the name, and the other spelling's rule gives the alias. But
+  // Java's spelling gets none from a later pattern: that would pass a rule that was written in OpenSSL's spelling to
+  // confine it.
   std::optional<TlsName> namesOf(const TlsName& subject) const;
   bool hasDefault() const;
 

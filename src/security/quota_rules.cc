@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/escape.h"
+#include "security/principal.h"
 
 namespace mq::security {
 
@@ -85,6 +86,17 @@ std::string entityName(const metadata::QuotaEntity& entity) {
 }
 
 std::string AppliedQuota::toString() const { return fmt::format("{} for {}", value, entityName(entity)); }
+
+std::string_view quotaUserOf(const metadata::Quotas& quotas, const Principal& principal) {
+  auto hasQuota = [&](std::string_view user) {
+    return std::ranges::any_of(quotas, [&](const auto& entry) {
+      const auto part = entry.first.find(kUserEntity);
+      return part != entry.first.end() && part->second == user;
+    });
+  };
+  const std::string_view alias = withoutUserPrefix(principal.alias);
+  return !alias.empty() && hasQuota(alias) && !hasQuota(principal.user()) ? alias : principal.user();
+}
 
 std::optional<AppliedQuota> quotaOfClient(const metadata::Quotas& quotas, QuotaKind kind, std::string_view user,
                                           std::string_view clientId) {

@@ -11,6 +11,8 @@
 
 namespace mq::security {
 
+struct Principal;
+
 inline constexpr const char* kUserEntity = "user";
 inline constexpr const char* kClientIdEntity = "client-id";
 inline constexpr const char* kIpEntity = "ip";
@@ -32,6 +34,8 @@ struct AppliedQuota {
 
   std::string toString() const;  // "1000 for user=alice"
 };
+// The user name under which the principal has its quotas: its alias, if only that has any.
+std::string_view quotaUserOf(const metadata::Quotas& quotas, const Principal& principal);
 // The most specific entry wins: the user, the default user, no user; within each, the client id, the default client
 // id, no client id.
 std::optional<AppliedQuota> quotaOfClient(const metadata::Quotas& quotas, QuotaKind kind, std::string_view user,

@@ -210,6 +210,16 @@ struct PortLoader {
   }
 };
 
+void logRemovedAuthorities(Logger& log, const TlsPorts::Entry& entry, const TlsContext& next) {
+  const std::shared_ptr<const TlsContext> present = entry.port->context();
+  for (const Certificate& authority : present->certificates().authorities) {
+    auto isSame = [&](const Certificate& each) { return haveSameKey(*each, *authority); };
+    if (std::ranges::any_of(next.certificates().authorities, isSame)) continue;
+    log.warning("tls-authority-removed", "{} no longer trusts the authority {}", portTitle(entry.name),
+                quoteShort(titleOf(*authority)));
+  }
+}
+
 // Only the other nodes know how far they are in the replacement of an authority.
 Co<Result<Reloaded>> loadAndAskPeers(Shard& shard, PortLoader loader, Reread reread, std::vector<Address> peers) {
   auto job = [loader, reread] { return loader.load(reread); };
@@ -274,6 +284,7 @@ Co<void> TlsPorts::reload(Shard& shard, config::BrokerSettings settings, Stage s
       const TlsContext::CertificateFacts& own = loaded->context->chain().front();
       shard.log().info("tls-reloaded", "{} uses the certificate {}, valid until {}, for new connections",
                        portTitle(port.name), quoteShort(own.subject), certificateTime(own.validUntil));
+      if (stage == Stage::serving) logRemovedAuthorities(shard.log(), *entry, *loaded->context);
       entry->port->replace(std::move(loaded->context));
       entry->inUse = std::move(loaded->stores);
       break;

@@ -47,14 +47,22 @@ std::string failedHandshake(const ContextRef& calling, const ContextRef& called,
   return "";
 }
 
-std::string datesFlaw(const TlsTrial& trial, const ContextRef& context) {
-  for (const auto& [subject, from, until] : context->chain()) {
+std::string outOfDate(const TlsTrial& trial, std::span<const TlsContext::CertificateFacts> certificates) {
+  for (const auto& [subject, from, until] : certificates) {
     if (trial.now >= from && trial.now <= until) continue;
     return fmt::format("the certificate {} {} {}", quoteShort(subject),
                        trial.now < from ? "is not valid before" : "expired at",
                        certificateTime(trial.now < from ? from : until));
   }
   return "";
+}
+
+std::string datesFlaw(const TlsTrial& trial, const ContextRef& context) {
+  return outOfDate(trial, std::span(context->chain()).first(1));
+}
+
+std::string issuerDatesFlaw(const TlsTrial& trial, const ContextRef& context) {
+  return outOfDate(trial, std::span(context->chain()).subspan(1));
 }
 
 std::string authoritiesFlaw(const TlsTrial& trial, const ContextRef& context) {
@@ -100,6 +108,21 @@ std::string chainFlaw(const TlsTrial& trial, const ContextRef& context) {
   return "";
 }
 
+// A truststore that has the authority of the port's own certificate stands for those of the clients.
+std::string issuerFlaw(const TlsTrial& trial, const ContextRef& context) {
+  if (trial.isPeerPort) return "";
+  for (const ContextRef& trusting : {trial.present, context}) {
+    for (const Certificate& authority : trusting->certificates().authorities) {
+      auto isIssued = [&](const Certificate& each) { return hasIssued(*authority, *each); };
+      if (std::ranges::any_of(context->certificates().chain, isIssued)) return "";
+    }
+  }
+  return fmt::format(
+      "the certificate {} is from a new authority; add that to the truststores first, or restart the node "
+      "if its clients trust it already",
+      leafTitle(context));
+}
+
 std::string suitesFlaw(const TlsTrial& trial, const ContextRef& context) {
   const std::string why = failedHandshake(context, context, trial.now, /*checksCertificate=*/false);
   if (why.empty()) return "";
@@ -125,7 +148,8 @@ std::string peersFlaw(const TlsTrial& trial, const ContextRef& context) {
 }  // namespace
 
 std::string whyLockedOut(const TlsTrial& trial) {
-  for (const auto flawOf : {datesFlaw, authoritiesFlaw, usageFlaw, hostFlaw, chainFlaw, suitesFlaw, peersFlaw}) {
+  for (const auto flawOf : {datesFlaw, issuerDatesFlaw, authoritiesFlaw, usageFlaw, hostFlaw, chainFlaw, issuerFlaw,
+                            suitesFlaw, peersFlaw}) {
     std::string flaw = flawOf(trial, trial.next);
     if (!flaw.empty() && flawOf(trial, trial.present).empty()) return flaw;
   }

@@ -4,6 +4,9 @@ import pathlib
 import subprocess
 
 KEY = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes"]
+# Strict verification, which is the default of Python 3.13, needs these in an authority.
+SIGNS = "keyUsage=critical,digitalSignature,keyCertSign"
+INTERMEDIATE = f"basicConstraints=critical,CA:true {SIGNS}"
 _numbers = itertools.count()
 
 
@@ -20,7 +23,8 @@ def _new_path(directory):
 def self_signed(directory, subject="/CN=self", hosts="IP:127.0.0.1"):
     """The path of a file with a key and its certificate."""
     path = _new_path(directory)
-    path.write_text(openssl("req", "-x509", *KEY, "-keyout", "-", "-subj", subject, "-days", 1000, "-addext", f"subjectAltName={hosts}"))
+    path.write_text(openssl("req", "-x509", *KEY, "-keyout", "-", "-subj", subject, "-days", 1000, "-addext", f"subjectAltName={hosts}",
+                            "-addext", SIGNS))
     return path
 
 
@@ -40,7 +44,7 @@ def replace(path, *sources):
 class Authority:
     def __init__(self, directory, name="test authority", issuer=None):
         self.directory = directory
-        self.pair = issuer.issue(f"/CN={name}", extension="basicConstraints=CA:true") if issuer else self_signed(directory, f"/CN={name}")
+        self.pair = issuer.issue(f"/CN={name}", extension=INTERMEDIATE) if issuer else self_signed(directory, f"/CN={name}")
         self.path = _new_path(directory)  # the certificate alone
         self.path.write_text(openssl("x509", "-in", self.pair))
         self.intermediates = self.path.read_text() + issuer.intermediates if issuer else ""
@@ -48,7 +52,8 @@ class Authority:
     def issue(self, subject="/CN=broker", hosts="IP:127.0.0.1", days=100, extension="basicConstraints=CA:false", key=KEY):
         """The path of a file with a key, its certificate and the intermediate authorities. With days=-1 it has expired."""
         path = _new_path(self.directory)
-        request = openssl("req", "-new", *key, "-keyout", path, "-utf8", "-subj", subject, "-addext", f"subjectAltName={hosts}", "-addext", extension)
+        extensions = [f"subjectAltName={'critical,' if subject == '/' else ''}{hosts}", *extension.split()]
+        request = openssl("req", "-new", *key, "-keyout", path, "-utf8", "-subj", subject, *(word for each in extensions for word in ("-addext", each)))
         certificate = openssl("x509", "-req", "-CA", self.pair, "-days", days, "-copy_extensions", "copy", text=request)
         path.write_text(path.read_text() + certificate + self.intermediates)
         return path

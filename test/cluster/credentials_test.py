@@ -171,6 +171,8 @@ def test_acls_hold_in_both_spellings_of_a_subject_at_every_broker():
             node.mq("produce", "b", input="x\n")
             assert eventually(lambda: cluster[2].mq("acl", "export").stdout == node.mq("acl", "export").stdout, 30)
             assert sh(f"mq consume -r '[b-d]' -g g --protocol consumer -n 1 {login}") == "x\n"
+            node.mq("quota", "set", "--user", "STREET=top", "controller_mutation_rate=0.001")
+            assert 429 in [admin.request("POST", "/topics", {"name": topic}).status for topic in "efg"]
 
 
 def test_a_tail_ends_with_its_password():

@@ -84,6 +84,7 @@ def test_a_key_in_its_own_file_and_a_truststore_that_changes_beside_a_broken_key
         replace(truststore, clients.path)
         login = certificate_flags(clients.issue())
         assert eventually(lambda: "tls.key" in sh(f"mq cluster health {site.flags} {login} || true"), 30)
+        expect_log(site.node, "no longer trusts the authority 'CN=test authority'")
 
 
 def test_a_live_change_is_tried_by_the_broker_that_it_concerns():
@@ -109,6 +110,7 @@ def test_a_live_change_is_tried_by_the_broker_that_it_concerns():
                 ("key", issuing.issue(extension="extendedKeyUsage=clientAuth"), "serverAuth"),
                 ("key", issuing.issue(key=["-newkey", "rsa:2048", "-nodes"]), "ssl.cipher.suites"),
                 ("key", written(sh.home / "leaf", good.read_text().removesuffix(issuing.intermediates)), "lacks the intermediate"),
+                ("key", Authority(sh.home).issue(), "from a new authority"),
                 ("trust", written(sh.home / "empty", ""), "no certificate"),
                 ("trust", Authority(sh.home).issue(days=-1), "every authority"),
                 ("trust", peers.path, "an authority of their own"),

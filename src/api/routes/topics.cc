@@ -127,8 +127,9 @@ class TopicMutation {
     if (outcome != Error::none) budget_.cancel(topic);
     const Duration delay = budget_.settle(now());
     if (delay == Duration(0)) return;
-    const auto quota =
-        security::quotaOfClient(*call_.context.image().security().quotas, kKind, call_.principal.user(), kApiClientId);
+    const auto quota = security::quotaOfClient(
+        *call_.context.image().security().quotas, kKind,
+        security::quotaUserOf(*call_.context.image().security().quotas, call_.principal), kApiClientId);
     call_.context.audit().throttled(call_.principal, keyOf(kKind),
                                     {.reason = quota ? quota->toString() : "", .longestDelay = delay});
   }
@@ -139,7 +140,8 @@ class TopicMutation {
   static std::shared_ptr<security::QuotaMeter> meterOf(Call& call) {
     admin::Context& context = call.context;
     if (context.quotas() == nullptr) return nullptr;
-    return context.quotas()->meterOfClient(*context.image().security().quotas, kKind, call.principal.user(),
+    return context.quotas()->meterOfClient(*context.image().security().quotas, kKind,
+                                           security::quotaUserOf(*context.image().security().quotas, call.principal),
                                            kApiClientId, context.shard().now());
   }
   Instant now() const { return call_.context.shard().now(); }

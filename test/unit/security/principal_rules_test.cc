@@ -32,7 +32,7 @@ TEST_CASE("principal rules: commas, slashes and references in a rule") {
   CHECK(mappedUser("RULE:CN=(.*)/$1/", R"(CN=$1\,)") == R"($1\,)");
 }
 
-TEST_CASE("principal rules: a rule holds in either spelling of a subject, and a later pattern adds no name") {
+TEST_CASE("principal rules: a rule holds in either spelling of a subject, and OpenSSL's keeps its name") {
   auto names = [](std::string_view rules) {
     const auto user = PrincipalRules::parse(rules).value().namesOf({"CN=a,street=x", "CN=a,STREET=x"});
     return user ? user->name + " " + user->alias : "(refused)";
@@ -41,7 +41,7 @@ TEST_CASE("principal rules: a rule holds in either spelling of a subject, and a 
   CHECK(names("RULE:CN=(?<name>[^,]*).*/${name}/") == "a ");
   CHECK(names("RULE:CN=(.*),STREET=x/$1/") == "a ");
   CHECK(names("RULE:CN=(.*),STREET=x/$1/,DEFAULT") == "a CN=a,street=x");
-  CHECK(names("RULE:.*,STREET=x/guest/,RULE:CN=([^,]*).*/$1/") == "guest ");
+  CHECK(names("RULE:.*,STREET=x/guest/,RULE:CN=([^,]*).*/$1/") == "guest a");
   CHECK(names("RULE:.*,street=x/guest/,RULE:CN=([^,]*).*/$1/") == "guest ");
   CHECK(names("RULE:.*,STREET=x//,DEFAULT") == "(refused)");
 }
