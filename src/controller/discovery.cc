@@ -117,6 +117,11 @@ Co<void> meetOtherGenerations(Peers& peers, KnownNodes known, raft::Membership m
   });
   const std::vector<NodeStatus> reached = co_await askKnown(peers, known);
   for (const NodeStatus& status : reached) {
+    // Its own leader may be gone, so that no other message would ever tell it of this generation.
+    if (status.members.voterCount() > 0 && raft::generationOf(status.term) < raft::generationOf(term)) {
+      peers.send({.from = self.replica, .to = status.replica, .term = term, .body = raft::Heartbeat{.round = 1}});
+      continue;
+    }
     if (status.leader != status.replica.id || raft::generationOf(status.term) == raft::generationOf(term)) continue;
     // The next call tries again.
     co_await peers.join(status.leader, self, kAnswerWithin).then([](NodeStatus&&) {}, [](kj::Exception&&) {});

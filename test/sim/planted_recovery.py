@@ -17,7 +17,7 @@ FAULTS = {
     "time: a broker accepts older metadata": ("src/broker/rollback_guard.cc", "if (lineage == controller::Lineage::rolledBack)", "if (false)"),
     "time: all recoveries skip to the same producer id": (
         "src/controller/quorum_recovery.cc", "generations * kSkippedProducerIds", "kSkippedProducerIds"),
-    "time: two rebuilt quorums never meet": ("src/controller/discovery.cc", "if (status.leader != status.replica.id ||", "if (true ||"),
+    "time: two rebuilt quorums never meet": ("src/controller/discovery.cc", "return member != nullptr &&", "return member == nullptr ||"),
     "election: the first live replica wins": ("src/controller/log_comparison.cc", "if (isBetter(", "if (false && isBetter("),
 }
 
