@@ -151,7 +151,7 @@ int runGrep(const Arguments& arguments) {
   if (!pattern.ok()) fail(exitUsage, "invalid REGEX: {}", pattern.error());
   bool any = false;
   auto matches = [&](Bytes value) {
-    const bool found = RE2::PartialMatch(asText(value), pattern);
+    const bool found = RE2::PartialMatch({asText(value).data(), value.size()}, pattern);
     any |= found;
     return found;
   };
