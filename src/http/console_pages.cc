@@ -55,7 +55,7 @@ std::optional<Answer> consolePage(const Request& request) {
   const std::string_view name = std::string_view(request.path).substr(kConsolePath.size());
   const auto files = consoleFiles();
   if (files.empty())
-    return Answer{404, kPlainType, "This mq was built without the console. Build it with -Dconsole=enabled.\n"};
+    return Answer{404, kPlainType, "This executable was built without the console. Build it with -Dconsole=enabled.\n"};
   const auto file = std::ranges::find(files, name.empty() ? "index.html" : name, &ConsoleFile::name);
   if (file == files.end()) return std::nullopt;
   return filePage(*file, request);

@@ -125,7 +125,7 @@ void LogPrinter::print(const LogFileName& file) {
     }
     case LogFileKind::leaderEpochs:
       head(file, "leader epochs");
-      for (const auto& entry : reader_.readLeaderEpochs(file).entries())
+      for (const auto epochs = reader_.readLeaderEpochs(file); const auto& entry : epochs.entries())
         line(file, "epoch", {{"epoch", text(entry.epoch)}, {"startOffset", text(entry.start)}});
       break;
     case LogFileKind::partitionMetadata:

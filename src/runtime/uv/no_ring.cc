@@ -5,7 +5,7 @@
 namespace mq {
 
 std::unique_ptr<SyncedWriter> openRing(UvShard& shard) {
-  shard.log().info("io-uring-off", "mq was built without io_uring, so a thread writes the journal frames of shard {}",
+  shard.log().info("io-uring-off", "this build has no io_uring, so a thread writes the journal frames of shard {}",
                    shard.index());
   return nullptr;
 }
