@@ -5,7 +5,8 @@ import subprocess
 import threading
 
 from node import MQ, Node
-from transactional import forget_transactions
+from quorum import Quorum
+from transactional import Producer, forget_transactions
 from wire import eventually
 
 QUICK = ("--set", "group.initial.rebalance.delay.ms=0", "--set", "offsets.topic.num.partitions=3", "--set",
@@ -224,3 +225,19 @@ def test_wrong_words():
         refused(5, "produce", "nowhere", "--txn", "a", says="mq topic create")
         empty = node.mq("produce", "t", "--txn", "a", input="")
         assert "read 0, committed 0, aborted 0" in empty.stderr, empty.stderr
+
+
+def test_a_transaction_whose_coordinator_is_down_is_not_torn():
+    with Quorum(3, "--set", "transaction.state.log.num.partitions=1", "--set", "transaction.state.log.replication.factor=1") as cluster:
+        cluster.create("t")
+        cluster.mq("produce", "t", "--txn", "first", input="1\n")
+        number = cluster.leader_id("__transaction_state")
+        cluster.mq("leader", "transfer", "t:0", "--to", str(number))
+        cluster.wait_in_sync("t")
+        producer = Producer(cluster[number], "x", timeout_ms=600_000).init()
+        assert producer.add("t", [0]) == 0 and producer.write("t", 0, [b"2"]) == 0
+        cluster[number].stop()
+        assert eventually(lambda: cluster.leader_id("__transaction_state") < 0, 30)
+        cluster.wait_in_sync("t", replicas=2)
+        refused = cluster.mq("txn", "abort", "--producer", str(producer.id), "t:0", "--yes", check=False)
+        assert refused.returncode == 6 and "may still commit" in refused.stderr, refused

@@ -57,6 +57,20 @@ int abortIds(const Arguments& arguments) {
   return outcome.exitCode();
 }
 
+// The leader epoch of each partition of __transaction_state. Nothing if one has no leader, or if that is unknown.
+std::optional<std::map<int32_t, int32_t>> coordinatorEpochs(Client& client) {
+  const std::vector<std::string> names = {"__transaction_state"};
+  std::map<int32_t, int32_t> epochs;
+  for (const auto& topic : client.metadata(&names).topics) {
+    if (topic.errorCode != Error::none && topic.errorCode != Error::unknownTopicOrPartition) return std::nullopt;
+    for (const auto& partition : topic.partitions) {
+      if (partition.leaderId < 0) return std::nullopt;
+      epochs[partition.partitionIndex] = partition.leaderEpoch;
+    }
+  }
+  return epochs;
+}
+
 // On the partitions alone, past the coordinator: for what no coordinator knows of.
 int abortOnPartitions(const Arguments& arguments, int64_t producerId) {
   Client client(clientOptions(arguments));
@@ -74,6 +88,7 @@ int abortOnPartitions(const Arguments& arguments, int64_t producerId) {
   if (producers.empty()) fail(exitNothing, "producer {} has no open transaction on these partitions", producerId);
   // What a coordinator still knows is its to end: a marker from elsewhere could tear the transaction.
   if (!arguments.has("force")) {
+    const auto coordinators = coordinatorEpochs(client);
     wire::ListTransactionsRequest filter;
     filter.producerIdFilters = {producerId};
     for (const ListedTransaction& listed : listTransactions(client, filter)) {
@@ -87,6 +102,13 @@ int abortOnPartitions(const Arguments& arguments, int64_t producerId) {
                fmt::to_string(producer.at), quoteShort(view->id), client.suggest("txn abort " + shellWord(view->id)));
       }
     }
+    // The list lacks the transactions of a coordinator that is down or has just moved.
+    if (!coordinators || coordinators != coordinatorEpochs(client))
+      fail(exitConflict,
+           "a transaction coordinator may be missing, so the transaction of producer {} may still commit. Every "
+           "partition of __transaction_state needs a leader, and this user needs Describe on that topic (--force "
+           "overrides this check)",
+           producerId);
   }
   std::string text;
   for (const ProducerView& producer : producers)
