@@ -317,7 +317,7 @@ This part is generated from the table that also gives /openapi.json.
 	Arguments:
 	- *partitions* (list of PartitionChoice, optional): The partitions.
 	- *all* (boolean, default false): Take all partitions that need an election instead.
-	- *unclean* (boolean, default false): Elect an out-of-sync replica for each partition without a leader. The acknowledged records that this replica lacks are lost.
+	- *unclean* (boolean, default false): Elect the live replica with the best log for each partition without a leader. The acknowledged records that this replica lacks are lost.
 	- *dry\_run* (boolean, default false): Check the request and show its effect, but change nothing.
 
 	Result:
@@ -1225,6 +1225,7 @@ This part is generated from the table that also gives /openapi.json.
 	Result, with status 201:
 	- *user* (string): The name of the user.
 	- *credentials* (list of Credential): One for each mechanism.
+	- *warnings* (list of string, optional): Present if the request is valid, but probably not what was meant.
 	- *dry\_run* (boolean): Whether nothing was changed.
 
 *PUT /users/{user}/password*
@@ -1240,6 +1241,7 @@ This part is generated from the table that also gives /openapi.json.
 	Result:
 	- *user* (string): The name of the user.
 	- *credentials* (list of Credential): One for each mechanism.
+	- *warnings* (list of string, optional): Present if the request is valid, but probably not what was meant.
 	- *dry\_run* (boolean): Whether nothing was changed.
 
 *DELETE /users/{user}*
@@ -1293,6 +1295,7 @@ This part is generated from the table that also gives /openapi.json.
 
 	Result, with status 201:
 	- *acls* (list of Acl): The ACLs that were added or removed.
+	- *warnings* (list of string, optional): Present if the request is valid, but probably not what was meant.
 	- *dry\_run* (boolean): Whether nothing was changed.
 
 *DELETE /acls*
@@ -1310,6 +1313,7 @@ This part is generated from the table that also gives /openapi.json.
 
 	Result:
 	- *acls* (list of Acl): The ACLs that were added or removed.
+	- *warnings* (list of string, optional): Present if the request is valid, but probably not what was meant.
 	- *dry\_run* (boolean): Whether nothing was changed.
 
 *GET /acls/check*
@@ -1673,6 +1677,7 @@ This part is generated from the table that also gives /openapi.json.
 *ElectedPartition*
 	- *topic* (string): The name of the topic.
 	- *partition* (integer): The number of the partition.
+	- *loss* (string, optional): Of an unclean election: which broker leads, and which records it lacks.
 
 *Event*
 	- *time\_ms* (integer): When the first broker recorded it.
@@ -1998,7 +2003,7 @@ This part is generated from the table that also gives /openapi.json.
 	- *kind* (leader-moved|leader-lost|unclean-election|isr-shrunk|isr-expanded): What changed.
 	- *broker* (integer or null): The new leader, or the broker that left or joined the ISR.
 	- *previous\_leader* (integer or null): The leader before a change of the leader.
-	- *reason* (string or null): Why: died, unresponsive, stopped, restarted, lagging, withdrawn, reassigned, drained, preferred, moved, election or was-offline.
+	- *reason* (string or null): Why: died, unresponsive, stalled, stopped, restarted, lagging, withdrawn, reassigned, drained, preferred, moved, election or was-offline.
 	- *summary* (string): The change and its reason in one sentence.
 	- *partition\_count* (integer): The number of partitions that changed in this way, of \`topic\` if it is set.
 	- *topics* (list of EventTopic): What it is about. With the argument \`topic\` only that topic; otherwise at most 100 partitions.

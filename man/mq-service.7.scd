@@ -10,8 +10,6 @@ The Debian package runs 'mq serve' as a systemd service. The service and its use
 
 After meson install, or after unpacking the tarball into /usr/local: copy share/mq/mq.toml to /etc/mq, run systemd-sysusers, and enable the service.
 
-The tarball brings its libraries in lib/mq/libraries, and their licences and versions in share/doc/mq/licences. Updates of the system do not reach these copies, OpenSSL among them. Plugins use them too, so link a plugin with -static-libstdc++ if a newer C++ compiler builds it. The copies look for the system's certificate authorities where Debian has them; elsewhere, name a trust store or CA file in the settings.
-
 # TERMS
 
 _/etc/mq/mq.toml_

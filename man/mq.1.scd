@@ -67,6 +67,9 @@ mq - a distributed log that speaks Kafka's protocol
 *mq-profile*(1)
 	Save connection settings and switch between clusters.
 
+*mq-quarantine*(1)
+	List, restore and delete the records that a node has set aside.
+
 *mq-quota*(1)
 	Limit the throughput, requests and connections of clients.
 
@@ -124,7 +127,7 @@ mq - a distributed log that speaks Kafka's protocol
 	Writing, installing and configuring plugins.
 
 *mq-recovery*(7)
-	Back up and restore a node, and rebuild a lost quorum.
+	Restore a node, rebuild the quorum, and get records back.
 
 *mq-s3*(7)
 	Connect tiered storage to S3 or to a directory.
@@ -218,6 +221,9 @@ _VISUAL, EDITOR_
 
 _NO\_COLOR_
 	turns off colored output
+
+_KAFKA\_NAME_
+	a setting for 'mq serve --kafka-env'; see mq.toml(5)
 
 _MQ\_CFG\_NAME_
 	a setting for 'mq serve', such as MQ\_CFG\_NUM\_PARTITIONS=3

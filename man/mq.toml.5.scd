@@ -31,6 +31,9 @@ lines of a server.properties. In NAME, one underscore stands for a dot, two for 
 They override the file, and MQ\_CFG\_NAME overrides them. Those without effect are listed at the start. Without the
 flag, all are ignored, and a warning lists those that name a setting.
 
+KAFKA\_SSL\_KEYSTORE\_FILENAME and KAFKA\_SSL\_TRUSTSTORE\_FILENAME name files in /etc/kafka/secrets, and
+KAFKA\_TLS\_CLIENT\_AUTH is ssl.client.auth. An empty variable for a number or a switch counts as unset.
+
 # SERVER.PROPERTIES
 
 A file is read as Java properties if it is not a valid mq.toml and its name ends in .properties. A file with another
@@ -46,7 +49,7 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 - Keys that have no meaning in mq are ignored and listed once at the start.
 - A controller listener with SSL means peer.tls=require, and its TLS settings apply to peer.listen.
 - A key that configures security or an access policy that mq does not have stops the start. Keys and certificates must
-  be PEM. See *mq-security*(7).
+  be PEM or PKCS12. See *mq-security*(7).
 
 # THIS NODE
 
@@ -268,8 +271,8 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 # TLS
 
 *ssl.keystore.type*
-	No effect: the content of the keystore tells whether it is PEM or PKCS12. For a true JKS file, the
-	node prints the command that converts it.
+	The content of the keystore tells whether it is PEM or PKCS12. For a true JKS file, the node prints
+	the command that converts it.
 
 	Allowed: one of PEM, PKCS12, JKS. Default: PEM.
 
@@ -306,7 +309,7 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 	Allowed: text, which is never shown. Default: empty.
 
 *ssl.truststore.type*
-	No effect: the content of the truststore tells its format.
+	The content of the truststore tells its format.
 
 	Allowed: one of PEM, PKCS12, JKS. Default: PEM.
 

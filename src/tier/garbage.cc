@@ -172,7 +172,8 @@ Co<Result<wire::TierResponse>> collectGarbage(WorkContext& context, RestoreSourc
   const Result<bool> isOwner = co_await isUndisputed(context);
   if (!isOwner) co_return isOwner.failure();
   if (!*isOwner)
-    co_return failure(Error::kafkaStorageError, "another cluster may need the objects; see: mq tier status");
+    co_return failure(Error::kafkaStorageError,
+                      "another cluster may need the objects, so nothing was deleted; see: mq help tiering");
   auto remove = [&](size_t i) { return store.remove(response.objects[i].key); };
   const Result<void> removed = co_await inParallel(response.objects.size(), remove);
   if (!removed) co_return removed.failure();

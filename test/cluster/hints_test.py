@@ -15,10 +15,11 @@ from quorum import Quorum
 from records import Client
 from security_test import PASSWORD, PLAIN, guarded
 from shell import Shell, Terminal
-from tier_test import Store
+from tier_safety_test import tiered_topic, wait_reported
+from tier_test import Store, conditions, configure, fill
 from tiered import wait_tiered
 from transactional import Producer, forget_transactions
-from wire import eventually
+from wire import eventually, read_metadata
 
 QUICK = ("--set", "offsets.topic.num.partitions=1", "--set", "transaction.state.log.num.partitions=1")
 pasted = []  # messages
@@ -337,12 +338,61 @@ def test_tiered_storage():
         sh.paste(unfinished)
 
 
+def test_a_dead_voter_is_decommissioned():
+    with Quorum(3, *QUICK) as cluster, Reader() as sh:
+        cluster.create("t")
+        cluster.mq("topic", "delete", "t", "--yes")
+        cluster[3].stop()
+        assert eventually(lambda: 3 not in read_metadata(cluster[1].port)[0], 60)
+        sh.paste(re.search(".*is still a voter.*", sh.run(f"mq broker decommission 3 --yes -b {cluster[1].address}")[1])[0])
+
+
+def claim_as_health_says(node, words):
+    """A dry run, so that the other side still has the condition. tier_safety_test.py follows the advice to its end."""
+    wait_reported(node, words)
+    pasted.append(json.dumps(conditions(node)))
+    node.mq(*re.search(r"run: mq ([a-z ]+)", pasted[-1])[1].split(), "--dry-run")
+
+
+def test_a_store_that_a_copy_has_used_and_one_that_is_lost():
+    with Store() as store, Node(*store.arguments) as node, Node(*store.arguments, start=False) as copy:
+        tiered_topic(node, store)
+        node.stop()
+        shutil.copytree(node.data, copy.data)
+        fill(copy.start(), 100, 200)
+        wait_tiered(copy, "t")
+        claim_as_health_says(node.start(), "If no other cluster needs")
+        copy.stop()
+        node.stop()
+        shutil.rmtree(next(store.path.iterdir()))
+        claim_as_health_says(node.start(), "If the old store is lost")
+
+
+def test_an_adoption_beside_the_old_cluster():
+    with Store() as store, Node(*store.arguments) as old, Node(*store.arguments) as new:
+        tiered_topic(old, store)
+        old.stop()
+        pasted.append(new.mq("tier", "restore", "t", "--adopt", "--keep-all", "--yes").stderr)
+        configure(new, "retention.ms=86400000")
+        claim_as_health_says(old.start(), "has adopted objects")
+        claim_as_health_says(new, "has run after")
+
+
+def test_a_compacted_topic_without_a_lost_object_is_not_trimmed():
+    http = f"127.0.0.1:{free_port()}"
+    with Store() as store, Node(*store.arguments, "--http-listen", http, "--set", "http.api.enable=true") as node, Reader() as sh:
+        tiered_topic(node, store)
+        configure(node, "cleanup.policy=compact", "min.compaction.lag.ms=9000000000000")
+        pasted.append(sh(f"""curl -s --noproxy '*' --json '{{"keep_records": 90}}' {http}/topics/t/trim"""))
+        node.mq(*re.search(r"see mq ([a-z ]+)", pasted[-1])[1].split())
+
+
 def test_pointers_to_the_help_in_messages_about_damaged_nodes():
     """Most take a damaged disk or store to provoke. A pointer to the help needs no address, so the source's text is pasted."""
     files = {"catalog.cc", "log_print.cc", "quarantine.cc", "raft_log.cc", "recovery.cc", "rollback_guard.cc", "topic_trim.cc",
              "diagnosis.cc", "elections.cc", "planner.cc", "controller.cc", "raft_driver.cc", "follower.cc", "rollback.cc", "log_truncate.cc",
              "settings.cc", "tier.cc", "first_admin.cc", "token_source.cc", "planner_tier.cc", "policy_retention.cc", "loader.cc",
-             "plugin_set.h", "cluster_copy.cc", "restore.cc", "tiered_partition.cc", "upload.cc"}
+             "plugin_set.h", "cluster_copy.cc", "garbage.cc", "ownership.cc", "restore.cc", "tiered_partition.cc", "upload.cc"}
     with Reader() as sh:
         for path, source in sources().items():
             for _, text in texts(source) if path.name in files else ():

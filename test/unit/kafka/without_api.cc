@@ -1,5 +1,6 @@
 // These tests link a broker without api/ and http/, which the process tests and the simulation cover.
 #include "api/explain/question.h"
+#include "api/key_store_trial.h"
 #include "broker/module.h"
 
 namespace mq::broker {
@@ -12,6 +13,10 @@ std::unique_ptr<Module> makeHttpModule(NodeParts& node) { return std::make_uniqu
 namespace mq::api {
 
 Co<Result<std::string>> answerQuestion(Service&, security::Principal, wire::ExplainRequest) {
+  co_return Error::unsupportedVersion;
+}
+
+Co<Result<void>> tryKeyStores(Service&, security::Principal, metadata::ConfigResource, metadata::Configs) {
   co_return Error::unsupportedVersion;
 }
 
