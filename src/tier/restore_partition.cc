@@ -13,7 +13,7 @@ struct CheckedManifest {
 
 // Finds the objects of the manifest that are missing or have the wrong size.
 Co<Result<CheckedManifest>> checkManifest(StoreClient& store, TopicListings& listings, ManifestRef manifest,
-                                          Offset knownStart) {
+                                          Offset knownStart, bool skipMissing) {
   CheckedManifest checked;
   PartitionPlan& plan = checked.plan;
   const Offset start = std::max(knownStart, manifest->start);
@@ -40,7 +40,10 @@ Co<Result<CheckedManifest>> checkManifest(StoreClient& store, TopicListings& lis
   });
   if (oldest != manifest->objects.end()) {
     const Result<Buffer> byte = co_await store.get(oldest->logKey(), 0, 1);
-    if (!byte) co_return byte.failure();
+    if (!byte && !skipMissing)
+      co_return failure(byte.failure().error, "{}. To restore anyway, add --skip-missing", byte.failure().message);
+    // It may become readable again, so it gets no gap.
+    if (!byte) plan.notes.push_back(fmt::format("an unreadable object stays in the topic: {}", byte.failure().message));
   }
   Result<Snapshot> snapshot = co_await loadSnapshot(store, manifest);
   if (snapshot.errorCode() == Error::kafkaStorageError) co_return snapshot.failure();
@@ -183,7 +186,7 @@ Co<Result<PartitionPlan>> planPartition(StoreClient& store, TopicListings& listi
       continue;
     }
     nextProducerId = std::max(nextProducerId, (*manifest)->nextProducerId);
-    Result<CheckedManifest> checked = co_await checkManifest(store, listings, *manifest, knownStart);
+    Result<CheckedManifest> checked = co_await checkManifest(store, listings, *manifest, knownStart, source.skipMissing);
     if (!checked) co_return checked.failure();
     if (!checked->defect || source.skipMissing) {
       chosen = std::move(checked->plan);
