@@ -118,8 +118,8 @@ std::string issuerFlaw(const TlsTrial& trial, const ContextRef& context) {
     }
   }
   return fmt::format(
-      "the certificate {} is from a new authority; add that to the truststores first, or restart the node "
-      "if its clients trust it already",
+      "the certificate {} is from a new authority; once the clients trust that authority, restart the node with "
+      "this certificate",
       leafTitle(context));
 }
 

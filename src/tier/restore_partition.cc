@@ -186,7 +186,8 @@ Co<Result<PartitionPlan>> planPartition(StoreClient& store, TopicListings& listi
       continue;
     }
     nextProducerId = std::max(nextProducerId, (*manifest)->nextProducerId);
-    Result<CheckedManifest> checked = co_await checkManifest(store, listings, *manifest, knownStart, source.skipMissing);
+    Result<CheckedManifest> checked =
+        co_await checkManifest(store, listings, *manifest, knownStart, source.skipMissing);
     if (!checked) co_return checked.failure();
     if (!checked->defect || source.skipMissing) {
       chosen = std::move(checked->plan);

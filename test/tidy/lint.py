@@ -179,7 +179,7 @@ def lint(root, build, state, below=(), jobs=1):
 
 def keep_low_priority():
     """Meson gives each test a new session, and Linux may divide the CPU among sessions before it looks at nice values."""
-    if os.nice(0) > 0 and os.getsid(0) == os.getpid():
+    if os.nice(0) > 0 and os.getsid(0) in (os.getpid(), os.getppid()):  # the parent may be time(1)
         with contextlib.suppress(OSError):
             pathlib.Path("/proc/self/autogroup").write_text(str(os.nice(0)))
 
