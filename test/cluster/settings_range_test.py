@@ -88,7 +88,9 @@ def ranges(kind):
     with Node() as node, Client(node.port, PATIENCE) as client:
         assert client.create_topic("t", 1) == 0
         if kind == BROKER:
-            described = describe(client, BROKER, "1")
+            own = node.mq("serve", "--print-config").stdout.split()  # DescribeConfigs also has Kafka's other names for them
+            described = {name: row for name, row in describe(client, BROKER, "1").items() if name in own}
+            assert len(described) > 100, described
             return boundaries(described, lambda tried: node.mq("serve", "--print-config", *flags(tried), check=False).stderr)
         return boundaries(describe(client, kind, "t"),
                           lambda tried: "\n".join(alter(client, kind, "t", {name: tried[name]}, True) for name in tried))

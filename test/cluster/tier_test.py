@@ -30,8 +30,9 @@ class Store:
         self.arguments = [item for name, value in settings.items() for item in ("--set", f"{name}={value}")]
 
     def objects(self, pattern="*"):
-        """Those of topics, without the copies of the cluster's metadata and its marks."""
-        return sorted(path for path in stored_files(self.path, pattern) if path.relative_to(self.path).parts[1] not in ("cluster", "store"))
+        """Those of topics, without the copies of the cluster's metadata, the brokers' defaults and the marks."""
+        return sorted(path for path in stored_files(self.path, pattern)
+                      if path.relative_to(self.path).parts[1] not in ("cluster", "defaults", "store"))
 
     def bases(self):
         return sorted(int(path.stem) for path in self.objects("*.log"))

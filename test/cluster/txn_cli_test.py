@@ -87,6 +87,8 @@ def test_an_interrupt_aborts():
             producing = Producing(node, "t", "--txn", "a")
             producing.write(lines(0, 5000))
             assert eventually(lambda: rows(node, "list", "--state", "Ongoing"))
+            # librdkafka sends no EndTxn while its first AddPartitionsToTxn has no response. No record is written before that.
+            assert eventually(lambda: everything(node, "t"))
             left, err = producing.end(number)
             assert left == code and "committed 0, aborted" in err, (left, err)
             assert rows(node, "list", "--state", "Ongoing") == []
