@@ -101,6 +101,7 @@ TEST_CASE("A redirect is followed only to the same key, and never away from TLS"
 }
 
 TEST_CASE("A services section goes after AWS's variables and before the profile's endpoint") {
+  // NOLINTNEXTLINE(clang-analyzer-unix.Stream): the unique_ptr closes it
   const std::unique_ptr<FILE, int (*)(FILE*)> file(std::tmpfile(), std::fclose);
   fmt::print(file.get(),
              "[default]\nendpoint_url = http://all.test\nservices = own\n[profile lost]\nservices = none\n"
