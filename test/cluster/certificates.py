@@ -54,6 +54,9 @@ class Authority:
         path = _new_path(self.directory)
         extensions = [f"subjectAltName={'critical,' if subject == '/' else ''}{hosts}", *extension.split()]
         request = openssl("req", "-new", *key, "-keyout", path, "-utf8", "-subj", subject, *(word for each in extensions for word in ("-addext", each)))
-        certificate = openssl("x509", "-req", "-CA", self.pair, "-days", days, "-copy_extensions", "copy", text=request)
+        validity = ["-days", days]
+        if days < 0 and tuple(map(int, openssl("version").split()[1].split(".")[:2])) >= (3, 4):  # it refuses an end before the start
+            validity += ["-not_before", "20200101000000Z"]
+        certificate = openssl("x509", "-req", "-CA", self.pair, *validity, "-copy_extensions", "copy", text=request)
         path.write_text(path.read_text() + certificate + self.intermediates)
         return path
