@@ -1,6 +1,6 @@
 #include "admin/acls.h"
 
-#include "security/acl_checks.h"
+#include "security/acl/acl_checks.h"
 
 namespace mq::admin {
 namespace {

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "admin/context.h"
-#include "security/quota_ledger.h"
+#include "security/quota/quota_ledger.h"
 
 namespace mq::admin {
 

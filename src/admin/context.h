@@ -16,7 +16,7 @@
 #include "plugin/plugin_set.h"
 #include "replica/partitions.h"
 #include "runtime/shard.h"
-#include "security/authorizer.h"
+#include "security/acl/authorizer.h"
 
 namespace mq::security {
 class CredentialChecker;

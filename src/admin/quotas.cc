@@ -4,7 +4,7 @@
 #include <set>
 
 #include "base/escape.h"
-#include "security/quota_rules.h"
+#include "security/quota/quota_rules.h"
 
 namespace mq::admin {
 

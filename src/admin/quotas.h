@@ -1,4 +1,4 @@
-// Client quotas. security/quota_rules.h says which exist and which one applies to a client.
+// Client quotas. security/quota/quota_rules.h says which exist and which one applies to a client.
 #pragma once
 #include <optional>
 #include <string>

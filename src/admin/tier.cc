@@ -3,7 +3,7 @@
 #include "tier/actions.h"
 #include "tier/garbage.h"
 #include "tier/inspect.h"
-#include "tier/restore.h"
+#include "tier/restore/restore.h"
 #include "tier/tiering.h"
 
 namespace mq::admin {

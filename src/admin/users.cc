@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/escape.h"
-#include "security/user_directory.h"
+#include "security/login/user_directory.h"
 
 namespace mq::admin {
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "admin/context.h"
-#include "security/scram.h"
+#include "security/login/scram.h"
 
 namespace mq::admin {
 

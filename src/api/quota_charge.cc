@@ -1,7 +1,7 @@
 #include "api/quota_charge.h"
 
 #include "admin/context.h"
-#include "security/client_quotas.h"
+#include "security/quota/client_quotas.h"
 
 namespace mq::api {
 namespace {

@@ -4,7 +4,7 @@
 
 #include "api/route.h"
 #include "runtime/shard.h"
-#include "security/quota_rules.h"
+#include "security/quota/quota_rules.h"
 
 namespace mq::api {
 

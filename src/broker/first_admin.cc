@@ -5,8 +5,8 @@
 
 #include "base/escape.h"
 #include "base/text_file.h"
+#include "security/login/user_directory.h"
 #include "security/principal.h"
-#include "security/user_directory.h"
 
 namespace mq::broker {
 

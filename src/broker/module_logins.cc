@@ -2,8 +2,8 @@
 #include "base/saturating.h"
 #include "broker/first_admin.h"
 #include "broker/module.h"
-#include "security/credential_checker.h"
-#include "security/quota_ledger.h"
+#include "security/login/credential_checker.h"
+#include "security/quota/quota_ledger.h"
 
 namespace mq::broker {
 namespace {

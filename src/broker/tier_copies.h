@@ -1,7 +1,7 @@
 // TierCopies: connects one shard's group coordinator to the copier of tier/, which may not know of coordinators.
 #pragma once
 #include "coordinator/coordinator_shard.h"
-#include "tier/cluster_copier.h"
+#include "tier/restore/cluster_copier.h"
 
 namespace mq::broker {
 

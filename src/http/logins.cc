@@ -8,8 +8,8 @@
 #include "base/saturating.h"
 #include "base/text_file.h"
 #include "config/text.h"
-#include "security/credential_checker.h"
 #include "security/crypto.h"
+#include "security/login/credential_checker.h"
 #include "security/tls_ports.h"
 
 namespace mq::http {

@@ -26,7 +26,7 @@
 #include "kafka/frame_reader.h"
 #include "kafka/login.h"
 #include "kafka/session.h"
-#include "security/client_quotas.h"
+#include "security/quota/client_quotas.h"
 
 namespace mq::kafka {
 

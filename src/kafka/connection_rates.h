@@ -4,7 +4,7 @@
 #include <string>
 
 #include "admin/connection_quota.h"
-#include "security/quota_ledger.h"
+#include "security/quota/quota_ledger.h"
 
 namespace mq::kafka {
 

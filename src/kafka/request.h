@@ -10,7 +10,7 @@
 #include "kafka/frame_reader.h"
 #include "kafka/session.h"
 #include "runtime/coro.h"
-#include "security/quota_rules.h"
+#include "security/quota/quota_rules.h"
 #include "wire/codec.h"
 
 namespace mq::kafka {

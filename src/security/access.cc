@@ -5,7 +5,7 @@
 
 #include "base/wording.h"
 #include "config/security_settings.h"
-#include "security/host_range.h"
+#include "security/acl/host_range.h"
 
 namespace mq::security {
 namespace {

@@ -7,7 +7,7 @@
 #include "runtime/key_store.h"
 #include "runtime/tasks.h"
 #include "runtime/tls_stream.h"
-#include "security/principal_rules.h"
+#include "security/login/principal_rules.h"
 #include "security/tls_trial.h"
 
 namespace mq::security {

@@ -6,7 +6,7 @@
 #include <array>
 
 #include "storage/file_names.h"
-#include "storage/journal_format.h"
+#include "storage/journal/format.h"
 #include "storage/text_lines.h"
 
 namespace mq::storage {

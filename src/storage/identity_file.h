@@ -1,7 +1,8 @@
 // IdentityFile: the file `mq-directory`. It says whom a data directory belongs to and what a reader must understand.
 //
 //   format=1   the segments and checkpoint files are complete
-//   format=2   `partitions.journal` (catalog.h) or the journal named by `journal.id` (journal.h) may hold newer data
+//   format=2   `partitions.journal` (catalog.h) or the journal named by `journal.id` (journal/journal.h) may hold newer
+//   data
 //
 // A release that knows neither journal refuses format 2. All functions block, and any thread may call them.
 #pragma once

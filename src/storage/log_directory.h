@@ -12,7 +12,7 @@
 //   high-watermark-checkpoint         by topic id; written with the durable marks
 //   compacted-everywhere-checkpoint   by topic id; see Log::compactedEverywhere()
 //   partitions.journal                recent changes to the six files above (catalog.h)
-//   journal/                          recent appends of all logs, until their segments are synced (journal.h)
+//   journal/                          recent appends of all logs, until their segments are synced (journal/journal.h)
 //   clean-shutdown                    after a clean stop, with the catalog's fingerprint; a start removes it first
 //   reserve                           space that is given up when the disk is full at start
 //   quarantine/                       partition directories that are unknown or damaged: moved aside, never deleted

@@ -11,7 +11,7 @@
 #include "runtime/tasks.h"
 #include "storage/catalog.h"
 #include "storage/identity_file.h"
-#include "storage/journal.h"
+#include "storage/journal/journal.h"
 #include "storage/log_directory.h"
 #include "storage/recovery.h"
 #include "storage/retry.h"

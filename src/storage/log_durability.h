@@ -5,8 +5,8 @@
 #include <optional>
 #include <vector>
 
+#include "storage/journal/log_journal.h"
 #include "storage/log.h"
-#include "storage/log_journal.h"
 #include "storage/recovery.h"
 #include "storage/sync_rounds.h"
 

@@ -7,12 +7,12 @@
 
 #include "runtime/tasks.h"
 #include "storage/derived_files.h"
+#include "storage/journal/log_journal.h"
 #include "storage/log.h"
 #include "storage/log_append.h"
 #include "storage/log_clean.h"
 #include "storage/log_damage.h"
 #include "storage/log_durability.h"
-#include "storage/log_journal.h"
 #include "storage/log_offsets.h"
 #include "storage/log_read.h"
 #include "storage/log_start.h"

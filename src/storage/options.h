@@ -42,7 +42,7 @@ struct Options {
   Duration producerCheckInterval = 600s;
   uint32_t openFilesMax = 512;  // of one shard's logs
 
-  // The journal (journal.h).
+  // The journal (journal/journal.h).
   uint64_t journalBytes = 0;         // at most; 0: there is none
   Duration checkpointAge = 30s;      // of its oldest entry
   size_t journaledLogsMax = 16'384;  // of one shard; each keeps a file open until its checkpoint

@@ -15,13 +15,13 @@
 #include "runtime/tasks.h"
 #include "storage/age_clock.h"
 #include "storage/file_cache.h"
+#include "storage/journal/shard_journal.h"
 #include "storage/log.h"
 #include "storage/log_directory.h"
 #include "storage/log_directory_state.h"
 #include "storage/log_parts.h"
 #include "storage/log_watch.h"
 #include "storage/options.h"
-#include "storage/shard_journal.h"
 #include "storage/sync_rounds.h"
 
 namespace mq::storage {

@@ -1,6 +1,6 @@
 // What `mq tier gc` does on a broker. It needs only the metadata and the store, so any broker can serve it.
 #pragma once
-#include "tier/restore_source.h"
+#include "tier/restore/source.h"
 #include "tier/work_context.h"
 #include "wire/tier_response.h"
 

@@ -8,7 +8,7 @@
 
 #include "controller/metadata_feed.h"
 #include "replica/partitions.h"
-#include "tier/restore_source.h"
+#include "tier/restore/source.h"
 #include "tier/store_guard.h"
 #include "tier/tier_reader.h"
 #include "tier/tiered_partition.h"

@@ -4,7 +4,7 @@
 
 #include "base/check.h"
 #include "fuzz.h"
-#include "storage/journal_format.h"
+#include "storage/journal/format.h"
 
 namespace mq::fuzz {
 namespace {

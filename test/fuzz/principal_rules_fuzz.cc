@@ -1,7 +1,7 @@
 // ssl.principal.mapping.rules. The input is the rules, a newline, and the subject of a certificate.
 #include "base/check.h"
 #include "fuzz.h"
-#include "security/principal_rules.h"
+#include "security/login/principal_rules.h"
 
 namespace mq::fuzz {
 

@@ -2,8 +2,8 @@
 // Nothing crashes, and no SCRAM proof is accepted for a credential whose password nobody knows.
 #include "base/check.h"
 #include "fuzz.h"
-#include "security/sasl_messages.h"
-#include "security/scram.h"
+#include "security/login/sasl_messages.h"
+#include "security/login/scram.h"
 
 namespace mq::fuzz {
 

@@ -4,8 +4,8 @@
 #include "fuzz.h"
 #include "record/builder.h"
 #include "tier/chunk_file.h"
-#include "tier/cluster_copy.h"
 #include "tier/formats.h"
+#include "tier/restore/cluster_copy.h"
 
 namespace mq::fuzz {
 namespace {

@@ -2,8 +2,8 @@
 #include "base/check.h"
 #include "fuzz.h"
 #include "security/crypto.h"
-#include "security/jwt.h"
-#include "security/sasl_messages.h"
+#include "security/login/jwt.h"
+#include "security/login/sasl_messages.h"
 
 namespace mq::fuzz {
 

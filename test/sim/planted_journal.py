@@ -6,23 +6,23 @@ import sys
 
 import planting
 
-FILES = "src/storage/journal_files.cc"
-LOG = "src/storage/log_journal.cc"
+FILES = "src/storage/journal/files.cc"
+LOG = "src/storage/journal/log_journal.cc"
 FAULTS = {
     "a frame is not synced": (FILES, "  syncOrFail(*file_);\n", ""),
-    "a failed write of a shard counts": ("src/storage/journal.cc", "  if (!failure) {", "  if (true) {"),
-    "a checkpoint syncs no log": ("src/storage/shard_journal.cc", "owed.emplace_back(key, log->entries())", "owed.emplace_back(key, 0)"),
+    "a failed write of a shard counts": ("src/storage/journal/journal.cc", "  if (!failure) {", "  if (true) {"),
+    "a checkpoint syncs no log": ("src/storage/journal/shard_journal.cc", "owed.emplace_back(key, log->entries())", "owed.emplace_back(key, 0)"),
     "an entry counts behind a write that bypassed": (LOG, " || entry->offsets.first > end", ""),
     "a failed sync releases entries": (LOG, "  if (hasFailed()) return;\n", ""),
     "a truncation does not wait for the release": ("src/storage/log_truncate.cc", "  co_await log_.journal.releaseAll();\n", ""),
     "a removal does not wait for the release": ("src/storage/log_parts.cc", "  co_await journal.releaseAll();\n", ""),
     "retention does not wait for the release": ("src/storage/log_start.cc", "std::min(storedStart_, log_.journal.voidEnd())", "storedStart_"),
     "compaction does not wait for the release": ("src/storage/log_clean.cc", "  bound = std::min(bound, log_.journal.voidEnd());\n", ""),
-    "a replay syncs no segment": ("src/storage/journal_replay.cc", "std::exchange(unsynced_, {})) file->sync();", "std::exchange(unsynced_, {})) file->size();"),
+    "a replay syncs no segment": ("src/storage/journal/replay.cc", "std::exchange(unsynced_, {})) file->sync();", "std::exchange(unsynced_, {})) file->size();"),
     "an erased log start counts as gone": ("src/storage/catalog.cc", " || erasedStarts_.contains(name)", ""),
     "recovery does not sync a truncation": ("src/storage/recovery.cc", "    if (!log_.wasClean) syncLastChanges();\n", ""),
     "a partial write is not synced": ("src/storage/log_durability.cc", "  log_.journal.bypassUntilSynced();\n", ""),
-    "a missing frame is not noticed": ("src/storage/journal_scan.cc", "if (header.number > next_) noteMissing();", ""),
+    "a missing frame is not noticed": ("src/storage/journal/scan.cc", "if (header.number > next_) noteMissing();", ""),
 }
 TARGETS = ["test/unit/storage/storage_test"]
 

@@ -10,9 +10,9 @@ import planting
 
 FAULTS = {
     "the new cluster's defaults apply": (
-        "src/tier/restore_settings.cc", "  reconcileSettings(settings, defaults);", "  for (const auto& entry : inherited) settings.erase(entry.first);"),
-    "a restore always adopts": ("src/tier/restore_partition.cc", "if (!target.adopts) manifest.adopted.clear();", ""),
-    "a later adoption is ignored": ("src/tier/restore.cc", "if (!request_.adopt || unadopted.empty())", "if (topic != nullptr)"),
+        "src/tier/restore/settings.cc", "  reconcileSettings(settings, defaults);", "  for (const auto& entry : inherited) settings.erase(entry.first);"),
+    "a restore always adopts": ("src/tier/restore/partition.cc", "if (!target.adopts) manifest.adopted.clear();", ""),
+    "a later adoption is ignored": ("src/tier/restore/restore.cc", "if (!request_.adopt || unadopted.empty())", "if (topic != nullptr)"),
 }
 
 TARGETS = ["test/sim/cluster/mq_sim"]

@@ -7,9 +7,9 @@
 #include "api/cluster_access.h"
 #include "api/service.h"
 #include "base/wording.h"
-#include "security/acl_advice.h"
-#include "security/acl_checks.h"
-#include "security/quota_rules.h"
+#include "security/acl/acl_advice.h"
+#include "security/acl/acl_checks.h"
+#include "security/quota/quota_rules.h"
 
 namespace mq::api {
 namespace {

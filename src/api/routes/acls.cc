@@ -9,9 +9,9 @@
 #include "api/metadata_change.h"
 #include "api/routes/tables.h"
 #include "base/escape.h"
-#include "security/acl_advice.h"
-#include "security/acl_checks.h"
-#include "security/host_range.h"
+#include "security/acl/acl_advice.h"
+#include "security/acl/acl_checks.h"
+#include "security/acl/host_range.h"
 
 namespace mq::api {
 namespace {

@@ -6,7 +6,7 @@
 #include "api/common_fields.h"
 #include "api/explain/client_evidence.h"
 #include "api/routes/tables.h"
-#include "security/acl_advice.h"
+#include "security/acl/acl_advice.h"
 
 namespace mq::api {
 namespace {

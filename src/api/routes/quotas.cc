@@ -9,7 +9,7 @@
 #include "api/metadata_change.h"
 #include "api/routes/tables.h"
 #include "base/escape.h"
-#include "security/quota_rules.h"
+#include "security/quota/quota_rules.h"
 
 namespace mq::api {
 namespace {

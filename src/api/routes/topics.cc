@@ -12,7 +12,7 @@
 #include "api/routes/tables.h"
 #include "api/topic_lookup.h"
 #include "metadata/reported_isr.h"
-#include "security/client_quotas.h"
+#include "security/quota/client_quotas.h"
 
 namespace mq::api {
 namespace {

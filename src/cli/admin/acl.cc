@@ -7,7 +7,7 @@
 #include "cli/commands.h"
 #include "cli/output.h"
 #include "cli/small_files.h"
-#include "security/acl_advice.h"
+#include "security/acl/acl_advice.h"
 
 namespace mq::cli {
 namespace {

@@ -8,8 +8,8 @@
 #include "cli/client/config_admin.h"
 #include "cli/commands.h"
 #include "cli/output.h"
-#include "security/acl_advice.h"
-#include "security/host_range.h"
+#include "security/acl/acl_advice.h"
+#include "security/acl/host_range.h"
 
 namespace mq::cli {
 namespace {

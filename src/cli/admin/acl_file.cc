@@ -9,7 +9,7 @@
 #include "cli/output.h"
 #include "formats/base64.h"
 #include "formats/json_error.h"
-#include "security/acl_checks.h"
+#include "security/acl/acl_checks.h"
 
 namespace mq::cli {
 namespace {

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "cli/output.h"
-#include "security/acl_advice.h"
-#include "security/acl_checks.h"
+#include "security/acl/acl_advice.h"
+#include "security/acl/acl_checks.h"
 
 namespace mq::cli {
 namespace {

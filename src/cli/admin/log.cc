@@ -18,7 +18,7 @@
 #include "cli/output.h"
 #include "runtime/tasks.h"
 #include "runtime/uv/file_system.h"
-#include "storage/journal_replay.h"
+#include "storage/journal/replay.h"
 
 namespace mq::cli {
 namespace {

@@ -9,7 +9,7 @@
 #include "cli/flag_values.h"
 #include "cli/output.h"
 #include "security/principal.h"
-#include "security/quota_rules.h"
+#include "security/quota/quota_rules.h"
 #include "wire/alter_client_quotas_request.h"
 #include "wire/alter_client_quotas_response.h"
 #include "wire/describe_client_quotas_request.h"

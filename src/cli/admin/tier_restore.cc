@@ -9,7 +9,7 @@
 #include "cli/client/group_admin.h"
 #include "cli/client/offset_range.h"
 #include "cli/output.h"
-#include "tier/restored_id.h"
+#include "tier/restore/restored_id.h"
 #include "wire/metadata_request.h"
 
 namespace mq::cli {

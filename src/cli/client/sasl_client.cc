@@ -1,6 +1,6 @@
 #include "cli/client/sasl_client.h"
 
-#include "security/sasl_messages.h"
+#include "security/login/sasl_messages.h"
 
 namespace mq::cli {
 

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "cli/client/security.h"
-#include "security/scram.h"
+#include "security/login/scram.h"
 
 namespace mq::cli {
 

@@ -9,7 +9,7 @@
 #include "cli/small_files.h"
 #include "runtime/http_request.h"
 #include "security/crypto.h"
-#include "security/sasl_messages.h"
+#include "security/login/sasl_messages.h"
 
 namespace mq::cli {
 namespace {

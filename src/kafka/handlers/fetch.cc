@@ -14,7 +14,7 @@
 #include "kafka/handlers/handlers.h"
 #include "kafka/handlers/lookup.h"
 #include "record/recompress.h"
-#include "security/client_quotas.h"
+#include "security/quota/client_quotas.h"
 #include "wire/fetch_request.h"
 #include "wire/fetch_response.h"
 

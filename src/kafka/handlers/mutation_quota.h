@@ -2,7 +2,7 @@
 #pragma once
 #include "admin/topics.h"
 #include "kafka/server.h"
-#include "security/client_quotas.h"
+#include "security/quota/client_quotas.h"
 
 namespace mq::kafka {
 

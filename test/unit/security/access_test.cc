@@ -3,7 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "base/random.h"
-#include "security/host_range.h"
+#include "security/acl/host_range.h"
 
 namespace mq::security {
 namespace {

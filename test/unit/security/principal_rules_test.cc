@@ -1,4 +1,4 @@
-#include "security/principal_rules.h"
+#include "security/login/principal_rules.h"
 
 #include <doctest/doctest.h>
 

@@ -1,6 +1,6 @@
 #include <doctest/doctest.h>
 
-#include "security/client_quotas.h"
+#include "security/quota/client_quotas.h"
 
 namespace mq::security {
 

@@ -1,4 +1,4 @@
-#include "security/scram.h"
+#include "security/login/scram.h"
 
 #include <doctest/doctest.h>
 

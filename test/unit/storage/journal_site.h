@@ -9,7 +9,7 @@
 
 #include "log_fixture.h"
 #include "sim_world.h"
-#include "storage/journal_replay.h"
+#include "storage/journal/replay.h"
 
 namespace mq::storage::test {
 

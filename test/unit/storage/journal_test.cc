@@ -2,7 +2,7 @@
 #include <doctest/doctest.h>
 
 #include "journal_site.h"
-#include "storage/journal_format.h"
+#include "storage/journal/format.h"
 
 namespace mq::storage::test {
 namespace {

@@ -1,4 +1,4 @@
-#include "tier/cluster_copy.h"
+#include "tier/restore/cluster_copy.h"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "tier/restore_settings.h"
+#include "tier/restore/settings.h"
 
 #include <doctest/doctest.h>
 

@@ -1,0 +1,160 @@
+#include "security/login/credential_checker.h"
+
+#include <algorithm>
+
+#include "security/login/jwks_cache.h"
+
+namespace mq::security {
+
+namespace {
+
+constexpr size_t kCheckBytesMin = 4_KiB;
+constexpr size_t kLoginsPerPlugin = 4;
+constexpr size_t kAcceptedUsersMax = 10'000;
+
+Verdict refusedLogin(std::string reason, std::string detail = {}) {
+  return std::unexpected(Refusal{std::move(reason), std::move(detail)});
+}
+
+Verdict overloadedLogin(std::string detail) {
+  return std::unexpected(Refusal{"the broker cannot check the login now; try again", std::move(detail), true});
+}
+
+}  // namespace
+
+CredentialChecker::CredentialChecker(Shard& home, Options options, metrics::ShardMetrics& metrics)
+    : home_(home), options_(std::move(options)), metrics_(metrics) {}
+
+CredentialChecker::~CredentialChecker() noexcept(false) { stop(); }
+
+void CredentialChecker::prepare(const config::SaslSettings& settings) {
+  if (settings.enables(config::SaslMechanism::oauthBearer) && !settings.jwksUrl.empty()) jwksOf(settings);
+}
+
+void CredentialChecker::stop() {
+  for (const auto& [source, cache] : jwks_) cache->stop();
+}
+
+bool CredentialChecker::isRevoked(const Identity& identity) {
+  return !identity.storedKey.empty() &&
+         users_.find(options_.image()->security(), identity.user, nullptr).credential.storedKey != identity.storedKey;
+}
+
+JwksCache& CredentialChecker::jwksOf(const config::SaslSettings& settings) {
+  auto& cache = jwks_[{settings.jwksUrl, settings.jwksCaLocation}];
+  if (!cache) cache = std::make_unique<JwksCache>(home_, settings, metrics_);
+  return *cache;
+}
+
+kj::Promise<Verdict> CredentialChecker::checkPassword(Shard& here, LoginOrigin origin, std::string user,
+                                                      std::string password) {
+  return submit(here, std::move(origin), {plugin::Credential::password, std::move(user), std::move(password)});
+}
+
+kj::Promise<Verdict> CredentialChecker::checkToken(Shard& here, LoginOrigin origin, std::string token,
+                                                   std::string authorizationId) {
+  return submit(here, std::move(origin), {plugin::Credential::token, std::move(authorizationId), std::move(token)});
+}
+
+kj::Promise<StoredCredential> CredentialChecker::scramCredential(Shard& here, std::string user,
+                                                                 ScramMechanism mechanism) {
+  return here.call(home_.index(), [this, user = std::move(user), mechanism] {
+    return users_.find(options_.image()->security(), user, &mechanism);
+  });
+}
+
+kj::Promise<Verdict> CredentialChecker::submit(Shard& here, LoginOrigin origin, plugin::Login login) {
+  // A plugin would see only the part before a NUL, and HMAC ignores trailing ones in a key.
+  if (login.user.contains('\0') || login.secret.contains('\0') || login.secret.empty()) {
+    return refusedLogin(kInvalidCredentials, "the credentials are empty or contain a NUL");
+  }
+  login.clientAddress = std::move(origin.host);
+  login.listener = std::move(origin.listener);
+  auto isWithdrawn = std::make_shared<std::atomic<bool>>(false);
+  Check check{std::move(origin.settings), std::move(login), isWithdrawn};
+  return here.call(home_.index(), [this, check = std::move(check)]() mutable { return run(std::move(check)); })
+      .attach(kj::defer([isWithdrawn] { isWithdrawn->store(true); }));
+}
+
+Co<Verdict> CredentialChecker::run(Check check) {
+  const size_t bytes = std::max(check.login.user.size() + check.login.secret.size(), kCheckBytesMin);
+  if (waitingBytes_ + bytes > options_.waitingBytesMax) co_return overloadedLogin("too many logins are waiting");
+  waitingBytes_ += bytes;
+  metrics_.loginsWaiting.add();
+  KJ_DEFER({
+    waitingBytes_ -= bytes;
+    metrics_.loginsWaiting.subtract();
+  });
+  if (!check.settings.plugin.empty()) {
+    if (auto verdict = co_await askPlugin(check)) co_return std::move(*verdict);
+  }
+  if (check.login.credential == plugin::Credential::token) co_return co_await verifyToken(check);
+  co_return co_await verifyPassword(check);
+}
+
+Co<std::optional<Verdict>> CredentialChecker::askPlugin(const Check& check) {
+  const std::string& name = check.settings.plugin;
+  const auto authenticator = options_.plugins->authenticator(name);
+  if (!authenticator) co_return refusedLogin("the login cannot be checked", "plugin " + name + " is not loaded");
+  if (!authenticator->checks(check.login.credential)) co_return std::nullopt;
+
+  const kj::Own<Slots::Slot> slot = co_await pluginCalls_.try_emplace(name, kLoginsPerPlugin).first->second.take();
+  const plugin::Call call{options_.pluginTimeout, check.isWithdrawn};
+  plugin::Identity identity = co_await home_.run(
+      Pool::plugin, [authenticator, call, login = check.login] { return authenticator->check(call, login); });
+  if (identity.status == plugin::Status::notFound) co_return std::nullopt;
+  std::string detail = fmt::format("plugin {}: {}", name, identity.message);
+  if (identity.status == plugin::Status::tryAgain) {
+    co_return refusedLogin("the broker's authentication plugin failed", std::move(detail));
+  }
+  if (!identity.ok()) {
+    const bool isToken = check.login.credential == plugin::Credential::token;
+    co_return refusedLogin(isToken ? "the token was rejected" : kInvalidCredentials, std::move(detail));
+  }
+  if (identity.expires != kNoTimestamp && identity.expires <= home_.wallNow()) {
+    co_return refusedLogin("the credentials have expired");
+  }
+  co_return Verdict(Identity{std::move(identity.user), identity.expires});
+}
+
+Co<Verdict> CredentialChecker::verifyPassword(const Check& check) {
+  const std::string& user = check.login.user;
+  const StoredCredential stored = users_.find(options_.image()->security(), user, nullptr);
+  const std::string fingerprint = hmac(Digest::sha256, acceptedKey_, stored.credential.storedKey + check.login.secret);
+  if (const auto found = accepted_.find(user);
+      found != accepted_.end() && equalInConstantTime(found->second, fingerprint)) {
+    co_return Identity{.user = user, .storedKey = stored.credential.storedKey};
+  }
+  const bool matches =
+      co_await home_.run(Pool::login, [stored, password = check.login.secret, isWithdrawn = check.isWithdrawn] {
+        return !isWithdrawn->load() && matchesPassword(stored.mechanism.digest, stored.credential, password);
+      });
+  if (!matches) co_return refusedLogin(kInvalidCredentials, stored.mismatch());
+  if (accepted_.size() >= kAcceptedUsersMax) accepted_.clear();
+  accepted_[user] = fingerprint;
+  co_return Identity{.user = user, .storedKey = stored.credential.storedKey};
+}
+
+Co<Verdict> CredentialChecker::verifyToken(const Check& check) {
+  const config::SaslSettings& settings = check.settings;
+  if (settings.jwksUrl.empty()) {
+    co_return refusedLogin("the token was rejected", "sasl.oauthbearer.jwks.endpoint.url is not set");
+  }
+  const auto header = parseTokenHeader(check.login.secret);
+  if (!header) co_return refusedLogin(header.failure().message);
+  JwksCache& jwks = jwksOf(settings);
+  const std::shared_ptr<const KeySet> keys = co_await jwks.keysFor(*header);
+  if (!keys || (!keys->hasKeyFor(*header) && !jwks.lastError().empty())) {
+    co_return refusedLogin("the broker cannot fetch the token's key from its JWKS endpoint", jwks.lastError());
+  }
+  const TokenRules rules{settings.expectedIssuer, settings.expectedAudience.items,
+                         settings.subjectClaim,   std::chrono::seconds(settings.clockSkewSeconds),
+                         settings.checksIssuer(), settings.checksAudience()};
+  auto identity = co_await home_.run(Pool::login, [keys, rules, token = check.login.secret, now = home_.wallNow()] {
+    return keys->verify(token, rules, now);
+  });
+  if (!identity) co_return refusedLogin(identity.failure().message);
+  co_return std::move(*identity);
+}
+
+}  // namespace mq::security

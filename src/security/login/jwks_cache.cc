@@ -1,0 +1,113 @@
+#include "security/login/jwks_cache.h"
+
+#include <algorithm>
+
+#include <fmt/ranges.h>
+
+#include "base/saturating.h"
+#include "base/text_file.h"
+#include "runtime/http_request.h"
+
+namespace mq::security {
+
+namespace {
+
+constexpr Duration kJwksFetchWithin = 5s;  // a login that waits for it must still finish in time
+constexpr Duration kJwksDemandEvery = 5s;
+constexpr Duration kJwksRetryMin = 1s;
+constexpr Duration kJwksRetryMax = 10s;
+
+Result<std::string> readJwks(FileSystem& files, const HttpRequest& request) {
+  std::string_view path = request.url;
+  if (!path.starts_with("file:")) return perform(request);
+  path.remove_prefix(path.starts_with("file://") ? 7 : 5);
+  try {
+    Result<std::string> text = decodeTextFile(files.readFile(std::string(path), request.responseBytesMax));
+    if (!text) return failure(Error::invalidConfig, "it {}", text.failure().message);
+    return text;
+  } catch (const kj::Exception& exception) {
+    return Failure(Error::invalidConfig, describe(exception));
+  }
+}
+
+// A URL's user information and query may hold secrets.
+std::string withoutUrlSecrets(std::string url) {
+  url = url.substr(0, url.find('?'));
+  const size_t host = url.find("://") + 3;
+  if (const size_t at = url.rfind('@', url.find('/', host)); at != std::string::npos && at >= host) {
+    url.erase(host, at + 1 - host);
+  }
+  return url;
+}
+
+}  // namespace
+
+JwksCache::JwksCache(Shard& shard, const config::SaslSettings& settings, metrics::ShardMetrics& metrics)
+    : shard_(shard),
+      metrics_(metrics),
+      url_(settings.jwksUrl),
+      caFile_(settings.jwksCaLocation),
+      refreshEvery_(durationOfMs(settings.jwksRefreshMs)),
+      tasks_(shard.log(), "jwks-failed") {
+  tasks_.add(refreshPeriodically());
+}
+
+Co<std::shared_ptr<const KeySet>> JwksCache::keysFor(TokenHeader header) {
+  if (keys_ && keys_->hasKeyFor(header)) co_return keys_;
+  if (!isFetching_) {
+    if (lastDemand_ && shard_.now() - *lastDemand_ < kJwksDemandEvery) co_return keys_;
+    lastDemand_ = shard_.now();
+  }
+  co_await refresh();
+  co_return keys_;
+}
+
+Co<void> JwksCache::refreshPeriodically() {
+  for (Duration retry = kJwksRetryMin; !isStopped_->load();) {
+    co_await refresh();
+    co_await shard_.after(lastError_.empty() ? refreshEvery_ : std::min(retry, refreshEvery_));
+    retry = lastError_.empty() ? kJwksRetryMin : std::min(2 * retry, kJwksRetryMax);
+  }
+}
+
+kj::Promise<void> JwksCache::refresh() {
+  if (!std::exchange(isFetching_, true)) fetched_ = fetch().fork();
+  return fetched_.addBranch();
+}
+
+Co<void> JwksCache::fetch() {
+  const HttpRequest request{.url = url_, .caFile = caFile_, .timeout = kJwksFetchWithin, .cancel = isStopped_};
+  auto keys = co_await shard_.run(Pool::plugin, [&files = shard_.files(), request]() -> Result<KeySet> {
+    const auto json = readJwks(files, request);
+    return json ? KeySet::parse(*json) : json.failure();
+  });
+  isFetching_ = false;
+  if (isStopped_->load()) co_return;
+
+  std::string error;
+  if (!keys) {
+    error = fmt::format("cannot fetch the JWKS from {}: {}", withoutUrlSecrets(url_), keys.failure().message);
+  } else {
+    if (keys->size() == 0) {
+      error = fmt::format("the JWKS from {} has no RSA key of 2048 bits or more and no ECDSA key for signatures",
+                          withoutUrlSecrets(url_));
+    } else if (!keys_ || !lastError_.empty()) {
+      shard_.log().info("jwks-loaded", "{} keys from {}", keys->size(), withoutUrlSecrets(url_));
+    }
+    if (!keys->skipped().empty() && (!keys_ || keys_->skipped() != keys->skipped())) {
+      shard_.log().warning("jwks-key-skipped", "the JWKS from {} has keys that are skipped: {:.1000}",
+                           withoutUrlSecrets(url_), fmt::to_string(fmt::join(keys->skipped(), "; ")));
+    }
+    keys_ = std::make_shared<const KeySet>(std::move(*keys));
+  }
+  if (!error.empty()) {
+    metrics_.jwksFailures.add();
+    if (lastError_.empty()) {
+      shard_.log().warning("jwks-failed", "{}; {}", error,
+                           keys_ && !keys ? "the previous keys stay in use" : "tokens are refused until keys arrive");
+    }
+  }
+  lastError_ = std::move(error);
+}
+
+}  // namespace mq::security

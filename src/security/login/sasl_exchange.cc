@@ -1,0 +1,81 @@
+#include "security/login/sasl_exchange.h"
+
+#include <algorithm>
+
+#include "base/escape.h"
+#include "security/login/sasl_messages.h"
+
+namespace mq::security {
+
+namespace {
+
+SaslExchange::Step refusedStep(std::string reason, std::string detail = {}) {
+  return {.verdict = std::unexpected(Refusal{std::move(reason), std::move(detail)})};
+}
+
+// The error of RFC 7628. RFC 6750 allows only printable ASCII without '"' and '\' in the description.
+std::string bearerError(std::string reason) {
+  std::ranges::replace_if(reason, [](char c) { return c < ' ' || c > '~' || c == '"' || c == '\\'; }, '?');
+  return fmt::format(R"({{"status":"invalid_token","error_description":"{}"}})", reason);
+}
+
+}  // namespace
+
+Co<SaslExchange::Step> SaslExchange::step(std::string message) {
+  const bool isBearer = mechanism_ == config::SaslMechanism::oauthBearer;
+  Step step;
+  if (isBearer) {
+    step = co_await bearer(message);
+  } else if (mechanism_ == config::SaslMechanism::plain) {
+    step = co_await plain(message);
+  } else if (!scram_) {
+    step = co_await beginScram(message);
+  } else {
+    step = finishScram(message);
+  }
+  if (!step.verdict) co_return step;
+
+  if (*step.verdict && !authorizationId_.empty() && authorizationId_ != (*step.verdict)->user) {
+    claimedUser_ = (*step.verdict)->user;
+    step = refusedStep(fmt::format("a user cannot act as {}", quoteShort(authorizationId_)));
+  }
+  if (isBearer && !*step.verdict) step.reply = bearerError(step.verdict->error().reason);
+  co_return step;
+}
+
+Co<SaslExchange::Step> SaslExchange::plain(std::string_view message) {
+  auto plain = parsePlain(message);
+  if (!plain) co_return refusedStep(plain.failure().message);
+  claimedUser_ = plain->user;
+  // A plugin may give the user another name, so naming oneself is not compared with the result.
+  if (plain->authorizationId != plain->user) authorizationId_ = plain->authorizationId;
+  co_return Step{.verdict = co_await checker_.checkPassword(shard_, origin_, plain->user, std::move(plain->password))};
+}
+
+Co<SaslExchange::Step> SaslExchange::bearer(std::string_view message) {
+  auto bearer = parseBearer(message);
+  if (!bearer) co_return refusedStep(bearer.failure().message);
+  authorizationId_ = bearer->authorizationId;
+  co_return Step{.verdict = co_await checker_.checkToken(shard_, origin_, std::move(bearer->token), authorizationId_)};
+}
+
+Co<SaslExchange::Step> SaslExchange::beginScram(std::string_view message) {
+  const ScramMechanism mechanism = *findScramMechanism(config::nameOf(mechanism_));
+  auto server = ScramServer::begin(mechanism.digest, message);
+  if (!server) co_return refusedStep(server.failure().message);
+  claimedUser_ = server->user();
+  authorizationId_ = server->authorizationId();
+  StoredCredential stored = co_await checker_.scramCredential(shard_, claimedUser_, mechanism);
+  scramMismatch_ = stored.mismatch();
+  scram_ = std::move(*server);
+  co_return Step{.reply = scram_->challenge(std::move(stored.credential), secretText())};
+}
+
+SaslExchange::Step SaslExchange::finishScram(std::string_view message) {
+  const auto reply = scram_->finish(message);
+  if (!reply) return refusedStep(reply.failure().message);
+  if (!*reply) return refusedStep(kInvalidCredentials, scramMismatch_);
+  return {**reply, Identity{claimedUser_}};
+}
+
+}  // namespace mq::security

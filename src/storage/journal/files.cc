@@ -1,0 +1,152 @@
+#include "storage/journal/files.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <new>
+
+#include "base/check.h"
+#include "runtime/tasks.h"
+#include "storage/text_lines.h"
+
+namespace mq::storage {
+namespace {
+
+static_assert(kFrameAlignment % kDirectAlignment == 0);
+
+// The first write to a block makes the file system commit its metadata, which a small frame should rarely wait for.
+// So such a frame is followed by zeros, up to as many as the file already holds. A large frame can afford the commit.
+constexpr size_t kZeroPieceBytes = 64_KiB;
+constexpr uint64_t kZerosAheadMax = 1_MiB;
+constexpr size_t kLargeFrameBytes = 128_KiB;
+
+// A sync that fails for lack of space has failed like any other: it must not be tried again.
+void syncOrFail(File& file) {
+  try {
+    file.sync();
+  } catch (const kj::Exception& reason) {
+    refuseDirectory("{}", describe(reason));
+  }
+}
+
+// Some file systems refuse direct I/O when a file is opened, others at the first write.
+bool refusesDirectIo(const kj::Exception& reason, Logger& log) {
+  if (!describe(reason).ends_with(std::strerror(EINVAL))) return false;
+  log.info("journal-buffered", "the file system has no direct I/O, so the journal goes through the page cache ({})",
+           describe(reason));
+  return true;
+}
+
+}  // namespace
+
+void FreeFrameMemory::operator()(uint8_t* memory) const {
+  ::operator delete(memory, std::align_val_t(kDirectAlignment));
+}
+
+FrameMemory allocateFrameMemory(size_t bytes) {
+  return FrameMemory(static_cast<uint8_t*>(::operator new(bytes, std::align_val_t(kDirectAlignment))));
+}
+
+JournalFiles::JournalFiles(FileSystem& system, Logger& log, std::shared_ptr<IdentityFile> identity,
+                           std::string directory, const Uuid& id, uint64_t fileBytes)
+    : system_(system),
+      log_(log),
+      identity_(std::move(identity)),
+      directory_(std::move(directory)),
+      head_{.id = id, .fileBytes = fileBytes} {}
+
+void JournalFiles::write(uint64_t number, size_t file, uint64_t position, Bytes frame) {
+  MQ_CHECK(file <= allocated_.size(), file, allocated_.size());
+  MQ_CHECK(position % kFrameAlignment == 0 && position + frame.size() <= head_.fileBytes, position, frame.size());
+  MQ_CHECK(number >= head_.first && number > head_.written, number, head_.first, head_.written);
+  if (file == allocated_.size()) create(file);
+  if (file_ == nullptr || file != openFile_) open(file);
+  std::vector<Bytes> pieces{frame};
+  uint64_t end = position + frame.size();
+  if (end > allocated_[file] && frame.size() < kLargeFrameBytes) {
+    if (zeros_ == nullptr) {
+      zeros_ = allocateFrameMemory(kZeroPieceBytes);
+      std::memset(zeros_.get(), 0, kZeroPieceBytes);
+    }
+    const uint64_t ahead = std::clamp<uint64_t>(file * head_.fileBytes + end, kZeroPieceBytes, kZerosAheadMax);
+    for (const uint64_t until = std::min(end + ahead, head_.fileBytes); end < until; end += pieces.back().size()) {
+      pieces.emplace_back(zeros_.get(), std::min<uint64_t>(until - end, kZeroPieceBytes));
+    }
+  }
+  try {
+    file_->write(position, pieces);
+  } catch (const kj::Exception& reason) {
+    if (!isDirect_ || !refusesDirectIo(reason, log_)) throw;
+    isDirect_ = false;
+    open(file);
+    file_->write(position, pieces);
+  }
+  syncOrFail(*file_);
+  allocated_[file] = std::max(allocated_[file], end);
+  head_.written = number;
+}
+
+JournalFiles::Allocated JournalFiles::allocated() const {
+  if (file_ == nullptr || !isDirect_) return {};
+  return {file_, openFile_, allocated_[openFile_]};
+}
+
+void JournalFiles::noteWritten(uint64_t number) { head_.written = std::max(head_.written, number); }
+
+// The file has its full size at once, without blocks, so that a replay notices when it was cut short.
+void JournalFiles::create(size_t file) {
+  system_.makeDirectory(directory_);
+  const FileRef made = system_.open(fmt::format("{}/{}", directory_, file), OpenMode::create);
+  try {
+    made->truncate(head_.fileBytes);
+  } catch (const kj::Exception& reason) {
+    // A limit on the size of files says nothing about the disk. As without space, the logs sync their own segments.
+    if (!describe(reason).ends_with(std::strerror(EFBIG))) throw;
+    throw kj::Exception(kj::Exception::Type::OVERLOADED, __FILE__, __LINE__, kj::heapString(reason.getDescription()));
+  }
+  syncOrFail(*made);
+  if (headFile_ == nullptr)
+    headFile_ = system_.open(fmt::format("{}/{}", directory_, kJournalHeadFile), OpenMode::create);
+  system_.syncDirectory(directory_);
+  head_.files = file + 1;
+  storeHead(head_);
+  if (file == 0) identity_->beginJournal(head_.id);
+  allocated_.push_back(0);
+}
+
+void JournalFiles::open(size_t file) {
+  const std::string path = fmt::format("{}/{}", directory_, file);
+  file_ = nullptr;
+  openFile_ = file;
+  try {
+    file_ = system_.open(path, isDirect_ ? OpenMode::direct : OpenMode::readWrite);
+  } catch (const kj::Exception& reason) {
+    if (!isDirect_ || !refusesDirectIo(reason, log_)) throw;
+    isDirect_ = false;
+    file_ = system_.open(path, OpenMode::readWrite);
+  }
+}
+
+// One sector is written as a whole or not at all. Writing in place needs no free space and no descriptor.
+void JournalFiles::storeHead(JournalHead head) {
+  headFile_->write(0, asBytes(head.encode()));
+  syncOrFail(*headFile_);
+  head_ = head;
+  storedWritten_ = head.written;
+}
+
+void JournalFiles::storeFirst(uint64_t first) {
+  JournalHead head = head_;
+  head.first = first;
+  if (allocated_.empty()) {  // no frame was ever written, and create() stores the head
+    head_ = head;
+  } else {
+    storeHead(head);
+  }
+}
+
+void JournalFiles::storeWritten() {
+  if (storedWritten_ < head_.written) storeHead(head_);
+}
+
+}  // namespace mq::storage

@@ -1,0 +1,62 @@
+// JournalFiles: writes the files of one journal (journal/format.h). They appear with the first frame. Every function
+// blocks and belongs to the journal's thread.
+//
+// An exception for which isNoSpace() holds leaves the journal valid. A failed sync is never of that kind.
+#pragma once
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "runtime/file.h"
+#include "runtime/logger.h"
+#include "storage/identity_file.h"
+#include "storage/journal/format.h"
+
+namespace mq::storage {
+
+struct FreeFrameMemory {
+  void operator()(uint8_t* memory) const;
+};
+using FrameMemory = std::unique_ptr<uint8_t, FreeFrameMemory>;
+FrameMemory allocateFrameMemory(size_t bytes);  // aligned for direct I/O, and not initialised
+
+class JournalFiles {
+ public:
+  JournalFiles(FileSystem& system, Logger& log, std::shared_ptr<IdentityFile> identity, std::string directory,
+               const Uuid& id, uint64_t fileBytes);
+
+  // Writes and syncs a padded frame. Files are first used in the order of their numbers, each from its beginning.
+  void write(uint64_t number, size_t file, uint64_t position, Bytes frame);
+  void storeFirst(uint64_t first);  // makes the frames below it void
+  // Stores which frames were written, so that a replay can tell damage to the last one from a torn write.
+  void storeWritten();
+
+  // The blocks of the open file that a direct write can overwrite without changing the file system's metadata.
+  struct Allocated {
+    FileRef file;  // null: there are none
+    size_t number = 0;
+    uint64_t end = 0;
+  };
+  Allocated allocated() const;
+  void noteWritten(uint64_t number);  // of a frame that was written into those blocks
+
+ private:
+  void create(size_t file);
+  void open(size_t file);
+  void storeHead(JournalHead head);
+
+  FileSystem& system_;
+  Logger& log_;
+  const std::shared_ptr<IdentityFile> identity_;
+  const std::string directory_;
+  JournalHead head_;  // as it is stored next
+  uint64_t storedWritten_ = 0;
+  FileRef headFile_;
+  FileRef file_;
+  size_t openFile_ = 0;
+  bool isDirect_ = true;
+  std::vector<uint64_t> allocated_;  // of each file: how far it has been written
+  FrameMemory zeros_;
+};
+
+}  // namespace mq::storage

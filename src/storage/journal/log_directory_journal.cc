@@ -1,0 +1,121 @@
+// LogDirectory: the life of the journal, from the replay at the start through checkpoints to its removal.
+#include <algorithm>
+
+#include "storage/directory_files.h"
+#include "storage/journal/replay.h"
+#include "storage/log_directory_state.h"
+#include "storage/shard_logs.h"
+
+namespace mq::storage {
+namespace {
+
+constexpr Duration kJournalTick = 1s;
+constexpr Duration kShardWritePoll = 1ms;
+constexpr uint64_t kJournalDiskShare = 20;  // the journal takes at most this fraction of the file system
+
+}  // namespace
+
+void LogDirectory::State::openJournal() {
+  FileSystem& files = shard.files();
+  const Replayed replayed = replayJournal(files, shard.log(), *identity, catalog, options.path, JournalDamage::refuse);
+  replayedBytes = replayed.bytes;
+  replayedTails = replayed.tails;
+  if (replayed.bytes > 0) {
+    shard.log().info("journal-replayed", "{}: {} bytes of {} partitions were copied from the journal", options.path,
+                     replayed.bytes, replayed.logs);
+  }
+  reserved = reserved && files.exists(path(kReserveFile));
+  space = files.space(options.path);
+  writable = space.available >= floorBytes(space);
+  if (options.journalBytes == 0 || space.isInMemory) return;
+  journal = std::make_shared<Journal>(files, shard.log(), identity, options.path, shard.random().uuid(),
+                                      std::min(options.journalBytes, space.total / kJournalDiskShare));
+  tellJournalSpace();
+}
+
+void LogDirectory::State::tellJournalSpace() {
+  if (journal) journal->setSpareSpace(space.available - std::min(space.available, floorBytes(space)));
+}
+
+void LogDirectory::State::wakeJournal() {
+  if (journalWake) journalWake->fulfill();
+  if (!closingSince && !std::exchange(watchesJournal, true)) tasks.add(watchJournal());
+}
+
+// Runs only while the journal has live frames, so an idle node has no timer for it.
+Co<void> LogDirectory::State::watchJournal() {
+  Instant due = shard.now() + options.checkpointAge;
+  uint64_t writtenBefore = 0;
+  while (!offline && !journal->goIdle()) {
+    if (!journal->status().isUrgent) {
+      auto wake = kj::newPromiseAndFulfiller<void>();
+      journalWake = kj::mv(wake.fulfiller);
+      co_await shard.after(std::min(kJournalTick, options.checkpointAge)).exclusiveJoin(kj::mv(wake.promise));
+    }
+    const Journal::Status status = journal->status();
+    bool isDone = false;
+    try {
+      if (status.isUrgent || shard.now() >= due) {
+        due = shard.now() + options.checkpointAge;
+        isDone = co_await checkpoint(status);
+      } else {
+        if (std::exchange(writtenBefore, status.progress.written) == status.progress.written) {
+          co_await shard.run(Pool::journal, [resting = journal] { resting->rest(); });
+        }
+        isDone = true;
+      }
+    } catch (const kj::Exception& reason) {
+      if (!isNoSpace(reason)) {
+        fail("writing the head of the journal", reason);
+      } else if (!giveUpReserve(reason, "the head of the journal") && !isShortage(reason)) {
+        shard.log().warning("disk-full",
+                            "{} has no space for the head of the journal; deletions wait until you free some",
+                            options.path);
+      }
+    }
+    if (isDone) continue;
+    due = shard.now();
+    co_await shard.after(kJournalTick);
+  }
+  watchesJournal = false;
+}
+
+// False: a log could not be synced.
+Co<bool> LogDirectory::State::checkpoint(Journal::Status status) {
+  const uint64_t first = journal->beginCheckpoint();
+  std::vector<kj::Promise<bool>> syncs;
+  for (ShardLogs* member : members) {
+    if (member == nullptr) continue;
+    syncs.push_back(
+        shard.call(member->shard.index(), [member, status] { return member->journal.syncLogs(status.isUrgent); }));
+  }
+  bool isSynced = true;
+  for (auto& sync : syncs) isSynced &= co_await sync;
+  if (status.isSuspended) co_await shard.after(kJournalTick);  // before the journal tries the full disk again
+  if (!isSynced || keepsJournal || offline) co_return false;
+  Journal::ThreadClaim claim = journal->claimForThread();
+  while (journal->isShardWriting()) co_await shard.after(kShardWritePoll);
+  co_await shard.run(Pool::journal,
+                     [finishing = journal, first, held = std::move(claim)] { finishing->finishCheckpoint(first); });
+  for (ShardLogs* member : members) {
+    if (member != nullptr) shard.post(member->shard.index(), [member] { member->journal.advance(); });
+  }
+  co_return true;
+}
+
+// Leaves format 1, unless the catalog's journal could not be folded in.
+Co<void> LogDirectory::State::closeJournal() {
+  auto remove = [&files = shard.files(), closing = journal, file = identity, root = options.path] {
+    if (closing) closing->close();
+    removeJournal(files, *file, root);
+  };
+  co_await runRetrying(journal ? Pool::journal : Pool::sync, std::move(remove));
+}
+
+JournalFigures LogDirectory::journalFigures() const {
+  JournalFigures figures = state_->journal ? state_->journal->figures() : JournalFigures();
+  figures.replayedBytes = state_->replayedBytes;
+  return figures;
+}
+
+}  // namespace mq::storage

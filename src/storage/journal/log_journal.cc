@@ -1,0 +1,121 @@
+#include "storage/journal/log_journal.h"
+
+#include <algorithm>
+
+#include "storage/shard_logs.h"
+
+namespace mq::storage {
+namespace {
+
+// A log with large commits uses the disk well by itself, and the journal would only write its bytes twice.
+constexpr uint64_t kBypassFromBytes = 256_KiB;
+constexpr uint64_t kBypassUntilBytes = 64_KiB;
+constexpr uint64_t kCommitsAveraged = 8;
+constexpr Duration kReleasePoll = 1ms;
+
+}  // namespace
+
+LogJournal::LogJournal(LogParts& log, const RecoveredLog& recovered)
+    : log_(log), key_(log.home.journal.newKey()), isNew_(recovered.isNew), coversCreation_(recovered.isAdopted) {}
+
+LogJournal::~LogJournal() { log_.home.journal.forget(*this); }
+
+bool LogJournal::mayAdd(const SegmentWrite& write) const {
+  if (isStopped_) return false;
+  if (hasLargeCommits_ || needsSync_ || awaitsSync_ || log_.appender.isCold()) return false;
+  return log_.durability.isListed() || coversCreation_ || (isNew_ && write.offsets.first == Offset(0));
+}
+
+bool LogJournal::add(const SegmentWrite& write) {
+  ShardJournal& journal = log_.home.journal;
+  if (!journal.isOn()) return false;
+  commitBytes_ += write.bytes;
+  const bool isListed = log_.durability.isListed();
+  const JournalEntry entry{.log = {log_.topic, log_.name.partition},
+                           .topic = isListed ? std::string_view() : log_.name.topic,
+                           .end = write.offsets.end,
+                           .segment = write.segment,
+                           .position = static_cast<uint32_t>(write.position),
+                           .data = write.pieces};
+  const std::optional<uint64_t> frame = mayAdd(write) ? journal.add(*this, entry) : std::nullopt;
+  isNew_ = false;
+  if (!frame) {
+    log_.home.figures.bypassedBytes += write.bytes;
+    return false;
+  }
+  coversCreation_ |= !isListed;
+  if (!liveFrom_) liveFrom_ = write.offsets.first;
+  last_ = {write.offsets, *frame};
+  pending_.push_back(last_);
+  ++entries_;
+  return true;
+}
+
+Offset LogJournal::extend(Offset syncedEnd) {
+  const uint64_t written = log_.home.journal.progress().written;
+  Offset end = std::max(journaledEnd_, syncedEnd);
+  auto entry = pending_.begin();
+  for (; entry != pending_.end(); ++entry) {
+    if (entry->offsets.end <= end) continue;
+    if (entry->frame > written || entry->offsets.first > end) break;
+    end = journaledEnd_ = entry->offsets.end;
+  }
+  pending_.erase(pending_.begin(), entry);
+  return end;
+}
+
+void LogJournal::noteCommit() {
+  if (commitBytes_ == 0) return;
+  const uint64_t bytes = std::exchange(commitBytes_, 0);
+  averageCommitBytes_ = (averageCommitBytes_ * (kCommitsAveraged - 1) + bytes) / kCommitsAveraged;
+  hasLargeCommits_ = averageCommitBytes_ >= (hasLargeCommits_ ? kBypassUntilBytes : kBypassFromBytes);
+}
+
+void LogJournal::beginSync() {
+  awaitsSync_ |= std::exchange(needsSync_, false);
+  syncingEntries_ = entries_;
+}
+
+void LogJournal::endSync(Offset syncedEnd) {
+  // A sync that follows a failed one proves nothing, so the entries stay for the next start.
+  if (hasFailed()) return;
+  awaitsSync_ = false;
+  if (std::exchange(syncedEntries_, syncingEntries_) == syncingEntries_) return;
+  ShardJournal& journal = log_.home.journal;
+  if (!hasUnsynced()) {
+    journal.noteSynced(*this);
+    journaledEnd_ = Offset(0);  // the synced end has caught up, and a truncation may lower it
+    pending_.clear();
+  }
+  const JournalEntry release{
+      .kind = JournalEntry::Kind::release, .log = {log_.topic, log_.name.partition}, .end = syncedEnd};
+  releases_.push_back({.end = syncedEnd, .frame = journal.add(*this, release), .entriesFrame = last_.frame});
+}
+
+void LogJournal::advance() {
+  log_.durability.advanceDurable();
+  const Journal::Progress progress = log_.home.journal.progress();
+  const std::optional<Offset> before = liveFrom_;
+  auto release = releases_.begin();
+  for (; release != releases_.end(); ++release) {
+    if (release->frame ? *release->frame > progress.written : release->entriesFrame >= progress.first) break;
+    liveFrom_ = release->end;
+  }
+  releases_.erase(releases_.begin(), release);
+  if (releases_.empty() && !hasUnsynced()) liveFrom_.reset();
+  if (liveFrom_ != before) log_.start.dropSegmentsBelowStart();
+}
+
+bool LogJournal::isWaiting() const { return !releases_.empty() || last_.frame > log_.home.journal.progress().written; }
+
+// A log that is being removed is not told when its directory goes offline.
+bool LogJournal::hasFailed() const { return log_.offline() || log_.home.offline; }
+
+void LogJournal::requestSync() { log_.durability.requestSyncLater(); }
+
+Co<void> LogJournal::releaseAll() {
+  if (hasUnsynced()) log_.durability.requestSync();
+  while (liveFrom_ && !hasFailed() && !log_.isClosing()) co_await log_.home.shard.after(kReleasePoll);
+}
+
+}  // namespace mq::storage
