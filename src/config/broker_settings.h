@@ -160,6 +160,11 @@ struct BrokerSettings {
   int32_t consumerSizeMax = std::numeric_limits<int32_t>::max();
   int32_t groupSizeMax = std::numeric_limits<int32_t>::max();
 
+  // Share groups.
+  int32_t shareSessionsMax = 2000;
+  std::string deadLetterPrefix = "dlq.";
+  bool deadLetterAutoCreate = false;
+
   // Transactions.
   int32_t transactionTopicPartitions = 50;
   int32_t transactionTopicReplicationFactor = 3;  // at most: as many as there are brokers

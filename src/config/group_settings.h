@@ -19,6 +19,31 @@ struct ConsumerGroupSettings {
   friend bool operator==(const ConsumerGroupSettings&, const ConsumerGroupSettings&) = default;
 };
 
+enum class ShareIsolation : uint8_t { readUncommitted, readCommitted };
+
+struct ShareOffsetReset {
+  enum class To : uint8_t { latest, earliest, duration };
+  To to = To::latest;
+  int64_t durationMs = 0;  // before now
+  friend bool operator==(const ShareOffsetReset&, const ShareOffsetReset&) = default;
+};
+
+struct ShareGroupSettings {
+  int32_t sessionMs = 45000;
+  int32_t heartbeatMs = 5000;
+  int32_t assignmentIntervalMs = 1000;
+  int32_t lockMs = 30000;
+  int32_t deliveryLimit = 5;
+  int32_t locksMax = 2000;
+  int32_t retryBackoffMs = 0;
+  ShareOffsetReset offsetReset = {};
+  ShareIsolation isolation = ShareIsolation::readUncommitted;
+  bool allowsRenewal = true;
+  std::string deadLetterTopic = {};  // empty: none
+  bool deadLetterCopiesRecord = false;
+  friend bool operator==(const ShareGroupSettings&, const ShareGroupSettings&) = default;
+};
+
 // What the broker allows all groups: group.consumer.*.
 struct GroupLimits {
   ConsumerGroupSettings defaults;
@@ -34,6 +59,7 @@ Result<void> checkGroup(const GroupLimits& limits, const Overrides& overrides);
 Result<Overrides> alterGroup(const GroupLimits& limits, const Overrides& now, std::span<const Alteration> alterations);
 // What was committed under other limits is brought into those of today.
 ConsumerGroupSettings resolveGroup(const GroupLimits& limits, const Overrides& overrides);
+ShareGroupSettings resolveShareGroup(const GroupLimits& limits, const Overrides& overrides);
 std::vector<Entry> describeGroup(const BrokerConfig& broker, const Overrides& overrides);
 
 }  // namespace mq::config

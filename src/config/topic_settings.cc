@@ -296,10 +296,9 @@ constexpr Setting kRemote[] = {
 
 constexpr Setting kTopicShareGroups[] = {
     {.name = "errors.deadletterqueue.group.enable",
-     .field = &kUnusedField<bool, false>,
+     .field = &kField<&TopicSettings::acceptsDeadLetters>,
      .change = kLive,
-     .unused = true,
-     .doc = "No effect: mq has no share groups."},
+     .doc = "Whether share groups may write their dead letters to this topic."},
 };
 
 constexpr Section kTopicSections[] = {

@@ -81,6 +81,8 @@ struct TopicSettings {
   int64_t remoteCopyLagMs = 0;  // -1: as the local retention
   int64_t remoteCopyLagBytes = -1;
 
+  bool acceptsDeadLetters = false;
+
   friend bool operator==(const TopicSettings&, const TopicSettings&) = default;
 };
 

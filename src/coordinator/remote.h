@@ -8,6 +8,7 @@
 
 #include "base/error.h"
 #include "base/types.h"
+#include "coordinator/share_state.h"
 #include "coordinator/state_machine.h"
 
 namespace mq::coordinator {

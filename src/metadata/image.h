@@ -82,9 +82,15 @@ struct Feature {
 inline constexpr char kClusterVersion[] = "cluster.version";
 inline constexpr int16_t kClusterVersionSecurityAndTiers = 2;
 inline constexpr int16_t kClusterVersionMax = 2;
+// Level 1: share groups. Level 2: their dead letters.
+inline constexpr char kShareVersion[] = "share.version";
+inline constexpr int16_t kShareVersionDeadLetters = 2;
+inline constexpr char kStreamsVersion[] = "streams.version";  // level 1: streams groups
 inline constexpr Feature kFeatures[] = {
     {kClusterVersion, kClusterVersionMax},
     {"group.version", 1},        // 1: the consumer protocol of KIP-848
+    {kShareVersion, kShareVersionDeadLetters},
+    {kStreamsVersion, 1},
     {"transaction.version", 2},  // 2: an epoch for each transaction (KIP-890)
 };
 
