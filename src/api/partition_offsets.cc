@@ -5,9 +5,9 @@
 #include <span>
 
 #include "admin/context.h"
-#include "api/pace.h"
 #include "api/routes/tables.h"
 #include "api/service.h"
+#include "runtime/pace.h"
 
 namespace mq::api {
 namespace {

@@ -4,10 +4,10 @@
 #include <map>
 
 #include "admin/context.h"
-#include "api/pace.h"
 #include "api/routes/tables.h"
 #include "api/service.h"
 #include "record/batch.h"
+#include "runtime/pace.h"
 #include "storage/cold_range.h"
 
 namespace mq::api {

@@ -4,13 +4,11 @@
 
 #include "admin/lag.h"
 #include "api/route.h"
+#include "monitor/groups/leader_source.h"
 
 namespace mq::api {
 
-struct RecordPlace {
-  TopicIdPartition partition;
-  int64_t offset = 0;
-};
+using monitor::RecordPlace;
 
 // For each place, the time of the first record from there on, as admin/lag.h defines it. A leader stops looking after
 // `budget`, and the remaining times are unknown. Checks no access. Runs on shard 0; never rejected.

@@ -1,11 +1,13 @@
 #include "api/service.h"
 
 #include "admin/context.h"
-#include "api/groups/group_watch.h"
+#include "api/partition_offsets.h"
 #include "api/placement.h"
 #include "api/quota_charge.h"
+#include "api/record_times.h"
 #include "base/escape.h"
 #include "base/wording.h"
+#include "monitor/groups/group_watch.h"
 
 namespace mq::api {
 namespace {
@@ -37,7 +39,11 @@ Failure noSuchRoute(NodeId broker, std::string_view name) {
 
 Service::Service(admin::Context& context, ServiceOptions options)
     : context_(context), options_(std::move(options)), changes_(context.shard().log(), "api") {
-  groups_ = std::make_unique<GroupWatch>(*this);
+  monitor::LeaderSource leaders{
+      .offsets = [this](std::vector<TopicPartition> partitions) { return gatherOffsets(*this, std::move(partitions)); },
+      .times = [this](std::vector<RecordPlace> places,
+                      Duration budget) { return gatherRecordTimes(*this, std::move(places), budget); }};
+  groups_ = std::make_unique<GroupWatch>(context, events(), std::move(leaders));
 }
 
 Service::~Service() noexcept(false) = default;

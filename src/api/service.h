@@ -12,13 +12,17 @@
 #include "peer/api_call.h"
 #include "runtime/tasks.h"
 
-namespace mq::api {
-
+namespace mq::monitor {
 struct ClientConnection;
 class ClientHistory;
 class EventStore;
 class GroupWatch;
 class Sampler;
+}  // namespace mq::monitor
+
+namespace mq::api {
+
+using monitor::ClientConnection, monitor::ClientHistory, monitor::EventStore, monitor::GroupWatch, monitor::Sampler;
 
 struct ServiceOptions {
   // Sends a call to another broker, and is never rejected. Null: the node has no cluster.

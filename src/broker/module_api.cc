@@ -1,17 +1,17 @@
 // The module "api": the routes of the JSON API, for this node's HTTP port, `mq explain` and the other brokers.
-#include "api/history/client_history.h"
-#include "api/history/event_store.h"
-#include "api/history/sampler.h"
 #include "api/service.h"
 #include "broker/module.h"
 #include "config/http_api.h"
 #include "kafka/server.h"
+#include "monitor/history/client_history.h"
+#include "monitor/history/event_store.h"
+#include "monitor/history/sampler.h"
 
 namespace mq::broker {
 namespace {
 
-std::vector<api::ClientConnection> connectionsOf(const kafka::Server& server) {
-  std::vector<api::ClientConnection> connections;
+std::vector<monitor::ClientConnection> connectionsOf(const kafka::Server& server) {
+  std::vector<monitor::ClientConnection> connections;
   for (const kafka::Session* session : server.sessions()) {
     const std::string software = fmt::format("{:.100} {:.100}", session->softwareName, session->softwareVersion);
     connections.push_back({.principal = session->principal,
@@ -41,8 +41,8 @@ class ApiModule final : public Module {
   }
 
   Co<void> join() override {
-    events_ = std::make_unique<api::EventStore>(node_.first, node_.id, node_.options.dataDirectory,
-                                                [this] { return !node_.directory().offlineReason(); });
+    events_ = std::make_unique<monitor::EventStore>(node_.first, node_.id, node_.options.dataDirectory,
+                                                    [this] { return !node_.directory().offlineReason(); });
     co_await events_->load();
     node_.controller->setEventLog(events_.get());
   }
@@ -58,7 +58,7 @@ class ApiModule final : public Module {
     co_await startClientHistory();
     options.clients = clients_;
     options.connections = [servers = node_.servers](uint32_t shard) { return connectionsOf(*servers[shard]); };
-    auto sampler = std::make_unique<api::Sampler>(*node_.servers[0], options.registries, [this] {
+    auto sampler = std::make_unique<monitor::Sampler>(*node_.servers[0], options.registries, [this] {
       const storage::DirectoryUsage usage = node_.directory().usage();
       return DiskSpace{.total = usage.totalBytes, .available = usage.availableBytes};
     });
@@ -95,14 +95,14 @@ class ApiModule final : public Module {
     std::vector<security::IncidentLog*> logs;
     logs.reserve(node_.servers.size());
     for (kafka::Server* server : node_.servers) logs.push_back(&server->audit().incidents());
-    auto history = std::make_unique<api::ClientHistory>(node_.first, std::move(logs), *events_);
+    auto history = std::make_unique<monitor::ClientHistory>(node_.first, std::move(logs), *events_);
     clients_ = history.get();
     node_.first.atEnd([history = std::move(history)] {});
     return clients_->start();
   }
 
-  api::ClientHistory* clients_ = nullptr;
-  std::unique_ptr<api::EventStore> events_;
+  monitor::ClientHistory* clients_ = nullptr;
+  std::unique_ptr<monitor::EventStore> events_;
 };
 
 }  // namespace

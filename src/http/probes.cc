@@ -5,9 +5,9 @@
 
 #include <nlohmann/json.hpp>
 
-#include "api/groups/group_watch.h"
 #include "api/service.h"
 #include "metrics/openmetrics.h"
+#include "monitor/groups/group_watch.h"
 
 namespace mq::http {
 namespace {

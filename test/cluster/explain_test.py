@@ -174,7 +174,7 @@ def test_each_kind_of_quota_is_named():
 
 
 def test_the_guide_lists_every_cause():
-    sources = "".join(path.read_text() for path in (ROOT / "src/api").rglob("*.cc"))
+    sources = "".join(path.read_text() for path in (ROOT / "src").rglob("*.cc"))
     in_sources = set(re.findall(r'\.cause = "([a-z-]+)"', sources))
     in_guide = set(re.findall(r"^\*([a-z-]+)\* \(", (ROOT / "man/mq-explain.7.scd").read_text(), re.M))
     assert len(in_sources) > 20 and in_sources == in_guide, in_sources ^ in_guide

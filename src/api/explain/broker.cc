@@ -2,16 +2,16 @@
 #include <cmath>
 
 #include "admin/context.h"
+#include "api/event_search.h"
 #include "api/explain/rules.h"
-#include "api/explain/slow_produce.h"
-#include "api/history/disk_forecast.h"
-#include "api/history/event_search.h"
-#include "api/history/reasons.h"
-#include "api/history/sampler.h"
 #include "api/routes/tables.h"
 #include "base/wording.h"
 #include "controller/outage.h"
 #include "metadata/reported_isr.h"
+#include "monitor/history/disk_forecast.h"
+#include "monitor/history/reasons.h"
+#include "monitor/history/sampler.h"
+#include "monitor/rules/slow_produce.h"
 
 namespace mq::api {
 namespace {
@@ -24,7 +24,7 @@ constexpr size_t kConditionItemsShown = 5;
 
 std::string bytesOfRate(double bytes) { return humanBytes(static_cast<uint64_t>(std::min(bytes, 1e18))); }
 
-std::string growthLine(const TopicGrowth& growth) {
+std::string growthLine(const monitor::TopicGrowth& growth) {
   std::string limit = "Retention does not limit it";
   if (!std::isinf(growth.bytesLeft))
     limit = fmt::format("Retention ends that after another {}", bytesOfRate(growth.bytesLeft));
@@ -34,13 +34,13 @@ std::string growthLine(const TopicGrowth& growth) {
                      limit);
 }
 
-Finding diskFinding(Service& service, const DiskForecast& forecast) {
+Finding diskFinding(Service& service, const monitor::DiskForecast& forecast) {
   const NodeId broker = service.context().node();
   const std::string disks = fmt::format("mq broker disks {}", broker);
   std::vector<std::string> evidence = {fmt::format("{} of {} are free. The broker refuses writes below {}.",
                                                    humanBytes(forecast.freeBytes), humanBytes(forecast.totalBytes),
                                                    humanBytes(forecast.floorBytes))};
-  for (const TopicGrowth& growth : forecast.topics) evidence.push_back(growthLine(growth));
+  for (const monitor::TopicGrowth& growth : forecast.topics) evidence.push_back(growthLine(growth));
   if (!forecast.topics.empty()) {
     const auto observed = std::chrono::ceil<std::chrono::seconds>(std::min<Duration>(service.sampler().uptime(), 1h));
     evidence.push_back(fmt::format("The rates are those of the last {}. Other users of the disk are not counted.",
@@ -86,8 +86,8 @@ Finding conditionFinding(NodeId broker, const metrics::Condition& condition) {
 
 // What only the broker itself knows. Leaves the access check to its caller.
 Reply ownBrokerFindings(Call& call) {
-  std::vector<Finding> findings = co_await explainOwnProduce(call.service, std::nullopt);
-  const DiskForecast forecast = co_await forecastDisk(call.service);
+  std::vector<Finding> findings = co_await explainOwnProduce(call.context, call.service.sampler(), std::nullopt);
+  const monitor::DiskForecast forecast = co_await forecastDisk(call.context, call.service.sampler());
   findings.push_back(diskFinding(call.service, forecast));
   const std::vector<metrics::Condition> conditions = co_await call.context.conditions();
   for (const metrics::Condition& condition : conditions) {
@@ -163,7 +163,7 @@ Co<void> explainBroker(Call& call, NodeId broker, Explanation& into) {
   const metadata::Broker* registered = image->broker(broker);
   if (registered == nullptr) co_return;
   Co<FoundEvents> searching =
-      findEvents(call, {.kinds = kindsIn("broker-started|broker-ready|broker-stopping|broker-fenced"),
+      findEvents(call, {.kinds = monitor::kindsIn("broker-started|broker-ready|broker-stopping|broker-fenced"),
                         .subject = fmt::format("broker:{}", broker),
                         .limit = kBrokerEventsShown});
   if (registered->mayHold() || broker == call.context.node()) {

@@ -53,7 +53,7 @@ ClientEvidence joinClientEvidence(Call& call, const std::vector<BrokerReply>& re
     if (evidence.isRecent(WallMs(result->at("last_dropped_ms").get<int64_t>())))
       evidence.floodedBrokers.insert(fmt::to_string(broker));
     for (const Json& json : result->at("incidents")) {
-      auto [incident, tally] = incidentOf(json);
+      auto [incident, tally] = monitor::incidentOf(json);
       const std::string clientId = std::exchange(incident.clientId, "");
       const std::string host = std::exchange(incident.host, "");
       std::optional<std::string> cure;

@@ -91,7 +91,7 @@ Cure cureOfFailedLogin(const Incident& incident, const IncidentTally& tally,
 
 Json evidenceOf(Call& call, const Incident& incident, const IncidentTally& tally,
                 const std::vector<ClientConnection>& connections) {
-  Json json = jsonOf(incident, tally);
+  Json json = monitor::jsonOf(incident, tally);
   switch (incident.kind) {
     case Incident::Kind::denied: json["cure"] = orNull(cureOfDenial(call, incident)); break;
     case Incident::Kind::loginFailed: json["cure"] = orNull(cureOfFailedLogin(incident, tally, connections)); break;

@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "api/history/client_history.h"
-#include "api/route.h"
+#include "api/service.h"
+#include "monitor/history/client_history.h"
 
 namespace mq::api {
 

@@ -3,21 +3,12 @@
 #include <algorithm>
 #include <array>
 
-#include "base/wording.h"
-
 namespace mq::api {
 namespace {
 
 constexpr std::array<std::string_view, 3> kSeverityNames = {"problem", "warning", "info"};
 
 }  // namespace
-
-std::string operandWords(const std::vector<std::string>& names) {
-  const bool looksLikeFlag = std::ranges::any_of(names, [](const std::string& name) { return name.starts_with('-'); });
-  std::string words = looksLikeFlag ? "--" : "";
-  for (const std::string& name : names) words += (words.empty() ? "" : " ") + shellWord(name);
-  return words;
-}
 
 Json jsonOf(const Finding& finding) {
   return {{"cause", finding.cause},

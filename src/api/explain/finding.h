@@ -1,25 +1,11 @@
-// Finding: one answer of `mq explain`.
+// The findings of monitor/ as JSON.
 #pragma once
-#include <string>
-#include <vector>
-
 #include "api/route.h"
+#include "monitor/finding.h"
 
 namespace mq::api {
 
-enum class Severity : uint8_t {
-  problem,  // something fails or stands still
-  warning,  // something works, but badly or not for long
-  info,     // the answer to a question that a healthy cluster has too, such as who leads
-};
-
-struct Finding {
-  std::string cause;  // an id that scripts may rely on, such as "consumer-hung"; mq-explain(7) lists all
-  Severity severity = Severity::problem;
-  std::string summary;                // one sentence
-  std::vector<std::string> evidence;  // what was observed, with its figures; one fact each
-  std::string next;                   // a command for a shell; names go through shellWord()
-};
+using monitor::Finding, monitor::operandWords, monitor::Severity, monitor::TopicScope;
 
 // What the rules found about one subject.
 struct Explanation {
@@ -34,9 +20,6 @@ inline constexpr Field kFindingFields[] = {
     field("evidence", listOf(text()), "What was observed."),
     field("next", text(), "The command to run next."),
 };
-
-// Names as the last words of a command. "--" precedes them if one could pass for a flag.
-std::string operandWords(const std::vector<std::string>& names);
 
 Json jsonOf(const Finding& finding);
 Finding findingOf(const Json& json);

@@ -1,10 +1,11 @@
 // Why a group lags, rebalances or is stuck. Its coordinator gathers the evidence and applies the rules.
-#include "api/explain/group_evidence.h"
+#include "api/event_search.h"
 #include "api/explain/rules.h"
-#include "api/groups/group_watch.h"
 #include "api/routes/tables.h"
 #include "api/service.h"
 #include "base/escape.h"
+#include "monitor/groups/group_watch.h"
+#include "monitor/rules/group_evidence.h"
 
 namespace mq::api {
 namespace {
@@ -12,9 +13,9 @@ namespace {
 constexpr std::string_view kExplainGroupRoute = "groups.explain";
 
 Reply explainAtCoordinator(Call& call) {
-  auto view = co_await viewGroup(call, call.text("group"));
+  auto view = co_await call.service.groups().view(call.principal, call.text("group"));
   if (!view) co_return view.failure();
-  GroupEvidence group;
+  monitor::GroupEvidence group;
   group.view = std::move(*view);
   group.curve = call.service.groups().curveOf(group.status().id);
   group.history = co_await findGroupHistory(call, group.status());
@@ -35,27 +36,6 @@ constexpr Route kExplainGroupRoutes[] = {
     {.name = kExplainGroupRoute, .place = Place::group, .handle = explainAtCoordinator}};
 
 }  // namespace
-
-std::vector<TopicPartition> GroupEvidence::uncommitted() const {
-  std::vector<TopicPartition> partitions;
-  for (const auto& [partition, lag] : view.lags()) {
-    const std::optional<PartitionOffsets>& offsets = view.reading.offsets.at(partition);
-    if (!lag.committed && offsets && offsets->highWatermark > offsets->start) partitions.push_back(partition);
-  }
-  return partitions;
-}
-
-std::string lagCommand(const GroupEvidence& group) {
-  return fmt::format("mq group lag {}", operandWords({group.status().id}));
-}
-
-std::string historyCommand(const GroupEvidence& group) {
-  return fmt::format("mq group history {}", operandWords({group.status().id}));
-}
-
-std::string kickCommand(const GroupEvidence& group, const coordinator::MemberStatus& member) {
-  return fmt::format("mq group kick {}", operandWords({group.status().id, member.instance.value_or(member.id)}));
-}
 
 Co<void> explainGroup(Call& call, std::string group, Explanation& into) {
   Json arguments = Json::object();

@@ -4,10 +4,10 @@
 #include <set>
 
 #include "admin/context.h"
-#include "api/explain/slow_produce.h"
-#include "api/history/reasons.h"
 #include "api/routes/tables.h"
 #include "base/wording.h"
+#include "monitor/history/reasons.h"
+#include "monitor/rules/slow_produce.h"
 
 namespace mq::api {
 namespace {
@@ -91,7 +91,7 @@ void addStalls(const std::string& topic, NodeId leader, const std::vector<Produc
     findings.push_back({.cause = "produce-stalled",
                         .summary = fmt::format("Producers get no answer because broker {} waits for {}.", leader, what),
                         .evidence = {fmt::format("The high watermark of {} has stood still for {} s.",
-                                                 partitionList(topic, stalled.first), stalled.second / 1s)},
+                                                 monitor::partitionList(topic, stalled.first), stalled.second / 1s)},
                         .next = fmt::format("mq explain broker {}", awaited)});
   }
 }
@@ -114,7 +114,7 @@ Reply reportAsLeader(Call& call) {
     all.lags.insert(all.lags.end(), view.lags.begin(), view.lags.end());
     all.stalls.insert(all.stalls.end(), view.stalls.begin(), view.stalls.end());
   }
-  std::vector<Finding> findings = co_await explainOwnProduce(call.service, scope);
+  std::vector<Finding> findings = co_await explainOwnProduce(call.context, call.service.sampler(), scope);
   if (!all.stalls.empty()) std::erase_if(findings, [](const Finding& each) { return each.severity == Severity::info; });
   addStalls(scope.topic, call.context.node(), all.stalls, findings);
   Json result = {{"followers", lagEvidence(scope.topic, call.context.node(), all.lags)}, {"findings", Json::array()}};

@@ -4,13 +4,13 @@
 #include <fmt/ranges.h>
 
 #include "admin/context.h"
+#include "api/event_search.h"
 #include "api/explain/leader_report.h"
-#include "api/history/event_search.h"
-#include "api/history/reasons.h"
 #include "base/wording.h"
 #include "controller/elections.h"
 #include "controller/outage.h"
 #include "metadata/reported_isr.h"
+#include "monitor/history/reasons.h"
 
 namespace mq::api {
 namespace {
@@ -191,7 +191,9 @@ class ReplicationRules {
 
  private:
   const metadata::Partition& at(int32_t index) const { return *topic_->partition(index); }
-  std::string names(const PartitionNumbers& partitions) const { return partitionList(topic_->name, partitions); }
+  std::string names(const PartitionNumbers& partitions) const {
+    return monitor::partitionList(topic_->name, partitions);
+  }
 
   std::string replicasOf(int32_t index) const {
     const std::string inSync = fmt::format("{}", fmt::join(reportedIsr(at(index)), ","));
@@ -239,13 +241,13 @@ Co<void> explainReplication(Call& call, TopicScope scope, Explanation& into) {
   const metadata::ImageRef image = call.context.feed().image();
   const metadata::TopicRef topic = image->topic(scope.topic);
   if (topic == nullptr) co_return;
-  EventQuery query{.kinds = kindsIn("leader-moved|leader-lost|unclean-election|topic-created"),
+  EventQuery query{.kinds = monitor::kindsIn("leader-moved|leader-lost|unclean-election|topic-created"),
                    .topic = scope.topic,
                    .partition = scope.partition,
                    .limit = kTimelineEventsRead,
                    .changesBefore = {image->offset() + 1}};
   Co<FoundEvents> findingElections = findEvents(call, query);
-  query.kinds = kindsIn("isr-shrunk|topic-created");
+  query.kinds = monitor::kindsIn("isr-shrunk|topic-created");
   Co<FoundEvents> findingShrinks = findEvents(call, query);
   const FollowerEvidence fromLeaders = co_await askLeaders(call, topic, scope, into);
   const std::vector<Event> elections = sinceCreation((co_await findingElections).events);

@@ -10,12 +10,6 @@
 
 namespace mq::api {
 
-// A topic, or one of its partitions.
-struct TopicScope {
-  std::string topic;
-  std::optional<int32_t> partition;
-};
-
 Co<void> explainGroup(Call& call, std::string group, Explanation& into);    // lagging, rebalancing, stuck
 Co<void> explainClient(Call& call, std::string client, Explanation& into);  // denied, throttled
 Co<void> explainBroker(Call& call, NodeId broker, Explanation& into);       // down, slow produce, disk full

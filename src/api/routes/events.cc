@@ -3,9 +3,9 @@
 
 #include "admin/context.h"
 #include "api/common_fields.h"
-#include "api/history/event_search.h"
-#include "api/history/reasons.h"
+#include "api/event_search.h"
 #include "api/routes/tables.h"
+#include "monitor/history/reasons.h"
 
 namespace mq::api {
 namespace {
@@ -59,7 +59,7 @@ constexpr Field kEventFields[] = {
 };
 constexpr Field kTimelineFields[] = {
     kEventTimeField,
-    field("kind", oneOf(kTimelineKinds), "What changed."),
+    field("kind", oneOf(monitor::kTimelineKinds), "What changed."),
     field("broker", integer().orNull(), "The new leader, or the broker that left or joined the ISR."),
     field("previous_leader", integer().orNull(), "The leader before a change of the leader."),
     field("reason", text().orNull(),
@@ -97,8 +97,9 @@ bool readEventCursor(std::string_view cursor, EventQuery& query) {
 }
 
 Result<EventQuery> requestedEvents(const Call& call, std::string_view allKinds) {
-  EventQuery query{.kinds = call.has("kind") ? call.at("kind").get<std::vector<std::string>>() : kindsIn(allKinds),
-                   .limit = static_cast<size_t>(call.integer("limit"))};
+  EventQuery query{
+      .kinds = call.has("kind") ? call.at("kind").get<std::vector<std::string>>() : monitor::kindsIn(allKinds),
+      .limit = static_cast<size_t>(call.integer("limit"))};
   if (call.has("partition") && !call.has("topic")) return failure(Error::invalidRequest, "partition needs topic.");
   if (call.has("subject")) query.subject = call.text("subject");
   if (call.has("topic")) query.topic = call.text("topic");
@@ -170,7 +171,7 @@ Reply listClusterEvents(Call& call) {
 Reply listTimeline(Call& call) {
   const security::Access needed = call.has("topic") ? security::onTopic(admin::Operation::describe, call.text("topic"))
                                                     : security::onCluster(admin::Operation::describe);
-  return pageOfEvents(call, needed, kTimelineKinds, timelineItem);
+  return pageOfEvents(call, needed, monitor::kTimelineKinds, timelineItem);
 }
 
 constexpr Route kEventRoutes[] = {

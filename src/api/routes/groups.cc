@@ -1,14 +1,15 @@
 // The routes that show consumer groups. group_changes.cc has those that change them.
 #include "admin/group_status.h"
 #include "api/common_fields.h"
-#include "api/groups/group_history.h"
-#include "api/groups/group_view.h"
-#include "api/groups/group_watch.h"
+#include "api/event_search.h"
 #include "api/joined_page.h"
-#include "api/pace.h"
 #include "api/routes/tables.h"
 #include "api/service.h"
 #include "base/escape.h"
+#include "monitor/groups/group_history.h"
+#include "monitor/groups/group_view.h"
+#include "monitor/groups/group_watch.h"
+#include "runtime/pace.h"
 
 namespace mq::api {
 namespace {
@@ -91,15 +92,15 @@ Reply listCoordinatedGroups(Call& call) {
   Json result = Json::object();
   const auto page =
       pageByName(call, listed, [](const GroupSummary* group) { return std::string_view(group->id); }, result);
-  std::vector<GroupLag> lags;
+  std::vector<monitor::GroupLag> lags;
   Pace pace(call.context.shard());
   for (GroupSummary* group : page) {
     if (!mayDescribeGroup(call, group->id)) group->offsets.clear();
     admin::hideDeniedTopics(call.context, call.principal, *group);
-    lags.push_back(committedOf(*group));
+    lags.push_back(monitor::committedOf(*group));
     if (pace.isDue()) co_await pace.pause();
   }
-  const LagReading reading = co_await call.service.groups().measure(std::move(lags));
+  const monitor::LagReading reading = co_await call.service.groups().measure(std::move(lags));
   for (size_t i = 0; i < page.size(); ++i) {
     Json item = groupHeadJson(*page[i], reading.groups[i].lags, call.context.node());
     if (!mayDescribeGroup(call, page[i]->id)) item["member_count"] = nullptr;
@@ -174,14 +175,14 @@ Json groupMemberJson(const MemberStatus& member, WallMs now) {
   }
   json["session_timeout_ms"] = member.sessionTimeout / 1ms;
   json["rebalance_timeout_ms"] = member.rebalanceTimeout / 1ms;
-  json["joined_ms"] = timeOrNull(member.activity.joined);
+  json["joined_ms"] = monitor::timeOrNull(member.activity.joined);
   json["heartbeat_ms"] = now.value() - member.silentFor / 1ms;
   json["awaited"] = awaitedJson(member.awaited);
   return json;
 }
 
 Reply describeOneGroup(Call& call) {
-  const auto view = co_await viewGroup(call, call.text("group"));
+  const auto view = co_await call.service.groups().view(call.principal, call.text("group"));
   if (!view) co_return view.failure();
   const coordinator::GroupStatus& status = view->status;
   Json result = groupHeadJson(status, view->lags(), call.context.node());
@@ -191,8 +192,8 @@ Reply describeOneGroup(Call& call) {
   for (const MemberStatus& member : status.members) members.push_back(groupMemberJson(member, status.now));
   result["members"] = std::move(members);
 
-  const LagPoint present = LagPoint::of(view->lags(), view->reading.time);
-  const std::optional<LagRates> rates = call.service.groups().curveOf(status.id).rates(present);
+  const monitor::LagPoint present = monitor::LagPoint::of(view->lags(), view->reading.time);
+  const std::optional<monitor::LagRates> rates = call.service.groups().curveOf(status.id).rates(present);
   result["produce_rate"] = rates ? Json(rates->produced) : Json();
   result["consume_rate"] = rates ? Json(rates->consumed) : Json();
   result["catch_up_seconds"] = secondsOrNull(rates ? rates->catchUpMs(present.records) : std::nullopt);
@@ -249,7 +250,7 @@ constexpr Field kGroupPartition[] = {
 };
 
 Reply listGroupLag(Call& call) {
-  const auto view = co_await viewGroup(call, call.text("group"));
+  const auto view = co_await call.service.groups().view(call.principal, call.text("group"));
   if (!view) co_return view.failure();
   std::vector<const TopicPartition*> listed;
   for (const auto& entry : view->lags())
@@ -267,7 +268,7 @@ Reply listGroupLag(Call& call) {
     item["topic"] = partition->topic;
     item["partition"] = partition->partition;
     item["committed"] = orNull(lag.committed);
-    item["committed_ms"] = position == positions.end() ? Json() : timeOrNull(position->second->committed);
+    item["committed_ms"] = position == positions.end() ? Json() : monitor::timeOrNull(position->second->committed);
     item["start"] = offsets ? Json(offsets->start) : Json();
     item["end"] = orNull(lag.end);
     item["lag"] = orNull(lag.records);
@@ -293,20 +294,20 @@ constexpr Field kGroupLagResult[] = {
 };
 
 Reply showLagCurve(Call& call) {
-  const auto view = co_await viewGroup(call, call.text("group"));
+  const auto view = co_await call.service.groups().view(call.principal, call.text("group"));
   if (!view) co_return view.failure();
   auto whole = co_await admin::uncheckedGroupStatus(call.context, call.text("group"));
   if (!whole) co_return whole.failure();
   if (admin::hideDeniedTopics(call.context, call.principal, *whole))
     co_return failure(Error::topicAuthorizationFailed,
                       "The curve includes a topic on which the permission Describe is missing.");
-  const LagPoint present = LagPoint::of(view->lags(), view->reading.time);
-  std::vector<LagPoint> points = call.service.groups().curveOf(call.text("group")).points();
-  std::erase_if(points, [&](const LagPoint& point) { return point.timeMs >= present.timeMs; });
+  const monitor::LagPoint present = monitor::LagPoint::of(view->lags(), view->reading.time);
+  std::vector<monitor::LagPoint> points = call.service.groups().curveOf(call.text("group")).points();
+  std::erase_if(points, [&](const monitor::LagPoint& point) { return point.timeMs >= present.timeMs; });
   points.push_back(present);
   Json result = Json::object();
   Json& items = result["points"] = Json::array();
-  for (const LagPoint& point : points) {
+  for (const monitor::LagPoint& point : points) {
     Json& item = items.emplace_back(Json::object());
     item["time_ms"] = point.timeMs;
     item["lag"] = point.partitions > 0 ? Json(point.records) : Json();
@@ -327,7 +328,7 @@ constexpr Field kLagCurveResult[] = {
 Reply showGroupHistory(Call& call) {
   const auto status = co_await admin::groupStatus(call.context, call.principal, call.text("group"));
   if (!status) co_return status.failure();
-  GroupHistory history = co_await findGroupHistory(call, *status);
+  monitor::GroupHistory history = co_await findGroupHistory(call, *status);
   std::ranges::reverse(history.rebalances);
   std::ranges::reverse(history.departures);
   const auto newestFirst = [](const coordinator::Rebalance& rebalance) {
@@ -336,10 +337,10 @@ Reply showGroupHistory(Call& call) {
   };
   Json result = Json::object();
   for (const coordinator::Rebalance& rebalance : pageOf(call, history.rebalances, newestFirst, result))
-    result["items"].push_back(jsonOf(rebalance));
+    result["items"].push_back(monitor::jsonOf(rebalance));
   Json& departures = result["departures"] = Json::array();
   for (size_t i = 0; i < history.departures.size() && i < kDeparturesShown; ++i)
-    departures.push_back(jsonOf(history.departures[i]));
+    departures.push_back(monitor::jsonOf(history.departures[i]));
   result["unavailable_brokers"] = nodeList(history.unavailableBrokers);
   co_return std::move(result);
 }
@@ -357,7 +358,7 @@ constexpr Field kDepartureFields[] = {
     field("instance", text().orNull(), "The group.instance.id of a static member."),
     field("client_id", text(), "The client id."),
     field("host", text(), "The address of the client."),
-    field("cause", oneOf(kDepartureCauses), "Whether it left by a request, or which timeout removed it."),
+    field("cause", oneOf(monitor::kDepartureCauses), "Whether it left by a request, or which timeout removed it."),
     field("reason", text().orNull(), "The reason in its request."),
     field("session_timeout_ms", integer(), "Its session timeout."),
     field("rebalance_timeout_ms", integer(), "For a consumer, its max.poll.interval.ms."),

@@ -4,17 +4,17 @@
 
 #include "admin/context.h"
 #include "api/common_fields.h"
-#include "api/history/sampler.h"
-#include "api/pace.h"
 #include "api/routes/tables.h"
 #include "api/service.h"
+#include "monitor/history/sampler.h"
+#include "runtime/pace.h"
 
 namespace mq::api {
 namespace {
 
 constexpr Field kHeatMapArguments[] = {
     optional("topic", text(1, 249), "Show only this topic."),
-    optional("window_ms", integer(kSampleMs, kSampledMs),
+    optional("window_ms", integer(monitor::kSampleMs, monitor::kSampledMs),
              "How far to look back. A column has five seconds up to five minutes, and a minute beyond.", "300000"),
     optional("limit", integer(1, 100), "The most partitions.", "30"),
 };
@@ -57,16 +57,16 @@ std::vector<std::pair<TopicIdPartition, std::string>> busiestVisible(Call& call,
 // One broker's part. Each row has four numbers for each column with traffic.
 Reply ownHeat(Call& call) {
   co_await call.service.sampler().refresh();
-  const Heat& heat = call.service.sampler().heat(call.integer("window_ms"));
+  const monitor::Heat& heat = call.service.sampler().heat(call.integer("window_ms"));
   const int64_t sinceMs = call.integer("since_ms");
-  std::vector<Heat::Column> columns;
-  for (const Heat::Column& column : heat.ended())
+  std::vector<monitor::Heat::Column> columns;
+  for (const monitor::Heat::Column& column : heat.ended())
     if (column.startMs >= sinceMs) columns.push_back(column);
   columns.push_back(heat.current());
 
   std::map<TopicIdPartition, uint64_t> bytes;
   Pace pace(call.context.shard());
-  for (const Heat::Column& column : columns) {
+  for (const monitor::Heat::Column& column : columns) {
     for (const auto& [id, traffic] : column.cells) bytes[id] += traffic.bytes();
     if (pace.isDue()) co_await pace.pause();
   }
@@ -77,8 +77,8 @@ Reply ownHeat(Call& call) {
   Json rows = Json::array();
   for (const auto& [id, topic] : busiestVisible(call, std::move(candidates))) {
     Json cells = Json::array();
-    for (const Heat::Column& column : columns) {
-      const auto cell = std::ranges::lower_bound(column.cells, id, {}, &Heat::Cell::first);
+    for (const monitor::Heat::Column& column : columns) {
+      const auto cell = std::ranges::lower_bound(column.cells, id, {}, &monitor::Heat::Cell::first);
       if (cell == column.cells.end() || cell->first != id) continue;
       cells.push_back(column.startMs);
       for (const uint64_t value : {cell->second.bytesIn, cell->second.recordsIn, cell->second.bytesOut})
@@ -102,7 +102,7 @@ struct HeatColumns {
 struct HeatRow {
   TopicPartition name;
   uint64_t bytes = 0;
-  std::vector<Traffic> cells = {};  // by column
+  std::vector<monitor::Traffic> cells = {};  // by column
 };
 
 // A partition has parts on several brokers if its leader has moved, or if followers serve consumers.
@@ -115,8 +115,8 @@ void addHeatRows(const Json& rows, const HeatColumns& columns, std::map<TopicPar
     for (size_t i = 0; i < cells.size(); i += 4) {
       const int64_t startMs = cells.at(i).get<int64_t>();
       if (startMs < columns.firstMs || startMs > columns.nowMs) continue;
-      const Traffic traffic{cells.at(i + 1).get<uint64_t>(), cells.at(i + 2).get<uint64_t>(),
-                            cells.at(i + 3).get<uint64_t>()};
+      const monitor::Traffic traffic{cells.at(i + 1).get<uint64_t>(), cells.at(i + 2).get<uint64_t>(),
+                                     cells.at(i + 3).get<uint64_t>()};
       row.cells[static_cast<size_t>((startMs - columns.firstMs) / columns.stepMs)] += traffic;
       row.bytes += traffic.bytes();
     }
@@ -124,7 +124,7 @@ void addHeatRows(const Json& rows, const HeatColumns& columns, std::map<TopicPar
 }
 
 Json jsonOfHeatRow(const HeatRow& row, const HeatColumns& columns) {
-  const auto ratesOf = [&](uint64_t Traffic::* part) {
+  const auto ratesOf = [&](uint64_t monitor::Traffic::* part) {
     Json rates = Json::array();
     for (size_t column = 0; column < row.cells.size(); ++column)
       rates.push_back(std::round(static_cast<double>(row.cells[column].*part) / columns.seconds(column) * 100) / 100);
@@ -132,9 +132,9 @@ Json jsonOfHeatRow(const HeatRow& row, const HeatColumns& columns) {
   };
   return {{"topic", row.name.topic},
           {"partition", row.name.partition},
-          {"bytes_in_per_second", ratesOf(&Traffic::bytesIn)},
-          {"records_in_per_second", ratesOf(&Traffic::recordsIn)},
-          {"bytes_out_per_second", ratesOf(&Traffic::bytesOut)}};
+          {"bytes_in_per_second", ratesOf(&monitor::Traffic::bytesIn)},
+          {"records_in_per_second", ratesOf(&monitor::Traffic::recordsIn)},
+          {"bytes_out_per_second", ratesOf(&monitor::Traffic::bytesOut)}};
 }
 
 Reply showHeatMap(Call& call) {

@@ -5,9 +5,9 @@
 
 #include "admin/context.h"
 #include "api/common_fields.h"
-#include "api/history/disk_forecast.h"
-#include "api/history/sampler.h"
 #include "api/routes/tables.h"
+#include "monitor/history/disk_forecast.h"
+#include "monitor/history/sampler.h"
 
 namespace mq::api {
 namespace {
@@ -17,7 +17,7 @@ constexpr int64_t kCoveredMsMin = 1000;  // a rate over less time would be noise
 
 constexpr Field kSamplesArguments[] = {
     optional("broker", integer(0, INT32_MAX), "Show only this broker."),
-    optional("window_ms", integer(kSampleMs, kSampledMs), "How far to look back.", "900000"),
+    optional("window_ms", integer(monitor::kSampleMs, monitor::kSampledMs), "How far to look back.", "900000"),
 };
 constexpr Field kSamplePointFields[] = {
     field("time_ms", integer(), "The start of the step."),
@@ -61,7 +61,7 @@ struct SampleSum {
   using Buckets = std::array<uint64_t, metrics::Histogram::kBuckets>;
 
   int64_t coveredMs = 0;
-  Traffic traffic;
+  monitor::Traffic traffic;
   Buckets produce{}, fetch{};
   uint64_t freeBytes = 0;
 };
@@ -82,7 +82,7 @@ Reply ownSamples(Call& call) {
   const int64_t stepMs = call.integer("step_ms");
   const int64_t sinceMs = call.integer("since_ms");
   std::map<int64_t, SampleSum> steps;
-  for (const Sample& sample : call.service.sampler().samples()) {
+  for (const monitor::Sample& sample : call.service.sampler().samples()) {
     if (sample.startMs < sinceMs || sample.covered == Duration(0)) continue;
     SampleSum& sum = steps[sample.startMs / stepMs * stepMs];
     sum.coveredMs += sample.covered / 1ms;
@@ -158,7 +158,7 @@ Reply listSamples(Call& call) {
   if (auto allowed = call.context.authorize(call.principal, security::onCluster(admin::Operation::describe)); !allowed)
     co_return allowed.failure();
   const int64_t windowMs = call.integer("window_ms");
-  const int64_t stepMs = ((windowMs - 1) / (kChartPointsMax * kSampleMs) + 1) * kSampleMs;
+  const int64_t stepMs = ((windowMs - 1) / (kChartPointsMax * monitor::kSampleMs) + 1) * monitor::kSampleMs;
   const int64_t nowMs = call.context.shard().wallNow().value();
   const Json arguments = {{"step_ms", stepMs}, {"since_ms", (nowMs - windowMs) / stepMs * stepMs}};
   std::vector<BrokerReply> replies;
@@ -190,9 +190,9 @@ Reply listSamples(Call& call) {
 // Leaves the check of the cluster's permission to its caller.
 Reply ownDiskForecast(Call& call) {
   constexpr double kMsPerDay = 86'400'000;
-  const DiskForecast forecast = co_await forecastDisk(call.service);
+  const monitor::DiskForecast forecast = co_await forecastDisk(call.context, call.service.sampler());
   Json topics = Json::array();
-  for (const TopicGrowth& growth : forecast.topics)
+  for (const monitor::TopicGrowth& growth : forecast.topics)
     topics.push_back({{"topic", growth.topic}, {"bytes_per_second", threeDecimals(growth.bytesPerSecond)}});
   co_return Json{{"broker", call.context.node().value()},
                  {"total_bytes", forecast.totalBytes},

@@ -6,12 +6,12 @@
 #include "api/cluster_access.h"
 #include "api/common_fields.h"
 #include "api/metadata_change.h"
-#include "api/pace.h"
 #include "api/partition_offsets.h"
 #include "api/quota_charge.h"
 #include "api/routes/tables.h"
 #include "api/topic_lookup.h"
 #include "metadata/reported_isr.h"
+#include "runtime/pace.h"
 #include "security/quota/client_quotas.h"
 
 namespace mq::api {

@@ -1,0 +1,87 @@
+#include "api/event_search.h"
+
+#include <map>
+
+#include "api/service.h"
+#include "monitor/history/event_store.h"
+
+namespace mq::api {
+namespace {
+
+Json jsonOfPlace(const EventPlace& place) { return Json::array({place.order, place.broker, place.number}); }
+
+EventPlace eventPlaceOf(const Json& json) {
+  return {json.at(0).get<int64_t>(), json.at(1).get<int64_t>(), json.at(2).get<int64_t>()};
+}
+
+Json argumentsOfQuery(const EventQuery& query) {
+  return {{"kinds", query.kinds},
+          {"subject", orNull(query.subject)},
+          {"topic", orNull(query.topic)},
+          {"partition", orNull(query.partition)},
+          {"since_ms", query.since.value()},
+          {"until_ms", query.until.value()},
+          {"limit", query.limit},
+          {"changes_before", jsonOfPlace(query.changesBefore)},
+          {"others_before", jsonOfPlace(query.othersBefore)}};
+}
+
+EventQuery eventQueryOf(const Call& call) {
+  EventQuery query{.kinds = call.at("kinds").get<std::vector<std::string>>(),
+                   .since = WallMs(call.integer("since_ms")),
+                   .until = WallMs(call.integer("until_ms")),
+                   .limit = static_cast<size_t>(call.integer("limit")),
+                   .changesBefore = eventPlaceOf(call.at("changes_before")),
+                   .othersBefore = eventPlaceOf(call.at("others_before"))};
+  if (call.has("subject")) query.subject = call.text("subject");
+  if (call.has("topic")) query.topic = call.text("topic");
+  if (call.has("partition")) query.partition = call.integer32("partition");
+  return query;
+}
+
+using EventsByPlace = std::map<EventPlace, Event, std::greater<>>;
+
+std::vector<Event> eventsIn(EventsByPlace& places) {
+  std::vector<Event> events;
+  for (auto& [place, event] : places) events.push_back(std::move(event));
+  return events;
+}
+
+}  // namespace
+
+Co<FoundEvents> findEvents(Call& call, EventQuery query) {
+  std::vector<BrokerReply> replies = co_await call.askBrokers("events.recorded", argumentsOfQuery(query));
+  FoundEvents found;
+  EventsByPlace changes;
+  EventsByPlace others;
+  for (BrokerReply& reply : replies) {
+    if (!reply.result) {
+      found.unavailableBrokers.push_back(reply.broker);
+      continue;
+    }
+    for (Json& json : reply.result->at("events")) {
+      std::optional<Event> event = monitor::eventOf(std::move(json));
+      if (!event) continue;
+      // A broker that was cut off has applied a change late, so the earliest time is the best.
+      const auto [known, isNew] = (event->entry ? changes : others).try_emplace(event->place());
+      if (isNew || event->time < known->second.time) known->second = std::move(*event);
+    }
+  }
+  found.events = mergeByTime(eventsIn(changes), eventsIn(others), query.limit);
+  co_return std::move(found);
+}
+
+Co<monitor::GroupHistory> findGroupHistory(Call& call, const coordinator::GroupStatus& status) {
+  FoundEvents found = co_await findEvents(call, monitor::historyQuery(status.id));
+  co_return monitor::historyOf(status, std::move(found));
+}
+
+Reply recordedEvents(Call& call) {
+  const auto [changes, others] = call.service.events().findApart(eventQueryOf(call));
+  Json events = Json::array();
+  for (const Event& event : changes) events.push_back(jsonOf(event));
+  for (const Event& event : others) events.push_back(jsonOf(event));
+  co_return Json{{"events", std::move(events)}};
+}
+
+}  // namespace mq::api

@@ -1,0 +1,36 @@
+// JSON values and their text.
+//
+// Read a member with at() or value(). The const operator[] ends the process if the member is missing.
+#pragma once
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <nlohmann/json.hpp>
+
+#include "base/error.h"
+#include "base/types.h"
+
+namespace mq::formats {
+
+using Json = nlohmann::json;
+
+// Copying and printing a value recurse, so its depth needs a bound. The number of values bounds its memory.
+struct JsonLimits {
+  int depthMax = 32;
+  size_t valuesMax = SIZE_MAX;
+};
+// INVALID_REQUEST names the position of a syntax error, or the limit.
+Result<Json> parseJson(std::string_view text, JsonLimits limits = {});
+// Compact. Bytes that are not UTF-8 become U+FFFD.
+std::string jsonText(const Json& value);
+
+template <class T>
+Json orNull(const std::optional<T>& value) {
+  return value ? Json(*value) : Json();
+}
+Json nodeOrNull(NodeId node);  // null for kNoNode
+Json nodeList(const std::vector<NodeId>& nodes);
+
+}  // namespace mq::formats

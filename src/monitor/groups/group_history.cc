@@ -1,0 +1,164 @@
+#include "monitor/groups/group_history.h"
+
+#include <array>
+#include <map>
+#include <ranges>
+
+#include "base/escape.h"
+#include "base/saturating.h"
+#include "base/wording.h"
+#include "monitor/history/event_store.h"
+#include "wire/text.h"
+
+namespace mq::monitor {
+namespace {
+
+using coordinator::Departure;
+using coordinator::Rebalance;
+
+constexpr std::string_view kRebalancedKind = "group-rebalanced", kMemberLeftKind = "group-member-left";
+constexpr size_t kStoredTextBytesMax = 300;
+constexpr size_t kGroupEventsMax = 1000;
+
+struct CauseWords {
+  std::string_view name;
+  std::string_view verb;
+};
+constexpr std::array<CauseWords, 6> kCauseWords = {{
+    {"left", "left"},
+    {"session-timeout", "was removed because its session timed out"},
+    {"missed-join", "was removed because it did not rejoin within its rebalance timeout"},
+    {"missed-sync", "was removed because it did not send SyncGroup within its rebalance timeout"},
+    {"missed-revocation", "was removed because it did not revoke its partitions within its rebalance timeout"},
+    {"invalid", "was removed because its id or name is too long"},
+}};
+
+const CauseWords& wordsOf(Departure::Cause cause) { return kCauseWords.at(static_cast<size_t>(cause)); }
+
+std::string storedText(std::string_view text) { return std::string(wire::truncated(text, kStoredTextBytesMax)); }
+
+// The details come from a file, so a field may be missing or have another type.
+int64_t storedNumber(const Json& details, std::string_view name) {
+  const auto found = details.find(name);
+  return found != details.end() && found->is_number_integer() ? std::max<int64_t>(found->get<int64_t>(), -1) : -1;
+}
+
+std::string storedString(const Json& details, std::string_view name) {
+  const auto found = details.find(name);
+  return found != details.end() && found->is_string() ? found->get<std::string>() : "";
+}
+
+Rebalance rebalanceOf(const Json& details) {
+  return {.began = WallMs(storedNumber(details, "began_ms")),
+          .ended = WallMs(storedNumber(details, "ended_ms")),
+          .generation = static_cast<int32_t>(storedNumber(details, "generation")),
+          .members = static_cast<size_t>(std::max<int64_t>(storedNumber(details, "members"), 0)),
+          .reason = storedString(details, "reason")};
+}
+
+Departure departureOf(const Json& details) {
+  Departure departure;
+  departure.at = WallMs(storedNumber(details, "time_ms"));
+  const auto words = std::ranges::find(kCauseWords, storedString(details, "cause"), &CauseWords::name);
+  if (words != kCauseWords.end()) departure.cause = static_cast<Departure::Cause>(words - kCauseWords.begin());
+  departure.reason = storedString(details, "reason");
+  coordinator::MemberProfile& member = departure.member;
+  member.id = storedString(details, "member");
+  if (std::string instance = storedString(details, "instance"); !instance.empty()) member.instance = instance;
+  member.clientId = storedString(details, "client_id");
+  member.host = storedString(details, "host");
+  member.sessionTimeout = durationOfMs(storedNumber(details, "session_timeout_ms"));
+  member.rebalanceTimeout = durationOfMs(storedNumber(details, "rebalance_timeout_ms"));
+  member.activity = {WallMs(storedNumber(details, "joined_ms")), WallMs(storedNumber(details, "committed_ms"))};
+  return departure;
+}
+
+// A group's generation only grows. So a higher one in the past belongs to a group that has been deleted since.
+void dropEarlierGroup(GroupHistory& history, int32_t generation) {
+  auto first = history.rebalances.end();
+  for (; first != history.rebalances.begin() && (first - 1)->generation <= generation; --first)
+    generation = (first - 1)->generation;
+  if (first == history.rebalances.begin()) return;
+  const WallMs lastOfEarlier = (first - 1)->ended;
+  history.rebalances.erase(history.rebalances.begin(), first);
+  std::erase_if(history.departures, [&](const Departure& departure) { return departure.at <= lastOfEarlier; });
+}
+
+}  // namespace
+
+Json timeOrNull(WallMs time) { return time.value() < 0 ? Json() : Json(time.value()); }
+
+Json jsonOf(const Rebalance& rebalance) {
+  Json json = Json::object();
+  json["began_ms"] = rebalance.began.value();
+  json["ended_ms"] = timeOrNull(rebalance.ended);
+  json["generation"] = rebalance.generation;
+  json["members"] = rebalance.ended == kNoTimestamp ? Json() : Json(rebalance.members);
+  json["reason"] = rebalance.reason;
+  return json;
+}
+
+Json jsonOf(const Departure& departure) {
+  const coordinator::MemberProfile& member = departure.member;
+  Json json = Json::object();
+  json["time_ms"] = departure.at.value();
+  json["member"] = storedText(member.id);
+  json["instance"] = member.instance ? Json(storedText(*member.instance)) : Json();
+  json["client_id"] = storedText(member.clientId);
+  json["host"] = member.host;
+  json["cause"] = wordsOf(departure.cause).name;
+  json["reason"] = departure.reason.empty() ? Json() : Json(storedText(departure.reason));
+  json["session_timeout_ms"] = member.sessionTimeout / 1ms;
+  json["rebalance_timeout_ms"] = member.rebalanceTimeout / 1ms;
+  json["joined_ms"] = timeOrNull(member.activity.joined);
+  json["committed_ms"] = timeOrNull(member.activity.committed);
+  return json;
+}
+
+std::string shortNameOf(const coordinator::MemberProfile& member) {
+  return fmt::format("{} (client {} at {})", quoteShort(member.instance.value_or(member.id)),
+                     quoteShort(member.clientId), escapeText(member.host));
+}
+
+std::string sentenceOf(const Departure& departure) {
+  return fmt::format("Member {} {}{}", shortNameOf(departure.member), wordsOf(departure.cause).verb,
+                     departure.reason.empty() ? "" : " with the reason " + quoteShort(departure.reason));
+}
+
+void recordGroupEvent(EventStore& store, const coordinator::GroupEvent& event) {
+  std::string subject = "group:" + event.group;
+  if (const auto* departure = std::get_if<Departure>(&event.what)) {
+    store.record(std::string(kMemberLeftKind), std::move(subject), sentenceOf(*departure), jsonOf(*departure));
+  } else if (const auto* rebalance = std::get_if<Rebalance>(&event.what)) {
+    std::string summary = fmt::format("Group {} rebalanced to {}: {}", quoteShort(event.group),
+                                      counted(rebalance->members, "member"), escapeText(storedText(rebalance->reason)));
+    store.record(std::string(kRebalancedKind), std::move(subject), std::move(summary), jsonOf(*rebalance));
+  }
+}
+
+EventQuery historyQuery(const std::string& group) {
+  return {.kinds = {std::string(kRebalancedKind), std::string(kMemberLeftKind)},
+          .subject = "group:" + group,
+          .limit = kGroupEventsMax};
+}
+
+GroupHistory historyOf(const coordinator::GroupStatus& status, FoundEvents found) {
+  GroupHistory history;
+  std::map<std::pair<WallMs, int32_t>, Rebalance> rebalances;
+  const auto add = [&](const Rebalance& rebalance) { rebalances[{rebalance.began, rebalance.generation}] = rebalance; };
+  for (const Event& event : std::views::reverse(found.events)) {
+    if (event.kind == kMemberLeftKind)
+      history.departures.push_back(departureOf(event.details));
+    else if (const Rebalance rebalance = rebalanceOf(event.details); rebalance.ended < status.now)
+      add(rebalance);
+  }
+  // A rebalance that ended after `status` was left out above, because its generation is not that of `status`.
+  // The coordinator's memory also has what the events of other groups have pushed out of the store.
+  for (const Rebalance& rebalance : status.history) add(rebalance);
+  for (auto& entry : rebalances) history.rebalances.push_back(std::move(entry.second));
+  dropEarlierGroup(history, status.generation);
+  history.unavailableBrokers = std::move(found.unavailableBrokers);
+  return history;
+}
+
+}  // namespace mq::monitor

@@ -1,0 +1,183 @@
+#include "monitor/groups/group_watch.h"
+
+#include "admin/group_status.h"
+#include "base/saturating.h"
+#include "coordinator/group_coordinator.h"
+#include "monitor/groups/group_history.h"
+#include "runtime/pace.h"
+
+namespace mq::monitor {
+namespace {
+
+// A sample costs in proportion to its offsets, so the pauses grow with them too.
+constexpr Duration kSampleEveryMin = 5s, kSampleEveryMax = 60s;
+constexpr Duration kActivePausePerOffset = 1ms, kIdlePausePerOffset = 10ms, kScrapePausePerOffset = 100us;
+constexpr Duration kScrapeWait = 40ms;
+constexpr Duration kSampleTimeBudget = 1s, kClientTimeBudget = 100ms;
+constexpr int64_t kActiveWithinMs = 60'000;
+constexpr size_t kAllPointsMax = 100'000, kGroupPointsMin = 16, kGroupPointsMax = 720;
+
+Duration samplePause(size_t offsets, Duration perOffset) {
+  return std::clamp(durationOf(static_cast<int64_t>(offsets), perOffset), kSampleEveryMin, kSampleEveryMax);
+}
+
+// A topic's series is the sum, or the oldest record, of those partitions whose lag is known.
+void addSeries(const GroupLag& group, metrics::Detail detail, std::vector<metrics::GroupSeries>& into) {
+  const bool isByPartition = detail == metrics::Detail::partition;
+  const std::string* lastTopic = nullptr;
+  for (const auto& [partition, lag] : group.lags) {
+    if (!lag.records) continue;
+    if (isByPartition || lastTopic == nullptr || *lastTopic != partition.topic) {
+      into.push_back({group.group, partition.topic, isByPartition ? partition.partition : -1, {}});
+      into.back().values.lagTime.set(-1);
+    }
+    lastTopic = &partition.topic;
+    metrics::GroupMetrics& values = into.back().values;
+    values.lagRecords.add(*lag.records);
+    if (lag.ms) values.lagTime.set(std::max(values.lagTime.value, durationOfMs(*lag.ms).count()));
+  }
+}
+
+}  // namespace
+
+GroupWatch::GroupWatch(admin::Context& context, EventStore& events, LeaderSource leaders)
+    : context_(context),
+      events_(events),
+      leaders_(std::move(leaders)),
+      shard_(context.shard()),
+      tasks_(shard_.log(), "api-failed") {
+  listenToCoordinators();
+  tasks_.add(sampleForever());
+}
+
+void GroupWatch::stop() {
+  isStopped_ = true;
+  tasks_.cancelAll();
+  scrapes_.clear();
+}
+
+// The watch outlives the loops of all shards, so the listeners are never taken back.
+void GroupWatch::listenToCoordinators() {
+  for (uint32_t index = 0; index < shard_.count(); ++index) {
+    tasks_.add(shard_.call(index, [this, &groups = context_.coordinatorOf(index)](Shard& there) {
+      groups.listen([this, &there](coordinator::GroupEvent event) {
+        there.post(0, [this, event = std::move(event)] {
+          if (!isStopped_) recordGroupEvent(events_, event);
+        });
+      });
+    }));
+  }
+}
+
+Co<void> GroupWatch::sampleForever() {
+  for (;;) {
+    if (scrapes_.empty()) {
+      auto woken = kj::newPromiseAndFulfiller<void>();
+      wake_ = kj::mv(woken.fulfiller);
+      co_await woken.promise.exclusiveJoin(shard_.after(samplePause(activeOffsets_, kActivePausePerOffset)));
+    }
+    auto scrapes = std::exchange(scrapes_, {});
+    const bool isAllDue = shard_.now() - allSampledAt_ >= samplePause(offsets_, kIdlePausePerOffset);
+    try {
+      co_await sample(isAllDue || !scrapes.empty() ? Scope::all : Scope::active);
+    } catch (...) {
+      shard_.log().error("api-failed", "sampling the lag of groups failed: {}", describe(caughtException()));
+    }
+    for (auto& scrape : scrapes) scrape->fulfill();
+  }
+}
+
+Co<void> GroupWatch::sample(Scope scope) {
+  std::optional<WallMs> activeSince;
+  if (scope == Scope::active) activeSince = shard_.wallNow() - kActiveWithinMs;
+  std::vector<GroupLag> groups;
+  size_t offsets = 0;
+  const Instant began = shard_.now();
+  Pace pace(shard_);
+  {
+    const admin::GroupSummaries summaries = co_await admin::summarizeGroups(context_, activeSince);
+    for (const coordinator::GroupSummary& summary : summaries.groups) {
+      if (summary.offsets.empty()) continue;
+      addEarlierTimes(groups.emplace_back(committedOf(summary)));
+      offsets += groups.back().lags.size();
+      if (pace.isDue()) co_await pace.pause();
+    }
+  }
+  LagReading reading = co_await measureLags(context_, leaders_, std::move(groups), kSampleTimeBudget);
+
+  if (scope == Scope::all) {
+    std::erase_if(groups_, [&](const auto& entry) {
+      return !std::ranges::binary_search(reading.groups, entry.first, {}, &GroupLag::group);
+    });
+    offsets_ = offsets;
+    allSampledAt_ = shard_.now();
+    allSampledIn_ = allSampledAt_ - began;
+  }
+  activeOffsets_ = scope == Scope::active ? offsets : std::min(activeOffsets_, offsets);
+  const size_t groupCount = std::max({groups_.size(), reading.groups.size(), size_t{1}});
+  const size_t pointsMax = std::clamp(kAllPointsMax / groupCount, kGroupPointsMin, kGroupPointsMax);
+  for (GroupLag& lag : reading.groups) {
+    Watched& watched = groups_[lag.group];
+    watched.curve.add(LagPoint::of(lag.lags, reading.time), pointsMax);
+    watched.lag = std::move(lag);
+    if (pace.isDue()) co_await pace.pause();
+  }
+}
+
+void GroupWatch::addEarlierTimes(GroupLag& group) const {
+  if (const auto watched = groups_.find(group.group); watched != groups_.end())
+    group.firstUnread = watched->second.lag.firstUnread;
+}
+
+Co<std::vector<metrics::GroupSeries>> GroupWatch::series(metrics::Detail detail) {
+  std::vector<metrics::GroupSeries> all;
+  if (isStopped_ || context_.image().topic(coordinator::kOffsetsTopic) == nullptr) co_return all;
+  // A few offsets are sampled for every scrape.
+  const Duration pause = durationOf(static_cast<int64_t>(offsets_), kScrapePausePerOffset);
+  const bool isSmall = pause <= kScrapeWait;
+  const bool isDue = isSmall || shard_.now() - allSampledAt_ >= pause;
+  // A sample that will not end in time would only compete with the scrape, so it begins afterwards.
+  const bool mayEndInTime = isSmall || allSampledIn_ <= kScrapeWait;
+  if (isDue && mayEndInTime) co_await requestSample().exclusiveJoin(shard_.after(kScrapeWait));
+  Pace pace(shard_);
+  for (auto next = groups_.begin(); next != groups_.end();) {
+    addSeries(next->second.lag, detail, all);
+    const std::string last = (next++)->first;
+    if (!pace.isDue()) continue;
+    co_await pace.pause();
+    next = groups_.upper_bound(last);  // a sample may have removed groups
+  }
+  if (isDue && !mayEndInTime && !isStopped_) tasks_.add(requestSample());
+  co_return all;
+}
+
+kj::Promise<void> GroupWatch::requestSample() {
+  auto sampled = kj::newPromiseAndFulfiller<void>();
+  scrapes_.push_back(kj::mv(sampled.fulfiller));
+  wake_->fulfill();
+  return sampled.promise.catch_([](kj::Exception&&) {});
+}
+
+Co<LagReading> GroupWatch::measure(std::vector<GroupLag> groups) {
+  for (GroupLag& group : groups) addEarlierTimes(group);
+  return measureLags(context_, leaders_, std::move(groups), kClientTimeBudget);
+}
+
+Co<Result<GroupView>> GroupWatch::view(const security::Principal& principal, std::string group) {
+  auto status = co_await admin::groupStatus(context_, principal, std::move(group));
+  if (!status) co_return status.failure();
+  GroupView view;
+  view.status = std::move(*status);
+  std::vector<GroupLag> lags;
+  lags.push_back(committedOf(view.status));
+  for (const auto& owned : view.owners()) lags.front().lags.try_emplace(owned.first);
+  view.reading = co_await measure(std::move(lags));
+  co_return std::move(view);
+}
+
+LagCurve GroupWatch::curveOf(const std::string& group) const {
+  const auto watched = groups_.find(group);
+  return watched == groups_.end() ? LagCurve() : watched->second.curve;
+}
+
+}  // namespace mq::monitor

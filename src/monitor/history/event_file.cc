@@ -1,0 +1,94 @@
+#include "monitor/history/event_file.h"
+
+#include <algorithm>
+
+namespace mq::monitor {
+namespace {
+
+constexpr size_t kChunkBytes = 64_KiB;
+constexpr size_t kLineBytesMax = 4_MiB;
+constexpr uint64_t kReadBytesMax = 64_MiB;
+
+uint64_t writeLines(File& file, uint64_t position, const std::vector<PackedEventRef>& events) {
+  std::string chunk;
+  for (size_t i = 0; i < events.size(); ++i) {
+    Event event = events[i]->withoutTopics();
+    event.topics = events[i]->event.topics;
+    chunk += formats::jsonText(jsonOf(event));
+    chunk += '\n';
+    if (chunk.size() < kChunkBytes && i + 1 < events.size()) continue;
+    file.write(position, asBytes(chunk));
+    position += chunk.size();
+    chunk.clear();
+  }
+  return position;
+}
+
+std::optional<Event> eventOfLine(std::string_view line) {
+  Result<Json> json = formats::parseJson(line);
+  return json ? eventOf(std::move(*json)) : std::nullopt;
+}
+
+}  // namespace
+
+PackedEvent::PackedEvent(Event whole)
+    : event(std::move(whole)), details(formats::jsonText(std::exchange(event.details, {}))) {
+  bytes = sizeof(PackedEvent) + event.kind.size() + event.subject.size() + event.summary.size() + details.size();
+  for (const auto& row : event.topics) bytes += sizeof(row) + row.first.size() + row.second.size() * sizeof(int32_t);
+}
+
+Event PackedEvent::withoutTopics() const {
+  return {.time = event.time,
+          .kind = event.kind,
+          .subject = event.subject,
+          .summary = event.summary,
+          .details = formats::parseJson(details).value_or(Json::object()),
+          .recorder = event.recorder,
+          .entry = event.entry,
+          .number = event.number};
+}
+
+EventFileState readEventFile(FileSystem& files, const std::string& path, const std::function<void(Event)>& take) {
+  if (!files.exists(path)) return {};
+  const FileRef file = files.open(path, OpenMode::read);
+  EventFileState state{.bytes = file->size()};
+  state.isIntact = state.bytes <= kReadBytesMax;
+  Buffer chunk(kChunkBytes);
+  std::string text;  // read, but not yet taken
+  for (uint64_t position = 0; position < std::min(state.bytes, kReadBytesMax); position += kChunkBytes) {
+    text += asText(chunk).substr(0, file->read(position, chunk));
+    size_t start = 0;
+    for (size_t end = text.find('\n'); end != std::string::npos; start = end + 1, end = text.find('\n', start)) {
+      std::optional<Event> event = eventOfLine(std::string_view(text).substr(start, end - start));
+      state.isIntact = state.isIntact && event.has_value();
+      if (event) take(std::move(*event));
+    }
+    text.erase(0, start);
+    if (text.size() > kLineBytesMax) text.resize(1);  // the line stays invalid
+  }
+  state.isIntact = state.isIntact && text.empty();
+  return state;
+}
+
+uint64_t appendToEventFile(FileSystem& files, const std::string& path, const std::vector<PackedEventRef>& events) {
+  const FileRef file = files.open(path, OpenMode::create);
+  return writeLines(*file, file->size(), events);
+}
+
+// The directory is not synced. The system reports a failed sync only once, and the storage must be the one to see it.
+uint64_t replaceEventFile(FileSystem& files, const std::string& path, const std::vector<PackedEventRef>& events) {
+  const std::string temporary = path + ".tmp";
+  const FileRef file = files.open(temporary, OpenMode::create);
+  try {
+    file->truncate(0);
+    const uint64_t bytes = writeLines(*file, 0, events);
+    file->sync();
+    files.rename(temporary, path);
+    return bytes;
+  } catch (const kj::Exception&) {
+    files.remove(temporary);  // a full disk needs the space
+    throw;
+  }
+}
+
+}  // namespace mq::monitor

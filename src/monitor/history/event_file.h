@@ -1,0 +1,35 @@
+// The file of a broker's events, with one JSON object on each line. All functions block, and throw if I/O fails.
+#pragma once
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "monitor/history/event.h"
+#include "runtime/file.h"
+
+namespace mq::monitor {
+
+// An event at rest. Its details are text, which takes a fraction of the memory of a Json.
+struct PackedEvent {
+  explicit PackedEvent(Event whole);
+  Event withoutTopics() const;  // which may be many
+
+  Event event;  // without details
+  std::string details;
+  size_t bytes = 0;  // of memory, roughly
+};
+using PackedEventRef = std::shared_ptr<const PackedEvent>;
+
+struct EventFileState {
+  uint64_t bytes = 0;
+  bool isIntact = true;  // false: it has lines that are no events, or a torn end
+};
+
+// Calls `take` for each event, oldest first. A missing file is empty.
+EventFileState readEventFile(FileSystem& files, const std::string& path, const std::function<void(Event)>& take);
+// Both return the new size of the file.
+uint64_t appendToEventFile(FileSystem& files, const std::string& path, const std::vector<PackedEventRef>& events);
+uint64_t replaceEventFile(FileSystem& files, const std::string& path, const std::vector<PackedEventRef>& events);
+
+}  // namespace mq::monitor

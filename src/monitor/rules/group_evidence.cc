@@ -1,0 +1,26 @@
+#include "monitor/rules/group_evidence.h"
+
+namespace mq::monitor {
+
+std::vector<TopicPartition> GroupEvidence::uncommitted() const {
+  std::vector<TopicPartition> partitions;
+  for (const auto& [partition, lag] : view.lags()) {
+    const std::optional<PartitionOffsets>& offsets = view.reading.offsets.at(partition);
+    if (!lag.committed && offsets && offsets->highWatermark > offsets->start) partitions.push_back(partition);
+  }
+  return partitions;
+}
+
+std::string lagCommand(const GroupEvidence& group) {
+  return fmt::format("mq group lag {}", operandWords({group.status().id}));
+}
+
+std::string historyCommand(const GroupEvidence& group) {
+  return fmt::format("mq group history {}", operandWords({group.status().id}));
+}
+
+std::string kickCommand(const GroupEvidence& group, const coordinator::MemberStatus& member) {
+  return fmt::format("mq group kick {}", operandWords({group.status().id, member.instance.value_or(member.id)}));
+}
+
+}  // namespace mq::monitor

@@ -1,0 +1,35 @@
+// What the rules about a group look at. group.cc gathers it, and the rules are pure functions of it.
+#pragma once
+#include <string>
+#include <vector>
+
+#include "base/wording.h"
+#include "monitor/finding.h"
+#include "monitor/groups/group_history.h"
+#include "monitor/groups/group_view.h"
+#include "monitor/groups/lag_curve.h"
+
+namespace mq::monitor {
+
+struct GroupEvidence {
+  GroupView view;
+  GroupHistory history;
+  LagCurve curve;
+
+  const coordinator::GroupStatus& status() const { return view.status; }
+  int64_t ageOf(WallMs time) const { return status().now.value() - time.value(); }
+  std::vector<TopicPartition> uncommitted() const;  // assigned partitions with records but no committed offset
+};
+
+inline std::string spanText(int64_t ms) { return humanDuration(static_cast<uint64_t>(std::max<int64_t>(ms, 0))); }
+inline std::string spanText(Duration span) { return spanText(span / 1ms); }
+
+void explainLag(const GroupEvidence& group, std::vector<Finding>& into);         // group_lag.cc
+void explainRebalances(const GroupEvidence& group, std::vector<Finding>& into);  // group_rebalances.cc
+
+// Commands that several findings suggest.
+std::string lagCommand(const GroupEvidence& group);
+std::string historyCommand(const GroupEvidence& group);
+std::string kickCommand(const GroupEvidence& group, const coordinator::MemberStatus& member);
+
+}  // namespace mq::monitor

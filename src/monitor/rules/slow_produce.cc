@@ -1,0 +1,162 @@
+#include "monitor/rules/slow_produce.h"
+
+#include <map>
+
+#include "admin/context.h"
+#include "base/wording.h"
+#include "monitor/history/sampler.h"
+
+namespace mq::monitor {
+namespace {
+
+using replica::Activity;
+using replica::StageTime;
+
+constexpr uint64_t kSlowBatchesMin = 5;  // fewer may have met one hiccup
+constexpr uint64_t kMemoryPausesMin = 5;
+constexpr size_t kSlowPartitionsNamed = 4;
+
+using ActivityByPartition = std::map<TopicIdPartition, Activity>;
+
+// Takes the newest periods that have enough batches, so that the fast past does not hide a slow present.
+ActivityByPartition recentProduces(const Sampler& sampler, const metadata::Topic* topic, std::optional<int32_t> index) {
+  ActivityByPartition recent;
+  for (const ProducePeriod& period : sampler.periods()) {
+    auto at =
+        topic != nullptr ? period.partitions.lower_bound({topic->id, index.value_or(0)}) : period.partitions.begin();
+    for (; at != period.partitions.end(); ++at) {
+      if (topic != nullptr && (at->first.topic != topic->id || (index && at->first.partition != *index))) break;
+      Activity& sum = recent[at->first];
+      if (sum.queue.batches < 2 * kSlowBatchesMin) sum += at->second;
+    }
+  }
+  return recent;
+}
+
+bool isMostlySlow(const StageTime& stage) {
+  return stage.slowBatches >= kSlowBatchesMin && 2 * stage.slowBatches >= stage.batches;
+}
+
+std::string meanTimeOf(const StageTime& stage) {
+  const std::chrono::duration<double, std::milli> total = stage.total;
+  return fmt::format("{:.1f} ms", stage.batches == 0 ? 0 : total.count() / static_cast<double>(stage.batches));
+}
+
+std::string stagesOf(const Activity& activity) {
+  return fmt::format("On average a batch took {} in the queue, {} for the sync and {} for replication.",
+                     meanTimeOf(activity.queue), meanTimeOf(activity.sync), meanTimeOf(activity.replication));
+}
+
+// The partitions that are slow in one stage.
+struct SlowPartitions {
+  Activity sum;
+  std::vector<TopicIdPartition> ids;
+};
+
+// A partition can be slow among fast ones. Many partitions can also be slow together, with few batches each.
+SlowPartitions slowIn(const ActivityByPartition& recent, const Activity& all, StageTime Activity::* stage) {
+  const bool areAllSlow = isMostlySlow(all.*stage);
+  SlowPartitions slow;
+  for (const auto& [id, activity] : recent) {
+    if (areAllSlow ? (activity.*stage).slowBatches == 0 : !isMostlySlow(activity.*stage)) continue;
+    slow.sum += activity;
+    slow.ids.push_back(id);
+  }
+  return slow;
+}
+
+std::vector<std::string> slowEvidence(const metadata::Image& image, const SlowPartitions& slow,
+                                      const StageTime& stage) {
+  std::string names;
+  for (size_t i = 0; i < std::min(slow.ids.size(), kSlowPartitionsNamed); ++i) {
+    const metadata::TopicRef topic = image.topic(slow.ids[i].topic);
+    names += fmt::format("{}{}:{}", i == 0 ? "" : ", ", topic ? topic->name : "(deleted)", slow.ids[i].partition);
+  }
+  if (slow.ids.size() > kSlowPartitionsNamed)
+    names += fmt::format(" and {} more", slow.ids.size() - kSlowPartitionsNamed);
+  return {fmt::format("{} of the last {} batches waited {} ms or longer for it.", stage.slowBatches, stage.batches,
+                      StageTime::kSlow / 1ms),
+          stagesOf(slow.sum), fmt::format("The partitions: {}.", names)};
+}
+
+void addSlowFollowers(admin::Context& context, const SlowPartitions& slow, std::vector<Finding>& findings) {
+  const StageTime& all = slow.sum.replication;
+  for (const auto& [follower, waits] : slow.sum.followers) {
+    if (waits.slowBatches == 0 || waits.total < all.total / 4) continue;
+    const StageTime share{.batches = all.batches, .slowBatches = waits.slowBatches};
+    findings.push_back(
+        {.cause = "produce-slow-follower",
+         .severity = Severity::warning,
+         .summary = fmt::format("Produce with acks=all is slow on broker {}, which waits for follower {}.",
+                                context.node(), follower),
+         .evidence = slowEvidence(context.image(), slow, share),
+         .next = fmt::format("mq explain broker {}", follower)});
+  }
+}
+
+void addSlowStages(admin::Context& context, const ActivityByPartition& recent, const Activity& all,
+                   std::vector<Finding>& findings) {
+  if (const SlowPartitions slow = slowIn(recent, all, &Activity::sync); !slow.ids.empty()) {
+    findings.push_back(
+        {.cause = "produce-slow-disk",
+         .severity = Severity::warning,
+         .summary = fmt::format("Produce is slow because the disk of broker {} syncs slowly.", context.node()),
+         .evidence = slowEvidence(context.image(), slow, slow.sum.sync),
+         .next = fmt::format("mq broker drain {} --dry-run", context.node())});
+  }
+  addSlowFollowers(context, slowIn(recent, all, &Activity::replication), findings);
+  if (const SlowPartitions slow = slowIn(recent, all, &Activity::queue); !slow.ids.empty()) {
+    findings.push_back(
+        {.cause = "produce-slow-queue",
+         .severity = Severity::warning,
+         .summary = fmt::format("Produce is slow because batches wait before broker {} writes them.", context.node()),
+         .evidence = slowEvidence(context.image(), slow, slow.sum.queue),
+         .next = "mq leader hot"});
+    findings.back().evidence.emplace_back(
+        "The queue is long when a shard is busy, when writes block, or when a transaction coordinator is slow.");
+  }
+}
+
+void addMemoryPauses(admin::Context& context, Sampler& sampler, std::vector<Finding>& findings) {
+  uint64_t pauses = 0;
+  for (const ProducePeriod& period : sampler.periods()) pauses += period.memoryPauses;
+  if (pauses < kMemoryPausesMin) return;
+  const Duration observed = context.shard().now() - sampler.periods().back().start;
+  findings.push_back(
+      {.cause = "produce-slow-memory",
+       .severity = Severity::warning,
+       .summary = fmt::format("Requests wait because broker {} has no memory left for them.", context.node()),
+       .evidence = {fmt::format("It paused reading from a connection {} times in the last {} s.", pauses,
+                                observed / 1s + 1),
+                    fmt::format("queued.max.request.bytes is {}, divided among {}.",
+                                humanBytes(static_cast<uint64_t>(context.settings().requestMemoryBytes)),
+                                counted(context.shard().count(), "shard"))},
+       .next = "mq config explain queued.max.request.bytes"});
+}
+
+}  // namespace
+
+Co<std::vector<Finding>> explainOwnProduce(admin::Context& context, Sampler& sampler, std::optional<TopicScope> scope) {
+  co_await sampler.refresh();
+  std::vector<Finding> findings;
+  const metadata::TopicRef topic = scope ? context.image().topic(scope->topic) : nullptr;
+  if (scope && topic == nullptr) co_return findings;
+  const ActivityByPartition recent = recentProduces(sampler, topic.get(), scope ? scope->partition : std::nullopt);
+  if (scope && recent.empty()) co_return findings;
+
+  Activity all;
+  for (const auto& row : recent) all += row.second;
+  addSlowStages(context, recent, all, findings);
+  addMemoryPauses(context, sampler, findings);
+  if (findings.empty() && all.queue.batches > 0) {
+    findings.push_back({.cause = "produce-time",
+                        .severity = Severity::info,
+                        .summary = fmt::format("No stage of a produce is slow on broker {}.", context.node()),
+                        .evidence = {stagesOf(all), fmt::format("The figures are of the last {}.",
+                                                                counted(all.queue.batches, "batch", "batches"))},
+                        .next = "mq leader hot"});
+  }
+  co_return findings;
+}
+
+}  // namespace mq::monitor
