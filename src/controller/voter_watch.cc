@@ -80,8 +80,12 @@ std::vector<std::string> VoterWatch::problems(const raft::Core& core, const meta
 
 QuorumState VoterWatch::describe(const raft::Core& core, Instant now, WallMs wall) const {
   QuorumState state = quorumState(core, now, wall);
-  for (QuorumState::Replica& voter : state.voters)
-    voter.lastCaughtUp = problemOf(core, {voter.id, voter.directory}, now).empty() ? voter.lastFetch : kNoTimestamp;
+  for (QuorumState::Replica& voter : state.voters) {
+    // A new leader has no status of a voter yet, and counts its silence from the election.
+    const bool hasStored = voter.logEnd > 0 && core.log().termAt(voter.logEnd).value_or(core.term()) == core.term();
+    const bool isSound = hasStored && problemOf(core, {voter.id, voter.directory}, now).empty();
+    voter.lastCaughtUp = isSound ? voter.lastFetch : kNoTimestamp;
+  }
   return state;
 }
 
