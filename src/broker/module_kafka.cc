@@ -8,6 +8,7 @@
 #include "broker/registration.h"
 #include "broker/replica_logs.h"
 #include "kafka/listener.h"
+#include "kafka/plain_batches.h"
 #include "kafka/server.h"
 
 namespace mq::broker {
@@ -37,6 +38,7 @@ class KafkaModule final : public Module {
       kafka::ServerOptions options{node_.id, node_.options.config, node_.options.dataDirectory};
       options.conditions = [this](Shard& from) { return node_.conditions(from); };
       options.plugins = node_.options.plugins;
+      options.plainBatches = plainBatches_;
       options.credentials = node_.credentials;
       options.quotas = node_.quotas;
       options.tiering = node_.tiering;
@@ -181,6 +183,7 @@ class KafkaModule final : public Module {
   std::vector<kafka::ListenerOptions> listeners_;
   std::vector<kj::Own<Listener>> sockets_;  // reserved until the acceptor takes them
   std::unique_ptr<Registration> registration_;
+  const std::shared_ptr<kafka::PlainBatches> plainBatches_ = std::make_shared<kafka::PlainBatches>();
   std::unique_ptr<kafka::Acceptor> acceptor_;
   std::pair<bool, bool> staleAndFenced_;  // as the servers were last told
 };

@@ -110,6 +110,12 @@ constexpr Setting kRequests[] = {
      .sim = {1024, 57671680},
      .doc = "Maximum size of the records in one Fetch response, whatever the consumer requests. The first batch is "
             "returned even if it is larger."},
+    {.name = "fetch.lz4.clients",
+     .field = &kField<&B::lz4Clients>,
+     .change = Change::live,
+     .doc = "Further consumers that can decode lz4, as prefixes of their client id or software name, or * for all. The "
+            "broker knows that Java, librdkafka, franz-go and sarama can. For other clients it decompresses lz4 "
+            "batches, which costs CPU time and network traffic."},
     {.name = "max.incremental.fetch.session.cache.slots",
      .field = &kField<&B::fetchSessionsMax>,
      .min = 0,

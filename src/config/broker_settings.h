@@ -80,6 +80,7 @@ struct BrokerSettings {
   int32_t connectionsPerAddressMax = std::numeric_limits<int32_t>::max();
   int64_t connectionsIdleMaxMs = 600000;
   int32_t fetchBytesMax = 57671680;  // of one Fetch response
+  Words lz4Clients;
   int32_t fetchSessionsMax = 1000;
   int32_t describePartitionsMax = 2000;  // of one DescribeTopicPartitions response
 

@@ -8,6 +8,7 @@
 #include "base/escape.h"
 #include "base/saturating.h"
 #include "kafka/handlers/sasl.h"
+#include "kafka/plain_batches.h"
 #include "kafka/server.h"
 #include "runtime/tls_context.h"
 #include "wire/produce_request.h"
@@ -28,6 +29,12 @@ constexpr uint64_t kSlowestBytesPerSecond = 64 << 10;  // a frame may take longe
 constexpr Duration kReadUnderPressureWithin = 5s;
 constexpr Duration kThrottleCheckEvery = 1s;  // a throttled client resumes this soon after its quota has changed
 
+size_t plainBytesOf(const Response& response) {
+  size_t bytes = 0;
+  for (const FileSlice& slice : response.slices) bytes += slice.plain ? slice.length : 0;
+  return bytes;
+}
+
 // The answer with its slices read into it.
 Buffer withSlicesRead(const Response& response) {
   size_t total = response.bytes.size();
@@ -40,6 +47,13 @@ Buffer withSlicesRead(const Response& response) {
     from += count;
     to += count;
     const FileSlice& slice = response.slices[i];
+    if (slice.plain) {
+      for (const Bytes piece : slice.plain->pieces) {
+        std::ranges::copy(piece, whole.data() + to);
+        to += piece.size();
+      }
+      continue;
+    }
     size_t read = slice.file->read(slice.position, {whole.data() + to, slice.length});
     KJ_REQUIRE(read == slice.length, "a log file is shorter than its index says", slice.file->path().c_str(),
                slice.position, slice.length, read);
@@ -399,8 +413,8 @@ void Connection::finished(Pending& pending, Response&& response) {
   pending.response = std::move(response);
   pending.done = true;
   pending.request.frame = {};
-  pending.count(pending.response.bytes.capacity());
-  unsentBytes_ += pending.response.bytes.size();
+  pending.count(pending.response.bytes.capacity() + plainBytesOf(pending.response));
+  unsentBytes_ += pending.response.bytes.size() + plainBytesOf(pending.response);
   --unanswered_;
   if (const Request& request = pending.request; request.throttle > 0s) {  // the handler may have raised it
     throttledUntil_ = std::max(throttledUntil_.value_or(request.received), request.received + request.throttle);
@@ -451,7 +465,7 @@ Co<void> Connection::transmit() {
       uint64_t sent = answer->response.bytes.size();
       for (const FileSlice& slice : answer->response.slices) sent += slice.length;
       server_.metrics().sentBytes.add(sent);
-      unsentBytes_ -= answer->response.bytes.size();
+      unsentBytes_ -= answer->response.bytes.size() + plainBytesOf(answer->response);
     }
     answers.clear();
     wakeReceiveIfDue();
@@ -487,16 +501,26 @@ Co<void> Connection::send(std::vector<std::unique_ptr<Pending>>& answers) {
 }
 
 Co<void> Connection::sendWithSlices(Response& response) {
+  std::vector<kj::ArrayPtr<const kj::byte>> pieces;  // what lies in memory between two files
+  auto add = [&](Bytes piece) {
+    if (!piece.empty()) pieces.emplace_back(piece.data(), piece.size());
+  };
   size_t from = 0;
   for (size_t i = 0; i < response.slices.size(); ++i) {
-    size_t to = response.splices[i].at;
-    if (to > from) co_await stream_->write(response.bytes.data() + from, to - from);
-    from = to;
+    add(Bytes(response.bytes).subspan(from, response.splices[i].at - from));
+    from = response.splices[i].at;
     FileSlice& slice = response.slices[i];
+    if (slice.plain) {
+      std::ranges::for_each(slice.plain->pieces, add);
+      continue;
+    }
+    if (!pieces.empty()) co_await stream_->write(kj::arrayPtr(pieces.data(), pieces.size()));
+    pieces.clear();
     co_await stream_->sendFile(*slice.file, slice.position, slice.length);
     slice.file.reset();
   }
-  if (from < response.bytes.size()) co_await stream_->write(response.bytes.data() + from, response.bytes.size() - from);
+  add(Bytes(response.bytes).subspan(from));
+  if (!pieces.empty()) co_await stream_->write(kj::arrayPtr(pieces.data(), pieces.size()));
 }
 
 }  // namespace mq::kafka

@@ -15,6 +15,7 @@ kafka_sources = custom_target(kwargs: joined, input: files(
   'large_request_budget.cc',
   'listener.cc',
   'login.cc',
+  'plain_batches.cc',
   'server.cc',
   'session.cc',
 ))

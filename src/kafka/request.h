@@ -40,11 +40,14 @@ struct Request {
   }
 };
 
+struct PlainRange;
+
 // Bytes of a file that belong into a response without ever being read here. Pins the file.
 struct FileSlice {
   FileRef file;
   uint64_t position = 0;
   uint32_t length = 0;
+  std::shared_ptr<const PlainRange> plain = nullptr;  // sent instead of the file
 };
 
 // A whole frame: `bytes` with the slices spliced in. Nothing at all for Produce with acks=0.

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/saturating.h"
 #include "kafka/connection.h"
+#include "kafka/plain_batches.h"
 
 namespace mq::kafka {
 
@@ -45,6 +46,7 @@ Server::Server(Shard& shard, ServerOptions options, controller::MetadataFeed& fe
       fetchSessions_(shard.random(), shard.index(), shard.count(),
                      static_cast<size_t>(settings().fetchSessionsMax) / shard.count() + 1),
       tasks_(shard.log(), "kafka-task") {
+  if (options_.plainBatches == nullptr) options_.plainBatches = std::make_shared<PlainBatches>();
   for (const Api& api : apis()) {
     apiRegistrations_.push_back(metrics.add(apiMetrics_[indexOf(api)], {.value = std::string(api.name)}));
   }
@@ -131,6 +133,7 @@ Co<void> Server::sweep() {
   for (;;) {
     co_await shard().after(kSweepEvery);
     pool_.trim();
+    if (shard().index() == 0) options_.plainBatches->trim();
     Instant now = shard().now();
     for (const auto& [id, connection] : connections_) {
       switch (connection->overdue(now)) {

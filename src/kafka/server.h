@@ -28,6 +28,7 @@ struct ExplainRequest;
 namespace mq::kafka {
 
 class Connection;
+class PlainBatches;
 
 struct ServerOptions {
   NodeId node{1};
@@ -44,6 +45,7 @@ struct ServerOptions {
       nullptr;
   const security::TlsPorts* tlsPorts = nullptr;
   decltype(admin::ContextOptions::tryKeyStores) tryKeyStores = nullptr;
+  std::shared_ptr<PlainBatches> plainBatches = nullptr;  // null: the server makes its own
 };
 
 class Server : public admin::Context {

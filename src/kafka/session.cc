@@ -7,10 +7,13 @@ namespace mq::kafka {
 
 // Clients whose stock installation decodes lz4. Others, and those without a name (kafkajs, kafka-python and kafka-go
 // among them, of which only the last one could), get plain bytes.
-bool Session::decodesLz4() const {
+bool Session::decodesLz4(const std::vector<std::string>& furtherClients) const {
   static constexpr std::string_view kNames[] = {"apache-kafka-java", "librdkafka", "confluent-kafka-", "kgo", "sarama",
                                                 "platformatic-kafka"};
-  return softwareName == "mq" ||
+  auto isNamed = [&](const std::string& name) {
+    return name == "*" || softwareName.starts_with(name) || clientId.starts_with(name);
+  };
+  return softwareName == "mq" || std::ranges::any_of(furtherClients, isNamed) ||
          std::ranges::any_of(kNames, [&](std::string_view name) { return softwareName.starts_with(name); });
 }
 

@@ -46,7 +46,7 @@ struct Session {
   WallMs connected{0};
 
   // Whether batches may be sent as lz4 that the client's producer did not choose itself (compression.type=auto).
-  bool decodesLz4() const;
+  bool decodesLz4(const std::vector<std::string>& furtherClients) const;  // those of fetch.lz4.clients
   // Whether the client is one of mq's commands or Kafka's admin client. They change groups and transactions with the
   // requests of consumers and producers, so only the client id tells such a change from ordinary work.
   bool isAdminTool() const;

@@ -139,6 +139,14 @@ std::string_view problemOfLz4Header(Bytes frame) {
   return {};
 }
 
+// The low 32 bits of the content size, or 0. It is only a hint.
+size_t declaredLz4Bytes(Bytes frame) {
+  constexpr uint8_t kHasContentSize = 0x08;
+  constexpr size_t kContentSizeAt = 6;
+  if ((frame[kLz4FlagsAt] & kHasContentSize) == 0 || frame.size() < kContentSizeAt + sizeof(uint64_t)) return 0;
+  return loadLittleEndian32(frame.data() + kContentSizeAt);
+}
+
 std::string_view problemOfZstdHeader(Bytes frame) {
   if (frame.size() < kZstdDescriptorAt + 2) return "not a zstd frame";
   uint32_t magic = loadLittleEndian32(frame.data());
@@ -167,6 +175,15 @@ void Scratch::releaseAbove(size_t capacityMax) {
   if (capacity_ <= capacityMax) return;
   data_.reset();
   capacity_ = 0;
+}
+
+void Scratch::shrinkToFit() {
+  if (size_ == 0 || capacity_ - size_ < size_ / 8) return;
+  auto* shrunk = static_cast<uint8_t*>(std::realloc(data_.get(), size_));
+  if (shrunk == nullptr) return;
+  static_cast<void>(data_.release());
+  data_.reset(shrunk);
+  capacity_ = size_;
 }
 
 MutableBytes Scratch::room(size_t count) {
@@ -271,10 +288,10 @@ void Compressor::compress(Codec codec, Level wanted, Bytes plain, Buffer& out) {
   MQ_CHECK(isKnown(codec), static_cast<int>(codec));
 }
 
-void Compressor::compressLz4Quickly(uint64_t source, Bytes plain, Buffer& out) {
+void Compressor::compressLz4Quickly(uint64_t source, bool isCpuScarce, Bytes plain, Buffer& out) {
   std::unique_ptr<Lz4Speeds>& speeds = contexts_->lz4Speeds;
   if (!speeds) speeds = std::make_unique<Lz4Speeds>();
-  const int acceleration = speeds->choose(source, plain);
+  const int acceleration = speeds->choose(source, isCpuScarce, plain);
   Bytes frame = contexts_->compressLz4(1 - acceleration, plain);  // the frame library's levels below 0 accelerate
   if (acceleration > 1 && !speeds->confirm(source, plain.size(), frame.size()))
     frame = contexts_->compressLz4(0, plain);
@@ -329,8 +346,9 @@ struct Decompressor::Contexts {
       lz4.reset(made);
     }
     LZ4F_resetDecompressionContext(lz4.get());
+    out.room(std::min({declaredLz4Bytes(compressed), plainBytesMax, kStepBytesMax}));
     while (true) {
-      MutableBytes room = out.room(nextRoom(plainBytesMax, out.size()));
+      MutableBytes room = out.room(out.size() < out.capacity() ? 1 : nextRoom(plainBytesMax, out.size()));
       size_t written = std::min(room.size(), plainBytesMax - out.size() + 1);
       size_t taken = compressed.size();
       size_t hint = LZ4F_decompress(lz4.get(), room.data(), &written, compressed.data(), &taken, nullptr);

@@ -7,10 +7,10 @@
 //            cannot read, and dictionaries are refused
 //   zstd     one or more frames; windows of up to 128 MiB, which cost nothing here (the output is the window)
 //
-// Memory grows with what was really decoded, never by a declared size, and stops at the caller's limit. Beside it the
-// contexts hold at most a few hundred KiB, and for lz4 frames of 4 MiB blocks 8 MiB.
-// Compressor and Decompressor keep their codecs' contexts between calls; Scratch keeps its memory. Workspace holds one
-// of each: one per shard or background job, used by one call at a time.
+// Memory grows with what was really decoded, and stops at the caller's limit. A declared size counts up to 1 MiB.
+// Beside it the contexts hold at most a few hundred KiB, and for lz4 frames of 4 MiB blocks 8 MiB. Compressor and
+// Decompressor keep their codecs' contexts between calls; Scratch keeps its memory. Workspace holds one of each: one
+// per shard or background job, used by one call at a time.
 #pragma once
 #include <cstdlib>
 #include <memory>
@@ -39,6 +39,7 @@ class Scratch {
   size_t capacity() const { return capacity_; }
   void clear() { size_ = 0; }
   void releaseAbove(size_t capacityMax);  // clears, and gives the memory back if there is more than this
+  void shrinkToFit();
 
   // For writers: room for at least `count` more bytes, then how many of them were written.
   MutableBytes room(size_t count);
@@ -64,7 +65,7 @@ class Compressor {
   void compress(Codec codec, Level level, Bytes plain, Buffer& out);
   // As lz4 at its default level, but faster where that costs little space (lz4_speeds.h). `source` stands for the
   // topic.
-  void compressLz4Quickly(uint64_t source, Bytes plain, Buffer& out);
+  void compressLz4Quickly(uint64_t source, bool isCpuScarce, Bytes plain, Buffer& out);
 
  private:
   struct Contexts;

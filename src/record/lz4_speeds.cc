@@ -14,16 +14,19 @@ constexpr size_t kLz4SampleBytesMax = 64_KiB;  // one block of a frame
 constexpr uint64_t kLz4FirstSampleAfter = 256_KiB;
 constexpr uint64_t kLz4SampleEvery = 8_MiB;
 constexpr uint64_t kLz4MissedBytesMax = 512_KiB;
-constexpr int kLz4Accelerations[] = {16, 6, 3};
-// Together these keep a batch within 10 % of its size at acceleration 1.
+constexpr int kLz4Accelerations[] = {40, 16, 6, 3};
+// Together these keep a batch within 10 % of its size at acceleration 1, or within 30 % while CPU time is scarce.
 constexpr double kLz4GrowthMax = 1.04;
+constexpr double kLz4ScarceGrowthMax = 1.235;
 constexpr double kLz4RatioTolerance = 0.05;
+constexpr double kLz4ScarceRatioMax = 0.83;  // above it, a batch may miss kAutoGain and stay uncompressed
 
 }  // namespace
 
-int Lz4Speeds::choose(uint64_t source, Bytes plain) {
+int Lz4Speeds::choose(uint64_t source, bool isCpuScarce, Bytes plain) {
   Choice& choice = slotOf(source);
   if (choice.source != source) choice = {.source = source};
+  if (choice.isCpuScarce != isCpuScarce) choice = {.source = source, .bytes = choice.bytes, .isCpuScarce = isCpuScarce};
   if (choice.bytes >= (choice.isSampled ? kLz4SampleEvery : kLz4FirstSampleAfter)) sample(choice, plain);
   choice.bytes += plain.size();
   return choice.acceleration;
@@ -47,11 +50,13 @@ void Lz4Speeds::sample(Choice& choice, Bytes plain) {
                           static_cast<int>(scratch_.size()), acceleration);
     return static_cast<double>(compressed) / size;
   };
-  choice = {.source = choice.source, .isSampled = true};
+  choice = {.source = choice.source, .isSampled = true, .isCpuScarce = choice.isCpuScarce};
   const double best = ratioAt(1);
+  double worst = best * kLz4GrowthMax;
+  if (choice.isCpuScarce) worst = std::max(worst, std::min(best * kLz4ScarceGrowthMax, kLz4ScarceRatioMax));
   for (int acceleration : kLz4Accelerations) {
     choice.ratio = ratioAt(acceleration);
-    if (choice.ratio > best * kLz4GrowthMax) continue;
+    if (choice.ratio > worst) continue;
     choice.acceleration = acceleration;
     return;
   }

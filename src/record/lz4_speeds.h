@@ -2,7 +2,7 @@
 //
 // Structured records often compress three times as fast at a high acceleration and hardly grow, while prose grows by
 // half. So a sample of each topic is compressed at several accelerations now and then, and the fastest one that costs
-// little space is used for the batches that resemble the sample.
+// little space is used for the batches that resemble the sample. While CPU time is scarce, more space is allowed.
 #pragma once
 #include <array>
 #include <cstdint>
@@ -14,7 +14,7 @@ namespace mq::record {
 class Lz4Speeds {
  public:
   // The acceleration for this batch of `source`; 1 is lz4's default.
-  int choose(uint64_t source, Bytes plain);
+  int choose(uint64_t source, bool isCpuScarce, Bytes plain);
   // Called after compressing at an acceleration above 1. False: the batch does not resemble the sample, so it must be
   // compressed again at 1.
   bool confirm(uint64_t source, size_t plainBytes, size_t compressedBytes);
@@ -27,6 +27,7 @@ class Lz4Speeds {
     uint64_t bytes = 0;        // since the sample, or since `source` took this slot
     uint64_t missedBytes = 0;  // of these, compressed twice
     bool isSampled = false;
+    bool isCpuScarce = false;
   };
   Choice& slotOf(uint64_t source) { return choices_[source % choices_.size()]; }
   void sample(Choice& choice, Bytes plain);

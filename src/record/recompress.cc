@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/crc32c.h"
 #include "record/records.h"
 
 namespace mq::record {
@@ -52,7 +53,7 @@ Result<MutableBytes> storedForm(MutableBytes batch, const BatchFacts& facts, con
     rewritten.clear();
     appendHeaderWith(view, codec, rewritten);
     if (tryLz4)
-      workspace.compressor.compressLz4Quickly(rules.source, facts.plainRecords, rewritten);
+      workspace.compressor.compressLz4Quickly(rules.source, rules.isCpuScarce, facts.plainRecords, rewritten);
     else
       workspace.compressor.compress(codec, wanted.level, facts.plainRecords, rewritten);
     if (change && rewritten.size() > rules.batchBytesMax) return tooLargeToStore(rewritten.size(), codec, rules);
@@ -89,6 +90,17 @@ Result<void> decompressed(BatchView batch, Workspace& workspace, Buffer& out, si
   Result<Bytes> plain = plainRecords(batch, workspace, plainBytesMax);
   if (!plain) return plain.failure();
   rebuild(batch, *plain, Codec::none, {}, workspace, out);
+  return {};
+}
+
+Result<void> decompressedApart(BatchView batch, Decompressor& decompressor, MutableBytes header, Scratch& records) {
+  const Bytes compressed = batch.whole().subspan(Layout::kHeaderBytes);
+  if (auto done = decompressor.decompress(batch.codec(), compressed, kPlainBytesMax, records); !done) return done;
+  records.shrinkToFit();
+  std::ranges::copy(batch.whole().first(Layout::kHeaderBytes), header.begin());
+  setCodec(header, Codec::none);
+  storeBigEndian(header.data() + Layout::kBatchLength, static_cast<int32_t>(Layout::kBatchLengthMin + records.size()));
+  storeBigEndian(header.data() + Layout::kCrc, crc32c(records.bytes(), crc32c(header.subspan(Layout::kCrcFrom))));
   return {};
 }
 

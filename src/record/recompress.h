@@ -33,6 +33,7 @@ struct StoreRules {
   TimestampType timestampType = TimestampType::createTime;
   size_t batchBytesMax = 1'048'588;  // max.message.bytes, of the batch as stored
   uint64_t source = 0;               // any number that stands for the topic; automatic compression adapts to each
+  bool isCpuScarce = false;          // automatic compression then trades space for time
 };
 
 // The validated batch as the topic stores it, but for base offset and leader epoch, which are the caller's to set in
@@ -52,5 +53,7 @@ void emptied(BatchView batch, Buffer& out);
 // Appends to `out` an uncompressed copy, for clients that cannot read the codec. Errors as decompress(), and then
 // `out` is unchanged.
 Result<void> decompressed(BatchView batch, Workspace& workspace, Buffer& out, size_t plainBytesMax = kPlainBytesMax);
+// The same without a copy of the records. `header` has Layout::kHeaderBytes.
+Result<void> decompressedApart(BatchView batch, Decompressor& decompressor, MutableBytes header, Scratch& records);
 
 }  // namespace mq::record

@@ -133,6 +133,8 @@ void LogAppender::check(Pending& pending) {
   if (pending.request.origin == Origin::replica) return checkCopied(pending);
   CheckRules rules = rulesOf(log_.settings(), pending.request.origin, pending.now);
   rules.store.source = std::hash<TopicId>{}(log_.topic);
+  const Instant began = log_.home.shard.now();
+  rules.store.isCpuScarce = log_.home.cpu.isScarce(began, Duration(log_.home.shard.turns().lengths.sum()));
   if (!isHeavy(pending.request.bytes, rules.store.compression)) {
     // A small batch may still grow large when it is opened: then it is taken off the loop like a large one.
     CheckRules bounded = rules;
@@ -169,7 +171,8 @@ void LogAppender::check(Pending& pending) {
       },
       // The log waits for its jobs before it goes away (whenIdle), and a pending append stays queued until it is
       // checked.
-      [this, &pending, job] {
+      [this, &pending, job, began] {
+        log_.home.cpu.addJob(log_.home.shard.now() - began);
         log_.home.giveBack(std::move(job->workspace));
         if (job->failure) {
           pending.refused = Failure(Error::unknownServerError, describe(*job->failure));

@@ -11,7 +11,7 @@
 namespace mq::storage {
 namespace {
 
-constexpr size_t kIdleWorkspacesMax = 2;
+constexpr size_t kIdleWorkspacesMax = 8;
 constexpr size_t kScratchKept = 4_MiB;
 constexpr Duration kRefusalReportedFor = 10s;
 constexpr Duration kShortageWarningEvery = 10s;

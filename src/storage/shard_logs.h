@@ -14,6 +14,7 @@
 #include "runtime/shard.h"
 #include "runtime/tasks.h"
 #include "storage/age_clock.h"
+#include "storage/cpu_pressure.h"
 #include "storage/file_cache.h"
 #include "storage/journal/shard_journal.h"
 #include "storage/log.h"
@@ -99,6 +100,7 @@ class ShardLogs {
   SyncRounds syncs;
   ShardJournal journal;
   record::Workspace workspace;  // for work on the loop
+  CpuPressure cpu;
   AgeClock wall;
   LogShard::Figures figures;
   bool writable = true;

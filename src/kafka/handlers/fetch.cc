@@ -5,7 +5,6 @@
 // Bytes are never read here: the answer is a head with file slices (connection.h sends them). The exceptions are
 // batches that the client is not known to decode (compression.type=auto), which are read and decompressed.
 #include <algorithm>
-#include <array>
 #include <map>
 #include <set>
 #include <tuple>
@@ -13,7 +12,7 @@
 #include "base/check.h"
 #include "kafka/handlers/handlers.h"
 #include "kafka/handlers/lookup.h"
-#include "record/recompress.h"
+#include "kafka/plain_batches.h"
 #include "security/quota/client_quotas.h"
 #include "wire/fetch_request.h"
 #include "wire/fetch_response.h"
@@ -29,8 +28,7 @@ constexpr int16_t kEndpointsFrom = 16;
 constexpr int16_t kZstdFrom = 10;                // earlier clients cannot read it (KIP-110)
 constexpr size_t kDecompressHereMax = 64 << 10;  // more goes off the loop
 constexpr size_t kHeaderReadsHereMax = 64;
-constexpr size_t kFrameFlagsAt = record::Layout::kHeaderBytes + 4;  // in a batch that holds an lz4 frame
-constexpr size_t kRackBytesMax = 255;                               // it is kept with each partition of a session
+constexpr size_t kRackBytesMax = 255;  // it is kept with each partition of a session
 constexpr uint8_t kLz4Bit = 1 << static_cast<int>(record::Codec::lz4);
 constexpr uint8_t kZstdBit = 1 << static_cast<int>(record::Codec::zstd);
 
@@ -44,11 +42,10 @@ struct Item {
   TopicIdPartition id;
   uint32_t shard = 0;
   replica::Fetched found;
-  Buffer plain;  // instead of the file's bytes
-  bool isPlain = false;
+  std::shared_ptr<const PlainRange> plain;  // instead of the file's bytes
 
   const FetchWish& asked() const { return entry ? entry->wish : wish; }
-  size_t bytes() const { return isPlain ? plain.size() : found.length; }
+  size_t bytes() const { return plain ? plain->bytes : found.length; }
 };
 
 // Finds and authorizes the topics of one pass over a list of partitions. Partitions of one topic mostly come together,
@@ -395,64 +392,6 @@ void resolve(const Request& request, Plan& plan) {
   }
 }
 
-// Only the broker's lz4 frames, and those of a few Python clients, state their content size (record/compression.cc).
-// `head` begins with a batch's header, and need not hold the whole batch.
-bool needsDecompression(Bytes head, bool keepsProducerCodec) {
-  constexpr uint8_t kHasContentSize = 0x08;
-  if (record::BatchView(head).codec() != record::Codec::lz4) return false;
-  return !keepsProducerCodec || (head.size() > kFrameFlagsAt && (head[kFrameFlagsAt] & kHasContentSize) != 0);
-}
-
-// Whether the headers show that a file's range can be sent as it is. False also if that takes more than `readsLeft`
-// reads, or if a header is not in the page cache.
-bool isSendableAsStored(const File& file, uint64_t position, uint32_t length, bool keepsProducerCodec,
-                        size_t& readsLeft) {
-  std::array<uint8_t, 4_KiB> buffer;
-  Bytes window;
-  for (const uint64_t end = position + length; position < end;) {
-    if (window.size() <= kFrameFlagsAt) {
-      if (readsLeft == 0) return false;
-      --readsLeft;
-      window = Bytes(buffer).first(file.readCached(position, buffer));
-      if (window.size() <= kFrameFlagsAt) return false;
-    }
-    const size_t size = record::nextBatch(window).sizeBytes;
-    if (size < record::Layout::kHeaderBytes || needsDecompression(window, keepsProducerCodec)) return false;
-    position += size;
-    window = window.subspan(std::min(size, window.size()));
-  }
-  return true;
-}
-
-// The first batches of a file's range uncompressed, until they come to bytesMax: a small range can hold batches that
-// grow a thousandfold. What cannot be decompressed is left as it is: the client will say so.
-struct PlainRange {
-  Buffer bytes;
-  size_t changed = 0;
-};
-PlainRange decompressed(const FileRef& file, uint64_t position, uint32_t length, uint64_t bytesMax,
-                        bool keepsProducerCodec) {
-  Buffer stored(length);
-  stored.resize(file->read(position, stored));
-  PlainRange plain;
-  record::Workspace workspace;
-  Bytes rest = stored;
-  do {
-    auto next = record::nextBatch(rest);
-    if (next.kind != record::NextBatch::Kind::whole) break;
-    rest = rest.subspan(next.sizeBytes);
-    record::BatchView batch(next.batch);
-    const bool isWanted = needsDecompression(next.batch, keepsProducerCodec);
-    // A damaged one stays as it is: a new checksum would vouch for it.
-    if (isWanted && batch.crcOk() && record::decompressed(batch, workspace, plain.bytes)) {
-      ++plain.changed;
-    } else {
-      plain.bytes.insert(plain.bytes.end(), next.batch.begin(), next.batch.end());
-    }
-  } while (plain.changed == 0 || plain.bytes.size() < bytesMax);
-  return plain;
-}
-
 config::CompressionType compressionOf(Server& server, const TopicId& id) {
   auto topic = server.image().topic(id);
   if (topic == nullptr) return config::CompressionType::producer;
@@ -462,7 +401,7 @@ config::CompressionType compressionOf(Server& server, const TopicId& id) {
 // Makes what was found fit for a client that is old or of modest means.
 Co<void> adapt(Request& request, Plan& plan) {
   Server& server = request.server;
-  bool plainOnly = !request.session.decodesLz4();
+  bool plainOnly = !request.session.decodesLz4(server.settings().lz4Clients.items);
   if (!plainOnly && plan.version >= kZstdFrom) co_return;
   // Of decompressed bytes, which the response holds in memory. Passed by one batch at most, so the first one is always
   // sent.
@@ -483,30 +422,27 @@ Co<void> adapt(Request& request, Plan& plan) {
     }
     // Under any other value the log may still hold batches from a time when it was auto.
     if (!mayLz4 || compression == config::CompressionType::lz4) continue;
-    const bool keepsProducerCodec = compression == config::CompressionType::producer;
-    if (isSendableAsStored(*item.found.file, item.found.position, item.found.length, keepsProducerCodec, readsLeft))
-      continue;
+    StoredRange stored{item.id, item.found.file, item.found.position, item.found.length,
+                       compression == config::CompressionType::producer};
+    if (isSendableAsStored(stored, readsLeft)) continue;
     if (left == 0) {  // the client will ask again
       item.found.length = 0;
       item.found.file.reset();
       continue;
     }
     auto bytesMax = std::min<uint64_t>(left, static_cast<uint64_t>(std::max(item.asked().bytesMax, 0)));
-    auto work = [file = item.found.file, position = item.found.position, length = item.found.length, bytesMax,
-                 keepsProducerCodec] {
+    auto work = [batches = server.options().plainBatches, stored = std::move(stored), bytesMax] {
       size_t unlimited = SIZE_MAX;
-      if (isSendableAsStored(*file, position, length, keepsProducerCodec, unlimited)) return PlainRange();
-      return decompressed(file, position, length, bytesMax, keepsProducerCodec);
+      return isSendableAsStored(stored, unlimited) ? PlainRange() : batches->read(stored, bytesMax);
     };
     const bool runsHere = readsLeft > 0 && item.found.length <= kDecompressHereMax;
     PlainRange plain = runsHere ? work() : co_await server.shard().run(Pool::compute, std::move(work));
     readsLeft = runsHere ? readsLeft - std::min<size_t>(readsLeft, item.found.length / 4_KiB) : kHeaderReadsHereMax;
-    if (plain.changed == 0 && (plain.bytes.empty() || plain.bytes.size() == item.found.length)) continue;
-    left -= std::min<uint64_t>(left, plain.bytes.size());
+    if (plain.changed == 0 && (plain.bytes == 0 || plain.bytes == item.found.length)) continue;
+    left -= std::min<uint64_t>(left, plain.bytes);
     server.metrics().fetchDecompressed.add(plain.changed);
-    server.metrics().fetchDecompressedSize.add(plain.bytes.size());
-    item.plain = std::move(plain.bytes);
-    item.isPlain = true;
+    server.metrics().fetchDecompressedSize.add(plain.bytes);
+    item.plain = std::make_shared<PlainRange>(std::move(plain));
   }
 }
 
@@ -534,11 +470,7 @@ wire::FetchResponse::PartitionData describe(const Plan& plan, Item& item) {
   if (elsewhere && plan.version >= kCurrentLeaderFrom) {
     data.currentLeader = {.leaderId = found.leader.value(), .leaderEpoch = found.leaderEpoch.value()};
   }
-  if (item.isPlain) {
-    data.records = wire::Blob(Bytes(item.plain));
-  } else if (found.length > 0) {
-    data.records = wire::Blob::external(found.length);
-  }
+  if (item.bytes() > 0) data.records = wire::Blob::external(item.bytes());
   return data;
 }
 
@@ -579,7 +511,9 @@ Response answer(Request& request, Plan& plan) {
       addEndpoint(request, response.responses.back().partitions.back().currentLeader.leaderId, response.nodeEndpoints);
     errors |= item.found.error != Error::none;
     if (item.bytes() > 0) request.server.countFetched(item.id, item.bytes());
-    if (item.found.length > 0 && !item.isPlain) {
+    if (item.plain) {
+      slices.push_back({.length = static_cast<uint32_t>(item.bytes()), .plain = item.plain});
+    } else if (item.found.length > 0) {
       slices.push_back({std::move(item.found.file), item.found.position, item.found.length});
     }
   }

@@ -341,6 +341,33 @@ TEST_CASE("Fetch: what was compressed on arrival is sent plain to clients that a
   CHECK(view.crcOk());
 }
 
+TEST_CASE("Fetch: every reader gets the same plain bytes from a mix of small, large and uncompressed batches") {
+  Client writer(sharedServer());
+  const std::string topic = createTopic(writer, 1, {{"compression.type", "auto"}});
+  std::vector<Buffer> batches;
+  for (const size_t size : {100, 3'000, 20'000, 20'000, 100, 300'000, 3'000, 65'525, 100}) {
+    std::string text;
+    while (text.size() < size)
+      text += fmt::format("line {:x} of the text, ", (text.size() + batches.size()) * 2654435761);
+    batches.push_back(batchOf({text}));
+    REQUIRE(produce(writer, topic, 0, batches.back()).errorCode == Error::none);
+  }
+  for (const size_t from : {3, 0, 5, 0}) {
+    Client reader(sharedServer());
+    const auto found = fetchOne(reader, topic, 0, static_cast<int64_t>(from));
+    Bytes rest = found.records->view();
+    for (size_t offset = from; offset < batches.size(); ++offset) {
+      const Bytes batch = record::nextBatch(rest).batch;
+      REQUIRE(batch.size() == batches[offset].size());
+      CHECK(record::BatchView(batch).baseOffset() == Offset(static_cast<int64_t>(offset)));
+      CHECK(std::ranges::equal(batch.subspan(record::Layout::kMagic),
+                               Bytes(batches[offset]).subspan(record::Layout::kMagic)));
+      rest = rest.subspan(batch.size());
+    }
+    CHECK(rest.empty());
+  }
+}
+
 TEST_CASE("Fetch: what is sent plain is held to the client's limits as it is sent, not as it is stored") {
   Client unnamed(sharedServer());
   std::string topic = createTopic(unnamed, 3, {{"compression.type", "auto"}});

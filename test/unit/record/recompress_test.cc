@@ -203,7 +203,7 @@ TEST_CASE("auto: accelerated lz4 stays within a tenth of the default's size, als
   for (int i = 0; i < 200; ++i) {
     const Buffer plain = i < 100 ? structured() : prose();
     Buffer quick, standard;
-    workspace.compressor.compressLz4Quickly(7, plain, quick);
+    workspace.compressor.compressLz4Quickly(7, false, plain, quick);
     workspace.compressor.compress(Codec::lz4, {}, plain, standard);
     REQUIRE(quick.size() * 10 <= standard.size() * 11);
     accelerated += quick != standard;
@@ -211,4 +211,16 @@ TEST_CASE("auto: accelerated lz4 stays within a tenth of the default's size, als
     REQUIRE(std::ranges::equal(workspace.plain.bytes(), plain));
   }
   CHECK(accelerated > 50);
+
+  // While CPU time is scarce, the limit is 30 %. The old limit holds again from the first batch afterwards.
+  int larger = 0;
+  for (int i = 0; i < 120; ++i) {
+    const Buffer plain = prose();
+    Buffer quick, standard;
+    workspace.compressor.compressLz4Quickly(8, i < 100, plain, quick);
+    workspace.compressor.compress(Codec::lz4, {}, plain, standard);
+    REQUIRE(quick.size() * 10 <= standard.size() * (i < 100 ? 13 : 11));
+    larger += quick.size() * 100 > standard.size() * 104;
+  }
+  CHECK(larger > 50);
 }

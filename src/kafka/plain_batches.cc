@@ -1,0 +1,165 @@
+#include "kafka/plain_batches.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "record/recompress.h"
+
+namespace mq::kafka {
+namespace {
+
+constexpr size_t kFrameFlagsAt = record::Layout::kHeaderBytes + 4;  // in a batch that holds an lz4 frame
+constexpr size_t kKeptFromBytes = 2_KiB;                            // a smaller batch is cheaper to decode again
+constexpr size_t kReadAheadBytes = 32_KiB;
+
+// Only the broker's lz4 frames, and those of a few Python clients, state their content size (record/compression.cc).
+// `head` begins with a batch's header, and need not hold the whole batch.
+bool needsDecompression(Bytes head, bool keepsProducerCodec) {
+  constexpr uint8_t kHasContentSize = 0x08;
+  if (record::BatchView(head).codec() != record::Codec::lz4) return false;
+  return !keepsProducerCodec || (head.size() > kFrameFlagsAt && (head[kFrameFlagsAt] & kHasContentSize) != 0);
+}
+
+// Reads a range from front to back, and does not read what is skipped.
+class RangeWindow {
+ public:
+  explicit RangeWindow(const StoredRange& range) : file_(*range.file), position_(range.position), left_(range.length) {}
+
+  size_t left() const { return left_; }
+  // The next `count` bytes, or fewer at the end. They are valid until the next call.
+  Bytes peek(size_t count) {
+    if (window_.size() < std::min(count, left_)) {
+      const size_t wanted = std::min(left_, count + (isSkipping_ ? kFrameFlagsAt : kReadAheadBytes));
+      const MutableBytes room = memory_.room(wanted).first(wanted);
+      window_ = room.first(file_.read(position_, room));
+    }
+    return window_.first(std::min(count, window_.size()));
+  }
+  void skip(size_t count) {
+    position_ += count;
+    left_ -= count;
+    window_ = window_.subspan(std::min(count, window_.size()));
+    isSkipping_ = count > kReadAheadBytes / 2;
+  }
+
+ private:
+  const File& file_;
+  uint64_t position_;
+  size_t left_;
+  record::Scratch memory_;
+  Bytes window_;
+  bool isSkipping_ = false;
+};
+
+}  // namespace
+
+bool isSendableAsStored(const StoredRange& range, size_t& readsLeft) {
+  std::array<uint8_t, 4_KiB> buffer;
+  Bytes window;
+  for (uint64_t position = range.position; position < range.position + range.length;) {
+    if (window.size() <= kFrameFlagsAt) {
+      if (readsLeft == 0) return false;
+      --readsLeft;
+      window = Bytes(buffer).first(range.file->readCached(position, buffer));
+      if (window.size() <= kFrameFlagsAt) return false;
+    }
+    const size_t size = record::nextBatch(window).sizeBytes;
+    if (size < record::Layout::kHeaderBytes || needsDecompression(window, range.keepsProducerCodec)) return false;
+    position += size;
+    window = window.subspan(std::min(size, window.size()));
+  }
+  return true;
+}
+
+struct PlainBatches::Batch {
+  std::mutex decoding;  // a second reader waits here for the first
+  bool isDecoded = false;
+  Header header{};
+  record::Scratch records;
+  size_t charged = 0;  // under the cache's mutex
+
+  // A damaged batch is not decoded, because its new checksum would hide the damage.
+  bool decode(Bytes stored, record::Decompressor& decompressor) {
+    if (record::nextBatch(stored).kind != record::NextBatch::Kind::whole) return false;
+    const record::BatchView batch(stored);
+    isDecoded = batch.crcOk() && record::decompressedApart(batch, decompressor, header, records).has_value();
+    if (!isDecoded) records.releaseAbove(0);
+    return isDecoded;
+  }
+};
+
+PlainRange PlainBatches::read(const StoredRange& range, uint64_t bytesMax) {
+  PlainRange plain;
+  record::Workspace workspace;
+  Buffer copied;  // the batches since the last kept one
+  auto addCopied = [&] {
+    if (copied.empty()) return;
+    auto owner = std::make_shared<const Buffer>(std::exchange(copied, {}));
+    plain.pieces.emplace_back(*owner);
+    plain.bytes += owner->size();
+    plain.owners.push_back(std::move(owner));
+  };
+  RangeWindow window(range);
+  auto addKept = [&](Bytes head, size_t size) {
+    Key key{range.id, {}};
+    std::ranges::copy(head.first(key.second.size()), key.second.begin());
+    const std::shared_ptr<Batch> batch = find(key);
+    if (const std::scoped_lock lock(batch->decoding); !batch->isDecoded) {
+      if (!batch->decode(window.peek(size), workspace.decompressor)) return false;
+      charge(key, *batch);
+    }
+    addCopied();
+    plain.pieces.insert(plain.pieces.end(), {Bytes(batch->header), batch->records.bytes()});
+    plain.bytes += batch->header.size() + batch->records.size();
+    plain.owners.push_back(batch);
+    return true;
+  };
+  while (plain.changed == 0 || plain.bytes + copied.size() < bytesMax) {
+    const Bytes head = window.peek(kFrameFlagsAt + 1);
+    const size_t size = record::nextBatch(head).sizeBytes;
+    if (std::min(size, head.size()) < record::Layout::kHeaderBytes || size > window.left()) break;
+    const bool isWanted = needsDecompression(head, range.keepsProducerCodec);
+    bool isChanged = isWanted && size >= kKeptFromBytes && addKept(head, size);
+    if (!isChanged) {
+      const Bytes stored = window.peek(size);
+      if (record::nextBatch(stored).kind != record::NextBatch::Kind::whole) break;
+      const record::BatchView batch(stored);
+      isChanged = isWanted && size < kKeptFromBytes && batch.crcOk() && record::decompressed(batch, workspace, copied);
+      if (!isChanged) copied.insert(copied.end(), stored.begin(), stored.end());
+    }
+    plain.changed += isChanged ? 1 : 0;
+    window.skip(size);
+  }
+  addCopied();
+  return plain;
+}
+
+std::shared_ptr<PlainBatches::Batch> PlainBatches::find(const Key& key) {
+  const std::scoped_lock lock(mutex_);
+  std::shared_ptr<Batch>& batch = kept_[key];
+  if (batch == nullptr) {
+    batch = std::make_shared<Batch>();
+    order_.push_back(key);
+    isIdle_ = false;
+  }
+  return batch;
+}
+
+void PlainBatches::charge(const Key& key, Batch& batch) {
+  const std::scoped_lock lock(mutex_);
+  const auto at = kept_.find(key);
+  if (at == kept_.end() || at->second.get() != &batch) return;  // it was evicted meanwhile
+  batch.charged = batch.records.capacity();
+  for (keptBytes_ += batch.charged; keptBytes_ > keptBytesMax_; order_.pop_front())
+    keptBytes_ -= kept_.extract(order_.front()).mapped()->charged;
+}
+
+void PlainBatches::trim() {
+  const std::scoped_lock lock(mutex_);
+  if (!std::exchange(isIdle_, true)) return;
+  kept_.clear();
+  order_.clear();
+  keptBytes_ = 0;
+}
+
+}  // namespace mq::kafka
