@@ -1,4 +1,4 @@
-// Produce: each partition's batch is handed to its owner at once, in the order of the request, before the next request
+// Produce: each partition's batch is handed to its owner at once, before the next request
 // is parsed; the answer waits for all of them. The request's time-out bounds only the wait for followers.
 //
 // A batch of a transaction goes through the shard's TransactionGate, which asks the transaction's coordinator first.
@@ -246,6 +246,17 @@ kj::Promise<Response> produce(Request& request, wire::ProduceRequest asked) {
                                   .adds = request.version >= kAddsToTransactionFrom,
                                   .knowsAbortable = request.version >= kAbortableFrom};
 
+  // The batches of this shard come last. The other shards then get theirs with one wake-up, and work meanwhile.
+  struct OwnBatch {
+    size_t place;
+    metadata::TopicRef topic;
+    MutableBytes batch;
+  };
+  std::vector<OwnBatch> own;
+  auto handOn = [&](size_t at, const std::string& topic, MutableBytes batch) {
+    start(request, appends, at, ids[at], topic, batch, static_cast<replica::Acks>(asked.acks), timeout, transaction);
+  };
+
   wire::ProduceResponse response;
   response.responses.reserve(asked.topicData.size());
   size_t place = 0;
@@ -287,10 +298,14 @@ kj::Promise<Response> produce(Request& request, wire::ProduceRequest asked) {
       ids[place] = found.id;
       // The view lies in our own frame, which nobody else reads.
       MutableBytes batch = frame.subspan(static_cast<size_t>(view.data() - frame.data()), view.size());
-      start(request, appends, place, found.id, (*known)->name, batch, static_cast<replica::Acks>(asked.acks), timeout,
-            transaction);
+      if (count > 1 && request.server.shardOf(found.id) == request.server.shard().index()) {
+        own.push_back({place, *known, batch});
+      } else {
+        handOn(place, (*known)->name, batch);
+      }
     }
   }
+  for (const OwnBatch& each : own) handOn(each.place, each.topic->name, each.batch);
   if (--appends->unwritten == 0) appends->frame = {};
   if (appends->outstanding == 0) return answer(request, asked.acks, response);
 
