@@ -111,6 +111,7 @@ class Mq(Cluster):
 
     def prepare(self, node: int) -> list[str]:
         settings = [f"--set={name}={value}" for name, value in self.settings.items() if name != "binary"]
+        settings.insert(0, "--set=log.segment.delete.delay.ms=1000")  # as for Kafka
         if self.tls_ports:
             settings += ["--listen", f"SSL=127.0.0.1:{self.tls_ports[node]}", "--set=peer.tls=require",
                          f"--set=ssl.keystore.location={self.keystore}", f"--set=peer.ssl.truststore.location={self.truststore}"]
@@ -148,6 +149,7 @@ class Kafka(Cluster):
             "controller.listener.names": "CONTROLLER", "auto.create.topics.enable": "false",
             "num.recovery.threads.per.data.dir": 2, "default.replication.factor": replicas, "min.insync.replicas": min(2, replicas),
             "offsets.topic.replication.factor": replicas,
+            "share.coordinator.state.topic.replication.factor": replicas, "share.coordinator.state.topic.min.isr": min(2, replicas),
             "transaction.state.log.replication.factor": replicas, "transaction.state.log.min.isr": min(2, replicas),
             # For the benchmark: groups start at once, and a deleted topic frees its disk space soon.
             "group.initial.rebalance.delay.ms": 0, "log.segment.delete.delay.ms": 1000,

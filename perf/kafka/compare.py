@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs the same scenarios against mq and Apache Kafka in alternating rounds, and prints the ratios.
 
-  ./dev bench kafka                                  mq's defaults against Kafka's defaults (about 40 minutes)
+  ./dev bench kafka                                  mq's defaults against Kafka's defaults (about an hour)
   ./dev bench kafka --only 'n1/wide'                 some scenarios; --list names them
   ./dev bench kafka --targets mq:durability=page-cache:compression.type=producer,kafka      neither syncs nor compresses
   ./dev bench kafka --targets new=mq,old=mq:binary=PATH                                     two builds of mq
@@ -102,7 +102,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--warm-up-seconds", type=float, default=300, help="no warm-up pass of Kafka begins after this (default 300)")
     parser.add_argument("--max-mb", type=int, default=1500, help="a produce run ends early at this size (default 1500)")
     parser.add_argument("--fill-mb", type=int, default=1000, help="size of the topic that is consumed (default 1000)")
-    parser.add_argument("--dir", help="an existing directory on the disk to measure, with 10 GB free (default: the temporary directory)")
+    parser.add_argument("--dir", help="an existing directory on the disk to measure, with 35 GB free (default: the temporary directory)")
     parser.add_argument("--out", type=pathlib.Path, metavar="FILE", help="also write the figures of every round as JSON")
     given = parser.parse_args()
     if min(given.rounds, given.seconds, given.latency_seconds, given.max_mb, given.fill_mb) <= 0:

@@ -6,6 +6,7 @@ import os
 import pathlib
 import subprocess
 import time
+from collections.abc import Callable
 
 from brokers import BenchError, Cluster
 from helpers import ROOT
@@ -68,14 +69,19 @@ def run(cluster: Cluster, topic: str, arguments: str) -> Figures:
 def measure(cluster: Cluster, topic: str, arguments: str) -> Figures:
     if cluster.tls_ports and arguments.startswith("raw"):
         raise BenchError("loadgen's raw modes do not speak TLS; choose librdkafka's scenarios with --only")
+    return measure_work(cluster, lambda: run(cluster, topic, arguments))
+
+
+def measure_work(cluster: Cluster, work: Callable[[], Figures]) -> Figures:
+    """The figures of `work`, which must include "bytes", and what the brokers used for it."""
     os.sync()  # write-back of an earlier run must not count against this one
     for pid in cluster.pids:
         pathlib.Path(f"/proc/{pid}/clear_refs").write_text("5")  # resets the peak memory
     before = usage(cluster)
-    figures = run(cluster, topic, arguments)
+    figures = work()
     after = usage(cluster)
     if not figures["bytes"]:
-        raise BenchError(f"loadgen {arguments} moved no data")
+        raise BenchError("the load moved no data")
     cpu_seconds = after.cpu_seconds - before.cpu_seconds
     return figures | {"server_cpu_s_per_gb": cpu_seconds / figures["bytes"] * 1e9,
                       "server_cpu_cores": cpu_seconds / (after.time - before.time),

@@ -1,10 +1,13 @@
-"""What the benchmark measures. The names start with n1/ (one node), n3/ (three nodes) or life/ (a new cluster each time)."""
+"""What the benchmark measures. The names start with first/ or n1/ (one node), n3/ (three nodes) or life/ (a new cluster each time)."""
 import contextlib
 import dataclasses
+import functools
+import subprocess
 import threading
 import time
 from collections.abc import Callable
 
+import java_tools
 import load
 import topics
 from brokers import BenchError, Cluster
@@ -13,6 +16,7 @@ from load import Figures
 THROUGHPUT = ["mb_s", "server_cpu_s_per_gb", "client_cpu_s_per_gb", "server_rss_peak_mb", "server_write_per_byte", "server_jit_share"]
 LATENCY = ["ack_p50_us", "ack_p99_us", "ack_p999_us", "e2e_p50_us", "e2e_p99_us", "e2e_p999_us", "server_cpu_cores", "late_sends",
            "server_jit_share"]
+SERVER = ["server_cpu_s_per_gb", "server_rss_peak_mb", "server_jit_share"]
 FAILOVER_FAULTS = ["failed", "unrecovered_partitions", "acked_lost", "duplicates"]
 FSYNC = {"flush.messages": "1"}  # both brokers then sync before they acknowledge
 
@@ -78,6 +82,36 @@ def latency(name: str, arguments: str, partitions: int = 6, settings: dict[str, 
     return Scenario(name, LATENCY, measure)
 
 
+def java_produce(name: str, partitions: int, records: int, rate: int) -> Scenario:
+    def measure(run: Run) -> Figures:
+        with topics.temporary(run.cluster, partitions) as topic:
+            return load.measure_work(run.cluster, lambda: java_tools.produce(run.cluster, topic, records, rate))
+
+    return Scenario(name, (["mb_s"] if rate < 0 else ["ack_mean_ms", "ack_p99_ms"]) + SERVER, measure)
+
+
+def java_consume(name: str, tool: Callable[[Cluster, str, int], Figures], records_per_mb: int = 950) -> Scenario:
+    def measure(run: Run) -> Figures:
+        return load.measure_work(run.cluster, lambda: tool(run.cluster, run.filled_topic, run.sizes.fill_mb * records_per_mb))
+
+    return Scenario(name, ["mb_s", *SERVER], measure)
+
+
+def sustained(run: Run) -> Figures:
+    """It lasts long enough for the disk to limit a broker that does not sync."""
+    with topics.temporary(run.cluster) as topic:
+        return load.measure(run.cluster, topic, f"rawproduce --connections 2 --seconds {8 * run.sizes.seconds} --max-mb {20 * run.sizes.max_mb}")
+
+
+def fan_out(run: Run) -> Figures:
+    """Three readers follow one writer: two of kcat, and the one of loadgen."""
+    with topics.temporary(run.cluster) as topic, contextlib.ExitStack() as stack:
+        for _ in range(2):
+            reader = stack.enter_context(subprocess.Popen(["kcat", "-Cq", "-b", run.cluster.brokers, "-t", topic, "-f", ""]))
+            stack.callback(reader.kill)
+        return load.measure(run.cluster, topic, f"latency --rate 50000 --linger-ms 5 --warmup 0 --seconds {run.sizes.latency_seconds}")
+
+
 def restart_seconds(cluster: Cluster, topic: str) -> float:
     cluster.stop()
     began = time.monotonic()
@@ -136,7 +170,13 @@ def failover(run: Run) -> Figures:
 
 
 WIDE = "rawproduce --batch-size 16384 --connections 8"
+ONE_AT_A_TIME = "--threads 16 --command-property share.acquire.mode=record_limit --command-property max.poll.records=1"
 SCENARIOS = [
+    java_produce("first/java-max", partitions=16, records=900_000, rate=-1),
+    java_produce("first/java-paced", partitions=100, records=120_000, rate=10_000),
+    java_consume("first/java-consume", java_tools.consume),
+    Scenario("first/sustained", THROUGHPUT, sustained),
+    Scenario("first/fan-out", SERVER, fan_out),
     produce("n1/rawproduce-1k", "rawproduce --connections 2"),
     produce("n1/rawproduce-1k-16kbatch", "rawproduce --connections 2 --batch-size 16384"),
     produce("n1/rawproduce-100b", "rawproduce --connections 2 --size 100 --batch-size 65536"),
@@ -154,6 +194,9 @@ SCENARIOS = [
     consume("n1/consume-1k-3groups", "consume --group --consumers 3"),
     consume("n1/rawconsume-1k", "rawconsume"),
     consume("n1/rawconsume-1k-x3", "rawconsume --consumers 3"),
+    consume("n1/rawconsume-1k-lz4", "rawconsume --software librdkafka"),
+    java_consume("n1/share-batches", functools.partial(java_tools.share_consume, arguments="--threads 4")),
+    java_consume("n1/share-single", functools.partial(java_tools.share_consume, arguments=ONE_AT_A_TIME), records_per_mb=20),
     latency("n1/latency-1k-per-s", "--rate 1000"),
     latency("n1/latency-10k-per-s", "--rate 10000 --linger-ms 1"),
     latency("n1/latency-1k-per-s-fsync", "--rate 1000", settings=FSYNC),

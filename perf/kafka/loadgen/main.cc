@@ -28,6 +28,7 @@ int main(int argc, char** argv) {
       ->check(CLI::Range(1, 1000));
   app.add_option("--consumers", options.consumers, "each reads the whole topic")->check(CLI::Range(1, 1000));
   app.add_flag("--group", options.usesGroup, "consume: subscribe and commit, each consumer in its own group");
+  app.add_option("--software", options.software, "rawconsume: the client software that it claims to be");
   app.add_option("--rate", options.rate, "latency, failover: records per second")->check(CLI::Range(100, 10'000'000));
   app.add_option("--linger-ms", options.lingerMs, "latency: the producer's linger.ms");
   app.add_option("--warmup", options.warmupSeconds, "latency: seconds before measuring")->check(CLI::NonNegativeNumber);

@@ -21,8 +21,9 @@ struct Options {
   int connections = 1;  // to each leader, raw modes
   int consumers = 1;    // each reads the whole topic
   bool usesGroup = false;
-  double rate = 1000;  // records per second: latency, failover
-  int lingerMs = 0;    // latency
+  std::string software;  // rawconsume: the name that it gives in ApiVersions
+  double rate = 1000;    // records per second: latency, failover
+  int lingerMs = 0;      // latency
   double warmupSeconds = 2;
   double killAfterSeconds = 4;
   std::vector<int> pids;  // of the brokers 1, 2, ...; failover kills one

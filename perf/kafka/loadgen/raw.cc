@@ -13,6 +13,8 @@
 #include "client.h"
 #include "measure.h"
 #include "record/builder.h"
+#include "wire/api_versions_request.h"
+#include "wire/api_versions_response.h"
 #include "wire/fetch_request.h"
 #include "wire/fetch_response.h"
 #include "wire/framing.h"
@@ -124,17 +126,14 @@ std::vector<Buffer> prepareBatches(const Options& options, int64_t recordsEach) 
   return batches;
 }
 
-// Advances `range.start` past the whole batches in `data`, and returns their size.
-int64_t skipBatches(Bytes data, PartitionOffsets& range) {
-  int64_t bytes = 0;
+// Advances `range.start` past the whole batches in `data`.
+void skipBatches(Bytes data, PartitionOffsets& range) {
   while (data.size() >= record::Layout::kHeaderBytes) {
     const record::BatchView batch(data);
     if (!batch.isWhole()) break;
     range.start = batch.nextOffset().value();
-    bytes += static_cast<int64_t>(batch.sizeBytes());
     data = data.subspan(batch.sizeBytes());
   }
-  return bytes;
 }
 
 }  // namespace
@@ -180,13 +179,17 @@ Figures rawConsume(const Options& options) {
   const auto leaders = leadersOf(client.layout());
   const std::vector<PartitionOffsets> whole = client.offsets();
   std::atomic<int64_t> records = 0;
-  std::atomic<int64_t> bytes = 0;
   std::atomic<int64_t> missing = 0;
   const Stopwatch watch;
   const auto deadline = after(watch.start(), options.seconds);
   inParallel(leaders.size() * options.consumers, [&](size_t index) {
     Leader leader = leaders[index % leaders.size()];
     Connection connection(leader.address);
+    if (!options.software.empty()) {
+      connection.send(wire::ApiVersionsRequest{.clientSoftwareName = options.software, .clientSoftwareVersion = "1"},
+                      3);
+      connection.receive<wire::ApiVersionsResponse>(3);
+    }
     std::vector<PartitionOffsets> left = whole;
     wire::FetchRequest request{.maxWaitMs = 500, .minBytes = 1, .maxBytes = 50 << 20};
     request.topics.push_back({.topic = options.topic});
@@ -205,7 +208,7 @@ Figures rawConsume(const Options& options) {
       for (const auto& row : response.responses[0].partitions) {
         if (row.errorCode != Error::none)
           fail("the broker refused a fetch of partition " + std::to_string(row.partitionIndex));
-        if (row.records) bytes += skipBatches(row.records->view(), left.at(row.partitionIndex));
+        if (row.records) skipBatches(row.records->view(), left.at(row.partitionIndex));
       }
     }
     for (int partition : leader.partitions) {
@@ -213,7 +216,7 @@ Figures rawConsume(const Options& options) {
       missing += std::max<int64_t>(0, left[partition].end - left[partition].start);
     }
   });
-  return watch.throughput(records, bytes, missing);
+  return watch.throughput(records, records * static_cast<int64_t>(options.recordBytes), missing);
 }
 
 }  // namespace mq::loadgen

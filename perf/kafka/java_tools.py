@@ -1,0 +1,66 @@
+"""Runs Kafka's own benchmark programs, with the Java clients at their defaults."""
+import json
+import pathlib
+import random
+import re
+import string
+import subprocess
+import uuid
+
+from brokers import BenchError, Cluster, kafka_jars
+from helpers import Client
+from helpers import string as kafka_string
+from load import Figures
+
+RECORD_BYTES = 1024
+
+
+def last_line(cluster: Cluster, tool: str, arguments: str, *more: str) -> str:
+    command = ["java", "-Xmx512m", "-cp", f"{kafka_jars()}/*", f"org.apache.kafka.tools.{tool}", "--bootstrap-server", cluster.brokers]
+    try:
+        done = subprocess.run([*command, *arguments.split(), *more], capture_output=True, text=True, timeout=600)
+    except subprocess.TimeoutExpired as error:
+        raise BenchError(f"{tool} did not end within 10 minutes") from error
+    if done.returncode != 0 or not done.stdout.strip() or "Exiting before consuming" in done.stdout:
+        raise BenchError(f"{tool} failed: {(done.stdout + done.stderr)[-400:]}")
+    return done.stdout.strip().splitlines()[-1]
+
+
+def payload_file(cluster: Cluster) -> pathlib.Path:
+    """JSON with numbers and words. The tool's own records are random letters, which lz4 cannot compress."""
+    path = cluster.directory / "payloads"
+    if not path.exists():
+        chance = random.Random(0)
+        vocabulary = ["".join(chance.sample(string.ascii_lowercase, chance.randint(3, 9))) for _ in range(2000)]
+        with path.open("w") as file:
+            for _ in range(4000):
+                items = [{"sku": chance.randrange(10**14), "title": " ".join(chance.sample(vocabulary, 6)), "paid": True} for _ in range(20)]
+                print(json.dumps(items)[:RECORD_BYTES], file=file)
+    return path
+
+
+def produce(cluster: Cluster, topic: str, records: int, rate: int) -> Figures:
+    """The first third of the records warms the client up. A rate of -1 is no limit."""
+    line = last_line(cluster, "ProducerPerformance", f"--topic {topic} --num-records {records} --warmup-records {records // 3} --throughput {rate}",
+                     "--payload-file", str(payload_file(cluster)))
+    found = re.search(r"([\d.]+) records/sec.* ([\d.]+) ms avg.* (\d+) ms 99th", line)
+    if not found:
+        raise BenchError(f"ProducerPerformance printed no result: {line}")
+    per_second, mean, p99 = map(float, found.groups())
+    return {"bytes": records * RECORD_BYTES, "mb_s": per_second * RECORD_BYTES / 1e6, "ack_mean_ms": mean, "ack_p99_ms": p99}
+
+
+def consume(cluster: Cluster, topic: str, records: int) -> Figures:
+    columns = last_line(cluster, "ConsumerPerformance", f"--topic {topic} --num-records {records}").split(",")
+    return {"bytes": float(columns[4]) * RECORD_BYTES, "mb_s": float(columns[-1]) * RECORD_BYTES / 1e6}  # without the join
+
+
+def share_consume(cluster: Cluster, topic: str, records: int, arguments: str) -> Figures:
+    group = uuid.uuid4().hex
+    one = (1).to_bytes(4, "big")
+    with Client(cluster.ports[1]) as client:  # IncrementalAlterConfigs of a group
+        setting = kafka_string("share.auto.offset.reset") + b"\0" + kafka_string("earliest")
+        client.ask(44, 0, one + b"\x20" + kafka_string(group) + one + setting + b"\0")
+    line = last_line(cluster, "ShareConsumerPerformance", f"--topic {topic} --group {group} --num-records {records} --timeout 60000 {arguments}")
+    mebibytes, per_second = map(float, line.split(",")[2:4])
+    return {"bytes": mebibytes * 2**20, "mb_s": per_second * 2**20 / 1e6}
