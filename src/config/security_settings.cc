@@ -115,17 +115,6 @@ struct Codec<Secret> {
 };
 
 template <>
-struct Codec<Words> {
-  static constexpr Type type = Type::list;
-  static Complaint parse(const Setting&, std::string_view text, Words& into) {
-    into.items = listItems(text);
-    return {};
-  }
-  static std::string print(const Words& value) { return joinList(value.items); }
-  static std::string allowed(const Setting&) { return "a list"; }
-};
-
-template <>
 struct Codec<Principals> {
   static constexpr Type type = Type::string;
   static Complaint parse(const Setting&, std::string_view text, Principals& into) {

@@ -99,6 +99,16 @@ struct Codec<E> {
 
 // Lists.
 template <>
+struct Codec<Words> {
+  static constexpr Type type = Type::list;
+  static Complaint parse(const Setting&, std::string_view text, Words& into) {
+    into.items = listItems(text);
+    return {};
+  }
+  static std::string print(const Words& value) { return joinList(value.items); }
+  static std::string allowed(const Setting&) { return "a list"; }
+};
+template <>
 struct Codec<std::vector<std::string>> {  // of throttled replicas, the only plain list
   static constexpr Type type = Type::list;
   static Complaint parse(const Setting& row, std::string_view text, std::vector<std::string>& into);
