@@ -62,6 +62,7 @@ systemd_dep = dependency('libsystemd').partial_dependency(compile_args: true)  #
 json_dep = dependency('nlohmann_json')
 simdjson_dep = cpp.find_library('simdjson', has_headers: 'simdjson.h')
 re2_dep = dependency('re2')
+cpp.has_header('protozero/pbf_reader.hpp', required: true)
 rdkafka_dep = dependency('rdkafka')
 cli11_dep = dependency('CLI11')
 ssl_dep = dependency('openssl')

@@ -46,6 +46,37 @@ Co<Result<void>> changeVoterIfNeeded(Context& context, controller::ChangeVoterRe
   co_return Result<void>();
 }
 
+// The controller removes a silent observer after broker.session.timeout.ms, unless it keeps a lost vote for it. So this
+// gives up that vote, and waits for the removal.
+Co<Result<void>> forgetObserver(Context& context, NodeId node) {
+  using Replica = controller::QuorumState::Replica;
+  constexpr Duration kPoll = 200ms, kSilenceNeeded = 2s, kWaitMax = 25s;
+  const Instant began = context.shard().now();
+  std::optional<WallMs> firstContact;
+  int64_t term = -1;
+  while (context.shard().now() - began < kWaitMax) {
+    const auto quorum = co_await readQuorum(context, 0);
+    if (!quorum) co_return quorum.failure();
+    if (std::ranges::count(quorum->voters, node, &Replica::id) > 0)
+      co_return failure(Error::invalidRequest, "node {} is a voter; remove it from the voters first", node);
+    const auto observer = std::ranges::find(quorum->observers, node, &Replica::id);
+    if (observer == quorum->observers.end() && firstContact) co_return Result<void>();
+    if (observer == quorum->observers.end() || context.image().broker(node) != nullptr)
+      co_return failure(Error::controllerIdNotRegistered, "the cluster has no controller-only node {}", node);
+    // A new controller counts every member as just heard.
+    if (std::exchange(term, quorum->term) != quorum->term) firstContact = observer->lastFetch;
+    if (observer->lastFetch - *firstContact > kPoll / 1ms)
+      co_return failure(Error::invalidRequest, "node {} is running and would join again; stop it first", node);
+    if (context.shard().now() - began >= kSilenceNeeded && controller::hasLostVote(context.image(), node)) {
+      const controller::ChangeVoterRequest leave{.id = node, .directory = observer->directory, .isVoter = false};
+      if (auto left = co_await changeVoterIfNeeded(context, leave, 0); !left) co_return left;
+    }
+    co_await context.shard().after(kPoll);
+  }
+  co_return failure(Error::requestTimedOut, "node {} will be removed once it is silent for broker.session.timeout.ms",
+                    node);
+}
+
 }  // namespace
 
 Co<Result<controller::QuorumState>> describeQuorum(Context& context, const Principal& principal, int32_t timeoutMs) {
@@ -72,6 +103,13 @@ Co<Result<void>> unregisterBroker(Context& context, const Principal& principal, 
   auditClusterChange(context, principal, "UnregisterBroker", done.errorCode(), fmt::format("broker {}", broker));
   if (!done) co_return done.failure();
   co_return Result<void>();
+}
+
+Co<Result<void>> unregisterController(Context& context, const Principal& principal, NodeId node) {
+  if (auto allowed = context.authorize(principal, security::onCluster(Operation::alter)); !allowed) co_return allowed;
+  Result<void> done = co_await forgetObserver(context, node);
+  auditClusterChange(context, principal, "UnregisterController", done.errorCode(), fmt::format("node {}", node));
+  co_return done;
 }
 
 Co<Result<void>> updateFeatures(Context& context, const Principal& principal, controller::UpdateFeaturesRequest request,

@@ -15,6 +15,8 @@ Co<Result<controller::QuorumState>> describeQuorum(Context& context, const Princ
 Co<Result<void>> changeVoter(Context& context, const Principal& principal, std::optional<std::string> clusterId,
                              controller::ChangeVoterRequest request, int32_t timeoutMs = 0);
 Co<Result<void>> unregisterBroker(Context& context, const Principal& principal, NodeId broker);
+// Of a stopped controller-only node that is not a voter. Resolves when the node has left the quorum.
+Co<Result<void>> unregisterController(Context& context, const Principal& principal, NodeId node);
 Co<Result<void>> updateFeatures(Context& context, const Principal& principal, controller::UpdateFeaturesRequest request,
                                 int32_t timeoutMs = 0);
 

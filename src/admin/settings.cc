@@ -11,6 +11,7 @@
 #include "config/security_names.h"
 #include "controller/planner.h"
 #include "plugin/names.h"
+#include "telemetry/subscriptions.h"
 
 namespace mq::admin {
 namespace {
@@ -77,6 +78,9 @@ Result<std::vector<config::Entry>> entriesOf(Context& context, const ConfigResou
     case ConfigType::broker:
       if (auto named = checkBrokerName(context, resource.name); !named) return named.failure();
       return resource.name.empty() ? clusterDefaults(context) : enforcedBrokerConfigs(context);
+    case ConfigType::clientMetrics:
+      if (resource.name.empty()) return failure(Error::invalidRequest, "a subscription to client metrics needs a name");
+      return telemetry::describeSubscription(*image.configs(resource));
     case ConfigType::group:
       if (resource.name.empty()) return failure(Error::invalidRequest, "a group resource needs a group ID as its name");
       return config::describeGroup(context.config(), *image.configs(resource));
@@ -129,9 +133,10 @@ kj::Promise<Result<void>> tryChangedKeyStores(Context& context, const Principal&
 
 // For the audit trail. Values are left out, because a client may send a secret under any name.
 std::string changedNames(const controller::AlterConfigsRequest::Resource& resource) {
+  const char* owner = resource.resource.type == ConfigType::clientMetrics ? "subscription" : "broker";
   std::string text =
       guardOf(resource.resource).type == security::ResourceType::cluster && !resource.resource.name.empty()
-          ? fmt::format("broker {}:", resource.resource.name)
+          ? fmt::format("{} {}:", owner, resource.resource.name)
           : "settings:";
   for (const config::Alteration& change : resource.changes) text += ' ' + change.name;
   return text;

@@ -49,6 +49,7 @@ std::span<const Route* const> routes() {
         aclRoutes(),
         quotaRoutes(),
         clientRoutes(),
+        telemetryRoutes(),
 
         // Monitoring and explanations.
         explainRoutes(),

@@ -5,6 +5,7 @@
 #include "api/placement.h"
 #include "api/quota_charge.h"
 #include "api/record_times.h"
+#include "api/sorted_page.h"
 #include "base/escape.h"
 #include "base/wording.h"
 #include "monitor/groups/group_watch.h"
@@ -141,7 +142,8 @@ Reply Service::handle(const Route& route, security::Principal principal, Json ar
             std::move(arguments),
             receiver.events,
             receiver.memory != nullptr ? *receiver.memory : ownMemory};
-  Result<Json> result = co_await route.handle(call);
+  kj::Promise<Result<Json>> pending = call.has("sort") ? sortedPage(route, call) : route.handle(call);
+  Result<Json> result = co_await pending;
   if (!result || route.isInternal()) co_return std::move(result);
   // The client gets the result all the same. The tests fail on this line, which keeps /openapi.json true.
   if (auto checked = checkFields(route.result, *result); !checked)

@@ -12,6 +12,10 @@
 #include "peer/api_call.h"
 #include "runtime/tasks.h"
 
+namespace mq::telemetry {
+struct ShardState;
+}
+
 namespace mq::monitor {
 struct ClientConnection;
 class ClientHistory;
@@ -27,7 +31,8 @@ using monitor::ClientConnection, monitor::ClientHistory, monitor::EventStore, mo
 struct ServiceOptions {
   // Sends a call to another broker, and is never rejected. Null: the node has no cluster.
   std::function<kj::Promise<Result<std::string>>(NodeId, peer::ApiCall, Duration limit)> forward = nullptr;
-  std::vector<metrics::Registry*> registries = {};  // by shard
+  std::vector<metrics::Registry*> registries = {};         // by shard
+  std::vector<telemetry::ShardState*> clientMetrics = {};  // by shard
   std::string version = {};
   EventStore* events = nullptr;  // both outlive the service
   Sampler* sampler = nullptr;

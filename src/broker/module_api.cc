@@ -49,6 +49,7 @@ class ApiModule final : public Module {
 
   Co<void> serve() override {
     api::ServiceOptions options{.version = node_.options.version, .events = events_.get()};
+    for (kafka::Server* server : node_.servers) options.clientMetrics.push_back(&server->clientMetrics());
     if (node_.neighbours) {
       options.forward = [this](NodeId broker, const peer::ApiCall& call, Duration limit) {
         return node_.neighbours->callApi(broker, call, limit);

@@ -20,6 +20,11 @@ constexpr Setting kNode[] = {
      .field = &kField<&B::nodeId>,
      .min = 0,
      .doc = "ID of this node, unique in the cluster. A data directory belongs to one node ID permanently."},
+    {.name = "cluster.name",
+     .field = &kField<&B::clusterName>,
+     .max = 100,
+     .doc = "Name that this node's console shows on every screen, such as production. Without it, the console shows "
+            "the cluster ID."},
     {.name = "broker.rack",
      .field = &kField<&B::rack>,
      .max = 255,
@@ -531,6 +536,10 @@ constexpr Setting kPlugins[] = {
 };
 
 constexpr Setting kMetrics[] = {
+    {.name = "telemetry.max.bytes",
+     .field = &kField<&B::telemetryBytesMax>,
+     .min = 1,
+     .doc = "Maximum size of the metrics in one push of a client, both compressed and decompressed."},
     {.name = "metrics.series.max",
      .field = &kField<&B::metricsSeriesMax>,
      .min = 100,

@@ -57,6 +57,7 @@ struct BrokerSettings {
   Roles roles;
   int32_t nodeId = 1;
   std::string rack;
+  std::string clusterName;
   std::string dataDir = "./mq-data";
   int32_t shards = 0;  // 0: one per processor
   int64_t shutdownTimeoutMs = 30000;
@@ -73,6 +74,7 @@ struct BrokerSettings {
   SecuritySettings security;
 
   // Connections and requests.
+  int32_t telemetryBytesMax = 1048576;
   int32_t requestBytesMax = 104857600;     // of one frame
   int64_t requestMemoryBytes = 268435456;  // of all requests and responses held at a time, all shards together
   int64_t requestReadTimeoutMs = 30000;    // for a frame whose first byte has arrived

@@ -47,6 +47,7 @@ enum class Source : int8_t {
   dynamicDefaultBroker = 3,
   staticBroker = 4,
   defaultValue = 5,
+  dynamicClientMetrics = 7,
   dynamicGroup = 8,
 };
 std::string_view nameOf(Source source);  // "dynamic topic", ..., "default", "dynamic group"

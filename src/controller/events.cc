@@ -138,7 +138,8 @@ void tell(Lines& lines, const TopicPartition& name, const PartitionChange& chang
           {"isr-shrunk", fmt::format("broker {} left the ISR", node), node, kNoNode, whyLeftInSync(change, node)},
           name);
     } else {
-      lines.addPartition({"isr-expanded", fmt::format("broker {} joined the ISR", node), node}, name);
+      const std::string_view reason = lacks(was.adding, node) ? "" : "reassigned";
+      lines.addPartition({"isr-expanded", fmt::format("broker {} joined the ISR", node), node, kNoNode, reason}, name);
     }
   }
 }

@@ -13,6 +13,7 @@
 #include "controller/elections.h"
 #include "controller/placement.h"
 #include "controller/tier_rules.h"
+#include "telemetry/subscriptions.h"
 
 namespace mq::controller {
 
@@ -406,6 +407,9 @@ Result<void> checkResource(const Image& image, const ConfigResource& resource) {
       if (image.broker(NodeId(id))) return {};
       return failure(Error::invalidRequest, "No broker {} is registered.", id);
     }
+    case ResourceType::clientMetrics:
+      if (!resource.name.empty()) return checkValueSize("the name of the subscription", resource.name);
+      return failure(Error::invalidRequest, "A subscription to client metrics needs a name.");
     case ResourceType::group:
       if (!resource.name.empty()) return {};
       return failure(Error::invalidRequest, "Default group resources are not allowed.");
@@ -421,6 +425,7 @@ Result<config::Overrides> alteredConfigs(const config::BrokerConfig& broker, con
   switch (resource.type) {
     case ResourceType::topic: return config::alterTopic(settings.topicDefaults, now, changes);
     case ResourceType::group: return config::alterGroup(config::GroupLimits::of(settings), now, changes);
+    case ResourceType::clientMetrics: return telemetry::alterSubscription(now, changes);
     default: return config::alterBroker(broker, now, changes);
   }
 }
@@ -431,6 +436,7 @@ Result<void> checkConfigs(const config::BrokerConfig& broker, const ConfigResour
   switch (resource.type) {
     case ResourceType::topic: return config::checkTopic(settings.topicDefaults, next);
     case ResourceType::group: return config::checkGroup(config::GroupLimits::of(settings), next);
+    case ResourceType::clientMetrics: return telemetry::checkSubscription(next);
     default: return config::checkBroker(next);
   }
 }
@@ -458,9 +464,10 @@ Plan<AlterConfigsResponse> Planner::alterConfigs(Now now, const AlterConfigsRequ
       for (auto& change : asked.changes)
         if (change.value) next[change.name] = *change.value;
       if (auto ok = checkConfigs(config, resource, next); !ok) return ok.failure();
-      config::canonicalize(resource.type == ResourceType::topic   ? config::topicTable()
-                           : resource.type == ResourceType::group ? config::groupTable()
-                                                                  : config::brokerTable(),
+      config::canonicalize(resource.type == ResourceType::topic           ? config::topicTable()
+                           : resource.type == ResourceType::group         ? config::groupTable()
+                           : resource.type == ResourceType::clientMetrics ? telemetry::subscriptionTable()
+                                                                          : config::brokerTable(),
                            next);
       return next;
     };

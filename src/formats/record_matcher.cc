@@ -5,6 +5,9 @@
 #include <algorithm>
 #include <memory>
 
+#include "base/escape.h"
+#include "formats/json_path.h"
+
 namespace mq {
 namespace {
 
@@ -84,6 +87,19 @@ Result<void> RecordMatcher::addValue(const std::string& expression) {
   if (!compiled) return compiled.failure();
   programSize_ += compiled->programSize();
   add([pattern = *compiled](const PrintedRecord& record) { return pattern.finds(record.value); });
+  return {};
+}
+
+Result<void> RecordMatcher::addField(const std::string& text) {
+  const size_t equals = text.find('=');
+  if (equals == 0 || equals == text.npos)
+    return failure(Error::invalidRequest, "expected PATH=VALUE, found {}", quoteShort(text));
+  const std::string wanted = text.substr(equals + 1);
+  const std::string asJson = JsonPath(".").in(wanted).value_or(wanted);  // 1.50 is 1.5, "a" is a
+  add([path = JsonPath(text.substr(0, equals)), wanted, asJson](const PrintedRecord& record) {
+    const std::optional<std::string> found = path.in(asText(record.value.value_or(Bytes())));
+    return found == wanted || found == asJson;
+  });
   return {};
 }
 

@@ -5,6 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "api/routes/telemetry.h"
 #include "api/service.h"
 #include "metrics/openmetrics.h"
 #include "monitor/groups/group_watch.h"
@@ -85,11 +86,18 @@ Co<Answer> metricsPage(Shard& shard, const Options& options, const Providers& pr
   if (api::Service* service = providers.api ? providers.api() : nullptr)
     all.groups = co_await service->groups().series(detail);
   const metrics::TextFormat format = formatFor(request.header("accept"));
+  std::vector<telemetry::ReportRef> reports;
+  if (api::Service* service = providers.api ? providers.api() : nullptr)
+    reports = co_await api::gatherReports(*service);
   metrics::TextOptions text{.seriesMax = options.seriesMax, .version = options.version, .format = format};
   Answer answer;
   answer.type = format == metrics::TextFormat::openMetrics ? metrics::kOpenMetricsType : metrics::kPrometheusType;
-  answer.body = co_await shard.run(
-      Pool::compute, [all = std::move(all), text = std::move(text)] { return metrics::openMetricsText(all, text); });
+  auto print = [all = std::move(all), text = std::move(text), reports = std::move(reports),
+                now = shard.wallNow()]() mutable {
+    telemetry::addClientSeries(std::move(reports), now, all);
+    return metrics::openMetricsText(all, text);
+  };
+  answer.body = co_await shard.run(Pool::compute, std::move(print));
   co_return std::move(answer);
 }
 

@@ -5,6 +5,7 @@
 
 #include "kafka/handlers/handlers.h"
 #include "kafka/handlers/sasl.h"
+#include "kafka/handlers/telemetry.h"
 #include "kafka/handlers/users_and_quotas.h"
 #include "kafka/server.h"
 #include "wire/add_offsets_to_txn_request.h"
@@ -111,6 +112,8 @@
 #include "wire/txn_offset_commit_response.h"
 #include "wire/unregister_broker_request.h"
 #include "wire/unregister_broker_response.h"
+#include "wire/unregister_controller_request.h"
+#include "wire/unregister_controller_response.h"
 #include "wire/update_features_request.h"
 #include "wire/update_features_response.h"
 #include "wire/write_txn_markers_request.h"
@@ -291,6 +294,9 @@ constexpr std::array kServed = {
                                      serve<DescribeTransactionsRequest, describeTransactions>),
     row<ListTransactionsRequest>("ListTransactions", {.transaction = Op::describe, .isFiltered = true},
                                  serve<ListTransactionsRequest, listTransactions>),
+    row<GetTelemetrySubscriptionsRequest>("GetTelemetrySubscriptions", {.isOpen = true},
+                                          serve<GetTelemetrySubscriptionsRequest, getTelemetrySubscriptions>),
+    row<PushTelemetryRequest>("PushTelemetry", {.isOpen = true}, serve<PushTelemetryRequest, pushTelemetry>),
     row<ListConfigResourcesRequest>("ListConfigResources", {.cluster = Op::describeConfigs},
                                     serve<ListConfigResourcesRequest, listConfigResources>),
     row<DescribeTopicPartitionsRequest>("DescribeTopicPartitions", {.topic = Op::describe},
@@ -298,6 +304,8 @@ constexpr std::array kServed = {
     row<AddRaftVoterRequest>("AddRaftVoter", {.cluster = Op::alter}, serve<AddRaftVoterRequest, addRaftVoter>),
     row<RemoveRaftVoterRequest>("RemoveRaftVoter", {.cluster = Op::alter},
                                 serve<RemoveRaftVoterRequest, removeRaftVoter>),
+    row<UnregisterControllerRequest>("UnregisterController", {.cluster = Op::alter},
+                                     serve<UnregisterControllerRequest, unregisterController>),
     // Describe is enough for the actions that only show metadata.
     row<TierRequest>("Tier", {.cluster = Op::alter}, serve<TierRequest, tierAction>),
     // It needs the permission on its subject. A question about another client needs that on the cluster.

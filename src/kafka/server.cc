@@ -8,6 +8,7 @@
 #include "base/saturating.h"
 #include "kafka/connection.h"
 #include "kafka/plain_batches.h"
+#include "telemetry/reports.h"
 
 namespace mq::kafka {
 
@@ -39,6 +40,7 @@ Server::Server(Shard& shard, ServerOptions options, controller::MetadataFeed& fe
                options.credentials, options.quotas, options.tiering, options.tlsPorts, options.tryKeyStores},
               feed, controller, std::move(shards)),
       options_(std::move(options)),
+      clientMetrics_(std::make_unique<telemetry::ShardState>(shard.count())),
       registry_(metrics),
       metrics_(metrics.shard),
       apiMetrics_(apis().size()),

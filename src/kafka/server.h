@@ -21,6 +21,10 @@
 #include "runtime/shard.h"
 #include "runtime/tasks.h"
 
+namespace mq::telemetry {
+struct ShardState;
+}
+
 namespace mq::wire {
 struct ExplainRequest;
 }
@@ -75,6 +79,7 @@ class Server : public admin::Context {
   FetchSessions& fetchSessions() { return fetchSessions_; }
   metrics::ShardMetrics& metrics() { return metrics_; }
   metrics::ApiMetrics& metrics(const Api& api) { return apiMetrics_[indexOf(api)]; }
+  telemetry::ShardState& clientMetrics() { return *clientMetrics_; }
   void countFetched(const TopicIdPartition& id, uint64_t bytes);
   // Work that outlives the connection that asked for it, such as an append.
   Tasks& tasks() { return tasks_; }
@@ -97,6 +102,7 @@ class Server : public admin::Context {
   void imageChanged(const metadata::Delta& delta);
 
   ServerOptions options_;
+  std::unique_ptr<telemetry::ShardState> clientMetrics_;
   metrics::Registry& registry_;
   metrics::ShardMetrics& metrics_;
   std::vector<metrics::ApiMetrics> apiMetrics_;  // by place in apis()

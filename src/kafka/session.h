@@ -10,6 +10,7 @@
 #include "kafka/batches_in_flight.h"
 #include "runtime/socket.h"
 #include "security/principal.h"
+#include "telemetry/pacing.h"
 
 namespace mq::security {
 class ClientQuotas;
@@ -44,6 +45,7 @@ struct Session {
   Login* login = nullptr;  // the connection owns these two
   security::ClientQuotas* quotas = nullptr;
   WallMs connected{0};
+  telemetry::Pacing pacing = {};
 
   // Whether batches may be sent as lz4 that the client's producer did not choose itself (compression.type=auto).
   bool decodesLz4(const std::vector<std::string>& furtherClients) const;  // those of fetch.lz4.clients

@@ -2,6 +2,7 @@
 
 #include <iterator>
 #include <set>
+#include <span>
 #include <type_traits>
 
 #include <fmt/format.h>
@@ -74,6 +75,25 @@ class Printer {
         if (gauge.value >= 0 && !labels[i].empty()) sample(family, labels[i], gauge);
       }
     });
+  }
+
+  void print(std::span<const ClientSeries> clients, size_t omitted) {
+    constexpr Family kGauges{"mq_client_reported_value", "", "Latest value of a gauge that a client has pushed."};
+    constexpr Family kCounters{"mq_client_reported", "", "Total of a counter that a client has pushed."};
+    dropped_ += omitted;
+    clients = clients.first(admit(clients.size()));
+    if (clients.empty()) return;
+    for (const bool isCounter : {false, true}) {
+      const Family& family = isCounter ? kCounters : kGauges;
+      header(family, isCounter ? "counter" : "gauge");
+      for (const ClientSeries& series : clients) {
+        if (series.isCounter != isCounter) continue;
+        const std::string labels = fmt::format(R"(client_id="{}",client_instance_id="{}",metric="{}",attributes="{}")",
+                                               escapeLabel(series.clientId), series.instance,
+                                               escapeLabel(series.metric), escapeLabel(series.attributes));
+        number(family, isCounter ? "_total" : "", labels, fmt::to_string(series.value));
+      }
+    }
   }
 
   std::string finish() {
@@ -174,6 +194,7 @@ std::string openMetricsText(const Snapshot& snapshot, const TextOptions& options
   printer.print(std::get<Values<ApiMetrics>>(snapshot.values));
   printer.print(std::get<Values<PartitionMetrics>>(snapshot.values));
   printer.print(snapshot.groups);
+  printer.print(snapshot.clients, snapshot.omittedClientSeries);
   return printer.finish();
 }
 

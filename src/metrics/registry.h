@@ -31,6 +31,13 @@ struct GroupSeries {
   GroupMetrics values;     // a negative value is unknown, and the page leaves it out
 };
 
+// A value that a client has pushed.
+struct ClientSeries {
+  std::string clientId, instance, metric, attributes;
+  double value = 0;
+  bool isCounter = false;
+};
+
 // The values of one or more shards.
 template <class Set>
 using Values = std::map<Labels, Set>;
@@ -38,7 +45,9 @@ struct Snapshot {
   std::tuple<Values<ShardMetrics>, Values<ApiMetrics>, Values<PartitionMetrics>, Values<DirectoryMetrics>,
              Values<PluginMetrics>, Values<ListenerMetrics>, Values<TlsMetrics>, Values<ProcessMetrics>>
       values;
-  std::vector<GroupSeries> groups;  // no registry has them, and merge() ignores them
+  std::vector<GroupSeries> groups;    // no registry has them, and merge() ignores them
+  std::vector<ClientSeries> clients;  // likewise
+  size_t omittedClientSeries = 0;
   void merge(const Snapshot& other);
 };
 

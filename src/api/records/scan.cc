@@ -122,6 +122,7 @@ constexpr int64_t kScanBytesMax = 8_MiB;
 constexpr Duration kScanTimeMax = 500ms;
 constexpr size_t kScanResultBytesMax = 4_MiB;  // the last record may pass it
 constexpr size_t kScanResultRecordsMax = 2000;
+constexpr size_t kFilteredJsonBytesMax = 4_MiB;  // the parser takes up to 15 times as much memory
 constexpr int kFilterProgramSizeMax = 10'000;
 // Nothing interrupts a match. At worst, RE2 runs every instruction of a pattern for every byte.
 constexpr uint64_t kMatchStepsMax = uint64_t{1} << 28;
@@ -143,13 +144,18 @@ Result<RecordFilter> filterOf(const Json& filter) {
   if (filter.contains("grep"))
     if (auto added = patterns.addValue(filter.at("grep").get<std::string>()); !added) return invalid("grep", added);
   compiled.valueInstructions = patterns.programSize() - compiled.keyInstructions - compiled.headerInstructions;
+  const auto fields = filter.value("field", std::vector<std::string>());
+  for (const std::string& wanted : fields)
+    if (auto added = patterns.addField(wanted); !added)
+      return failure(Error::invalidRequest, "The field 'field' is invalid: {}.", added.failure().message);
+  compiled.parsesJson = !fields.empty();
   if (patterns.programSize() > kFilterProgramSizeMax)
     return failure(Error::invalidRegularExpression,
                    "The patterns have {} instructions, and the limit is {}. Simplify them.", patterns.programSize(),
                    kFilterProgramSizeMax);
   const bool isInverted = filter.value("not", false);
   if (isInverted && patterns.isEmpty())
-    return Failure(Error::invalidRequest, "The field 'not' needs a filter: key, header or grep.");
+    return Failure(Error::invalidRequest, "The field 'not' needs a filter: key, header, grep or field.");
 
   RecordMatcher& matcher = compiled.matcher;
   if (filter.contains("time_ms"))
@@ -238,11 +244,13 @@ Reply answerScan(Call& call) {
 constexpr Route kScanRoutes[] = {
     {.name = kBoundsRoute, .handle = answerBounds},
     {.name = kScanRoute, .handle = answerScan},
+    {.name = kFieldScanRoute, .handle = answerScan},
 };
 
 }  // namespace
 
 bool RecordFilter::mayTakeTooLong(const PrintedRecord& record) const {
+  if (parsesJson && record.value && record.value->size() > kFilteredJsonBytesMax) return true;
   if (keyInstructions + headerInstructions + valueInstructions <= kSmallPatternInstructionsMax) return false;
   const auto sizeOf = [](const std::optional<Bytes>& part) { return part ? part->size() : 0; };
   uint64_t steps = keyInstructions * sizeOf(record.key) + valueInstructions * sizeOf(record.value);

@@ -15,14 +15,17 @@ inline constexpr std::string_view kBoundsRoute = "records.bounds";
 // cut_bytes, filter, markers and bytes_max. Items: from, to, and limit, which is the most records to return.
 // Items of the result: next, records, sizes (of their texts), scanned_bytes, scanned_records and throttle_ms.
 inline constexpr std::string_view kScanRoute = "records.scan";
+// The same route, for a filter with `field`. An older leader would ignore that filter, but it refuses this name.
+inline constexpr std::string_view kFieldScanRoute = "records.scan-fields";
 
 struct RecordFilter {
   RecordMatcher matcher;
   uint64_t keyInstructions = 0, headerInstructions = 0, valueInstructions = 0;  // of the patterns
+  bool parsesJson = false;
 
   bool mayTakeTooLong(const PrintedRecord& record) const;
 };
-// The filter has the arguments of a search: key, header, grep, not, time_ms and until_ms. Runs in a pool.
+// The filter has the arguments of a search: key, header, grep, field, not, time_ms and until_ms. Runs in a pool.
 kj::Promise<Result<RecordFilter>> compileFilter(Shard& shard, Json filter);
 
 }  // namespace mq::api

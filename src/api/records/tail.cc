@@ -18,7 +18,8 @@ constexpr size_t kCursorPerRecordLanesMax = 64;
 
 bool endsTail(Error error) {
   return error == Error::topicAuthorizationFailed || error == Error::corruptMessage ||
-         error == Error::messageTooLarge || error == Error::unsupportedVersion || error == Error::unknownServerError;
+         error == Error::invalidRegularExpression || error == Error::messageTooLarge ||
+         error == Error::unsupportedVersion || error == Error::unknownServerError;
 }
 
 class Tail {

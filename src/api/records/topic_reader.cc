@@ -108,6 +108,7 @@ Co<void> TopicReader::askBounds(std::vector<size_t> lanes, bool waits) {
 Co<std::vector<Scanned>> TopicReader::scan(std::vector<ScanRange> ranges) {
   LeaderRequest request{.route = kScanRoute, .arguments = scanArguments, .limit = kScanCallLimit, .patience = patience};
   request.arguments["committed"] = isCommittedOnly_;
+  if (call_.has("field")) request.route = kFieldScanRoute;
   for (const ScanRange& range : ranges) {
     Json& item = request.partitions.emplace_back();
     item["partition"] = lanes_[range.lane].partition;

@@ -9,6 +9,7 @@
 #include "api/metadata_change.h"
 #include "api/replica_moves.h"
 #include "api/routes/tables.h"
+#include "api/sorted_page.h"
 #include "api/topic_lookup.h"
 #include "controller/live_majority.h"
 #include "metadata/reported_isr.h"
@@ -243,7 +244,8 @@ constexpr Field kBrokerRow[] = {
     field("version", text().orNull(), "The broker's version; null if it did not answer."),
     field("disk", object("Disk", kDiskRow).orNull(), "Null if the broker did not answer or cannot measure its disk."),
 };
-constexpr Field kBrokerListArguments[] = {kLimitArgument, kAfterArgument};
+constexpr Field kBrokerListArguments[] = {sortArgument("id|leads|replicas|replicas_out_of_sync"), kDescendingArgument,
+                                          kLimitArgument, kAfterArgument};
 constexpr Field kBrokerListResult[] = {
     field("items", listOf(object("Broker", kBrokerRow)), "The registered brokers, by id."), kTotalResult, kNextResult,
     kUnavailableResult};

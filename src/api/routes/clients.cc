@@ -6,6 +6,7 @@
 #include "api/common_fields.h"
 #include "api/explain/client_evidence.h"
 #include "api/routes/tables.h"
+#include "api/sorted_page.h"
 #include "security/acl/acl_advice.h"
 
 namespace mq::api {
@@ -26,6 +27,8 @@ constexpr Field kClientFields[] = {
 constexpr Field kListClientsArguments[] = {
     kContainsArgument,
     optional("principal", text(1, kNameBytesMax), "List only the clients of this principal: app or User:app."),
+    sortArgument("client_id|principal|connections|connected_ms"),
+    kDescendingArgument,
     kLimitArgument,
     kAfterArgument,
 };

@@ -5,6 +5,7 @@
 #include "api/joined_page.h"
 #include "api/routes/tables.h"
 #include "api/service.h"
+#include "api/sorted_page.h"
 #include "base/escape.h"
 #include "monitor/groups/group_history.h"
 #include "monitor/groups/group_view.h"
@@ -118,6 +119,8 @@ constexpr Field kListGroupsArguments[] = {
     optional("state", oneOf("Empty|PreparingRebalance|CompletingRebalance|Assigning|Reconciling|Stable"),
              "List only the groups in this state."),
     optional("topic", text(1, 249), "List only the groups that have offsets for this topic."),
+    sortArgument("group|state|coordinator|member_count|lag|lag_seconds"),
+    kDescendingArgument,
     kLimitArgument,
     kAfterArgument,
 };
@@ -283,6 +286,8 @@ Reply listGroupLag(Call& call) {
 constexpr Field kGroupLagArguments[] = {
     kGroupArgument,
     optional("topic", text(1, 249), "List only the partitions of this topic."),
+    sortArgument("committed|end|lag|lag_seconds|member"),
+    kDescendingArgument,
     kLimitArgument,
     kAfterArgument,
 };

@@ -9,6 +9,7 @@
 #include "api/common_fields.h"
 #include "api/partition_offsets.h"
 #include "api/routes/tables.h"
+#include "api/sorted_page.h"
 #include "api/topic_lookup.h"
 #include "metadata/reported_isr.h"
 
@@ -307,7 +308,8 @@ constexpr Field kPartitionRow[] = {
     field("records", integer().orNull(), "The end minus the start."),
     field("bytes", integer(0).orNull(), "The size of the leader's local log. Needs Describe on the cluster."),
 };
-constexpr Field kPartitionListArguments[] = {kTopicArgument, kLimitArgument, kAfterArgument};
+constexpr Field kPartitionListArguments[] = {kTopicArgument, sortArgument("partition|leader|start|end|records|bytes"),
+                                             kDescendingArgument, kLimitArgument, kAfterArgument};
 constexpr Field kPartitionListResult[] = {
     field("items", listOf(object("Partition", kPartitionRow)), "The partitions, by number."), kTotalResult, kNextResult,
     kUnavailableResult};

@@ -2,10 +2,12 @@
 #include <algorithm>
 
 #include "api/common_fields.h"
+#include "api/records/filter_arguments.h"
 #include "api/records/page.h"
 #include "api/records/record_form.h"
 #include "api/records/tail.h"
 #include "api/routes/tables.h"
+#include "api/service.h"
 
 namespace mq::api {
 namespace {
@@ -37,6 +39,11 @@ Reply readRecords(Call& call) {
   Result<TopicReader> opened = openPageReader(call);
   if (!opened) co_return opened.failure();
   TopicReader& reader = *opened;
+  Budget::Share searchSlot(call.service.budgets().searches, call.principal);
+  if (hasFilter(call)) {
+    if (const Result<void> taken = searchSlot.take(1); !taken) co_return taken.failure();
+    if (const Result<void> valid = co_await applyFilter(reader, Json::object()); !valid) co_return valid.failure();
+  }
   co_await reader.locate();
   if (const std::optional<Failure> failed = reader.overallFailure()) co_return *failed;
 
@@ -50,6 +57,7 @@ Reply readRecords(Call& call) {
   }
   if (const std::optional<Failure> failed = reader.overallFailure(); failed && records.empty()) co_return *failed;
   if (call.events == nullptr) co_return recordPageJson(reader, std::move(records), first);
+  searchSlot.resize(0);  // a tail counts as a stream
   Failure ended = co_await tailRecords(reader, *call.events, std::move(records));
   co_return std::move(ended);
 }
@@ -62,7 +70,14 @@ constexpr Field kReadArguments[] = {
     optional("last", integer(1, 1000), "Read this many of the newest records, or of those before the given start."),
     kReadCursorArgument,
     optional("before", text(), "With last: the value of `previous` from an earlier result."),
-    optional("limit", integer(1, 1000), "The most records on a page. Large records make a page shorter.", "100"),
+    optional("limit", integer(1, 1000),
+             "The most records on a page. Large records make a page shorter, and so does a filter after 8 s or 1 GiB.",
+             "100"),
+    kKeyFilterArgument,
+    kHeaderFilterArgument,
+    kGrepFilterArgument,
+    kFieldFilterArgument,
+    kNotFilterArgument,
     kIsolationArgument,
     kCutBytesArgument,
 };

@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "api/common_fields.h"
+#include "api/records/filter_arguments.h"
 #include "api/records/page.h"
 #include "api/records/record_form.h"
-#include "api/records/scan.h"
 #include "api/routes/tables.h"
 #include "api/service.h"
 #include "base/saturating.h"
@@ -141,25 +141,23 @@ Reply searchRecords(Call& call) {
   running.add();
   KJ_DEFER(running.subtract());
 
-  Json& filter = reader->scanArguments["filter"] = Json::object();
-  for (const char* name : {"key", "header", "grep", "not", "time_ms", "until_ms"})
-    if (call.has(name)) filter[name] = call.at(name);
-  if (const Result<RecordFilter> valid = co_await compileFilter(call.context.shard(), filter); !valid)
-    co_return valid.failure();
+  Json times = Json::object();
+  for (const char* name : {"time_ms", "until_ms"})
+    if (call.has(name)) times[name] = call.at(name);
+  if (const Result<void> valid = co_await applyFilter(*reader, std::move(times)); !valid) co_return valid.failure();
   co_await reader->locate();
   if (const std::optional<Failure> failed = reader->overallFailure()) co_return *failed;
   Search search(call, *reader);
   co_return co_await search.run();
 }
 
-constexpr int64_t kPatternBytesMax = 2048;
 constexpr Field kSearchArguments[] = {
     kTopicArgument,
-    optional("key", text(0, kPatternBytesMax), "The whole key matches this glob, or a part of it matches re:RE2."),
-    optional("header", listOf(text(0, kPatternBytesMax), 0, 8),
-             "The record has each of these headers: NAME, NAME=GLOB or NAME=re:RE2."),
-    optional("grep", text(0, kPatternBytesMax), "The value contains a match of this RE2 expression."),
-    optional("not", boolean(), "Find the records that do not pass all of key, header and grep.", "false"),
+    kKeyFilterArgument,
+    kHeaderFilterArgument,
+    kGrepFilterArgument,
+    kFieldFilterArgument,
+    kNotFilterArgument,
     optional("time_ms", integer(0), "The timestamp is not before this time. The search begins there."),
     optional("until_ms", integer(0), "The timestamp is before this time."),
     kReadPartitionArgument,

@@ -15,6 +15,14 @@ constexpr Field kSessionListener[] = {
     field("sasl_mechanisms", listOf(text()), "Its SASL mechanisms, if it uses SASL."),
 };
 
+constexpr Field kSessionCluster[] = {
+    field("id", text(), "The cluster id."),
+    field("name", text().orNull(), "The setting cluster.name of the broker."),
+    field("metadata_current", boolean(),
+          "False while the broker reaches no controller quorum. The states of brokers, leaders and ISRs in all its "
+          "results may then be out of date."),
+};
+
 constexpr Field kSessionResult[] = {
     field("principal", text().orNull(), "The caller, as ACLs name it. Null if a login is needed and missing."),
     field("login_required", boolean(), "Whether the other routes need a login."),
@@ -22,6 +30,7 @@ constexpr Field kSessionResult[] = {
     field("node", integer(0, INT32_MAX), "The node id of the broker that answers."),
     field("version", text(), "Its version of mq."),
     field("listener", object(kSessionListener).orNull(), "A Kafka listener of that broker. Null without a principal."),
+    field("cluster", object(kSessionCluster).orNull(), "The cluster of that broker. Null without a principal."),
 };
 
 // The listener whose logins the API uses, or else the first.
@@ -43,6 +52,14 @@ Json sessionListener(admin::Context& context, const config::ApiLogins& logins) {
   return listener;
 }
 
+Co<Json> sessionCluster(admin::Context& context) {
+  const std::vector<metrics::Condition> conditions = co_await context.conditions();
+  const std::string& name = context.settings().clusterName;
+  co_return Json{{"id", context.image().clusterId().toString()},
+                 {"name", name.empty() ? Json() : Json(name)},
+                 {"metadata_current", std::ranges::count(conditions, "no-quorum", &metrics::Condition::name) == 0}};
+}
+
 Reply getSession(Call& call) {
   const config::ApiLogins logins = config::apiLoginsOf(call.context.settings());
   const bool isAdmitted = !logins.isRequired() || call.principal.name != security::kAnonymous;
@@ -56,6 +73,8 @@ Reply getSession(Call& call) {
   result["node"] = call.context.node().value();
   result["version"] = call.service.options().version;
   result["listener"] = isAdmitted ? sessionListener(call.context, logins) : Json();
+  Json& cluster = result["cluster"];
+  if (isAdmitted) cluster = co_await sessionCluster(call.context);
   co_return std::move(result);
 }
 

@@ -45,6 +45,7 @@ std::span<const Route> userRoutes();
 std::span<const Route> aclRoutes();
 std::span<const Route> quotaRoutes();
 std::span<const Route> clientRoutes();
+std::span<const Route> telemetryRoutes();
 
 // Monitoring and explanations.
 std::span<const Route> eventRoutes();

@@ -8,6 +8,7 @@
 #include "api/common_fields.h"
 #include "api/metadata_change.h"
 #include "api/routes/tables.h"
+#include "api/sorted_page.h"
 #include "api/topic_lookup.h"
 #include "tier/actions.h"
 
@@ -230,7 +231,8 @@ constexpr Field kTierStatusRow[] = {
     field("problem", text().orNull(), "Why uploads or reads fail."),
 };
 constexpr Field kTierListArguments[] = {optional("topic", text(1, 249), "List only the partitions of this topic."),
-                                        kLimitArgument, kAfterArgument};
+                                        sortArgument("topic|leader|state|tiered_bytes|local_bytes|lag_bytes"),
+                                        kDescendingArgument, kLimitArgument, kAfterArgument};
 constexpr Field kTierListResult[] = {
     field("items", listOf(object("TieredPartition", kTierStatusRow)), "The tiered partitions, by topic and number."),
     field("url", text().orNull(), "The URL of the store; null if this broker has none."), kTotalResult, kNextResult,

@@ -9,6 +9,8 @@
 #include "api/partition_offsets.h"
 #include "api/quota_charge.h"
 #include "api/routes/tables.h"
+#include "api/sorted_page.h"
+#include "api/topic_lag.h"
 #include "api/topic_lookup.h"
 #include "metadata/reported_isr.h"
 #include "runtime/pace.h"
@@ -64,12 +66,23 @@ void addTopicSize(std::span<const std::optional<PartitionOffsets>> partitions, b
   row["bytes"] = isKnown && mayShowBytes ? Json(bytes) : Json();
 }
 
+int64_t tieredBytesOf(const metadata::Image& image, const metadata::Topic& topic) {
+  int64_t bytes = 0;
+  for (int32_t index = 0; index < topic.partitionCount(); ++index) bytes += image.tierHead({topic.id, index})->bytes;
+  return bytes;
+}
+
 // Fills `items` and `unavailable_brokers`.
 Co<void> addTopicRows(Call& call, std::span<const metadata::TopicRef> topics, Json& result) {
   std::vector<TopicPartition> partitions;
   for (const metadata::TopicRef& topic : topics)
     for (int32_t index = 0; index < topic->partitionCount(); ++index) partitions.push_back({topic->name, index});
+  std::vector<std::string> withLag;
+  if (call.flag("lag") || call.arguments.value("sorted_by", "") == "lag")
+    for (const metadata::TopicRef& topic : topics) withLag.push_back(topic->name);
+  kj::Promise<std::map<std::string, TopicLag>> pendingLags = gatherTopicLags(call, std::move(withLag));
   const GatheredOffsets gathered = co_await gatherOffsets(call.service, std::move(partitions));
+  const std::map<std::string, TopicLag> lags = co_await pendingLags;
   result["unavailable_brokers"] = nodeList(gathered.unavailableBrokers);
 
   const config::TopicSettings defaults = admin::describedTopicDefaults(call.context);
@@ -81,6 +94,11 @@ Co<void> addTopicRows(Call& call, std::span<const metadata::TopicRef> topics, Js
     Json& row = rows.emplace_back(Json::object());
     addTopicState(call, *topic, defaults, row);
     addTopicSize(offsets.first(topic->partitions.size()), mayShowBytes, row);
+    row["tiered_bytes"] = mayShowBytes ? Json(tieredBytesOf(call.context.image(), *topic)) : Json();
+    if (const auto lag = lags.find(topic->name); lag != lags.end()) {
+      row["lag"] = orNull(lag->second.records);
+      row["lag_group"] = orNull(lag->second.group);
+    }
     offsets = offsets.subspan(topic->partitions.size());
     if (pace.isDue()) co_await pace.pause();
   }
@@ -257,6 +275,11 @@ constexpr Field kTopicDescription[] = {
           "The end offsets minus the start offsets, so compacted records and transaction markers count. Null if a "
           "leader did not report its offsets."),
     field("bytes", integer(0).orNull(), "The size of the leaders' local logs. Needs Describe on the cluster."),
+    field("tiered_bytes", integer(0).orNull(), "The size in tiered storage. Needs Describe on the cluster."),
+    optional(
+        "lag", integer().orNull(),
+        "On request: the largest lag of a group on this topic, in records. Null if the lag of any group is unknown."),
+    optional("lag_group", text().orNull(), "The group with that lag. Only groups with Describe count."),
     field("cleanup_policy", text().orNull(), "The setting cleanup.policy. It and the next three need DescribeConfigs."),
     field("retention_ms", integer().orNull(), "The setting retention.ms; -1 is forever."),
     field("min_insync_replicas", integer(1).orNull(), "How many replicas must be in sync for acks=all."),
@@ -265,12 +288,15 @@ constexpr Field kTopicDescription[] = {
 };
 constexpr auto kTopicRow = std::span<const Field>(kTopicDescription).first(std::size(kTopicDescription) - 1);
 
+constexpr Field kTopicLagArgument = optional("lag", boolean(), "Also measure the lag of the groups.", "false");
 constexpr Field kTopicListArguments[] = {
-    kContainsArgument, optional("internal", boolean(), "Also list the internal topics, after all others.", "false"),
-    kLimitArgument, kAfterArgument};
+    kContainsArgument,   optional("internal", boolean(), "Also list the internal topics, after all others.", "false"),
+    kTopicLagArgument,   sortArgument("name|partitions|replication_factor|records|bytes|tiered_bytes|lag"),
+    kDescendingArgument, kLimitArgument,
+    kAfterArgument};
 constexpr Field kTopicListResult[] = {field("items", listOf(object("Topic", kTopicRow)), "The topics, by name."),
                                       kTotalResult, kNextResult, kUnavailableResult};
-constexpr Field kTopicOnly[] = {kTopicArgument};
+constexpr Field kTopicOnly[] = {kTopicArgument, kTopicLagArgument};
 
 constexpr Field kTopicCreateArguments[] = {
     field("name", text(1, 249), "The name: letters, digits, '.', '_' and '-'."),
@@ -307,6 +333,7 @@ constexpr Route kTopicRoutes[] = {
      .arguments = kTopicListArguments,
      .result = kTopicListResult,
      .handle = getTopics},
+    {.name = kTopicLagsRoute, .handle = answerTopicLags},
     {.name = "topics.create",
      .method = Method::post,
      .path = "/topics",

@@ -10,6 +10,7 @@
 #include "api/common_fields.h"
 #include "api/joined_page.h"
 #include "api/routes/tables.h"
+#include "api/sorted_page.h"
 #include "api/transactions/open_transactions.h"
 #include "base/escape.h"
 
@@ -110,6 +111,8 @@ constexpr Field kListTransactionsArguments[] = {
     optional("state", oneOf("Empty|Ongoing|PrepareCommit|PrepareAbort|CompleteCommit|CompleteAbort"),
              "List only the ids in this state."),
     optional("older_than_ms", integer(0), "List only the ids whose latest transaction began more than this long ago."),
+    sortArgument("id|state|timeout_ms|started_ms|coordinator"),
+    kDescendingArgument,
     kLimitArgument,
     kAfterArgument,
 };

@@ -1,25 +1,34 @@
 // `mq config ...`: settings of topics and brokers, with where each value comes from.
 #include <algorithm>
 
+#include "base/wording.h"
 #include "cli/client/admin.h"
 #include "cli/client/config_admin.h"
 #include "cli/commands.h"
 #include "cli/output.h"
 #include "cli/small_files.h"
 #include "config/broker_settings.h"
+#include "config/group_settings.h"
 #include "config/topic_settings.h"
+#include "telemetry/subscriptions.h"
+#include "wire/list_config_resources_request.h"
+#include "wire/list_config_resources_response.h"
 
 namespace mq::cli {
 namespace {
 
 std::string flagsOf(const Resource& resource) {
   if (resource.type == kTopicResource) return "-t " + resource.name;
+  if (resource.type == kGroupResource) return "--group=" + shellWord(resource.name);
+  if (resource.type == kSubscriptionResource) return "--client-metrics=" + shellWord(resource.name);
   return resource.name.empty() ? "--all-brokers" : "--broker " + resource.name;
 }
 
 // Of the values that are set on this one itself.
 config::Source ownSourceOf(const Resource& resource) {
   if (resource.type == kTopicResource) return config::Source::dynamicTopic;
+  if (resource.type == kGroupResource) return config::Source::dynamicGroup;
+  if (resource.type == kSubscriptionResource) return config::Source::dynamicClientMetrics;
   return resource.name.empty() ? config::Source::dynamicDefaultBroker : config::Source::dynamicBroker;
 }
 
@@ -27,12 +36,18 @@ std::vector<Flag> withResourceFlags(std::vector<Flag> own) {
   own.push_back({.name = "topic", .shortNames = "t", .value = "TOPIC", .help = "use the settings of this topic"});
   own.push_back({.name = "broker", .value = "ID", .help = "use the settings of this broker"});
   own.push_back({.name = "all-brokers", .help = "use the cluster-wide defaults for all brokers"});
+  own.push_back({.name = "group", .shortNames = "g", .value = "GROUP", .help = "use the settings of this group"});
+  own.push_back(
+      {.name = "client-metrics", .value = "NAME", .help = "use the settings of this subscription to client metrics"});
   return withBrokerFlags(std::move(own));
 }
 
 Resource resourceOf(const Arguments& arguments, Client& client) {
-  int given = arguments.has("topic") + arguments.has("broker") + arguments.has("all-brokers");
-  if (given > 1) fail(exitUsage, "pass only one of --topic, --broker and --all-brokers");
+  int given = arguments.has("topic") + arguments.has("broker") + arguments.has("all-brokers") + arguments.has("group") +
+              arguments.has("client-metrics");
+  if (given > 1) fail(exitUsage, "pass only one of --topic, --broker, --all-brokers, --group and --client-metrics");
+  if (auto group = arguments.text("group")) return {kGroupResource, *group};
+  if (auto name = arguments.text("client-metrics")) return {kSubscriptionResource, *name};
   if (auto topic = arguments.text("topic")) return {kTopicResource, checkedTopicName(*topic)};
   if (auto broker = arguments.number("broker", 0, INT32_MAX)) return {kBrokerResource, std::to_string(*broker)};
   if (arguments.has("all-brokers")) return {kBrokerResource, ""};
@@ -44,8 +59,8 @@ Resource resourceOf(const Arguments& arguments, Client& client) {
 }
 
 std::string sourceName(int8_t source) {
-  return source >= 1 && source <= 5 ? std::string(config::nameOf(static_cast<config::Source>(source)))
-                                    : fmt::format("source {}", source);
+  return source >= 1 && source <= 8 && source != 6 ? std::string(config::nameOf(static_cast<config::Source>(source)))
+                                                   : fmt::format("source {}", source);
 }
 
 int runGet(const Arguments& arguments) {
@@ -77,6 +92,22 @@ int runList(const Arguments& arguments) {
     if (arguments.has("changed") && config.configSource == 5) continue;
     table.row(
         {config.name, config.isSensitive ? "(secret)" : config.value.value_or(""), sourceName(config.configSource)});
+  }
+  return printTable(table, arguments);
+}
+
+int runSubscriptions(const Arguments& arguments) {
+  Client client(clientOptions(arguments));
+  wire::ListConfigResourcesRequest request;
+  request.resourceTypes = {kSubscriptionResource};
+  const auto listed = client.call(request);
+  failOnError("subscriptions", listed.errorCode, std::nullopt);
+  Table table({"NAME", "INTERVAL MS", "METRICS", "MATCH"});
+  for (const auto& resource : listed.configResources) {
+    const auto described = describeSettings(client, {kSubscriptionResource, resource.resourceName}, std::nullopt);
+    std::map<std::string, std::string> values;
+    for (const auto& setting : described.configs) values[setting.name] = setting.value.value_or("");
+    table.row({resource.resourceName, values["interval.ms"], values["metrics"], values["match"]});
   }
   return printTable(table, arguments);
 }
@@ -141,17 +172,29 @@ int runLint(const Arguments& arguments) {
   return serve.command().run(serve);
 }
 
+struct SettingOwner {
+  std::string flag;
+  config::Table table;
+  std::string_view note;
+};
+
 // The documentation of our tables; the value and its layers from the broker, if one answers.
 int runExplain(const Arguments& arguments) {
   std::string key = *arguments.positional(0);
-  bool topic = arguments.has("topic");
-  config::Table table = topic ? config::topicTable() : config::brokerTable();
-  const config::Setting* row = config::find(table, key);
-  if (!row && !topic && (row = config::find(config::topicTable(), key))) topic = true;
+  std::vector<SettingOwner> owners = {
+      {"broker", config::brokerTable(), "broker setting; can be changed while the broker runs"},
+      {"topic", config::topicTable(), "topic setting; a topic that does not set it uses the broker's default"},
+      {"group", config::groupTable(), "group setting"},
+      {"client-metrics", telemetry::subscriptionTable(), "setting of a subscription to client metrics"}};
+  const auto isNamed = [&](const SettingOwner& one) { return one.flag != "broker" && arguments.has(one.flag); };
+  if (std::ranges::any_of(owners, isNamed)) std::erase_if(owners, std::not_fn(isNamed));
+  const auto owner =
+      std::ranges::find_if(owners, [&](const auto& one) { return config::find(one.table, key) != nullptr; });
+  const config::Setting* row = owner == owners.end() ? nullptr : config::find(owner->table, key);
   if (!row) {
     std::vector<std::string_view> names;
-    for (config::Table each : {config::topicTable(), config::brokerTable()}) {
-      for (const config::Section& section : each) {
+    for (const SettingOwner& each : owners) {
+      for (const config::Section& section : each.table) {
         for (const config::Setting& setting : section.rows) names.push_back(setting.name);
       }
     }
@@ -163,12 +206,12 @@ int runExplain(const Arguments& arguments) {
   out.line("{}", row->name);
   out.line("  {}", row->doc);
   if (row->field) out.line("  allowed: {}", row->field->allowed(*row));
-  out.line("  {}", topic ? "topic setting; a topic that does not set it uses the broker's default"
-                   : row->change == config::Change::live ? "broker setting; can be changed while the broker runs"
-                                                         : "broker setting; a change needs a restart");
-  if (topic && !row->broker.empty()) out.line("  the broker's default: {}", row->broker);
+  const bool isOfBroker = owner->flag == "broker";
+  out.line("  {}", isOfBroker && row->change == config::Change::restart ? "broker setting; a change needs a restart"
+                                                                        : owner->note);
+  if (!isOfBroker && !row->broker.empty()) out.line("  the broker's default: {}", row->broker);
   out.flush();
-  if (topic && !arguments.has("topic")) return exitDone;
+  if (!isOfBroker && !isNamed(*owner)) return exitDone;
   Client client(clientOptions(arguments));
   Resource resource = resourceOf(arguments, client);
   auto result = describeSettings(client, resource, std::vector<std::string>{std::string(row->name)});
@@ -195,7 +238,8 @@ int runExplain(const Arguments& arguments) {
 std::vector<Command> configCommands() {
   const Positional lines = {.name = "FILE", .help = "a Java properties file (KEY=VALUE lines, # comments); - is stdin"};
   return {
-      {.path = "config", .summary = "Show, explain and change topic and broker settings"},
+      {.path = "config",
+       .summary = "Show, explain and change the settings of topics, brokers, groups and client metrics"},
       {.path = "config get",
        .summary = "Print the values of settings, one per line",
        .positionals = {{.name = "KEY", .help = "a setting, such as retention.ms", .repeats = true}},
@@ -208,6 +252,10 @@ std::vector<Command> configCommands() {
            withTableFlags({{.name = "changed", .help = "list only settings that differ from their default"}})),
        .run = runList,
        .aliases = "ls"},
+      {.path = "config subscriptions",
+       .summary = "List the subscriptions to client metrics",
+       .flags = withBrokerFlags(withTableFlags({})),
+       .run = runSubscriptions},
       {.path = "config set",
        .summary = "Change settings",
        .positionals = {{.name = "KEY=VALUE",

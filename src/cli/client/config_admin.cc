@@ -6,8 +6,10 @@
 #include "cli/output.h"
 #include "cli/secrets.h"
 #include "config/broker_settings.h"
+#include "config/group_settings.h"
 #include "config/setting.h"
 #include "config/topic_settings.h"
+#include "telemetry/subscriptions.h"
 #include "wire/describe_configs_request.h"
 #include "wire/incremental_alter_configs_request.h"
 #include "wire/incremental_alter_configs_response.h"
@@ -16,6 +18,8 @@ namespace mq::cli {
 
 std::string Resource::describe() const {
   if (type == kTopicResource) return fmt::format("topic {}", quoteShort(name));
+  if (type == kGroupResource) return fmt::format("group {}", quoteShort(name));
+  if (type == kSubscriptionResource) return fmt::format("subscription {}", quoteShort(name));
   return name.empty() ? "all brokers" : "broker " + name;
 }
 
@@ -54,7 +58,8 @@ SettingChanges settingChanges(const std::vector<std::string>& assignments, const
   }
   for (const std::string& key : unset) {
     // Brokers accept the removal of an unknown key, so a misspelling would pass unnoticed.
-    if (!config::find(config::topicTable(), key) && !config::find(config::brokerTable(), key))
+    if (!config::find(config::topicTable(), key) && !config::find(config::brokerTable(), key) &&
+        !config::find(config::groupTable(), key) && !config::find(telemetry::subscriptionTable(), key))
       printNote("warning: {} is not a known topic or broker setting; check its spelling", quoteShort(key));
     changes.push_back({key, std::nullopt});
   }

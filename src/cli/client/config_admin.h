@@ -7,6 +7,7 @@
 namespace mq::cli {
 
 inline constexpr const char* kDrained = "broker.drained";
+inline constexpr int8_t kSubscriptionResource = 16, kGroupResource = 32;
 
 struct Resource {
   int8_t type = kBrokerResource;

@@ -21,25 +21,6 @@ simdjson::simdjson_result<simdjson::dom::element> parse(std::string_view json) {
 }
 }  // namespace
 
-JsonPath::JsonPath(std::string_view path) {
-  bool isBetween = true;
-  for (char c : path) {
-    if (c == '.' || c == '[' || c == ']') {
-      isBetween = true;
-      continue;
-    }
-    if (std::exchange(isBetween, false)) pointer_ += '/';
-    pointer_ += c == '~' ? "~0" : c == '/' ? "~1" : std::string(1, c);
-  }
-}
-
-std::optional<std::string> JsonPath::in(std::string_view json) const {
-  simdjson::dom::element found;
-  if (parse(json).at_pointer(pointer_).get(found)) return std::nullopt;
-  if (std::string_view text; !found.get(text)) return std::string(text);
-  return simdjson::to_string(found);
-}
-
 std::string jsonPairs(std::string_view json) {
   simdjson::dom::object object;
   if (parse(json).get(object)) return std::string(json);

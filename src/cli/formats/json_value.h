@@ -5,19 +5,9 @@
 #include <string_view>
 
 #include "base/error.h"
+#include "formats/json_path.h"
 
 namespace mq::cli {
-
-// ".user.id", "items[0].name"; "." is the whole.
-class JsonPath {
- public:
-  explicit JsonPath(std::string_view path);
-  // A string without its quotes, anything else as compact JSON. nullopt: no JSON, or nothing is there.
-  std::optional<std::string> in(std::string_view json) const;
-
- private:
-  std::string pointer_;  // RFC 6901
-};
 
 // {"a":"1"} as [["a","1"]]; anything else as it is.
 std::string jsonPairs(std::string_view json);

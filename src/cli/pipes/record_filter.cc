@@ -1,7 +1,6 @@
 #include "cli/pipes/record_filter.h"
 
 #include "cli/client/admin.h"
-#include "cli/formats/json_value.h"
 
 namespace mq::cli {
 
@@ -12,15 +11,7 @@ RecordFilter::RecordFilter(const Arguments& arguments) : isInverted_(arguments.h
   for (const std::string& glob : arguments.all("key")) check("key", tests_.addKey(glob));
   for (const std::string& text : arguments.all("header")) check("header", tests_.addHeader(text));
   for (const std::string& expression : arguments.all("grep")) check("grep", tests_.addValue(expression));
-  for (const std::string& text : arguments.all("jq-lite")) {
-    auto [where, wanted] = keyValue(text, "--jq-lite");
-    JsonPath path(where);
-    std::string asJson = JsonPath(".").in(wanted).value_or(wanted);  // 1.50 is 1.5, "a" is a
-    tests_.add([=](const PrintedRecord& record) {
-      auto found = path.in(asText(record.value.value_or(Bytes())));
-      return found == wanted || found == asJson;
-    });
-  }
+  for (const std::string& text : arguments.all("jq-lite")) check("jq-lite", tests_.addField(text));
   if (isInverted_ && tests_.isEmpty()) fail(exitUsage, "--not needs a filter: --key, --header, --grep or --jq-lite");
 }
 

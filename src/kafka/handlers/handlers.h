@@ -102,6 +102,8 @@ struct TxnOffsetCommitRequest;
 struct TxnOffsetCommitResponse;
 struct UnregisterBrokerRequest;
 struct UnregisterBrokerResponse;
+struct UnregisterControllerRequest;
+struct UnregisterControllerResponse;
 struct UpdateFeaturesRequest;
 struct UpdateFeaturesResponse;
 struct WriteTxnMarkersRequest;
@@ -169,6 +171,7 @@ Co<wire::SyncGroupResponse> syncGroup(Request& request, wire::SyncGroupRequest a
 Co<wire::TierResponse> tierAction(Request& request, wire::TierRequest asked);
 Co<wire::TxnOffsetCommitResponse> txnOffsetCommit(Request& request, wire::TxnOffsetCommitRequest asked);
 Co<wire::UnregisterBrokerResponse> unregisterBroker(Request& request, wire::UnregisterBrokerRequest asked);
+Co<wire::UnregisterControllerResponse> unregisterController(Request& request, wire::UnregisterControllerRequest asked);
 Co<wire::UpdateFeaturesResponse> updateFeatures(Request& request, wire::UpdateFeaturesRequest asked);
 Co<wire::WriteTxnMarkersResponse> writeTxnMarkers(Request& request, wire::WriteTxnMarkersRequest asked);
 

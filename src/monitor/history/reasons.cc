@@ -55,7 +55,8 @@ std::string reasonIn(const Event& event) {
 std::string sentenceOf(const Event& event) {
   const NodeId broker = nodeIn(event, "broker");
   const NodeId previous = nodeIn(event, "previous_leader");
-  if (event.kind == "isr-expanded") return fmt::format("Broker {} joined the ISR.", broker);
+  if (event.kind == "isr-expanded")
+    return fmt::format("Broker {} joined the ISR{}.", broker, reasonIn(event).empty() ? "" : " with a new replica");
   if (event.kind == "isr-shrunk") return fmt::format("Broker {} left the ISR{}.", broker, becauseOf(event, broker));
   if (event.kind == "leader-moved")
     return fmt::format("Broker {} became the leader{}.", broker, becauseOf(event, previous));

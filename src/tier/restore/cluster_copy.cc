@@ -6,6 +6,7 @@
 #include "config/group_settings.h"
 #include "config/security_names.h"
 #include "controller/safety_settings.h"
+#include "telemetry/subscriptions.h"
 #include "tier/formats.h"
 #include "wire/codec.h"
 
@@ -31,6 +32,7 @@ bool mayCopySetting(metadata::ResourceType type, std::string_view name) {
   const config::Setting* row = nullptr;
   if (type == metadata::ResourceType::topic) row = config::find(config::topicTable(), name);
   if (type == metadata::ResourceType::group) row = config::find(config::groupTable(), name);
+  if (type == metadata::ResourceType::clientMetrics) row = config::find(telemetry::subscriptionTable(), name);
   if (type == metadata::ResourceType::broker) {
     const auto prefixed = config::splitPrefix(name);
     row = prefixed ? prefixed->row : config::find(config::brokerTable(), name);
@@ -132,7 +134,9 @@ MetadataCopy copyOfMetadata(const metadata::Image& image, const config::BrokerSe
   copyTopics(image, copy);
   for (const auto& [name, value] : topicDefaultsOf(image, settings)) copy.topicDefaults.push_back({name, value});
   for (const auto& [resource, configs] : image.allConfigs()) {
-    if (resource.type != metadata::ResourceType::broker && resource.type != metadata::ResourceType::group) continue;
+    if (resource.type != metadata::ResourceType::broker && resource.type != metadata::ResourceType::group &&
+        resource.type != metadata::ResourceType::clientMetrics)
+      continue;
     copy.resources.push_back({.resourceType = std::to_underlying(resource.type),
                               .name = resource.name,
                               .settings = copySettings(resource.type, *configs, copy)});

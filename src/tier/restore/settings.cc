@@ -188,6 +188,7 @@ Offset retainedStart(const PartitionPlan& plan, const config::TopicSettings& set
 
 std::string ownerName(const metadata::ConfigResource& resource) {
   if (resource.type == metadata::ResourceType::group) return "group " + resource.name;
+  if (resource.type == metadata::ResourceType::clientMetrics) return "subscription " + resource.name;
   return resource.name.empty() ? "all brokers" : "broker " + resource.name;
 }
 

@@ -113,10 +113,11 @@ TEST_CASE("CVE class, API without authorization: every API refuses a client that
   }
 }
 
-TEST_CASE("Only the APIs that are needed to log in are open to every client") {
+TEST_CASE("Only the APIs that are needed to log in, and those of telemetry, are open to every client") {
   for (const Api& api : apis()) {
     CAPTURE(api.name);
-    CHECK(api.needs.isOpen == (api.name == "ApiVersions" || api.name.starts_with("Sasl")));
+    CHECK(api.needs.isOpen ==
+          (api.name == "ApiVersions" || api.name.starts_with("Sasl") || api.name.contains("Telemetry")));
   }
 }
 

@@ -1,0 +1,21 @@
+#include "api/records/filter_arguments.h"
+
+#include "api/records/scan.h"
+
+namespace mq::api {
+
+bool hasFilter(const Call& call) {
+  return call.has("key") || call.has("header") || call.has("grep") || call.has("field") || call.flag("not");
+}
+
+Co<Result<void>> applyFilter(TopicReader& reader, Json filter) {
+  Call& call = reader.call();
+  for (const char* name : {"key", "header", "grep", "field", "not"})
+    if (call.has(name)) filter[name] = call.at(name);
+  const Result<RecordFilter> compiled = co_await compileFilter(call.context.shard(), filter);
+  if (!compiled) co_return compiled.failure();
+  reader.scanArguments["filter"] = std::move(filter);
+  co_return Result<void>();
+}
+
+}  // namespace mq::api
