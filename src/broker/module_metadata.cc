@@ -25,6 +25,7 @@ void reportCluster(const controller::Controller& replica, NodeId self, Condition
     else if (broker->whyFenced.starts_with(controller::kNoHeartbeat))
       report.add(ConditionId::nodeStalled, "node {}: it sends no heartbeats", id);
   }
+  if (image.leaderlessCount() == 0) return;
   for (const auto& [name, topic] : image.topics()) {
     for (int32_t index = 0; index < std::ssize(topic->partitions); ++index) {
       if (topic->partition(index)->leader == kNoNode)

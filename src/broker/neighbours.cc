@@ -2,11 +2,20 @@
 
 #include <kj/debug.h>
 
+#include "peer/stored_answer.h"
+
 namespace mq::broker {
 
 Neighbours::Neighbours(Shard& first, peer::Identity self)
     : first_(first), self_(std::move(self)), links_(first, self_, {}), tasks_(first.log(), "neighbours") {
   links_.onChange([this](NodeId node) { changed(node); });
+}
+
+void Neighbours::addShard(peer::ReplicationLinks& links) {
+  first_.post(static_cast<uint32_t>(shards_.size()), [this, &links] {
+    links.onBroken([this](Shard& shard, NodeId node) { shard.post(0, [this, node] { sessionBroke(node); }); });
+  });
+  shards_.push_back(&links);
 }
 
 void Neighbours::serve(kj::Own<Listener> socket, controller::Controller& controller, peer::Handlers handlers) {
@@ -21,6 +30,9 @@ void Neighbours::serve(kj::Own<Listener> socket, controller::Controller& control
   handlers.status = [&controller] { return controller.status(); };
   handlers.join = [&controller](const controller::JoinRequest& request) { controller.join(request); };
   handlers.ask = [&controller](NodeId, controller::Request request) { return controller.askHere(std::move(request)); };
+  handlers.askOnce = [&controller](controller::Request request, controller::Ticket ticket) {
+    return controller.askHere(std::move(request), ticket);
+  };
   server_ = std::make_unique<peer::Server>(first_, kj::mv(socket), self_, std::move(handlers), peer::ServerOptions());
 }
 
@@ -53,59 +65,59 @@ peer::Link& Neighbours::reach(NodeId node) {
   return *link;
 }
 
+template <class T, class Request>
+Co<Result<T>> Neighbours::call(kj::Promise<Result<T>> (peer::Link::*method)(const Request&, Duration), NodeId node,
+                               Request request, Duration limit, Error unknown, peer::Channel channel) {
+  const Instant end = first_.now() + limit;
+  auto link = [&] { return channel == peer::Channel::bulk ? links_.bulk(node) : links_.control(node); };
+  if (link() != nullptr) co_await link()->open(limit);
+  if (link() == nullptr) co_return failure(unknown, "the address of node {} is unknown", node);
+  co_return co_await (link()->*method)(request, std::max<Duration>(end - first_.now(), 1ms));
+}
+
 kj::Promise<controller::NodeStatus> Neighbours::status(NodeId node, Duration limit) {
-  return kj::evalNow([&] { return reach(node).status(limit); });
+  return kj::evalNow([&] { return reach(node).open(limit); }).then([=, this] { return reach(node).status(limit); });
 }
 
 kj::Promise<controller::NodeStatus> Neighbours::join(NodeId node, controller::JoinRequest request, Duration limit) {
-  return kj::evalNow([&] { return reach(node).join(request, limit); });
+  return kj::evalNow([&] { return reach(node).open(limit); }).then([=, this] {
+    return reach(node).join(request, limit);
+  });
 }
 
+// The link to the active controller is always open.
 kj::Promise<Result<controller::Answered>> Neighbours::ask(NodeId node, const controller::Request& request,
-                                                          Duration limit) {
+                                                          Duration limit, controller::Ticket ticket) {
   peer::Link* link = links_.control(node);
   if (link == nullptr)
     return Result<controller::Answered>(failure(Error::notController, "the address of node {} is unknown", node));
-  return link->ask(request, limit);
+  return link->ask(request, limit, ticket);
 }
 
+Buffer Neighbours::encode(const Result<controller::Answered>& answer) const { return peer::encodeAnswer(answer); }
+Result<controller::Answered> Neighbours::decode(Bytes answer) const { return peer::decodeAnswer(answer); }
+
 kj::Promise<Result<void>> Neighbours::writeMarker(NodeId node, coordinator::MarkerRequest request, Duration limit) {
-  peer::Link* link = links_.control(node);
-  if (link == nullptr) return Result<void>(failure(Error::networkException, "the address of node {} is unknown", node));
-  return link->writeMarker(request, limit);
+  return call(&peer::Link::writeMarker, node, std::move(request), limit, Error::networkException);
 }
 
 kj::Promise<Result<void>> Neighbours::mayEnter(NodeId node, coordinator::EntryRequest request, Duration limit) {
-  peer::Link* link = links_.control(node);
-  if (link == nullptr)
-    return Result<void>(failure(Error::coordinatorNotAvailable, "the address of node {} is unknown", node));
-  return link->mayEnter(request, limit);
+  return call(&peer::Link::mayEnter, node, std::move(request), limit, Error::coordinatorNotAvailable);
 }
 
 kj::Promise<Result<coordinator::GroupOffsets>> Neighbours::groupOffsets(NodeId node,
                                                                         coordinator::GroupOffsetsRequest request,
                                                                         Duration limit) {
-  peer::Link* link = links_.control(node);
-  if (link == nullptr) {
-    return Result<coordinator::GroupOffsets>(
-        failure(Error::coordinatorNotAvailable, "the address of node {} is unknown", node));
-  }
-  return link->groupOffsets(request, limit);
+  return call(&peer::Link::groupOffsets, node, std::move(request), limit, Error::coordinatorNotAvailable);
 }
 
 kj::Promise<Result<Buffer>> Neighbours::copy(NodeId node, const replica::CopyRequest& request) {
   constexpr Duration kCopyWithin = 10s;
-  peer::Link* link = links_.bulk(node);
-  if (link == nullptr)
-    return Result<Buffer>(failure(Error::networkException, "the address of node {} is unknown", node));
-  return link->copy(request, kCopyWithin);
+  return call(&peer::Link::copy, node, request, kCopyWithin, Error::networkException, peer::Channel::bulk);
 }
 
-kj::Promise<Result<std::string>> Neighbours::callApi(NodeId node, const peer::ApiCall& call, Duration limit) {
-  peer::Link* link = links_.bulk(node);
-  if (link == nullptr)
-    return Result<std::string>(failure(Error::brokerNotAvailable, "The address of broker {} is unknown.", node));
-  return link->callApi(call, limit);
+kj::Promise<Result<std::string>> Neighbours::callApi(NodeId node, const peer::ApiCall& request, Duration limit) {
+  return call(&peer::Link::callApi, node, request, limit, Error::brokerNotAvailable, peer::Channel::bulk);
 }
 
 std::optional<Uuid> Neighbours::directoryOf(NodeId node) const {
@@ -129,6 +141,14 @@ std::optional<Instant> Neighbours::lostAt(NodeId node) const {
 bool Neighbours::hasReplacedUs(NodeId node) const {
   const peer::Link* link = links_.control(node);
   return link != nullptr && link->reached() && link->problem().contains(peer::idInUse(self_.node));
+}
+
+// Between two brokers without an open link, replication is the first to notice a death. The link then checks it.
+void Neighbours::sessionBroke(NodeId node) {
+  peer::Link* link = links_.control(node);
+  if (link == nullptr || !link->isDormant()) return;
+  lost_[node] = first_.now();
+  tasks_.add(link->open(0s));
 }
 
 void Neighbours::changed(NodeId node) {

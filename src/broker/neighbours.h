@@ -20,7 +20,7 @@ class Neighbours final : public controller::Peers, public coordinator::RemoteCoo
  public:
   Neighbours(Shard& first, peer::Identity self);
   // For each shard in turn, before serve(). The links outlive this object.
-  void addShard(peer::ReplicationLinks& links) { shards_.push_back(&links); }
+  void addShard(peer::ReplicationLinks& links);
 
   // Once the controller is there; it outlives this->stop(). Whose log this is becomes known with it. `handlers` has
   // those of the other modules.
@@ -29,11 +29,14 @@ class Neighbours final : public controller::Peers, public coordinator::RemoteCoo
   void stop();  // answers nobody any more
 
   void setPeers(const std::map<NodeId, Address>& peers) override;
+  void setVoters(std::set<NodeId> voters) override { links_.setVoters(std::move(voters)); }
   void send(const raft::Message& message) override { links_.send(message); }
   kj::Promise<controller::NodeStatus> status(NodeId node, Duration limit) override;
   kj::Promise<controller::NodeStatus> join(NodeId node, controller::JoinRequest request, Duration limit) override;
-  kj::Promise<Result<controller::Answered>> ask(NodeId node, const controller::Request& request,
-                                                Duration limit) override;
+  kj::Promise<Result<controller::Answered>> ask(NodeId node, const controller::Request& request, Duration limit,
+                                                controller::Ticket ticket) override;
+  Buffer encode(const Result<controller::Answered>& answer) const override;
+  Result<controller::Answered> decode(Bytes answer) const override;
   std::optional<Uuid> directoryOf(NodeId node) const override;
   std::optional<Instant> refusedAt(NodeId node) const override;
   std::optional<Instant> lostAt(NodeId node) const override;
@@ -45,10 +48,16 @@ class Neighbours final : public controller::Peers, public coordinator::RemoteCoo
                                                               Duration limit) override;
 
   kj::Promise<Result<Buffer>> copy(NodeId node, const replica::CopyRequest& request);
-  kj::Promise<Result<std::string>> callApi(NodeId node, const peer::ApiCall& call, Duration limit);
+  kj::Promise<Result<std::string>> callApi(NodeId node, const peer::ApiCall& request, Duration limit);
 
  private:
+  // Opens the link if necessary, and calls it with what is left of `limit`. `unknown` is the error for a node without
+  // an address.
+  template <class T, class Request>
+  Co<Result<T>> call(kj::Promise<Result<T>> (peer::Link::*method)(const Request&, Duration), NodeId node,
+                     Request request, Duration limit, Error unknown, peer::Channel channel = peer::Channel::control);
   peer::Link& reach(NodeId node);
+  void sessionBroke(NodeId node);
   void changed(NodeId node);
   void tellShards();
 

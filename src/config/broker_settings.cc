@@ -298,8 +298,8 @@ constexpr Setting kReplication[] = {
      .floor = 1,
      .ceiling = 30000,
      .sim = {10, 1000},
-     .doc = "Maximum time that a leader holds a follower's fetch while it has no new records. Values outside the range "
-            "count as the nearest bound."},
+     .doc = "Maximum time that a leader waits for new records before it sends a follower a new high watermark. "
+            "Values outside the range count as the nearest bound."},
     {.name = "replica.fetch.response.max.bytes",
      .field = &kField<&B::replicaFetchBytesMax>,
      .min = 0,
@@ -479,8 +479,15 @@ constexpr Setting kCluster[] = {
      .min = 50,
      .max = 60000,
      .sim = {200, 1000},
-     .doc = "A controller that hears nothing from the active controller starts an election after a random time between "
-            "this value and twice this value. Use the same value on all nodes."},
+     .doc = "An election of the active controller is repeated after a random time between this value and twice this "
+            "value. The time doubles with each failed election, up to controller.quorum.fetch.timeout.ms. Use the same "
+            "value on all nodes."},
+    {.name = "controller.quorum.fetch.timeout.ms",
+     .field = &kField<&B::quorumFetchTimeoutMs>,
+     .min = 0,
+     .sim = {200, 2000},
+     .doc = "The voters replace an active controller that is silent for this long, and at least for "
+            "controller.quorum.election.timeout.ms. A controller whose process has exited is replaced immediately."},
     {.name = "broker.session.timeout.ms",
      .field = &kField<&B::brokerSessionTimeoutMs>,
      .min = 200,

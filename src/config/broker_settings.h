@@ -179,6 +179,7 @@ struct BrokerSettings {
 
   // The cluster.
   int32_t quorumElectionTimeoutMs = 400;
+  int32_t quorumFetchTimeoutMs = 2000;
   int32_t brokerSessionTimeoutMs = 5000;
   int32_t brokerHeartbeatMs = 500;
   int32_t stallTimeoutMs = 15000;

@@ -25,8 +25,12 @@ void AddressBook::note(NodeId node, const Address& address, Source source) {
 }
 
 void AddressBook::follow(const metadata::Image& before, const metadata::Image& after, const metadata::Delta& delta) {
-  for (NodeId node : delta.brokers)
+  for (NodeId node : delta.brokers) {
+    const bool alwaysGreets = voters_.empty() || voters_.contains(self_) || voters_.contains(node);
+    if (auto known = sources_.find(node); !alwaysGreets && known != sources_.end() && known->second == Source::said)
+      known->second = Source::heard;
     if (const metadata::Broker* broker = after.broker(node)) heard(node, broker->peer);
+  }
   if (before.observers() == after.observers() && before.voters() == after.voters()) return;
   std::erase_if(sources_, [&](const auto& entry) {
     const auto [node, source] = entry;

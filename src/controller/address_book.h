@@ -8,6 +8,7 @@
 // and it has the former address of a broker that has moved until that one is heard. Pure.
 #pragma once
 #include <map>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -23,6 +24,8 @@ class AddressBook {
 
   void said(NodeId node, const Address& address) { note(node, address, Source::said); }
   void heard(NodeId node, const Address& address) { note(node, address, Source::heard); }
+  // Two nodes of which neither votes connect only on demand. A broker's registration then replaces what it has said.
+  void setVoters(const std::set<NodeId>& voters) { isChanged_ |= std::exchange(voters_, voters) != voters; }
   // Takes the addresses of the brokers that `delta` names, and forgets the nodes that have left the quorum.
   void follow(const metadata::Image& before, const metadata::Image& after, const metadata::Delta& delta);
 
@@ -36,6 +39,7 @@ class AddressBook {
   const NodeId self_;
   std::map<NodeId, Address> addresses_;
   std::map<NodeId, Source> sources_;  // of these
+  std::set<NodeId> voters_;           // empty: not known
   bool isChanged_ = false;
 };
 

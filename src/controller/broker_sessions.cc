@@ -22,6 +22,11 @@ void BrokerSessions::begin(const metadata::Image& image, Instant now) {
   }
 }
 
+// More than half of the session remains, which is at least one heartbeat interval.
+void BrokerSessions::wasSilent(NodeId node, Duration silence) {
+  if (auto heard = heard_.find(node); heard != heard_.end()) heard->second -= std::min(silence, timeout_ * 2 / 5);
+}
+
 Result<void> BrokerSessions::open(const metadata::Image& image, const BrokerRegistration& registration, Instant now) {
   const metadata::Broker* present = image.broker(registration.id);
   const bool isAnother = peers_ && present && !present->fenced && present->incarnation != registration.incarnation &&

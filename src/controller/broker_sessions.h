@@ -16,6 +16,8 @@ class BrokerSessions {
   BrokerSessions(NodeId self, const Peers* peers, Duration timeout) : self_(self), peers_(peers), timeout_(timeout) {}
 
   void begin(const metadata::Image& image, Instant now);  // of a term
+  // After begin(): the former controller has already used up a part of its session as a broker.
+  void wasSilent(NodeId node, Duration silence);
   // duplicateBrokerRegistration: the same id with other data, while the one before lives.
   Result<void> open(const metadata::Image& image, const BrokerRegistration& registration, Instant now);
   void renew(const metadata::Image& image, const BrokerHeartbeat& heartbeat, Instant now);

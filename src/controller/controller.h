@@ -10,8 +10,8 @@
 // here or at the node that leads; its answer leaves when every shard of this node has the image that shows it.
 //
 // Decisions are taken in the order of the calls, each one on the image that all earlier ones lead to, whether or not
-// these are committed yet. When leadership is lost what was decided and not committed is forgotten, and those who wait
-// hear that the outcome is open.
+// these are committed yet. When leadership is lost what was decided and not committed is forgotten, and the requests go
+// to the next leader (request_router.h).
 //
 // Any failure of the log is final (`failed` resolves). Exception: no space. Space for the next entries is set aside
 // beforehand, so a full disk refuses what would grow the metadata (KAFKA_STORAGE_ERROR that says so) and still takes
@@ -90,7 +90,7 @@ class Controller {
   kj::Promise<void> whenLeadersAreCurrent();
   bool hasPeers() const { return hasPeers_; }  // any thread
   ControllerHealth health() const;
-  kj::Promise<void> refreshHealth();  // asks the active controller now, instead of within a second
+  kj::Promise<void> refreshHealth();  // asks the active controller now, instead of within seconds
 
   // As ask(), but does not wait until this node has applied the result, which a stalled node cannot do.
   kj::Promise<Result<Answered>> askWithoutApplying(Request request, Duration limit);
@@ -102,7 +102,8 @@ class Controller {
   void failAsReplaced(std::string_view evidence);  // another process has this node's id; failed() resolves
 
   // --- for peers
-  kj::Promise<Result<Answered>> askHere(Request request);  // notController: this node does not lead
+  // notController: this node does not lead, or not in the term of the ticket.
+  kj::Promise<Result<Answered>> askHere(Request request, Ticket ticket = {});
   NodeStatus status() const;
   NodeStatus join(const JoinRequest& request);
   void greeted(NodeId node, const Address& address);  // it has connected, and listens there itself

@@ -2,6 +2,7 @@
 #pragma once
 #include <map>
 #include <optional>
+#include <set>
 
 #include <kj/async.h>
 
@@ -15,12 +16,18 @@ class Peers {
   virtual ~Peers() noexcept(false) {}
   // All other nodes, and where they are.
   virtual void setPeers(const std::map<NodeId, Address>& peers) = 0;
+  // Only connections to and from these nodes stay open, so directoryOf() and refusedAt() know only about those.
+  virtual void setVoters(std::set<NodeId> voters) = 0;
   virtual void send(const raft::Message& message) = 0;  // dropped when it cannot go now
   // Rejected when the node cannot be reached, or does not answer in time.
   virtual kj::Promise<NodeStatus> status(NodeId node, Duration limit) = 0;
   virtual kj::Promise<NodeStatus> join(NodeId node, JoinRequest request, Duration limit) = 0;
   // notController: it does not lead, or was not reached, so nothing was done; requestTimedOut: it may have been done.
-  virtual kj::Promise<Result<Answered>> ask(NodeId node, const Request& request, Duration limit) = 0;
+  // unsupportedVersion: the node does not know tickets, and has done nothing.
+  virtual kj::Promise<Result<Answered>> ask(NodeId node, const Request& request, Duration limit, Ticket ticket) = 0;
+  // A response in the form in which it travels between nodes. Both may throw kj::Exception.
+  virtual Buffer encode(const Result<Answered>& answer) const = 0;
+  virtual Result<Answered> decode(Bytes answer) const = 0;
   // Whose metadata log answers there now; nullopt: it is away.
   virtual std::optional<Uuid> directoryOf(NodeId node) const = 0;
   // When the connection to it broke; nullopt: it is connected, or never was.

@@ -46,7 +46,7 @@ class RaftDriver::Impl {
 
   kj::Promise<Result<raft::Position>> propose(Buffer data) {
     if (isStopping_) return Result<raft::Position>(stopped());
-    core_.tick(shard_.now());
+    tick();
     auto position = core_.propose(std::move(data));
     driveSoon();
     if (!position) return Result<raft::Position>(position.failure());
@@ -58,7 +58,7 @@ class RaftDriver::Impl {
   kj::Promise<Result<void>> read() {
     if (isStopping_) return Result<void>(stopped());
     raft::ReadId id = ++reads_;
-    core_.tick(shard_.now());
+    tick();
     auto asked = core_.read(id);
     driveSoon();
     if (!asked) return Result<void>(asked.failure());
@@ -70,23 +70,25 @@ class RaftDriver::Impl {
   template <class Change>
   auto change(Change what) -> decltype(what(std::declval<raft::Core&>())) {
     if (isStopping_) return stopped();
-    core_.tick(shard_.now());
+    tick();
     auto result = what(core_);
     driveSoon();
     return result;
   }
 
   void receive(raft::Message message) {
-    core_.tick(shard_.now());
+    tick();
     core_.step(std::move(message));
     driveSoon();
   }
 
   void leaderGone() {
-    core_.tick(shard_.now());
+    tick();
     core_.leaderGone();
     driveSoon();
   }
+
+  void reconnected(NodeId node) { core_.reconnected(node); }
 
   Space lastSpace() const { return space_; }
   // The job is a task of the driver. If a caller could cancel it, the next job would use the log at the same time.
@@ -159,7 +161,7 @@ class RaftDriver::Impl {
 
   void drive() {
     if (isStopping_) return;
-    core_.tick(shard_.now());
+    tick();
     while (true) {
       raft::Ready ready = core_.take();
       noteState();
@@ -407,12 +409,19 @@ class RaftDriver::Impl {
 
   // --- time
 
+  void tick() {
+    const Instant now = shard_.now();
+    if (timerAt_ && now - *timerAt_ > options_.raft.electionTimeout / 2) core_.resumed(now);
+    core_.tick(now);
+  }
+
   void armTimer() {
     Instant at = core_.wakeAt();
     if (at == Instant::max() || (timerAt_ && *timerAt_ <= at)) return;
     timerAt_ = at;
     timer_ = shard_.after(std::max(Duration(0), at - shard_.now()))
                  .then([this] {
+                   if (!isStopping_) tick();
                    timerAt_.reset();
                    driveSoon();
                  })
@@ -481,6 +490,7 @@ Result<void> RaftDriver::transfer(NodeId node) {
 }
 void RaftDriver::receive(raft::Message message) { impl_->receive(std::move(message)); }
 void RaftDriver::leaderGone() { impl_->leaderGone(); }
+void RaftDriver::reconnected(NodeId node) { impl_->reconnected(node); }
 void RaftDriver::probeDisk() { impl_->probeDisk(); }
 std::optional<int64_t> RaftDriver::runningJob() const { return impl_->runningJob(); }
 const raft::Core& RaftDriver::core() const { return impl_->core(); }

@@ -71,6 +71,7 @@ class RaftDriver {
   Result<void> transfer(NodeId node);
   void receive(raft::Message message);
   void leaderGone();
+  void reconnected(NodeId node);
 
   // How much the log's disk took last, and, while that was little, what it takes now.
   Space lastSpace() const;

@@ -397,6 +397,13 @@ struct Answered {
   Response response;
 };
 
+// Marks one attempt at a request. The controller carries it out only in this term, and leaves a receipt (receipts.h).
+struct Ticket {
+  uint64_t id = 0;
+  int64_t term = 0;
+  bool isEmpty() const { return term == 0; }
+};
+
 // What a node tells another one that looks for its cluster.
 struct NodeStatus {
   raft::Replica replica;

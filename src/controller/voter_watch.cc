@@ -15,6 +15,7 @@ namespace {
 
 constexpr Duration kStatusWithin = 1s;
 constexpr size_t kPollsBehindMax = 6;
+constexpr uint64_t kObserverPollsEvery = 5;  // while the leader reports no problem
 
 }  // namespace
 
@@ -29,6 +30,9 @@ kj::Promise<void> VoterWatch::poll(const raft::Core& core, const metadata::Image
     if (core.leader() == self_ && (member.isVoter || hasLostVote(image, member.replica.id)))
       watched.insert(member.replica.id);
   std::erase_if(statuses_, [&](const auto& entry) { return !watched.contains(entry.first); });
+  const NodeStatus* leader = statusOf(core.leader());
+  const bool isQuiet = !core.mayCampaign() && leader != nullptr && leader->voterProblems.empty();
+  if (isQuiet && ++polls_ % kObserverPollsEvery != 0) return kj::READY_NOW;
   kj::Vector<kj::Promise<void>> fetching;
   for (NodeId node : watched) fetching.add(fetchStatus(node));
   return kj::joinPromises(fetching.releaseAsArray());

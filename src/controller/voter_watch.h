@@ -43,6 +43,7 @@ class VoterWatch {
   Peers* const peers_;
   const Duration silenceMax_;
   std::map<NodeId, NodeStatus> statuses_;
+  uint64_t polls_ = 0;
   std::deque<raft::Position> commits_;  // the commit index and the term at the last polls, oldest first
 };
 

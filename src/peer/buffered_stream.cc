@@ -12,16 +12,19 @@ namespace {
 
 constexpr size_t kReadStepBytes = 256 << 10;
 
+enum class Receipt : uint8_t { none, finish, emptyResult };
+
 // `pieces`: the table of a message's segments, and these.
-bool isReceipt(kj::ArrayPtr<const kj::ArrayPtr<const kj::byte>> pieces) {
-  if (pieces.size() != 2) return false;
+Receipt receiptIn(kj::ArrayPtr<const kj::ArrayPtr<const kj::byte>> pieces) {
+  if (pieces.size() != 2) return Receipt::none;
   const kj::ArrayPtr<const capnp::word> segment(reinterpret_cast<const capnp::word*>(pieces[1].begin()),
                                                 pieces[1].size() / sizeof(capnp::word));
   capnp::SegmentArrayMessageReader reader(kj::arrayPtr(&segment, 1));
   auto message = reader.getRoot<capnp::rpc::Message>();
-  if (message.isFinish()) return true;
-  return message.isReturn() && message.getReturn().isResults() &&
-         message.getReturn().getResults().getContent().isNull();
+  if (message.isFinish()) return Receipt::finish;
+  const bool isEmpty =
+      message.isReturn() && message.getReturn().isResults() && message.getReturn().getResults().getContent().isNull();
+  return isEmpty ? Receipt::emptyResult : Receipt::none;
 }
 
 }  // namespace
@@ -78,10 +81,10 @@ kj::Promise<void> BufferedStream::write(kj::ArrayPtr<const kj::ArrayPtr<const kj
     return sent().then(
         [this, pieces] { return files_ ? kj::Promise<void>(files_->write(pieces)) : stream_->write(pieces); });
   for (const auto& piece : pieces) waiting_.insert(waiting_.end(), piece.begin(), piece.end());
-  if (timer_ != nullptr && held_ < kHeldMax && isReceipt(pieces)) {
-    hold();
-  } else {
-    sendSoon();
+  switch (timer_ != nullptr && held_ < kHeldMax ? receiptIn(pieces) : Receipt::none) {
+    case Receipt::none: sendSoon(); break;
+    case Receipt::finish: ++held_; break;  // the other side does not wait for it, so it needs no timer
+    case Receipt::emptyResult: hold(); break;
   }
   return kj::READY_NOW;
 }

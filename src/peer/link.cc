@@ -13,6 +13,7 @@
 #include "peer/raft_messages.h"
 #include "peer/replication_messages.h"
 #include "runtime/tasks.h"
+#include "runtime/ticks.h"
 
 namespace mq::peer {
 namespace {
@@ -40,7 +41,22 @@ class Link::Impl {
   bool wasRefused() const { return isRefused_; }
   void onChange(std::function<void()> call) { onChange_ = std::move(call); }
 
+  bool isDormant() const { return wanted_.get() != nullptr; }
+
+  void setUpkeep(Upkeep upkeep) {
+    if (std::exchange(options_.upkeep, upkeep) != upkeep) use(0s);
+  }
+
+  kj::Promise<void> open(Duration limit) {
+    use(limit);
+    if (!isOpening_) return kj::READY_NOW;
+    auto opened = kj::newPromiseAndFulfiller<void>();
+    whenOpened_.push_back(kj::mv(opened.fulfiller));
+    return opened.promise.catch_([](kj::Exception&&) {}).exclusiveJoin(shard_.after(limit));
+  }
+
   void post(const raft::Message& message) {
+    use(0s);
     size_t cost = costOf(message);
     if (!isUp() || (posted_ > 0 && posted_ + cost > options_.postedBytesMax)) {
       ++figures_.dropped;
@@ -49,10 +65,11 @@ class Link::Impl {
     auto request = up_->services.raftRequest(capnp::MessageSize{cost / sizeof(capnp::word) + 1, 0});
     write(request.initMessage(), message);
     posted_ += cost;
+    traffic_->isAwaited = true;
     tasks_.add(request.send().ignoreResult().then(
         [this, cost] {
           posted_ -= cost;
-          *heard_ = shard_.now();
+          traffic_->answered();
         },
         [this, cost](kj::Exception&& reason) {
           posted_ -= cost;
@@ -84,10 +101,20 @@ class Link::Impl {
     co_return read(answer.getStatus());
   }
 
-  Co<Result<controller::Answered>> ask(const controller::Request& request, Duration limit) {
-    if (!isUp()) co_return failure(Error::notController, "{}", whyAway());
+  kj::Promise<Result<controller::Answered>> ask(const controller::Request& request, Duration limit,
+                                                controller::Ticket ticket) {
+    if (!isUp()) return Result<controller::Answered>(failure(Error::notController, "{}", whyAway()));
+    if (ticket.isEmpty()) return ask(up_->services.askRequest(), request, limit, Error::notController);
+    auto call = up_->services.askOnceRequest();
+    call.setTicket(ticket.id);
+    call.setTerm(ticket.term);
+    return ask(kj::mv(call), request, limit, Error::unsupportedVersion);
+  }
+
+  template <class Call>
+  Co<Result<controller::Answered>> ask(Call call, const controller::Request& request, Duration limit,
+                                       Error unknownCall) {
     std::string there = name();
-    auto call = up_->services.askRequest();
     size_t bytes = SIZE_MAX;
     if (kj::runCatchingExceptions([&] {
           auto message = call.initRequest();
@@ -106,7 +133,7 @@ class Link::Impl {
       failed.emplace(caughtException());
     }
     if (failed->getType() == kj::Exception::Type::UNIMPLEMENTED)
-      co_return failure(Error::notController, "{} does not support this request", there);
+      co_return failure(unknownCall, "{} does not support this request", there);
     co_return failure(Error::requestTimedOut, "{} has not answered: {}", there, describe(*failed));
   }
 
@@ -178,10 +205,22 @@ class Link::Impl {
   }
 
  private:
+  // Shared with the calls under way, which may outlive the link.
+  struct Traffic {
+    bool isAwaited = false;   // a call was sent after the last response
+    bool isAnswered = false;  // since the last tick of watch()
+    void answered() {
+      isAwaited = false;
+      isAnswered = true;
+    }
+  };
+
   struct Up {
     Up(Shard& shard, kj::Own<Stream> stream, size_t messageBytesMax)
         : connection(shard, kj::mv(stream), messageBytesMax),
-          services(connection.interface().castAs<schema::Services>()) {}
+          services(connection.interface().castAs<schema::Services>()) {
+      connection.holdReceipts(shard.timer());
+    }
     Connection connection;
     schema::Services::Client services;
   };
@@ -189,8 +228,9 @@ class Link::Impl {
   template <class Results>
   kj::Promise<capnp::Response<Results>> answerOf(Duration limit, capnp::RemotePromise<Results> call) {
     kj::Promise<capnp::Response<Results>> answer = kj::mv(call);
-    return shard_.within(limit, answer.then([heard = heard_, &shard = shard_](capnp::Response<Results>&& response) {
-      *heard = shard.now();
+    traffic_->isAwaited = true;
+    return shard_.within(limit, answer.then([traffic = traffic_](capnp::Response<Results>&& response) {
+      traffic->answered();
       return kj::mv(response);
     }));
   }
@@ -214,18 +254,47 @@ class Link::Impl {
     return fmt::format("{} at {}", node, target_.address.toString());
   }
 
+  bool isWanted() const { return options_.upkeep != Upkeep::onDemand || shard_.now() < wantedUntil_; }
+
+  void use(Duration limit) {
+    wantedUntil_ = std::max(wantedUntil_, shard_.now() + limit + options_.linger);
+    if (!isDormant()) return;
+    isOpening_ = true;
+    wanted_->fulfill();
+    wanted_ = nullptr;
+  }
+
+  kj::Promise<void> lieDormant() {
+    up_ = nullptr;
+    problem_.clear();
+    isRefused_ = false;
+    auto wanted = kj::newPromiseAndFulfiller<void>();
+    wanted_ = kj::mv(wanted.fulfiller);
+    return kj::mv(wanted.promise);
+  }
+
+  void endOpening() {
+    isOpening_ = false;
+    for (auto& waiting : whenOpened_) waiting->fulfill();
+    whenOpened_.clear();
+  }
+
   Co<void> run() {
     Duration pause = options_.retryMin;
     while (true) {
+      if (!isWanted()) co_await lieDormant();
       Instant begin = shard_.now();
       std::string problem;
       try {
         co_await connect();
+        endOpening();
         co_await up_->connection.onEnd().exclusiveJoin(watch());
+        if (!isWanted()) continue;
         problem = "closed the connection";
       } catch (...) {
         problem = describe(caughtException());
       }
+      endOpening();
       bool wasUp = isUp();
       up_ = nullptr;
       ++figures_.failed;
@@ -259,32 +328,41 @@ class Link::Impl {
     reached_ = std::move(dialed.welcome.identity);
     wasReached_ = true;
     isRefused_ = false;
-    if (isTold()) shard_.log().info("peer-connected", "{}, mq {}", name(), reached_->version);
+    if (isTold() && options_.upkeep != Upkeep::onDemand)
+      shard_.log().info("peer-connected", "{}, mq {}", name(), reached_->version);
     if (onChange_) onChange_();
   }
 
   // A ping may wait behind megabytes that a slow network is taking: any answer is a sign of life.
+  // Time is counted in ticks, so a pause of this process does not count against the other node.
   Co<void> watch() {
-    *heard_ = shard_.now();
-    bool isAnswered = true;
+    *traffic_ = {};
+    bool isPinging = false;
     uint64_t largeBytes = 0;
+    Duration idle = 0s, overdue = 0s;
     kj::Promise<void> ping = nullptr;
-    while (true) {
-      if (std::exchange(isAnswered, false)) {
+    while (isWanted()) {
+      co_await nextTick(shard_, options_.pingInterval);
+      const uint64_t before = std::exchange(largeBytes, up_->connection.largeBytesRead());
+      if (std::exchange(traffic_->isAnswered, false) || largeBytes != before) {
+        idle = overdue = 0s;
+        continue;
+      }
+      idle += options_.pingInterval;
+      if (isPinging) {
+        overdue += options_.pingInterval;
+        if (overdue >= options_.pingTimeout) throw disconnected(fmt::format("no answer for {} ms", overdue / 1ms));
+      } else if (options_.upkeep == Upkeep::watched || traffic_->isAwaited || idle >= options_.quietPingInterval) {
+        isPinging = true;
         ping = up_->services.pingRequest()
                    .send()
                    .ignoreResult()
                    .then([&] {
-                     isAnswered = true;
-                     *heard_ = shard_.now();
+                     isPinging = traffic_->isAwaited = false;
+                     idle = overdue = 0s;
                    })
                    .eagerlyEvaluate(nullptr);
       }
-      co_await shard_.after(options_.pingInterval);
-      const uint64_t before = std::exchange(largeBytes, up_->connection.largeBytesRead());
-      if (largeBytes != before) *heard_ = shard_.now();
-      Duration silence = shard_.now() - *heard_;
-      if (silence > options_.pingTimeout) throw disconnected(fmt::format("no answer for {} ms", silence / 1ms));
     }
   }
 
@@ -312,8 +390,12 @@ class Link::Impl {
   bool isTurnedAway_ = false;  // the last attempt: nobody listens there
   bool isRefused_ = false;
   std::function<void()> onChange_;
-  std::shared_ptr<Instant> heard_ = std::make_shared<Instant>();  // of the present connection
-  Tasks tasks_;                                                   // last: uses what is above
+  std::shared_ptr<Traffic> traffic_ = std::make_shared<Traffic>();
+  Instant wantedUntil_ = Instant::min();
+  kj::Own<kj::PromiseFulfiller<void>> wanted_;  // set while the link is dormant
+  bool isOpening_ = false;                      // the first attempt after that is under way
+  std::vector<kj::Own<kj::PromiseFulfiller<void>>> whenOpened_;
+  Tasks tasks_;  // last: uses what is above
 };
 
 Link::Link(Shard& shard, const Identity& self, Target target, LinkOptions options)
@@ -321,6 +403,9 @@ Link::Link(Shard& shard, const Identity& self, Target target, LinkOptions option
 Link::~Link() noexcept(false) {}
 
 const Link::Target& Link::target() const { return impl_->target(); }
+void Link::setUpkeep(Upkeep upkeep) { impl_->setUpkeep(upkeep); }
+kj::Promise<void> Link::open(Duration limit) { return impl_->open(limit); }
+bool Link::isDormant() const { return impl_->isDormant(); }
 bool Link::isUp() const { return impl_->isUp(); }
 const std::optional<Identity>& Link::reached() const { return impl_->reached(); }
 const std::string& Link::problem() const { return impl_->problem(); }
@@ -333,8 +418,9 @@ kj::Promise<controller::NodeStatus> Link::status(Duration limit) { return impl_-
 kj::Promise<controller::NodeStatus> Link::join(const controller::JoinRequest& request, Duration limit) {
   return impl_->join(request, limit);
 }
-kj::Promise<Result<controller::Answered>> Link::ask(const controller::Request& request, Duration limit) {
-  return impl_->ask(request, limit);
+kj::Promise<Result<controller::Answered>> Link::ask(const controller::Request& request, Duration limit,
+                                                    controller::Ticket ticket) {
+  return impl_->ask(request, limit, ticket);
 }
 kj::Promise<Result<void>> Link::writeMarker(const coordinator::MarkerRequest& request, Duration limit) {
   return impl_->writeMarker(request, limit);

@@ -1,7 +1,8 @@
-// Link: the way to one other node, by one channel. Keeps itself connected: connects, greets, watches by pings that the
-// other side is alive, and begins anew after a pause that grows.
+// Link: a connection to one other node, on one channel. While it is wanted (see Upkeep), it reconnects after a pause
+// that grows.
 //
-//   away --connect, greet--> up --closed, no answer to a ping--> away
+//   dormant --wanted--> away --connect, greet--> up --closed, no answer to a ping--> away
+//   away, up --no longer wanted--> dormant
 //
 // Belongs to its shard. What is sent while it is away, or when too much is on its way, is dropped and counted: nothing
 // queues for a node that is not there. Every wait ends: connecting and pings have deadlines, and a connection that ends
@@ -23,6 +24,13 @@
 
 namespace mq::peer {
 
+// A link that receives responses needs no pings. One that waits in vain for a response pings at once.
+enum class Upkeep : uint8_t {
+  watched,   // always connected; an idle link pings every pingInterval
+  kept,      // always connected; an idle link pings every quietPingInterval
+  onDemand,  // as `kept`, but only from open() or post() until it has been unused for `linger`
+};
+
 struct LinkOptions {
   Duration connectTimeout = 3s;  // for connecting and greeting, of each address
   Duration pingInterval = 1s;
@@ -32,6 +40,9 @@ struct LinkOptions {
   Duration refusedRetryMax = 200ms;           // where the host is there and nobody listens: a process is about to start
   size_t messageBytesMax = kMessageBytesMax;  // of what is asked, and of what the other side answers
   size_t postedBytesMax = 32_MiB;             // posted and not answered yet
+  Duration quietPingInterval = 10s;           // below ServerOptions::idleTimeout
+  Duration linger = 60s;
+  Upkeep upkeep = Upkeep::watched;
 };
 
 class Link {
@@ -47,12 +58,17 @@ class Link {
     uint64_t dropped = 0;  // messages
   };
 
-  // Begins at once. `self` is read at each greeting and outlives the link.
+  // `self` is read at each greeting and outlives the link.
   Link(Shard& shard, const Identity& self, Target target, LinkOptions options);
   ~Link() noexcept(false);
   KJ_DISALLOW_COPY(Link);
 
   const Target& target() const;
+  void setUpkeep(Upkeep upkeep);
+  // Precedes a call that may take `limit`. If the link was dormant, waits for its first attempt to connect, or for its
+  // destruction, but no longer than `limit`.
+  kj::Promise<void> open(Duration limit);
+  bool isDormant() const;
   bool isUp() const;
   const std::optional<Identity>& reached() const;  // who answered last
   const std::string& problem() const;              // why it is away; empty while it is up, or before the first attempt
@@ -73,7 +89,9 @@ class Link {
   // Asks the controller there. Never rejected: notController when it is away or does not know such a request (nothing
   // was done), invalidRequest when it is larger than a message may be, requestTimedOut when the connection or the
   // patience ended before the answer (what was asked may still come to be).
-  kj::Promise<Result<controller::Answered>> ask(const controller::Request& request, Duration limit);
+  // A node that does not know tickets refuses one with unsupportedVersion.
+  kj::Promise<Result<controller::Answered>> ask(const controller::Request& request, Duration limit,
+                                                controller::Ticket ticket = {});
   // As coordinator::RemoteCoordinators has them.
   kj::Promise<Result<void>> writeMarker(const coordinator::MarkerRequest& request, Duration limit);
   kj::Promise<Result<void>> mayEnter(const coordinator::EntryRequest& request, Duration limit);

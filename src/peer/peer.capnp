@@ -45,4 +45,6 @@ interface Services {
   groupOffsets @8 (request :Coordinator.GroupOffsetsRequest) -> (status :Controller.Status, offsets :List(Int64));
   # A route of the JSON API. `arguments` and `result` are JSON text.
   callApi @9 (route :Text, principal :Data, host :Text, arguments :Data, principalAlias :Data) -> (status :Controller.Status, result :Data);
+  # As ask, with a controller::Ticket. It is a method of its own, because an older node would ignore new parameters.
+  askOnce @10 (request :Controller.Request, ticket :UInt64, term :Int64) -> (answer :Controller.Answer);
 }

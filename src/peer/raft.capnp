@@ -21,6 +21,7 @@ struct RaftMessage {
     removed @12 :Int64;  # index
   }
   isRolledBack @13 :Bool;  # of a heartbeatReply
+  nextWithinMs @14 :UInt32;  # of a heartbeatReply
 }
 
 struct Replica {

@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 
 #include "peer/link.h"
 
@@ -17,6 +18,8 @@ class RaftLinks {
 
   // The others and where they are; what is not named any more is disconnected, what moved is reached anew.
   void setPeers(const std::map<NodeId, Address>& peers);
+  // Only links to and from these nodes stay connected; the others open on demand. Until it is called, all do.
+  void setVoters(std::set<NodeId> voters);
   // As Link::onChange of each control link, also of those to come.
   void onChange(std::function<void(NodeId)> call) { onChange_ = std::move(call); }
   // To a node that is not known, or away: dropped, as raft expects.
@@ -26,13 +29,16 @@ class RaftLinks {
 
  private:
   struct Pair {
-    Pair(Shard& shard, const Identity& self, NodeId node, const Address& address, LinkOptions options);
+    Pair(const RaftLinks& owner, NodeId node, const Address& address);
     Link control, bulk;
   };
+
+  LinkOptions optionsOf(NodeId node, Channel channel) const;
 
   Shard& shard_;
   const Identity& self_;
   LinkOptions options_;
+  std::set<NodeId> voters_;
   std::function<void(NodeId)> onChange_;
   std::map<NodeId, std::unique_ptr<Pair>> peers_;
 };

@@ -131,6 +131,7 @@ void write(schema::RaftMessage::Builder into, const raft::Message& message) {
                  [&](const raft::HeartbeatReply& reply) {
                    body.setHeartbeatReply(reply.round);
                    into.setIsRolledBack(reply.isRolledBack);
+                   into.setNextWithinMs(reply.nextWithinMs);
                  },
                  [&](const raft::InstallSnapshot& install) {
                    auto snapshot = body.initInstallSnapshot();
@@ -184,7 +185,8 @@ raft::Message read(schema::RaftMessage::Reader message) {
       return result;
     }
     case Body::HEARTBEAT_REPLY:
-      result.body = raft::HeartbeatReply{body.getHeartbeatReply(), message.getIsRolledBack()};
+      result.body =
+          raft::HeartbeatReply{body.getHeartbeatReply(), message.getIsRolledBack(), message.getNextWithinMs()};
       return result;
     case Body::INSTALL_SNAPSHOT: {
       auto install = body.getInstallSnapshot();

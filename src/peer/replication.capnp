@@ -36,6 +36,7 @@ struct FollowRequest {
   dropped @1 :List(Dropped);
   bytesMax @2 :UInt32;
   atMostUs @3 :UInt64;
+  idleAtMostUs @4 :UInt64;
 }
 
 struct DurableReport {

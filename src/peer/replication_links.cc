@@ -11,6 +11,7 @@
 #include "peer/dial.h"
 #include "peer/replication_messages.h"
 #include "runtime/tasks.h"
+#include "runtime/ticks.h"
 
 namespace mq::peer {
 namespace {
@@ -29,8 +30,11 @@ kj::Exception disconnected(std::string why) {
 
 class ReplicationLinks::Session final : public replica::LeaderSession {
  public:
-  Session(Shard& shard, kj::Own<Stream> stream, const ReplicationOptions& options, std::string name)
-      : state_(std::make_shared<State>(shard, kj::mv(stream), options, std::move(name))) {}
+  Session(Shard& shard, kj::Own<Stream> stream, const ReplicationOptions& options, std::string name,
+          std::function<void()> onBroken)
+      : state_(std::make_shared<State>(shard, kj::mv(stream), options, std::move(name))) {
+    state_->onBroken = std::move(onBroken);
+  }
   ~Session() override { state_->end("the follower closed it"); }
   KJ_DISALLOW_COPY(Session);
 
@@ -80,7 +84,9 @@ class ReplicationLinks::Session final : public replica::LeaderSession {
     // Tells the other side that somebody is there, also while nothing is followed.
     Co<void> ping() {
       while (true) {
-        co_await shard.after(options.pingInterval);
+        co_await nextTick(shard, std::min<Duration>(options.pingInterval, 2s));
+        if (shard.now() - sentAt < options.pingInterval) continue;
+        sentAt = shard.now();
         // Not awaited: its answer may wait behind a large batch, and the leader must go on hearing from us.
         tasks.add(up->leader.pingRequest().send().ignoreResult());
       }
@@ -111,6 +117,8 @@ class ReplicationLinks::Session final : public replica::LeaderSession {
     std::unique_ptr<Up> up;  // null: the session has ended
     std::string why;         // it has
     bool isFollowing = false;
+    Instant sentAt = shard.now();  // of the last fetch or ping
+    std::function<void()> onBroken;
     size_t reporting = 0;
     std::map<TopicIdPartition, replica::DurableReport> waiting;
     Tasks tasks;  // last: uses what is above
@@ -140,9 +148,17 @@ class ReplicationLinks::Session final : public replica::LeaderSession {
     write(call.initRequest(), request);
     using Answer = capnp::Response<schema::Replication::FollowResults>;
     kj::Promise<Answer> sent = call.send();
-    kj::Promise<void> late = whenLate(state, request.atMost + state->options.answerTimeout);
+    state->sentAt = state->shard.now();
+    const Duration patience = state->options.answerTimeout;
+    kj::Promise<void> late = whenLate(state, std::max(request.atMost + patience, request.idleAtMost + patience / 2));
     sent = sent.exclusiveJoin(late.then([]() -> kj::Promise<Answer> { return deadlinePassed(); }));
-    auto answer = std::make_shared<Answer>(co_await sent);
+    std::shared_ptr<Answer> answer;
+    try {
+      answer = std::make_shared<Answer>(co_await sent);
+    } catch (...) {
+      if (state->up) state->onBroken();
+      throw;
+    }
     replica::FollowResponse response{.partitions = read(answer->getResponse()), .buffer = answer};
     isDone = true;
     co_return response;
@@ -198,8 +214,11 @@ Co<kj::Own<replica::LeaderSession>> ReplicationLinks::openSession(NodeId node, u
   if (isNews || shard >= opened.shards)
     throw disconnected(fmt::format("node {} now has {} shards, so the partitions of its shard {} have moved", node,
                                    opened.shards, shard));
+  auto onBroken = [call = onBroken_, &here = shard_, node] {
+    if (call) call(here, node);
+  };
   kj::Own<replica::LeaderSession> session =
-      kj::heap<Session>(shard_, kj::mv(opened.stream), options_, fmt::format("node {}", node));
+      kj::heap<Session>(shard_, kj::mv(opened.stream), options_, fmt::format("node {}", node), std::move(onBroken));
   co_return kj::mv(session);
 }
 

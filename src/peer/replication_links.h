@@ -3,6 +3,7 @@
 //
 // Belongs to its shard, and outlives the promises that it has given.
 #pragma once
+#include <functional>
 #include <map>
 
 #include "peer/identity.h"
@@ -15,7 +16,7 @@ namespace mq::peer {
 struct ReplicationOptions {
   Duration openTimeout = 3s;     // for connecting and greeting, of each address
   Duration answerTimeout = 10s;  // beyond what a follow() was to wait: then, unless bytes arrive, its leader is gone
-  Duration pingInterval = 5s;    // shorter than the other side's patience with who says nothing
+  Duration pingInterval = 9s;    // after the last fetch or ping; below ServerOptions::idleTimeout
   size_t messageBytesMax = kMessageBytesMax;
 };
 
@@ -27,6 +28,8 @@ class ReplicationLinks final : public replica::LeaderSessions {
   void setIdentity(Identity self) { self_ = std::move(self); }
   // Where the other nodes are. Sessions that are open stay.
   void setPeers(std::map<NodeId, Address> peers);
+  // Called on this shard when a fetch from a node fails.
+  void onBroken(std::function<void(Shard&, NodeId)> call) { onBroken_ = std::move(call); }
 
   // Known from the last session with that node, else asked.
   kj::Promise<uint32_t> shardsOf(NodeId node) override;
@@ -47,6 +50,7 @@ class ReplicationLinks final : public replica::LeaderSessions {
   Shard& shard_;
   Identity self_;
   ReplicationOptions options_;
+  std::function<void(Shard&, NodeId)> onBroken_;
   std::map<NodeId, Address> peers_;
   std::map<NodeId, Address> reachedAt_;  // the address that worked last
   std::map<NodeId, uint32_t> shards_;    // of those that told

@@ -81,6 +81,19 @@ class ServicesOf final : public schema::Services::Server {
   kj::Promise<void> ask(AskContext context) override {
     heard_ = shard_.now();
     if (!handlers_.ask) return Server::ask(context);
+    return asked(context,
+                 [this](controller::Request request) { return handlers_.ask(caller_.node, std::move(request)); });
+  }
+
+  kj::Promise<void> askOnce(AskOnceContext context) override {
+    heard_ = shard_.now();
+    if (!handlers_.askOnce) return Server::askOnce(context);
+    const controller::Ticket ticket{context.getParams().getTicket(), context.getParams().getTerm()};
+    return asked(context, [&](controller::Request request) { return handlers_.askOnce(std::move(request), ticket); });
+  }
+
+  template <class Context, class Handler>
+  kj::Promise<void> asked(Context context, const Handler& handler) {
     std::optional<controller::Request> request;
     auto unreadable = kj::runCatchingExceptions([&] { request = read(context.getParams().getRequest()); });
     context.releaseParams();
@@ -93,7 +106,7 @@ class ServicesOf final : public schema::Services::Server {
     if (auto name = nameOf(*request); name && *name != caller_.node)
       return refuse(failure(Error::invalidRequest, "node {} sent a request on behalf of node {}", caller_.node, *name));
     auto answer = kj::newPromiseAndFulfiller<Result<controller::Answered>>();
-    tasks_.add(settle(handlers_.ask(caller_.node, std::move(*request)), kj::mv(answer.fulfiller)));
+    tasks_.add(settle(handler(std::move(*request)), kj::mv(answer.fulfiller)));
     return answer.promise.then([context](Result<controller::Answered>&& result) mutable {
       write(context.initResults().initAnswer(), result);
     });
@@ -172,7 +185,7 @@ class ServicesOf final : public schema::Services::Server {
 };
 
 constexpr Duration kTellEvery = 10s;
-constexpr Duration kAliveFor = 3s;  // a caller pings every second
+constexpr Duration kAliveFor = 3s;  // a voter hears from every node at least every two seconds
 
 }  // namespace
 

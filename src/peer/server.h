@@ -39,6 +39,8 @@ struct Handlers {
   std::vector<ReplicationServer*> replication = {};  // by shard; they outlive the server. Empty: not served
   // Whether the quorum knows the caller's directory. If so, it displaces a connected one that is not known.
   std::function<bool(const Identity&)> isKnown = {};
+  std::function<kj::Promise<Result<controller::Answered>>(controller::Request, controller::Ticket)> askOnce =
+      {};  // as ask
 };
 
 class Server {

@@ -83,6 +83,8 @@ void Core::step(Message message) {
   auto* vote = std::get_if<VoteRequest>(&message.body);
   if (vote) {
     tellIfRemoved(message.from);
+    // A leader that campaigns has restarted or stepped down.
+    if (vote->isPreVote && message.from == leader_ && message.term == hard_.term) leaderGone();
     // A sticky leader: who hears from it helps nobody to disrupt it, and does not even learn the term (dissertation
     // §4.2.3). If the term is due, the leader learns it from the answers to what it sends.
     if (hasLiveLeader() && !vote->isTransfer) return;

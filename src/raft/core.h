@@ -9,8 +9,8 @@
 //   candidate    -> leader        a majority, which may be itself alone, voted for it durably
 //   candidate    -> preCandidate  time is up
 //   preCandidate, candidate -> follower   a leader of this term, a later term, or a majority refuses
-//   leader       -> follower      a later term; no answer of a majority for an election timeout; it is no voter any
-//   more any          -> stopped       fail(): a write failed, or a message contradicts what is committed. For good.
+//   leader       -> follower      a later term; no answer of a majority for a leader timeout; removed as a voter
+//   any          -> stopped       fail(): a write failed, or a message contradicts what is committed. For good.
 //
 // Rules that the code keeps, by number in the tests:
 //   1. Nothing leaves while term or vote are not durable. An entry is acknowledged, also to oneself, when it is
@@ -67,6 +67,10 @@ class Core {
   // The leader's process has ended, or none is to be expected: the time-out is not waited for. A mistake costs a
   // pre-vote.
   void leaderGone();
+  // Before tick(): this process has stood still. It reads the messages that wait before it suspects other replicas.
+  void resumed(Instant now);
+  // The node has connected and may be a new process, so it gets a heartbeat soon.
+  void reconnected(NodeId id);
   // The entry's position: it is committed when an entry with this index and term is applied, lost when one with
   // another term is. Refused: not the leader, handing over, too large, too much uncommitted.
   Result<Position> propose(Buffer data);
@@ -157,6 +161,7 @@ class Core {
   void askForVotes(bool isPreVote, bool isTransfer);
   void count();
   void setElectionTimer();
+  Duration leaderTimeout() const { return std::max(options_.leaderTimeout, options_.electionTimeout); }
   bool hasLiveLeader() const;
   void tellIfRemoved(const Replica& replica);
   void on(const Message& message, VoteRequest& request);
@@ -194,6 +199,7 @@ class Core {
   void takeReplication(Ready& ready);
   void replicate(Progress& progress, Ready& ready);
   void sendEntries(Progress& progress, std::vector<Entry> entries);
+  bool needsHeartbeat(const Progress& progress) const;
   void sendHeartbeat(Progress& progress);
   void sendChunk(Progress& progress, Ready& ready);
   void takeReads(Ready& ready);
@@ -226,9 +232,11 @@ class Core {
   Replica leader_;
   Instant heardAt_;  // from the leader
   Instant electionAt_;
-  std::map<NodeId, bool> votes_;  // of this (pre-)election
-  std::set<NodeId> discounted_;   // granted their vote, but have an older copy of their log
-  int64_t removedAt_ = -1;        // somebody said that the membership committed there does not have us
+  Instant graceEnd_ = Instant::min();  // after resumed()
+  Duration electionBackoff_{0};        // doubles with each term without a leader
+  std::map<NodeId, bool> votes_;       // of this (pre-)election
+  std::set<NodeId> discounted_;        // granted their vote, but have an older copy of their log
+  int64_t removedAt_ = -1;             // somebody said that the membership committed there does not have us
 
   LogView log_;
   MembershipHistory members_;

@@ -8,8 +8,16 @@ constexpr uint64_t kTermsSkippedMax = 65'536;  // DescribeQuorum has 31 bits for
 }  // namespace
 
 void Core::setElectionTimer() {
-  auto timeout = static_cast<uint64_t>(options_.electionTimeout.count());
-  electionAt_ = now_ + options_.electionTimeout + Duration(random_.below(timeout));
+  const Duration round = std::max(options_.electionTimeout, electionBackoff_);
+  const Duration least = leader_.id == kNoNode ? round : leaderTimeout();
+  electionAt_ = now_ + least + Duration(random_.below(static_cast<uint64_t>(round.count())));
+}
+
+// A process that is always late gets no endless grace, because it would never notice a failure.
+void Core::resumed(Instant now) {
+  if (leader_.id == kNoNode || now < graceEnd_ + leaderTimeout()) return;
+  graceEnd_ = now + options_.electionTimeout;
+  electionAt_ = std::max(electionAt_, graceEnd_);
 }
 
 // All hear of it at about the same moment, so they ask in the order of their ids and do not split the vote.
@@ -23,7 +31,7 @@ void Core::leaderGone() {
 }
 
 bool Core::hasLiveLeader() const {
-  return state_ == State::leader || (leader_.id != kNoNode && now_ - heardAt_ < options_.electionTimeout);
+  return state_ == State::leader || (leader_.id != kNoNode && now_ - heardAt_ < leaderTimeout());
 }
 
 // Also a voter that an uncommitted entry removes: perhaps only it has that entry, and nobody else can be elected
@@ -35,6 +43,7 @@ bool Core::mayCampaign() const {
 
 void Core::beginTerm(int64_t term, NodeId vote) {
   hard_ = {term, vote};
+  electionBackoff_ = std::clamp(2 * electionBackoff_, options_.electionTimeout, leaderTimeout());
   outbox_.clear();  // of an earlier term: nobody wants it any more
   verified_ = acknowledged_ = 0;
   isAskedToAcknowledge_ = false;
@@ -49,7 +58,10 @@ void Core::becomeFollower(int64_t term, const Replica& leader) {
   leader_ = leader;
   votes_.clear();
   discounted_.clear();
-  if (leader.id != kNoNode) heardAt_ = now_;
+  if (leader.id != kNoNode) {
+    heardAt_ = now_;
+    electionBackoff_ = 0s;
+  }
   if (wasLeader || leader.id != kNoNode) setElectionTimer();
 }
 
@@ -103,6 +115,7 @@ void Core::becomeLeader() {
   state_ = State::leader;
   leader_ = self_;
   heartbeatAt_ = now_;
+  electionBackoff_ = 0s;
   adoptMembership();
   termStart_ = appendOwn(EntryType::noop, {}).index;
 }

@@ -99,7 +99,9 @@ void Core::on(const Message& message, Heartbeat& beat) {
     return send(message.from, HeartbeatReply{.round = beat.round, .isRolledBack = true});
   }
   setCommit(beat.commit);
-  send(message.from, HeartbeatReply{beat.round});
+  const Duration next = isVoter() ? 0s : std::min(options_.leaderTimeout / 2, kObserverHeartbeatMax);
+  electionAt_ += next;
+  send(message.from, HeartbeatReply{.round = beat.round, .nextWithinMs = static_cast<uint32_t>(next / 1ms)});
 }
 
 void Core::on(const Message& message, InstallSnapshot& chunk) {

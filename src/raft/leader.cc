@@ -12,11 +12,11 @@ void Core::stopLeading() {
   handover_.reset();
 }
 
-// When the majority that answered last will have been silent for an election timeout.
+// When the majority that answered last will have been silent for a leader timeout.
 Instant Core::quorumEnd() const {
   Instant heard = majorityOf(members_.latest(),
                              [&](NodeId id) { return id == self_.id ? Instant::max() : followers_.at(id).heardAt; });
-  return heard == Instant::max() ? heard : heard + options_.electionTimeout;
+  return heard == Instant::max() ? heard : std::max(heard + leaderTimeout(), graceEnd_);
 }
 
 // As if it had crashed before the write and come back: nobody waits for entries that may never fit, and what is smaller
@@ -35,7 +35,18 @@ void Core::tickLeader() {
   for (auto& [_, progress] : followers_) progress.giveUp(now_, options_.electionTimeout);
   if (now_ < heartbeatAt_) return;
   heartbeatAt_ = now_ + options_.heartbeat;
-  for (auto& [_, progress] : followers_) sendHeartbeat(progress);
+  for (auto& [_, progress] : followers_)
+    if (needsHeartbeat(progress)) sendHeartbeat(progress);
+}
+
+// Observers count toward no majority, so they get only as many heartbeats as they ask for.
+bool Core::needsHeartbeat(const Progress& progress) const {
+  return now_ - progress.heartbeatSentAt >= progress.heartbeatInterval ||
+         progress.state() != Progress::State::replicate || members_.latest().isVoter(progress.replica);
+}
+
+void Core::reconnected(NodeId id) {
+  if (auto found = followers_.find(id); found != followers_.end()) found->second.heartbeatInterval = 0s;
 }
 
 Position Core::appendOwn(EntryType type, Buffer data) {
@@ -124,6 +135,7 @@ void Core::sendEntries(Progress& progress, std::vector<Entry> entries) {
 void Core::sendHeartbeat(Progress& progress) {
   int64_t commit = std::min(progress.match, commit_);
   progress.commitTold = std::max(progress.commitTold, commit);
+  progress.heartbeatSentAt = now_;
   Heartbeat beat{.commit = commit, .round = round_, .commitTerm = log_.termAt(commit).value_or(0)};
   if (members_.latest().isVoter(progress.replica)) {
     rememberFollowers();
@@ -155,7 +167,8 @@ void Core::takeReads(Ready& ready) {
   // Before the first commit of its term a leader does not know what is committed (Raft §8).
   if (reads_.hasAsked() && commit_ >= termStart_) {
     reads_.begin(++round_, commit_);
-    for (auto& [_, progress] : followers_) sendHeartbeat(progress);
+    for (auto& [_, progress] : followers_)
+      if (needsHeartbeat(progress)) sendHeartbeat(progress);
   }
   int64_t confirmed = majorityOf(members_.latest(),
                                  [&](NodeId id) { return id == self_.id ? round_ : followers_.at(id).roundConfirmed; });
@@ -189,6 +202,7 @@ void Core::on(const Message& message, HeartbeatReply& reply) {
   Progress* progress = answering(message);
   if (!progress || reply.round > round_) return;
   progress->roundConfirmed = std::max(progress->roundConfirmed, reply.round);
+  progress->heartbeatInterval = std::min<Duration>(reply.nextWithinMs * 1ms, kObserverHeartbeatMax);
   if (reply.isRolledBack && progress->match > 0) {
     rolledBack_ = message.from.id;
     *progress = Progress(progress->replica, log_.lastIndex() + 1, now_);

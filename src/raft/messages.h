@@ -50,6 +50,7 @@ struct Heartbeat {
 struct HeartbeatReply {
   int64_t round = 0;
   bool isRolledBack = false;  // the sender lacks entries that it has acknowledged
+  uint32_t nextWithinMs = 0;  // from an observer: how soon it needs the next heartbeat; 0: at the usual interval
 };
 
 // Raft §7, one chunk at a time.

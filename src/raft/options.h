@@ -8,11 +8,17 @@
 
 namespace mq::raft {
 
+// The longest interval between two heartbeats to an observer. Its responses show whether it is alive.
+inline constexpr Duration kObserverHeartbeatMax = 1s;
+
 struct Options {
   // A follower that hears nothing waits [electionTimeout, 2 * electionTimeout), drawn anew each time. A leader that a
   // majority has not answered for this long steps down; what was sent and not answered for this long is sent again.
   Duration electionTimeout = 300ms;
   Duration heartbeat = 60ms;
+  // If it is longer than electionTimeout, it takes its place for a leader that is in office. It also bounds the
+  // back-off of repeated elections.
+  Duration leaderTimeout = 0ms;
 
   size_t entryBytesMax = 16_MiB;        // of data in one entry
   size_t batchBytesMax = 1_MiB;         // cost of the entries of one message, unless a single one is larger

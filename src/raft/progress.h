@@ -35,7 +35,9 @@ class Progress {
   int64_t next;       // the first entry to send
   int64_t commitTold = 0;
   int64_t roundConfirmed = 0;
-  Instant heardAt;                   // the last answer in this term
+  Instant heardAt;  // the last answer in this term
+  Instant heartbeatSentAt;
+  Duration heartbeatInterval{0};     // as an observer has asked for
   uint64_t reading = 0;              // number of the read from disk that is under way for it; 0: none
   std::optional<Transfer> transfer;  // in state snapshot
 

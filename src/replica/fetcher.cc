@@ -10,6 +10,7 @@ namespace {
 constexpr Duration kFirstPause = 20ms;  // acknowledgements wait for us
 constexpr size_t kSmallResponseBytesMax = 8_KiB;
 constexpr Duration kSyncAwaitedFor = 3ms;
+constexpr Duration kIdleWaitMax = 8s;  // the next fetch must come before the connection needs a ping
 constexpr Duration kConnectWithin = 10s;
 constexpr Duration kAnswerWithin = 30s;  // beyond the time that the leader may wait
 
@@ -52,6 +53,7 @@ void Fetcher::drop(const TopicIdPartition& id) {
   line->toName.erase(id);
   line->durable.erase(id);
   line->dropped.insert(id);
+  if (line->isAsking) reportLater(*line);
 }
 
 void Fetcher::durable(const TopicIdPartition& id) {
@@ -125,7 +127,8 @@ void Fetcher::sendReports(uint32_t shard) {
     if (place) reports.push_back({id, place->leaderEpoch, place->durable, place->logStart, place->compacted});
   }
   if (line.session.get() == nullptr) return;
-  if (line.isAsking && !line.toName.empty()) reports.push_back({.id = *line.toName.begin()});
+  const std::set<TopicIdPartition>& changed = line.toName.empty() ? line.dropped : line.toName;
+  if (line.isAsking && !changed.empty()) reports.push_back({.id = *changed.begin()});
   if (!reports.empty()) line.session->report(std::move(reports));
 }
 
@@ -202,6 +205,7 @@ FollowRequest Fetcher::requestOf(Line& line) {
     if (auto place = partition->followPlace()) request.places.push_back(*place);
   }
   for (const TopicIdPartition& id : std::exchange(line.dropped, {})) request.dropped.push_back(id);
+  if (request.places.empty()) request.idleAtMost = std::min(kIdleWaitMax, options_.lagMax);
   return request;
 }
 

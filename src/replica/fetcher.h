@@ -31,6 +31,7 @@ class Fetcher {
     Duration backoff;
     Throttle& throttle;
     DiskShare& diskShare;
+    Duration lagMax;
   };
   using Find = std::function<Partition*(const TopicIdPartition&)>;
 

@@ -66,7 +66,8 @@ void Partitions::connect(Peers peers) {
                          .bytesMax = static_cast<uint32_t>(settings.replicaFetchBytesMax),
                          .backoff = backoff,
                          .throttle = peers_.throttles->follower,
-                         .diskShare = peers_.throttles->catchUp},
+                         .diskShare = peers_.throttles->catchUp,
+                         .lagMax = durationOfMs(settings.replicaLagMaxMs)},
         find);
   }
   if (peers_.copy)

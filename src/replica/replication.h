@@ -42,6 +42,7 @@ struct FollowRequest {
   std::vector<TopicIdPartition> dropped;  // not followed here any more
   uint32_t bytesMax = 0;                  // of the answer; one batch may be more
   Duration atMost{0};                     // to wait for news
+  Duration idleAtMost{0};  // to go on waiting while the answer would be empty; an older leader ignores it
 };
 
 // Of a partition, how far it is durable at the follower, and from where. `durable` -1: nothing to say of it, but the

@@ -91,7 +91,7 @@ void ServedFollower::moved(const TopicIdPartition& id, bool isUrgent) {
   if (found == places_.end() || found->second.isAwaited) return;
   makeDue(id, found->second);
   isUrgent_ |= isUrgent;
-  if (isUrgent) wake();
+  if (isUrgent || isIdle_) wake();
 }
 
 void ServedFollower::report(const std::vector<DurableReport>& reports) {
@@ -207,6 +207,7 @@ kj::Promise<FollowResponse> ServedFollower::follow(FollowRequest request) {
 
 Co<FollowResponse> ServedFollower::serve(FollowRequest request) {
   const Instant deadline = shard_.now() + std::clamp<Duration>(request.atMost, Duration::zero(), kWaitMax);
+  const Duration idleExtra = std::min(request.idleAtMost, kWaitMax) - request.atMost;
   const uint32_t bytesMax = std::clamp<uint32_t>(request.bytesMax, 1, kBytesMax);
   isNews_ = false;
   // Also while the node is not recognised: no place counts before a look, and reports that come meanwhile need them.
@@ -215,7 +216,7 @@ Co<FollowResponse> ServedFollower::serve(FollowRequest request) {
     if (home_ == nullptr) {
       throw kj::Exception(kj::Exception::Type::DISCONNECTED, __FILE__, __LINE__, kj::str(ended_.c_str()));
     }
-    const Duration left = deadline - shard_.now();
+    Duration left = deadline - shard_.now();
     if (!wasRecognised_) {
       if (isRecognised()) {
         wasRecognised_ = true;
@@ -226,6 +227,8 @@ Co<FollowResponse> ServedFollower::serve(FollowRequest request) {
       if (left <= Duration::zero()) end("this process of the node is not registered in the metadata");
     } else {
       FollowResponse response = look(bytesMax);
+      isIdle_ = idleExtra > 0s && due_.empty();
+      if (isIdle_) left += idleExtra;
       if (isNews_ || left <= Duration::zero()) {
         noteTold(response);
         co_return response;

@@ -86,6 +86,7 @@ class ServedFollower final : public FollowerSession {
   Due due_;                // in the order of service
   bool isUrgent_ = false;  // since the last look
   bool isNews_ = false;
+  bool isIdle_ = false;   // the fetch waits beyond its usual deadline, so any change must wake it
   Duration heldFor_{0};   // by the throttle, at the last look
   bool isAsked_ = false;  // a follow() is being served
   bool isLoading_ = false;

@@ -22,7 +22,7 @@ FAULTS = {
     "quorum: a node that has left votes again": forced(MEMBERS, "present != nullptr && present->isVoter", True),
     "stall: the controller stays in office": forced(CONTROLLER, "vitals_.pace != Pace::stalled && !isOutOfSpace()", True),
     "stall: a broker keeps its partitions": forced(BROKERS, "vitals.pace == Pace::stalled && hasFaster", False),
-    "stall: a slow voter takes the office": forced(CONTROLLER, "voters_.isFit(driver_->core(), *next, shard_.now())", True),
+    "stall: a slow voter takes the office": forced(CONTROLLER, "voters_.isFit(local_.core(), *next, shard_.now())", True),
     "stall: slow brokers take partitions": forced(BROKERS, "now.paces->at(id) == Pace::normal", True),
     "stall: old metadata is served": forced("src/broker/module_kafka.cc", "node_.controller->waits().staleOffset", False),
     "stall: /livez hears only shard 0": forced("src/broker/watchdog.cc", "shards_[i].response >= kStalledTicks", False),

@@ -139,6 +139,7 @@ class Cluster {
       set("offsets.topic.replication.factor", std::to_string(replicas()));
       set("transaction.state.log.replication.factor", std::to_string(replicas()));
       draw("controller.quorum.election.timeout.ms", 200, 1000);
+      draw("controller.quorum.fetch.timeout.ms", 200, 2000);
       draw("broker.session.timeout.ms", 1000, 4000);
       draw("broker.heartbeat.interval.ms", 100, 500);
       draw("replica.lag.time.max.ms", 1000, 5000);

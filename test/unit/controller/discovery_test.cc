@@ -29,9 +29,12 @@ class FakePeers final : public Peers {
     joins.push_back(request);
     return status(node, limit);
   }
-  kj::Promise<Result<Answered>> ask(NodeId, const Request&, Duration) override {
+  kj::Promise<Result<Answered>> ask(NodeId, const Request&, Duration, Ticket) override {
     return Result<Answered>(Error::notController);
   }
+  void setVoters(std::set<NodeId>) override {}
+  Buffer encode(const Result<Answered>&) const override { return {}; }
+  Result<Answered> decode(Bytes) const override { return Error::requestTimedOut; }
   std::optional<Uuid> directoryOf(NodeId) const override { return std::nullopt; }
   std::optional<Instant> refusedAt(NodeId) const override { return std::nullopt; }
 

@@ -146,7 +146,7 @@ TEST_CASE("BufferedStream: a failed write is told to the later ones") {
   CHECK_THROWS_AS(stream.write(large.data(), large.size()).wait(loop.scope), kj::Exception);
 }
 
-TEST_CASE("BufferedStream: receipts wait for company, but not many and not for long") {
+TEST_CASE("BufferedStream: receipts wait for company, but not many, and a result not for long") {
   Loop loop;
   Prng random(1);
   kj::TimerImpl timer(kj::origin<kj::TimePoint>());
@@ -176,6 +176,8 @@ TEST_CASE("BufferedStream: receipts wait for company, but not many and not for l
   for (size_t i = 0; i <= BufferedStream::kHeldMax; ++i) CHECK(leaves(finish) == (i == BufferedStream::kHeldMax));
   for (int i = 0; i < 2; ++i) {
     CHECK_FALSE(leaves(finish));
+    CHECK((timer.nextEvent() == nullptr));
+    CHECK_FALSE(leaves([](Message message) { message.initReturn().initResults(); }));
     timer.advanceTo(timer.now() + BufferedStream::kHoldMax);
     loop.scope.poll();
     CHECK(under.written.size() == bytes);

@@ -1,0 +1,344 @@
+#include "controller/active_controller.h"
+
+#include <algorithm>
+#include <tuple>
+
+#include "controller/live_majority.h"
+#include "controller/quorum.h"
+#include "controller/receipts.h"
+
+namespace mq::controller {
+
+using metadata::Applied;
+using metadata::Record;
+
+namespace {
+
+constexpr Duration kWatchEvery = 100ms;
+constexpr Duration kRatesSettleWithin = 30s;  // at a new leader, which counts from nothing
+constexpr Duration kHandOverWithin = 1s;
+
+// A decision's response as an answer: what was refused as a whole is a failure.
+template <class T>
+Result<Answered> answerWith(int64_t offset, Result<T> result) {
+  if (!result) return result.failure();
+  if constexpr (std::is_void_v<T>)
+    return Answered{offset, std::monostate()};
+  else
+    return Answered{offset, std::move(*result)};
+}
+template <class T>
+Result<Answered> answerWith(int64_t offset, T response) {
+  return Answered{offset, std::move(response)};
+}
+
+}  // namespace
+
+ActiveController::ActiveController(Shard& shard, const ControllerOptions& options, LocalReplica& local,
+                                   const VoterWatch& voters, Peers* peers)
+    : shard_(shard),
+      options_(options),
+      settings_(options.config.settings()),
+      local_(local),
+      voters_(voters),
+      peers_(peers),
+      planner_({options.node, options.config, options.producerIdBlock}),
+      sessions_(options.node, peers, std::chrono::milliseconds(settings_.brokerSessionTimeoutMs)),
+      members_(shard, *this),
+      tasks_(shard.log(), "controller") {}
+
+// --- the term of office
+
+void ActiveController::followed(NodeId leader) {
+  predecessor_ = leader;
+  predecessorHeardAt_ = shard_.now();
+}
+
+void ActiveController::leads(int64_t term) {
+  leadsIn_ = term;
+  // Not from within the driver.
+  tasks_.add(kj::evalLater([this, term] {
+    if (leadsIn_ == term) beginLeading(term);
+  }));
+}
+
+void ActiveController::beginLeading(int64_t term) {
+  decided_ = local_.image();
+  queue_.clear();
+  isLeading_ = true;
+  sessions_.begin(*local_.image(), shard_.now());
+  sessions_.wasSilent(std::exchange(predecessor_, kNoNode), shard_.now() - predecessorHeardAt_);
+  if (local_.image()->clusterId().isZero()) {
+    Uuid cluster = options_.clusterId.isZero() ? newId(shard_.random()) : options_.clusterId;
+    tasks_.add(propose(planner_.bootstrap(cluster, *local_.image())).ignoreResult());
+    shard_.log().info("cluster-created", "new cluster {} with voters {}", cluster,
+                      raft::show(local_.core().membership()));
+  }
+  if (peers_) shard_.log().info("controller-leads", "node {} is the active controller in term {}", options_.node, term);
+  tasks_.add(watch(term));
+  local_.wake();
+}
+
+void ActiveController::follows() {
+  leadsIn_ = 0;
+  isLeading_ = false;
+  decided_ = local_.image();
+  queue_.clear();
+  for (auto& [offset, waiting] : std::exchange(undecided_, {})) waiting->fulfill(false);
+  local_.wake();
+}
+
+Co<void> ActiveController::handOver() {
+  const auto best = voters_.successor(local_.core(), shard_.now());
+  if (!best || !local_.driver()->transfer(best->id)) co_return;
+  Instant end = shard_.now() + kHandOverWithin;
+  while (isLeading_ && shard_.now() < end) co_await local_.changed().exclusiveJoin(shard_.after(end - shard_.now()));
+}
+
+void ActiveController::fail(const kj::Exception& reason) {
+  isLeading_ = false;
+  for (auto& [offset, waiting] : undecided_) waiting->reject(kj::Exception(reason));
+  undecided_.clear();
+}
+
+kj::Promise<void> ActiveController::whenAnswered() {
+  if (performing_->count == 0) return kj::READY_NOW;
+  auto idle = kj::newPromiseAndFulfiller<void>();
+  performing_->idle = kj::mv(idle.fulfiller);
+  return kj::mv(idle.promise);
+}
+
+Co<void> ActiveController::whenRetired() {
+  while (performing_->count > 0 || leadsIn_ != 0) co_await shard_.after(kRetryEvery);
+  co_await shard_.after(2 * kWatchEvery);  // watch() ends
+}
+
+// --- decisions
+
+Result<void> ActiveController::mayDecide(Ticket ticket) const {
+  if (isLeading_ && (ticket.isEmpty() || ticket.term == leadsIn_)) return {};
+  return failure(Error::notController, "node {} is not the active controller", options_.node);
+}
+
+template <class Decide>
+kj::Promise<Result<Answered>> ActiveController::decide(Decide decision, Ticket ticket) {
+  auto withAnswer = [decision = std::move(decision)](Now now) -> Plan<Result<Answered>> {
+    auto made = decision(now);
+    const int64_t offset = made.records.empty() ? now.image.offset() : now.index;
+    return {answerWith(offset, std::move(made.response)), std::move(made.records)};
+  };
+  return commit(std::move(withAnswer), ticket);
+}
+
+Co<Result<Answered>> ActiveController::commit(std::function<Plan<Result<Answered>>(Now)> decision, Ticket ticket) {
+  // The disk was full a moment ago; it may not be any more.
+  Space space = local_.driver()->lastSpace();
+  if (space != Space::plenty) space = co_await local_.driver()->space();
+  if (auto allowed = mayDecide(ticket); !allowed) co_return allowed.failure();
+  auto made = decision(Now{.image = *decided_,
+                           .random = shard_.random(),
+                           .space = space,
+                           .logs = &sessions_.logs(),
+                           .paces = &sessions_.paces()});
+  if (!made.records.empty()) {
+    if (!ticket.isEmpty()) addReceipt(made.records.front(), ticket, made.response, *peers_);
+    const Result<raft::Position> done = co_await propose(std::move(made.records));
+    if (done.errorCode() == Error::kafkaStorageError && !local_.isStopping()) {
+      auto refusal = decision(Now{*local_.image(), shard_.random(), Space::none});
+      if (refusal.records.empty()) co_return std::move(refusal.response);
+    }
+    if (auto& reason = local_.core().stopReason()) throw broken(kj::Exception::Type::FAILED, "{}", *reason);
+    if (!done) co_return done.failure();
+  } else if (!co_await committedUpTo(decided_->offset())) {
+    co_return failure(Error::notController, "node {} is no longer the active controller", options_.node);
+  }
+  co_await local_.isPublishedWithin(kShardsWithin);
+  co_return std::move(made.response);
+}
+
+RaftDriver* ActiveController::activeDriver() {
+  return isLeading_ && local_.core().log().lastIndex() == decided_->offset() ? local_.driver() : nullptr;
+}
+
+kj::Promise<Result<raft::Position>> ActiveController::propose(std::vector<Record> records) {
+  int64_t before = local_.core().log().lastIndex();
+  if (before != decided_->offset())
+    return Result<raft::Position>(
+        failure(Error::notController, "node {} is no longer the active controller", options_.node));
+  auto promise = local_.driver()->propose(metadata::encodeRecords(records));
+  if (local_.core().log().lastIndex() > before) note(records, {before + 1, local_.core().term()});
+  return promise;
+}
+
+void ActiveController::note(const std::vector<Record>& records, raft::Position position) {
+  Applied applied = metadata::apply(decided_, records, position.index, position.term);
+  decided_ = applied.image;
+  queue_.push_back({position, std::move(applied)});
+}
+
+// False: leadership was lost before.
+kj::Promise<bool> ActiveController::committedUpTo(int64_t offset) {
+  if (local_.image()->offset() >= offset) return true;
+  auto paf = kj::newPromiseAndFulfiller<bool>();
+  undecided_.emplace(offset, kj::mv(paf.fulfiller));
+  return kj::mv(paf.promise);
+}
+
+std::optional<Applied> ActiveController::takeDecided(const raft::Entry& entry) {
+  if (queue_.empty() || queue_.front().position != raft::Position{entry.index, entry.term}) return std::nullopt;
+  Applied applied = std::move(queue_.front().applied);
+  queue_.pop_front();
+  return applied;
+}
+
+void ActiveController::wakeCommitted() {
+  const int64_t offset = local_.image()->offset();
+  for (auto at = undecided_.begin(); at != undecided_.end() && at->first <= offset; at = undecided_.erase(at))
+    at->second->fulfill(true);
+}
+
+// --- duties
+
+Co<void> ActiveController::watch(int64_t term) {
+  Instant balanceAt = shard_.now() + balanceEvery();
+  while (leadsIn_ == term && !local_.isStopping()) {
+    co_await fenceGone();
+    members_.dismissSilent(shard_.now() - std::max<Duration>(settings_.brokerSessionTimeoutMs * 1ms, kLiveWithin));
+    if (sessions_.reviewLogs(*decided_, shard_.now())) reviewedAt_ = -1;
+    if (isLeading_ && std::exchange(reviewedAt_, decided_->offset()) != decided_->offset()) {
+      std::ignore = co_await decide([&](Now now) { return planner_.electUnclean(now); });
+      std::ignore = co_await decide([&](Now now) { return planner_.forgetSettings(now); });
+      // Who is drained by now, or was and leads again since nobody else could.
+      if (planner_.hasDrained(*decided_)) std::ignore = co_await decide([&](Now now) { return planner_.drain(now); });
+    }
+    if (settings_.leaderRebalance && shard_.now() >= balanceAt) {
+      balanceAt = shard_.now() + balanceEvery();
+      std::ignore = co_await decide([&](Now now) {
+        auto plan = planner_.balance(now, sessions_.loads());
+        if (!plan.records.empty()) balanceAt = std::max(balanceAt, shard_.now() + kRatesSettleWithin);
+        return plan;
+      });
+    }
+    const Instant due = shard_.now() + kWatchEvery;
+    co_await shard_.after(kWatchEvery);
+    sessions_.excuse(shard_.now() - due, shard_.now());
+  }
+}
+
+Duration ActiveController::balanceEvery() const { return std::chrono::seconds(settings_.leaderImbalanceCheckSeconds); }
+
+Co<void> ActiveController::fenceGone() {
+  if (!isLeading_) co_return;
+  const auto gone = sessions_.gone(*decided_, shard_.now());
+  for (const auto& [id, why] : gone) shard_.log().warning("broker-fenced", "broker {}: {}", id, why);
+  if (!gone.empty()) std::ignore = co_await decide([&](Now now) { return planner_.fence(now, gone); });
+}
+
+Co<void> ActiveController::returnVotes() {
+  members_.forgetReturnedVotes();
+  const auto due = isLeading_ ? voters_.dueForVote(local_.core(), *decided_, shard_.now()) : std::nullopt;
+  if (due) co_await members_.returnVote(*due).exclusiveJoin(shard_.after(kLiveWithin));
+}
+
+// --- requests
+
+struct ActiveController::Dispatch {
+  using Answer = kj::Promise<Result<Answered>>;
+
+  Answer operator()(const CreateTopicsRequest& r) const { return plan(&Planner::createTopics, r); }
+  Answer operator()(const DeleteTopicsRequest& r) const { return plan(&Planner::deleteTopics, r); }
+  Answer operator()(const CreatePartitionsRequest& r) const { return plan(&Planner::createPartitions, r); }
+  Answer operator()(const AlterConfigsRequest& r) const { return plan(&Planner::alterConfigs, r); }
+  Answer operator()(const UpdateFeaturesRequest& r) const { return self.updateFeatures(r, ticket); }
+  Answer operator()(const NodeSettings& r) const { return plan(&Planner::recordSettings, r); }
+  Answer operator()(const EnsureTopicsRequest& r) const { return plan(&Planner::ensureTopics, r); }
+  Answer operator()(const AllocateProducerIdsRequest&) const {
+    return self.decide([&planner = self.planner_](Now now) { return planner.allocateProducerIds(now); }, ticket);
+  }
+  Answer operator()(const BrokerRegistration& r) const {
+    if (auto ok = self.sessions_.open(*self.decided_, r, self.shard_.now()); !ok) return Result<Answered>(ok.failure());
+    return plan(&Planner::registerBroker, r);
+  }
+  Answer operator()(const BrokerHeartbeat& r) const {
+    self.sessions_.renew(*self.decided_, r, self.shard_.now());
+    return plan(&Planner::heartbeat, r);
+  }
+  Answer operator()(const AlterPartitionsRequest& r) const { return plan(&Planner::alterPartitions, r); }
+  Answer operator()(const WithdrawReplicasRequest& r) const { return plan(&Planner::withdrawReplicas, r); }
+  Answer operator()(const AlterSecurityRequest& r) const { return plan(&Planner::alterSecurity, r); }
+  Answer operator()(const AlterTierRequest& r) const { return plan(&Planner::alterTier, r); }
+  Answer operator()(const RestoreTopicRequest& r) const { return plan(&Planner::restoreTopic, r); }
+  Answer operator()(const ElectLeadersRequest& r) const { return self.electLeaders(r, ticket); }
+  Answer operator()(const AlterReassignmentsRequest& r) const { return plan(&Planner::alterReassignments, r); }
+  Answer operator()(const UnregisterBrokerRequest& r) const { return plan(&Planner::unregisterBroker, r); }
+  Answer operator()(const ChangeVoterRequest& r) const { return self.changeVoter(r); }
+  Answer operator()(const DescribeQuorumRequest&) const { return self.describeQuorum(); }
+
+  template <class Planned, class Asked>
+  Answer plan(Plan<Planned> (Planner::*method)(Now, const Asked&) const, const Asked& request) const {
+    return self.decide(
+        [&planner = self.planner_, method, &request](Now now) { return (planner.*method)(now, request); }, ticket);
+  }
+
+  ActiveController& self;
+  Ticket ticket;
+};
+
+Co<Result<Answered>> ActiveController::perform(const Request& request, Ticket ticket) {
+  local_.checkOpen();
+  if (auto allowed = mayDecide(ticket); !allowed) co_return allowed.failure();
+  const std::shared_ptr<Performing> performing = performing_;
+  ++performing->count;
+  KJ_DEFER(if (--performing->count == 0 && performing->idle) performing->idle->fulfill());
+  co_return co_await std::visit(Dispatch{*this, ticket}, request);
+}
+
+Co<Result<Answered>> ActiveController::changeVoter(const ChangeVoterRequest& request) {
+  const Result<raft::Position> position = co_await members_.changeVoter(request);
+  if (!position) co_return position.failure();
+  co_await committedUpTo(position->index);
+  // A leader that removes itself steps down before that is applied, and a last voter may take over even sooner.
+  if (!co_await local_.isReached(position->index, shard_.now() + kHandOverWithin) ||
+      (std::ranges::count(local_.image()->voters(), request.id, &metadata::Voter::id) > 0) != request.isVoter)
+    co_return failure(Error::requestTimedOut, "the active controller changed; the request may still take effect");
+  co_return Answered{position->index, std::monostate()};
+}
+
+Co<Result<Answered>> ActiveController::describeQuorum() {
+  auto read = co_await local_.driver()->read();
+  if (!read) co_return read.failure();
+  // Also what the leader itself has begun: in a new cluster, its name.
+  if (!co_await committedUpTo(decided_->offset()))
+    co_return failure(Error::notController, "node {} is no longer the active controller", options_.node);
+  co_return Answered{local_.image()->offset(), voters_.describe(local_.core(), shard_.now(), shard_.wallNow())};
+}
+
+// A level of cluster.version comes into force only when every node has said that it supports it.
+Co<Result<Answered>> ActiveController::updateFeatures(UpdateFeaturesRequest request, Ticket ticket) {
+  auto wish = std::ranges::find(request.features, metadata::kClusterVersion, &UpdateFeaturesRequest::Feature::name);
+  std::vector<NodeSettings> nodes;
+  if (peers_ && wish != request.features.end() && wish->level > decided_->level(metadata::kClusterVersion) &&
+      wish->level <= metadata::kClusterVersionMax) {
+    auto others = co_await settingsOfOthers(*peers_, decided_, options_.node, wish->level);
+    if (!others) co_return others.failure();
+    nodes = std::move(*others);
+    nodes.push_back(local_.ownSettings());
+  }
+  co_return co_await decide([&](Now now) { return planner_.updateFeatures(now, request, nodes); }, ticket);
+}
+
+// An unclean election waits until the live replicas have reported their logs, or are overdue.
+Co<Result<Answered>> ActiveController::electLeaders(ElectLeadersRequest request, Ticket ticket) {
+  auto lacksReport = [&] {
+    const auto made =
+        planner_.electLeaders({.image = *decided_, .random = shard_.random(), .logs = &sessions_.logs()}, request);
+    return std::ranges::any_of(made.response.partitions,
+                               [](const auto& one) { return one.result.errorCode() == Error::leaderNotAvailable; });
+  };
+  const Instant end = shard_.now() + 2 * LogReports::kDueWithin;
+  while (request.unclean && isLeading_ && !local_.isStopping() && shard_.now() < end && lacksReport())
+    co_await shard_.after(kWatchEvery);
+  co_return co_await decide([&](Now now) { return planner_.electLeaders(now, request); }, ticket);
+}
+
+}  // namespace mq::controller

@@ -1,0 +1,92 @@
+// ActiveController: what a node does while it leads the quorum. It turns requests into log entries, and fences and
+// balances brokers. It owns the decisions that are not committed yet, and forgets them with its term. On shard 0.
+#pragma once
+#include <deque>
+#include <map>
+#include <memory>
+
+#include "controller/broker_sessions.h"
+#include "controller/local_replica.h"
+#include "controller/members.h"
+#include "controller/planner.h"
+#include "controller/voter_watch.h"
+
+namespace mq::controller {
+
+class ActiveController final : private Members::Office {
+ public:
+  // `peers` is null on a node that is alone. All arguments outlive this object.
+  ActiveController(Shard& shard, const ControllerOptions& options, LocalReplica& local, const VoterWatch& voters,
+                   Peers* peers);
+
+  void followed(NodeId leader);  // a message of another leader has arrived
+  void leads(int64_t term);      // as in StateMachine
+  void follows();
+  void fail(const kj::Exception& reason);
+  bool isLeading() const { return isLeading_; }
+  Co<void> handOver();               // saves the other voters an election timeout
+  kj::Promise<void> whenAnswered();  // the requests under way
+  Co<void> whenRetired();            // after follows(): no task uses the driver any more
+
+  // `request` outlives the promise.
+  Co<Result<Answered>> perform(const Request& request, Ticket ticket);
+  // The result of a committed entry, if this node has decided it.
+  std::optional<metadata::Applied> takeDecided(const raft::Entry& entry);
+  void wakeCommitted();
+
+  Co<void> fenceGone();
+  void admit(const raft::Replica& replica) { members_.admit(replica, *peers_); }
+  Co<void> returnVotes();
+
+ private:
+  struct Decided {
+    raft::Position position;
+    metadata::Applied applied;
+  };
+  // Shared with the requests under way: a caller may drop its promise after the controller is destroyed.
+  struct Performing {
+    size_t count = 0;
+    kj::Own<kj::PromiseFulfiller<void>> idle;
+  };
+  struct Dispatch;
+
+  void beginLeading(int64_t term);
+  Co<void> watch(int64_t term);
+  Duration balanceEvery() const;
+  Result<void> mayDecide(Ticket ticket) const;
+  Co<Result<Answered>> changeVoter(const ChangeVoterRequest& request);
+  Co<Result<Answered>> describeQuorum();
+  Co<Result<Answered>> updateFeatures(UpdateFeaturesRequest request, Ticket ticket);
+  Co<Result<Answered>> electLeaders(ElectLeadersRequest request, Ticket ticket);
+  template <class Decide>
+  kj::Promise<Result<Answered>> decide(Decide decision, Ticket ticket = {});
+  Co<Result<Answered>> commit(std::function<Plan<Result<Answered>>(Now)> decision, Ticket ticket);
+  kj::Promise<bool> committedUpTo(int64_t offset);
+
+  RaftDriver* activeDriver() override;
+  const metadata::Image& decided() const override { return *decided_; }
+  kj::Promise<Result<raft::Position>> propose(std::vector<metadata::Record> records) override;
+  void note(const std::vector<metadata::Record>& records, raft::Position position) override;
+
+  Shard& shard_;
+  const ControllerOptions& options_;
+  const config::BrokerSettings& settings_;
+  LocalReplica& local_;
+  const VoterWatch& voters_;
+  Peers* const peers_;
+  Planner planner_;
+  BrokerSessions sessions_;
+  Members members_;
+  metadata::ImageRef decided_ = metadata::emptyImage();  // includes the uncommitted entries
+  std::deque<Decided> queue_;                            // those entries, by index
+  int64_t leadsIn_ = 0;                                  // term; 0: does not lead
+  bool isLeading_ = false;                               // and has taken up its office
+  int64_t reviewedAt_ = -1;  // the image whose leaders were last checked against the settings
+  NodeId predecessor_ = kNoNode;
+  Instant predecessorHeardAt_;
+  const std::shared_ptr<Performing> performing_ = std::make_shared<Performing>();
+  std::multimap<int64_t, kj::Own<kj::PromiseFulfiller<bool>>> undecided_;
+  Tasks tasks_;
+};
+
+}  // namespace mq::controller
