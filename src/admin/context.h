@@ -24,6 +24,10 @@ class QuotaLedger;
 class TlsPorts;
 }  // namespace mq::security
 
+namespace mq::share {
+class Service;
+}
+
 namespace mq::tier {
 class Tiering;
 }
@@ -49,6 +53,7 @@ struct ContextOptions {
   std::function<kj::Promise<Result<void>>(Shard&, const Principal&, const metadata::ConfigResource&,
                                           const metadata::Configs&)>
       tryKeyStores = nullptr;
+  std::vector<share::Service*> shares = {};  // by shard
 };
 
 class Context {
@@ -92,6 +97,7 @@ class Context {
   coordinator::GroupCoordinator& coordinatorOf(uint32_t shard) { return *shards_[shard].groups; }
   coordinator::TransactionCoordinator& transactionsOf(uint32_t shard) { return *shards_[shard].transactions; }
   coordinator::TransactionGate& gateOf(uint32_t shard) { return *shards_[shard].gate; }
+  share::Service& sharesOf(uint32_t shard) { return *options_.shares[shard]; }
   tier::Tiering* tieringOf(uint32_t shard) { return options_.tiering.empty() ? nullptr : options_.tiering[shard]; }
   const std::vector<coordinator::CoordinatorShard>& coordinators() const { return shards_; }  // by shard
 

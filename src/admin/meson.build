@@ -1,4 +1,4 @@
-admin_uses = [base_dep, config_dep, metrics_dep, runtime_dep, plugin_dep, metadata_dep, security_dep, controller_dep, replica_dep, coordinator_dep, tier_dep]
+admin_uses = [base_dep, config_dep, metrics_dep, runtime_dep, plugin_dep, metadata_dep, security_dep, controller_dep, replica_dep, coordinator_dep, tier_dep, share_dep]
 admin_lib = static_library('admin',
   custom_target(kwargs: joined, input: files(
     'acls.cc',

@@ -52,6 +52,7 @@ std::unique_ptr<Module> makeLoginsModule(NodeParts& node);
 std::unique_ptr<Module> makeStorageModule(NodeParts& node);
 std::unique_ptr<Module> makeReplicationModule(NodeParts& node);
 std::unique_ptr<Module> makeCoordinatorModule(NodeParts& node);
+std::unique_ptr<Module> makeShareModule(NodeParts& node);
 std::unique_ptr<Module> makeTierModule(NodeParts& node);
 std::unique_ptr<Module> makeKafkaModule(NodeParts& node);
 std::unique_ptr<Module> makeApiModule(NodeParts& node);

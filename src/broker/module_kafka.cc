@@ -41,6 +41,7 @@ class KafkaModule final : public Module {
       options.plainBatches = plainBatches_;
       options.credentials = node_.credentials;
       options.quotas = node_.quotas;
+      options.shares = node_.shares;
       options.tiering = node_.tiering;
       options.tlsPorts = node_.tls;
       options.tryKeyStores = [this](Shard& from, const auto& principal, const auto& resource, const auto& next) {

@@ -27,7 +27,8 @@ std::vector<ModuleRow> modulesFor(const config::BrokerSettings& settings) {
        [](Settings s) { return s.roles.broker && !s.remoteUrl.empty(); },
        {"replication"},
        makeTierModule},
-      {"kafka", broker, {"logins", "replication", "coordinator"}, makeKafkaModule},
+      {"share", broker, {"coordinator"}, makeShareModule},
+      {"kafka", broker, {"logins", "replication", "coordinator", "share"}, makeKafkaModule},
       {"api", broker, {"kafka"}, makeApiModule},
   };
 

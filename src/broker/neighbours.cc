@@ -116,6 +116,11 @@ kj::Promise<Result<Buffer>> Neighbours::copy(NodeId node, const replica::CopyReq
   return call(&peer::Link::copy, node, request, kCopyWithin, Error::networkException, peer::Channel::bulk);
 }
 
+kj::Promise<Result<void>> Neighbours::appendLetters(NodeId node, const coordinator::LettersRequest& request,
+                                                    Duration limit) {
+  return call(&peer::Link::appendLetters, node, request, limit, Error::networkException, peer::Channel::bulk);
+}
+
 kj::Promise<Result<std::string>> Neighbours::callApi(NodeId node, const peer::ApiCall& request, Duration limit) {
   return call(&peer::Link::callApi, node, request, limit, Error::brokerNotAvailable, peer::Channel::bulk);
 }

@@ -47,6 +47,7 @@ class Neighbours final : public controller::Peers, public coordinator::RemoteCoo
   kj::Promise<Result<coordinator::GroupOffsets>> groupOffsets(NodeId node, coordinator::GroupOffsetsRequest request,
                                                               Duration limit) override;
 
+  kj::Promise<Result<void>> appendLetters(NodeId node, const coordinator::LettersRequest& request, Duration limit);
   kj::Promise<Result<Buffer>> copy(NodeId node, const replica::CopyRequest& request);
   kj::Promise<Result<std::string>> callApi(NodeId node, const peer::ApiCall& request, Duration limit);
 

@@ -36,6 +36,10 @@ class QuotaLedger;
 class TlsPorts;
 }  // namespace mq::security
 
+namespace mq::share {
+class Service;
+}
+
 namespace mq::tier {
 class Tiering;
 }
@@ -123,6 +127,7 @@ struct NodeParts {
   std::vector<storage::LogShard*> logs;
   std::vector<replica::Partitions*> partitions;
   std::vector<coordinator::CoordinatorShard> coordinators;
+  std::vector<share::Service*> shares;
   std::vector<tier::Tiering*> tiering;
   std::vector<kafka::Server*> servers;
   api::Service* api = nullptr;  // null unless the node serves as a broker

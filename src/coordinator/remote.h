@@ -20,6 +20,12 @@ struct MarkerRequest {
   bool strict = false;  // as Log::mayEnd
 };
 
+// To the leader of the partition: append a share group's dead letters with acks=all. A repeat appends them again.
+struct LettersRequest {
+  TopicIdPartition partition;
+  std::vector<uint8_t> batch;
+};
+
 // To the coordinator of the transaction: may it have records in that partition?
 struct EntryRequest {
   std::string transactionalId;

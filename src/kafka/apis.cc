@@ -104,6 +104,9 @@
 #include "wire/sasl_authenticate_response.h"
 #include "wire/sasl_handshake_request.h"
 #include "wire/sasl_handshake_response.h"
+#include "wire/share_acknowledge_request.h"
+#include "wire/share_acknowledge_response.h"
+#include "wire/share_fetch_request.h"
 #include "wire/sync_group_request.h"
 #include "wire/sync_group_response.h"
 #include "wire/tier_request.h"
@@ -301,6 +304,10 @@ constexpr std::array kServed = {
                                     serve<ListConfigResourcesRequest, listConfigResources>),
     row<DescribeTopicPartitionsRequest>("DescribeTopicPartitions", {.topic = Op::describe},
                                         serve<DescribeTopicPartitionsRequest, describeTopicPartitions>),
+    row<ShareFetchRequest>("ShareFetch", {.topic = Op::read, .group = Op::read},
+                           serveFrame<ShareFetchRequest, shareFetch>),
+    row<ShareAcknowledgeRequest>("ShareAcknowledge", {.topic = Op::read, .group = Op::read},
+                                 serve<ShareAcknowledgeRequest, shareAcknowledge>),
     row<AddRaftVoterRequest>("AddRaftVoter", {.cluster = Op::alter}, serve<AddRaftVoterRequest, addRaftVoter>),
     row<RemoveRaftVoterRequest>("RemoveRaftVoter", {.cluster = Op::alter},
                                 serve<RemoveRaftVoterRequest, removeRaftVoter>),

@@ -12,12 +12,14 @@ kafka_sources = custom_target(kwargs: joined, input: files(
   'handlers/metadata.cc',
   'handlers/offset_commit.cc',
   'handlers/produce.cc',
+  'handlers/share_fetch.cc',
   'large_request_budget.cc',
   'listener.cc',
   'login.cc',
   'plain_batches.cc',
   'server.cc',
   'session.cc',
+  'share_client.cc',
 ))
 subdir('handlers')
 kafka_uses = [base_dep, config_dep, metrics_dep, runtime_dep, record_dep, wire_dep, metadata_dep, controller_dep, replica_dep,

@@ -118,6 +118,7 @@ PlainRange PlainBatches::read(const StoredRange& range, uint64_t bytesMax) {
     const Bytes head = window.peek(kFrameFlagsAt + 1);
     const size_t size = record::nextBatch(head).sizeBytes;
     if (std::min(size, head.size()) < record::Layout::kHeaderBytes || size > window.left()) break;
+    const Offset end = record::BatchView(head).nextOffset();
     const bool isWanted = needsDecompression(head, range.keepsProducerCodec);
     bool isChanged = isWanted && size >= kKeptFromBytes && addKept(head, size);
     if (!isChanged) {
@@ -128,6 +129,7 @@ PlainRange PlainBatches::read(const StoredRange& range, uint64_t bytesMax) {
       if (!isChanged) copied.insert(copied.end(), stored.begin(), stored.end());
     }
     plain.changed += isChanged ? 1 : 0;
+    plain.end = end;
     window.skip(size);
   }
   addCopied();

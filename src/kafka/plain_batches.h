@@ -32,6 +32,7 @@ struct PlainRange {
   std::vector<std::shared_ptr<const void>> owners;  // of the pieces
   size_t bytes = 0;
   size_t changed = 0;  // batches
+  Offset end;          // of the last batch
 };
 
 // A node has one. Any thread may call it.

@@ -43,6 +43,7 @@ struct ServerOptions {
   std::shared_ptr<plugin::PluginSet> plugins = std::make_shared<plugin::PluginSet>();
   security::CredentialChecker* credentials = nullptr;
   security::QuotaLedger* quotas = nullptr;
+  std::vector<share::Service*> shares = {};
   std::vector<tier::Tiering*> tiering = {};
   // Returns the JSON text that answers a question of `mq explain`. Called on the given shard. May be null.
   std::function<kj::Promise<Result<std::string>>(Shard&, const security::Principal&, wire::ExplainRequest)> explain =

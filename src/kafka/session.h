@@ -1,5 +1,6 @@
 // Session: what is known about the client at the other end of one connection.
 #pragma once
+#include <memory>
 #include <optional>
 #include <string>
 
@@ -19,6 +20,7 @@ class ClientQuotas;
 namespace mq::kafka {
 
 class Login;
+class ShareClient;
 
 // One address clients connect to. Listeners and advertised addresses pair by name.
 struct ListenerOptions {
@@ -42,7 +44,8 @@ struct Session {
   kj::ForkedPromise<void> leaving;
   bool isLeaving = false;
   BatchesInFlight inFlight;
-  Login* login = nullptr;  // the connection owns these two
+  std::shared_ptr<ShareClient> share;  // from its first ShareFetch or ShareAcknowledge on
+  Login* login = nullptr;              // the connection owns these two
   security::ClientQuotas* quotas = nullptr;
   WallMs connected{0};
   telemetry::Pacing pacing = {};

@@ -51,7 +51,9 @@ class Printer {
     }
     Set::rows([&](const Family& family, auto member) {
       using Kind = std::remove_cvref_t<decltype(std::declval<Set>().*member)>;
-      header(family, std::is_same_v<Kind, Counter> ? "counter" : std::is_same_v<Kind, Gauge> ? "gauge" : "histogram");
+      header(family, std::is_same_v<Kind, Counter>    ? "counter"
+                     : std::is_base_of_v<Gauge, Kind> ? "gauge"
+                                                      : "histogram");
       for (const auto& [labels, set] : shown) sample(family, labels, set->*member);
     });
   }
@@ -193,6 +195,7 @@ std::string openMetricsText(const Snapshot& snapshot, const TextOptions& options
   printer.print(std::get<Values<TlsMetrics>>(snapshot.values));
   printer.print(std::get<Values<ApiMetrics>>(snapshot.values));
   printer.print(std::get<Values<PartitionMetrics>>(snapshot.values));
+  printer.print(std::get<Values<ShareMetrics>>(snapshot.values));
   printer.print(snapshot.groups);
   printer.print(snapshot.clients, snapshot.omittedClientSeries);
   return printer.finish();

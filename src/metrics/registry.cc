@@ -20,6 +20,7 @@ void Snapshot::merge(const Snapshot& other) {
   mergeValues(std::get<Values<DirectoryMetrics>>(values), std::get<Values<DirectoryMetrics>>(other.values));
   mergeValues(std::get<Values<PluginMetrics>>(values), std::get<Values<PluginMetrics>>(other.values));
   mergeValues(std::get<Values<ListenerMetrics>>(values), std::get<Values<ListenerMetrics>>(other.values));
+  mergeValues(std::get<Values<ShareMetrics>>(values), std::get<Values<ShareMetrics>>(other.values));
   mergeValues(std::get<Values<TlsMetrics>>(values), std::get<Values<TlsMetrics>>(other.values));
   mergeValues(std::get<Values<ProcessMetrics>>(values), std::get<Values<ProcessMetrics>>(other.values));
 }
@@ -78,6 +79,7 @@ Snapshot Registry::snapshot(Detail detail, Cursor& cursor, size_t partitionsMax)
     collect<DirectoryMetrics>(part);
     collect<PluginMetrics>(part);
     collect<ListenerMetrics>(part);
+    collect<ShareMetrics>(part);
     collect<TlsMetrics>(part);
     collect<ProcessMetrics>(part);
   }

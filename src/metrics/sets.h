@@ -5,6 +5,7 @@
 //   ApiMetrics         one per request type and shard; label api
 //   PartitionMetrics   one per replica; label topic, and partition on demand
 //   GroupMetrics       one per group and topic, from a sample and not registered; label partition on demand
+//   ShareMetrics       one per share group and shard; label group
 //   DirectoryMetrics   one per log directory and shard; label directory
 //   PluginMetrics      one per loaded plugin; label plugin
 //   ListenerMetrics    one per client listener; label listener
@@ -34,6 +35,14 @@ struct Gauge {
   void subtract(int64_t by = 1) { value -= by; }
   Gauge& operator+=(const Gauge& other) {
     value += other.value;
+    return *this;
+  }
+};
+
+// A gauge whose merged value is the largest of its parts.
+struct Peak : Gauge {
+  Peak& operator+=(const Peak& other) {
+    if (other.value > value) value = other.value;
     return *this;
   }
 };
@@ -90,6 +99,18 @@ struct GroupMetrics {
   template <class Fn>
   static void rows(Fn&& fn) {
 #define MQ_GROUP_METRIC(kind, field, name, unit, help) fn(Family{name, unit, help}, &GroupMetrics::field);
+#include "metrics/catalog.def"
+  }
+};
+
+struct ShareMetrics {
+  static constexpr std::string_view kLabel = "group";
+#define MQ_SHARE_METRIC(kind, field, name, unit, help) kind field;
+#include "metrics/catalog.def"
+
+  template <class Fn>
+  static void rows(Fn&& fn) {
+#define MQ_SHARE_METRIC(kind, field, name, unit, help) fn(Family{name, unit, help}, &ShareMetrics::field);
 #include "metrics/catalog.def"
   }
 };

@@ -15,6 +15,13 @@ struct MarkerRequest {
   strict @7 :Bool;
 }
 
+struct LettersRequest {
+  topicHigh @0 :UInt64;
+  topicLow @1 :UInt64;
+  partition @2 :Int32;
+  batch @3 :Data;
+}
+
 struct EntryRequest {
   transactionalId @0 :Text;
   producer @1 :Int64;

@@ -49,6 +49,20 @@ coordinator::MarkerRequest read(schema::MarkerRequest::Reader request) {
           .strict = request.getStrict()};
 }
 
+void write(schema::LettersRequest::Builder into, const coordinator::LettersRequest& request) {
+  into.setTopicHigh(loadBigEndian<uint64_t>(request.partition.topic.bytes.data()));
+  into.setTopicLow(loadBigEndian<uint64_t>(request.partition.topic.bytes.data() + 8));
+  into.setPartition(request.partition.partition);
+  into.setBatch({request.batch.data(), request.batch.size()});
+}
+
+coordinator::LettersRequest read(schema::LettersRequest::Reader request) {
+  const auto batch = request.getBatch();
+  return {.partition = {Uuid::fromHalves(request.getTopicHigh(), request.getTopicLow()),
+                        partitionIn(request.getPartition())},
+          .batch = Buffer(batch.begin(), batch.end())};
+}
+
 void write(schema::EntryRequest::Builder into, const coordinator::EntryRequest& request) {
   into.setTransactionalId(asText(request.transactionalId));
   writeProducer(into, request.producer);

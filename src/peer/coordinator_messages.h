@@ -10,6 +10,9 @@ namespace mq::peer {
 void write(schema::MarkerRequest::Builder into, const coordinator::MarkerRequest& request);
 coordinator::MarkerRequest read(schema::MarkerRequest::Reader request);
 
+void write(schema::LettersRequest::Builder into, const coordinator::LettersRequest& request);
+coordinator::LettersRequest read(schema::LettersRequest::Reader request);
+
 void write(schema::EntryRequest::Builder into, const coordinator::EntryRequest& request);
 coordinator::EntryRequest read(schema::EntryRequest::Reader request);
 

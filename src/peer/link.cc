@@ -145,6 +145,13 @@ class Link::Impl {
     co_return co_await statusOf(kLost, limit, call.send());
   }
 
+  Co<Result<void>> appendLetters(const coordinator::LettersRequest& request, Duration limit) {
+    if (!isUp()) co_return failure(Error::networkException, "{}", whyAway());
+    auto call = up_->services.appendLettersRequest();
+    write(call.initRequest(), request);
+    co_return co_await statusOf(Error::networkException, limit, call.send());
+  }
+
   Co<Result<void>> mayEnter(const coordinator::EntryRequest& request, Duration limit) {
     constexpr Error kLost = Error::coordinatorNotAvailable;
     if (!isUp()) co_return failure(kLost, "{}", whyAway());
@@ -425,6 +432,10 @@ kj::Promise<Result<controller::Answered>> Link::ask(const controller::Request& r
 kj::Promise<Result<void>> Link::writeMarker(const coordinator::MarkerRequest& request, Duration limit) {
   return impl_->writeMarker(request, limit);
 }
+kj::Promise<Result<void>> Link::appendLetters(const coordinator::LettersRequest& request, Duration limit) {
+  return impl_->appendLetters(request, limit);
+}
+
 kj::Promise<Result<void>> Link::mayEnter(const coordinator::EntryRequest& request, Duration limit) {
   return impl_->mayEnter(request, limit);
 }

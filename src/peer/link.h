@@ -100,6 +100,7 @@ class Link {
                                                               Duration limit);
   // Never rejected: networkException when there was no answer.
   kj::Promise<Result<Buffer>> copy(const replica::CopyRequest& request, Duration limit);
+  kj::Promise<Result<void>> appendLetters(const coordinator::LettersRequest& request, Duration limit);
   // Never rejected: brokerNotAvailable when the call was not sent, requestTimedOut when there was no answer.
   kj::Promise<Result<std::string>> callApi(const ApiCall& request, Duration limit);
 

@@ -47,4 +47,5 @@ interface Services {
   callApi @9 (route :Text, principal :Data, host :Text, arguments :Data, principalAlias :Data) -> (status :Controller.Status, result :Data);
   # As ask, with a controller::Ticket. It is a method of its own, because an older node would ignore new parameters.
   askOnce @10 (request :Controller.Request, ticket :UInt64, term :Int64) -> (answer :Controller.Answer);
+  appendLetters @11 (request :Coordinator.LettersRequest) -> (status :Controller.Status);
 }

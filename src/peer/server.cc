@@ -118,6 +118,12 @@ class ServicesOf final : public schema::Services::Server {
     return performed(context, handlers_.writeMarker);
   }
 
+  kj::Promise<void> appendLetters(AppendLettersContext context) override {
+    heard_ = shard_.now();
+    if (!handlers_.appendLetters) return Server::appendLetters(context);
+    return performed(context, handlers_.appendLetters);
+  }
+
   kj::Promise<void> mayEnter(MayEnterContext context) override {
     heard_ = shard_.now();
     if (!handlers_.mayEnter) return Server::mayEnter(context);

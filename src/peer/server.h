@@ -36,6 +36,7 @@ struct Handlers {
   std::function<kj::Promise<Result<coordinator::GroupOffsets>>(coordinator::GroupOffsetsRequest)> groupOffsets = {};
   std::function<kj::Promise<Result<Buffer>>(replica::CopyRequest)> copy = {};
   std::function<kj::Promise<Result<std::string>>(ApiCall)> callApi = {};
+  std::function<kj::Promise<Result<void>>(coordinator::LettersRequest)> appendLetters = {};
   std::vector<ReplicationServer*> replication = {};  // by shard; they outlive the server. Empty: not served
   // Whether the quorum knows the caller's directory. If so, it displaces a connected one that is not known.
   std::function<bool(const Identity&)> isKnown = {};

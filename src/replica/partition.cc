@@ -471,14 +471,18 @@ Fetched Partition::fetch(const Fetch& request) {
     if (!aborted) return fetched;  // without the list, aborted records would pass for committed ones
     fetched.aborted = std::move(*aborted);
   }
-  bytesOut_.add(slice->length, shard_.now());
-  activity_.bytesOut += slice->length;
-  noteActive();
+  if (request.isCounted) countBytesOut(slice->length);
   fetched.file = std::move(slice->file);
   fetched.position = slice->position;
   fetched.length = slice->length;
   fetched.hasMore = slice->end < upTo;
   return fetched;
+}
+
+void Partition::countBytesOut(uint64_t bytes) {
+  bytesOut_.add(bytes, shard_.now());
+  activity_.bytesOut += bytes;
+  noteActive();
 }
 
 Result<std::vector<AbortedTransaction>> Partition::abortedIn(const storage::LogSlice& slice, Offset upTo) {

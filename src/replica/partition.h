@@ -76,6 +76,7 @@ struct Fetch {
   std::string rack;                                 // the consumer's; empty: not told
   bool followerMayServe = false;                    // a consumer that may read from a replica near it (KIP-392)
   storage::Disk disk = storage::Disk::await;
+  bool isCounted = true;  // false: the caller sends only a part of the bytes, and calls countBytesOut()
 };
 
 struct AbortedTransaction {
@@ -214,6 +215,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   kj::Promise<Result<void>> whenCommitted(Offset end);
 
   Fetched fetch(const Fetch& request);
+  void countBytesOut(uint64_t bytes);
 
   kj::Promise<Result<FoundOffset>> findOffset(int64_t timestamp, Isolation isolation, LeaderEpoch currentLeaderEpoch);
   // In the whole log of this replica, which may be a follower.

@@ -48,7 +48,7 @@ bool Partition::fetchRemote(const Fetch& request, Offset upTo, Fetched& fetched)
     for (const storage::AbortedTransaction& each : remote.aborted)
       fetched.aborted.push_back({each.producer, each.first});
   }
-  bytesOut_.add(slice.length, shard_.now());
+  if (request.isCounted) bytesOut_.add(slice.length, shard_.now());
   noteActive();
   fetched.file = std::move(slice.file);
   fetched.position = slice.position;

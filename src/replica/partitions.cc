@@ -502,6 +502,7 @@ void Partitions::endReader(uint64_t token) {
 }
 
 void Partitions::readable(Partition& partition, uint64_t bytes) {
+  if (onNews_) onNews_(partition.id());
   Audience* audience = audienceOf(partition.id());
   if (!audience) return;
   tellFollowers(partition.id(), partition.isReadElsewhere());
@@ -516,6 +517,7 @@ void Partitions::readable(Partition& partition, uint64_t bytes) {
 }
 
 void Partitions::changed(Partition& partition) {
+  if (onNews_) onNews_(partition.id());
   if (partition.offlineReason()) offline_.insert(partition.id());
   if (following_ && partition.offlineReason()) following_->drop(partition.id());
   Audience* audience = audienceOf(partition.id());
@@ -527,6 +529,7 @@ void Partitions::changed(Partition& partition) {
 }
 
 void Partitions::startMoved(Partition& partition) {
+  if (onNews_) onNews_(partition.id());
   Audience* audience = audienceOf(partition.id());
   if (!audience) return;
   tellFollowers(partition.id(), true);

@@ -92,6 +92,9 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
   kj::Promise<void> waitForNews(uint64_t token, uint64_t bytesWanted, Duration atMost);
   void endReader(uint64_t token);
   size_t readerCount() const { return readers_.size(); }
+  // The listener hears of everything that a reader would. It is called in the middle of a change, so it must not use
+  // the partition before a later event.
+  void onNews(std::function<void(const TopicIdPartition&)> listener) { onNews_ = std::move(listener); }
 
   // Ends every wait and every later one at once: the node is stopping.
   void stopWaiting();
@@ -218,6 +221,7 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
 
   std::map<uint64_t, Wait> waits_;
   std::map<uint64_t, Reader> readers_;
+  std::function<void(const TopicIdPartition&)> onNews_;
   std::map<TopicIdPartition, Audience> audiences_;
   std::map<uint64_t, ServedFollower*> sessions_;  // of followers
   uint64_t lastSession_ = 0;

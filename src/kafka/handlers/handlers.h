@@ -59,6 +59,9 @@ struct EndTxnResponse;
 struct ExplainRequest;
 struct ExplainResponse;
 struct FetchRequest;
+struct ShareAcknowledgeRequest;
+struct ShareAcknowledgeResponse;
+struct ShareFetchRequest;
 struct FindCoordinatorRequest;
 struct FindCoordinatorResponse;
 struct HeartbeatRequest;
@@ -115,6 +118,8 @@ namespace mq::kafka {
 kj::Promise<Response> apiVersions(Request& request);
 kj::Promise<Response> produce(Request& request, wire::ProduceRequest asked);
 kj::Promise<Response> fetch(Request& request, wire::FetchRequest asked);
+Co<Response> shareFetch(Request& request, wire::ShareFetchRequest asked);
+Co<wire::ShareAcknowledgeResponse> shareAcknowledge(Request& request, wire::ShareAcknowledgeRequest asked);
 
 Co<wire::DescribeClusterResponse> describeCluster(Request& request, wire::DescribeClusterRequest asked);
 wire::DescribeAclsResponse describeAcls(Request& request, wire::DescribeAclsRequest asked);

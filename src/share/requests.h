@@ -1,0 +1,63 @@
+// What the handlers of ShareFetch and ShareAcknowledge ask of a Service, and its answers. All may cross shards.
+#pragma once
+#include <memory>
+#include <set>
+#include <vector>
+
+#include "runtime/file.h"
+#include "share/view.h"
+
+namespace mq::share {
+
+inline constexpr int32_t kOpeningEpoch = 0;
+inline constexpr int32_t kClosingEpoch = -1;
+
+struct SessionRequest {
+  Client client;
+  uint64_t connection = 0;  // unique in the node
+  int32_t epoch = 0;
+  bool isFetch = false;
+  std::vector<TopicIdPartition> added = {}, forgotten = {};
+};
+
+// One ShareFetch of a session. A later one supersedes it.
+struct FetchId {
+  SessionId session = 0;
+  uint64_t number = 0;
+  friend bool operator==(const FetchId&, const FetchId&) = default;
+};
+
+struct SessionUse {
+  FetchId fetch;
+  std::shared_ptr<const std::set<TopicIdPartition>> partitions;  // a change of the list makes a new object
+  int32_t lockMs = 0;
+};
+
+struct Look {
+  FetchId fetch;
+  Demand demand;
+  uint64_t bytesMax = 0;
+  bool onlyMeasures = false;  // acquires nothing, and fills Looked::availableBytes
+};
+
+struct Delivery {
+  TopicIdPartition id;
+  Error error = Error::none;
+  std::vector<Acquired> acquired = {};
+  FileRef file = nullptr;
+  uint64_t position = 0;
+  uint32_t length = 0;
+  bool mayNeedDecompression = false, keepsProducerCodec = false;
+};
+
+struct Looked {
+  Look rest;  // what the other shards may still add
+  std::vector<Delivery> deliveries = {};
+  uint64_t availableBytes = 0, scannedBytes = 0;
+  bool isPending = false;  // a load or a disk read is under way, or the turn ended before the log did
+  bool isEnded = false;    // the session has ended, or has a later fetch
+
+  bool isFull() const { return rest.demand.recordsMax <= 0 || rest.bytesMax == 0; }
+};
+
+}  // namespace mq::share

@@ -1,0 +1,243 @@
+// SharePartition: what it writes elsewhere, which is its state and its dead letters.
+#include <algorithm>
+
+#include "base/escape.h"
+#include "share/dead_letters.h"
+#include "share/share_partition.h"
+
+namespace mq::share {
+namespace {
+
+// A store that was sent before the load can still arrive. Its sequence must be lower than those that follow the load.
+constexpr int64_t kSequenceGap = 1 << 24;
+constexpr Duration kFitWithin = 30s, kFitPause = 200ms;
+constexpr Duration kLetterPauseMin = 50ms, kLetterPauseMax = 2s;
+
+std::string reasonOf(const Failure& why) {
+  return why.message.empty() ? std::string(meaningOf(why.error)) : why.message;
+}
+
+int64_t timestampOf(const config::ShareOffsetReset& reset, WallMs now) {
+  if (reset.to == config::ShareOffsetReset::To::latest) return storage::kLatestTimestamp;
+  const bool isEarliest = reset.to == config::ShareOffsetReset::To::earliest || reset.durationMs >= now.value();
+  return isEarliest ? storage::kEarliestTimestamp : now.value() - reset.durationMs;
+}
+
+// A timeout or an exception becomes a failure.
+template <class T>
+kj::Promise<Result<T>> resultWithin(Shard& shard, Duration limit, Co<Result<T>> work) {
+  return shard.within<Result<T>>(limit, kj::mv(work)).catch_([](kj::Exception&& reason) {
+    return Result<T>(Failure(Error::kafkaStorageError, describe(reason)));
+  });
+}
+
+}  // namespace
+
+bool SharePartition::needsCall() const {
+  return !isAdopting_ && (confirmedCall_ < neededCall_ || (states_ && !states_->isStored()));
+}
+
+void SharePartition::requestCall(uint64_t needed) {
+  neededCall_ = std::max(neededCall_, needed);
+  if (needsCall() && !std::exchange(isCalling_, true)) commons_.calls.enqueue(shared_from_this());
+}
+
+std::optional<coordinator::ShareStateCall> SharePartition::beginCall() {
+  isCalling_ = needsCall();
+  if (!isCalling_) return std::nullopt;
+  call_ = {.number = call_.number + 1, .drops = drops_, .began = environment_.shard.now()};
+  coordinator::ShareStateCall call{.group = group_->name, .partition = id_};
+  if (states_ && !states_->isStored()) {
+    call_.stores = states_->version();
+    call.kind = coordinator::ShareStateCall::Kind::store;
+    call.state = states_->toStore();
+    call.state.generation = generation_;
+  }
+  call.state.leaderEpoch = leaderEpoch_;
+  return call;
+}
+
+bool SharePartition::endCall(Result<coordinator::ShareStateResult> result) {
+  isCalling_ = false;
+  KJ_DEFER(requestCall());
+  if (call_.drops != drops_) return true;
+  switch (result ? result->error : Error::coordinatorNotAvailable) {
+    case Error::none: break;
+    case Error::fencedStateEpoch: drop(Error::notLeaderOrFollower); return true;
+    case Error::fencedLeaderEpoch:
+    case Error::unknownTopicOrPartition:
+      drop(result->error == Error::fencedLeaderEpoch ? Error::notLeaderOrFollower : result->error);
+      for (Subscription* each : subscriptions_) each->refusal = dropReason_;
+      return true;
+    default: noteProblem(result ? Failure(result->error) : result.failure()); return false;
+  }
+  if (call_.stores) {
+    states_->setStored(*call_.stores);
+    group_->history.counters.storeTime.observe(environment_.shard.now() - call_.began);
+    confirm(call_.number);
+  } else if (states_ && result->state.generation == generation_) {
+    confirm(call_.number);
+  } else {
+    if (states_) drop(Error::notLeaderOrFollower);
+    commons_.tasks.add(adopt(std::move(result->state)));
+  }
+  return true;
+}
+
+void SharePartition::confirm(uint64_t call) {
+  confirmedCall_ = call;
+  stateProblem_.clear();
+  for (auto& waiting : awaitingAnswer_) waiting->fulfill();
+  awaitingAnswer_.clear();
+  tellPending();
+  changed();
+}
+
+void SharePartition::noteProblem(const Failure& why) {
+  group_->history.counters.storeFailures.add();
+  std::erase_if(awaitingAnswer_, [](auto& waiting) { return !waiting->isWaiting(); });
+  if (std::exchange(stateProblem_, reasonOf(why)).empty()) tellPending();
+}
+
+void SharePartition::drop(Error why) {
+  states_.reset();
+  ++drops_;
+  dropReason_ = why;
+  neededCall_ = confirmedCall_ = 0;
+  isAdopting_ = false;
+  stateProblem_.clear();
+  for (auto& waiting : awaitingAnswer_) waiting->fulfill();
+  awaitingAnswer_.clear();
+  for (Subscription* each : subscriptions_) each->member.tell(*each, News::urgent);
+  reviewSoon();
+}
+
+Co<void> SharePartition::adopt(coordinator::ShareState stored) {
+  const auto self = shared_from_this();
+  const uint64_t drops = drops_;
+  isAdopting_ = true;
+  generation_ = stored.generation;
+  stored.sequence += kSequenceGap;
+  group_->show(environment_);
+  for (Subscription* each : subscriptions_) each->refusal = Error::none;
+  Result<RecordStates> states = co_await resultWithin(environment_.shard, kFitWithin, fitToLog(std::move(stored)));
+  if (!states && drops == drops_) {
+    noteProblem(states.failure());
+    co_await environment_.shard.after(kFitPause);
+  }
+  if (drops != drops_) co_return;
+  isAdopting_ = false;
+  if (states) states_ = std::move(*states);
+  // A first start is stored before any fetch depends on it.
+  if (states_ && states_->isStored()) confirm(call_.number);
+  requestCall();
+}
+
+Co<Result<RecordStates>> SharePartition::fitToLog(coordinator::ShareState stored) {
+  const Result<replica::Partition*> found = findReplica();
+  if (!found) co_return found.failure();
+  const std::shared_ptr<replica::Partition> replica = (*found)->shared_from_this();
+  const LeaderEpoch epoch = leaderEpoch_;
+
+  const bool isFirstStart = stored.start < Offset(0);
+  if (isFirstStart) {
+    const int64_t timestamp = timestampOf(group_->settings.offsetReset, environment_.shard.wallNow());
+    const OffsetRange log{replica->logStart(), readableEnd(*replica)};
+    const Result<replica::FoundOffset> start = co_await replica->findOffset(timestamp, isolation(), epoch);
+    if (!start) co_return start.failure();
+    stored.start = start->offset < Offset(0) ? log.end : start->offset;
+    group_->history.beforeStart.erase(id_);
+    if (stored.start > log.first) group_->history.beforeStart[id_] = {log.first, stored.start};
+  }
+  // A new start is tied to the present log, unless an operator has put it beyond the end.
+  const bool isNewStart = stored.batchEpoch == kNoLeaderEpoch && stored.start <= replica->logEnd();
+  if (isNewStart) stored.batchEpoch = epoch;
+
+  Result<RecordStates> states = RecordStates::load(stored, environment_.shard.now());
+  if (!states) co_return states;
+  if (isFirstStart || isNewStart) {
+    states->requireStore();
+  } else if (stored.batchEpoch != kNoLeaderEpoch) {
+    // After an unclean election, the offsets beyond that epoch's end belong to other records.
+    const auto boundary = co_await replica->findEpochEnd(stored.batchEpoch, epoch);
+    if (!boundary) co_return boundary.failure();
+    if (replica->isStopped()) co_return Error::notLeaderOrFollower;
+    const Offset end = std::max(boundary->end < Offset(0) ? replica->logEnd() : boundary->end, replica->logStart());
+    if (end < states->end()) {
+      environment_.shard.log().warning("share-state-truncated",
+                                       "{} has lost offsets {} to {}; share group {} will get the new records there",
+                                       replica->name(), end, states->end() - 1, quoteShort(group_->name));
+      states->truncate(end, boundary->end < Offset(0) ? epoch : boundary->epoch);
+    }
+  }
+  co_return states;
+}
+
+kj::Promise<void> SharePartition::whenAnswered() {
+  auto answered = kj::newPromiseAndFulfiller<void>();
+  awaitingAnswer_.push_back(kj::mv(answered.fulfiller));
+  return kj::mv(answered.promise);
+}
+
+Co<Result<void>> SharePartition::whenStored() {
+  const uint64_t drops = drops_;
+  for (const int64_t sequence = states_->version().sequence; states_->storedSequence() < sequence;) {
+    co_await whenAnswered();
+    if (drops != drops_) co_return dropReason_;
+  }
+  co_return Result<void>();
+}
+
+Co<void> SharePartition::archive() {
+  const auto self = shared_from_this();
+  isArchiving_ = true;
+  for (Duration pause = kLetterPauseMin; states_;) {
+    std::vector<Run> runs;
+    std::ranges::copy_if(states_->runs(), std::back_inserter(runs), &Run::isArchiving);
+    if (runs.empty()) break;
+    const Result<void> written = co_await archiveSome(std::move(runs));
+    if (written) {
+      deadLetterProblem_.clear();
+      pause = kLetterPauseMin;
+      continue;
+    }
+    deadLetterProblem_ = reasonOf(written.failure());
+    group_->history.counters.deadLetterFailures.add();
+    if (pause < kLetterPauseMax && pause * 2 >= kLetterPauseMax) {
+      environment_.shard.log().warning("dead-letter-failed", "share group {} cannot write dead letters to {}: {}",
+                                       quoteShort(group_->name), group_->settings.deadLetterTopic, deadLetterProblem_);
+    }
+    co_await environment_.shard.after(std::exchange(pause, std::min(pause * 2, kLetterPauseMax)));
+    if (!states_) break;
+    // The group may have been reset or deleted meanwhile.
+    requestCall(call_.number + 1);
+    co_await whenAnswered();
+  }
+  deadLetterProblem_.clear();
+  isArchiving_ = false;
+  reviewSoon();
+}
+
+// Succeeds also if the state was dropped, because the next load finds the records again.
+Co<Result<void>> SharePartition::archiveSome(std::vector<Run> runs) {
+  const uint64_t drops = drops_;
+  const Result<void> stored = co_await whenStored();
+  const auto slot = co_await commons_.letterWriters.take();
+  const Result<replica::Partition*> replica = catchUp();
+  if (!stored || drops != drops_) co_return Result<void>();
+  if (rules().hasDeadLetters) {
+    DeadLetters letters{group_->name, group_->settings.deadLetterTopic, group_->settings.deadLetterCopiesRecord, runs};
+    auto writing = writeDeadLetters(environment_, (*replica)->shared_from_this(), std::move(letters));
+    const Result<Offset> end = co_await resultWithin(environment_.shard, 3 * kAppendWithin, kj::mv(writing));
+    if (drops != drops_) co_return Result<void>();
+    if (!end) co_return end.failure();
+    std::erase_if(runs, [&](const Run& run) { return run.offsets.first >= *end; });
+    runs.back().offsets.end = std::min(runs.back().offsets.end, *end);
+    for (const Run& run : runs) group_->history.counters.deadLetters.add(static_cast<uint64_t>(sizeOf(run.offsets)));
+  }
+  states_->finishArchiving(runs);
+  changed();
+  co_return Result<void>();
+}
+
+}  // namespace mq::share
