@@ -5,9 +5,11 @@
         console.click("Create topic")
 
 A test fails if the page throws, logs an error, violates its content security policy, or asks another host.
+With MQ_SCREENSHOTS=DIRECTORY, it leaves pictures of its main steps there.
 """
 import contextlib
 import importlib
+import os
 import shutil
 import site
 import urllib.parse
@@ -100,6 +102,10 @@ class Console:
     def command(self):
         """The mq command that the dialog or the screen shows."""
         return self.scope().locator(".command code").last.text_content()
+
+    def photograph(self, name):
+        if directory := os.environ.get("MQ_SCREENSHOTS"):
+            self.page.screenshot(path=f"{directory}/{name}.png")
 
     def download(self, button):
         with self.page.expect_download() as started:

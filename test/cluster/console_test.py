@@ -6,10 +6,12 @@ import re
 import shlex
 
 from api import api_node
-from api_users import cluster_with_users, password_of
+from api_users import cluster_with_users, connect, password_of
 from browser import chromium, expect, open_console
 from logins import password_flags
+from reporter import Reporter, metric
 from shell import Shell
+from tier_test import Store, create, fill, wait_local_base
 from transactional import Producer
 from wire import eventually
 
@@ -56,6 +58,8 @@ def create_a_topic_and_produce(console):
 def search(console, api):
     produce(api, "orders", [f"hay {number}" for number in range(299)], partition=0, key="bob")
     expect(console.records().first).to_contain_text("hay 298")
+    console.click("Stop the tail")
+    console.choose("From", "Oldest")
     console.fill({"Value contains": "ne+dle", "Header": "source=con*"})
     console.click("Search")
     expect(console.main).to_contain_text("Searched to the end")
@@ -113,12 +117,101 @@ def find_the_hot_key(console):
 def kill_a_broker_and_read_why(console, cluster):
     cluster[3].kill()
     console.follow("#/overview")
-    expect(console.main).to_contain_text("Broker 3 is down")
-    console.page.get_by_role("link", name="See why").click()
+    expect(console.figure("Brokers online")).to_have_text("2 of 3")
+    finding = console.card("Findings").locator("details").filter(has_text=re.compile("broker-(dead|unresponsive)")).first
+    expect(finding.locator(".command")).to_contain_text(f" -b 127.0.0.1:{cluster[1].sasl_port}")
+    console.photograph("sweep")
+    finding.get_by_role("link", name="broker 3").click()
+    expect(console.main.locator("h1")).to_have_text("Broker 3")
     expect(console.card("Findings")).to_contain_text(re.compile("broker-(dead|unresponsive)"))
     console.follow("#/topics/orders")
     expect(console.card("Leaders and ISRs").locator(".track .bad").first).to_be_visible()
     expect(console.card("Leaders and ISRs").locator("tbody")).to_contain_text(re.compile("broker 3", re.I))
+
+
+def lose_the_quorum(console, cluster):
+    """Broker 2 stays online in the metadata, because no controller can fence it."""
+    cluster[2].kill()
+    console.click("Close")
+    console.click("Log out")
+    console.go()
+    console.log_in("admin", password_of("admin"))
+    expect(console.figure("Brokers online")).to_have_text("Unknown")
+    expect(console.card("Findings")).to_contain_text("quorum")
+    console.photograph("no-quorum")
+    console.go("brokers")
+    expect(console.main.locator("tbody .status")).to_have_text(["unknown"] * 3)
+    console.photograph("no-quorum-brokers")
+    console.go("topics", "orders")
+    expect(console.main.locator(".titles .status")).to_have_text("Unknown")
+    expect(console.card("Partitions").locator(".chip.unknown")).to_have_count(6)
+    console.photograph("no-quorum-topic")
+    console.go("groups", filter="elsewhere")
+    expect(console.main.locator(".empty strong")).to_have_text("Unknown")
+
+
+def sort_by_lag(console, api):
+    commit(api, "audit", "orders", 385)
+    commit(api, "reports", "orders", 370)
+    console.follow("#/groups")
+    console.click("Lag")
+    expect(console.main.locator("tbody .name")).to_have_text(["billing", "reports", "audit"])
+    console.page.set_viewport_size({"width": 390, "height": 800})
+    expect(console.main.get_by_role("button", name="Behind by")).to_be_in_viewport(ratio=1)
+    console.photograph("narrow")
+    console.follow("#/topics")
+    lag = console.main.get_by_title("The group billing is furthest behind")
+    expect(lag).to_have_text("100")
+    expect(lag).to_be_in_viewport(ratio=1)
+    console.page.set_viewport_size({"width": 1440, "height": 900})
+    lag.click()
+
+
+def reassign_and_watch(console, cluster):
+    api = cluster[1].api
+    api.post("/topics", {"name": "moving", "partitions": 1, "replication_factor": 1, "settings": {"compression.type": "uncompressed"}})
+    for _ in range(8):
+        produce(api, "moving", ["x" * 800_000])
+    target = cluster.leader_id("moving") % 2 + 1
+    console.follow("#/topics/moving")
+    console.open_dialog("Reassign")
+    console.fill({"Only to brokers": "9"})
+    expect(console.dialog.get_by_role("alert")).to_contain_text("9")
+    console.fill({"Only to brokers": str(target), "Throttle": "10000"})
+    expect(console.card("Preview")).to_contain_text("1 partition would change: 1 replica to copy and 1 to remove")
+    console.photograph("reassign")
+    with Shell() as sh:
+        sh(console.command().replace(str(cluster[1].sasl_port), str(cluster[1].port)) + " --dry-run")
+    console.confirm("Start")
+    expect(console.card("In progress").locator("tbody")).to_contain_text(re.compile("moving:0.* of 6.4 MB", re.S))
+    console.photograph("reassigning")
+    api.post("/reassignments", {"partitions": [{"topic": "moving", "partition": 0, "replicas": [target]}], "throttle": None})
+    expect(console.card("In progress")).to_contain_text("No replica is moving")
+    console.follow("#/topics/moving")
+    expect(console.card("Leaders and ISRs")).to_contain_text(f"Broker {target} joined the ISR with a new replica")
+    expect(console.card("Leaders and ISRs").locator(".track .bad")).to_have_count(0)
+    console.photograph("reassigned")
+
+
+def read_a_clients_metrics(console, node):
+    console.follow("#/clients")
+    console.open_dialog("Subscribe")
+    console.fill({"Name": "shops", "Clients": "client_id=shop-.*"})
+    paste(console, "--dry-run")
+    console.confirm("Save")
+    with connect(node, "admin", "shop-1") as client:
+        reporter = Reporter(client)
+        assert eventually(lambda: reporter.subscribe() == (30_000, ["*"]), 60)
+        assert reporter.push(metric("request.latency.max", 1250) + metric("<b>sent</b>", 7, is_counter=True)) == 0
+        console.photograph("subscriptions")
+        console.follow("#/clients/shop-1")
+        expect(console.card("Metrics").locator("tbody tr")).to_have_text([re.compile("<b>sent</b>.*7"), re.compile("latency.*1,250")])
+        console.photograph("client")
+    console.follow("#/clients")
+    console.open_dialog("Delete the subscription")
+    paste(console, "--dry-run")
+    console.confirm("Delete")
+    expect(console.card("Subscriptions")).to_contain_text("No subscriptions")
 
 
 def open_every_screen(console):
@@ -216,13 +309,17 @@ def test_a_day_on_three_nodes():
         create_a_topic_and_produce(console)
         search(console, api)
         watch_lag_grow(console, api)
+        sort_by_lag(console, api)
         reset_the_group(console, api)
         find_the_hot_key(console)
         make_the_other_changes(console, api)
+        reassign_and_watch(console, cluster)
+        read_a_clients_metrics(console, cluster[1])
         add_a_user_with_one_right(console)
         open_every_screen(console)
         kill_a_broker_and_read_why(console, cluster)
         be_refused(console, api)
+        lose_the_quorum(console, cluster)
 
 
 def check_size(api):
@@ -350,6 +447,67 @@ def check_paging(console, node):
     expect(console.main).to_contain_text("51–60 of 60")
     expect(console.main.locator("tbody tr").first).to_contain_text("many-50")
 
+    produce(node.api, "many-58", ["a"] * 10)
+    produce(node.api, "many-55", ["a"] * 9)
+    names = ["many-58", "many-55", *(f"many-{number:02}" for number in range(60) if number not in (55, 58))]
+    console.click("Records")
+    expect(console.main.locator("tbody .name")).to_have_text(names[:50])
+    console.click("Next page")
+    expect(console.main.locator("tbody .name")).to_have_text(names[50:])
+    console.click("Records")
+    console.page.reload()
+    expect(console.main.locator("tbody .name")).to_have_text(names[2:52])
+    node.api.get("/topics", sort="records", after="many-10", status=400)
+
+
+def check_tiered_size_and_name(console, node):
+    create(node)
+    fill(node, 0, 100)
+    wait_local_base(node, 50)
+    console.go("topics")
+    console.click("Tiered size")
+    expect(console.main.locator("tbody .name").first).to_have_text("t")
+    expect(console.main.locator("tbody td:nth-child(7)").first).to_contain_text("kB")
+    expect(console.page.locator(".side .cluster")).to_have_text("staging")
+    expect(console.page).to_have_title("Topics · staging")
+    console.photograph("topics")
+
+
+def check_filter_export_and_resend(console, node):
+    def order(user, note):
+        return json.dumps({"user": {"id": user}, "note": note})
+
+    wanted = 2**53 + 1  # a double cannot tell it from the number before it
+    node.api.post("/topics", {"name": "shop", "partitions": 1})
+    produce(node.api, "shop", [order(wanted, "long " * 20_000), order(wanted - 1, "other"), "no JSON", None],
+            key={"base64": "/wA="}, headers=[["h", "1"], ["h", None]])
+    console.go("topics", "shop", "messages")
+    console.fill({"JSON field": ".user.id"})
+    console.click("Search")
+    expect(console.main.get_by_role("alert")).to_contain_text("PATH=VALUE")
+    console.fill({"JSON field": f".user.id={wanted}"})
+    console.click("Live tail")
+    expect(console.records()).to_have_count(1)
+    produce(node.api, "shop", [order(1, "other"), order(wanted, "fresh")])
+    expect(console.records()).to_have_text([re.compile("fresh"), re.compile("long")])
+    console.photograph("tail")
+    console.click("Stop the tail")
+    expect(console.main).to_contain_text("2 records, the newest first")
+    with Shell() as sh:
+        assert console.download(console.main.get_by_role("button", name="Export")).decode().splitlines() == sh(console.command()).splitlines()
+        console.open_dialog("Open offset 0 of partition 0")
+        console.click("Send again")
+        expect(console.dialog.get_by_label("Topic")).to_have_value("shop")
+        console.photograph("send-again")
+        sh(console.command())
+    console.confirm("Produce")
+    records = [(each["key"], each["value"], each.get("headers")) for each in node.api.get("/topics/shop/records")["records"]]
+    assert records[6:] == [records[0]] * 2
+
+    console.go("topics", "times", "messages")
+    lines = console.download(console.main.get_by_role("button", name="Export")).splitlines()
+    assert json.loads(lines[-1])["ts"] == 2**63 - 2
+
 
 def check_hidden_tab(browser, node):
     """The page's clock is the test's, so a minute passes at once."""
@@ -410,7 +568,7 @@ def check_times(browser, node):
 
 
 def test_odd_data_on_one_node():
-    with api_node() as node, chromium() as browser:
+    with Store() as store, api_node(*store.arguments, "--set", "cluster.name=staging") as node, chromium() as browser:
         check_size(node.api)
         check_times(browser, node)
         check_hidden_tab(browser, node)
@@ -418,6 +576,8 @@ def test_odd_data_on_one_node():
             check_odd_records(console, node)
             check_names_stay_text(console, node)
             check_keyboard_and_theme(console)
+            check_filter_export_and_resend(console, node)
+            check_tiered_size_and_name(console, node)
             check_paging(console, node)
             node.stop()
             expect(console.main.get_by_role("alert")).to_contain_text("does not answer")

@@ -78,6 +78,7 @@ Json brokerRow(Call& call, const metadata::Broker& broker, const SurveyedBroker&
   Json row = Json::object();
   row["id"] = broker.id.value();
   row["state"] = broker.fenced ? "down" : broker.stopping ? "stopping" : "online";
+  row["answered"] = surveyed.hasAnswered;
   row["rack"] = orNull(broker.rack);
   row["leads"] = counts.leads;
   row["preferred_leads"] = counts.preferred;
@@ -228,6 +229,7 @@ constexpr Field kDiskRow[] = {
 constexpr Field kBrokerRow[] = {
     field("id", integer(0), "The node id."),
     field("state", oneOf("online|stopping|down"), "A broker that is down is fenced: it leads nothing."),
+    field("answered", boolean(), "Whether the broker answered just now. If not, `state` may be out of date."),
     field("rack", text().orNull(), "The setting broker.rack."),
     field("leads", integer(0), "The partitions that the broker leads."),
     field("preferred_leads", integer(0), "The partitions whose preferred leader it is."),

@@ -13,7 +13,7 @@ function Session() {
   const query = useQuery("GET /session");
   return html`<${Loaded} query=${query}>
     ${(data) => {
-      session.value = data;
+      session.value = { ...data, isLost: Boolean(query.problem) };
       return data.principal === null ? html`<${Login} methods=${data.logins} />` : html`<${Shell} problem=${query.problem} />`;
     }}
   <//>`;

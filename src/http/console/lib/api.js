@@ -9,6 +9,9 @@ export const credentials = remembered("sessionStorage", "login", "");
 /** @type {Store<Fields | null>} The result of GET /session. */
 export const session = new Store(/** @type {Fields | null} */ (null));
 
+/** Whether the states of brokers, leaders and replicas may be out of date: the broker has no quorum, or does not answer. */
+export const isStale = () => Boolean(session.value?.isLost) || session.value?.cluster?.metadata_current === false;
+
 /** A call that failed. Its status is 0 if the broker did not answer. */
 export class Problem extends Error {
   /** @param {{status: number, detail: string, error?: string, hint?: string | null}} fields */

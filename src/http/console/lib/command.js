@@ -23,15 +23,39 @@ function optionWords([name, value]) {
   return [value].flat().flatMap((item) => (name.startsWith("--") && /^-/.test(String(item)) ? [`${name}=${item}`] : [name, String(item)]));
 }
 
+/** Undefined where the command line's default reaches this broker. */
+function brokerAddress() {
+  const address = session.value?.listener?.address.replace(/^:/, `${location.hostname}:`);
+  return ["localhost:9092", "127.0.0.1:9092"].includes(address) ? undefined : address;
+}
+
+const SHELL_WORD = /(?:\$'(?:\\.|[^'\\])*'|'[^']*'|"(?:\\.|[^"\\])*"|\\.|[^\s'"\\])+/gs;
+const WITHOUT_BROKER = ["help", "log", "serve", "disk"];
+
+/** @param {string} line Commands that the broker has suggested. Each `mq` command in it gets this broker's address. */
+export function withBroker(line) {
+  const address = brokerAddress();
+  if (!address) return line;
+  const commands = [/** @type {string[]} */ ([])];
+  for (const word of line.match(SHELL_WORD) ?? []) {
+    if (["&&", "||", "|", ";"].includes(word)) commands.push([word], []);
+    else commands.at(-1)?.push(word);
+  }
+  for (const words of commands) {
+    const end = [...words, "--"].indexOf("--");
+    const needsAddress = words[0] === "mq" && !WITHOUT_BROKER.includes(words[1]) && !words.slice(0, end).includes("-b");
+    if (needsAddress) words.splice(end, 0, "-b", shellWord(address));
+  }
+  return commands.flat().join(" ");
+}
+
 /**
  * @param {string} name such as "topic create"
  * @param {(string | number)[]} [operands]
  * @param {Record<string, OptionValue>} [options] true is a flag, a list repeats the option, and an empty value leaves it out
  */
 export function mq(name, operands = [], options = {}) {
-  const address = session.value?.listener?.address.replace(/^:/, `${location.hostname}:`);
-  const isDefault = ["localhost:9092", "127.0.0.1:9092"].includes(address);
-  const flags = Object.entries({ ...options, "-b": !isDefault && address }).flatMap(optionWords);
+  const flags = Object.entries({ ...options, "-b": brokerAddress() }).flatMap(optionWords);
   const names = operands.map(String);
   const words = names.some((word) => word.startsWith("-")) ? [...flags, "--", ...names] : [...names, ...flags];
   return ["mq", name, ...words.map(shellWord)].join(" ");

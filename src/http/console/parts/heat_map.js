@@ -68,6 +68,7 @@ function Grid({ map: { items, times_ms, step_ms }, measure: { field, format }, c
 const searchLink = (topic, { key, key_bytes, partition }) =>
   typeof key === "string" && key_bytes <= 256
     ? link(["topics", topic, "messages"], {
+        to: "earliest",
         partition,
         key: /^[\w.@/-]+$/.test(key) ? key : `re:^${key.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&")}$`,
       })

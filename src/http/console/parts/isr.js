@@ -1,5 +1,6 @@
 // The timeline of leaders and in-sync replicas. The API has the changes and the present state; the bars follow from those.
 import { History } from "lucide";
+import { isStale } from "../lib/api.js";
 import { counted } from "../lib/format.js";
 import { html } from "../lib/html.js";
 import { useQuery } from "../lib/query.js";
@@ -17,6 +18,7 @@ import { EventKind } from "./events.js";
 
 const PARTITIONS_MAX = 8;
 const isOfIsr = (change) => change.kind.startsWith("isr-");
+const isAddition = (change) => change.kind === "isr-expanded" && change.reason === "reassigned";
 
 /**
  * One bar for each period between two changes.
@@ -32,26 +34,35 @@ const barsOf = (changes, kindBefore) =>
   }));
 
 /**
- * A broker is out of sync from the first of its departures until the last of its returns.
+ * A broker is out of sync from the first of its departures until the last of its returns. A new replica has not failed before it joins.
  * @param {Fields[]} changes oldest first
  * @param {number} broker
  * @param {boolean} isOutNow
  */
 function syncBars(changes, broker, isOutNow) {
-  const own = changes.filter((change) => isOfIsr(change) && change.broker === broker);
+  const own = changes.filter((change) => isOfIsr(change) && change.broker === broker && !isAddition(change));
   const isOut = (index) => (index === own.length ? isOutNow : own[index].kind === "isr-expanded" || own[index - 1]?.kind === "isr-shrunk");
   return barsOf(own, (index) => (isOut(index) ? "bad" : "in-sync"));
 }
 
+/** @type {(changes: Fields[], broker: number, row: Fields) => Lane["bars"]} The lane of a new replica begins when it has caught up. */
+function replicaBars(changes, broker, { in_sync, adding }) {
+  if (adding.includes(broker) && !in_sync.includes(broker)) return [];
+  const since = changes.findLast((change) => isAddition(change) && change.broker === broker)?.time_ms ?? -Infinity;
+  const later = changes.filter(({ time_ms }) => time_ms >= since);
+  return syncBars(later, broker, !in_sync.includes(broker)).map((bar) => ({ ...bar, from: Math.max(bar.from, since) }));
+}
+
 /** @type {(changes: Fields[], brokers: Fields[]) => Lane[]} */
 const brokerLanes = (changes, brokers) =>
-  brokers.map(({ id, replicas_out_of_sync }) => ({
+  brokers.map(({ id, replicas_out_of_sync, replicas_adding }) => ({
     label: html`<a href=${link(["brokers", id])}>Broker ${id}</a>`,
-    bars: syncBars(changes, id, replicas_out_of_sync > 0),
+    bars: syncBars(changes, id, replicas_out_of_sync > replicas_adding),
   }));
 
 /** @type {(changes: Fields[], row: Fields) => Lane[]} */
-function replicaLanes(changes, { partition, leader, replicas, in_sync }) {
+function replicaLanes(changes, row) {
+  const { partition, leader, replicas } = row;
   const own = changes.filter((change) => change.topics[0]?.partitions.includes(partition));
   if (!own.length) return [];
   const elections = own.filter((change) => !isOfIsr(change));
@@ -60,7 +71,7 @@ function replicaLanes(changes, { partition, leader, replicas, in_sync }) {
     startsBlock: at === 0,
     label: html`<b>${at === 0 && `Partition ${partition}`}</b><${Muted}>broker ${broker}<//>`,
     bars: [
-      ...syncBars(own, broker, !in_sync.includes(broker)),
+      ...replicaBars(own, broker, row),
       ...barsOf(elections, (index) => (leaderBefore(index) === broker ? "leader" : "")).filter(({ kind }) => kind),
     ],
   }));
@@ -81,14 +92,16 @@ export function IsrTimeline({ topic, partition, rows }) {
   const fields = { topic, partition };
   const query = useQuery("GET /cluster/timeline", { ...fields, limit: 200 });
   const since = Date.now() - useWindow(TIMELINE_WINDOWS);
+  const history = html`<${List} route="GET /cluster/timeline" fields=${fields} limit=${10} columns=${COLUMNS} empty="No changes" />`;
   const draw = ({ items }) => {
+    if (isStale()) return html`<${Empty} icon=${History} title="The present leaders and ISRs are unknown" />${history}`;
     const changes = items.filter(({ time_ms }) => time_ms >= since).reverse();
     if (!changes.length) return html`<${Empty} icon=${History} title="No leader or ISR has changed in this time" />`;
     const blocks = topic ? rows.map((row) => replicaLanes(changes, row)).filter((lanes) => lanes.length) : [brokerLanes(changes, rows)];
     const more = blocks.length - PARTITIONS_MAX;
     return html`<${Timeline} lanes=${blocks.slice(0, PARTITIONS_MAX).flat()} />
       ${more > 0 && html`<p class="muted">${counted(more, "more partition")} changed. Each partition's page has its own timeline.</p>`}
-      <${List} route="GET /cluster/timeline" fields=${fields} limit=${10} columns=${COLUMNS} empty="No changes" />`;
+      ${history}`;
   };
   const legend = topic
     ? { Leader: "leader", "In sync": "in-sync", "Out of sync": "bad" }

@@ -14,31 +14,33 @@ import { Empty, Loaded } from "../ui/states.js";
 import { RecordDialog } from "./record.js";
 import { PAGE_RECORDS, ROW_BYTES, Rows } from "./rows.js";
 import { Search, SEARCH_HITS, Tail } from "./streams.js";
+import { Export } from "./whole.js";
 
 /** @typedef {import("../lib/api.js").Fields} Fields */
 
 /** What the URL holds, with the defaults. */
-const CHOICE = { partition: "", to: "latest", offset: "", time: "", key: "", header: "", grep: "", uncommitted: "", live: "" };
+const CHOICE = { partition: "", to: "latest", offset: "", time: "", key: "", header: "", grep: "", field: "", uncommitted: "", live: "" };
 /** @typedef {typeof CHOICE} Choice */
 
-const STARTS = { earliest: "Oldest", offset: "Offset", time: "Time" };
+const STARTS = { latest: "Newest", earliest: "Oldest", offset: "Offset", time: "Time" };
 
-/** @param {Choice} choice */
-const isSearch = ({ key, header, grep }) => Boolean(key || header || grep);
-
-/** @param {Choice} choice A search runs forward, so it cannot begin at the newest record. */
-const startOf = (choice) => (choice.to === "latest" && isSearch(choice) ? "earliest" : choice.to);
+/** @param {Fields} choice */
+const isSearch = ({ key, header, grep, field }) => Boolean(key || header || grep || field);
 
 /** @type {(topic: string, choice: Choice) => string} */
 function commandOf(topic, choice) {
-  const common = { "-p": choice.partition, "--read-uncommitted": Boolean(choice.uncommitted), "-J": true };
-  const to = startOf(choice);
-  if (choice.live || to === "latest")
+  const filters = { "--key": choice.key, "--header": choice.header, "--grep": choice.grep, "--jq-lite": choice.field };
+  const common = { ...filters, "-p": choice.partition, "--read-uncommitted": Boolean(choice.uncommitted), "-J": true };
+  if (choice.live || choice.to === "latest")
     return mq("consume", [topic], { "--tail": PAGE_RECORDS, "--follow": Boolean(choice.live), ...common });
-  const filters = isSearch(choice)
-    ? { "--key": choice.key, "--header": choice.header, "--grep": choice.grep, "-n": SEARCH_HITS }
-    : { "--order": "time", "-n": PAGE_RECORDS };
-  return mq("consume", [topic], { "-o": pointOf({ ...choice, to }), ...filters, "-e": true, ...common });
+  const limits = isSearch(choice) ? { "-n": SEARCH_HITS } : { "--order": "time", "-n": PAGE_RECORDS };
+  return mq("consume", [topic], { "-o": pointOf(choice), ...limits, "-e": true, ...common });
+}
+
+/** @type {(fields: Fields, hasOlder: boolean) => string} A filtered page ends early when its budget is spent. */
+function whyEmpty(fields, hasOlder) {
+  if (isSearch(fields)) return hasOlder ? "No match in this part; older records remain" : "No record matches";
+  return hasOlder ? "No records from here on" : "No records";
 }
 
 /** @param {{fields: Fields, start: Fields | null}} props Without a start, it shows the newest records first. */
@@ -53,12 +55,13 @@ function Pages({ fields, start }) {
       <div class="progress">
         <${Muted}>${counted(records.length, "record")}, the ${start ? "oldest" : "newest"} first<//>
         <div class="actions">
+          <${Export} records=${records} />
           <${Button} icon=${ChevronLeft} ...${back}>${back.label}<//>
           <${Button} class="button forward" icon=${ChevronRight} ...${forward}>${forward.label}<//>
         </div>
       </div>
       <${Rows} records=${start ? records : records.toReversed()} errors=${errors} />
-      ${!records.length && html`<${Empty} title=${previous ? "No records from here on" : "No records"} />`}
+      ${!records.length && html`<${Empty} title=${whyEmpty(fields, previous !== null)} />`}
     `;
   };
   return html`<${Loaded} query=${query}>${show}<//>`;
@@ -67,12 +70,12 @@ function Pages({ fields, start }) {
 /** @param {{topic: string, choice: Choice}} props */
 function Results({ topic, choice }) {
   const isolation = choice.uncommitted ? "read_uncommitted" : undefined;
-  const fields = { topic, partition: choice.partition || undefined, isolation, cut_bytes: ROW_BYTES };
+  const filters = Object.fromEntries(["key", "header", "grep", "field"].map((name) => [name, choice[name] || undefined]));
+  const fields = { topic, ...filters, partition: choice.partition || undefined, isolation, cut_bytes: ROW_BYTES };
   if (choice.live) return html`<${Tail} fields=${fields} />`;
-  const start = { earliest: {}, offset: { offset: choice.offset || 0 }, time: { time_ms: choice.time || 0 } }[startOf(choice)] ?? null;
-  if (!isSearch(choice)) return html`<${Pages} fields=${fields} start=${start} />`;
-  const filters = { key: choice.key || undefined, header: choice.header || undefined, grep: choice.grep || undefined };
-  return html`<${Search} fields=${{ ...fields, ...start, ...filters }} />`;
+  const start = { earliest: {}, offset: { offset: choice.offset || 0 }, time: { time_ms: choice.time || 0 } }[choice.to] ?? null;
+  if (!isSearch(choice) || !start) return html`<${Pages} fields=${fields} start=${start} />`;
+  return html`<${Search} fields=${{ ...fields, ...start }} />`;
 }
 
 /** @param {{partitions: number, choice: Choice, onChoose: (choice: Choice) => void}} props */
@@ -81,25 +84,24 @@ function Controls({ partitions, choice, onChoose }) {
   useLayoutEffect(() => setForm(choice), [JSON.stringify(choice)]);
   const submit = (event) => {
     event.preventDefault();
-    onChoose({ ...form, live: "" });
+    onChoose(form);
   };
-  const toggleLive = () =>
-    onChoose({ ...CHOICE, partition: form.partition, uncommitted: form.uncommitted, live: choice.live ? "" : "true" });
+  const toggleLive = () => onChoose({ ...form, live: choice.live ? "" : "true" });
   return html`<form onSubmit=${submit}>
     <div class="toolbar">
       <${Input} wide label="Key" placeholder="user-* or re:^user" ...${bind("key")} />
       <${Input} wide label="Header" placeholder="NAME or NAME=GLOB" ...${bind("header")} />
       <${Input} wide label="Value contains" placeholder="an RE2 expression" ...${bind("grep")} />
+      <${Input} wide label="JSON field" placeholder=".user.id=7" ...${bind("field")} />
     </div>
     <div class="toolbar">
       <${Input} label="Partition" type="number" min="0" max=${partitions - 1} placeholder="all ${partitions}" ...${bind("partition")} />
-      <${PositionInputs} label="From" options=${isSearch(form) ? STARTS : { latest: "Newest", ...STARTS }} to=${startOf(form)}
-        bind=${bind} />
+      ${!choice.live && html`<${PositionInputs} label="From" options=${STARTS} to=${form.to} bind=${bind} />`}
       <${Checkbox} label="Include open and aborted transactions" value=${Boolean(form.uncommitted)}
         onChange=${(isOn) => bind("uncommitted").onChange(isOn ? "true" : "")} />
       <div class="actions">
         <${Button} icon=${choice.live ? Pause : Radio} onClick=${toggleLive}>${choice.live ? "Stop the tail" : "Live tail"}<//>
-        <${Button} type="submit" kind="primary" icon=${SearchIcon}>${isSearch(form) ? "Search" : "Show"}<//>
+        <${Button} type="submit" kind="primary" icon=${SearchIcon}>${choice.live ? "Apply" : isSearch(form) ? "Search" : "Show"}<//>
       </div>
     </div>
   </form>`;

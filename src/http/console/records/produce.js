@@ -1,8 +1,8 @@
-// The dialog that writes one record.
+// The dialogs that write one record.
 import { mq, shellWord } from "../lib/command.js";
 import { html } from "../lib/html.js";
 import { Action } from "../ui/dialog.js";
-import { Input, numberOf, pairsOf, Select, useForm } from "../ui/form.js";
+import { Checkbox, Input, numberOf, pairsOf, Select, useForm } from "../ui/form.js";
 
 const FORMS = { text: "Text", base64: "Bytes in base64", none: "Null (a tombstone)" };
 
@@ -21,5 +21,20 @@ export function Produce({ topic }) {
     ${value !== null && html`<${Input} wide label="Value" rows="6" ...${bind("value")} />`}
     <${Select} label="The value is" options=${FORMS} ...${bind("form")} />
     <${Input} wide label="Headers" rows="2" hint="One NAME=VALUE on each line" ...${bind("headers")} />
+  <//>`;
+}
+
+/** @param {{record: import("../lib/api.js").Fields}} props The record must be whole. */
+export function SendAgain({ record: { topic, partition, offset, key, value, headers } }) {
+  const [form, bind] = useForm({ topic, keepsPartition: true });
+  const target = form.keepsPartition && form.topic === topic ? partition : undefined;
+  const reading = mq("consume", [topic], { "-p": partition, "-o": `${offset}:${offset + 1}`, "--read-uncommitted": true, "-J": true });
+  return html`<${Action} title="Send offset ${offset} of ${topic}:${partition} again" verb="Produce" route="POST /topics/{topic}/records"
+    fields=${form.topic ? { topic: form.topic, partition: target, key, value, headers } : null} destructive=${value === null}
+    command="${reading} | ${mq("produce", [form.topic || "TOPIC"], { "-J": true, "--timestamp": "now", "-p": target })}"
+    done=${(written) => `Wrote offset ${written.offset} of ${form.topic}:${written.partition}.`}>
+    <p>The copy has the same key, value and headers, and the current time. In a compacted topic it replaces newer values of its key.</p>
+    <${Input} wide label="Topic" ...${bind("topic")} />
+    ${form.topic === topic && html`<${Checkbox} label="To the same partition" ...${bind("keepsPartition")} />`}
   <//>`;
 }

@@ -1,18 +1,19 @@
 // One record in a dialog. The screen shows a cut of it, and a download fetches all of it.
-import { Download, SearchX } from "lucide";
+import { Download, SearchX, Send } from "lucide";
 import { useState } from "preact/hooks";
-import { call } from "../lib/api.js";
 import { download } from "../lib/bytes.js";
 import { mq } from "../lib/command.js";
 import { bytes, count } from "../lib/format.js";
 import { html } from "../lib/html.js";
 import { useQuery } from "../lib/query.js";
 import { Badge, Button, Command, Muted, Time } from "../ui/basics.js";
-import { Dialog } from "../ui/dialog.js";
+import { Dialog, openDialog } from "../ui/dialog.js";
 import { Facts } from "../ui/layout.js";
 import { Empty, Loaded, Refusal } from "../ui/states.js";
 import { column, Table } from "../ui/table.js";
+import { SendAgain } from "./produce.js";
 import { Brief, Viewer } from "./value.js";
+import { jsonLine, wholeRecord } from "./whole.js";
 
 /** @typedef {import("../lib/api.js").Fields} Fields */
 
@@ -34,22 +35,23 @@ const Headers = ({ record: { headers = [], cut } }) =>
     <div class="preview"><${Table} columns=${HEADER_COLUMNS} rows=${headers} /></div>
   </section>`;
 
-/** @param {{record: Fields, fields: Fields}} props */
-function Details({ record, fields }) {
+/** @param {{record: Fields, onClose: () => void}} props */
+function Details({ record, onClose }) {
   const { topic, partition, offset } = record;
   const [{ isBusy, problem }, setDownload] = useState(/** @type {{isBusy?: boolean, problem?: unknown}} */ ({}));
 
-  /** @param {"key" | "value" | "json"} part */
-  async function save(part) {
-    const [whole] = (await call(ROUTE, fields)).records;
-    if (whole?.offset !== offset) throw new Error("The record has been deleted meanwhile.");
-    download(part === "json" ? `${JSON.stringify(whole)}\n` : whole[part], `${topic}-${partition}-${offset}.${part}`);
-  }
-  const options = { "-p": partition, "-o": `${offset}:${offset + 1}`, "--read-uncommitted": true, "-J": true };
-  const saving = (part) => async () => {
+  const withWhole = (use) => async () => {
     setDownload({ isBusy: true });
-    setDownload({ problem: await save(part).catch((error) => error) });
+    setDownload({ problem: await wholeRecord(record).then(use).catch((error) => error) });
   };
+  /** @param {"key" | "value" | "json"} part */
+  const saving = (part) =>
+    withWhole((whole) => download(part === "json" ? jsonLine(whole) : whole[part], `${topic}-${partition}-${offset}.${part}`));
+  const sendAgain = withWhole((whole) => {
+    onClose();
+    openDialog(html`<${SendAgain} record=${whole} />`);
+  });
+  const options = { "-p": partition, "-o": `${offset}:${offset + 1}`, "--read-uncommitted": true, "-J": true };
   const view = (part, label) =>
     record[part]
       ? html`<${Viewer} label=${label} value=${record[part]} wholeBytes=${record.cut?.[`${part}_bytes`]} onDownload=${saving(part)} />`
@@ -66,6 +68,7 @@ function Details({ record, fields }) {
     <${Command} text=${mq("consume", [topic], options)} />
     <footer class="row">
       <span class="muted" role="status">${isBusy && "Fetching the whole record"}</span>
+      <${Button} icon=${Send} onClick=${sendAgain}>Send again<//>
       <${Button} icon=${Download} onClick=${saving("json")}>Download as JSON<//>
     </footer>
   `;
@@ -79,7 +82,7 @@ export function RecordDialog({ topic, partition, offset, onClose }) {
   return html`<${Dialog} kind="record" title="Offset ${offset} of ${topic}:${partition}" onClose=${onClose}>
     <div class="body">
       <${Loaded} query=${query}>
-        ${({ records: [record] }) => (record?.offset === offset ? html`<${Details} record=${record} fields=${fields} />` : gone)}
+        ${({ records: [record] }) => (record?.offset === offset ? html`<${Details} record=${record} onClose=${onClose} />` : gone)}
       <//>
     </div>
   <//>`;

@@ -7,6 +7,7 @@ import { html } from "../lib/html.js";
 import { Button, Meter, Muted, Status } from "../ui/basics.js";
 import { Empty, Loading, Refusal } from "../ui/states.js";
 import { PAGE_RECORDS, Rows } from "./rows.js";
+import { Export } from "./whole.js";
 
 /** @typedef {import("../lib/api.js").Fields} Fields */
 
@@ -76,6 +77,7 @@ function SearchStep({ fields, onContinue }) {
       ${remaining_offsets > 0 &&
         html`<${Meter} share=${scanned_records / (scanned_records + remaining_offsets)} /><${Muted}>${count(remaining_offsets)} left<//>`}
       <div class="actions">
+        <${Export} records=${hits} />
         ${isRunning && html`<${Button} icon=${Square} onClick=${stop}>Stop<//>`}
         ${!isRunning && stopped !== "end" && cursor && html`<${Button} icon=${Play} onClick=${() => onContinue(cursor)}>Search on<//>`}
       </div>
@@ -141,6 +143,7 @@ export function Tail({ fields }) {
     <div class="progress">
       <${Status} tone=${problem ? "bad" : "good"}>${isFinal(problem) ? "Ended" : problem ? "Connecting again" : "Live"}<//>
       <${Muted}>${isSkipping ? "Records arrive too fast, so these are samples." : `The newest ${TAIL_ROWS} records stay on the screen.`}<//>
+      <div class="actions"><${Export} records=${records ?? []} /></div>
     </div>
     ${problem && html`<${Refusal} problem=${problem} />`}
     ${records ? html`<${Rows} records=${records} errors=${errors} />` : !problem && html`<${Loading} />`}

@@ -1,5 +1,6 @@
 // One broker and its tabs.
 import { Pause, Play } from "lucide";
+import { isStale } from "../lib/api.js";
 import { mq } from "../lib/command.js";
 import { bytes, count, counted } from "../lib/format.js";
 import { html } from "../lib/html.js";
@@ -16,18 +17,24 @@ import { WindowSwitch } from "../ui/window.js";
 
 /** @typedef {{broker: import("../lib/api.js").Fields}} Props */
 
-const TONES = { online: "good", stopping: "warn", down: "bad" };
+const TONES = { online: "good", stopping: "warn", down: "bad", unknown: "plain" };
+
+/** @param {Props["broker"]} broker The metadata calls a silent broker online until the controller fences it. */
+export const stateOf = ({ state, answered }) => (isStale() || (state !== "down" && answered === false) ? "unknown" : state);
+
+/** @param {Props["broker"]} broker */
+export const outOfSyncOf = (broker) => (stateOf(broker) === "unknown" ? null : broker.replicas_out_of_sync);
 
 /** @param {Props} props */
 export const BrokerState = ({ broker }) =>
-  html`<${Status} tone=${TONES[broker.state]}>${broker.state}<//>${broker.drained && html`<${Badge} tone="warn">drained<//>`}`;
+  html`<${Status} tone=${TONES[stateOf(broker)]}>${stateOf(broker)}<//>${broker.drained && html`<${Badge} tone="warn">drained<//>`}`;
 
 /** @param {Props} props */
 const Summary = ({ broker }) => html`
   <${Stats}>
     <${Stat} label="Leads" note="Preferred for ${count(broker.preferred_leads)}">${count(broker.leads)}<//>
     <${Stat} label="Replicas">${count(broker.replicas)}<//>
-    <${Stat} label="Out of sync" tone=${broker.replicas_out_of_sync > 0 && "bad"}>${count(broker.replicas_out_of_sync)}<//>
+    <${Stat} label="Out of sync" tone=${outOfSyncOf(broker) > 0 && "bad"}>${count(outOfSyncOf(broker))}<//>
     <${Stat} label="Logs" note=${broker.disk?.directory}>${bytes(broker.disk?.size)}<//>
     <${Stat} label="Free space" note=${broker.disk && `of ${bytes(broker.disk.total)}`}>${bytes(broker.disk?.free)}<//>
   <//>

@@ -1,32 +1,35 @@
 // The brokers, the controller quorum, and the work that moves or stores their data.
-import { Cloud, MoveRight, Puzzle, Scale, X } from "lucide";
+import { Cloud, Puzzle, Scale } from "lucide";
 import { mq } from "../lib/command.js";
 import { bytes, count, counted } from "../lib/format.js";
 import { html } from "../lib/html.js";
 import { usePages, useQuery } from "../lib/query.js";
 import { DiskUse } from "../parts/disks.js";
 import { IsrTimeline } from "../parts/isr.js";
-import { Badge, Broker, Meter, Muted, Name, Status, Time } from "../ui/basics.js";
+import { Badge, Broker, Muted, Name, Status, Time } from "../ui/basics.js";
 import { Action, DialogButton } from "../ui/dialog.js";
 import { Card, Page, Tabs } from "../ui/layout.js";
 import { Empty, Loaded } from "../ui/states.js";
-import { column, figure, List, Pager, Table, tools } from "../ui/table.js";
-import { BrokerPage, BrokerState } from "./broker.js";
-import { replicasOf } from "./partition.js";
+import { column, figure, List, minor, Pager, sortable, Table, useSort } from "../ui/table.js";
+import { BrokerPage, BrokerState, outOfSyncOf } from "./broker.js";
+import { partitionColumn } from "./partition.js";
+import { ReassignButton, Reassignments } from "./reassignments.js";
+
+const troubleCount = (number) => html`<span class=${number ? "toned bad" : "muted"}>${count(number)}</span>`;
 
 const BROKER_COLUMNS = [
-  column("Broker", ({ id }) => html`<${Name} to=${["brokers", id]}>Broker ${id}<//>`),
+  sortable(column("Broker", ({ id }) => html`<${Name} to=${["brokers", id]}>Broker ${id}<//>`), "id"),
   column("State", (broker) => html`<div class="row"><${BrokerState} broker=${broker} /></div>`),
-  column(
+  minor(column(
     "Address",
     ({ listeners, rack }) => html`${listeners?.map(({ host, port }) => `${host ?? ""}:${port}`).join(", ")} <${Muted}>${rack}<//>`,
     "wide",
-  ),
-  column("Version", ({ version }) => version),
-  figure("Leads", "leads"),
-  figure("Replicas", "replicas"),
-  column("Out of sync", ({ replicas_out_of_sync: out }) => html`<span class=${out ? "toned bad" : "muted"}>${count(out)}</span>`, "number"),
-  column("Disk", ({ disk }) => disk && html`<${DiskUse} ...${disk} />`),
+  )),
+  minor(column("Version", ({ version }) => version)),
+  sortable(figure("Leads", "leads")),
+  minor(sortable(figure("Replicas", "replicas"))),
+  sortable(column("Out of sync", (broker) => troubleCount(outOfSyncOf(broker)), "number"), "replicas_out_of_sync"),
+  minor(column("Disk", ({ disk }) => disk && html`<${DiskUse} ...${disk} />`)),
 ];
 
 const QUORUM_COLUMNS = [
@@ -46,7 +49,7 @@ function Quorum() {
 }
 
 function BrokerList() {
-  const pages = usePages("GET /brokers");
+  const pages = usePages("GET /brokers", useSort(BROKER_COLUMNS));
   return html`
     <${Card}>
       <${Loaded} query=${pages}>
@@ -59,44 +62,17 @@ function BrokerList() {
   `;
 }
 
-const partitionColumn = column(
-  "Partition",
-  ({ topic, partition }) => html`<${Name} to=${["topics", topic, "partitions", partition]}>${topic}:${partition}<//>`,
-  "wide",
-);
-
-const CancelMove = ({ topic, partition }) =>
-  html`<${Action} destructive title="Cancel the reassignment of ${topic}:${partition}?" verb="Cancel the reassignment"
-    route="POST /reassignments/cancel"
-    fields=${{ partitions: [{ topic, partition }] }} command=${mq("reassign cancel", [`${topic}:${partition}`])}
-    done="Cancelled the reassignment.">
-    <p>The partition keeps its old replicas, and the new ones are deleted.</p>
-  <//>`;
-
-const MOVE_COLUMNS = [
-  partitionColumn,
-  column("Replicas", replicasOf),
-  column(
-    "Copied",
-    (move) => html`${bytes(move.copied_bytes)} of ${bytes(move.bytes)} <${Meter} share=${move.copied_bytes / (move.bytes || 1)} />`,
-    "number",
-  ),
-  tools(
-    (move) => html`<${DialogButton} kind="quiet" icon=${X} label="Cancel the reassignment" dialog=${html`<${CancelMove} ...${move} />`} />`,
-  ),
-];
-
 const TIER_COLUMNS = [
-  partitionColumn,
+  sortable(partitionColumn, "topic"),
   column("Leader", ({ leader }) => html`<${Broker} id=${leader} />`),
   column(
     "State",
     ({ state, problem }) => html`<${Status} tone=${problem || state === "offline" ? "bad" : "good"}>${state}<//> <${Muted}>${problem}<//>`,
     "wide",
   ),
-  figure("In the store", "tiered_bytes", bytes),
-  figure("Local", "local_bytes", bytes),
-  figure("Waiting for upload", "lag_bytes", bytes),
+  sortable(figure("In the store", "tiered_bytes", bytes)),
+  sortable(figure("Local", "local_bytes", bytes)),
+  sortable(figure("Waiting for upload", "lag_bytes", bytes)),
 ];
 
 const PLUGIN_COLUMNS = [
@@ -117,11 +93,7 @@ const listView = (route, columns, icon, title) => () =>
 
 const TABS = {
   all: { label: "Brokers and quorum", command: "broker list", view: BrokerList },
-  reassignments: {
-    label: "Reassignments",
-    command: "reassign status",
-    view: listView("GET /reassignments", MOVE_COLUMNS, MoveRight, "No replica is moving"),
-  },
+  reassignments: { label: "Reassignments", command: "reassign status", view: Reassignments },
   tiers: { label: "Tiered storage", command: "tier status", view: listView("GET /tiers", TIER_COLUMNS, Cloud, "No topic is tiered") },
   plugins: { label: "Plugins", command: "plugin list", view: listView("GET /plugins", PLUGIN_COLUMNS, Puzzle, "No plugin is loaded") },
 };
@@ -139,7 +111,7 @@ const ElectLeaders = () =>
 export function Brokers({ path: [first = "all", tab] }) {
   if (!Object.hasOwn(TABS, first)) return html`<${BrokerPage} broker=${first} tab=${tab} />`;
   const elect = html`<${DialogButton} icon=${Scale} dialog=${html`<${ElectLeaders} />`}>Elect preferred leaders<//>`;
-  return html`<${Page} title="Brokers" actions=${elect} command=${mq(TABS[first].command)}>
+  return html`<${Page} title="Brokers" actions=${html`<${ReassignButton} />${elect}`} command=${mq(TABS[first].command)}>
     <${Tabs} base=${["brokers"]} tabs=${TABS} current=${first} />
     <${TABS[first].view} />
   <//>`;

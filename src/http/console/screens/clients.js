@@ -8,16 +8,17 @@ import { Findings } from "../ui/findings.js";
 import { Input, useForm } from "../ui/form.js";
 import { Card, Page } from "../ui/layout.js";
 import { Empty } from "../ui/states.js";
-import { column, figure, FilterBox, List, useFilter } from "../ui/table.js";
+import { column, figure, FilterBox, List, minor, sortable, useFilter } from "../ui/table.js";
+import { ClientMetrics, Subscriptions } from "./telemetry.js";
 
 const COLUMNS = [
-  column("Client id", ({ client_id }) => (client_id ? html`<${Name} to=${["clients", client_id]} />` : null), "wide"),
-  column("Principal", ({ principal }) => html`<a href=${link(["clients", principal])}>${principal}</a>`),
-  column("Software", ({ software }) => software.join(", ") || null, "wide"),
+  sortable(column("Client id", ({ client_id }) => (client_id ? html`<${Name} to=${["clients", client_id]} />` : null), "wide"), "client_id"),
+  sortable(column("Principal", ({ principal }) => html`<a href=${link(["clients", principal])}>${principal}</a>`), "principal"),
+  minor(column("Software", ({ software }) => software.join(", ") || null, "wide")),
   column("Addresses", ({ hosts }) => hosts.map((host) => html`<div>${host}</div>`)),
-  column("Brokers", ({ brokers }) => brokers.map((id) => html`<${Broker} id=${id} />`)),
-  figure("Connections", "connections"),
-  column("Connected since", ({ connected_ms }) => html`<${Time} ms=${connected_ms} />`),
+  minor(column("Brokers", ({ brokers }) => brokers.map((id) => html`<${Broker} id=${id} />`))),
+  sortable(figure("Connections", "connections")),
+  minor(sortable(column("Connected since", ({ connected_ms }) => html`<${Time} ms=${connected_ms} />`), "connected_ms")),
 ];
 const NONE = html`<${Empty} icon=${Plug} title="No client is connected" />`;
 
@@ -41,6 +42,7 @@ export const Clients = () =>
       <${List} route="GET /clients" fields=${{ contains: useFilter() }} columns=${COLUMNS} empty=${NONE} />
     <//>
     <${Ask} />
+    <${Subscriptions} />
   <//>`;
 
 /** @param {{path: string[]}} props */
@@ -51,4 +53,5 @@ export const Client = ({ path: [client] }) =>
       <${List} route="GET /clients" fields=${client.startsWith("User:") ? { principal: client } : { contains: client }} columns=${COLUMNS}
         empty=${NONE} />
     <//>
+    <${ClientMetrics} client=${client} />
   <//>`;

@@ -11,22 +11,23 @@ import { DialogButton } from "../ui/dialog.js";
 import { Findings } from "../ui/findings.js";
 import { Card, Columns, Page, Stat, Stats, Tabs } from "../ui/layout.js";
 import { Loaded } from "../ui/states.js";
-import { column, figure, List, Table, tools } from "../ui/table.js";
+import { column, figure, List, minor, sortable, Table, tools } from "../ui/table.js";
 import { DeleteGroup, RemoveMember, ResetGroup } from "./group_actions.js";
 import { GroupHistory } from "./group_history.js";
 import { GroupState, isLate, LAG_COLUMNS } from "./groups.js";
+import { partitionColumn } from "./partition.js";
 
 /** @typedef {{group: import("../lib/api.js").Fields}} Props */
 
 const PARTITION_COLUMNS = [
-  column("Partition", ({ topic, partition }) => html`<${Name} to=${["topics", topic, "partitions", partition]}>${topic}:${partition}<//>`),
-  column(
+  partitionColumn,
+  minor(sortable(column(
     "Member",
     ({ member, problem }) => html`<${Muted}>${member ?? "none"}<//> ${problem && html`<span class="toned warn">${problem}</span>`}`,
     "wide",
-  ),
-  column("Last commit", ({ committed_ms }) => html`<${Time} ms=${committed_ms} />`),
-  column(
+  ), "member")),
+  minor(column("Last commit", ({ committed_ms }) => html`<${Time} ms=${committed_ms} />`)),
+  minor(sortable(column(
     "Committed",
     ({ topic, partition, committed }) =>
       committed === null
@@ -35,8 +36,8 @@ const PARTITION_COLUMNS = [
           ${count(committed)}
         </a>`,
     "number",
-  ),
-  figure("End", "end"),
+  ), "committed")),
+  minor(sortable(figure("End", "end"))),
   ...LAG_COLUMNS,
 ];
 

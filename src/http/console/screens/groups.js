@@ -7,7 +7,7 @@ import { link } from "../lib/router.js";
 import { Broker, Muted, Name, Status } from "../ui/basics.js";
 import { Card, Page } from "../ui/layout.js";
 import { Empty } from "../ui/states.js";
-import { column, figure, FilterBox, List, useFilter } from "../ui/table.js";
+import { column, figure, FilterBox, List, minor, sortable, useFilter } from "../ui/table.js";
 
 /** @typedef {import("../lib/api.js").Fields} Fields */
 
@@ -21,12 +21,12 @@ export const GroupState = ({ state }) => html`<${Status} tone=${{ Stable: "good"
 export const isLate = (row) => row.lag_seconds >= LATE_SECONDS;
 
 export const LAG_COLUMNS = [
-  column("Lag", ({ lag }) => html`<span class=${lag ? "" : "muted"}>${count(lag)}</span>`, "number"),
-  column(
+  sortable(column("Lag", ({ lag }) => html`<span class=${lag ? "" : "muted"}>${count(lag)}</span>`, "number"), "lag"),
+  sortable(column(
     "Behind by",
     (row) => html`<span class=${isLate(row) ? "toned warn" : row.lag ? "" : "muted"}>${seconds(row.lag_seconds)}</span>`,
     "number",
-  ),
+  ), "lag_seconds"),
 ];
 
 /** @param {Fields} group */
@@ -37,11 +37,11 @@ const topicsOf = ({ topics }) =>
   </div>`;
 
 const COLUMNS = [
-  column("Group", ({ group }) => html`<${Name} to=${["groups", group]} />`, "wide"),
-  column("State", ({ state }) => html`<${GroupState} state=${state} />`),
-  column("Topics", topicsOf, "wide"),
-  column("Coordinator", ({ coordinator }) => html`<${Broker} id=${coordinator} />`),
-  figure("Members", "member_count"),
+  sortable(column("Group", ({ group }) => html`<${Name} to=${["groups", group]} />`, "wide"), "group"),
+  minor(sortable(column("State", ({ state }) => html`<${GroupState} state=${state} />`), "state")),
+  minor(column("Topics", topicsOf, "wide")),
+  minor(sortable(column("Coordinator", ({ coordinator }) => html`<${Broker} id=${coordinator} />`), "coordinator")),
+  minor(sortable(figure("Members", "member_count"))),
   ...LAG_COLUMNS,
 ];
 const NONE = html`<${Empty} icon=${UsersRound} title="No groups"><p>A group appears when a consumer joins it or commits an offset.</p><//>`;

@@ -1,4 +1,5 @@
-// The first screen: health, traffic, disks and recent events.
+// The first screen: the findings of the whole cluster, traffic, disks and recent events.
+import { isStale } from "../lib/api.js";
 import { mq } from "../lib/command.js";
 import { byteRate, compact, count, counted, duration, UNKNOWN } from "../lib/format.js";
 import { html } from "../lib/html.js";
@@ -7,47 +8,42 @@ import { link } from "../lib/router.js";
 import { Disks, timeLeft, urgency, useDiskForecast } from "../parts/disks.js";
 import { EventList } from "../parts/events.js";
 import { SAMPLE_WINDOWS, Traffic, useSamples } from "../parts/traffic.js";
-import { Badge, Muted } from "../ui/basics.js";
+import { Badge } from "../ui/basics.js";
+import { FindingsCard, useFindings } from "../ui/findings.js";
 import { Card, Page, Stat, Stats } from "../ui/layout.js";
-import { Notice } from "../ui/states.js";
 import { WindowSwitch } from "../ui/window.js";
+import { stateOf } from "./broker.js";
 
 /** @typedef {import("../lib/api.js").Fields} Fields */
 
-/** @param {Fields[]} partitions Links to the first few. */
-const partitionLinks = (partitions) =>
-  partitions.slice(0, 4).map(({ name }) => {
-    const [, topic, partition] = name.match(/^(.*)-(\d+)$/s) ?? [];
-    return html`<a href=${link(["topics", topic, "partitions", partition])}>${name}</a>`;
+/** @param {{sweep: import("../lib/query.js").Query}} props */
+function Verdict({ sweep: { data, problem } }) {
+  if (problem) return html`<${Badge} title=${problem.message}>Health unknown<//>`;
+  if (!data) return null;
+  const badges = Object.entries({ problem: "bad", warning: "warn" }).flatMap(([severity, tone]) => {
+    const found = data.findings.filter((finding) => finding.severity === severity).length;
+    return found ? [html`<${Badge} tone=${tone}>${data.omitted > 0 && "At least "}${counted(found, severity)}<//>`] : [];
   });
-
-/** @param {Fields} condition */
-function conditionLine({ level, summary, items, total }) {
-  const examples = items.slice(0, 2).join("; ") + (total > 2 ? `; and ${total - 2} more` : "");
-  return html`<b>${level === "problem" ? "Problem" : "Warning"}:</b> ${summary} ${examples && html`<${Muted}>(${examples})<//>`}`;
+  if (badges.length) return badges;
+  return isStale() || data.unknown.length ? html`<${Badge}>Health unknown<//>` : html`<${Badge} tone="good">No problem found<//>`;
 }
 
-/** @param {{health: Fields}} props */
-function Problems({ health }) {
-  const { brokers_down, offline, under_replicated, conditions } = health;
-  const lines = [
-    ...brokers_down.map((id) => html`<b>Broker ${id} is down.</b><a href=${link(["brokers", id])}>See why</a>`),
-    offline > 0 && html`${counted(offline, "partition")} without a leader:${partitionLinks(health.offline_partitions)}`,
-    under_replicated > 0 &&
-      html`${counted(under_replicated, "partition")} with a replica out of sync:${partitionLinks(health.under_replicated_partitions)}`,
-    ...conditions.map(conditionLine),
-  ].filter(Boolean);
-  return lines.length > 0 && html`<${Notice} tone=${health.healthy ? "warn" : "bad"}>${lines.map((line) => html`<p>${line}</p>`)}<//>`;
+/** @param {{cluster?: Fields}} props */
+function BrokersOnline({ cluster }) {
+  const states = useQuery("GET /brokers", { limit: 1000 }).data?.items.map(stateOf);
+  if (!states) return html`<${Stat} label="Brokers online">${UNKNOWN}<//>`;
+  const [down, unknown] = ["down", "unknown"].map((state) => states.filter((each) => each === state).length);
+  const note = unknown ? `${unknown} unknown` : cluster?.controller != null && `Node ${cluster.controller} is the controller`;
+  return html`<${Stat} label="Brokers online" tone=${down ? "bad" : unknown > 0 && "warn"} note=${!isStale() && note}>
+    ${isStale() ? "Unknown" : `${states.length - down - unknown} of ${states.length}`}
+  <//>`;
 }
 
 /** @param {{cluster?: Fields, now?: Fields, disks?: Fields[]}} props Each is missing while it loads, or if the user may not see it. */
 function Figures({ cluster, now, disks }) {
   const soonest = disks?.toSorted((a, b) => (a.days_left ?? Infinity) - (b.days_left ?? Infinity) || 0)[0];
   return html`<${Stats}>
-    <${Stat} label="Brokers online" tone=${cluster?.brokers_down > 0 && "bad"}
-      note=${cluster?.controller != null && `Node ${cluster.controller} is the controller`}>
-      ${cluster ? `${cluster.brokers} of ${cluster.brokers + cluster.brokers_down}` : UNKNOWN}
-    <//>
+    <${BrokersOnline} cluster=${cluster} />
     <${Stat} label="Topics" note=${cluster && counted(cluster.partitions, "partition")}>${count(cluster?.topics)}<//>
     <${Stat} label="Produced" note=${now && `${compact(now.records_in_per_second)} records/s`}>${byteRate(now?.bytes_in_per_second)}<//>
     <${Stat} label="Consumed" note=${now && `${compact(now.fetches_per_second)} fetches/s`}>${byteRate(now?.bytes_out_per_second)}<//>
@@ -63,15 +59,12 @@ function Figures({ cluster, now, disks }) {
 
 export function Overview() {
   const cluster = useQuery("GET /cluster").data;
-  const { data: health, problem } = useQuery("GET /health");
+  const sweep = useFindings("GET /explain");
   const samples = useSamples();
   const forecast = useDiskForecast();
-  const badge = problem
-    ? html`<${Badge} title=${problem.message}>Health unknown<//>`
-    : health && html`<${Badge} tone=${health.healthy ? "good" : "bad"}>${health.healthy ? "Healthy" : "Unhealthy"}<//>`;
-  return html`<${Page} title="Overview" badges=${badge} actions=${html`<${WindowSwitch} choices=${SAMPLE_WINDOWS} />`}
-    command=${mq("cluster health")}>
-    ${health && html`<${Problems} health=${health} />`}
+  return html`<${Page} title="Overview" badges=${html`<${Verdict} sweep=${sweep} />`}
+    actions=${html`<${WindowSwitch} choices=${SAMPLE_WINDOWS} />`} command=${mq("cluster health")}>
+    <${FindingsCard} isSweep query=${sweep} command=${mq("explain")} />
     <${Figures} cluster=${cluster} now=${samples.data?.points.at(-1)} disks=${forecast.data?.items} />
     <${Traffic} samples=${samples} />
     <${Card} title="Recent events" actions=${html`<a class="more" href=${link(["events"])}>All events</a>`}><${EventList} limit=${8} /><//>

@@ -1,5 +1,6 @@
 // One partition: its replicas, segments, keys and history.
 import { ScrollText } from "lucide";
+import { isStale } from "../lib/api.js";
 import { mq } from "../lib/command.js";
 import { bytes, count } from "../lib/format.js";
 import { html } from "../lib/html.js";
@@ -11,14 +12,31 @@ import { Badge, Broker, Icon, Meter, Name } from "../ui/basics.js";
 import { Findings } from "../ui/findings.js";
 import { Page, Stat, Stats } from "../ui/layout.js";
 import { Loaded } from "../ui/states.js";
-import { column, figure } from "../ui/table.js";
+import { column, figure, minor, sortable } from "../ui/table.js";
 
 /** @typedef {import("../lib/api.js").Fields} Fields */
 
+export const partitionColumn = column(
+  "Partition",
+  ({ topic, partition }) => html`<${Name} to=${["topics", topic, "partitions", partition]}>${topic}:${partition}<//>`,
+  "wide",
+);
+
+/** @param {Fields} row Its leader has not confirmed what the metadata says. */
+const isUnknown = ({ leader, end }) => isStale() || (leader !== null && end === null);
+
+/** @param {Fields} row */
+function leaderOf(row) {
+  if (isUnknown(row)) return html`<${Badge} title="Last known: ${row.leader ?? "none"}">unknown<//>`;
+  return row.leader === null ? html`<${Badge} tone="bad">offline<//>` : html`<${Broker} id=${row.leader} />`;
+}
+
 /** @param {Fields} row A partition or a reassignment. */
-export function replicasOf({ replicas, in_sync, adding, removing }) {
+export function replicasOf(row) {
+  const { replicas, in_sync, adding, removing } = row;
   /** @param {number} id */
   function stateOf(id) {
+    if (isUnknown(row)) return ["unknown", "state unknown"];
     if (adding.includes(id)) return ["info", "being added"];
     if (removing.includes(id)) return ["warn", "being removed"];
     return in_sync.includes(id) ? [undefined, "in sync"] : ["bad", "out of sync"];
@@ -36,18 +54,18 @@ export function replicasOf({ replicas, in_sync, adding, removing }) {
 export function partitionColumns(topic, rows) {
   const most = Math.max(1, ...rows.map(({ records }) => records));
   return [
-    column(
+    sortable(column(
       "Partition",
       ({ partition }) => html`<${Name} to=${["topics", topic, "partitions", partition]}>${topic}:${partition}<//>`,
       "wide",
-    ),
-    column("Leader", ({ leader }) => (leader === null ? html`<${Badge} tone="bad">offline<//>` : html`<${Broker} id=${leader} />`)),
+    ), "partition"),
+    sortable(column("Leader", leaderOf), "leader"),
     column("Replicas", replicasOf),
-    figure("Epoch", "epoch"),
-    figure("Start", "start"),
-    figure("End", "end"),
-    column("Records", ({ records }) => html`${count(records)} <${Meter} share=${records / most} />`, "number"),
-    figure("Size", "bytes", bytes),
+    minor(figure("Epoch", "epoch")),
+    minor(sortable(figure("Start", "start"))),
+    minor(sortable(figure("End", "end"))),
+    minor(sortable(column("Records", ({ records }) => html`${count(records)} <${Meter} share=${records / most} />`, "number"), "records")),
+    sortable(figure("Size", "bytes", bytes)),
   ];
 }
 
@@ -66,10 +84,10 @@ export function Partition({ topic, partition }) {
       ${(row) => html`
         <${Stats}>
           <${Stat} label="Leader" tone=${row.leader === null && "bad"} note="Epoch ${row.epoch}">
-            ${row.leader === null ? "None" : `Broker ${row.leader}`}
+            ${isUnknown(row) ? "Unknown" : row.leader === null ? "None" : `Broker ${row.leader}`}
           <//>
           <${Stat} label="In sync" tone=${row.in_sync.length < row.replicas.length && "warn"} note=${replicasOf(row)}>
-            ${row.in_sync.length} of ${row.replicas.length}
+            ${isUnknown(row) ? "Unknown" : `${row.in_sync.length} of ${row.replicas.length}`}
           <//>
           <${Stat} label="Start offset">${count(row.start)}<//>
           <${Stat} label="End offset" note="Last stable ${count(row.last_stable)}">${count(row.end)}<//>

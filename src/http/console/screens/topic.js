@@ -13,9 +13,10 @@ import { DialogButton } from "../ui/dialog.js";
 import { Findings } from "../ui/findings.js";
 import { Card, Page, Stat, Stats, Tabs } from "../ui/layout.js";
 import { Loaded } from "../ui/states.js";
-import { Pager, Table } from "../ui/table.js";
+import { Pager, Table, useSort } from "../ui/table.js";
 import { GroupList } from "./groups.js";
 import { Partition, partitionColumns } from "./partition.js";
+import { ReassignButton } from "./reassignments.js";
 import { AddPartitions, DeleteTopic, TrimTopic } from "./topic_actions.js";
 import { retentionOf, TopicBadges, TopicHealth } from "./topics.js";
 
@@ -23,7 +24,7 @@ import { retentionOf, TopicBadges, TopicHealth } from "./topics.js";
 
 /** @param {Props} props */
 function Partitions({ topic }) {
-  const pages = usePages("GET /topics/{topic}/partitions", { topic: topic.name });
+  const pages = usePages("GET /topics/{topic}/partitions", { topic: topic.name, ...useSort(partitionColumns(topic.name, [])) });
   const add = html`<${DialogButton} icon=${Plus} dialog=${html`<${AddPartitions} topic=${topic} />`}>Add partitions<//>`;
   return html`
     <${Stats}>
@@ -31,10 +32,12 @@ function Partitions({ topic }) {
       <${Stat} label="Replication factor">${topic.replication_factor}<//>
       <${Stat} label="Minimum in sync">${count(topic.min_insync_replicas)}<//>
       <${Stat} label="Records">${count(topic.records)}<//>
-      <${Stat} label="Size on the leaders">${bytes(topic.bytes)}<//>
+      <${Stat} label="Size on the leaders" note=${topic.tiered_bytes > 0 && `${bytes(topic.tiered_bytes)} in tiered storage`}>
+        ${bytes(topic.bytes)}
+      <//>
       <${Stat} label="Retention">${retentionOf(topic)}<//>
     <//>
-    <${Card} title="Partitions" actions=${add}>
+    <${Card} title="Partitions" actions=${html`<${ReassignButton} topic=${topic.name} />${add}`}>
       <${Loaded} query=${pages}>${({ items }) => html`<${Table} columns=${partitionColumns(topic.name, items)} rows=${items} />`}<//>
       <${Pager} pages=${pages} />
     <//>

@@ -1,15 +1,16 @@
 // The list of topics, and the creation of one.
 import { Layers, Plus } from "lucide";
+import { isStale } from "../lib/api.js";
 import { assignments, mq } from "../lib/command.js";
-import { bytes, duration } from "../lib/format.js";
+import { bytes, count, duration } from "../lib/format.js";
 import { html } from "../lib/html.js";
 import { go, link, setQuery, usePlace } from "../lib/router.js";
-import { Badge, Name, Status } from "../ui/basics.js";
+import { Badge, Muted, Name, Status } from "../ui/basics.js";
 import { Action, DialogButton } from "../ui/dialog.js";
 import { Checkbox, Input, numberOf, pairsOf, Select, useForm } from "../ui/form.js";
 import { Card, Page } from "../ui/layout.js";
 import { Empty } from "../ui/states.js";
-import { column, figure, FilterBox, List, useFilter } from "../ui/table.js";
+import { column, figure, FilterBox, List, minor, sortable, useFilter } from "../ui/table.js";
 
 /** @typedef {import("../lib/api.js").Fields} Fields */
 
@@ -35,6 +36,7 @@ function CreateTopic() {
 
 /** @param {{topic: Fields}} props */
 export function TopicHealth({ topic }) {
+  if (isStale() || (topic.records === null && !topic.offline_partitions)) return html`<${Status} tone="plain">Unknown<//>`;
   const troubles = [
     [topic.offline_partitions, "bad", "offline"],
     [topic.under_min_isr_partitions, "bad", "below min ISR"],
@@ -54,18 +56,29 @@ export const TopicBadges = ({ topic }) =>
 export const retentionOf = (topic) =>
   topic.cleanup_policy === "compact" ? "by key" : topic.retention_ms < 0 ? "forever" : duration(topic.retention_ms);
 
+/** @param {Fields} topic */
+const tieredSizeOf = ({ tiered, tiered_bytes }) => (tiered || tiered_bytes !== 0 ? bytes(tiered_bytes) : html`<${Muted}>off<//>`);
+
+/** @param {Fields} topic */
+function lagOf({ lag, lag_group }) {
+  if (lag_group == null) return lag === 0 ? html`<${Muted}>no group<//>` : null;
+  return html`<a href=${link(["groups", lag_group])} title="The group ${lag_group} is furthest behind">${count(lag)}</a>`;
+}
+
 const COLUMNS = [
-  column(
+  sortable(column(
     "Topic",
     (topic) => html`<div class="row"><${Name} to=${["topics", topic.name]} /><${TopicBadges} topic=${topic} /></div>`,
     "wide",
-  ),
+  ), "name"),
   column("Replicas", (topic) => html`<${TopicHealth} topic=${topic} />`),
-  figure("Partitions", "partitions"),
-  figure("Replication", "replication_factor"),
-  figure("Records", "records"),
-  figure("Size", "bytes", bytes),
-  column("Retention", retentionOf, "number"),
+  minor(sortable(figure("Partitions", "partitions"))),
+  minor(sortable(figure("Replication", "replication_factor"))),
+  sortable(figure("Records", "records")),
+  minor(sortable(figure("Local size", "bytes", bytes))),
+  minor(sortable(column("Tiered size", tieredSizeOf, "number"), "tiered_bytes")),
+  sortable(column("Lag", lagOf, "number"), "lag"),
+  minor(column("Retention", retentionOf, "number")),
 ];
 
 export function Topics() {
@@ -77,6 +90,6 @@ export function Topics() {
   `;
   const empty = html`<${Empty} icon=${Layers} title="No topics"><p>None exists yet, or you may not describe any.</p><//>`;
   return html`<${Page} title="Topics" actions=${actions} command=${mq("topic list")}>
-    <${Card}><${List} route="GET /topics" fields=${{ contains: useFilter(), internal }} columns=${COLUMNS} empty=${empty} /><//>
+    <${Card}><${List} route="GET /topics" fields=${{ contains: useFilter(), internal, lag: true }} columns=${COLUMNS} empty=${empty} /><//>
   <//>`;
 }

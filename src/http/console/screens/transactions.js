@@ -10,7 +10,7 @@ import { Action, DialogButton } from "../ui/dialog.js";
 import { Switch } from "../ui/form.js";
 import { Card, Page } from "../ui/layout.js";
 import { Empty } from "../ui/states.js";
-import { column, figure, FilterBox, List, Table, tools, useFilter } from "../ui/table.js";
+import { column, figure, FilterBox, List, minor, sortable, Table, tools, useFilter } from "../ui/table.js";
 
 /** @typedef {import("../lib/api.js").Fields} Fields */
 
@@ -45,18 +45,18 @@ const AbortHanging = ({ topic, partition, producer }) =>
   <//>`;
 
 const COLUMNS = [
-  column("Transactional id", ({ id }) => html`<span class="name">${id}</span>`, "wide"),
-  column("State", ({ state }) => html`<${Status} tone=${TONES[state] ?? "plain"}>${state}<//>`),
+  sortable(column("Transactional id", ({ id }) => html`<span class="name">${id}</span>`, "wide"), "id"),
+  sortable(column("State", ({ state }) => html`<${Status} tone=${TONES[state] ?? "plain"}>${state}<//>`), "state"),
   column("Partitions", partitionsOf, "wide"),
-  column("Coordinator", ({ coordinator }) => html`<${Broker} id=${coordinator} />`),
+  minor(sortable(column("Coordinator", ({ coordinator }) => html`<${Broker} id=${coordinator} />`), "coordinator")),
   column("Producer", ({ producer, epoch }) => html`${producer} <${Muted}>epoch ${epoch}<//>`),
-  column("Began", ({ started_ms }) => html`<${Time} ms=${started_ms} />`),
+  sortable(column("Began", ({ started_ms }) => html`<${Time} ms=${started_ms} />`), "started_ms"),
   column(
     "Open for",
     ({ state, started_ms }) => (state === "Ongoing" && started_ms ? duration(Math.max(Date.now() - started_ms, 0)) : null),
     "number",
   ),
-  figure("Timeout", "timeout_ms", duration),
+  minor(sortable(figure("Timeout", "timeout_ms", duration))),
   tools((row) => row.state === "Ongoing" && html`<${DialogButton} kind="quiet" dialog=${html`<${Abort} ...${row} />`}>Abort<//>`),
 ];
 

@@ -1,7 +1,7 @@
 // The side bar, the keyboard shortcuts, and the screen that the URL names.
 import { LogOut, Moon, Search, SearchX, Sun } from "lucide";
 import { useEffect, useErrorBoundary, useLayoutEffect, useRef } from "preact/hooks";
-import { credentials, session } from "../lib/api.js";
+import { credentials, isStale, session } from "../lib/api.js";
 import { html } from "../lib/html.js";
 import { link, usePlace } from "../lib/router.js";
 import { useStore } from "../lib/store.js";
@@ -36,9 +36,10 @@ function Preferences() {
 
 /** @param {{current: string}} props */
 function SideBar({ current }) {
-  const { principal, node, version, login_required } = session.value ?? {};
+  const { principal, node, version, login_required, cluster } = session.value ?? {};
   return html`<aside class="side">
     <a class="brand" href=${link([])}><img src="icon.svg" width="24" height="24" alt="" />mq<span class="muted">${version}</span></a>
+    ${cluster && html`<div class="cluster" title="Cluster ${cluster.id}">${cluster.name ?? cluster.id}</div>`}
     <${DialogButton} class="button jump" icon=${Search} label="Jump to" dialog=${html`<${Jump} />`}>
       <span>Jump to</span><kbd>Ctrl K</kbd>
     <//>
@@ -87,6 +88,8 @@ export function Shell({ problem }) {
     <${SideBar} current=${section} />
     <main ref=${main} tabindex="-1">
       ${problem && html`<${Notice} tone="bad">${problem.message} What you see may be out of date. ${problem.hint}<//>`}
+      ${!problem && isStale() &&
+        html`<${Notice} tone="bad">This broker reaches no controller quorum. The states of brokers, leaders and replicas are unknown.<//>`}
       <${Screen} key=${subject} section=${section} path=${path} />
     </main>
     <${Overlays} />

@@ -1,41 +1,79 @@
 // The answers of `mq explain`.
-import { ChevronDown, CircleAlert, CircleCheck, Info, TriangleAlert } from "lucide";
+import { ChevronDown, CircleAlert, CircleCheck, CircleHelp, Info, ListChecks, TriangleAlert } from "lucide";
+import { useState } from "preact/hooks";
+import { isStale } from "../lib/api.js";
+import { withBroker } from "../lib/command.js";
+import { counted } from "../lib/format.js";
 import { html } from "../lib/html.js";
 import { useQuery } from "../lib/query.js";
-import { Badge, Command, Icon, Muted } from "./basics.js";
+import { link } from "../lib/router.js";
+import { Badge, Button, Command, Icon, Muted } from "./basics.js";
 import { Card } from "./layout.js";
 import { Loaded } from "./states.js";
 
 /** @typedef {import("../lib/api.js").Fields} Fields */
 
 const EXPLAIN_EVERY_MS = 10000; // the rules ask every broker
+const SWEEP_SHOWN = 6;
 const LOOKS = { problem: ["bad", CircleAlert], warning: ["warn", TriangleAlert], info: ["info", Info] };
 
-/** @param {{finding: Fields, isOpen?: boolean}} props */
-export function Finding({ finding: { severity, summary, cause, evidence, next }, isOpen = severity !== "info" }) {
+/** @param {Fields} subject */
+const subjectLink = ({ kind, name }) =>
+  kind !== "cluster" &&
+  html`<a class="subject" href=${link([`${kind}s`, name, ...(kind === "topic" ? ["explain"] : [])])}>${kind} ${name}</a>`;
+
+/** @param {{finding: Fields, namesSubject?: boolean, isOpen?: boolean}} props */
+export function Finding({ finding: { severity, summary, cause, evidence, next, subject }, namesSubject, isOpen = severity !== "info" }) {
   const [tone, icon] = LOOKS[severity];
   return html`<li class=${tone}>
     <${Icon} shape=${icon} />
     <details open=${isOpen}>
-      <summary><span>${summary} <${Badge} tone=${tone} title=${severity}>${cause}<//></span><${Icon} shape=${ChevronDown} /></summary>
+      <summary>
+        <span>${namesSubject && subjectLink(subject)}${summary} <${Badge} tone=${tone} title=${severity}>${cause}<//></span>
+        <${Icon} shape=${ChevronDown} />
+      </summary>
       <ul class="evidence">${evidence.map((fact) => html`<li>${fact}</li>`)}</ul>
-      ${next && html`<${Command} text=${next} />`}
+      ${next && html`<${Command} text=${withBroker(next)} />`}
     </details>
   </li>`;
 }
 
-const AllWell = () => html`<li class="good"><${Icon} shape=${CircleCheck} /><b>No problem was found.</b></li>`;
+/** @param {{tone: string, icon: import("./basics.js").IconShape, title: string, lines: string[], isOpen: boolean}} props */
+const Coverage = ({ tone, icon, title, lines, isOpen }) =>
+  html`<li class=${tone}>
+    <${Icon} shape=${icon} />
+    <details open=${isOpen}>
+      <summary><span>${title}</span><${Icon} shape=${ChevronDown} /></summary>
+      <ul class="evidence">${lines.map((line) => html`<li>${line}</li>`)}</ul>
+    </details>
+  </li>`;
 
-/** @param {{route: string, fields: Fields, command: string}} props */
-export function Findings({ route, fields, command }) {
-  const query = useQuery(route, fields, { everyMs: EXPLAIN_EVERY_MS });
-  return html`<${Card} title="Findings" actions=${html`<${Muted}><code class="selectable">${command}</code><//>`}>
+/** @param {{result: Fields, isSweep?: boolean, isOld: boolean}} props */
+function FindingList({ result: { findings, checked = [], unknown = [], omitted = 0 }, isSweep, isOld }) {
+  const [showsAll, setShowsAll] = useState(!isSweep);
+  const shown = showsAll ? findings : findings.slice(0, SWEEP_SHOWN);
+  const isClean = !isOld && !unknown.length && findings.every(({ severity }) => severity === "info");
+  return html`<ul class="findings">
+      ${shown.map((finding, at) => html`<${Finding} finding=${finding} namesSubject=${isSweep} isOpen=${isSweep && at === 0} />`)}
+      ${unknown.length > 0 && html`<${Coverage} isOpen tone="warn" icon=${CircleHelp} title="What could not be checked" lines=${unknown} />`}
+      <${Coverage} tone=${isClean ? "good" : "info"} icon=${isClean ? CircleCheck : ListChecks} lines=${checked}
+        title=${isClean ? "These checks found no problem" : "What was checked"} />
+    </ul>
+    ${shown.length < findings.length &&
+      html`<div class="pager"><${Button} onClick=${() => setShowsAll(true)}>Show ${findings.length - shown.length} more<//></div>`}
+    ${showsAll && omitted > 0 && html`<p class="partial">Without ${counted(omitted, "finding")} of lower rank.</p>`}`;
+}
+
+/** @type {(route: string, fields?: Fields) => import("../lib/query.js").Query} */
+export const useFindings = (route, fields) => useQuery(route, fields, { everyMs: EXPLAIN_EVERY_MS });
+
+/** @param {{query: import("../lib/query.js").Query, command: string, isSweep?: boolean}} props */
+export const FindingsCard = ({ query, command, isSweep }) =>
+  html`<${Card} title="Findings" actions=${html`<${Muted}><code class="selectable">${command}</code><//>`}>
     <${Loaded} quiet query=${query}>
-      ${({ findings }) =>
-        html`<ul class="findings">
-          ${findings.every(({ severity }) => severity === "info") && html`<${AllWell} />`}
-          ${findings.map((finding) => html`<${Finding} finding=${finding} />`)}
-        </ul>`}
+      ${(result) => html`<${FindingList} result=${result} isSweep=${isSweep} isOld=${Boolean(query.problem) || isStale()} />`}
     <//>
   <//>`;
-}
+
+/** @param {{route: string, fields: Fields, command: string}} props */
+export const Findings = ({ route, fields, command }) => html`<${FindingsCard} query=${useFindings(route, fields)} command=${command} />`;

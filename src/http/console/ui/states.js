@@ -51,8 +51,9 @@ export function Failure({ problem }) {
 export function Loaded({ query: { data, problem }, quiet, children: render }) {
   if (!data) return problem ? html`<${Failure} problem=${problem} />` : html`<${Loading} />`;
   const missing = data.unavailable_brokers ?? [];
+  const brokers = `${missing.length > 1 ? "brokers" : "broker"} ${missing.join(", ")}`;
   return html`
     ${problem && problem.status !== 0 && html`<${Notice}>This is an earlier result. ${problem.message}<//>`} ${render(data)}
-    ${missing.length > 0 && !quiet && html`<p class="partial">Without the data of broker ${missing.join(", ")}, which did not answer.</p>`}
+    ${missing.length > 0 && !quiet && html`<p class="partial">Without the data of ${brokers}, which did not answer.</p>`}
   `;
 }

@@ -1,7 +1,7 @@
 // Tables, and the paging of long ones.
-import { ChevronLeft, ChevronRight, Search, SearchX } from "lucide";
+import { ArrowDown, ArrowUp, ChevronLeft, ChevronRight, ChevronsUpDown, CircleHelp, Search, SearchX } from "lucide";
 import { count, UNKNOWN } from "../lib/format.js";
-import { html } from "../lib/html.js";
+import { classes, html } from "../lib/html.js";
 import { usePages, useSettled } from "../lib/query.js";
 import { setQuery, usePlace } from "../lib/router.js";
 import { Button, Icon } from "./basics.js";
@@ -9,7 +9,7 @@ import { Empty, Loaded } from "./states.js";
 
 /** @typedef {import("../lib/html.js").Content} Content */
 /** @typedef {import("../lib/api.js").Fields} Fields */
-/** @typedef {{title: string, cell: (row: Fields) => Content, kind?: string}} Column */
+/** @typedef {{title: string, cell: (row: Fields) => Content, kind?: string, field?: string, sort?: string, isMinor?: boolean}} Column */
 
 /**
  * @param {string} title
@@ -25,7 +25,38 @@ export const column = (title, cell, kind) => ({ title, cell, kind });
  * @param {string} field
  * @param {import("../lib/format.js").Format} [format]
  */
-export const figure = (title, field, format = count) => column(title, (row) => format(row[field]), "number");
+export const figure = (title, field, format = count) => ({ ...column(title, (row) => format(row[field]), "number"), field });
+
+/**
+ * A click on its heading sorts the whole list.
+ * @param {Column} given
+ * @param {string} [sort] a value of the route's argument `sort`; by default the field of a figure
+ */
+export const sortable = (given, sort = given.field) => ({ ...given, sort });
+
+/** @param {Column} given A narrow screen leaves it out. */
+export const minor = (given) => ({ ...given, isMinor: true });
+
+/** @param {Column[]} columns Returns the route's arguments for the order in the URL, which is FIELD or -FIELD. */
+export function useSort(columns) {
+  const chosen = usePlace().query.sort ?? "";
+  const sort = chosen.replace(/^-/, "");
+  return columns.some((each) => each.sort === sort) ? { sort, descending: chosen !== sort } : {};
+}
+
+/** @param {Column} given */
+const classOf = ({ kind, isMinor }) => classes(kind, isMinor && "minor");
+
+/** @param {Column} props The first click puts the largest number or the first name on top. */
+function Heading(props) {
+  const { title, kind, sort } = props;
+  const { sort: isChosen, descending } = useSort([props]);
+  const [order, icon] = isChosen ? (descending ? ["descending", ArrowDown] : ["ascending", ArrowUp]) : [undefined, ChevronsUpDown];
+  const choose = () => setQuery({ sort: (isChosen ? !descending : kind === "number") ? `-${sort}` : sort });
+  return html`<th scope="col" class=${classOf(props)} aria-sort=${order}>
+    ${sort ? html`<button type="button" onClick=${choose}>${title}<${Icon} shape=${icon} /></button>` : html`<span>${title}</span>`}
+  </th>`;
+}
 
 /** @param {Column["cell"]} cell The buttons of a row. */
 export const tools = (cell) => column("Actions", cell, "tools");
@@ -35,9 +66,9 @@ export function Table({ columns, rows, empty }) {
   if (!rows.length) return typeof empty === "string" ? html`<${Empty} title=${empty} />` : empty;
   return html`<div class="scroller">
     <table>
-      <thead><tr>${columns.map(({ title, kind }) => html`<th scope="col" class=${kind}><span>${title}</span></th>`)}</tr></thead>
+      <thead><tr>${columns.map((each) => html`<${Heading} ...${each} />`)}</tr></thead>
       <tbody>
-        ${rows.map((row) => html`<tr>${columns.map(({ cell, kind }) => html`<td class=${kind}>${cell(row) ?? UNKNOWN}</td>`)}</tr>`)}
+        ${rows.map((row) => html`<tr>${columns.map((each) => html`<td class=${classOf(each)}>${each.cell(row) ?? UNKNOWN}</td>`)}</tr>`)}
       </tbody>
     </table>
   </div>`;
@@ -55,10 +86,12 @@ export function Pager({ pages: { data, skipped, back, forward } }) {
 
 /** @param {{route: string, fields?: Fields, limit?: number, columns: Column[], empty: Content}} props A list of the API. */
 export function List({ route, fields = {}, limit, columns, empty }) {
-  const pages = usePages(route, fields, limit);
+  const pages = usePages(route, { ...fields, ...useSort(columns) }, limit);
   const nothing = fields.contains ? html`<${Empty} icon=${SearchX} title="Nothing matches the filter" />` : empty;
+  const unknown = pages.data?.unavailable_brokers?.length > 0 &&
+    html`<${Empty} icon=${CircleHelp} title="Unknown"><p>The brokers that answered have nothing to list.</p><//>`;
   return html`
-    <${Loaded} query=${pages}>${({ items }) => html`<${Table} columns=${columns} rows=${items} empty=${nothing} />`}<//>
+    <${Loaded} query=${pages}>${({ items }) => html`<${Table} columns=${columns} rows=${items} empty=${unknown || nothing} />`}<//>
     <${Pager} pages=${pages} />
   `;
 }

@@ -1,0 +1,42 @@
+mq-console(7)
+
+# NAME
+
+mq-console - the web console
+
+# DESCRIPTION
+
+A broker with *http.api.enable=true* serves the console under /console/ on *http.listen*, such as http://127.0.0.1:9644/console/. The console uses the logins and permissions of *mq-api*(7). Each dialog shows the *mq* command that does the same.
+
+Every screen shows the setting *cluster.name* of that broker, or else the cluster ID.
+
+# SCREENS
+
+*Overview*
+	The findings of *mq explain* for the whole cluster, the worst first, and what it checked. Each finding links to its subject.
+
+*Topics, Groups*
+	A click on a heading sorts the whole list, not only its page. The lag of a topic is that of the group which is furthest behind on it. Records that are both on disk and in tiered storage count in both sizes.
+
+*Messages*
+	This tab of a topic filters by key, header, value and JSON field. A field is written as for *mq consume --jq-lite*: .user.id=7. The filters apply to pages, searches and the live tail. A field filter stops with an error at a value of over 4 MiB.
+
+	*Export* saves the listed records uncut, as the lines of *mq consume -J*. *Send again* produces the key, value and headers of an opened record to any topic.
+
+*Brokers*
+	*Reassign* shows a plan and starts it. The tab Reassignments shows how much each partition has copied, and can cancel it.
+
+*Clients*
+	The connections, the subscriptions of *mq-telemetry*(7), and the findings and metrics of each client.
+
+# UNKNOWN FACTS
+
+A dash is a value that is unknown, or that the user may not see. A broker that does not answer is shown as unknown until the controller fences it, and so are the partitions that it leads. While the console's broker reaches no controller quorum, the states of all brokers, leaders and replicas are unknown.
+
+# KEYS
+
+Ctrl-K jumps to a topic, a group or a screen. / goes to the filter of a list. Escape closes a dialog.
+
+# SEE ALSO
+
+*mq-api*(7), *mq-explain*(7), *mq-telemetry*(7)
