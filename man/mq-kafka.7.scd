@@ -16,7 +16,7 @@ mq nodes and Kafka brokers cannot be in one cluster, and mq does not start on a 
 - Kerberos (GSSAPI), delegation tokens, and keystores in other formats than PEM. See *mq-security*(7).
 - Several log directories on one node.
 - Kafka's Java plugins for tiered storage, and the objects that they have written. See *mq-tiering*(7).
-- Client metrics subscriptions (KIP-714) and JMX. Metrics are served at /metrics.
+- JMX. Metrics are served at /metrics, including those that clients push. See *mq-telemetry*(7).
 
 # DIFFERENT DEFAULTS
 

@@ -9,6 +9,7 @@ fuzz_targets = [
   ['principal_rules_fuzz', [security_dep]],
   ['sasl_fuzz', [security_dep]],
   ['token_fuzz', [security_dep]],
+  ['telemetry_fuzz', [telemetry_dep, record_dep]],
   ['frame_fuzz', [kafka_dep]],
   ['api_request_fuzz', [api_dep, http_dep]],
   ['wire_request_fuzz', [wire_dep]],
