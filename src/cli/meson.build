@@ -28,6 +28,9 @@ cli_record_sources = files(
   'pipes/record_editor.cc',
   'pipes/record_filter.cc',
   'pipes/rejects.cc',
+  'pipes/share_consume.cc',
+  'pipes/share_member.cc',
+  'pipes/share_session.cc',
   'pipes/topic_records.cc',
 )
 cli_sources = files(
@@ -44,6 +47,7 @@ cli_sources = files(
   'client/partition_admin.cc',
   'client/sasl_client.cc',
   'client/security.cc',
+  'client/share_starts.cc',
   'client/tls_properties.cc',
   'client/token_source.cc',
   'client/topic_layout.cc',
@@ -58,6 +62,7 @@ cli_sources = files(
   'pipes/heartbeat_member.cc',
   'pipes/produce_options.cc',
   'pipes/retry_reasons.cc',
+  'pipes/share_redrive.cc',
   'profiles.cc',
   'secrets.cc',
   'serve.cc',

@@ -68,6 +68,26 @@ Child::Child(const std::string& command, const Environment& environment, std::st
 
 Child::~Child() = default;
 
+Child::Environment Child::variablesOf(const Record& record) {
+  constexpr size_t kKeyBytesMax = 100'000;  // Linux refuses a variable of 128 KiB
+  std::optional<std::string> key;
+  if (record.key && record.key->size() <= kKeyBytesMax && !asText(*record.key).contains('\0'))
+    key = asText(*record.key);
+  return {{"MQ_TOPIC", std::string(record.topic)},
+          {"MQ_PARTITION", std::to_string(record.partition)},
+          {"MQ_OFFSET", std::to_string(record.offset)},
+          {"MQ_KEY", key}};
+}
+
+void Child::waitForAny(const std::vector<const Child*>& children, std::chrono::milliseconds atMost) {
+  std::vector<pollfd> items;
+  for (const Child* child : children) {
+    items.push_back({child->process_.get(), POLLIN, 0});
+    if (child->wantsInput()) items.push_back({child->stdin_.get(), POLLOUT, 0});
+  }
+  ::poll(items.data(), items.size(), static_cast<int>(atMost.count()));
+}
+
 std::optional<int> Child::wait(std::chrono::milliseconds atMost) {
   auto deadline = std::chrono::steady_clock::now() + atMost;
   while (!code_) {

@@ -10,11 +10,19 @@
 
 #include <kj/io.h>
 
+#include "cli/formats/record.h"
+
 namespace mq::cli {
 
 class Child {
  public:
   using Environment = std::vector<std::pair<std::string, std::optional<std::string>>>;  // nullopt: not set
+
+  static constexpr int kAgain = 75;  // the exit code that asks for another attempt (EX_TEMPFAIL)
+
+  static Environment variablesOf(const Record& record);  // MQ_TOPIC, MQ_PARTITION, MQ_OFFSET and MQ_KEY
+  // Returns when wait() has something to do for one of them, or after the time.
+  static void waitForAny(const std::vector<const Child*>& children, std::chrono::milliseconds atMost);
 
   // Ends the command (CommandError) where no process can be started.
   Child(const std::string& command, const Environment& environment, std::string input);
@@ -25,6 +33,7 @@ class Child {
   // Feeds stdin, for at most so long. The exit code once it has ended, 128 + N where signal N ended it. A command that
   // ends without reading all of its stdin is as good as one that does.
   std::optional<int> wait(std::chrono::milliseconds atMost);
+  bool wantsInput() const { return stdin_.get() >= 0; }
 
  private:
   std::string input_;

@@ -11,6 +11,7 @@
 #include "cli/output.h"
 #include "cli/pipes/group_consume.h"
 #include "cli/pipes/library_reader.h"
+#include "cli/pipes/share_consume.h"
 
 namespace mq::cli {
 namespace {
@@ -75,7 +76,7 @@ std::vector<int32_t> partitionsWanted(const Arguments& arguments) {
 
 // Whether librdkafka reads, which shows neither batches nor markers and takes partitions in an order of its own.
 bool usesLibrary(const Arguments& arguments, const Reading& reading) {
-  const bool isClassic = choiceFlag(arguments, "protocol", {"classic", "consumer"}) == "classic";
+  const bool isClassic = choiceFlag(arguments, "protocol", {"classic", "consumer", "share"}) == "classic";
   const bool needsBatches = reading.needsBatches() || arguments.has("control");
   if (arguments.has("group") && isClassic) {
     if (needsBatches) fail(exitUsage, "with -g, --control and batch fields such as %e need --protocol consumer");
@@ -135,10 +136,15 @@ void consumeAlone(const Arguments& arguments, const Subscription& wanted, Readin
 
 int runConsume(const Arguments& given) {
   Arguments arguments = given;
+  const bool isShared = settleShareFlags(arguments);
   checkFlags(arguments);
   if (arguments.has("count") && !arguments.has("follow")) arguments.set("exit", {""});
   if (arguments.has("count") && !arguments.has("commit")) arguments.set("no-commit", {""});  // nobody got the records
   Reading reading(arguments);
+  if (isShared) {
+    consumeInShareGroup(arguments, topicsOf(arguments), reading);
+    return reading.end();
+  }
   const bool byLibrary = usesLibrary(arguments, reading);
   Subscription wanted{.range = rangeOf(arguments)};
   if (wanted.range.to && arguments.has("follow"))
@@ -180,7 +186,13 @@ Command consumeCommand() {
           "the key is null, contains a NUL byte or exceeds 100 kB. A batch holds the available records of one "
           "partition and does not wait to fill up. Exit code 0 commits the batch. Exit code 75 retries it with a "
           "growing delay. Any other code stops the consumer with exit code 1 and commits nothing. A record may be "
-          "delivered again after a crash or a rebalance, so the command should be idempotent.",
+          "delivered again after a crash or a rebalance, so the command should be idempotent.\n\n"
+          "With --share, the topic is a work queue: any number of workers read the same partitions, and each record "
+          "goes to one of them. A record is accepted once it is written to stdout. --exec runs one command for each "
+          "record, and also sets MQ_DELIVERY_COUNT. Exit code 0 accepts the record, 75 or a signal releases it for "
+          "another attempt, and any other code rejects it. If the shell cannot run the command (126, 127), the worker "
+          "releases the record and stops. -e stops when the group has finished all records that existed at the start. "
+          "See mq-queues(7).",
       .positionals = {{.name = "TOPIC", .help = "one or more topics to read", .required = false, .repeats = true}},
       .flags = withKafkaFlags(withRecordStyleFlags(withFilterFlags({
           {.name = "topic", .shortNames = "t", .value = "TOPIC", .help = "same as a TOPIC argument", .repeats = true},
@@ -237,8 +249,14 @@ Command consumeCommand() {
           kProgress,
           {.name = "group", .shortNames = "g", .value = "GROUP", .help = "read as a member of this consumer group"},
           {.name = "protocol",
-           .value = "classic|consumer",
-           .help = "the group protocol; consumer is KIP-848 (default classic)"},
+           .value = "classic|consumer|share",
+           .help = "the group protocol; consumer is KIP-848, share is KIP-932 (default classic)"},
+          {.name = "share",
+           .value = "GROUP",
+           .help = "read as a worker of this share group; same as -g GROUP --protocol share"},
+          {.name = "jobs",
+           .value = "N",
+           .help = "in a share group, run up to N commands of --exec at once (default 1)"},
           {.name = "instance",
            .value = "ID",
            .help = "static member id: the member keeps its partitions if it restarts within the session timeout"},

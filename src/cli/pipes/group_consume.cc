@@ -167,9 +167,8 @@ class Runner {
     const TopicPartition at{std::string(record.topic), record.partition};
     const uint64_t serial = member_.serialOf(at);
     const int64_t offset = record.offset;
-    std::optional<std::string> key;
-    if (record.key && record.key->size() <= kKeyBytesMax && !asText(*record.key).contains('\0'))
-      key = asText(*record.key);
+    Child::Environment variables;
+    if (count_ == 0 || serial != serial_) variables = Child::variablesOf(record);
     std::string text;
     const bool isShown = reading_.take(record, text);
 
@@ -178,7 +177,7 @@ class Runner {
     if (member_.serialOf(at) != serial) return reading_.takeBack(isShown);
     if (count_ == 0) {
       if (!isShown) return member_.delivered(at, offset + 1);
-      std::tie(at_, serial_, first_, key_) = std::tie(at, serial, offset, key);
+      std::tie(at_, serial_, first_, variables_) = std::tie(at, serial, offset, variables);
     }
     next_ = offset + 1;
     count_ += isShown;
@@ -189,7 +188,7 @@ class Runner {
   // Until the command takes the batch, a signal comes, or the partition goes to another member.
   void run() {
     auto backOff = milliseconds(100);
-    int code = kAgain;
+    int code = Child::kAgain;
     while (isOurs() && !Interrupts::any()) {
       code = runOnce();
       if (!isOurs()) break;
@@ -201,7 +200,7 @@ class Runner {
         complain(fmt::format("{}: {} exited with {}; the batch is not committed", text(), quoteShort(command_), code));
         break;
       }
-      if (code == kAgain) {
+      if (code == Child::kAgain) {
         complain(fmt::format("{}: {} exited with {}; retrying in {}", text(), quoteShort(command_), code,
                              humanDuration(static_cast<uint64_t>(backOff.count()))));
         rest(backOff);
@@ -225,9 +224,6 @@ class Runner {
       complain(fmt::format("{}: the batch was processed, but the commit failed: {}", fmt::to_string(at_), *problem));
   }
 
-  static constexpr size_t kKeyBytesMax = 100'000;  // Linux refuses a variable of 128 KiB
-  static constexpr int kAgain = 75;                // EX_TEMPFAIL
-
   // Otherwise whoever has the partition now has begun with what is committed.
   bool isOurs() const { return member_.serialOf(at_) == serial_; }
   std::string text() const {
@@ -236,12 +232,7 @@ class Runner {
   }
 
   int runOnce() {
-    child_.emplace(command_,
-                   Child::Environment{{"MQ_TOPIC", at_.topic},
-                                      {"MQ_PARTITION", std::to_string(at_.partition)},
-                                      {"MQ_OFFSET", std::to_string(first_)},
-                                      {"MQ_KEY", key_}},
-                   input_);
+    child_.emplace(command_, variables_, input_);
     code_.reset();
     for (auto quietUntil = Clock::now() + kBlockedQuietly; !code_;) {
       auto ended = child_->wait(milliseconds(100));
@@ -267,8 +258,8 @@ class Runner {
   TopicPartition at_;
   uint64_t serial_ = 0;
   size_t count_ = 0;
-  int64_t first_ = 0, next_ = 0;    // offsets
-  std::optional<std::string> key_;  // of the first, if a variable can hold it
+  int64_t first_ = 0, next_ = 0;  // offsets
+  Child::Environment variables_;  // of the first
   std::string input_;
   std::optional<Child> child_;
   std::optional<int> code_;

@@ -23,6 +23,8 @@ class Reading {
   bool take(const Record& record, std::string& into);
   void takeBack(size_t records) { shown_ -= records; }  // not handed over after all: they do not count for -n
   void countSkipped(size_t records) { skipped_ += records; }
+  uint64_t skipped() const { return skipped_; }
+  uint64_t wantedAtOnce() const { return rate_ ? 1 : limit_ - shown_; }
 
   // Until the source is done, -n is reached, or a time-out or a signal comes. `each` gets the records and calls take();
   // `idle` is called before every wait, for records or for --rate.

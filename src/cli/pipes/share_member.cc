@@ -1,0 +1,241 @@
+#include "cli/pipes/share_member.h"
+
+#include <algorithm>
+#include <random>
+#include <thread>
+
+#include "base/address.h"
+#include "base/random.h"
+#include "cli/client/failover.h"
+#include "cli/client/share_starts.h"
+#include "cli/output.h"
+#include "wire/share_fetch_request.h"
+#include "wire/share_group_describe_request.h"
+#include "wire/share_group_describe_response.h"
+#include "wire/share_group_heartbeat_request.h"
+#include "wire/share_group_heartbeat_response.h"
+
+namespace mq::cli {
+namespace {
+using namespace std::chrono_literals;
+constexpr auto kSettlingTime = 3s;  // for an election, or for a change to reach every broker
+}  // namespace
+
+ShareMember::ShareMember(const Arguments& arguments, const std::set<std::string>& topics, std::function<size_t()> room)
+    : group_(*arguments.text("group")),
+      topics_(topics.begin(), topics.end()),
+      rack_(arguments.text("rack")),
+      room_(std::move(room)),
+      isBounded_(arguments.has("exit")),
+      options_(clientOptions(arguments)),
+      client_(options_) {
+  constexpr int16_t kWithRenewal = 2;
+  if (client_.versionOf(wire::ShareFetchRequest::kApiKey, kWithRenewal, INT16_MAX) < 0)
+    fail(exitFailed, "{} has no share groups with record limits and renewals; upgrade it (Kafka has them from 4.2)",
+         client_.where());
+  std::random_device device;
+  id_ = Prng(uint64_t{device()} << 32 | device()).uuid().toString();
+  for (const std::string& topic : topics_) spans_.merge(spansOf(client_, topic, {}, true, Read::committed));
+  prepareGroup();
+}
+
+// Setting the starts needs only the permissions that reading needs; changing share.auto.offset.reset would need more.
+void ShareMember::prepareGroup() {
+  const auto reset = ownGroupSetting(client_, group_, "share.auto.offset.reset");
+  resetsToEarliest_ = reset == "earliest";
+  const bool isNew = retryDuringFailover(client_, [&] {
+    const wire::ShareGroupDescribeRequest request{.groupIds = {group_}};
+    const auto found =
+        client_.callCoordinator(group_, request, [](auto& all) { return all.groups.at(0).errorCode; }).groups[0];
+    if (found.errorCode == Error::groupIdNotFound) return true;
+    failOnShareError(group_, found.errorCode, found.errorMessage);
+    return false;
+  });
+  if (reset) return;
+  ShareStarts starts;
+  for (const auto& [at, bounds] : spans_) starts[at] = bounds.from;
+  if (isNew && retryDuringFailover(client_, [&] { return setShareStarts(client_, group_, starts); })) return;
+  if (!attempt([&] { starts = shareStarts(client_, group_); })) return;
+  for (const auto& [at, bounds] : spans_) {
+    const auto known = starts.lower_bound({at.topic, 0});
+    if (bounds.from == bounds.to || (known != starts.end() && known->first.topic == at.topic)) continue;
+    return printNote(
+        "group {} exists and has not read topic {}, so it starts where share.auto.offset.reset says: by default after "
+        "the present records",
+        quoteShort(group_), quoteShort(at.topic));
+  }
+}
+
+const Record* ShareMember::next(std::chrono::milliseconds wait) {
+  if (acquired_.empty() && wait != kNoWait) {
+    serve();
+    if (Clock::now() >= leadersDue_) findLeaders();
+    if (isBounded_ && Clock::now() >= endCheckDue_) checkEnd();
+    if (!isDone_ && !Interrupts::any()) fetch(std::min(wait, options_.timeout / 2));
+    if (trouble_ && Clock::now() - trouble_->latest > options_.timeout + kSettlingTime) trouble_.reset();
+    if (trouble_ && isBounded_ && !wasBusy_ && trouble_->latest - trouble_->since >= 3 * options_.timeout)
+      fail(exitFailed, "{}", trouble_->message);
+  }
+  while (!acquired_.empty()) {
+    current_ = std::move(acquired_.front());
+    acquired_.pop_front();
+    if (!current_->isLost) return &current_->record;
+  }
+  return nullptr;
+}
+
+void ShareMember::serve() {
+  inEachSession(&ShareSession::acknowledge);
+  if (Clock::now() >= heartbeatDue_) heartbeat();
+}
+
+void ShareMember::heartbeat() {
+  const wire::ShareGroupHeartbeatRequest request{
+      .groupId = group_, .memberId = id_, .memberEpoch = epoch_, .rackId = rack_, .subscribedTopicNames = topics_};
+  wire::ShareGroupHeartbeatResponse response;
+  const bool isAnswered = attempt(
+      [&] { response = client_.callCoordinator(group_, request, [](auto& answer) { return answer.errorCode; }); });
+  heartbeatDue_ = Clock::now() + kShortWait;
+  const Error error = response.errorCode;
+  if (!isAnswered || error == Error::fencedMemberEpoch || error == Error::unknownMemberId ||
+      (error == Error::groupIdNotFound && epoch_ != 0)) {
+    epoch_ = 0;  // joining again keeps the locks, and repeats an assignment that was lost
+    return;
+  }
+  if (error != Error::none && isRetriable(error)) return noteTrouble(describeError(error, response.errorMessage));
+  failOnShareError(group_, error, response.errorMessage);
+  epoch_ = response.memberEpoch;
+  if (response.assignment) {
+    assigned_.clear();
+    for (const auto& topic : response.assignment->topicPartitions)
+      for (int32_t partition : topic.partitions) assigned_.insert({topic.topicId, partition});
+  }
+  if (assigned_.empty()) return;
+  if (!assignedAt_) assignedAt_ = Clock::now();
+  heartbeatDue_ = Clock::now() + std::chrono::milliseconds(std::clamp(response.heartbeatIntervalMs, 10, 1000));
+}
+
+void ShareMember::findLeaders() {
+  wire::MetadataResponse metadata;
+  if (!attempt([&] { metadata = client_.metadata(&topics_); })) return;
+  leadersDue_ = Clock::now() + kSettlingTime;  // a leader that is cut off does not know that it was replaced
+  std::map<int32_t, std::string> addresses;
+  for (const auto& broker : metadata.brokers)
+    addresses[broker.nodeId] = Address{broker.host, static_cast<uint16_t>(broker.port)}.toString();
+  leaders_.clear();
+  const auto missingSince = std::exchange(missingSince_, std::nullopt).value_or(Clock::now());
+  for (const auto& topic : metadata.topics) {
+    const std::string name = topic.name.value_or("");
+    if (topic.errorCode != Error::none && !isCausedByFailover(topic.errorCode)) {
+      missingSince_ = missingSince;
+      if (Clock::now() - missingSince >= kSettlingTime) failOnError("topic " + quoteShort(name), topic.errorCode);
+    }
+    names_[topic.topicId] = name;
+    for (const auto& partition : topic.partitions)
+      if (addresses.contains(partition.leaderId))
+        leaders_[{topic.topicId, partition.partitionIndex}] = addresses[partition.leaderId];
+  }
+}
+
+// Leaders take turns, so that a busy one does not starve the others.
+void ShareMember::fetch(std::chrono::milliseconds wait) {
+  const Clock::time_point deadline = Clock::now() + wait;
+  std::map<std::string, std::set<TopicIdPartition>> byLeader;
+  for (const TopicIdPartition& at : assigned_) {
+    if (auto leader = leaders_.find(at); leader != leaders_.end())
+      byLeader[leader->second].insert(at);
+    else
+      noteTrouble(fmt::format("{}-{} has no leader", names_[at.topic], at.partition));
+  }
+  std::erase_if(sessions_,
+                [&](auto& entry) { return !byLeader.contains(entry.first) && !entry.second.holdsRecords(); });
+  const size_t count = room_();
+  if (count == 0) return;
+  for (size_t i = 0; i < byLeader.size() && acquired_.empty(); ++i) {
+    auto turn = byLeader.upper_bound(lastLeader_);
+    if (turn == byLeader.end()) turn = byLeader.begin();
+    lastLeader_ = turn->first;
+    if (Clock::now() < retryAt_[lastLeader_]) continue;
+    inSession(lastLeader_, [&](ShareSession& session) {
+      if (auto trouble =
+              session.fetch(turn->second, count, wasBusy_ ? kNoWait : wait / std::ssize(byLeader), acquired_))
+        noteTrouble(std::move(*trouble));
+    });
+  }
+  const bool wasHurried = std::exchange(wasBusy_, !acquired_.empty());
+  if (wasBusy_ && trouble_ && isBounded_) trouble_->since = Clock::now();
+  if (!wasBusy_ && !wasHurried) std::this_thread::sleep_until(deadline);  // errors return at once
+}
+
+void ShareMember::checkEnd() {
+  ShareStarts starts;
+  const bool isKnown = attempt([&] { starts = shareStarts(client_, group_); });
+  endCheckDue_ = Clock::now() + 2 * kShortWait;
+  // Kafka shows no start until a record is acknowledged, which never happens if the group begins at the end.
+  const bool beginsAtEnd = !resetsToEarliest_ && !trouble_ && assignedAt_ &&
+                           Clock::now() - *assignedAt_ > kSettlingTime && !wasBusy_ &&
+                           std::ranges::none_of(sessions_, [](auto& entry) { return entry.second.holdsRecords(); });
+  isDone_ = isKnown && std::ranges::all_of(spans_, [&](const auto& entry) {
+              const auto& [at, bounds] = entry;
+              const int64_t start = starts.try_emplace(at, -1).first->second;
+              return std::max(start, bounds.from) >= bounds.to || (start < 0 && beginsAtEnd);
+            });
+}
+
+bool ShareMember::leave() {
+  constexpr int32_t kLeavingEpoch = -1;
+  inEachSession(&ShareSession::close);
+  const wire::ShareGroupHeartbeatRequest request{.groupId = group_, .memberId = id_, .memberEpoch = kLeavingEpoch};
+  if (epoch_ != 0)
+    attempt([&] { client_.callCoordinator(group_, request, [](auto& answer) { return answer.errorCode; }); });
+  return isConfirmed_ || isDone_;
+}
+
+bool ShareMember::attempt(const std::function<void()>& step) {
+  try {
+    step();
+    return true;
+  } catch (const TransientError& error) {
+    noteTrouble(error.message);
+  } catch (const CommandError& error) {
+    if (error.exitCode != exitFailed) throw;
+    noteTrouble(error.message);
+  }
+  client_.forgetCoordinators();
+  return false;
+}
+
+void ShareMember::inSession(const std::string& address, const std::function<void(ShareSession&)>& step) {
+  if (!sessions_.contains(address)) {
+    ClientOptions options = options_;
+    options.brokers = {address};
+    sessions_.try_emplace(address, std::move(options), group_, id_, names_);
+  }
+  ShareSession& session = sessions_.at(address);
+  const Clock::time_point began = Clock::now();
+  const bool isAlive = attempt([&] { step(session); });
+  if (!isAlive) session.abandon(trouble_->message);
+  isConfirmed_ = session.takeOutcome().value_or(isConfirmed_);
+  if (isAlive) return;
+  retryAt_[address] = Clock::now() + kShortWait + (Clock::now() - began);  // a silent broker gets at most half the time
+  sessions_.erase(address);
+}
+
+void ShareMember::inEachSession(const std::function<void(ShareSession&)>& step) {
+  for (auto at = sessions_.begin(); at != sessions_.end();) {
+    const std::string address = (at++)->first;  // the step may end the session
+    inSession(address, step);
+  }
+}
+
+void ShareMember::noteTrouble(std::string message) {
+  const Clock::time_point now = Clock::now();
+  leadersDue_ = std::min(leadersDue_, now + kShortWait);
+  if (!trouble_) trouble_ = Trouble{.since = now};
+  trouble_->message = std::move(message);
+  trouble_->latest = now;
+  if (now - trouble_->since >= kSettlingTime && !std::exchange(trouble_->isReported, true))
+    complain("still trying: " + trouble_->message);
+}
+
+}  // namespace mq::cli

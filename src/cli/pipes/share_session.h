@@ -1,0 +1,73 @@
+// ShareSession: a share group member's session on one broker, and the records that it holds there.
+//
+// The broker releases those records when the session's connection closes. So the session has a connection of its own,
+// and it is of no use after it has thrown.
+#pragma once
+#include <deque>
+#include <set>
+
+#include "cli/client/client.h"
+#include "cli/formats/record.h"
+#include "record/compression.h"
+#include "wire/share_fetch_response.h"
+
+namespace mq::cli {
+
+enum class AckType : int8_t { gap = 0, accept = 1, release = 2, reject = 3, renew = 4 };
+
+// One delivery of a record, or a range of acquired offsets that have no record.
+struct Lease {
+  TopicIdPartition partition;
+  std::string topic;
+  int64_t first = 0, last = 0;
+  int16_t deliveryCount = 0;
+  Record record;  // points into `topic` and `bytes`
+  Buffer bytes;
+  std::optional<AckType> verdict;  // the worker sets it, and the session sends it
+  bool isRenewable = true;
+  bool isLost = false;  // the broker no longer counts it as ours
+};
+using LeaseRef = std::shared_ptr<Lease>;
+using TopicNames = std::map<TopicId, std::string>;
+
+class ShareSession {
+ public:
+  // `options` name the one broker. `names` outlive the session.
+  ShareSession(ClientOptions options, std::string group, std::string member, const TopicNames& names);
+
+  // Appends at most `count` records. Returns the error of a partition that new metadata may cure, if there is one.
+  std::optional<std::string> fetch(const std::set<TopicIdPartition>& partitions, size_t count,
+                                   std::chrono::milliseconds wait, std::deque<LeaseRef>& into);
+  void acknowledge();                  // sends the verdicts, and renews the other locks when that is due
+  void close();                        // sends the verdicts, and releases the other records
+  void abandon(std::string_view why);  // after a failure: reports what was held
+
+  bool holdsRecords() const { return !leases_.empty(); }
+  // Whether the last delivery that ended since the previous call was confirmed.
+  std::optional<bool> takeOutcome() { return std::exchange(outcome_, std::nullopt); }
+
+ private:
+  using Clock = std::chrono::steady_clock;
+  using PartitionData = wire::ShareFetchResponse::PartitionData;
+
+  int32_t nextEpoch();
+  void readRecords(const TopicIdPartition& partition, const PartitionData& data, std::deque<LeaseRef>& into);
+  LeaseRef hold(const TopicIdPartition& partition, int64_t first, int64_t last);
+  void send(const std::vector<LeaseRef>& leases, bool isRenewal);
+  void settle(const std::vector<LeaseRef>& leases, bool isRenewal, Error error,
+              const std::optional<std::string>& message);
+  void lose(const std::vector<LeaseRef>& leases, std::string_view why);
+
+  Client client_;
+  const std::string group_, member_;
+  const TopicNames& names_;
+  int32_t epoch_ = 0;
+  std::set<TopicIdPartition> partitions_;
+  std::map<std::pair<TopicIdPartition, int64_t>, LeaseRef> leases_;  // by first offset
+  std::chrono::milliseconds renewEvery_{0};
+  Clock::time_point renewedAt_;
+  std::optional<bool> outcome_;
+  record::Workspace workspace_;
+};
+
+}  // namespace mq::cli
