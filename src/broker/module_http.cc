@@ -1,4 +1,5 @@
 // The module "http": liveness, readiness and metrics, and the JSON API with the console.
+#include "broker/in_sync.h"
 #include "broker/module.h"
 #include "http/server.h"
 #include "security/tls_ports.h"
@@ -19,6 +20,7 @@ class HttpModule final : public Module {
     providers.api = [this] { return node_.api; };
     providers.stuck = [this] { return node_.watchdog.stuckShard(); };
     providers.readiness = [this] { return readiness(); };
+    providers.inSync = [this] { return inSyncChecks(node_); };
     providers.conditions = [this] { return node_.conditions(node_.first); };
     providers.registries = [this] {
       std::vector<metrics::Registry*> registries;

@@ -177,7 +177,7 @@ class KafkaModule final : public Module {
       registration.listeners.push_back(std::move(row));
     }
     registration.isAlone = !node_.isClustered();
-    if (node_.isClustered()) registration.peer = peerAddress(node_.settings);
+    if (node_.isClustered()) registration.peer = node_.settings.peerAddress();
     return registration;
   }
 

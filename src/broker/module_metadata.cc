@@ -104,7 +104,7 @@ class MetadataModule final : public Module {
     peer::Identity self{.node = node_.id,
                         .incarnation = node_.incarnation,
                         .version = node_.options.version,
-                        .address = peerAddress(node_.settings)};
+                        .address = node_.settings.peerAddress()};
     if (!node_.directory().clusterId().isZero()) self.cluster = node_.directory().clusterId();
     if (const config::PeerTls step = node_.settings.security.peerTls; step != config::PeerTls::off) {
       self.transport = {.tls = node_.tlsPorts.at(std::string(security::kPeerPort)),

@@ -22,7 +22,10 @@ void Neighbours::serve(kj::Own<Listener> socket, controller::Controller& control
   controller_ = &controller;
   self_.directory = controller.directoryId();
   tellShards();
-  handlers.greeted = [&controller](const peer::Identity& caller) { controller.greeted(caller.node, caller.address); };
+  handlers.greeted = [this, &controller](const peer::Identity& caller, const std::string& host) {
+    if (host != caller.address.host) noteOrigin(caller.node, host);
+    controller.greeted(caller.node, caller.address);
+  };
   handlers.isKnown = [&controller](const peer::Identity& caller) {
     return controller.status().members.has({caller.node, caller.directory});
   };
@@ -46,6 +49,14 @@ void Neighbours::stop() {
   server_ = nullptr;
   links_.setPeers({});
   tasks_.cancelAll();
+}
+
+void Neighbours::noteOrigin(NodeId node, const std::string& host) {
+  peer::Origins origins = self_.greetedFrom ? *self_.greetedFrom : peer::Origins();
+  if (origins[node].host == host) return;
+  origins[node] = {host, first_.now()};
+  self_.greetedFrom = std::make_shared<const peer::Origins>(std::move(origins));
+  tellShards();
 }
 
 void Neighbours::tellShards() {

@@ -60,6 +60,7 @@ class Neighbours final : public controller::Peers, public coordinator::RemoteCoo
   peer::Link& reach(NodeId node);
   void sessionBroke(NodeId node);
   void changed(NodeId node);
+  void noteOrigin(NodeId node, const std::string& host);
   void tellShards();
 
   Shard& first_;

@@ -78,12 +78,6 @@ coordinator::TransactionCoordinator::Options transactionOptions(const config::Br
   return options;
 }
 
-Address peerAddress(const config::BrokerSettings& settings) {
-  for (const config::Voter& voter : settings.controllers)
-    if (voter.id == settings.nodeId) return voter.address;
-  return settings.peerListen.front().address;
-}
-
 controller::ControllerOptions controllerOptions(const config::BrokerConfig& config, const std::string& dataDirectory,
                                                 const Uuid& clusterId, bool mustExist) {
   controller::ControllerOptions options;
@@ -92,7 +86,7 @@ controller::ControllerOptions controllerOptions(const config::BrokerConfig& conf
   options.clusterId = clusterId;
   options.mustExist = mustExist;
   options.config = config;
-  options.address = peerAddress(config.settings());
+  options.address = config.settings().peerAddress();
   return options;
 }
 

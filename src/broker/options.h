@@ -17,8 +17,6 @@ storage::Tuning storageTuning(const config::BrokerSettings& settings, uint32_t s
 coordinator::GroupCoordinator::Options coordinatorOptions(const config::BrokerSettings& settings);
 coordinator::TransactionCoordinator::Options transactionOptions(const config::BrokerSettings& settings);
 
-// Where the other nodes find this one: as it is listed, for it may listen on a wildcard or behind a mapped port.
-Address peerAddress(const config::BrokerSettings& settings);
 controller::ControllerOptions controllerOptions(const config::BrokerConfig& config, const std::string& dataDirectory,
                                                 const Uuid& clusterId, bool mustExist);
 

@@ -8,16 +8,17 @@ namespace mq::cli {
 const std::vector<Command>& allCommands() {
   static const std::vector<Command> rows = [] {
     std::vector<Command> all = {
-        completionCommand(), consumeCommand(), doctorCommand(), helpCommand(),   kcatCommand(),    produceCommand(),
-        serveCommand(),      versionCommand(), eventsCommand(), verifyCommand(), recoverCommand(),
+        completionCommand(), consumeCommand(), doctorCommand(),  helpCommand(),
+        kcatCommand(),       produceCommand(), serveCommand(),   versionCommand(),
+        eventsCommand(),     verifyCommand(),  recoverCommand(), shareRedriveCommand(),
     };
     for (auto group :
-         {aclCommands(),       benchCommands(), brokerCommands(),      clusterCommands(),   configCommands(),
-          featureCommands(),   groupCommands(), groupChangeCommands(), leaderCommands(),    logCommands(),
-          reassignCommands(),  topicCommands(), topicRecordCommands(), txnChangeCommands(), txnCommands(),
-          debugCommands(),     diskCommands(),  pluginCommands(),      profileCommands(),   trimCommands(),
-          quotaCommands(),     userCommands(),  securityCommands(),    tierCommands(),      explainCommands(),
-          quarantineCommands()})
+         {aclCommands(),        benchCommands(), brokerCommands(),      clusterCommands(),   configCommands(),
+          featureCommands(),    groupCommands(), groupChangeCommands(), leaderCommands(),    logCommands(),
+          reassignCommands(),   topicCommands(), topicRecordCommands(), txnChangeCommands(), txnCommands(),
+          debugCommands(),      diskCommands(),  pluginCommands(),      profileCommands(),   trimCommands(),
+          quotaCommands(),      userCommands(),  securityCommands(),    tierCommands(),      explainCommands(),
+          quarantineCommands(), readyCommands()})
       all.insert(all.end(), group.begin(), group.end());
     std::sort(all.begin(), all.end(), [](const Command& a, const Command& b) { return a.path < b.path; });
     return all;

@@ -140,10 +140,19 @@ struct ServeConfig {
   std::optional<config::BrokerConfig> ifPortTaken;  // --dev: the same with any free port for HTTP
 };
 
+std::optional<std::string> configPath(const Arguments& arguments) {
+  const char* fallback = std::getenv("MQ_DEFAULT_CONFIG");
+  if (arguments.has("config") || fallback == nullptr) return arguments.text("config");
+  // Only an absent file is skipped. An unreadable one may hold the security settings.
+  struct stat status{};
+  if (::lstat(fallback, &status) != 0 && errno == ENOENT) return std::nullopt;
+  return fallback;
+}
+
 ServeConfig loadConfig(const Arguments& arguments, const std::string& temporary) {
   config::StartInput input;
   input.usesKafkaEnvironment = arguments.has("kafka-env");
-  if (auto path = arguments.text("config")) {
+  if (auto path = configPath(arguments)) {
     input.tomlPath = *path;
     input.toml = readSmallFile(*path);
   }

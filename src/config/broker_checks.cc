@@ -43,16 +43,27 @@ void checkQuorum(const BrokerSettings& s, std::vector<std::string>& found) {
             listener.toString()));
     }
     for (const Endpoint& endpoint : s.peerListen) {
-      if (isWildcard(endpoint.address.host) && !ids.contains(s.nodeId))
+      if (isWildcard(endpoint.address.host) && !ids.contains(s.nodeId) && s.peerAdvertised.empty())
         found.push_back(
             fmt::format("peer.listen: {} is a wildcard address, which other nodes cannot connect to; use the name or "
-                        "address of this host",
+                        "address of this host, or set peer.advertise",
                         endpoint.toString()));
     }
   }
   if (s.brokerHeartbeatMs * 2 > s.brokerSessionTimeoutMs) {
     found.push_back(fmt::format("broker.heartbeat.interval.ms ({}) is more than half of broker.session.timeout.ms ({})",
                                 s.brokerHeartbeatMs, s.brokerSessionTimeoutMs));
+  }
+}
+
+void checkAdvertisedPeer(const BrokerSettings& s, std::vector<std::string>& found) {
+  if (s.peerAdvertised.empty()) return;
+  const auto& [name, address] = s.peerAdvertised.front();
+  if (s.peerAdvertised.size() > 1 || !name.empty() || isWildcard(address.host) || address.port == 0) {
+    found.emplace_back("peer.advertise: expected one HOST:PORT without a name, a wildcard address or port 0");
+  } else if (address != s.peerAddress()) {
+    found.push_back(fmt::format("peer.advertise: {} differs from the address of this node in controllers, {}",
+                                address.toString(), s.peerAddress().toString()));
   }
 }
 
@@ -81,6 +92,12 @@ void checkPorts(const BrokerSettings& s, std::vector<std::string>& found) {
 }
 
 }  // namespace
+
+Address BrokerSettings::peerAddress() const {
+  for (const Voter& voter : controllers)
+    if (voter.id == nodeId) return voter.address;
+  return (peerAdvertised.empty() ? peerListen : peerAdvertised).front().address;
+}
 
 std::vector<std::string> contradictions(const BrokerSettings& s) {
   std::vector<std::string> found;
@@ -128,6 +145,7 @@ std::vector<std::string> contradictions(const BrokerSettings& s) {
     }
   }
   checkQuorum(s, found);
+  checkAdvertisedPeer(s, found);
   checkPorts(s, found);
   if (s.topicDefaults.minCompactionLagMs > s.topicDefaults.maxCompactionLagMs) {
     found.push_back(

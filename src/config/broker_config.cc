@@ -84,6 +84,19 @@ std::vector<Given> readEnvironment(const std::vector<std::pair<std::string, std:
   return given;
 }
 
+// The addresses that a container image gives to a node. Settings with listeners of their own replace both of them.
+std::vector<Given> defaultListeners(const StartInput& input, const std::vector<Given>& file,
+                                    const std::vector<Given>& kafkaEnvironment) {
+  std::vector<Given> defaults;
+  for (const auto* layer : {&file, &kafkaEnvironment})
+    if (std::ranges::count(*layer, "listeners", &Given::name) > 0) return defaults;
+  for (const auto& [variable, value] : input.environment) {
+    for (const char* name : {"listeners", "advertised.listeners"})
+      if (variable == "MQ_DEFAULT_" + environmentName(name)) defaults.push_back({name, value, variable});
+  }
+  return defaults;
+}
+
 // The value in the setting's own unit.
 Result<std::string> converted(const Meaning& meaning, const Given& given) {
   if (meaning.factor == 1) return given.value;
@@ -216,6 +229,7 @@ std::expected<BrokerConfig, std::vector<Problem>> BrokerConfig::load(const Start
       config.fixed_.push_back({std::move(given), layer});
     }
   };
+  take(Layer::file, defaultListeners(input, file.given, ofVariables));
   take(Layer::file, file.given);
   // Tables come in order of their keys.
   std::sort(problems.begin(), problems.end(),

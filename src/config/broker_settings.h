@@ -68,6 +68,7 @@ struct BrokerSettings {
   std::vector<Endpoint> listeners = {{"", {"127.0.0.1", 9092}}};
   std::vector<Endpoint> advertised;  // of a listener not named here: what the client connected to
   std::vector<Endpoint> peerListen = {{"", {"127.0.0.1", 9093}}};  // exactly one
+  std::vector<Endpoint> peerAdvertised;                            // at most one
   std::vector<Endpoint> httpListen;                                // none: off; otherwise exactly one
   std::vector<Voter> controllers;                                  // none: this node alone
 
@@ -198,6 +199,7 @@ struct BrokerSettings {
   // What a topic without overrides gets; set by Kafka's broker names, such as log.retention.ms.
   TopicSettings topicDefaults;
 
+  Address peerAddress() const;  // where the other nodes find this one
   friend bool operator==(const BrokerSettings&, const BrokerSettings&) = default;
 };
 

@@ -15,6 +15,12 @@ namespace {
 
 constexpr size_t kPartitionsPerTurn = 200;
 
+bool hasSwitch(const Request& request, const std::string& name) {
+  return std::ranges::any_of(request.parameters, [&](const std::string& parameter) {
+    return parameter == name || parameter == name + "=" || parameter == name + "=1" || parameter == name + "=true";
+  });
+}
+
 std::string readinessJson(const std::vector<Check>& checks, bool ready,
                           const std::optional<std::vector<metrics::Condition>>& conditions) {
   using Json = nlohmann::ordered_json;
@@ -41,10 +47,14 @@ Co<Answer> readinessPage(const Providers& providers, const Request& request) {
   const bool verbose = showsDetails(request);
   std::optional<std::vector<metrics::Condition>> conditions;
   if (verbose && providers.conditions) conditions = co_await providers.conditions();
-  const std::vector<Check> checks = providers.readiness();
+  std::vector<Check> checks = providers.readiness();
+  const bool checksSync = providers.inSync && hasSwitch(request, "in-sync");
+  if (checksSync) std::ranges::move(providers.inSync(), std::back_inserter(checks));
   const bool ready = std::ranges::all_of(checks, &Check::ready);
   const unsigned status = ready ? 200 : 503;
   if (verbose) co_return Answer{status, kJsonType, readinessJson(checks, ready, conditions)};
+  if (checksSync)
+    co_return Answer{status, kPlainType, ready ? "ready and in sync\n" : "not ready; ?in-sync&verbose says why\n"};
   co_return Answer{status, kPlainType, ready ? "ready\n" : "not ready; ?verbose says why\n"};
 }
 
@@ -105,9 +115,7 @@ Co<Answer> metricsPage(Shard& shard, const Options& options, const Providers& pr
 
 bool showsDetails(const Request& request) {
   if (request.path != "/readyz") return request.path == "/metrics";
-  return std::ranges::any_of(request.parameters, [](const std::string& parameter) {
-    return parameter == "verbose" || parameter == "verbose=1" || parameter == "verbose=true";
-  });
+  return hasSwitch(request, "verbose");
 }
 
 bool isProbe(const Request& request) {

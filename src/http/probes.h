@@ -2,6 +2,7 @@
 //
 //   /livez             200, or 503 if the event loop of a shard is stuck
 //   /readyz            200, or 503 while something is not ready; ?verbose: JSON with the reasons
+//   /readyz?in-sync    also 503 until this node has caught up, so that the next node may stop
 //   /metrics           OpenMetrics, or Prometheus's text format by Accept; ?detail=partition: one series per partition
 //
 // A scrape asks each shard for its values in a turn of that shard and formats them in a pool: the data path waits for

@@ -55,6 +55,8 @@ struct Providers {
   std::function<api::Service*()> api = nullptr;
   // Why /livez must fail; empty while every event loop responds. May be null.
   std::function<std::string()> stuck = nullptr;
+  // The further checks of /readyz?in-sync. May be null.
+  std::function<std::vector<Check>()> inSync = nullptr;
 };
 
 class Server {

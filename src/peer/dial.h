@@ -2,6 +2,9 @@
 //
 // The look-up takes as long as the name server needs. Then each address gets its own deadline for connecting and
 // greeting, so a slow name server or a dead first address delays the connection and never prevents it.
+//
+// Name servers keep the old address of a node that has moved. So the host from which the node has greeted this one is
+// tried too. Its greeting and its certificate are checked against the name as always.
 #pragma once
 #include "peer/identity.h"
 #include "runtime/shard.h"

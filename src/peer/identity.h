@@ -1,5 +1,6 @@
 // Who a node is to the other nodes, and whether two of them may talk.
 #pragma once
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -20,14 +21,22 @@ struct Transport {
   bool requiresTls = false;
 };
 
+// The host from which another node has connected last, and when it first did so from there.
+struct Origin {
+  std::string host;
+  Instant since;
+};
+using Origins = std::map<NodeId, Origin>;
+
 struct Identity {
   std::optional<Uuid> cluster;  // nullopt: not of a cluster yet
   NodeId node{kNoNode};
   Uuid directory;    // of its data: another one under the same node id is another replica
   Uuid incarnation;  // drawn at each start
   std::string version;
-  Address address = {};      // where its peers find it; no host: it has not said
-  Transport transport = {};  // only of this node itself; a greeting does not carry it
+  Address address = {};                                  // where its peers find it; no host: it has not said
+  Transport transport = {};                              // only of this node itself; a greeting does not carry it
+  std::shared_ptr<const Origins> greetedFrom = nullptr;  // likewise; for dial()
 };
 
 // What a connection carries. Apart, so that what keeps a leader in office never queues behind data.

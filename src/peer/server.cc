@@ -327,7 +327,7 @@ class Server::Impl {
     Session session{std::move(greeting), stream->peer(), shard_.now(), kj::mv(replaced.fulfiller)};
     Entry entry(*this, key, session);
     ++figures_.accepted;
-    if (handlers_.greeted) handlers_.greeted(session.greeting.identity);
+    if (handlers_.greeted) handlers_.greeted(session.greeting.identity, session.from.host);
     Connection connection(shard_, kj::mv(stream), options_.messageBytesMax,
                           kj::heap<ServicesOf>(session.greeting.identity, handlers_, shard_, session.heard, tasks_),
                           options_.unansweredBytesMax);

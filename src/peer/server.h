@@ -22,8 +22,9 @@ namespace mq::peer {
 
 // What other nodes may ask of this one. What is not set is refused as not known.
 struct Handlers {
-  std::function<void(const Identity&)> greeted = {};  // a connection was accepted; not those of replication
-  std::function<void(raft::Message)> raft = {};       // from the replica that the connection is of, which is checked
+  // A connection from that host was accepted; not those of replication.
+  std::function<void(const Identity&, const std::string& host)> greeted = {};
+  std::function<void(raft::Message)> raft = {};  // from the replica that the connection is of, which is checked
   std::function<controller::NodeStatus()> status = {};
   // Of the replica that calls, which is checked. Answered by status().
   std::function<void(controller::JoinRequest)> join = {};

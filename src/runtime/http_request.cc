@@ -65,6 +65,7 @@ Result<std::string> perform(const HttpRequest& request) {
   curl.set(handle, CURLOPT_XFERINFOFUNCTION, isCancelled);
   curl.set(handle, CURLOPT_XFERINFODATA, &transfer);
   curl.set(handle, CURLOPT_NOPROGRESS, 0L);
+  if (request.isProbe) curl.set(handle, CURLOPT_PROXY, "");
   if (!request.caFile.empty()) {
     curl.set(handle, CURLOPT_CAINFO, request.caFile.c_str());
     curl.set(handle, CURLOPT_CAPATH, nullptr);
@@ -82,7 +83,8 @@ Result<std::string> perform(const HttpRequest& request) {
   if (code != CURLE_OK) return Failure(Error::networkException, reason);
   long status = 0;
   curl.get(handle, CURLINFO_RESPONSE_CODE, &status);
-  if (status != 200) return failure(Error::networkException, "the server answered with HTTP status {}", status);
+  if (status != 200 && !(request.isProbe && status == 503))
+    return failure(Error::networkException, "the server answered with HTTP status {}", status);
   return std::move(transfer.body);
 }
 

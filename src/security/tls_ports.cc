@@ -59,9 +59,7 @@ std::vector<PortSettings> tlsPortsOf(const config::BrokerSettings& settings) {
   if (!settings.httpListen.empty() && security.httpTls) ports.push_back(httpPortOf(settings, ports));
   if (!settings.controllers.empty() && security.peerTls != config::PeerTls::off) {
     ports.push_back({std::string(kPeerPort), security.peer()});
-    if (!settings.peerListen.empty()) ports.back().host = settings.peerListen.front().address.host;
-    for (const config::Voter& voter : settings.controllers)
-      if (voter.id == settings.nodeId) ports.back().host = voter.address.host;
+    if (!settings.peerListen.empty()) ports.back().host = settings.peerAddress().host;
   }
   return ports;
 }

@@ -29,6 +29,7 @@ cli_admin_sources = custom_target(kwargs: joined_many, input: files(
   'profile.cc',
   'quarantine.cc',
   'quota.cc',
+  'ready.cc',
   'reassign.cc',
   'security.cc',
   'security_files.cc',

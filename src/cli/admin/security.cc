@@ -50,6 +50,13 @@ std::string plainUserName(const std::string& name) {
   return name;
 }
 
+std::optional<std::string> installDirOf(const Arguments& arguments) {
+  std::optional<std::string> path = arguments.text("install-dir");
+  if (path && (!path->starts_with('/') || escapeText(*path) != *path))
+    fail(exitUsage, "--install-dir {} is not an absolute path", quoteShort(*path));
+  return path;
+}
+
 // The directory of the commands. It collects all files first, so a failed check or issue changes nothing.
 class SecurityDirectory {
  public:
@@ -120,13 +127,20 @@ class SecurityDirectory {
     add(name, issuedOrFail(security::renewCertificate(*old.certificate, validity_, authority)).pem());
   }
 
-  void addNode(const SecureNode& node, NodeSettingsInput input, const std::optional<std::string>& installDir) {
+  void addNode(const SecureNode& node, NodeSettingsInput input, const Arguments& arguments) {
+    const std::optional<std::string> installDir = installDirOf(arguments);
     const std::string folder = node.folder(), name = fmt::format("mq node {}", node.id);
     input.filesAt = installDir.value_or(pathOf(folder));
     input.dataDir = installDir ? "/var/lib/mq" : pathOf(folder + "/data");
     add(folder + "/mq.toml", nodeSettingsText(node, input));
-    addCertificate(folder + "/server.pem", name, CertificatePurpose::server, node.certificateHosts());
-    addCertificate(folder + "/peer.pem", name, CertificatePurpose::peer, node.certificateHosts());
+    std::vector<std::string> hosts = node.certificateHosts();
+    for (const std::string& other : arguments.all("alt-name")) {
+      if (!isIpAddress(other) && !RE2::FullMatch(other, R"((\*\.)?\w[\w.-]{0,252})"))
+        fail(exitUsage, "--alt-name takes a host name, *.DOMAIN or an IP address, not {}", quoteShort(other));
+      hosts.push_back(other);
+    }
+    addCertificate(folder + "/server.pem", name, CertificatePurpose::server, hosts);
+    addCertificate(folder + "/peer.pem", name, CertificatePurpose::peer, hosts);
     add(folder + "/ca.pem", pemOf(*clients_.certificate));
     add(folder + "/peer-ca.pem", pemOf(*peers_.certificate));
   }
@@ -163,13 +177,6 @@ class SecurityDirectory {
   std::vector<std::pair<std::string, std::string>> files_;
 };
 
-std::optional<std::string> installDirOf(const Arguments& arguments) {
-  std::optional<std::string> path = arguments.text("install-dir");
-  if (path && (!path->starts_with('/') || escapeText(*path) != *path))
-    fail(exitUsage, "--install-dir {} is not an absolute path", quoteShort(*path));
-  return path;
-}
-
 // A profile of another cluster is never replaced: the default name gets a number instead.
 std::string newProfileName(const Arguments& arguments, const std::string& authorityPath) {
   const std::string wanted = arguments.text("save-profile", "secure");
@@ -200,8 +207,7 @@ int runSecurityInit(const Arguments& arguments) {
   directory.createAuthorities();
   const auto voters = static_cast<ptrdiff_t>(nodes.size() < kControllers ? 1 : kControllers);
   for (const SecureNode& node : nodes) {
-    directory.addNode(node, {.controllers = {nodes.begin(), nodes.begin() + voters}, .admin = admin},
-                      installDirOf(arguments));
+    directory.addNode(node, {.controllers = {nodes.begin(), nodes.begin() + voters}, .admin = admin}, arguments);
     directory.add(node.folder() + "/first-admin", fmt::format("{}:{}\n", admin, password));
   }
   directory.add(admin + ".properties", javaSettingsText(profile));
@@ -246,7 +252,7 @@ int runSecurityAddNode(const Arguments& arguments) {
   const size_t known = nodes.size();
   addSecureNodes(arguments.positionals(), nodes);
   for (const SecureNode& node : std::span(nodes).subspan(known)) {
-    directory.addNode(node, input, installDirOf(arguments));
+    directory.addNode(node, input, arguments);
     directory.add(node.folder() + "/first-admin", firstAdmin);
   }
   directory.write();
@@ -288,6 +294,10 @@ std::vector<Command> securityCommands() {
       "install-dir", "", "PATH",
       "where you will copy a node's files on its host, such as /etc/mq; the settings then refer to that "
       "path, and data.dir is /var/lib/mq"};
+  const Flag altName{.name = "alt-name",
+                     .value = "NAME",
+                     .help = "a further host name, *.DOMAIN or IP address for the certificates of the nodes",
+                     .repeats = true};
   const Positional hosts{.name = "HOST",
                          .help =
                              "one for each node, as [ID@]HOST[:PORT[:PEER-PORT]]. Ids count from 1. PORT is 9092, or "
@@ -308,6 +318,7 @@ std::vector<Command> securityCommands() {
        .flags = {dir,
                  days,
                  installDir,
+                 altName,
                  {"admin", "", "NAME", "the name of the first admin (default admin)"},
                  {"save-profile", "", "NAME", "the name of the new profile (default secure)"},
                  kDryRun},
@@ -318,7 +329,7 @@ std::vector<Command> securityCommands() {
       {.path = "security add-node",
        .summary = "Create the certificates and settings of another broker",
        .positionals = {hosts},
-       .flags = {dir, days, installDir, kDryRun},
+       .flags = {dir, days, installDir, altName, kDryRun},
        .examples = {{"mq security init localhost && mq security add-node localhost", "write mq-security/node-2"}},
        .run = runSecurityAddNode},
       {.path = "security add-client",

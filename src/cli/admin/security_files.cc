@@ -80,13 +80,17 @@ std::string nodeSettingsText(const SecureNode& node, const NodeSettingsInput& in
   voters.reserve(input.controllers.size());
   for (const SecureNode& voter : input.controllers)
     voters.push_back(jsonText(fmt::format("{}@{}", voter.id, Address{voter.host, voter.peerPort}.toString())));
+  std::string peerAdvertise;
+  if (!isController && bindHost != node.host)
+    peerAdvertise = fmt::format("\npeer.advertise = \"{}:{}\"", node.host, node.peerPort);
   auto path = [&](std::string_view name) { return jsonText(fmt::format("{}/{}", input.filesAt, name)); };
 
   std::string text =
       fmt::format("# A secured node. The manual page mq-security(7) explains these settings.\nnode.id = {}\n", node.id);
   if (!isController) text += "roles = [\"broker\"]\n";
   text += fmt::format("data.dir = {}\n", jsonText(input.dataDir));
-  text += fmt::format(R"(
+  text += fmt::format(
+      R"(
 # Clients connect with TLS and log in with SASL.
 listeners = ["SECURE={listen}"]
 advertised.listeners = ["SECURE={advertised}"]
@@ -104,7 +108,7 @@ bootstrap.admin.file = {adminFile}
 
 # Nodes accept each other by certificates of a separate authority.
 controllers = [{voters}]
-peer.listen = "{peerListen}"
+peer.listen = "{peerListen}"{peerAdvertise}
 peer.tls = "require"
 peer.ssl.keystore.location = {peer}
 peer.ssl.truststore.location = {peerAuthority}
@@ -115,14 +119,13 @@ peer.ssl.truststore.location = {peerAuthority}
 # http.api.enable = true
 # http.metrics.login.required = true
 )",
-                      fmt::arg("listen", Address{bindHost, node.port}.toString()),
-                      fmt::arg("httpListen", Address{bindHost, 9644}.toString()),
-                      fmt::arg("advertised", Address{node.host, node.port}.toString()),
-                      fmt::arg("server", path("server.pem")), fmt::arg("authority", path("ca.pem")),
-                      fmt::arg("admin", input.admin), fmt::arg("adminFile", path("first-admin")),
-                      fmt::arg("voters", fmt::join(voters, ", ")),
-                      fmt::arg("peerListen", Address{isController ? bindHost : node.host, node.peerPort}.toString()),
-                      fmt::arg("peer", path("peer.pem")), fmt::arg("peerAuthority", path("peer-ca.pem")));
+      fmt::arg("listen", Address{bindHost, node.port}.toString()),
+      fmt::arg("httpListen", Address{bindHost, 9644}.toString()),
+      fmt::arg("advertised", Address{node.host, node.port}.toString()), fmt::arg("server", path("server.pem")),
+      fmt::arg("authority", path("ca.pem")), fmt::arg("admin", input.admin), fmt::arg("adminFile", path("first-admin")),
+      fmt::arg("voters", fmt::join(voters, ", ")), fmt::arg("peerListen", Address{bindHost, node.peerPort}.toString()),
+      fmt::arg("peerAdvertise", peerAdvertise), fmt::arg("peer", path("peer.pem")),
+      fmt::arg("peerAuthority", path("peer-ca.pem")));
   return text;
 }
 

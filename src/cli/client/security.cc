@@ -13,6 +13,7 @@
 #include "cli/output.h"
 #include "cli/profiles.h"
 #include "cli/secrets.h"
+#include "cli/small_files.h"
 
 namespace mq::cli {
 
@@ -76,6 +77,15 @@ void settleSecurity(Arguments& arguments, bool mayAsk) {
           "sasl.username and sasl.password need sasl.mechanism PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512");
     return;
   }
+  if (const char* path = std::getenv("MQ_LOGIN_FILE"); path != nullptr && security.user.empty() && !security.password) {
+    const std::string text = readTextFile(path), line = text.substr(0, text.find('\n'));
+    const size_t colon = line.find(':');
+    if (colon == 0 || colon == std::string::npos)
+      fail(exitUsage, "MQ_LOGIN_FILE: the first line of {} is not USER:PASSWORD", path);
+    properties.push_back("sasl.username=" + line.substr(0, colon));
+    properties.push_back("sasl.password=" + line.substr(colon + 1));
+    return arguments.set("property", std::move(properties));
+  }
   if (security.user.empty()) refuseSecurityProperty("sasl.username is missing");
   if (security.password) return;
   const char* password = std::getenv(kPasswordVariable);
@@ -100,6 +110,7 @@ std::string loginFlags(const Arguments& arguments) {
   if (auto name = arguments.text("profile")) {
     Security saved{.password = security.password};
     for (const auto& [key, value] : profileNamed(*name).properties) saved.take(key, value);
+    if (saved.user.empty() && std::getenv("MQ_LOGIN_FILE") != nullptr) saved.user = security.user;
     if (saved == security) return " --profile " + shellWord(*name);
   }
   std::string flags = " -X security.protocol=" + security.protocol;

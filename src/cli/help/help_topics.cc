@@ -120,10 +120,14 @@ const std::vector<Command>& helpTopics() {
        .positionals = {{"MQ_BROKERS", "the bootstrap brokers, as HOST:PORT,..."},
                        {"MQ_PROFILE", "the profile to use"},
                        {"MQ_PASSWORD", "the SASL password, if sasl.password is not set"},
+                       {"MQ_LOGIN_FILE", "a file with the line USER:PASSWORD, for a SASL login without sasl.username"},
                        {"XDG_CONFIG_HOME", "the directory that contains mq/profiles.toml (default ~/.config)"},
                        {"VISUAL, EDITOR", "the editor for 'mq profile edit'"},
                        {"NO_COLOR", "turns off colored output"},
                        {"KAFKA_NAME", "a setting for 'mq serve --kafka-env'; see mq.toml(5)"},
+                       {"MQ_DEFAULT_CONFIG", "the file that 'mq serve' reads without --config, if it exists"},
+                       {"MQ_DEFAULT_LISTENERS, MQ_DEFAULT_ADVERTISED_LISTENERS",
+                        "the defaults of those two settings, unless the file or --kafka-env sets listeners"},
                        {"MQ_CFG_NAME", "a setting for 'mq serve', such as MQ_CFG_NUM_PARTITIONS=3"}}},
   };
   return topics;
