@@ -102,18 +102,6 @@ Co<std::vector<Result<Offset>>> deleteRecords(Context& context, const Principal&
   co_return results;
 }
 
-Result<metadata::TopicRef> previewRecordDeletion(Context& context, const Principal& principal, std::string_view topic) {
-  auto found = findTopic(context, principal, Operation::delete_, topic);
-  if (!found) return found;
-  if (isInternal(topic))
-    return failure(Error::invalidTopicException, "The records of the internal topic {} cannot be deleted.", topic);
-  const auto settings = config::resolveTopic(context.settings().topicDefaults, *context.image().topicConfigs(topic));
-  if (!settings.cleanup.deletes && !settings.remoteStorage)  // the leader decides whether tiered records are lost
-    return failure(Error::policyViolation, "The records of {} cannot be deleted: its cleanup.policy lacks delete.",
-                   topic);
-  return found;
-}
-
 Co<std::vector<Result<Producers>>> describeProducers(Context& context, const Principal& principal, std::string topic,
                                                      std::vector<int32_t> partitions) {
   auto found = findTopic(context, principal, Operation::read, topic);

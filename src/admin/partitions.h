@@ -28,9 +28,6 @@ struct RecordDeletion {
 Co<std::vector<Result<Offset>>> deleteRecords(Context& context, const Principal& principal, std::string topic,
                                               std::vector<RecordDeletion> deletions, Duration timeout);
 
-// The topic, if deleteRecords() would accept it with valid offsets. Changes nothing.
-Result<metadata::TopicRef> previewRecordDeletion(Context& context, const Principal& principal, std::string_view topic);
-
 using Producers = std::vector<replica::ActiveProducer>;
 // Needs Read on the topic.
 Co<std::vector<Result<Producers>>> describeProducers(Context& context, const Principal& principal, std::string topic,

@@ -1,4 +1,4 @@
-// A transaction as its coordinator describes it, and the rule that tells whether a transaction hangs (KIP-664).
+// A transaction as its coordinator describes it, and the marker that aborts one.
 #pragma once
 #include <algorithm>
 #include <cstdint>
@@ -26,10 +26,6 @@ struct TransactionView {
 
   bool isOngoing() const { return state == "Ongoing"; }
   bool includes(const TopicPartition& partition) const { return std::ranges::binary_search(partitions, partition); }
-  // Whether the coordinator will end what the producer has open on that partition. Otherwise it hangs.
-  bool willEnd(const TopicPartition& partition, int32_t producerEpoch) const {
-    return epoch >= producerEpoch && includes(partition);
-  }
 };
 
 inline TransactionView viewOf(const wire::DescribeTransactionsResponse::TransactionState& described,

@@ -16,7 +16,6 @@ api_sources = files(
   'explain/replication.cc',
   'explain/retention.cc',
   'explain/stable_offset.cc',
-  'groups/offset_reset.cc',
   'joined_page.cc',
   'key_store_trial.cc',
     'metadata_change.cc',

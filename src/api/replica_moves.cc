@@ -8,44 +8,17 @@
 #include "api/metadata_change.h"
 #include "api/topic_lookup.h"
 #include "controller/elections.h"
+#include "metadata/reported_isr.h"
 
 namespace mq::api {
 namespace {
 
 constexpr size_t kMovesPerEntry = 500;  // of the metadata log
 
-admin::Assignment presentAssignment(const std::vector<metadata::TopicRef>& topics) {
-  admin::Assignment present;
-  for (const metadata::TopicRef& topic : topics)
-    for (int32_t index = 0; index < topic->partitionCount(); ++index)
-      present[{topic->name, index}] = targetReplicas(*topic->partition(index));
-  return present;
-}
-
-MovePlan summarized(const admin::Assignment& present, admin::Assignment changes) {
-  const admin::PlanCost cost = admin::costOf(present, changes);
-  Json summary = Json::object();
-  summary["changed"] = changes.size();
-  summary["copied"] = cost.copied;
-  summary["removed"] = cost.removed;
-  summary["reordered"] = cost.reordered;
-  auto before = admin::loadsAfter(present, {}), after = admin::loadsAfter(present, changes);
-  for (const auto& broker : before) after.try_emplace(broker.first);
-  Json& rows = summary["brokers"] = Json::array();
-  for (const auto& [broker, load] : after) {
-    Json& row = rows.emplace_back(Json::object());
-    row["broker"] = broker;
-    row["replicas_before"] = before[broker].holds;
-    row["replicas_after"] = load.holds;
-    row["leaders_before"] = before[broker].leads;
-    row["leaders_after"] = load.leads;
-  }
-  return {std::move(changes), std::move(summary)};
-}
-
-controller::AlterReassignmentsRequest requestFrom(const std::vector<ReplicaMove>& moves, size_t first) {
-  const auto some = std::span(moves).subspan(first, std::min(kMovesPerEntry, moves.size() - first));
-  return {.partitions = {some.begin(), some.end()}};
+admin::Replicas brokerNumbers(const std::vector<NodeId>& nodes) {
+  admin::Replicas numbers(nodes.size());
+  std::ranges::transform(nodes, numbers.begin(), &NodeId::value);
+  return numbers;
 }
 
 Result<void> firstRefusal(const Result<controller::AlterReassignmentsResponse>& response, std::string_view outcome) {
@@ -60,41 +33,43 @@ Result<void> firstRefusal(const Result<controller::AlterReassignmentsResponse>& 
 
 }  // namespace
 
-admin::Replicas targetReplicas(const metadata::Partition& partition) {
-  admin::Replicas target;
-  for (const NodeId node : partition.replicas)
-    if (std::ranges::count(partition.removing, node) == 0) target.push_back(node.value());
-  return target;
-}
-
-Co<Result<MovePlan>> planMoves(Call& call, std::vector<metadata::TopicRef> topics, admin::PlanWish wish,
-                               DrainedBrokers drained) {
-  const metadata::Image& image = call.context.image();
-  admin::Racks alive;
+admin::ClusterLayout layoutOf(const metadata::Image& image, const std::vector<metadata::TopicRef>& topics) {
+  admin::ClusterLayout layout;
   for (const auto& [id, broker] : image.brokers()) {
-    if (broker->mayHold() && (drained == DrainedBrokers::used || !controller::isDrained(image, id)))
-      alive.emplace(id.value(), broker->rack);
+    layout.brokers[id.value()] = {.isOnline = !broker->fenced, .isDrained = controller::isDrained(image, id)};
+    if (broker->mayHold()) layout.alive.emplace(id.value(), broker->rack);
   }
-  auto plan = [alive = std::move(alive), topics = std::move(topics), wish = std::move(wish)]() -> Result<MovePlan> {
-    const admin::Assignment present = presentAssignment(topics);
-    auto changes = admin::planReassignment(alive, present, wish);
-    if (!changes) return changes.failure();
-    return summarized(present, std::move(*changes));
-  };
-  // A large plan takes seconds, which the compute pool must not keep producers waiting for.
-  return call.context.shard().run(Pool::background, std::move(plan));
+  for (const metadata::TopicRef& topic : topics) {
+    for (int32_t index = 0; index < topic->partitionCount(); ++index) {
+      const metadata::Partition& state = *topic->partition(index);
+      const bool isMoving = !state.adding.empty() || !state.removing.empty();
+      layout.add({topic->name, index},
+                 {brokerNumbers(state.replicas), brokerNumbers(reportedIsr(state)), state.leader.value(), isMoving},
+                 brokerNumbers(state.removing));
+    }
+  }
+  return layout;
 }
 
-Co<MovePlan> summarizeMoves(Call& call, admin::Assignment wanted) {
-  auto summarize = [topics = allTopics(call.context.image()), wanted = std::move(wanted)]() mutable {
-    const admin::Assignment present = presentAssignment(topics);
-    std::erase_if(wanted, [&](const auto& change) {
-      const auto now = present.find(change.first);
-      return now != present.end() && now->second == change.second;
-    });
-    return summarized(present, std::move(wanted));
-  };
-  return call.context.shard().run(Pool::compute, std::move(summarize));
+Json summaryOf(const admin::ClusterLayout& layout, const admin::Assignment& changes) {
+  const admin::PlanCost cost = admin::costOf(layout.assigned, changes);
+  Json summary = Json::object();
+  summary["changed"] = changes.size();
+  summary["copied"] = cost.copied;
+  summary["removed"] = cost.removed;
+  summary["reordered"] = cost.reordered;
+  auto before = admin::loadsAfter(layout.assigned, {}), after = admin::loadsAfter(layout.assigned, changes);
+  for (const auto& broker : before) after.try_emplace(broker.first);
+  Json& rows = summary["brokers"] = Json::array();
+  for (const auto& [broker, load] : after) {
+    Json& row = rows.emplace_back(Json::object());
+    row["broker"] = broker;
+    row["replicas_before"] = before[broker].holds;
+    row["replicas_after"] = load.holds;
+    row["leaders_before"] = before[broker].leads;
+    row["leaders_after"] = load.leads;
+  }
+  return summary;
 }
 
 std::vector<metadata::TopicRef> allTopics(const metadata::Image& image) {
@@ -104,27 +79,30 @@ std::vector<metadata::TopicRef> allTopics(const metadata::Image& image) {
   return topics;
 }
 
-std::vector<ReplicaMove> movesOf(const admin::Assignment& changes) {
-  std::vector<ReplicaMove> moves;
-  moves.reserve(changes.size());
-  for (const auto& [partition, replicas] : changes)
-    moves.push_back({partition, std::vector<NodeId>(replicas.begin(), replicas.end())});
-  return moves;
+Co<Result<controller::QuorumState>> prepareMoves(Call& call) {
+  if (auto allowed = authorizeOnCluster(call, admin::Operation::alter); !allowed) co_return allowed.failure();
+  co_return co_await call.context.controller().ask(controller::DescribeQuorumRequest());
 }
 
-Co<Result<void>> checkMoves(Call& call, const std::vector<ReplicaMove>& moves) {
-  if (auto allowed = authorizeOnCluster(call, admin::Operation::alter); !allowed) co_return allowed;
-  for (size_t first = 0; first < moves.size(); first += kMovesPerEntry) {
-    const auto response = co_await admin::previewDecision(
-        call.context, call.principal, &controller::Planner::alterReassignments, requestFrom(moves, first));
+Co<Result<void>> startMoves(Call& call, const admin::Assignment& changes, metadata::ConfigResource resource,
+                            std::vector<config::Alteration> settings) {
+  std::vector<controller::AlterReassignmentsRequest> requests;
+  for (const auto& [name, replicas] : changes) {
+    if (requests.empty() || requests.back().partitions.size() == kMovesPerEntry) requests.emplace_back();
+    requests.back().partitions.push_back({name, std::nullopt});
+    if (!replicas.empty()) requests.back().partitions.back().replicas.emplace(replicas.begin(), replicas.end());
+  }
+  for (const auto& request : requests) {
+    const auto response = co_await admin::previewDecision(call.context, call.principal,
+                                                          &controller::Planner::alterReassignments, request);
     if (auto accepted = firstRefusal(response, "Nothing was changed."); !accepted) co_return accepted;
   }
-  co_return Result<void>();
-}
-
-Co<Result<void>> startMoves(Call& call, const std::vector<ReplicaMove>& moves) {
-  for (size_t first = 0; first < moves.size() && !call.isDryRun(); first += kMovesPerEntry) {
-    const auto response = co_await admin::alterReassignments(call.context, call.principal, requestFrom(moves, first));
+  if (!settings.empty()) {
+    if (auto changed = co_await changeSettings(call, resource, settings); !changed) co_return changed;
+  }
+  if (call.isDryRun()) co_return Result<void>();
+  for (const auto& request : requests) {
+    const auto response = co_await admin::alterReassignments(call.context, call.principal, request);
     if (auto accepted = firstRefusal(response, "Other partitions may have been changed."); !accepted)
       co_return accepted;
   }

@@ -1,38 +1,32 @@
-// Plans and starts reassignments, for the routes that move replicas or leaders.
+// Gathers the layout of the cluster and starts reassignments, for the routes that move replicas or leaders.
 #pragma once
 #include <vector>
 
-#include "admin/reassign_plan.h"
+#include "admin/context.h"
+#include "admin/plans/moves.h"
 #include "api/route.h"
 #include "controller/requests.h"
 
 namespace mq::api {
 
-using ReplicaMove = controller::AlterReassignmentsRequest::Partition;  // without replicas, it cancels
-
-inline bool isMoving(const metadata::Partition& partition) {
-  return !partition.adding.empty() || !partition.removing.empty();
-}
-admin::Replicas targetReplicas(const metadata::Partition& partition);  // once its reassignment has ended
-
-struct MovePlan {
-  admin::Assignment changes;
-  Json summary;  // an object of kMoveSummaryFields
-};
-enum class DrainedBrokers : bool { used, avoided };
-// Plans on a pool. Only the replicas of `topics` are counted and moved.
-Co<Result<MovePlan>> planMoves(Call& call, std::vector<metadata::TopicRef> topics, admin::PlanWish wish,
-                               DrainedBrokers drained);
-// A plan that a client has written. It loses the partitions that are assigned so already.
-Co<MovePlan> summarizeMoves(Call& call, admin::Assignment wanted);
-
+admin::ClusterLayout layoutOf(const metadata::Image& image, const std::vector<metadata::TopicRef>& topics);
 std::vector<metadata::TopicRef> allTopics(const metadata::Image& image);
-std::vector<ReplicaMove> movesOf(const admin::Assignment& changes);
+Json summaryOf(const admin::ClusterLayout& layout, const admin::Assignment& changes);  // of kMoveSummaryFields
 
-// Fails if the controller would refuse one of the moves. Needs Alter on the cluster, also without moves.
-Co<Result<void>> checkMoves(Call& call, const std::vector<ReplicaMove>& moves);
-// Call checkMoves() first, so that a refusal does not leave half of the moves started. A dry run starts nothing.
-Co<Result<void>> startMoves(Call& call, const std::vector<ReplicaMove>& moves);
+// Checks Alter on the cluster and reads the quorum, which brings this broker's metadata up to date.
+Co<Result<controller::QuorumState>> prepareMoves(Call& call);
+
+// Calls `decide` with the layout of `topics`. A search for replicas can take seconds, so it needs the background pool.
+template <class Decide>
+auto decideOnLayout(Call& call, Pool pool, std::vector<metadata::TopicRef> topics, Decide decide) {
+  return call.context.shard().run(pool, [image = call.context.feed().image(), topics = std::move(topics),
+                                         decide = std::move(decide)] { return decide(layoutOf(*image, topics)); });
+}
+
+// Changes `settings` of `resource`, if there are any, and starts the moves. It changes nothing in a dry run, or if the
+// controller's planner would refuse a move.
+Co<Result<void>> startMoves(Call& call, const admin::Assignment& changes, metadata::ConfigResource resource = {},
+                            std::vector<config::Alteration> settings = {});
 
 // The argument `partitions`, of kPartitionChoices: sorted, each once, and all exist.
 Result<std::vector<TopicPartition>> chosenPartitions(Call& call);

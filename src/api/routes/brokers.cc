@@ -11,7 +11,6 @@
 #include "api/routes/tables.h"
 #include "api/sorted_page.h"
 #include "api/topic_lookup.h"
-#include "controller/live_majority.h"
 #include "metadata/reported_isr.h"
 
 namespace mq::api {
@@ -161,54 +160,29 @@ Reply deleteBroker(Call& call) {
   co_return std::move(result);
 }
 
-// Drains the broker and starts to move its replicas. Returns the summary of the new moves.
-Reply evacuate(Call& call, NodeId id) {
-  admin::PlanWish wish;
-  wish.away.insert(id.value());
-  auto plan = co_await planMoves(call, allTopics(call.context.image()), std::move(wish), DrainedBrokers::used);
-  if (!plan)
-    co_return failure(plan.errorCode(), "Broker {} cannot be decommissioned: {}. Add a broker first.", id,
-                      plan.failure().message);
-  const std::vector<ReplicaMove> moves = movesOf(plan->changes);
-  Result<void> done = co_await checkMoves(call, moves);
-  if (done) done = co_await setDrained(call, id, true);  // first, so that it gets no new topics
-  if (done) done = co_await startMoves(call, moves);
-  if (!done) co_return done.failure();
-  co_return std::move(plan->summary);
-}
-
-// Keeps no state: each call takes the step that the metadata asks for.
 Reply postDecommission(Call& call) {
-  if (const auto allowed = authorizeOnCluster(call, admin::Operation::alter); !allowed) co_return allowed.failure();
-  const auto id = registeredBroker(call);
-  if (!id) co_return id.failure();
-  const metadata::ImageRef image = call.context.feed().image();
-  const bool isOnline = !image->broker(*id)->fenced;
-  if (isOnline && std::ranges::count_if(image->brokers(), [](const auto& one) { return !one.second->fenced; }) == 1)
-    co_return failure(Error::invalidRequest, "Broker {} cannot be decommissioned: it is the only broker online.", *id);
-  if (isOnline && isQuorumVoter(*image, *id)) {
-    const auto quorum = co_await admin::describeQuorum(call.context, call.principal);
-    if (!quorum) co_return quorum.failure();
-    if (const auto safe = controller::predictLiveMajority(*quorum, *id, false); !safe)
-      co_return failure(safe.errorCode(), "Broker {} cannot be decommissioned: {}.", *id, safe.failure().message);
-  }
-
-  const int64_t replicas = image->replicaCount(*id);
-  Json result = Json::object();
-  if (isOnline || replicas > 0) {
-    Result<Json> summary = co_await evacuate(call, *id);
-    if (!summary) co_return summary.failure();
-    result["state"] = replicas > 0 ? "moving" : "empty";
-    result["summary"] = std::move(*summary);
-  } else {
-    if (const auto removed = co_await removeBroker(call, *id); !removed) co_return removed.failure();
-    result["state"] = "removed";
-    result["summary"] = nullptr;
-  }
-  result["replicas"] = replicas;
-  result["voter"] = isQuorumVoter(*image, *id);
-  result["dry_run"] = call.isDryRun();
-  co_return std::move(result);
+  const auto quorum = co_await prepareMoves(call);
+  if (!quorum) co_return quorum.failure();
+  const NodeId id(call.integer32("broker"));
+  auto decide = [quorum, id](const admin::ClusterLayout& layout) {
+    auto plan = admin::planDecommission(layout, *quorum, id.value(), false);
+    Json summary = plan ? summaryOf(layout, plan->changes) : Json();
+    return std::pair(std::move(plan), std::move(summary));
+  };
+  const auto decided = co_await decideOnLayout(call, Pool::background, allTopics(call.context.image()), decide);
+  const Result<admin::Decommission>& plan = decided.first;
+  if (!plan) co_return plan.failure();
+  const bool isLast = plan->step == admin::Decommission::Step::unregister;
+  auto applying = isLast
+                      ? removeBroker(call, id)
+                      : startMoves(call, plan->changes, settingsOfBroker(id), {alterationOf(kDrainedSetting, "true")});
+  if (const Result<void> done = co_await applying; !done) co_return done.failure();
+  constexpr const char* kStates[] = {"moving", "empty", "removed"};  // by step
+  co_return Json{{"state", kStates[std::to_underlying(plan->step)]},
+                 {"summary", isLast ? Json() : decided.second},
+                 {"replicas", plan->held.size()},
+                 {"voter", plan->isVoter},
+                 {"dry_run", call.isDryRun()}};
 }
 
 // --- the table

@@ -8,8 +8,9 @@
 #include "admin/lookup.h"
 #include "api/body_access.h"
 #include "api/common_fields.h"
-#include "api/groups/offset_reset.h"
+#include "api/routes/partitions.h"
 #include "api/routes/tables.h"
+#include "api/topic_lookup.h"
 #include "base/escape.h"
 
 namespace mq::api {
@@ -29,10 +30,22 @@ Co<Result<GroupStatus>> groupToChange(Call& call, Operation operation) {
   co_return std::move(status);
 }
 
+using CommittedOffsets = std::map<TopicPartition, int64_t>;
+struct OffsetToCommit {
+  int64_t offset = 0;
+  int32_t leaderEpoch = -1;
+  std::string metadata = {};
+};
+
+CommittedOffsets offsetsOf(const GroupStatus& group) {
+  CommittedOffsets offsets;
+  for (const auto& [topic, positions] : group.offsets)
+    for (const auto& position : positions) offsets[{topic, position.partition}] = position.offset.value();
+  return offsets;
+}
+
 Result<void> refuseLiveGroup(const GroupStatus& group) {
-  if (group.members.empty()) return {};
-  return failure(Error::nonEmptyGroup, "The group {} has members: {}. Stop them first.", quoteShort(group.id),
-                 escapeText(admin::namesOfMembers(group.members)));
+  return admin::checkNoMembers({group.id, admin::namesOfMembers(group.members)}, "change");
 }
 
 Json groupChangeResult(const Call& call) {
@@ -72,12 +85,12 @@ auto& appendPartition(Request& request, const TopicPartition& partition) {
   return added;
 }
 
-Json offsetMoveJson(const TopicPartition& partition, const GroupOffsets& before, std::optional<int64_t> to) {
+Json offsetMoveJson(const TopicPartition& partition, const CommittedOffsets& before, std::optional<int64_t> to) {
   const auto from = before.find(partition);
   Json json = Json::object();
   json["topic"] = partition.topic;
   json["partition"] = partition.partition;
-  json["from"] = from == before.end() ? Json() : Json(from->second.offset);
+  json["from"] = from == before.end() ? Json() : Json(from->second);
   json["to"] = orNull(to);
   return json;
 }
@@ -140,7 +153,7 @@ constexpr Field kListOffsetsResult[] = {
 
 // --- set and reset
 
-Reply commitGroupOffsets(Call& call, GroupOffsets before, GroupOffsets wanted) {
+Reply commitGroupOffsets(Call& call, CommittedOffsets before, std::map<TopicPartition, OffsetToCommit> wanted) {
   wire::OffsetCommitRequest request;
   request.groupId = call.text("group");
   Json moves = Json::array();
@@ -170,9 +183,9 @@ Reply setGroupOffsets(Call& call) {
   if (group.errorCode() == Error::groupIdNotFound) group = GroupStatus();
   if (!group) co_return group.failure();
   if (auto idle = refuseLiveGroup(*group); !idle) co_return idle.failure();
-  GroupOffsets wanted;
+  std::map<TopicPartition, OffsetToCommit> wanted;
   for (const Json& item : call.at("offsets")) {
-    GroupOffset& stored = wanted[{item.at("topic").get<std::string>(), item.at("partition").get<int32_t>()}];
+    OffsetToCommit& stored = wanted[{item.at("topic").get<std::string>(), item.at("partition").get<int32_t>()}];
     stored = {.offset = item.at("offset").get<int64_t>(), .metadata = item.value("metadata", "")};
     if (const Json epoch = item.value("leader_epoch", Json()); !epoch.is_null())
       stored.leaderEpoch = epoch.get<int32_t>();
@@ -183,14 +196,48 @@ Reply setGroupOffsets(Call& call) {
   co_return co_await commitGroupOffsets(call, offsetsOf(*group), std::move(wanted));
 }
 
+Result<admin::OffsetPoint> askedResetPoint(const Call& call) {
+  using Kind = admin::OffsetPoint::Kind;
+  constexpr std::tuple<std::string_view, std::string_view, Kind> kPositions[] = {
+      {"offset", "offset", Kind::absolute}, {"time", "time_ms", Kind::time}, {"shift", "shift", Kind::stored}};
+  admin::OffsetPoint point{call.text("to") == "latest" ? Kind::end : Kind::start};
+  for (const auto& [position, argument, kind] : kPositions) {
+    if ((call.text("to") == position) != call.has(argument))
+      return failure(Error::invalidRequest, "Give to={} and the field '{}' together.", position, argument);
+    if (call.has(argument)) point = {kind, call.integer(argument)};
+  }
+  return point;
+}
+
+Result<std::vector<TopicPartition>> partitionsToReset(Call& call, const CommittedOffsets& committed) {
+  if (call.has("topic")) {
+    const auto topic = admin::findTopic(call.context, call.principal, Operation::read, call.text("topic"));
+    if (topic.errorCode() == Error::unknownTopicOrPartition) return unknownTopic(call.text("topic"));
+    return topic ? askedPartitions(call, **topic) : topic.failure();
+  }
+  if (call.has("partitions")) return failure(Error::invalidRequest, "The field 'partitions' needs the field 'topic'.");
+  std::vector<TopicPartition> chosen;
+  for (const auto& [name, offset] : committed) {
+    if (auto readable = checkReadable(call, name); !readable) return readable.failure();
+    chosen.push_back(name);
+  }
+  return chosen;
+}
+
 Reply resetGroupOffsets(Call& call) {
-  const auto group = co_await groupToChange(call, Operation::read);
-  if (!group) co_return group.failure();
-  if (auto idle = refuseLiveGroup(*group); !idle) co_return idle.failure();
-  GroupOffsets before = offsetsOf(*group);
-  auto wanted = co_await planReset(call, before);
-  if (!wanted) co_return wanted.failure();
-  co_return co_await commitGroupOffsets(call, std::move(before), std::move(*wanted));
+  const auto status = co_await groupToChange(call, Operation::read);
+  if (!status) co_return status.failure();
+  const admin::GroupToReset group{status->id, admin::namesOfMembers(status->members), offsetsOf(*status)};
+  const auto point = askedResetPoint(call);
+  if (!point) co_return point.failure();
+  const auto chosen = partitionsToReset(call, group.committed);
+  if (!chosen) co_return chosen.failure();
+  const admin::LogRanges ranges = co_await gatherRanges(call, *chosen, *point);
+  const auto plan = admin::planOffsetReset(group, ranges, *point);
+  if (!plan) co_return plan.failure();
+  std::map<TopicPartition, OffsetToCommit> wanted;
+  for (const auto& [name, offset] : plan->offsets) wanted[name].offset = offset;
+  co_return co_await commitGroupOffsets(call, group.committed, std::move(wanted));
 }
 
 constexpr Field kSetOffsetsArguments[] = {
@@ -230,7 +277,7 @@ Reply deleteGroupOffsets(Call& call) {
   if (isSubscribed(*group, topic))
     co_return failure(Error::groupSubscribedToTopic, "A member of the group {} subscribes to the topic {}.",
                       quoteShort(group->id), quoteShort(topic));
-  const GroupOffsets before = offsetsOf(*group);
+  const CommittedOffsets before = offsetsOf(*group);
   wire::OffsetDeleteRequest request;
   request.groupId = group->id;
   Json moves = Json::array();

@@ -1,6 +1,5 @@
 // Elects and moves the leaders of partitions, and lists the busiest ones.
-#include <fmt/ranges.h>
-
+#include "admin/plans/hot_leaders.h"
 #include "admin/preview.h"
 #include "admin/reassignments.h"
 #include "api/body_access.h"
@@ -9,8 +8,6 @@
 #include "api/metadata_change.h"
 #include "api/replica_moves.h"
 #include "api/routes/tables.h"
-#include "controller/elections.h"
-#include "metadata/reported_isr.h"
 
 namespace mq::api {
 namespace {
@@ -63,40 +60,18 @@ Reply postElection(Call& call) {
   co_return co_await runElection(call, std::move(request));
 }
 
-// The partition's replicas with that broker first, if it can lead at once.
-Result<std::vector<NodeId>> replicasLedBy(const metadata::Partition& partition, const TopicPartition& name, NodeId to) {
-  if (isMoving(partition))
-    return failure(Error::reassignmentInProgress, "{} is being reassigned. Nothing was changed.", name);
-  if (std::ranges::count(reportedIsr(partition), to) == 0)
-    return failure(Error::invalidReplicaAssignment,
-                   "{} is in sync on the brokers {}, but not on broker {}. Nothing was changed.", name,
-                   fmt::join(reportedIsr(partition), ", "), to);
-  std::vector<NodeId> replicas = partition.replicas;
-  std::erase(replicas, to);
-  replicas.insert(replicas.begin(), to);
-  return replicas;
-}
-
 Reply postTransfer(Call& call) {
-  if (const auto allowed = authorizeOnCluster(call, admin::Operation::alter); !allowed) co_return allowed.failure();
+  if (const auto ready = co_await prepareMoves(call); !ready) co_return ready.failure();
   auto chosen = chosenPartitions(call);
   if (!chosen) co_return chosen.failure();
-  const NodeId to(call.integer32("to"));
-  const metadata::ImageRef image = call.context.feed().image();
-  if (controller::mayLead(*image, to) != controller::MayLead::yes)
-    co_return failure(Error::invalidReplicaAssignment, "Broker {} is not online, or it is drained.", to);
-  std::vector<ReplicaMove> moves;
+  auto decide = [chosen, to = call.integer32("to")](const auto& layout) {
+    return admin::planLeaderTransfer(layout, *chosen, to);
+  };
+  const auto plan = co_await decideOnLayout(call, Pool::compute, allTopics(call.context.image()), decide);
+  if (!plan) co_return plan.failure();
+  if (const auto done = co_await startMoves(call, plan->changes); !done) co_return done.failure();
   controller::ElectLeadersResponse expected;
-  for (const TopicPartition& name : *chosen) {
-    const metadata::Partition& partition = *image->topic(name.topic)->partition(name.partition);
-    auto replicas = replicasLedBy(partition, name, to);
-    if (!replicas) co_return replicas.failure();
-    if (*replicas != partition.replicas) moves.push_back({name, std::move(*replicas)});
-    if (partition.leader != to) expected.partitions.push_back({name, {}});
-  }
-  Result<void> done = co_await checkMoves(call, moves);
-  if (done) done = co_await startMoves(call, moves);
-  if (!done) co_return done.failure();
+  for (const TopicPartition& name : plan->elected) expected.partitions.push_back({name, {}});
   if (call.isDryRun()) co_return electionResult(expected, true);
   controller::ElectLeadersRequest request{.partitions = std::move(*chosen)};
   co_return co_await runElection(call, std::move(request));
@@ -104,68 +79,53 @@ Reply postTransfer(Call& call) {
 
 // --- traffic
 
-int64_t trafficOf(const Json& row) {
-  return row.at("in_bytes_per_second").get<int64_t>() + row.at("out_bytes_per_second").get<int64_t>();
-}
-
-// Keeps the `count` busiest, in descending order.
-template <class Row, class Traffic>
-void keepBusiest(std::vector<Row>& rows, size_t count, Traffic traffic) {
-  const auto last = rows.begin() + static_cast<ptrdiff_t>(std::min(count, rows.size()));
-  std::ranges::partial_sort(rows, last, std::greater(), traffic);
-  rows.erase(last, rows.end());
+Json trafficRows(const std::vector<admin::PartitionTraffic>& busy) {
+  Json rows = Json::array();
+  for (const auto& [name, broker, in, out] : busy)
+    rows.push_back({{"topic", name.topic},
+                    {"partition", name.partition},
+                    {"broker", broker},
+                    {"in_bytes_per_second", in},
+                    {"out_bytes_per_second", out}});
+  return rows;
 }
 
 // Leaves the access check to its caller.
 Reply answerTraffic(Call& call) {
   using Usage = replica::Partitions::Usage;
-  const auto traffic = [](const Usage& usage) { return usage.bytesIn + usage.bytesOut; };
   Shard& shard = call.context.shard();
   std::vector<kj::Promise<std::vector<Usage>>> pending;
   pending.reserve(shard.count());
   for (uint32_t index = 0; index < shard.count(); ++index)
     pending.push_back(
         shard.call(index, [&partitions = call.context.partitionsOf(index)] { return partitions.usage(); }));
-  std::vector<Usage> busy;
-  int64_t total = 0;
+  std::vector<admin::PartitionTraffic> busy;
   for (auto& ofShard : pending) {
     std::vector<Usage> replicas = co_await ofShard;
-    for (Usage& usage : replicas) {
-      total += traffic(usage);
-      if (traffic(usage) > 0) busy.push_back(std::move(usage));
-    }
+    for (Usage& usage : replicas)
+      busy.push_back({std::move(usage.name), call.context.node().value(), usage.bytesIn, usage.bytesOut});
   }
-  keepBusiest(busy, static_cast<size_t>(call.integer("top")), traffic);
-  Json result = Json::object();
-  result["total"] = total;
-  Json& rows = result["partitions"] = Json::array();
-  for (const Usage& usage : busy) {
-    Json& row = rows.emplace_back(Json::object());
-    row["topic"] = usage.name.topic;
-    row["partition"] = usage.name.partition;
-    row["broker"] = call.context.node().value();
-    row["in_bytes_per_second"] = usage.bytesIn;
-    row["out_bytes_per_second"] = usage.bytesOut;
-  }
-  co_return std::move(result);
+  const int64_t total = admin::keepBusiest(busy, static_cast<size_t>(call.integer("top")));
+  co_return Json{{"total", total}, {"partitions", trafficRows(busy)}};
 }
 
 Reply getHotLeaders(Call& call) {
   if (const auto allowed = authorizeOnCluster(call, admin::Operation::describe); !allowed) co_return allowed.failure();
   std::vector<BrokerReply> replies = co_await call.askBrokers(kTrafficRoute, call.arguments);
-  std::vector<Json> rows;
+  std::vector<admin::PartitionTraffic> busy;
   int64_t total = 0;
   for (BrokerReply& reply : replies) {
     if (!reply.result) continue;
     total += reply.result->at("total").get<int64_t>();
-    for (Json& row : reply.result->at("partitions")) rows.push_back(std::move(row));
+    for (const Json& row : reply.result->at("partitions"))
+      busy.push_back({{row.at("topic"), row.at("partition")},
+                      row.at("broker"),
+                      row.at("in_bytes_per_second"),
+                      row.at("out_bytes_per_second")});
   }
-  keepBusiest(rows, static_cast<size_t>(call.integer("top")), trafficOf);
-  Json result = Json::object();
-  result["partitions"] = std::move(rows);
-  result["bytes_per_second"] = total;
-  result["unavailable_brokers"] = failedBrokers(replies);
-  co_return std::move(result);
+  admin::keepBusiest(busy, static_cast<size_t>(call.integer("top")));
+  co_return Json{
+      {"partitions", trafficRows(busy)}, {"bytes_per_second", total}, {"unavailable_brokers", failedBrokers(replies)}};
 }
 
 // --- the table

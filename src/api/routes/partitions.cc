@@ -8,9 +8,11 @@
 #include "api/cluster_access.h"
 #include "api/common_fields.h"
 #include "api/partition_offsets.h"
+#include "api/routes/partitions.h"
 #include "api/routes/tables.h"
 #include "api/sorted_page.h"
 #include "api/topic_lookup.h"
+#include "config/topic_settings.h"
 #include "metadata/reported_isr.h"
 
 namespace mq::api {
@@ -32,12 +34,11 @@ std::vector<int32_t> pageOfIndexes(const Call& call, const metadata::Topic& topi
   return {page.begin(), page.end()};
 }
 
-Co<GatheredOffsets> offsetsInTopic(Call& call, const metadata::Topic& topic, const std::vector<int32_t>& indexes,
-                                   Duration limit = kBrokerTimeout) {
+Co<GatheredOffsets> offsetsInTopic(Call& call, const metadata::Topic& topic, const std::vector<int32_t>& indexes) {
   std::vector<TopicPartition> names;
   names.reserve(indexes.size());
   for (const int32_t index : indexes) names.push_back({topic.name, index});
-  return gatherOffsets(call.service, std::move(names), limit);
+  return gatherOffsets(call.service, std::move(names));
 }
 
 // --- replicas and offsets
@@ -209,84 +210,38 @@ Reply getOffsetsOfTime(Call& call) {
 
 // --- trimming
 
-using OffsetsByIndex = std::map<int32_t, PartitionOffsets>;
-
-Co<Result<OffsetsByIndex>> offsetsToTrim(Call& call, metadata::TopicRef topic) {
-  const auto indexes = call.has("partitions") ? call.at("partitions").get<std::vector<int32_t>>() : indexesOf(*topic);
-  for (const int32_t index : indexes)
-    if (topic->partition(index) == nullptr) co_return unknownPartition(*topic, index);
-  const GatheredOffsets gathered = co_await offsetsInTopic(call, *topic, indexes, kLeaderWorkWithin);
-  OffsetsByIndex offsets;
-  for (size_t i = 0; i < indexes.size(); ++i) {
-    if (!gathered.partitions[i])
-      co_return failure(Error::leaderNotAvailable, "No leader reported the offsets of {}:{}. Nothing was deleted.",
-                        topic->name, indexes[i]);
-    offsets[indexes[i]] = *gathered.partitions[i];
-  }
-  co_return offsets;
-}
-
-Co<Result<PartitionValues>> startsAtTime(Call& call, metadata::TopicRef topic, const OffsetsByIndex& offsets) {
-  PartitionValues starts;
-  for (const auto& partition : offsets) starts[partition.first] = call.integer("before_ms");
-  const LeaderAnswers answers = co_await askLeaders(call, kFindTimeRoute, topic, starts);
-  for (auto& [index, start] : starts) {
-    const Result<TimedOffset> found = timedOffsetOf(answers.partitions.at(index), offsets.at(index));
-    if (!found)
-      co_return failure(found.errorCode(), "Nothing was deleted, because the search in {}:{} failed: {}", topic->name,
-                        index, found.failure().message);
-    start = std::max(found->offset, offsets.at(index).start);
-  }
-  co_return starts;
-}
-
-Co<Result<PartitionValues>> wantedStarts(Call& call, metadata::TopicRef topic, const OffsetsByIndex& offsets) {
-  if (call.has("before_ms")) co_return co_await startsAtTime(call, topic, offsets);
-  PartitionValues starts;
-  for (const auto& [index, now] : offsets) {
-    const int64_t start =
-        call.has("before_offset") ? call.integer("before_offset") : now.highWatermark - call.integer("keep_records");
-    if (start > now.highWatermark)
-      co_return failure(Error::offsetOutOfRange, "{}:{} ends at offset {}, which is before {}. Nothing was deleted.",
-                        topic->name, index, now.highWatermark, start);
-    starts[index] = std::max(start, now.start);
-  }
-  co_return starts;
-}
-
 Reply postTrim(Call& call) {
-  const auto topic = admin::previewRecordDeletion(call.context, call.principal, call.text("topic"));
-  if (topic.errorCode() == Error::unknownTopicOrPartition) co_return unknownTopic(call.text("topic"));
+  const std::string& name = call.text("topic");
+  const auto topic = admin::findTopic(call.context, call.principal, admin::Operation::delete_, name);
+  if (topic.errorCode() == Error::unknownTopicOrPartition) co_return unknownTopic(name);
   if (!topic) co_return topic.failure();
   if (call.has("before_offset") + call.has("before_ms") + call.has("keep_records") != 1)
     co_return failure(Error::invalidRequest, "Give exactly one of 'before_offset', 'before_ms' and 'keep_records'.");
-  const auto offsets = co_await offsetsToTrim(call, *topic);
-  if (!offsets) co_return offsets.failure();
-  const auto starts = co_await wantedStarts(call, *topic, *offsets);
-  if (!starts) co_return starts.failure();
+  admin::OffsetPoint point;
+  if (call.has("before_offset")) point = {admin::OffsetPoint::Kind::absolute, call.integer("before_offset")};
+  if (call.has("before_ms")) point = {admin::OffsetPoint::Kind::time, call.integer("before_ms")};
+  if (call.has("keep_records")) point = {admin::OffsetPoint::Kind::fromEnd, call.integer("keep_records")};
+  const auto chosen = askedPartitions(call, **topic);
+  if (!chosen) co_return chosen.failure();
+  const auto settings =
+      config::resolveTopic(call.context.settings().topicDefaults, *call.context.image().topicConfigs(name));
+  const admin::LogRanges ranges = co_await gatherRanges(call, *chosen, point);
+  auto plan = admin::planTrim(ranges, !settings.cleanup.deletes && !settings.remoteStorage, point);
+  if (!plan) co_return plan.failure();
 
-  Json result = Json::object();
   PartitionValues moved;
-  int64_t records = 0;
-  for (const auto& [index, start] : *starts) {
-    const int64_t oldStart = offsets->at(index).start;
-    if (start > oldStart) moved[index] = start;
-    records += start - oldStart;
-    Json& row = result["partitions"].emplace_back(Json::object());
-    row["partition"] = index;
-    row["old_start"] = oldStart;
-    row["new_start"] = start;
-  }
-  result["records"] = records;
-  result["dry_run"] = call.isDryRun();
-  if (call.isDryRun()) co_return std::move(result);
-
+  for (const auto& [index, starts] : plan->partitions)
+    if (!call.isDryRun() && (plan->isDamaged || starts.after > starts.before)) moved[index] = starts.after;
   const LeaderAnswers answers = co_await askLeaders(call, kTrimRoute, *topic, std::move(moved));
   for (const auto& [index, answer] : answers.partitions) {
     if (!answer)
-      co_return failure(answer.errorCode(), "Some partitions may have been trimmed, but {}:{} failed: {}",
-                        (*topic)->name, index, answer.failure().message);
+      co_return failure(answer.errorCode(), "Some partitions may have been trimmed, but {}:{} failed: {}", name, index,
+                        answer.failure().message);
+    answer->at("start").get_to(plan->partitions.at(index).after);
   }
+  Json result = {{"records", plan->records}, {"dry_run", call.isDryRun()}};
+  for (const auto& [index, starts] : plan->partitions)
+    result["partitions"].push_back({{"partition", index}, {"old_start", starts.before}, {"new_start", starts.after}});
   co_return std::move(result);
 }
 
@@ -335,7 +290,8 @@ constexpr Field kTrimArguments[] = {
     optional("keep_records", integer(0), "Keep this many offsets at the end of each partition; 0 empties them."),
     kDryRunArgument,
 };
-constexpr Field kTrimmedRow[] = {kIndexResult, field("old_start", integer(), "The first offset before the request."),
+constexpr Field kTrimmedRow[] = {kIndexResult,
+                                 field("old_start", integer(), "The first offset before; -1 for a damaged log."),
                                  field("new_start", integer(), "The first offset afterwards.")};
 constexpr Field kTrimResult[] = {field("partitions", listOf(object(kTrimmedRow)), "The partitions, by number."),
                                  field("records", integer(0), "How many offsets were deleted in all."), kDryRunResult};
@@ -376,6 +332,43 @@ constexpr Route kPartitionRoutes[] = {
 };
 
 }  // namespace
+
+Result<std::vector<TopicPartition>> askedPartitions(const Call& call, const metadata::Topic& topic) {
+  std::vector<TopicPartition> names;
+  for (const int32_t index :
+       call.has("partitions") ? call.at("partitions").get<std::vector<int32_t>>() : indexesOf(topic)) {
+    if (topic.partition(index) == nullptr) return unknownPartition(topic, index);
+    names.push_back({topic.name, index});
+  }
+  return names;
+}
+
+Co<admin::LogRanges> gatherRanges(Call& call, std::vector<TopicPartition> names, admin::OffsetPoint point) {
+  const metadata::ImageRef image = call.context.feed().image();
+  const GatheredOffsets gathered = co_await gatherOffsets(call.service, names, kLeaderWorkWithin);
+  admin::LogRanges ranges;
+  std::map<std::string, PartitionValues> searches;
+  for (size_t i = 0; i < names.size(); ++i) {
+    const auto& [topic, index] = names[i];
+    Result<admin::LogRange>& range = ranges[names[i]] = Error::leaderNotAvailable;
+    const metadata::Partition* state = image->topic(topic) ? image->topic(topic)->partition(index) : nullptr;
+    if (state == nullptr || state->leader == kNoNode ||
+        std::ranges::count(gathered.unavailableBrokers, state->leader) > 0)
+      continue;
+    if (const auto& offsets = gathered.partitions[i]) range = admin::LogRange{offsets->start, offsets->highWatermark};
+    // The search for the start (-2) tells why a leader has no offsets.
+    if (!range || point.kind == admin::OffsetPoint::Kind::time) searches[topic][index] = range ? point.value : -2;
+  }
+  for (const auto& search : searches) {
+    const LeaderAnswers answers = co_await askLeaders(call, kFindTimeRoute, image->topic(search.first), search.second);
+    for (const auto& [index, answer] : answers.partitions) {
+      Result<admin::LogRange>& range = ranges.at({search.first, index});
+      if (!answer) range = answer.failure();
+      if (range) answer->at("offset").get_to(range->atTime);
+    }
+  }
+  co_return ranges;
+}
 
 std::span<const Route> partitionRoutes() { return kPartitionRoutes; }
 

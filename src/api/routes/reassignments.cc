@@ -97,12 +97,7 @@ Result<admin::PlanWish> planWishOf(Call& call) {
   if (call.has("away")) wish.away = call.at("away").get<std::set<int32_t>>();
   if (call.has("to")) wish.to = call.at("to").get<std::set<int32_t>>();
   if (call.has("replicas")) wish.replicas = static_cast<size_t>(call.integer("replicas"));
-  wish.balance = call.flag("balance") || wish.to || (wish.away.empty() && !wish.replicas);
-  for (const int32_t id : wish.to.value_or(std::set<int32_t>())) {
-    const metadata::Broker* broker = call.context.image().broker(NodeId(id));
-    if (broker == nullptr || !broker->mayHold())
-      return failure(Error::invalidReplicaAssignment, "Broker {} in 'to' is not online.", id);
-  }
+  wish.balance = call.flag("balance");
   if (!call.has("topics")) return wish;
   wish.chosen.emplace();
   for (const std::string& name : call.at("topics").get<std::set<std::string>>()) {
@@ -128,43 +123,36 @@ Reply getPlan(Call& call) {
   if (const auto allowed = authorizeOnCluster(call, admin::Operation::describe); !allowed) co_return allowed.failure();
   auto wish = planWishOf(call);
   if (!wish) co_return wish.failure();
-  auto plan = co_await planMoves(call, describableTopics(call), std::move(*wish), DrainedBrokers::used);
-  if (!plan) co_return plan.failure();
-  auto print = [changes = std::move(plan->changes)] { return plannedRows(changes); };
-  Json rows = co_await call.context.shard().run(Pool::compute, std::move(print));
-  Json result = Json::object();
-  result["partitions"] = std::move(rows);
-  result["summary"] = std::move(plan->summary);
-  co_return std::move(result);
+  auto decide = [wish = std::move(*wish)](const admin::ClusterLayout& layout) -> Result<Json> {
+    const auto changes = admin::proposeMoves(layout, wish);
+    if (!changes) return changes.failure();
+    return Json{{"partitions", plannedRows(*changes)}, {"summary", summaryOf(layout, *changes)}};
+  };
+  co_return co_await decideOnLayout(call, Pool::background, describableTopics(call), std::move(decide));
 }
 
 // --- changes
 
-Co<Result<void>> setThrottle(Call& call) {
-  if (!call.arguments.contains("throttle")) co_return Result<void>();
-  std::optional<std::string> rate;
-  if (call.has("throttle")) rate = std::to_string(call.integer("throttle"));
-  std::vector<config::Alteration> changes;
-  changes.push_back(alterationOf("leader.replication.throttled.rate", rate));
-  changes.push_back(alterationOf("follower.replication.throttled.rate", rate));
+Reply carryOut(Call& call, Pool pool, std::function<Result<admin::Assignment>(const admin::ClusterLayout&)> plan) {
+  auto decide = [plan = std::move(plan)](const admin::ClusterLayout& layout) {
+    auto changes = plan(layout);
+    Json summary = changes ? summaryOf(layout, *changes) : Json();
+    return std::pair(std::move(changes), std::move(summary));
+  };
+  const auto decided = co_await decideOnLayout(call, pool, allTopics(call.context.image()), std::move(decide));
+  if (!decided.first) co_return decided.first.failure();
+  const auto rate = call.has("throttle") ? std::optional(std::to_string(call.integer("throttle"))) : std::nullopt;
+  std::vector<config::Alteration> throttle;
+  if (call.arguments.contains("throttle"))
+    throttle = {alterationOf("leader.replication.throttled.rate", rate),
+                alterationOf("follower.replication.throttled.rate", rate)};
   const metadata::ConfigResource allBrokers{metadata::ResourceType::broker, ""};
-  co_return co_await changeSettings(call, allBrokers, std::move(changes));
-}
-
-Reply carryOut(Call& call, MovePlan plan) {
-  const std::vector<ReplicaMove> moves = movesOf(plan.changes);
-  Result<void> done = co_await checkMoves(call, moves);
-  if (done) done = co_await setThrottle(call);
-  if (done) done = co_await startMoves(call, moves);
-  if (!done) co_return done.failure();
-  Json result = Json::object();
-  result["summary"] = std::move(plan.summary);
-  result["dry_run"] = call.isDryRun();
-  co_return std::move(result);
+  if (auto done = co_await startMoves(call, *decided.first, allBrokers, throttle); !done) co_return done.failure();
+  co_return Json{{"summary", decided.second}, {"dry_run", call.isDryRun()}};
 }
 
 Reply postReassignments(Call& call) {
-  if (const auto allowed = authorizeOnCluster(call, admin::Operation::alter); !allowed) co_return allowed.failure();
+  if (const auto ready = co_await prepareMoves(call); !ready) co_return ready.failure();
   admin::Assignment wanted;
   for (const Json& row : call.at("partitions")) {
     const TopicPartition name{row.at("topic").get<std::string>(), row.at("partition").get<int32_t>()};
@@ -172,40 +160,27 @@ Reply postReassignments(Call& call) {
       co_return failure(Error::invalidRequest, "Partition {} of the topic {} is listed twice.", name.partition,
                         quoteShort(name.topic));
   }
-  MovePlan plan = co_await summarizeMoves(call, std::move(wanted));
-  co_return co_await carryOut(call, std::move(plan));
+  auto plan = [wanted = std::move(wanted)](const auto& layout) { return admin::planMoves(layout, wanted); };
+  co_return co_await carryOut(call, Pool::compute, std::move(plan));
 }
 
 Reply postBalance(Call& call) {
-  if (const auto allowed = authorizeOnCluster(call, admin::Operation::alter); !allowed) co_return allowed.failure();
-  admin::PlanWish wish;
-  wish.balance = true;
-  auto plan = co_await planMoves(call, allTopics(call.context.image()), std::move(wish), DrainedBrokers::avoided);
-  if (!plan) co_return plan.failure();
-  co_return co_await carryOut(call, std::move(*plan));
+  if (const auto ready = co_await prepareMoves(call); !ready) co_return ready.failure();
+  co_return co_await carryOut(call, Pool::background, admin::planBalance);
 }
 
 Reply postCancel(Call& call) {
-  if (const auto allowed = authorizeOnCluster(call, admin::Operation::alter); !allowed) co_return allowed.failure();
+  if (const auto ready = co_await prepareMoves(call); !ready) co_return ready.failure();
   if (call.has("partitions") == call.flag("all"))
     co_return failure(Error::invalidRequest, "Give either 'partitions' or 'all'.");
-  std::optional<std::vector<TopicPartition>> named;
-  if (call.has("partitions")) {
-    auto chosen = chosenPartitions(call);
-    if (!chosen) co_return chosen.failure();
-    named = std::move(*chosen);
-  }
-  const auto moving = co_await admin::listReassignments(call.context, call.principal, std::move(named));
-  if (!moving) co_return moving.failure();
-  std::vector<ReplicaMove> moves;
-  for (const admin::Reassignment& move : *moving) moves.push_back({move.partition, std::nullopt});
-  Result<void> done = co_await checkMoves(call, moves);
-  if (done) done = co_await startMoves(call, moves);
-  if (!done) co_return done.failure();
-  Json result = Json::object();
-  result["cancelled"] = moves.size();
-  result["dry_run"] = call.isDryRun();
-  co_return std::move(result);
+  Result<std::vector<TopicPartition>> chosen;
+  if (call.has("partitions")) chosen = chosenPartitions(call);
+  if (!chosen) co_return chosen.failure();
+  auto decide = [chosen](const auto& layout) { return admin::planCancel(layout, *chosen); };
+  const auto changes = co_await decideOnLayout(call, Pool::compute, allTopics(call.context.image()), decide);
+  if (!changes) co_return changes.failure();
+  if (const auto done = co_await startMoves(call, *changes); !done) co_return done.failure();
+  co_return Json{{"cancelled", changes->size()}, {"dry_run", call.isDryRun()}};
 }
 
 // --- the table

@@ -1,7 +1,7 @@
 // Tiered storage: the state of partitions, their objects, verification, garbage collection and recall.
 #include <utility>
 
-#include "admin/recall.h"
+#include "admin/plans/recall.h"
 #include "admin/tier.h"
 #include "api/body_access.h"
 #include "api/cluster_access.h"
@@ -191,25 +191,18 @@ Reply postRecall(Call& call) {
   if (!status) co_return status.failure();
   std::vector<TierRow>& rows = status->partitions;
   co_await addLeaderDetails(call, rows);
-  const std::string progress = admin::recallProgress(rows);
-
+  const admin::Recall plan = admin::planRecall(rows);
   std::vector<config::Alteration> changes;
-  if (!progress.empty()) {
-    changes.push_back(alterationOf("remote.log.recall", "true"));
-  } else if (!rows.empty()) {
-    changes.push_back(alterationOf("remote.storage.enable", "false"));
-    changes.push_back(alterationOf("remote.log.recall", std::nullopt));
-  }
+  changes.reserve(plan.settings.size());
+  for (const auto& [name, value] : plan.settings) changes.push_back(alterationOf(name, value));
   if (!changes.empty()) {
     const metadata::ConfigResource resource{metadata::ResourceType::topic, (*topic)->name};
     if (const auto changed = co_await changeSettings(call, resource, changes); !changed) co_return changed.failure();
   }
-  int64_t bytes = 0;
-  for (const TierRow& row : rows) bytes += row.tieredBytes;
   Json result = Json::object();
-  result["complete"] = progress.empty();
-  result["progress"] = unlessEmpty(progress);
-  result["tiered_bytes"] = bytes;
+  result["complete"] = plan.progress.empty();
+  result["progress"] = unlessEmpty(plan.progress);
+  result["tiered_bytes"] = plan.tieredBytes;
   result["dry_run"] = call.isDryRun();
   co_return std::move(result);
 }

@@ -93,9 +93,7 @@ Reply abortOneTransaction(Call& call) {
     co_return allowed.failure();
   const auto transaction = co_await askedTransaction(call);
   if (!transaction) co_return transaction.failure();
-  if (!transaction->isOngoing())
-    co_return failure(Error::invalidTxnState, "The transactional id {} has no open transaction. Its state is {}.",
-                      quoteShort(id), transaction->state);
+  if (const auto open = admin::checkAbortByCoordinator(*transaction); !open) co_return open.failure();
   if (!call.isDryRun()) {
     const auto aborted = co_await admin::abortTransaction(call.context, call.principal, *transaction);
     if (!aborted) co_return aborted.failure();
@@ -175,18 +173,13 @@ Reply listPartitionProducers(Call& call) {
   co_return std::move(result);
 }
 
-// A marker that bypasses a coordinator could abort one part of a transaction that then commits.
 Co<Result<void>> refuseUnlessHanging(Call& call, ProducerId producer) {
   const OpenTransactions found = co_await findOpenTransactions(call, {askedPartition(call)});
   const auto open = std::ranges::find(found.open, producer, [](const OpenTransaction& one) { return one.producer.id; });
-  if (open == found.open.end()) co_return failure(Error::invalidTxnState, "The transaction has just ended.");
-  if (open->fate == OpenTransaction::Fate::hanging) co_return Result<void>();
-  if (open->fate == OpenTransaction::Fate::unknown)
-    co_return failure(Error::coordinatorNotAvailable,
-                      "A transaction coordinator did not answer, so the transaction may not be hanging.");
-  co_return failure(Error::concurrentTransactions,
-                    "A coordinator still tracks this transaction. Abort it by its transactional id{}, or set 'force'.",
-                    open->maySeeId ? " " + quoteShort(open->transaction->id) : "");
+  if (open != found.open.end())
+    co_return admin::checkAbortByMarker(open->partition, open->fate, open->maySeeId ? open->transaction->id : "");
+  const auto fate = found.unavailableBrokers.empty() ? OpenTransaction::Fate::ended : OpenTransaction::Fate::unknown;
+  co_return admin::checkAbortByMarker(askedPartition(call), fate, "");
 }
 
 Reply abortPartitionProducer(Call& call) {

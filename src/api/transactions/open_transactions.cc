@@ -103,62 +103,39 @@ Co<OpenTransactions> askLeadersForOpen(Call& call, std::vector<TopicPartition> p
   co_return std::move(found);
 }
 
-bool hasEveryCoordinator(const metadata::Image& image, const std::set<NodeId>& brokers) {
+admin::TransactionFacts::Coordinators transactionCoordinators(const metadata::Image& image) {
+  admin::TransactionFacts::Coordinators leaders(std::in_place);
   const metadata::TopicRef topic = image.topic(coordinator::kTransactionsTopic);
   for (int32_t index = 0; topic != nullptr && index < topic->partitionCount(); ++index)
-    if (!brokers.contains(topic->partition(index)->leader)) return false;
-  return true;
+    (*leaders)[index] = {topic->partition(index)->leader.value(), topic->partition(index)->leaderEpoch.value()};
+  return leaders;
 }
 
-Co<void> askCoordinatorsForFates(Call& call, OpenTransactions& found) {
+Co<admin::TransactionFacts> gatherTransactionFacts(Call& call, OpenTransactions& found) {
   std::set<int64_t> producers;
-  for (const OpenTransaction& open : found.open) producers.insert(open.producer.id.value());
-  Json arguments = Json::object();
-  arguments["producers"] = producers;
-  const metadata::TopicRef coordinatorsBefore = call.context.image().topic(coordinator::kTransactionsTopic);
-  const std::vector<BrokerReply> replies = co_await call.askBrokers(kOfProducersRoute, std::move(arguments));
-  std::map<int64_t, admin::TransactionView> known;
-  std::set<NodeId> answered;
-  for (const BrokerReply& reply : replies) {
-    if (!reply.result) continue;
-    answered.insert(reply.broker);
-    for (const Json& item : reply.result->at("transactions"))
-      known[item.at("producer").get<int64_t>()] = transactionViewOf(item);
+  std::set<TopicPartition> partitions;
+  for (const OpenTransaction& open : found.open) {
+    producers.insert(open.producer.id.value());
+    partitions.insert(open.partition);
   }
-  // A transaction whose coordinator has just moved may be missing from every answer.
-  const bool isComplete = hasEveryCoordinator(call.context.image(), answered) &&
-                          coordinatorsBefore == call.context.image().topic(coordinator::kTransactionsTopic);
-  for (const BrokerReply& reply : replies)
-    if (!reply.result && !isComplete) found.unavailableBrokers.push_back(reply.broker);
-
-  for (OpenTransaction& open : found.open) {
-    const auto view = known.find(open.producer.id.value());
-    if (view == known.end()) {
-      if (isComplete) open.fate = OpenTransaction::Fate::hanging;
+  admin::TransactionFacts facts{.before = transactionCoordinators(call.context.image()), .seesAllIds = true};
+  const Json arguments = {{"producers", producers}};
+  const std::vector<BrokerReply> replies = co_await call.askBrokers(kOfProducersRoute, arguments);
+  for (const BrokerReply& reply : replies) {
+    if (!reply.result) {
+      facts.silentBrokers.insert(reply.broker.value());
       continue;
     }
-    const bool willEnd = view->second.willEnd(open.partition, open.producer.epoch);
-    open.fate = willEnd ? OpenTransaction::Fate::tracked : OpenTransaction::Fate::hanging;
-    open.transaction = view->second;
-    open.maySeeId =
-        call.context.allows(call.principal, security::onTransaction(admin::Operation::describe, view->second.id));
+    for (const Json& item : reply.result->at("transactions"))
+      facts.known[item.at("producer").get<int64_t>()] = transactionViewOf(item);
   }
-}
-
-// A transaction that ended between the two questions looks hanging. It hangs only if it is still open afterwards.
-Co<void> confirmHanging(Call& call, OpenTransactions& found) {
-  std::set<TopicPartition> suspects;
-  for (const OpenTransaction& open : found.open)
-    if (open.fate == OpenTransaction::Fate::hanging) suspects.insert(open.partition);
-  if (suspects.empty()) co_return;
-  const OpenTransactions again = co_await askLeadersForOpen(call, {suspects.begin(), suspects.end()});
-  std::set<std::pair<TopicPartition, Offset>> stillOpen;
-  for (const OpenTransaction& open : again.open) stillOpen.emplace(open.partition, open.producer.transactionStart);
-  std::erase_if(found.open, [&](const OpenTransaction& open) {
-    return open.fate == OpenTransaction::Fate::hanging &&
-           !stillOpen.contains({open.partition, open.producer.transactionStart});
-  });
+  facts.after = transactionCoordinators(call.context.image());
+  const OpenTransactions again = co_await askLeadersForOpen(call, {partitions.begin(), partitions.end()});
+  for (const OpenTransaction& open : again.open)
+    facts.stillOpen.emplace(open.partition, open.producer.transactionStart.value());
+  facts.haveLeadersAnswered = again.unavailableBrokers.empty();
   std::ranges::copy(again.unavailableBrokers, std::back_inserter(found.unavailableBrokers));
+  co_return facts;
 }
 
 constexpr Route kOpenTransactionRoutes[] = {
@@ -202,8 +179,18 @@ Json jsonOf(const TopicPartition& partition, const replica::ActiveProducer& prod
 Co<OpenTransactions> findOpenTransactions(Call& call, std::vector<TopicPartition> partitions) {
   OpenTransactions found = co_await askLeadersForOpen(call, std::move(partitions));
   if (found.open.empty()) co_return std::move(found);
-  co_await askCoordinatorsForFates(call, found);
-  co_await confirmHanging(call, found);
+  const admin::TransactionFacts facts = co_await gatherTransactionFacts(call, found);
+  for (OpenTransaction& open : found.open) {
+    const int64_t id = open.producer.id.value();
+    open.fate = admin::fateOf({open.partition, id, open.producer.epoch, open.producer.transactionStart.value()}, facts);
+    if (!facts.known.contains(id)) continue;
+    open.transaction = facts.known.at(id);
+    open.maySeeId =
+        call.context.allows(call.principal, security::onTransaction(admin::Operation::describe, open.transaction->id));
+  }
+  std::erase_if(found.open, [](const OpenTransaction& open) { return open.fate == OpenTransaction::Fate::ended; });
+  if (std::ranges::count(found.open, OpenTransaction::Fate::unknown, &OpenTransaction::fate) > 0)
+    for (const int32_t broker : facts.silentBrokers) found.unavailableBrokers.emplace_back(broker);
   co_return std::move(found);
 }
 

@@ -4,18 +4,14 @@
 #include <string>
 #include <vector>
 
-#include "admin/transaction_view.h"
+#include "admin/plans/hanging_transactions.h"
 #include "api/partition_offsets.h"
 #include "replica/partition.h"
 
 namespace mq::api {
 
 struct OpenTransaction {
-  enum class Fate : uint8_t {
-    tracked,  // a coordinator will end it
-    hanging,
-    unknown,  // a coordinator did not answer
-  };
+  using Fate = admin::TransactionFate;
   TopicPartition partition;
   replica::ActiveProducer producer;
   Fate fate = Fate::unknown;

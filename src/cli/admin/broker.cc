@@ -13,6 +13,7 @@
 #include "cli/client/partition_admin.h"
 #include "cli/commands.h"
 #include "cli/output.h"
+#include "controller/requests.h"
 #include "wire/unregister_broker_request.h"
 #include "wire/unregister_broker_response.h"
 
@@ -135,22 +136,18 @@ int runDescribe(const Arguments& arguments) {
   auto broker = findBroker(client, id);
   int64_t leads = 0, preferred = 0, holds = 0, coming = 0, going = 0;
   std::vector<std::string> behind;
-  admin::moveInternalLast(view.metadata.topics, [](const auto& topic) { return topic.isInternal; });
-  for (const auto& topic : view.metadata.topics) {
-    for (const auto& partition : topic.partitions) {
-      if (std::ranges::find(partition.replicaNodes, id) == partition.replicaNodes.end()) continue;
-      TopicPartition name{topic.name.value_or("?"), partition.partitionIndex};
-      ++holds;
-      leads += partition.leaderId == id;
-      preferred += partition.replicaNodes.front() == id;
-      bool isInSync = std::ranges::find(partition.isrNodes, id) != partition.isrNodes.end();
-      if (!isInSync) behind.push_back(fmt::to_string(name));
-      auto target = view.assigned.find(name);
-      bool stays = target == view.assigned.end() || std::ranges::find(target->second, id) != target->second.end();
-      going += !stays;
-      coming += stays && !isInSync && view.moving.contains(name);
-    }
+  for (const auto& [name, partition] : view.partitions) {
+    if (std::ranges::count(partition.replicas, id) == 0) continue;
+    ++holds;
+    leads += partition.leader == id;
+    preferred += partition.replicas.front() == id;
+    const bool isInSync = std::ranges::count(partition.inSync, id) > 0;
+    if (!isInSync) behind.push_back(fmt::to_string(name));
+    const bool stays = std::ranges::count(view.assigned.at(name), id) > 0;
+    going += !stays;
+    coming += stays && !isInSync && partition.isMoving;
   }
+  admin::moveInternalLast(behind, [](const std::string& name) { return name.starts_with("__"); });
   if (!broker && holds == 0) noSuchBroker(client, id);
   const bool isAlive = view.alive.contains(id);
   std::string state = isAlive ? "online" : broker ? "down" : "not registered";
@@ -208,76 +205,58 @@ int runResume(const Arguments& arguments) {
 int unregister(Client& client, int32_t id) {
   // Or the next broker of that number would begin drained.
   setDrained(client, id, false);
-  wire::UnregisterBrokerRequest request;
-  request.brokerId = id;
-  auto answer = client.call(request);
-  Outcome outcome;
-  outcome.add(fmt::format("broker {}", id), answer.errorCode, answer.errorMessage);
-  if (outcome.exitCode() == exitDone) printNote("broker {} was removed from the cluster", id);
-  return outcome.exitCode();
+  const auto answer = callDuringFailover(client, wire::UnregisterBrokerRequest{.brokerId = id});
+  if (answer.errorCode != Error::brokerIdNotRegistered)
+    failOnError(fmt::format("broker {}", id), answer.errorCode, answer.errorMessage);
+  printNote("broker {} was removed from the cluster", id);
+  return exitDone;
 }
 
-std::set<TopicPartition> heldBy(const ClusterView& view, int32_t id) {
-  std::set<TopicPartition> held;
-  for (const auto& topic : view.metadata.topics)
-    for (const auto& partition : topic.partitions)
-      if (std::ranges::find(partition.replicaNodes, id) != partition.replicaNodes.end())
-        held.insert({topic.name.value_or("?"), partition.partitionIndex});
-  return held;
-}
-
-Assignment planAway(const ClusterView& view, int32_t id) {
-  auto plan = admin::planReassignment(view.alive, view.assigned, {.away = {id}});
-  if (!plan) fail(exitConflict, "cannot decommission broker {}: {}; add a broker first", id, plan.failure().message);
-  return std::move(*plan);
+// Metadata leaves out the topics that the user may not describe, but a broker's log directory lists them.
+bool hasUnseenReplicas(Client& client, int32_t id) {
+  std::vector<std::string> names;
+  for (const LogDirectory& directory : logDirectories(client, id))
+    for (const auto& topic : directory.topics) names.push_back(topic.name);
+  return std::ranges::any_of(client.metadata(&names).topics,
+                             [](const auto& topic) { return topic.errorCode == Error::topicAuthorizationFailed; });
 }
 
 int runDecommission(const Arguments& arguments) {
+  using Step = admin::Decommission::Step;
   const int32_t id = nodeIdOf(arguments);
-  Client client(clientOptions(arguments));
-  ClusterView view = viewCluster(client);
   const auto wait = secondsFlag(arguments, "wait").value_or(std::chrono::hours(24));
-  std::set<TopicPartition> held = heldBy(view, id);
-  const bool isRegistered = findBroker(client, id).has_value();
-  if (!isRegistered && held.empty()) noSuchBroker(client, id);
-  if (view.alive.contains(id) && view.alive.size() == 1)
-    fail(exitConflict, "cannot decommission broker {}: it is the only broker online", id);
-  Assignment plan = planAway(view, id);
-  if (view.alive.contains(id) && isVoter(client, id)) {
-    if (const auto safe = predictLiveMajority(describeQuorum(client), id, false); !safe)
-      fail(exitConflict, "cannot decommission broker {}: {}", id, safe.failure().message);
-  }
+  Client client(clientOptions(arguments));
+  ClusterView view;
+  const bool isRegistered = findBroker(client, id).has_value();  // in Kafka, others can hold replicas too
+  bool hasBegun = false;
+  const auto nextStep = [&] {
+    view = viewCluster(client);
+    if (isRegistered || hasBegun) view.brokers.try_emplace(id);
+    const bool hasUnseen = view.alive.contains(id) && hasUnseenReplicas(client, id);
+    return planOrFail(client, admin::planDecommission(view, stateOf(describeQuorum(client)), id, hasUnseen));
+  };
+  admin::Decommission plan = retryDuringFailover(client, nextStep);
   if (arguments.has("dry-run")) {
-    printLoads(view, plan);
-    printNote("would move all replicas off broker {}; {}", id, costText(view.assigned, plan));
+    printLoads(view, plan.changes);
+    printNote("would move all replicas off broker {}; {}", id, costText(view.assigned, plan.changes));
     return exitDone;
   }
-  confirm(arguments,
-          fmt::format("move {} off broker {} and remove it from the cluster?", counted(held.size(), "replica"), id));
+  confirm(arguments, fmt::format("move {} off broker {} and remove it from the cluster?",
+                                 counted(plan.held.size(), "replica"), id));
   const auto deadline = Clock::now() + wait;
   // First, so that it gets no new topics, and clients turn to other leaders before its replicas go.
   if (isRegistered) setDrained(client, id, true);
-  // More than once, when topics were made meanwhile that found no other place.
-  while (!held.empty()) {
-    if (!plan.empty()) {
-      printNote("{}", costText(view.assigned, plan));
-      std::vector<Move> moves;
-      for (const auto& [partition, replicas] : plan) moves.push_back({partition, replicas});
-      if (int code = startMoves(client, moves); code != exitDone) return code;
-    }
-    if (!waitForMoves(client, held, deadline)) {
-      printNote("broker {} still holds replicas; run this command again to continue", id);
-      return exitNothing;
-    }
-    view = viewCluster(client);
-    held = heldBy(view, id);
-    plan = planAway(view, id);
+  for (hasBegun = true; plan.step == Step::move; plan = retryDuringFailover(client, nextStep)) {
+    if (!plan.changes.empty()) complain(costText(view.assigned, plan.changes));
+    if (int code = startMoves(client, plan.changes); code != exitDone) return code;
+    if (!waitForMoves(client, plan.held, deadline))
+      fail(exitNothing, "broker {} still holds replicas; run this command again to continue", id);
   }
-  if (!view.alive.contains(id) && isVoter(client, id))
+  if (plan.step == Step::unregister && plan.isVoter)
     printNote("node {} is still a voter; remove it: {}", id, client.suggest(fmt::format("cluster leave {} --yes", id)));
-  if (!view.alive.contains(id)) return isRegistered ? unregister(client, id) : int{exitDone};
+  if (plan.step == Step::unregister) return isRegistered ? unregister(client, id) : int{exitDone};
   printNote("broker {} no longer holds any replicas. Remaining steps:", id);
-  if (isVoter(client, id))
+  if (plan.isVoter)
     printNote("  remove it from the voters: {}", client.suggest(fmt::format("cluster leave {} --yes", id)));
   printNote("  stop its process");
   printNote("  unregister it: {}", client.suggest(fmt::format("broker decommission {} --yes", id)));

@@ -6,6 +6,7 @@
 #include "cli/client/partition_admin.h"
 #include "cli/commands.h"
 #include "cli/output.h"
+#include "controller/requests.h"
 #include "wire/add_raft_voter_request.h"
 #include "wire/add_raft_voter_response.h"
 #include "wire/api.h"
@@ -100,7 +101,7 @@ int changeQuorum(const Arguments& arguments, bool joins) {
   Outcome outcome;
   std::string what = fmt::format("node {}", id);
   if (arguments.has("dry-run")) {
-    if (const auto safe = predictLiveMajority(quorum, id, joins); !safe)
+    if (const auto safe = controller::predictLiveMajority(stateOf(quorum), NodeId(id), joins); !safe)
       failOnError(what, safe.errorCode(), safe.failure().message);
     printNote("would make {} {}", what, joins ? "a voter" : "an observer");
     return exitDone;

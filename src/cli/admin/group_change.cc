@@ -20,27 +20,18 @@
 namespace mq::cli {
 namespace {
 
-// Where the partitions of a topic are to go. A point beyond the end is the end.
-void resolve(Client& client, const TopicSelection& selection, const OffsetPoint& point, StoredOffsets& into) {
-  std::vector<int32_t> there = partitionsOf(client, selection.topic);
-  std::vector<int32_t> wanted = selection.partitions.empty() ? there : selection.partitions;
-  for (int32_t partition : wanted) {
-    if (std::find(there.begin(), there.end(), partition) == there.end())
-      fail(exitNotFound, "topic {} has no partition {}; it has 0 to {}", quoteShort(selection.topic), partition,
-           there.back());
+void addResetOffsets(Client& client, const GroupView& group, const std::vector<TopicSelection>& selections,
+                     const OffsetPoint& point, StoredOffsets& into) {
+  admin::LogRanges ranges;
+  for (const auto& [topic, partitions] : selections) {
+    const std::vector<int32_t> all = partitionsOf(client, topic);
+    ranges.merge(logRanges(client, topic, partitions.empty() ? all : partitions, point));
   }
-  auto ends = listOffsets(client, selection.topic, wanted, -1, Read::uncommitted);
-  for (const auto& [partition, bound] :
-       resolveBounds(client, selection.topic, wanted, {.from = point}, false, Read::uncommitted)) {
-    StoredOffset& stored = into[{selection.topic, partition}];
-    stored = {.offset = std::min(bound.from, ends[partition])};
-    using Kind = OffsetPoint::Kind;
-    if ((point.kind == Kind::absolute || point.kind == Kind::fromStart) && point.value != stored.offset &&
-        (point.kind == Kind::absolute || bound.from > ends[partition])) {
-      printNote("{}-{}: offset {}{} is out of range; using {}", selection.topic, partition,
-                point.kind == Kind::fromStart ? "+" : "", point.value, stored.offset);
-    }
-  }
+  const auto plan =
+      planOrFail(client, admin::planOffsetReset({group.name, admin::namesOfMembers(group.members)}, ranges, point),
+                 {Error::invalidRequest, exitNothing});
+  std::ranges::for_each(plan.warnings, complain);
+  for (const auto& [name, offset] : plan.offsets) into[name] = {.offset = offset};
 }
 
 void printMoves(const Arguments& arguments, const std::string& group, const StoredOffsets& before,
@@ -75,9 +66,9 @@ int runSeek(const Arguments& arguments) {
     targets.emplace_back(std::move(selection), pointOf(point, words[i]));
   }
   Client client(clientOptions(arguments));
-  if (auto group = findGroup(client, words[0])) refuseMembers(*group, "move");
+  const GroupView group = findGroup(client, words[0]).value_or(GroupView{.name = words[0]});
   StoredOffsets before = storedOffsets(client, words[0]), wanted;
-  for (const auto& [selection, point] : targets) resolve(client, selection, point, wanted);
+  for (const auto& [selection, point] : targets) addResetOffsets(client, group, {selection}, point, wanted);
   checkOffsets(client, {{words[0], wanted}});
   Outcome outcome;
   StoredOffsets done = arguments.has("dry-run") ? wanted : storeOffsets(client, words[0], wanted, outcome);
@@ -97,16 +88,13 @@ int runReset(const Arguments& arguments) {
   auto group = findGroup(client, name);
   StoredOffsets before = storedOffsets(client, name), wanted;
   if (!group && before.empty()) noSuchGroup(client, name);
-  if (group) refuseMembers(*group, "reset");
   if (selections.empty()) {
     for (const auto& [at, stored] : before) {
       if (selections.empty() || selections.back().topic != at.topic) selections.push_back({at.topic, {}});
       selections.back().partitions.push_back(at.partition);
     }
   }
-  if (selections.empty())
-    fail(exitNothing, "group {} has no committed offsets; name the topics with --topic TOPIC", quoteShort(name));
-  for (const TopicSelection& selection : selections) resolve(client, selection, point, wanted);
+  addResetOffsets(client, group.value_or(GroupView{.name = name}), selections, point, wanted);
   checkOffsets(client, {{name, wanted}});
   printMoves(arguments, name, before, wanted);
   if (arguments.has("dry-run")) return exitDone;

@@ -1,8 +1,10 @@
 // `mq leader elect|transfer|balance|hot`: who leads partitions.
 #include <algorithm>
 
+#include "admin/plans/hot_leaders.h"
 #include "cli/client/admin.h"
 #include "cli/client/cluster_admin.h"
+#include "cli/client/failover.h"
 #include "cli/client/partition_admin.h"
 #include "cli/commands.h"
 #include "cli/output.h"
@@ -53,46 +55,22 @@ int runElect(const Arguments& arguments) {
 
 int runBalance(const Arguments& arguments) { return elect(arguments, Election::preferred); }
 
-// The partition's replicas with that broker first. Ends the command unless it could lead at once.
-Replicas ledBy(const ClusterView& view, const TopicPartition& partition, int32_t broker) {
-  if (view.moving.contains(partition))
-    fail(exitConflict, "{} is being reassigned; nothing was changed", fmt::to_string(partition));
-  for (const auto& topic : view.metadata.topics) {
-    if (topic.name != partition.topic) continue;
-    for (const auto& row : topic.partitions) {
-      if (row.partitionIndex != partition.partition) continue;
-      if (!std::ranges::count(row.isrNodes, broker))
-        fail(exitConflict, "{} is in sync on brokers {}, but not on broker {}; nothing was changed",
-             fmt::to_string(partition), fmt::join(row.isrNodes, ","), broker);
-      Replicas replicas = row.replicaNodes;
-      std::erase(replicas, broker);
-      replicas.insert(replicas.begin(), broker);
-      return replicas;
-    }
-  }
-  fail(exitNotFound, "partition {} does not exist; nothing was changed", fmt::to_string(partition));
-}
-
 int runTransfer(const Arguments& arguments) {
   const auto to = arguments.number("to", 0, INT32_MAX);
   if (!to) fail(exitUsage, "--to ID is required: the broker that should become the leader");
   Client client(clientOptions(arguments));
   const auto partitions = partitionsOf(client, arguments.positionals());
-  const ClusterView view = viewCluster(client);
-  std::vector<Move> moves;
-  for (const TopicPartition& partition : partitions)
-    moves.push_back({partition, ledBy(view, partition, static_cast<int32_t>(*to))});
+  const ClusterView view = viewCluster(client, [&](int32_t broker) { return broker == *to; });
+  const auto plan = planOrFail(client, admin::planLeaderTransfer(view, partitions, static_cast<int32_t>(*to)));
+  if (!plan.warning.empty()) complain(plan.warning);
   if (arguments.has("dry-run"))
-    return printLine(fmt::format("broker {} would become the leader of {}", *to, counted(moves.size(), "partition")));
-  if (int code = startMoves(client, moves); code != exitDone) return code;
+    return printLine(
+        fmt::format("broker {} would become the leader of {}", *to, counted(plan.elected.size(), "partition")));
+  if (int code = startMoves(client, plan.changes); code != exitDone) return code;
   return electLeaders(client, Election::preferred, partitions);
 }
 
-struct Traffic {
-  TopicPartition partition;
-  int32_t broker;
-  int64_t in, out;
-};
+using Traffic = admin::PartitionTraffic;
 
 void addTraffic(Client& client, int32_t broker, std::vector<Traffic>& all) {
   const auto directories = logDirectories(client, broker, {.topics = std::nullopt, .includeRates = true});
@@ -100,8 +78,7 @@ void addTraffic(Client& client, int32_t broker, std::vector<Traffic>& all) {
     for (const auto& row : topic.partitions) {
       if (row.bytesInPerSecond < 0)
         fail(exitFailed, "broker {} does not report traffic rates; it is not mq, or an older version", broker);
-      if (row.bytesInPerSecond + row.bytesOutPerSecond > 0)
-        all.push_back({{topic.name, row.partitionIndex}, broker, row.bytesInPerSecond, row.bytesOutPerSecond});
+      all.push_back({{topic.name, row.partitionIndex}, broker, row.bytesInPerSecond, row.bytesOutPerSecond});
     }
   }
 }
@@ -110,18 +87,18 @@ int runHot(const Arguments& arguments) {
   const size_t top = rowLimit(arguments, "top", 20);
   Client client(clientOptions(arguments));
   std::vector<Traffic> all;
-  for (const auto brokers = client.brokers().brokers; const auto& broker : brokers)
-    addTraffic(client, broker.nodeId, all);
-  int64_t sum = 0;
-  for (const Traffic& one : all) sum += one.in + one.out;
-  std::ranges::sort(all, std::greater(), [](const Traffic& one) { return one.in + one.out; });
-  all.resize(std::min(all.size(), top));
+  retryDuringFailover(client, [&] {
+    all.clear();
+    for (const auto brokers = client.brokers().brokers; const auto& broker : brokers)
+      addTraffic(client, broker.nodeId, all);
+  });
+  const int64_t sum = admin::keepBusiest(all, top);
   auto rate = [&](int64_t bytes) {
     return isForPeople(arguments) ? humanBytes(static_cast<uint64_t>(bytes)) + "/s" : std::to_string(bytes);
   };
   Table table({"PARTITION", "BROKER", "IN", "OUT", "PERCENT"}, {false, true, true, true, true});
   for (const Traffic& one : all)
-    table.row({fmt::to_string(one.partition), std::to_string(one.broker), rate(one.in), rate(one.out),
+    table.row({fmt::to_string(one.name), std::to_string(one.broker), rate(one.in), rate(one.out),
                std::to_string((one.in + one.out) * 100 / sum)});
   return printTable(table, arguments);
 }
@@ -151,7 +128,8 @@ std::vector<Command> leaderCommands() {
        .run = runElect},
       {.path = "leader transfer",
        .summary = "Move the leadership of partitions to a given broker",
-       .details = "The broker must hold an in-sync replica. It becomes the preferred replica, so leader balancing does "
+       .details = "The broker must hold an in-sync replica and must not be drained. It becomes the preferred replica, "
+                  "so leader balancing does "
                   "not undo the change. No data is copied.",
        .positionals = {{.name = partitions[0].name, .help = partitions[0].help, .repeats = true}},
        .flags = withBrokerFlags({{.name = "to", .value = "ID", .help = "the new leader"}, kDryRun}),

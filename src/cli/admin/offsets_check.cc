@@ -20,7 +20,8 @@ void checkRightToCommit(Client& client, const std::string& group, const StoredOf
     request.topics.emplace_back().name = at.topic;
     request.topics.back().partitions.emplace_back().partitionIndex = -1;
   }
-  for (const auto& topic : client.call(request, client.coordinatorOf(group), kLastVersionWithNames).topics) {
+  const auto noError = [](const auto&) { return Error::none; };
+  for (const auto& topic : client.callCoordinator(group, request, noError, kLastVersionWithNames).topics) {
     for (const auto& partition : topic.partitions) {
       if (partition.errorCode == Error::groupAuthorizationFailed ||
           partition.errorCode == Error::topicAuthorizationFailed)

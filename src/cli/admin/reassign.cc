@@ -1,6 +1,7 @@
 // `mq reassign plan|apply|move|status|cancel`, `mq cluster balance`: which brokers hold the replicas of partitions.
 #include <algorithm>
 #include <filesystem>
+#include <ranges>
 
 #include "cli/client/admin.h"
 #include "cli/client/config_admin.h"
@@ -25,6 +26,8 @@ constexpr Flag kThrottle = {
     .value = "BYTES|off",
     .help = "limit replication to this many bytes per second and broker, such as 50M; stays in effect until changed"};
 
+const RefusalExit kBrokerNotOnline = {Error::invalidReplicaAssignment, exitNotFound, "broker list"};
+
 // --- plan
 
 std::set<int32_t> idSet(const Arguments& arguments, std::string_view flag) {
@@ -37,26 +40,21 @@ int runPlan(const Arguments& arguments) {
   if (arguments.has("away")) wish.away = idSet(arguments, "away");
   if (arguments.has("to")) wish.to = idSet(arguments, "to");
   if (auto count = arguments.number("replicas", 1, INT16_MAX)) wish.replicas = static_cast<size_t>(*count);
-  wish.balance = arguments.has("balance") || wish.to || (wish.away.empty() && !wish.replicas);
+  wish.balance = arguments.has("balance");
   Client client(clientOptions(arguments));
   if (!arguments.positionals().empty()) {
     auto chosen = partitionsOf(client, arguments.positionals());
     wish.chosen.emplace(chosen.begin(), chosen.end());
   }
   ClusterView view = viewCluster(client);
-  if (wish.to)
-    for (int32_t id : *wish.to)
-      if (!view.alive.contains(id))
-        fail(exitNotFound, "broker {} is not online; see: {}", id, client.suggest("broker list"));
-  auto plan = admin::planReassignment(view.alive, view.assigned, wish);
-  if (!plan) fail(exitConflict, "{}", plan.failure().message);
+  const Assignment plan = planOrFail(client, admin::proposeMoves(view, wish), kBrokerNotOnline);
   Output out;
   std::string text;
-  admin::appendPlan(text, *plan);
+  admin::appendPlan(text, plan);
   out.write(text);
   out.flush();
-  printLoads(view, *plan);
-  printNote("{}", plan->empty() ? "no replicas need to move" : costText(view.assigned, *plan));
+  printLoads(view, plan);
+  printNote("{}", plan.empty() ? "no replicas need to move" : costText(view.assigned, plan));
   return exitDone;
 }
 
@@ -70,23 +68,6 @@ std::string readPlan(const std::string& path) try {
   throw CommandError{isMissing ? exitNotFound : error.exitCode, error.message};
 }
 
-// Ends the command unless every partition is there and every broker that gets a replica is alive: all or nothing, as
-// far as it can be known before.
-void check(const Client& client, const ClusterView& view, const Assignment& plan) {
-  for (const auto& [partition, replicas] : plan) {
-    auto now = view.assigned.find(partition);
-    if (now == view.assigned.end())
-      fail(exitNotFound, "partition {} does not exist; nothing was moved; see: {}", fmt::to_string(partition),
-           client.suggest("topic list"));
-    for (int32_t node : replicas) {
-      bool hasIt = std::ranges::find(now->second, node) != now->second.end();
-      if (!hasIt && !view.alive.contains(node))
-        fail(exitNotFound, "{}: broker {} is not online; nothing was moved; see: {}", fmt::to_string(partition), node,
-             client.suggest("broker list"));
-    }
-  }
-}
-
 void setThrottle(Client& client, const Arguments& arguments) {
   if (!arguments.has("throttle")) return;
   std::optional<std::string> rate;
@@ -98,33 +79,24 @@ void setThrottle(Client& client, const Arguments& arguments) {
 
 int apply(Client& client, const Assignment& plan, const Arguments& arguments) {
   ClusterView view = viewCluster(client);
-  check(client, view, plan);
+  const Assignment changed = planOrFail(client, admin::planMoves(view, plan), kBrokerNotOnline);
   const auto wait = secondsFlag(arguments, "wait");
   setThrottle(client, arguments);
-  Assignment changed;
-  std::vector<Move> moves;
   std::set<TopicPartition> waited;
-  for (const auto& [partition, replicas] : plan) {
-    if (view.assigned.at(partition) != replicas) {
-      changed.emplace(partition, replicas);
-      moves.push_back({partition, replicas});
-    } else if (!view.moving.contains(partition)) {
-      continue;
-    }
-    waited.insert(partition);
-  }
+  for (const auto& [partition, replicas] : plan)
+    if (changed.contains(partition) || view.partitions.at(partition).isMoving) waited.insert(partition);
   if (size_t there = plan.size() - waited.size(); there > 0)
     printNote("{} already assigned as planned", counted(there, "partition is", "partitions are"));
-  if (size_t moving = waited.size() - moves.size(); moving > 0)
+  if (size_t moving = waited.size() - changed.size(); moving > 0)
     printNote("{} already being reassigned as planned", counted(moving, "partition is", "partitions are"));
   if (arguments.has("dry-run")) {
     printNote("would start the reassignment; {}", costText(view.assigned, changed));
     return exitDone;
   }
   const auto deadline = Clock::now() + wait.value_or(std::chrono::milliseconds(0));
-  if (!moves.empty()) {
+  if (!changed.empty()) {
     printNote("{}", costText(view.assigned, changed));
-    if (int code = startMoves(client, moves); code != exitDone) return code;
+    if (int code = startMoves(client, changed); code != exitDone) return code;
   }
   if (waited.empty()) return exitDone;
   if (!wait) {
@@ -154,18 +126,15 @@ int runApply(const Arguments& arguments) {
 
 int runBalance(const Arguments& arguments) {
   Client client(clientOptions(arguments));
-  ClusterView view = viewCluster(client);
-  // A drained broker is about to rest or to go: it gets nothing, and keeps what it has.
-  Racks able = view.alive;
-  std::erase_if(able, [&](const auto& broker) { return brokerSetting(client, broker.first, kDrained) == "true"; });
-  auto plan = admin::planReassignment(able, view.assigned, {.balance = true});
-  if (!plan) fail(exitConflict, "{}", plan.failure().message);
-  printLoads(view, *plan);
+  const ClusterView view = viewCluster(client, [](int32_t) { return true; });
+  Assignment plan = planOrFail(client, admin::planBalance(view));
+  printLoads(view, plan);
   const bool isDryRun = arguments.has("dry-run");
-  if (!plan->empty() && !isDryRun) confirm(arguments, costText(view.assigned, *plan) + "; start the reassignment?");
-  for (const TopicPartition& partition : view.moving) plan->emplace(partition, view.assigned.at(partition));
-  if (int code = apply(client, *plan, arguments); code != exitDone || isDryRun) return code;
-  return arguments.has("wait") || plan->empty() ? electLeaders(client, Election::preferred, {}) : exitDone;
+  if (!plan.empty() && !isDryRun) confirm(arguments, costText(view.assigned, plan) + "; start the reassignment?");
+  for (const auto& [partition, state] : view.partitions)
+    if (state.isMoving) plan.emplace(partition, view.assigned.at(partition));
+  if (int code = apply(client, plan, arguments); code != exitDone || isDryRun) return code;
+  return arguments.has("wait") || plan.empty() ? electLeaders(client, Election::preferred, {}) : exitDone;
 }
 
 // --- by hand
@@ -213,22 +182,13 @@ int runStatus(const Arguments& arguments) {
 
 int runCancel(const Arguments& arguments) {
   Client client(clientOptions(arguments));
-  std::vector<Move> moves;
   if (arguments.has("all") == !arguments.positionals().empty())
     fail(exitUsage, "pass either partitions as TOPIC[:N,...] or --all");
-  if (arguments.has("all")) {
-    for (const auto& topic : movesUnderWay(client))
-      for (const auto& partition : topic.partitions)
-        moves.push_back({{topic.name, partition.partitionIndex}, std::nullopt});
-  } else {
-    for (TopicPartition& partition : partitionsOf(client, arguments.positionals()))
-      moves.push_back({std::move(partition), std::nullopt});
-  }
-  if (moves.empty()) fail(exitNothing, "no reassignment is in progress");
+  const auto chosen = partitionsOf(client, arguments.positionals());
+  const Assignment moves = planOrFail(client, admin::planCancel(viewCluster(client), chosen));
+  if (moves.empty()) fail(chosen.empty() ? exitNothing : exitFailed, "no reassignment is in progress");
   if (arguments.has("dry-run")) {
-    std::string names;
-    for (const Move& move : moves) names += (names.empty() ? "" : ", ") + fmt::to_string(move.partition);
-    printNote("would cancel the reassignment of {}", names);
+    printNote("would cancel the reassignment of {}", fmt::join(std::views::keys(moves), ", "));
     return exitDone;
   }
   return startMoves(client, moves);

@@ -3,7 +3,7 @@
 #include <set>
 #include <thread>
 
-#include "admin/recall.h"
+#include "admin/plans/recall.h"
 #include "cli/admin/tier_client.h"
 #include "cli/client/config_admin.h"
 #include "cli/client/failover.h"
@@ -214,29 +214,28 @@ int runTierRecall(const Arguments& arguments) {
   const std::string topic = checkedTopicName(arguments.positionals()[0]);
   Client client(clientOptions(arguments));
   partitionsOf(client, arguments.positionals());  // fails if there is no such topic
-  const std::vector<TierPartition> rows = tieredPartitions(client, topic);
-  if (rows.empty())
+  const auto nextStep = [&] { return admin::planRecall(tieredPartitions(client, topic)); };
+  admin::Recall plan = retryDuringFailover(client, nextStep);
+  if (plan.settings.empty())
     return printLine(fmt::format("topic {} is not tiered; all of its records are on the brokers", topic));
-  uint64_t bytes = 0;
-  for (const TierPartition& row : rows) bytes += static_cast<uint64_t>(row.tieredBytes);
+  const uint64_t bytes = plan.tieredBytes;
   if (arguments.has("dry-run")) {
     return printLine(
         fmt::format("would copy up to {} of topic {} to each set of replicas (--dry-run)", humanBytes(bytes), topic));
   }
-  const Resource resource{kTopicResource, topic};
-  changeSettings(client, resource, {{"remote.log.recall", "true"}}, false);
   StepProgress progress;
-  auto poll = [&] { return admin::recallProgress(tieredPartitions(client, topic)); };
-  for (std::string state; !(state = retryDuringFailover(client, poll)).empty();) {
-    progress.show(state);
-    if (wait && std::chrono::steady_clock::now() - began >= *wait) {
-      progress.clear();
-      fail(exitNothing, "{}. The brokers continue; to finish, run: {}", state, client.suggest("tier recall " + topic));
-    }
+  for (SettingChanges applied;; plan = retryDuringFailover(client, nextStep)) {
+    SettingChanges changes;
+    for (const auto& [key, value] : plan.settings) changes.push_back({key, value});
+    if (std::exchange(applied, changes) != changes) changeSettings(client, {kTopicResource, topic}, changes, false);
+    if (plan.progress.empty()) break;
+    progress.show(plan.progress);
+    if (wait && std::chrono::steady_clock::now() - began >= *wait)
+      fail(exitNothing, "{}. The brokers continue; to finish, run: {}", plan.progress,
+           client.suggest("tier recall " + topic));
     std::this_thread::sleep_for(kRecallPollInterval);
   }
   progress.clear();
-  changeSettings(client, resource, {{"remote.storage.enable", "false"}, {"remote.log.recall", std::nullopt}}, false);
   return printLine(fmt::format("recalled {} of topic {}; it is no longer tiered", humanBytes(bytes), topic));
 }
 

@@ -2,6 +2,7 @@
 #include "cli/client/failover.h"
 #include "cli/client/offset_range.h"
 #include "cli/client/partition_admin.h"
+#include "cli/client/topic_layout.h"
 #include "cli/commands.h"
 #include "cli/output.h"
 #include "wire/delete_records_request.h"
@@ -91,24 +92,10 @@ bool isDamagedAtLeader(Client& client, const std::string& topic, int32_t partiti
   return false;
 }
 
-int trimDamaged(const Arguments& arguments, Client& client, const TopicPartition& at, const OffsetPoint& point) {
-  const bool isAll = point.kind == OffsetPoint::Kind::end;
-  if (!isAll && point.kind != OffsetPoint::Kind::absolute)
-    fail(exitFailed, "{} is damaged, so --before must be an offset; see: mq help recovery", fmt::to_string(at));
-  const std::string what = fmt::format("all records of the damaged partition {}{}", fmt::to_string(at),
-                                       isAll ? "" : fmt::format(" before offset {}", point.value));
-  if (arguments.has("dry-run")) {
-    complain(fmt::format("would delete {}; nothing was changed (--dry-run)", what));
-    return exitDone;
-  }
-  confirm(arguments, fmt::format("permanently delete {}?", what));
-  Outcome outcome;
-  for (auto [partition, start] : deleteRecords(client, at.topic, {{at.partition, isAll ? -1 : point.value}}, outcome)) {
-    Table table({"PARTITION", "OLD START", "NEW START"}, {true, true, true});
-    table.row({std::to_string(partition), "-", std::to_string(start)});
-    printTable(table, arguments);
-  }
-  return outcome.exitCode();
+bool isCompactOnly(Client& client, const std::string& topic) {
+  auto settings = findLayout(client, topic).value_or(TopicLayout()).settings;
+  return settings.contains("cleanup.policy") && !settings["cleanup.policy"].contains("delete") &&
+         settings["remote.storage.enable"] != "true";
 }
 
 int trim(const Arguments& arguments, const OffsetPoint& point) {
@@ -119,30 +106,29 @@ int trim(const Arguments& arguments, const OffsetPoint& point) {
     topic = at.topic;
     partitions.push_back(at.partition);
   }
-  if (partitions.size() == 1 &&
-      retryDuringFailover(client, [&] { return isDamagedAtLeader(client, topic, partitions[0]); }))
-    return trimDamaged(arguments, client, {topic, partitions[0]}, point);
-  Offsets starts = listOffsets(client, topic, partitions, -2, Read::uncommitted), wanted;
-  int64_t count = 0;
-  // Fixed before the question: what arrives while somebody thinks is kept.
-  for (const auto& [partition, kept] :
-       resolveBounds(client, topic, partitions, {.from = point}, true, Read::uncommitted)) {
-    if (kept.from > *kept.to)
-      fail(exitNotFound, "{}-{} ends at offset {}, which is before {}; nothing was deleted; see: {}", topic, partition,
-           *kept.to, kept.from, client.suggest("topic offsets " + topic));
-    wanted[partition] = kept.from;
-    count += kept.from - starts[partition];
-  }
+  const bool isDamaged = partitions.size() == 1 &&
+                         retryDuringFailover(client, [&] { return isDamagedAtLeader(client, topic, partitions[0]); });
+  const auto ranges = isDamaged ? admin::LogRanges{{{topic, partitions[0]}, Error::kafkaStorageError}}
+                                : logRanges(client, topic, partitions, point);
+  // The plan is fixed before the question, so records that arrive meanwhile are kept.
+  const admin::Trim plan = planOrFail(client, admin::planTrim(ranges, isCompactOnly(client, topic), point),
+                                      {Error::offsetOutOfRange, exitNotFound, "topic offsets " + topic});
+  Offsets wanted;
+  for (const auto& [partition, starts] : plan.partitions) wanted[partition] = starts.after;
+  std::string what = fmt::format("up to {} of topic {}", counted(plan.records, "record"), quoteShort(topic));
+  if (plan.isDamaged) what = fmt::format("all records of the damaged partition {}", ranges.begin()->first);
+  if (plan.isDamaged && wanted.begin()->second >= 0) what += fmt::format(" before offset {}", wanted.begin()->second);
   Outcome outcome;
   if (arguments.has("dry-run")) {
-    complain("nothing was changed (--dry-run)");
-  } else if (count > 0) {
-    confirm(arguments, fmt::format("permanently delete up to {} records of topic {}?", count, quoteShort(topic)));
+    printNote("would delete {}; nothing was changed (--dry-run)", what);
+  } else if (plan.records > 0 || plan.isDamaged) {
+    confirm(arguments, fmt::format("permanently delete {}?", what));
     wanted = deleteRecords(client, topic, wanted, outcome);
   }
+  const auto cell = [](int64_t offset) { return offset < 0 ? "-" : std::to_string(offset); };
   Table table({"PARTITION", "OLD START", "NEW START"}, {true, true, true});
   for (auto [partition, start] : wanted)
-    table.row({std::to_string(partition), std::to_string(starts[partition]), std::to_string(start)});
+    table.row({cell(partition), cell(plan.partitions.at(partition).before), cell(start)});
   if (!wanted.empty()) printTable(table, arguments);
   return outcome.exitCode();
 }

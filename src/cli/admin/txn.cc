@@ -114,12 +114,20 @@ int runHanging(const Arguments& arguments) {
   Outcome outcome;
   const int64_t olderThan =
       secondsFlag(arguments, "older-than").value_or(std::chrono::seconds(admin::kHangingAfterSeconds)).count();
-  auto hanging = findHanging(client, selectionsOf(arguments), olderThan, outcome);
+  auto open = listProducers(client, selectionsOf(arguments), outcome);
+  std::erase_if(open, [&](const ProducerView& one) {
+    return !one.isOpen() || (olderThan > 0 && one.state.lastTimestamp > wallClockMs() - olderThan);
+  });
+  auto hanging = judgeTransactions(client, open);
+  if (const auto unknown = std::ranges::count(hanging, admin::TransactionFate::unknown, &JudgedTransaction::fate))
+    outcome.add("cannot check " + counted(unknown, "open transaction"), Error::coordinatorNotAvailable,
+                std::string(kJudgingNeeds));
+  std::erase_if(hanging, [](const JudgedTransaction& one) { return one.fate != admin::TransactionFate::hanging; });
   Output out;
   Table table({"TOPIC", "PARTITION", "PRODUCER", "EPOCH", "LAST", "OPEN FROM", "ID"},
               {false, true, true, true, true, true, false});
   const int64_t now = wallClockMs();
-  for (const Hanging& row : hanging) {
+  for (const JudgedTransaction& row : hanging) {
     const auto& [at, leader, state] = row.producer;
     if (arguments.has("json")) {
       out.write(fmt::format(

@@ -3,6 +3,7 @@
 #include <chrono>
 #include <thread>
 
+#include "cli/client/failover.h"
 #include "cli/client/txn_admin.h"
 #include "cli/commands.h"
 #include "cli/output.h"
@@ -41,8 +42,7 @@ int abortIds(const Arguments& arguments) {
   for (const std::string& id : arguments.positionals()) {
     auto view = findTransaction(client, id);
     if (!view) noSuchTransaction(client, id);
-    if (!view->isOngoing())
-      fail(exitConflict, "transactional id {} has no open transaction; its state is {}", quoteShort(id), view->state);
+    planOrFail(client, admin::checkAbortByCoordinator(*view));
     text += fmt::format("{}{} ({})", text.empty() ? "" : ", ", quoteShort(id),
                         counted(view->partitions.size(), "partition"));
     views.push_back(std::move(*view));
@@ -57,18 +57,30 @@ int abortIds(const Arguments& arguments) {
   return outcome.exitCode();
 }
 
-// The leader epoch of each partition of __transaction_state. Nothing if one has no leader, or if that is unknown.
-std::optional<std::map<int32_t, int32_t>> coordinatorEpochs(Client& client) {
-  const std::vector<std::string> names = {"__transaction_state"};
-  std::map<int32_t, int32_t> epochs;
-  for (const auto& topic : client.metadata(&names).topics) {
-    if (topic.errorCode != Error::none && topic.errorCode != Error::unknownTopicOrPartition) return std::nullopt;
-    for (const auto& partition : topic.partitions) {
-      if (partition.leaderId < 0) return std::nullopt;
-      epochs[partition.partitionIndex] = partition.leaderEpoch;
-    }
+void refuseUnlessHanging(Client& client, const std::vector<ProducerView>& open) {
+  for (const auto& [producer, fate, id] : judgeTransactions(client, open)) {
+    const Result<void> safe = admin::checkAbortByMarker(producer.at, fate, id);
+    if (fate == admin::TransactionFate::tracked)
+      fail(exitConflict, "{} (--force overrides this check): {}", safe.failure().message,
+           client.suggest("txn abort " + shellWord(id)));
+    if (fate == admin::TransactionFate::unknown)
+      fail(exitConflict, "{}. {} (--force overrides this check)", safe.failure().message, kJudgingNeeds);
+    planOrFail(client, safe);
   }
-  return epochs;
+}
+
+// Checks again, because the transaction can have ended or continued during the question or a failover.
+void abortIfStillOpen(Client& client, const ProducerView& shown, bool isForced, Outcome& outcome) {
+  for (const ProducerView& now : listProducers(client, {{shown.at.topic, {shown.at.partition}}}, outcome)) {
+    if (now.state.currentTxnStartOffset != shown.state.currentTxnStartOffset) continue;
+    if (!isForced) refuseUnlessHanging(client, {now});
+    const auto request =
+        admin::abortMarkerRequest(now.at, now.state.producerId, now.state.producerEpoch, now.state.coordinatorEpoch);
+    const Error error = client.call(request, now.leader, 1).markers.at(0).topics.at(0).partitions.at(0).errorCode;
+    if (isCausedByFailover(error)) failOrRetry(fmt::to_string(now.at), error);
+    return outcome.add(fmt::to_string(now.at), error, std::nullopt);
+  }
+  if (outcome.exitCode() == exitDone) printNote("the transaction on {} has ended meanwhile", shown.at);
 }
 
 // On the partitions alone, past the coordinator: for what no coordinator knows of.
@@ -86,30 +98,7 @@ int abortOnPartitions(const Arguments& arguments, int64_t producerId) {
   });
   if (outcome.exitCode() != exitDone) return outcome.exitCode();
   if (producers.empty()) fail(exitNothing, "producer {} has no open transaction on these partitions", producerId);
-  // What a coordinator still knows is its to end: a marker from elsewhere could tear the transaction.
-  if (!arguments.has("force")) {
-    const auto coordinators = coordinatorEpochs(client);
-    wire::ListTransactionsRequest filter;
-    filter.producerIdFilters = {producerId};
-    for (const ListedTransaction& listed : listTransactions(client, filter)) {
-      auto view = findTransaction(client, listed.id);
-      if (!view) continue;
-      for (const ProducerView& producer : producers) {
-        if (view->includes(producer.at))
-          fail(exitConflict,
-               "{} is part of a transaction of {} that the coordinator still tracks (--force overrides this check); "
-               "abort it with: {}",
-               fmt::to_string(producer.at), quoteShort(view->id), client.suggest("txn abort " + shellWord(view->id)));
-      }
-    }
-    // The list lacks the transactions of a coordinator that is down or has just moved.
-    if (!coordinators || coordinators != coordinatorEpochs(client))
-      fail(exitConflict,
-           "a transaction coordinator may be missing, so the transaction of producer {} may still commit. Every "
-           "partition of __transaction_state needs a leader, and this user needs Describe on that topic (--force "
-           "overrides this check)",
-           producerId);
-  }
+  if (!arguments.has("force")) refuseUnlessHanging(client, producers);
   std::string text;
   for (const ProducerView& producer : producers)
     text += fmt::format("{}{} from offset {}", text.empty() ? "" : ", ", fmt::to_string(producer.at),
@@ -119,14 +108,8 @@ int abortOnPartitions(const Arguments& arguments, int64_t producerId) {
     return exitDone;
   }
   confirm(arguments, fmt::format("write abort markers for producer {} to {}?", producerId, text));
-  for (const ProducerView& producer : producers) {
-    const auto request = admin::abortMarkerRequest(producer.at, producerId, producer.state.producerEpoch,
-                                                   producer.state.coordinatorEpoch);
-    for (const auto& told : client.call(request, producer.leader, 1).markers)
-      for (const auto& topic : told.topics)
-        for (const auto& partition : topic.partitions)
-          outcome.add(fmt::to_string(producer.at), partition.errorCode, std::nullopt);
-  }
+  for (const ProducerView& producer : producers)
+    retryDuringFailover(client, [&] { abortIfStillOpen(client, producer, arguments.has("force"), outcome); });
   return outcome.exitCode();
 }
 

@@ -44,6 +44,22 @@ void confirm(const Arguments& arguments, const std::string& question) {
     fail(exitFailed, "nothing was changed");
 }
 
+void failRefused(const Client& client, const Failure& refusal, const RefusalExit& special) {
+  const RefusalExit exits[] = {special,
+                               {Error::unknownTopicOrPartition, exitNotFound, "topic list"},
+                               {Error::brokerIdNotRegistered, exitNotFound, "broker list"},
+                               {Error::kafkaStorageError, exitFailed}};
+  for (const auto& [error, exitCode, see] : exits) {
+    if (error == refusal.error && see.empty()) throw CommandError{exitCode, refusal.message};
+    if (error == refusal.error) fail(exitCode, "{}; see: {}", refusal.message, client.suggest(see));
+  }
+  for (const Error conflict :
+       {Error::invalidRequest, Error::invalidReplicaAssignment, Error::invalidReplicationFactor,
+        Error::ineligibleReplica, Error::reassignmentInProgress, Error::invalidTxnState, Error::nonEmptyGroup})
+    if (conflict == refusal.error) throw CommandError{exitConflict, refusal.message};
+  throw CommandError{exitCodeOf(refusal.error), describeError(refusal.error, refusal.message)};
+}
+
 void Outcome::add(std::string_view what, Error error, const std::optional<std::string>& message,
                   std::string_view suggestion) {
   if (error == Error::none) return;

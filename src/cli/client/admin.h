@@ -38,6 +38,20 @@ class Outcome {
   int exitCode_ = exitDone;
 };
 
+// How a command reports one error of its plan, if not in the usual way.
+struct RefusalExit {
+  Error error = Error::none;
+  int exitCode = exitConflict;
+  std::string see = {};  // the words of a command to suggest
+};
+[[noreturn]] void failRefused(const Client& client, const Failure& refusal, const RefusalExit& special = {});
+// Returns a plan of admin/plans/, or ends the command with its refusal.
+template <class Plan>
+Plan planOrFail(const Client& client, Result<Plan> plan, const RefusalExit& special = {}) {
+  if (!plan) failRefused(client, plan.failure(), special);
+  return *std::move(plan);
+}
+
 // Resource types of the protocol.
 inline constexpr int8_t kTopicResource = 2;
 inline constexpr int8_t kBrokerResource = 4;

@@ -207,7 +207,7 @@ constexpr std::chrono::milliseconds kCoordinatorPause{50};
 
 bool passes(Error error) {
   return error == Error::coordinatorLoadInProgress || error == Error::coordinatorNotAvailable ||
-         error == Error::notCoordinator;
+         error == Error::notCoordinator || (error == Error::networkException && !Interrupts::any());
 }
 }  // namespace
 
@@ -243,7 +243,7 @@ int32_t Client::coordinatorOf(const std::string& name, Kind kind) {
         open(addresses_[found.nodeId]);  // a dead coordinator is named until the controller fences it
         return coordinators_[{kind, name}] = found.nodeId;
       } catch (const TransientError&) {
-        if (Interrupts::any() || !movesOn({kind, name}, Error::coordinatorNotAvailable, deadline)) throw;
+        if (!movesOn({kind, name}, Error::networkException, deadline)) throw;
         continue;
       }
     }

@@ -77,14 +77,19 @@ class Client {
   int32_t coordinatorOf(const std::string& name, Kind kind = Kind::group);
   void forgetCoordinators() { coordinators_.clear(); }  // after one has failed to answer
   // As call(), to that coordinator. errorOf(response) is what it says of the group or id; while that means that the
-  // coordinator is loading or elsewhere it is looked up and asked again, until the timeout.
+  // coordinator is loading, elsewhere or dead, it is looked up and asked again, until the timeout.
   template <class Request, class ErrorOf>
   typename Request::Response callCoordinator(const std::string& name, const Request& request, ErrorOf errorOf,
                                              int16_t versionMax = INT16_MAX, Kind kind = Kind::group) {
     auto deadline = std::chrono::steady_clock::now() + options_.timeout;
     for (;;) {
-      auto response = call(request, coordinatorOf(name, kind), versionMax);
-      if (!movesOn({kind, name}, errorOf(response), deadline)) return response;
+      const int32_t coordinator = coordinatorOf(name, kind);
+      try {
+        auto response = call(request, coordinator, versionMax);
+        if (!movesOn({kind, name}, errorOf(response), deadline)) return response;
+      } catch (const TransientError&) {
+        if (!movesOn({kind, name}, Error::networkException, deadline)) throw;
+      }
     }
   }
 

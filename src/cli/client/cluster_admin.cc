@@ -1,6 +1,5 @@
 #include "cli/client/cluster_admin.h"
 
-#include "controller/live_majority.h"
 #include "controller/requests.h"
 #include "wire/describe_cluster_request.h"
 #include "wire/describe_quorum_request.h"
@@ -25,7 +24,7 @@ Quorum describeQuorum(Client& client) {
   return quorum;
 }
 
-Result<void> predictLiveMajority(const Quorum& quorum, int32_t node, bool becomesVoter) {
+controller::QuorumState stateOf(const Quorum& quorum) {
   auto contactOf = [](const auto& member) -> controller::QuorumState::Replica {
     return {.id = NodeId(member.replicaId),
             .lastFetch = WallMs(member.lastFetchTimestamp),
@@ -34,7 +33,7 @@ Result<void> predictLiveMajority(const Quorum& quorum, int32_t node, bool become
   controller::QuorumState state;
   std::ranges::transform(quorum.currentVoters, std::back_inserter(state.voters), contactOf);
   std::ranges::transform(quorum.observers, std::back_inserter(state.observers), contactOf);
-  return controller::predictLiveMajority(state, NodeId(node), becomesVoter);
+  return state;
 }
 
 std::vector<LogDirectory> logDirectories(Client& client, int32_t broker, const wire::DescribeLogDirsRequest& request) {

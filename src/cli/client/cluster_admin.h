@@ -2,6 +2,7 @@
 // with the exit code of its error.
 #pragma once
 #include "cli/client/admin.h"
+#include "controller/live_majority.h"
 #include "wire/describe_cluster_response.h"
 #include "wire/describe_log_dirs_request.h"
 #include "wire/describe_log_dirs_response.h"
@@ -13,8 +14,7 @@ wire::DescribeClusterResponse describeCluster(Client& client);  // with the brok
 
 using Quorum = wire::DescribeQuorumResponse::PartitionData;
 Quorum describeQuorum(Client& client);
-// Whether most voters would be live after the node has gained or lost its vote.
-Result<void> predictLiveMajority(const Quorum& quorum, int32_t node, bool becomesVoter);
+controller::QuorumState stateOf(const Quorum& quorum);  // with the members and their last contacts only
 
 using LogDirectory = wire::DescribeLogDirsResponse::DescribeLogDirsResult;
 std::vector<LogDirectory> logDirectories(Client& client, int32_t broker,

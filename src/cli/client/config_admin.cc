@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/java_properties.h"
+#include "cli/client/failover.h"
 #include "cli/output.h"
 #include "cli/secrets.h"
 #include "config/broker_settings.h"
@@ -107,7 +108,7 @@ void changeSettings(Client& client, const Resource& resource, const SettingChang
   request.resources.push_back({.resourceType = resource.type, .resourceName = resource.name});
   for (const auto& [key, value] : changes)
     request.resources[0].configs.push_back({.name = key, .configOperation = value ? kSet : kDelete, .value = value});
-  const auto answer = client.call(request).responses.at(0);
+  const auto answer = callDuringFailover(client, request).responses.at(0);
   failOnError(resource.describe(), answer.errorCode, answer.errorMessage);
 }
 

@@ -23,6 +23,12 @@ auto retryDuringFailover(const Client& client, Attempt attempt) {
   }
 }
 
+// Sends a request that any broker serves and that is safe to repeat.
+template <class Request>
+auto callDuringFailover(Client& client, const Request& request) {
+  return retryDuringFailover(client, [&] { return client.call(request); });
+}
+
 inline bool isCausedByFailover(Error error) {
   return error == Error::notLeaderOrFollower || error == Error::leaderNotAvailable ||
          error == Error::offsetNotAvailable || error == Error::coordinatorLoadInProgress ||

@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "admin/group_members.h"
+#include "admin/plans/offsets.h"
 #include "base/escape.h"
 #include "cli/client/failover.h"
 #include "cli/formats/json_record.h"
@@ -237,10 +238,8 @@ StoredOffsets storeOffsets(Client& client, const std::string& group, const Store
 }
 
 void refuseMembers(const GroupView& group, std::string_view doing) {
-  if (group.members.empty()) return;
-  fail(exitConflict, "cannot {} group {} while it has members ({} {}): {}; stop them first", doing,
-       quoteShort(group.name), kafkaName(Error::nonEmptyGroup), static_cast<int>(Error::nonEmptyGroup),
-       admin::namesOfMembers(group.members));
+  const auto idle = admin::checkNoMembers({group.name, admin::namesOfMembers(group.members)}, doing);
+  if (!idle) throw CommandError{exitConflict, idle.failure().message};
 }
 
 TopicSelection parseSelection(std::string_view text, std::string_view where) {

@@ -244,40 +244,31 @@ OffsetPoint pointOf(const std::string& text, std::string_view where) {
   return range->from;
 }
 
+admin::LogRanges logRanges(Client& client, const std::string& topic, const std::vector<int32_t>& partitions,
+                           const OffsetPoint& point, Read read) {
+  auto starts = listOffsets(client, topic, partitions, -2, Read::uncommitted);
+  auto ends = listOffsets(client, topic, partitions, -1, read);
+  auto times = point.kind == OffsetPoint::Kind::time ? listOffsets(client, topic, partitions, point.value, read) : ends;
+  admin::LogRanges ranges;
+  for (const int32_t index : partitions)
+    ranges[{topic, index}] = admin::LogRange{starts[index], ends[index], times[index]};
+  return ranges;
+}
+
 std::map<int32_t, PartitionBounds> resolveBounds(Client& client, const std::string& topic,
                                                  const std::vector<int32_t>& partitions, const OffsetRange& range,
                                                  bool untilEnd, Read read) {
-  using Kind = OffsetPoint::Kind;
-  auto starts = listOffsets(client, topic, partitions, -2, Read::uncommitted);
-  auto ends = listOffsets(client, topic, partitions, -1, read);
-  auto resolve = [&](const OffsetPoint& point) {
-    std::map<int32_t, int64_t> at;
-    std::map<int32_t, int64_t> times;
-    if (point.kind == Kind::time) times = listOffsets(client, topic, partitions, point.value, read);
-    for (int32_t partition : partitions) {
-      int64_t start = starts[partition], end = ends[partition];
-      switch (point.kind) {
-        case Kind::start:
-        case Kind::stored: at[partition] = start; break;
-        case Kind::end: at[partition] = end; break;
-        case Kind::absolute: at[partition] = point.value; break;
-        case Kind::fromEnd: at[partition] = std::max(start, end - point.value); break;
-        case Kind::fromStart: at[partition] = start + std::min(point.value, INT64_MAX - start); break;
-        case Kind::time: at[partition] = times[partition] < 0 ? end : times[partition]; break;
-      }
-    }
-    return at;
-  };
-  auto from = resolve(range.from);
-  std::map<int32_t, int64_t> to;
-  if (range.to) to = resolve(*range.to);
+  const admin::LogRanges logs = logRanges(client, topic, partitions, range.from, read);
+  std::map<int32_t, int64_t> endTimes;
+  if (range.to && range.to->kind == OffsetPoint::Kind::time)
+    endTimes = listOffsets(client, topic, partitions, range.to->value, read);
   std::map<int32_t, PartitionBounds> bounds;
-  for (int32_t partition : partitions) {
-    PartitionBounds& row = bounds[partition];
+  for (const auto& [name, log] : logs) {
+    PartitionBounds& row = bounds[name.partition];
     // What retention has taken cannot be read; begin with what there is.
-    row.from = std::max(from[partition], starts[partition]);
-    if (range.to) row.to = to[partition];
-    if (untilEnd) row.to = std::min(row.to.value_or(ends[partition]), ends[partition]);
+    row.from = std::max(admin::offsetAt(range.from, *log), log->start);
+    if (range.to) row.to = admin::offsetAt(*range.to, {log->start, log->end, endTimes[name.partition]});
+    if (untilEnd) row.to = std::min(row.to.value_or(log->end), log->end);
   }
   return bounds;
 }

@@ -15,14 +15,12 @@
 #include <string_view>
 #include <vector>
 
+#include "admin/plans/offsets.h"
 #include "cli/client/client.h"
 
 namespace mq::cli {
 
-struct OffsetPoint {
-  enum class Kind { start, end, stored, absolute, fromEnd, fromStart, time } kind = Kind::start;
-  int64_t value = 0;  // offset, distance, or milliseconds since 1970
-};
+using admin::OffsetPoint;
 
 struct OffsetRange {
   OffsetPoint from;
@@ -49,6 +47,10 @@ struct PartitionBounds {
 std::map<int32_t, PartitionBounds> resolveBounds(Client& client, const std::string& topic,
                                                  const std::vector<int32_t>& partitions, const OffsetRange& range,
                                                  bool untilEnd, Read read);
+
+// What the leaders know about `point` in these partitions. Errors are handled as by listOffsets().
+admin::LogRanges logRanges(Client& client, const std::string& topic, const std::vector<int32_t>& partitions,
+                           const OffsetPoint& point, Read read = Read::uncommitted);
 
 // Offsets for one timestamp (or special one, such as -1 latest, -2 earliest, -3 largest timestamp) of each partition;
 // -1 where there is none. Waits for a failover within the request timeout, and ends the command on other errors.

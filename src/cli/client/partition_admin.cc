@@ -5,6 +5,7 @@
 #include <thread>
 
 #include "admin/topic_order.h"
+#include "cli/client/config_admin.h"
 #include "cli/client/failover.h"
 #include "cli/output.h"
 #include "wire/alter_partition_reassignments_request.h"
@@ -92,50 +93,61 @@ Moves movesUnderWay(Client& client) {
   wire::ListPartitionReassignmentsRequest request;
   request.timeoutMs = client.brokerTimeoutMs();
   request.topics.reset();
-  auto answer = client.call(request);
+  auto answer = callDuringFailover(client, request);
   failOnError(client.where(), answer.errorCode, answer.errorMessage);
   return std::move(answer.topics);
 }
 
-ClusterView viewCluster(Client& client) {
-  ClusterView view;
+static ClusterView viewClusterOnce(Client& client, const std::function<bool(int32_t)>& asksIfDrained) {
+  wire::MetadataResponse metadata;
   // A move that begins or ends between the two answers would be seen with the replicas of both its ends.
   Moves moves = movesUnderWay(client);
   for (int tries = 0; tries < kTries; ++tries) {
-    view.metadata = client.metadata(nullptr);
+    metadata = client.metadata(nullptr);
     Moves again = movesUnderWay(client);
     if (std::exchange(moves, std::move(again)) == moves) break;
   }
-  for (const auto& broker : view.metadata.brokers) view.alive.emplace(broker.nodeId, broker.rack);
-  for (const auto& topic : view.metadata.topics)
-    for (const auto& partition : topic.partitions)
-      if (topic.name) view.assigned[{*topic.name, partition.partitionIndex}] = partition.replicaNodes;
+  ClusterView view;
+  for (const auto& broker : metadata.brokers) {
+    view.alive.emplace(broker.nodeId, broker.rack);
+    view.brokers[broker.nodeId].isOnline = true;
+    if (!asksIfDrained || !asksIfDrained(broker.nodeId)) continue;
+    try {
+      view.brokers[broker.nodeId].isDrained = brokerSetting(client, broker.nodeId, kDrained) == "true";
+    } catch (const CommandError& error) {
+      if (error.exitCode != exitDenied) throw;
+    }
+  }
+  for (const auto& topic : metadata.topics)
+    for (const auto& row : topic.partitions)
+      view.add({topic.name.value_or(""), row.partitionIndex}, {row.replicaNodes, row.isrNodes, row.leaderId}, {});
   for (const auto& topic : moves) {
-    for (const auto& partition : topic.partitions) {
-      TopicPartition name{topic.name, partition.partitionIndex};
-      Replicas target = partition.replicas;
-      std::erase_if(target, [&](int32_t node) {
-        return std::ranges::find(partition.removingReplicas, node) != partition.removingReplicas.end();
-      });
-      if (!target.empty()) view.assigned[name] = std::move(target);
-      view.moving.insert(std::move(name));
+    for (const auto& row : topic.partitions) {
+      const TopicPartition name{topic.name, row.partitionIndex};
+      const ClusterView::Partition& now = view.partitions[name];
+      view.add(name, {row.replicas, now.inSync, now.leader, true}, row.removingReplicas);
     }
   }
   return view;
 }
 
-int startMoves(Client& client, const std::vector<Move>& moves) {
+ClusterView viewCluster(Client& client, const std::function<bool(int32_t)>& asksIfDrained) {
+  return retryDuringFailover(client, [&] { return viewClusterOnce(client, asksIfDrained); });
+}
+
+int startMoves(Client& client, const Assignment& moves) {
   Outcome outcome;
-  for (size_t first = 0; first < moves.size(); first += kMovesAtOnce) {
+  for (auto move = moves.begin(); move != moves.end();) {
     wire::AlterPartitionReassignmentsRequest request;
     request.timeoutMs = client.brokerTimeoutMs();
-    for (size_t i = first; i < std::min(first + kMovesAtOnce, moves.size()); ++i) {
-      const Move& move = moves[i];
-      if (request.topics.empty() || request.topics.back().name != move.partition.topic)
-        request.topics.push_back({.name = move.partition.topic});
-      request.topics.back().partitions.push_back({.partitionIndex = move.partition.partition, .replicas = move.target});
+    for (size_t count = 0; count < kMovesAtOnce && move != moves.end(); ++count, ++move) {
+      const auto& [name, replicas] = *move;
+      if (request.topics.empty() || request.topics.back().name != name.topic)
+        request.topics.push_back({.name = name.topic});
+      request.topics.back().partitions.push_back(
+          {.partitionIndex = name.partition, .replicas = replicas.empty() ? std::nullopt : std::optional(replicas)});
     }
-    auto answer = client.call(request);
+    auto answer = callDuringFailover(client, request);
     if (answer.errorCode != Error::none) outcome.add("reassignment", answer.errorCode, answer.errorMessage);
     for (const auto& topic : answer.responses)
       for (const auto& partition : topic.partitions)
@@ -148,7 +160,7 @@ int startMoves(Client& client, const std::vector<Move>& moves) {
 bool waitForMoves(Client& client, const std::set<TopicPartition>& partitions, Clock::time_point deadline) {
   const bool shows = stderrIsTerminal();
   for (;;) {
-    Moves moves = retryDuringFailover(client, [&] { return movesUnderWay(client); });
+    Moves moves = movesUnderWay(client);
     size_t left = 0;
     for (const auto& topic : moves)
       for (const auto& partition : topic.partitions)
@@ -182,7 +194,7 @@ int electLeaders(Client& client, Election type, const std::vector<TopicPartition
       topics.back().partitions.push_back(partition.partition);
     }
   }
-  auto answer = client.call(request);
+  auto answer = callDuringFailover(client, request);
   failOnError("election", answer.errorCode);
   Outcome outcome;
   size_t elected = 0, needless = 0;

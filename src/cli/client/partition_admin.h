@@ -2,12 +2,13 @@
 // plan and seeing it through.
 #pragma once
 #include <chrono>
+#include <functional>
 #include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
-#include "admin/reassign_plan.h"
+#include "admin/plans/moves.h"
 #include "cli/client/admin.h"
 #include "cli/client/client.h"
 #include "cli/client/group_admin.h"
@@ -18,7 +19,6 @@ namespace mq::cli {
 using admin::Assignment;
 using admin::PlanCost;
 using admin::PlanWish;
-using admin::Racks;
 using admin::Replicas;
 
 // "TOPIC" or "TOPIC:0,3" as partitions, sorted and each once. Ends the command when a topic is not there or denied;
@@ -33,20 +33,12 @@ std::vector<int32_t> brokerIds(const std::string& text, std::string_view flag);
 using Moves = std::vector<wire::ListPartitionReassignmentsResponse::OngoingTopicReassignment>;
 Moves movesUnderWay(Client& client);
 
-struct ClusterView {
-  wire::MetadataResponse metadata;
-  Racks alive;
-  Assignment assigned;  // of every partition, as it is when what is under way has ended
-  std::set<TopicPartition> moving;
-};
-ClusterView viewCluster(Client& client);
+using ClusterView = admin::ClusterLayout;
+// Has only the online brokers. Asks those that `asksIfDrained` chooses whether they are drained.
+ClusterView viewCluster(Client& client, const std::function<bool(int32_t)>& asksIfDrained = nullptr);
 
-// Begins (or, without a target, cancels) the moves, some hundred at a time. What is refused is said on stderr.
-struct Move {
-  TopicPartition partition;
-  std::optional<Replicas> target;
-};
-int startMoves(Client& client, const std::vector<Move>& moves);
+// Begins (or, without replicas, cancels) the moves, some hundred at a time. What is refused is said on stderr.
+int startMoves(Client& client, const Assignment& moves);
 
 // Until none of the partitions moves any more, with progress on a terminal. False: they still did at the deadline, and
 // stderr says what they wait for.

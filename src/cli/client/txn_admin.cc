@@ -65,8 +65,13 @@ void noSuchTransaction(const Client& client, const std::string& id) {
   fail(exitNotFound, "transactional id {} does not exist; see: {}", quoteShort(id), client.suggest("txn list"));
 }
 
-std::vector<ProducerView> listProducers(Client& client, const std::vector<TopicSelection>& selections,
-                                        Outcome& outcome) {
+namespace {
+
+using ProducerFailures = std::map<std::string, Failure>;  // by topic or partition
+
+std::vector<ProducerView> listProducersOnce(Client& client, const std::vector<TopicSelection>& selections,
+                                            ProducerFailures& failures) {
+  failures.clear();
   std::vector<std::string> names;
   for (const TopicSelection& selection : selections) names.push_back(selection.topic);
   auto metadata = client.metadata(selections.empty() ? nullptr : &names);
@@ -74,7 +79,7 @@ std::vector<ProducerView> listProducers(Client& client, const std::vector<TopicS
   for (const auto& topic : metadata.topics) {
     const std::string name = topic.name.value_or("");
     if (topic.errorCode != Error::none) {
-      outcome.add(fmt::format("topic {}", quoteShort(name)), topic.errorCode, std::nullopt);
+      failures.emplace("topic " + quoteShort(name), topic.errorCode);
       continue;
     }
     std::set<int32_t> wanted;
@@ -84,8 +89,7 @@ std::vector<ProducerView> listProducers(Client& client, const std::vector<TopicS
     for (const auto& partition : topic.partitions) {
       if (!all && wanted.erase(partition.partitionIndex) == 0) continue;
       if (partition.leaderId < 0) {
-        outcome.add(fmt::to_string(TopicPartition{name, partition.partitionIndex}), Error::leaderNotAvailable,
-                    std::nullopt);
+        failures.emplace(fmt::to_string(TopicPartition{name, partition.partitionIndex}), Error::leaderNotAvailable);
         continue;
       }
       auto& topics = asked[partition.leaderId].topics;
@@ -101,7 +105,9 @@ std::vector<ProducerView> listProducers(Client& client, const std::vector<TopicS
     for (const auto& topic : client.call(request, leader).topics) {
       for (const auto& partition : topic.partitions) {
         TopicPartition at{topic.name, partition.partitionIndex};
-        outcome.add(fmt::to_string(at), partition.errorCode, partition.errorMessage);
+        if (isCausedByFailover(partition.errorCode)) failOrRetry(fmt::to_string(at), partition.errorCode);
+        if (partition.errorCode != Error::none)
+          failures.try_emplace(fmt::to_string(at), partition.errorCode, partition.errorMessage.value_or(""));
         for (const auto& state : partition.activeProducers) producers.push_back({at, leader, state});
       }
     }
@@ -112,28 +118,59 @@ std::vector<ProducerView> listProducers(Client& client, const std::vector<TopicS
   return producers;
 }
 
-std::vector<Hanging> findHanging(Client& client, const std::vector<TopicSelection>& selections, int64_t olderThanMs,
-                                 Outcome& outcome) {
-  std::vector<ProducerView> open = listProducers(client, selections, outcome);
-  const int64_t now = wallClockMs();
-  std::erase_if(open, [&](const ProducerView& producer) {
-    return !producer.isOpen() || now - producer.state.lastTimestamp < olderThanMs;
-  });
-  if (open.empty()) return {};
-  wire::ListTransactionsRequest filter;
-  std::set<int64_t> ids;
-  for (const ProducerView& producer : open) ids.insert(producer.state.producerId);
-  filter.producerIdFilters.assign(ids.begin(), ids.end());
-  std::map<int64_t, TransactionView> known;
-  for (const ListedTransaction& listed : listTransactions(client, filter))
-    if (auto view = findTransaction(client, listed.id)) known[view->producerId] = std::move(*view);
-  std::vector<Hanging> hanging;
-  for (ProducerView& producer : open) {
-    auto found = known.find(producer.state.producerId);
-    if (found != known.end() && found->second.willEnd(producer.at, producer.state.producerEpoch)) continue;
-    hanging.push_back({std::move(producer), found == known.end() ? "" : found->second.id});
+admin::TransactionFacts::Coordinators transactionCoordinators(Client& client) {
+  const std::vector<std::string> names = {"__transaction_state"};
+  admin::TransactionFacts::Coordinators leaders(std::in_place);
+  for (const auto& topic : client.metadata(&names).topics) {
+    if (topic.errorCode != Error::none && topic.errorCode != Error::unknownTopicOrPartition) return std::nullopt;
+    for (const auto& row : topic.partitions) (*leaders)[row.partitionIndex] = {row.leaderId, row.leaderEpoch};
   }
-  return hanging;
+  return leaders;
+}
+
+admin::TransactionFacts gatherTransactionFacts(Client& client, const std::vector<ProducerView>& open) {
+  wire::ListTransactionsRequest filter;
+  std::vector<TopicSelection> selections;
+  for (const ProducerView& producer : open) {
+    filter.producerIdFilters.push_back(producer.state.producerId);
+    if (selections.empty() || selections.back().topic != producer.at.topic)
+      selections.push_back({producer.at.topic, {}});
+    selections.back().partitions.push_back(producer.at.partition);
+  }
+  admin::TransactionFacts facts{.before = transactionCoordinators(client)};
+  for (const ListedTransaction& listed : listTransactionsOnce(client, filter))
+    if (auto view = findTransaction(client, listed.id)) facts.known[view->producerId] = *view;
+  // ListTransactions silently leaves out the ids that the user may not describe. Only a wildcard ACL matches "*".
+  for (const auto& row : client.call(wire::DescribeTransactionsRequest{.transactionalIds = {"*"}}).transactionStates)
+    facts.seesAllIds = row.errorCode != Error::transactionalIdAuthorizationFailed;
+  facts.after = transactionCoordinators(client);
+  ProducerFailures failures;
+  for (const ProducerView& again : listProducersOnce(client, selections, failures))
+    facts.stillOpen.emplace(again.at, again.state.currentTxnStartOffset);
+  facts.haveLeadersAnswered = failures.empty();
+  return facts;
+}
+
+}  // namespace
+
+std::vector<ProducerView> listProducers(Client& client, const std::vector<TopicSelection>& selections,
+                                        Outcome& outcome) {
+  ProducerFailures failures;
+  auto producers = retryDuringFailover(client, [&] { return listProducersOnce(client, selections, failures); });
+  for (const auto& [what, cause] : failures) outcome.add(what, cause.error, cause.message);
+  return producers;
+}
+
+std::vector<JudgedTransaction> judgeTransactions(Client& client, const std::vector<ProducerView>& open) {
+  if (open.empty()) return {};
+  const auto facts = retryDuringFailover(client, [&] { return gatherTransactionFacts(client, open); });
+  std::vector<JudgedTransaction> judged;
+  for (const ProducerView& one : open) {
+    const int64_t id = one.state.producerId;
+    judged.push_back({one, admin::fateOf({one.at, id, one.state.producerEpoch, one.state.currentTxnStartOffset}, facts),
+                      facts.known.contains(id) ? facts.known.at(id).id : ""});
+  }
+  return judged;
 }
 
 }  // namespace mq::cli

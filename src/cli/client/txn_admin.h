@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "admin/transaction_view.h"
+#include "admin/plans/hanging_transactions.h"
 #include "cli/client/group_admin.h"
 #include "wire/describe_producers_response.h"
 #include "wire/list_transactions_request.h"
@@ -38,12 +38,15 @@ struct ProducerView {
 std::vector<ProducerView> listProducers(Client& client, const std::vector<TopicSelection>& selections,
                                         Outcome& outcome);
 
-// An open transaction on a partition that no coordinator will end.
-struct Hanging {
+struct JudgedTransaction {
   ProducerView producer;
+  admin::TransactionFate fate;
   std::string id;  // of the producer, where a coordinator still knows it
 };
-std::vector<Hanging> findHanging(Client& client, const std::vector<TopicSelection>& selections, int64_t olderThanMs,
-                                 Outcome& outcome);
+// Asks the coordinators about these open transactions.
+std::vector<JudgedTransaction> judgeTransactions(Client& client, const std::vector<ProducerView>& open);
+inline constexpr std::string_view kJudgingNeeds =
+    "Every partition of __transaction_state needs a leader, and this user needs Describe on that topic and on all "
+    "transactional ids";
 
 }  // namespace mq::cli

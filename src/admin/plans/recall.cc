@@ -1,4 +1,4 @@
-#include "admin/recall.h"
+#include "admin/plans/recall.h"
 
 #include <algorithm>
 
@@ -6,11 +6,14 @@
 
 namespace mq::admin {
 
-std::string recallProgress(const std::vector<wire::TierResponse::TierPartition>& rows) {
+Recall planRecall(const std::vector<wire::TierResponse::TierPartition>& rows) {
+  if (rows.empty()) return {};
+  uint64_t bytes = 0;
   size_t complete = 0;
   int64_t offsetsLeft = 0;
   std::string reason;
   for (const auto& row : rows) {
+    bytes += static_cast<uint64_t>(row.tieredBytes);
     // Only the leader knows that no upload is under way any more.
     if (row.start >= row.tieredEnd && row.state == "recalled") {
       ++complete;
@@ -21,9 +24,11 @@ std::string recallProgress(const std::vector<wire::TierResponse::TierPartition>&
       reason = fmt::format("; partition {}: {}", row.partition, row.leader < 0 ? "it has no leader" : row.problem);
     }
   }
-  if (complete == rows.size()) return "";
-  return fmt::format("recalled {} of {}; the leaders lack {}{}", complete, counted(rows.size(), "partition"),
-                     counted(static_cast<uint64_t>(offsetsLeft), "offset"), reason);
+  if (complete == rows.size())
+    return {{{"remote.storage.enable", "false"}, {"remote.log.recall", std::nullopt}}, "", bytes};
+  auto progress = fmt::format("recalled {} of {}; the leaders lack {}{}", complete, counted(rows.size(), "partition"),
+                              counted(static_cast<uint64_t>(offsetsLeft), "offset"), reason);
+  return {{{"remote.log.recall", "true"}}, std::move(progress), bytes};
 }
 
 }  // namespace mq::admin

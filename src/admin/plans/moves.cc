@@ -1,0 +1,124 @@
+#include "admin/plans/moves.h"
+
+#include <algorithm>
+
+#include "controller/live_majority.h"
+#include "controller/requests.h"
+
+namespace mq::admin {
+namespace {
+
+bool listsBroker(const Replicas& replicas, int32_t broker) { return std::ranges::count(replicas, broker) > 0; }
+
+Failure missingPartition(const TopicPartition& name) {
+  return failure(Error::unknownTopicOrPartition, "partition {} does not exist; nothing was changed", name);
+}
+
+Failure unusableBroker(int32_t broker, std::string_view state = "not online") {
+  return failure(Error::invalidReplicaAssignment, "broker {} is {}; nothing was changed", broker, state);
+}
+
+}  // namespace
+
+void ClusterLayout::add(const TopicPartition& name, Partition partition, const Replicas& removing) {
+  std::erase_if(assigned[name] = partition.replicas, [&](int32_t broker) { return listsBroker(removing, broker); });
+  partitions[name] = std::move(partition);
+}
+
+Result<Assignment> proposeMoves(const ClusterLayout& layout, PlanWish wish) {
+  wish.balance = wish.balance || wish.to || (wish.away.empty() && !wish.replicas);
+  for (const int32_t broker : wish.to.value_or(std::set<int32_t>()))
+    if (!layout.alive.contains(broker)) return unusableBroker(broker);
+  return planReassignment(layout.alive, layout.assigned, wish);
+}
+
+Result<Assignment> planBalance(const ClusterLayout& layout) {
+  Racks usable = layout.alive;
+  for (const auto& [id, broker] : layout.brokers) {
+    if (usable.contains(id) && !broker.isDrained.has_value())
+      return failure(Error::clusterAuthorizationFailed,
+                     "cannot tell whether broker {} is drained; that needs DescribeConfigs on the cluster", id);
+    if (broker.isDrained == true) usable.erase(id);
+  }
+  return planReassignment(usable, layout.assigned, {.balance = true});
+}
+
+Result<Assignment> planMoves(const ClusterLayout& layout, Assignment wanted) {
+  for (const auto& [name, replicas] : wanted) {
+    if (!layout.partitions.contains(name)) return missingPartition(name);
+    for (const int32_t broker : replicas) {
+      if (std::ranges::count(replicas, broker) > 1)
+        return unusableBroker(broker, fmt::format("listed twice for {}", name));
+      if (!layout.alive.contains(broker) && !listsBroker(layout.partitions.at(name).replicas, broker))
+        return unusableBroker(broker, fmt::format("not online, so it cannot take {}", name));
+    }
+  }
+  std::erase_if(wanted, [&](const auto& change) { return layout.assigned.at(change.first) == change.second; });
+  return wanted;
+}
+
+Result<Assignment> planCancel(const ClusterLayout& layout, const std::vector<TopicPartition>& chosen) {
+  for (const TopicPartition& name : chosen)
+    if (!layout.partitions.contains(name)) return missingPartition(name);
+  Assignment changes;
+  for (const auto& [name, partition] : layout.partitions)
+    if (partition.isMoving && (chosen.empty() || std::ranges::binary_search(chosen, name))) changes[name] = {};
+  return changes;
+}
+
+Result<LeaderTransfer> planLeaderTransfer(const ClusterLayout& layout, const std::vector<TopicPartition>& chosen,
+                                          int32_t broker) {
+  LeaderTransfer plan;
+  for (const TopicPartition& name : chosen) {
+    if (!layout.partitions.contains(name)) return missingPartition(name);
+    const ClusterLayout::Partition& partition = layout.partitions.at(name);
+    if (partition.isMoving)
+      return failure(Error::reassignmentInProgress, "{} is being reassigned; nothing was changed", name);
+    if (!listsBroker(partition.inSync, broker))
+      return failure(Error::invalidReplicaAssignment,
+                     "{} is in sync on [{}], but not on broker {}; nothing was changed", name,
+                     fmt::join(partition.inSync, ","), broker);
+    Replicas replicas = partition.replicas;
+    std::erase(replicas, broker);
+    replicas.insert(replicas.begin(), broker);
+    if (replicas != partition.replicas) plan.changes[name] = std::move(replicas);
+    if (partition.leader != broker) plan.elected.push_back(name);
+  }
+  if (!layout.alive.contains(broker)) return unusableBroker(broker);
+  const std::optional<bool> isDrained = layout.brokers.at(broker).isDrained;
+  if (isDrained == true) return unusableBroker(broker, "drained");
+  if (!isDrained.has_value())
+    plan.warning =
+        fmt::format("cannot tell whether broker {} is drained; if so, the controller refuses to elect it", broker);
+  return plan;
+}
+
+Result<Decommission> planDecommission(const ClusterLayout& layout, const controller::QuorumState& quorum,
+                                      int32_t broker, bool hasUnseenReplicas) {
+  const auto refuse = [&](Error error, std::string_view reason) {
+    return failure(error, "cannot decommission broker {}: {}", broker, reason);
+  };
+  Decommission plan;
+  for (const auto& [name, partition] : layout.partitions)
+    if (listsBroker(partition.replicas, broker)) plan.held.insert(name);
+  const bool isRegistered = layout.brokers.contains(broker);
+  if (!isRegistered && plan.held.empty())
+    return failure(Error::brokerIdNotRegistered, "broker {} does not exist", broker);
+  if (hasUnseenReplicas)
+    return refuse(Error::topicAuthorizationFailed, "it holds topics that this user may not describe");
+  const bool isOnline = isRegistered && layout.brokers.at(broker).isOnline;
+  if (isOnline && std::ranges::count_if(layout.brokers, [](const auto& one) { return one.second.isOnline; }) == 1)
+    return refuse(Error::invalidRequest, "it is the only broker online");
+  plan.isVoter = std::ranges::count(quorum.voters, NodeId(broker), &controller::QuorumState::Replica::id) > 0;
+  if (isOnline && plan.isVoter) {
+    if (const auto safe = controller::predictLiveMajority(quorum, NodeId(broker), false); !safe)
+      return refuse(safe.errorCode(), safe.failure().message);
+  }
+  auto changes = planReassignment(layout.alive, layout.assigned, {.away = {broker}});
+  if (!changes) return refuse(changes.errorCode(), changes.failure().message + ". Add a broker first");
+  plan.changes = std::move(*changes);
+  if (plan.held.empty()) plan.step = isOnline ? Decommission::Step::stopProcess : Decommission::Step::unregister;
+  return plan;
+}
+
+}  // namespace mq::admin

@@ -1,0 +1,51 @@
+// The workflows that turn a position into offsets: resetting a group, and trimming a topic.
+#pragma once
+#include <map>
+#include <vector>
+
+#include "base/error.h"
+#include "base/types.h"
+
+namespace mq::admin {
+
+struct OffsetPoint {
+  enum class Kind { start, end, stored, absolute, fromEnd, fromStart, time } kind = Kind::start;
+  int64_t value = 0;  // an offset, a distance (also from the stored offset), or milliseconds since 1970
+};
+
+struct LogRange {
+  int64_t start = 0, end = 0;
+  int64_t atTime = -1;  // the first record at or after the point's time, searched after reading `end`; -1: none
+};
+// A failure says why the range is unknown. KAFKA_STORAGE_ERROR means that the leader's log is damaged.
+using LogRanges = std::map<TopicPartition, Result<LogRange>>;
+
+// The result can lie outside the range. Only a group knows `stored`, so it is the start here.
+int64_t offsetAt(const OffsetPoint& point, const LogRange& range);
+
+struct GroupToReset {
+  std::string name;
+  std::string members;  // by namesOfMembers()
+  std::map<TopicPartition, int64_t> committed = {};
+};
+// Members would not notice the change, and would commit over it.
+Result<void> checkNoMembers(const GroupToReset& group, std::string_view verb);
+
+struct OffsetPlan {
+  std::map<TopicPartition, int64_t> offsets;
+  std::vector<std::string> warnings = {};
+};
+Result<OffsetPlan> planOffsetReset(const GroupToReset& group, const LogRanges& ranges, const OffsetPoint& point);
+
+struct Trim {
+  struct Starts {
+    int64_t before, after;
+  };
+  std::map<int32_t, Starts> partitions;
+  int64_t records = 0;
+  bool isDamaged = false;  // then `before` is -1, and so is `after` if all records go
+};
+// `isCompactOnly`: the topic is known to have neither cleanup.policy=delete nor tiering. Each leader checks that again.
+Result<Trim> planTrim(const LogRanges& ranges, bool isCompactOnly, const OffsetPoint& point);
+
+}  // namespace mq::admin
