@@ -7,10 +7,15 @@
 #include <array>
 #include <exception>
 
-#include "libcurl.h"
+#include "runtime/libcurl.h"
 
 namespace mq::stores {
 namespace {
+
+const Libcurl& curl() {
+  if (!libcurl().isUsable) fail(MQ_REFUSED, "{}", kNoLibcurl);
+  return libcurl();
+}
 
 constexpr size_t kBodyBytesMax = 8 << 20;  // a page of 1,000 keys of the largest size has about 3 MiB
 constexpr size_t kHeadersMax = 200;

@@ -56,6 +56,7 @@ cli_sources = files(
   'commands.cc',
   'flag_values.cc',
   'formats/input_warnings.cc',
+  'json_output.cc',
   'kcat/kcat.cc',
   'kcat/kcat_list.cc',
   'pipes/classic_member.cc',

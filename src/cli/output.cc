@@ -122,8 +122,6 @@ std::string jsonTextList(const std::vector<std::string>& texts) {
   return json + ']';
 }
 
-void appendEscaped(std::string& into, Bytes bytes) { into += escapeText(asText(bytes), LineBreaks::keep); }
-
 int64_t wallClockMs() {
   return std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch())
       .count();

@@ -49,13 +49,14 @@ class Output {
 class Table {
  public:
   explicit Table(std::vector<std::string> head, std::vector<bool> numeric = {});
-  void row(std::vector<std::string> cells);
+  void row(std::vector<std::string> cells, std::string_view json = "");  // -J prints that line in place of the cells
   void print(Output& out) const;
   void print(Output& out, const Arguments& arguments) const;  // as the flags of withTableFlags() say
 
  private:
   std::vector<std::vector<std::string>> rows_;
   std::vector<bool> numeric_;
+  std::string json_;
 };
 
 std::vector<Flag> withTableFlags(std::vector<Flag> own);  // --format, -J, --no-headers
@@ -79,12 +80,9 @@ void printNote(fmt::format_string<Args...> format, Args&&... args) {
 // The first ten items as escaped, indented lines, and how many more there are. For commands whose -J lists all.
 std::string shortList(const std::vector<std::string>& items, size_t indent);
 
-std::string oneLine(std::string_view text);   // as appendEscaped(), newlines and tabs too
+std::string oneLine(std::string_view text);   // escapes control characters, also newlines and tabs
 std::string jsonText(std::string_view text);  // a JSON string, or {"base64":"..."} when it is no UTF-8
 std::string jsonTextList(const std::vector<std::string>& texts);
-
-// For a terminal: escapeText(), but newlines and tabs are kept.
-void appendEscaped(std::string& into, Bytes bytes);
 
 int64_t wallClockMs();                              // since 1970
 std::string isoTime(int64_t milliseconds);          // "2026-11-30T08:00:00.000Z"; "none" for -1

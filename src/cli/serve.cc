@@ -17,7 +17,7 @@
 #include "base/saturating.h"
 #include "broker/node.h"
 #include "cli/commands.h"
-#include "cli/formats/json_record.h"
+#include "cli/json_output.h"
 #include "cli/output.h"
 #include "cli/small_files.h"
 #include "config/broker_settings.h"
@@ -284,38 +284,30 @@ class Announcement {
   }
 
   std::string asJson(const broker::Serving& serving, int64_t milliseconds) const {
-    std::string out =
-        fmt::format("{{\"event\":\"ready\",\"version\":\"{}\",\"cluster\":\"{}\",\"node\":{},\"data\":", MQ_VERSION,
-                    serving.clusterId, serving.node);
-    appendJsonBytes(out, asBytes(directory_));
-    out +=
-        fmt::format(",\"new\":{},\"clean\":{},\"topics\":{},\"bytes\":{},\"offline_partitions\":{},\"listening\":[",
-                    serving.newDirectory, serving.wasClean, serving.topics, serving.bytes, serving.offlinePartitions);
-    auto list = [&](const std::vector<std::string>& items) {
-      for (size_t i = 0; i < items.size(); ++i) {
-        if (i) out += ',';
-        appendJsonBytes(out, asBytes(items[i]));
-      }
-    };
-    list(serving.listening);
-    out += "],\"advertised\":[";
-    list(serving.advertised);
-    out += "],\"modules\":[";
-    list(serving.modules);
-    out += "],\"plugins\":[";
-    list(serving.plugins);
-    out += "],\"http\":";
-    serving.http.empty() ? void(out += "null") : appendJsonBytes(out, asBytes(serving.http));
-    out += ",\"console\":";
-    serving.hasApi ? appendJsonBytes(out, asBytes(httpUrl(serving, "/console/"))) : void(out += "null");
-    out += ",\"peers\":";
-    serving.peers.empty() ? void(out += "null") : appendJsonBytes(out, asBytes(serving.peers));
-    out += fmt::format(",\"roles\":[{}{}{}]", settings_.roles.broker ? "\"broker\"" : "",
-                       settings_.roles.broker && settings_.roles.controller ? "," : "",
-                       settings_.roles.controller ? "\"controller\"" : "");
-    out += fmt::format(",\"durability\":\"{}\",\"throw_away\":{},\"ready_ms\":{}}}\n", durability(), isThrownAway_,
-                       milliseconds);
-    return out;
+    OutputJson roles = OutputJson::array();
+    if (settings_.roles.broker) roles.push_back("broker");
+    if (settings_.roles.controller) roles.push_back("controller");
+    return jsonLine({{"event", "ready"},
+                     {"version", MQ_VERSION},
+                     {"cluster", fmt::to_string(serving.clusterId)},
+                     {"node", serving.node.value()},
+                     {"data", directory_},
+                     {"new", serving.newDirectory},
+                     {"clean", serving.wasClean},
+                     {"topics", serving.topics},
+                     {"bytes", serving.bytes},
+                     {"offline_partitions", serving.offlinePartitions},
+                     {"listening", serving.listening},
+                     {"advertised", serving.advertised},
+                     {"modules", serving.modules},
+                     {"plugins", serving.plugins},
+                     {"http", nullIfEmpty(serving.http)},
+                     {"console", nullIfEmpty(serving.hasApi ? httpUrl(serving, "/console/") : "")},
+                     {"peers", nullIfEmpty(serving.peers)},
+                     {"roles", roles},
+                     {"durability", durability()},
+                     {"throw_away", isThrownAway_},
+                     {"ready_ms", milliseconds}});
   }
 
   const config::BrokerSettings& settings_;

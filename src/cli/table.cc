@@ -1,10 +1,8 @@
 // Table of output.h, in its four forms.
 #include <algorithm>
-#include <charconv>
-#include <cmath>
 
 #include "cli/client/admin.h"
-#include "cli/formats/json_record.h"
+#include "cli/json_output.h"
 #include "cli/output.h"
 
 namespace mq::cli {
@@ -61,15 +59,11 @@ std::string keyOf(std::string_view head) {
 }
 
 // JSON, and so YAML too.
-std::string valueOf(const std::string& cell, bool isNumeric) {
-  if (isNumeric) {
-    if (cell == "-" || cell == "?" || cell == "none") return "null";
-    double number = 0;
-    const char *begin = cell.data() + cell.starts_with('+'), *end = cell.data() + cell.size();
-    auto parsed = std::from_chars(begin, end, number);
-    if (parsed.ec == std::errc() && parsed.ptr == end && std::isfinite(number)) return {begin, end};
-  }
-  return jsonText(cell);
+OutputJson valueOf(const std::string& cell, bool isNumeric) {
+  if (!isNumeric) return cell;
+  if (cell == "-" || cell == "?" || cell == "none") return nullptr;
+  const auto number = OutputJson::parse(cell.substr(cell.starts_with('+')), nullptr, /*allow_exceptions=*/false);
+  return number.is_number() ? number : OutputJson(cell);
 }
 }  // namespace
 
@@ -78,7 +72,8 @@ Table::Table(std::vector<std::string> head, std::vector<bool> numeric) : numeric
   rows_.push_back(std::move(head));
 }
 
-void Table::row(std::vector<std::string> cells) {
+void Table::row(std::vector<std::string> cells, std::string_view json) {
+  json_ += json;
   cells.resize(rows_[0].size());
   rows_.push_back(std::move(cells));
 }
@@ -89,21 +84,21 @@ void Table::print(Output& out, const Arguments& arguments) const {
   if (!arguments.command().flag("no-headers")) return print(out);
   const std::string format = arguments.text("format", "text");
   const bool isCsv = format == "csv", isJson = format == "json";
+  if (isJson && !json_.empty()) return out.write(json_);
   const bool withHead = (isCsv || format == "text") && !arguments.has("no-headers");
   std::vector<Row> rows(rows_.begin() + !withHead, rows_.end());
   if (format == "text") return printText(out, std::move(rows), numeric_);
   if (format == "yaml" && rows.empty()) out.write("[]\n");
   for (Row& row : rows) {
+    OutputJson object;
     for (size_t i = 0; i < row.size(); ++i) {
-      std::string key = keyOf(rows_[0][i]);
-      row[i] = isCsv ? csvCell(row[i]) : (isJson ? jsonText(key) + ":" : key + ": ") + valueOf(row[i], numeric_[i]);
+      const std::string key = keyOf(rows_[0][i]);
+      const OutputJson& value = object[key] = valueOf(row[i], numeric_[i]);
+      if (format == "yaml") out.write((i == 0 ? "- " : "  ") + key + ": " + jsonLine(value));
+      if (isCsv) row[i] = csvCell(row[i]);
     }
-    if (isCsv)
-      out.line("{}", fmt::join(row, ","));
-    else if (isJson)
-      out.write(fmt::format("{{{}}}\n", fmt::join(row, ",")));
-    else
-      out.write(fmt::format("- {}\n", fmt::join(row, "\n  ")));
+    if (isCsv) out.line("{}", fmt::join(row, ","));
+    if (isJson) out.write(jsonLine(std::move(object)));
   }
 }
 

@@ -21,4 +21,22 @@ std::optional<Buffer> decodeBase64(std::string_view text) {
   return Buffer(bytes.begin(), bytes.end());
 }
 
+std::string toBase64(std::string_view bytes) {
+  std::string text;
+  appendBase64(text, asBytes(bytes));
+  return text;
+}
+
+std::optional<std::string> fromBase64(std::string_view text) {
+  return decodeBase64(text).transform([](const Buffer& bytes) { return std::string(asText(bytes)); });
+}
+
+std::optional<std::string> fromBase64Url(std::string_view text) {
+  if (text.find_first_of("+/ \t\n\f\r") != std::string_view::npos) return std::nullopt;
+  std::string standard(text);
+  for (char& c : standard) c = c == '-' ? '+' : c == '_' ? '/' : c;
+  const auto bytes = kj::decodeBase64(kj::arrayPtr(standard.c_str(), standard.size()));
+  return bytes.hadErrors ? std::nullopt : std::optional(std::string(bytes.begin(), bytes.end()));
+}
+
 }  // namespace mq

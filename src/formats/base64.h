@@ -1,4 +1,4 @@
-// Base64 as JSON lines carry bytes that are not text: RFC 4648 section 4, with padding.
+// Base64: RFC 4648 section 4, with padding.
 #pragma once
 #include <optional>
 #include <string>
@@ -10,5 +10,8 @@ namespace mq {
 
 void appendBase64(std::string& into, Bytes bytes);
 std::optional<Buffer> decodeBase64(std::string_view text);  // nullopt: not exactly base64
+std::string toBase64(std::string_view bytes);
+std::optional<std::string> fromBase64(std::string_view text);
+std::optional<std::string> fromBase64Url(std::string_view text);  // section 5; the padding is optional
 
 }  // namespace mq

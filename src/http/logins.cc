@@ -8,6 +8,7 @@
 #include "base/saturating.h"
 #include "base/text_file.h"
 #include "config/text.h"
+#include "formats/base64.h"
 #include "security/crypto.h"
 #include "security/login/credential_checker.h"
 #include "security/tls_ports.h"
@@ -29,7 +30,7 @@ Claim claimOf(std::string_view authorization, const config::ApiLogins& rules) {
   const std::string_view value = trimBlanks(authorization.substr(space));
   if (scheme == "bearer" && rules.tokens) return {"Bearer", &*rules.tokens, std::nullopt, std::string(value)};
   if (scheme != "basic" || !rules.passwords) return {};
-  const std::string pair = security::fromBase64(value).value_or("");
+  const std::string pair = fromBase64(value).value_or("");
   const size_t colon = pair.find(':');
   if (colon == std::string::npos) return {.scheme = "Basic"};
   return {"Basic", &*rules.passwords, pair.substr(0, colon), pair.substr(colon + 1)};

@@ -97,7 +97,6 @@ class FetchSession {
   std::vector<TopicIdPartition> takeServed() { return std::exchange(served_, {}); }
   void setStale(uint64_t number) { stale_.insert(number); }
   void setAllStale();
-  void addDropped(const TopicIdPartition& id) { dropped_.push_back(id); }
   void addServed(const TopicIdPartition& id) { served_.push_back(id); }
 
   void advance() { nextEpoch_ = nextEpoch_ == INT32_MAX ? 1 : nextEpoch_ + 1; }

@@ -140,8 +140,6 @@ bool FrameReader::checkHead() {
   auto version = loadBigEndian<int16_t>(at + 6);
   // An ApiVersions of any version gets an answer that tells the client what to use instead.
   if (limits_.served != nullptr && key != kApiVersionsKey && !limits_.served(key, version)) {
-    mistakenKey_ = key;
-    mistakenVersion_ = version;
     return fail(fmt::format("sent a request with API key {} version {}, which mq does not support", key, version));
   }
   headChecked_ = true;

@@ -53,9 +53,6 @@ class FrameReader {
   // mistake: this is no Kafka client (any more), see mistake(); the connection must close.
   Next next(Frame* frame);
   const std::string& mistake() const { return mistake_; }
-  // The header of the frame at fault, for the log; -1 where it was not even a header.
-  int16_t mistakenKey() const { return mistakenKey_; }
-  int16_t mistakenVersion() const { return mistakenVersion_; }
 
   // Frees the bytes that are not taken out yet. For the end of the connection: nothing is read afterwards.
   void discard() {
@@ -65,7 +62,6 @@ class FrameReader {
 
   bool partial() const { return end_ > begin_; }  // a frame has begun and is not whole
   size_t partialBytes() const { return end_ - begin_; }
-  uint64_t framesRead() const { return framesRead_; }
 
  private:
   static constexpr size_t kSharedBytes = 64 << 10;    // small and middle frames share a buffer of this size
@@ -100,8 +96,6 @@ class FrameReader {
   uint64_t framesRead_ = 0;
   size_t roomBytes_ = 0;  // what was refused last
   std::string mistake_;
-  int16_t mistakenKey_ = -1;
-  int16_t mistakenVersion_ = -1;
 };
 
 }  // namespace mq::kafka

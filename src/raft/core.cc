@@ -75,7 +75,6 @@ bool Core::isAnswerOfStranger(const Message& message) const {
 void Core::step(Message message) {
   if (stopReason_) return;
   if (!isSane(message, options_) || message.to != self_ || message.from.id == self_.id || isAnswerOfStranger(message)) {
-    ++ignored_;
     return;
   }
   if (isOfOtherGeneration(message)) return;

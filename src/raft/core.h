@@ -119,7 +119,6 @@ class Core {
   const Membership& membershipAt(int64_t index) const { return members_.at(index); }
   const Progress* progressOf(NodeId id) const;  // at the leader
   size_t uncommittedBytes() const { return uncommittedBytes_; }
-  uint64_t ignoredMessages() const { return ignored_; }  // made no sense, or were not for us
 
  private:
   struct Incoming {  // a snapshot that arrives
@@ -221,7 +220,6 @@ class Core {
   Prng random_;
   Instant now_;
   std::optional<std::string> stopReason_;
-  uint64_t ignored_ = 0;
   CommitMemory memory_;
   bool isSuperseded_ = false;
   NodeId rolledBack_ = kNoNode;

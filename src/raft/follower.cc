@@ -9,8 +9,6 @@ bool Core::follow(const Replica& leader) {
   if (state_ == State::leader || (leader_.id != kNoNode && leader_ != leader)) {
     if (members_.latest().has(leader))
       fail(fmt::format("both node {} and node {} lead in term {}", leader_.id, leader.id, hard_.term));
-    else
-      ++ignored_;
     return false;
   }
   becomeFollower(hard_.term, leader);

@@ -1,7 +1,5 @@
 #include "security/crypto.h"
 
-#include <cjose/base64.h>
-#include <cjose/util.h>
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
@@ -18,17 +16,6 @@ namespace {
 const EVP_MD* algorithmOf(Digest digest) { return digest == Digest::sha256 ? EVP_sha256() : EVP_sha512(); }
 
 uint8_t* writableBytes(std::string& text) { return reinterpret_cast<uint8_t*>(text.data()); }
-
-std::optional<std::string> decodeWith(decltype(cjose_base64_decode)* decode, std::string_view text) {
-  if (text.empty()) return "";
-  // No encoding ends with a single character of a group of four. cjose aborts the process on one.
-  if (text.substr(0, text.find('=')).size() % 4 == 1) return std::nullopt;
-  uint8_t* bytes = nullptr;
-  size_t size = 0;
-  if (!decode(text.data(), text.size(), &bytes, &size, nullptr)) return std::nullopt;
-  KJ_DEFER(cjose_get_dealloc()(bytes));
-  return std::string(asText({bytes, size}));
-}
 
 }  // namespace
 
@@ -74,14 +61,5 @@ std::string secretText() {
   for (char& c : text) c = kAlphabet[static_cast<uint8_t>(c) % kAlphabet.size()];
   return text;
 }
-
-std::string toBase64(std::string_view bytes) {
-  std::string text((bytes.size() + 2) / 3 * 4 + 1, '\0');
-  text.resize(EVP_EncodeBlock(writableBytes(text), asBytes(bytes).data(), static_cast<int>(bytes.size())));
-  return text;
-}
-
-std::optional<std::string> fromBase64(std::string_view text) { return decodeWith(cjose_base64_decode, text); }
-std::optional<std::string> fromBase64Url(std::string_view text) { return decodeWith(cjose_base64url_decode, text); }
 
 }  // namespace mq::security

@@ -22,8 +22,4 @@ std::string secretBytes(size_t count);
 // 32 letters and digits, for nonces and generated passwords.
 std::string secretText();
 
-std::string toBase64(std::string_view bytes);
-std::optional<std::string> fromBase64(std::string_view text);
-std::optional<std::string> fromBase64Url(std::string_view text);
-
 }  // namespace mq::security

@@ -448,12 +448,6 @@ void placeGroup(FileSystem& files, const std::string& directory, const CleanedGr
   }
 }
 
-void discardGroup(FileSystem& files, const std::string& directory, const CleanedGroup& group) {
-  for (const CleanedSegment& segment : group.segments) {
-    removeFiles(files, directory, segment.facts.base, kCleanedSuffix);
-  }
-}
-
 void discardCleaned(FileSystem& files, const std::string& directory) {
   if (!files.exists(directory)) return;
   for (const DirectoryEntry& entry : files.list(directory)) {

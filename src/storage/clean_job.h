@@ -118,10 +118,8 @@ Offset gapsBelow(FileSystem& files, const std::string& directory);
 //   group's end; *.cleaned → *.swap, the first segment's log last of all: from then on the group is the truth.
 //                 The caller syncs the directory. Throws with nothing changed when there is no space
 //   placeGroup    the replaced files → *.deleted, then *.swap → final names, logs last
-//   discardGroup  removes *.cleaned
 void commitGroup(FileSystem& files, const std::string& directory, const CleanedGroup& group);
 void placeGroup(FileSystem& files, const std::string& directory, const CleanedGroup& group);
-void discardGroup(FileSystem& files, const std::string& directory, const CleanedGroup& group);
 // Whatever an interrupted clean left unfinished.
 void discardCleaned(FileSystem& files, const std::string& directory);
 

@@ -154,8 +154,7 @@ void fuzzOne(Bytes input) {
     case 7: {
       framings(rest, {.framing = Framing::json, .recordBytesMax = 1 << 16});
       framings(rest, {.framing = Framing::chunks, .chunkBytes = 7, .recordBytesMax = 64});
-      std::string escaped;
-      appendEscaped(escaped, rest);
+      const std::string escaped = escapeText(asText(rest), LineBreaks::keep);
       MQ_CHECK(isUtf8(asBytes(escaped)), escaped);
       MQ_CHECK(!oneLine(text).contains('\n'), escaped);
       MQ_CHECK(!scrubbed(std::string(text) + "\npassword=hunter2").ends_with("hunter2"), escaped);

@@ -1,6 +1,7 @@
 // The SASL messages that a client sends before it has logged in, and the challenge that a command gets from a broker.
 // Nothing crashes, and no SCRAM proof is accepted for a credential whose password nobody knows.
 #include "base/check.h"
+#include "formats/base64.h"
 #include "fuzz.h"
 #include "security/login/sasl_messages.h"
 #include "security/login/scram.h"
@@ -37,7 +38,7 @@ void fuzzOne(Bytes input) {
 }
 
 std::vector<Buffer> fuzzSeeds() {
-  const std::string proof = ",p=" + security::toBase64(std::string(32, 'p'));
+  const std::string proof = ",p=" + toBase64(std::string(32, 'p'));
   const std::string texts[] = {
       "admin" + security::plainMessage("alice", "secret"),
       "n,a=al=2Cice,\001host=h\001auth=Bearer a.b.c\001\001",

@@ -1,5 +1,6 @@
 // Tokens, their claims and key sets. Nothing crashes, and no token is accepted for a key whose secret nobody has.
 #include "base/check.h"
+#include "formats/base64.h"
 #include "fuzz.h"
 #include "security/crypto.h"
 #include "security/login/jwt.h"
@@ -10,7 +11,7 @@ namespace mq::fuzz {
 namespace {
 
 std::string base64Url(std::string_view bytes) {
-  std::string text = security::toBase64(bytes);
+  std::string text = toBase64(bytes);
   std::erase(text, '=');
   for (char& c : text) c = c == '+' ? '-' : c == '/' ? '_' : c;
   return text;

@@ -7,6 +7,7 @@
 #include "cli/client/acl_admin.h"
 #include "cli/client/config_admin.h"
 #include "cli/commands.h"
+#include "cli/json_output.h"
 #include "cli/output.h"
 #include "security/acl/acl_advice.h"
 #include "security/acl/host_range.h"
@@ -80,12 +81,13 @@ int runAclCheck(const Arguments& arguments) {
     for (std::string& command : commands) command = client.suggest(command);
     isAllAllowed = isAllAllowed && decision.isAllowed();
     if (arguments.has("json")) {
-      out.write(fmt::format(
-          R"({{"allowed":{},"principal":{},"operation":"{}","resource":{},"reason":{},"acl":{},"commands":{}}})"
-          "\n",
-          decision.isAllowed(), jsonText(who.name), nameOf(named.operation), jsonText(access.resource.toString()),
-          jsonText(decision.toString()), decision.rule ? trimBlanks(aclLine(*decision.rule)) : "null",
-          jsonTextList(commands)));
+      out.write(jsonLine({{"allowed", decision.isAllowed()},
+                          {"principal", who.name},
+                          {"operation", nameOf(named.operation)},
+                          {"resource", access.resource.toString()},
+                          {"reason", decision.toString()},
+                          {"acl", decision.rule ? OutputJson::parse(aclLine(*decision.rule)) : OutputJson()},
+                          {"commands", commands}}));
       continue;
     }
     out.line("{}: {} {} on {}", decision.isAllowed() ? "allowed" : "denied", who.name, nameOf(named.operation),

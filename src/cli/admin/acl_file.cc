@@ -3,25 +3,14 @@
 #include <algorithm>
 #include <set>
 
-#include <nlohmann/json.hpp>
-
 #include "base/text_file.h"
+#include "cli/json_output.h"
 #include "cli/output.h"
-#include "formats/base64.h"
 #include "formats/json_error.h"
 #include "security/acl/acl_checks.h"
 
 namespace mq::cli {
 namespace {
-
-// A string, or {"base64":"..."} for bytes that are not UTF-8.
-std::optional<std::string> aclFieldText(const nlohmann::json& value) {
-  if (value.is_string()) return value.get<std::string>();
-  if (!value.is_object() || value.size() != 1 || !value.contains("base64") || !value["base64"].is_string())
-    return std::nullopt;
-  const std::optional<Buffer> bytes = decodeBase64(value["base64"].get_ref<const std::string&>());
-  return bytes ? std::optional(std::string(asText(*bytes))) : std::nullopt;
-}
 
 template <class Enum>
 Result<void> readAclEnum(Enum& into, std::string_view text) {
@@ -64,7 +53,7 @@ Result<metadata::Acl> parseAclLine(std::string_view line) {
   if (fields > json.size()) return failure(Error::invalidRequest, "a field is given twice");
   metadata::Acl acl;
   for (const auto& [field, value] : json.items()) {
-    std::optional<std::string> text = aclFieldText(value);
+    std::optional<std::string> text = bytesOfJson(value);
     if (!text) return failure(Error::invalidRequest, "{} must be a string", quoteShort(field));
     if (auto read = readAclField(acl, field, std::move(*text)); !read)
       return failure(Error::invalidRequest, "{}: {}", quoteShort(field), read.failure().message);
@@ -78,11 +67,13 @@ Result<metadata::Acl> parseAclLine(std::string_view line) {
 }  // namespace
 
 std::string aclLine(const metadata::Acl& acl) {
-  return fmt::format(
-      R"({{"permission":"{}","principal":{},"host":{},"operation":"{}","resourceType":"{}","patternType":"{}","resourceName":{}}})"
-      "\n",
-      nameOf(acl.permission), jsonText(acl.principal), jsonText(acl.host), nameOf(acl.operation), nameOf(acl.resource),
-      nameOf(acl.pattern), jsonText(acl.name));
+  return jsonLine({{"permission", nameOf(acl.permission)},
+                   {"principal", acl.principal},
+                   {"host", acl.host},
+                   {"operation", nameOf(acl.operation)},
+                   {"resourceType", nameOf(acl.resource)},
+                   {"patternType", nameOf(acl.pattern)},
+                   {"resourceName", acl.name}});
 }
 
 Result<std::vector<metadata::Acl>> parseAclFile(std::string_view text, const AclCheck& check) {

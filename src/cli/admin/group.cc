@@ -10,20 +10,16 @@
 #include "cli/client/kafka_client.h"
 #include "cli/commands.h"
 #include "cli/flag_values.h"
+#include "cli/json_output.h"
 #include "cli/output.h"
 
 namespace mq::cli {
 namespace {
 using Clock = std::chrono::steady_clock;
 
-template <class T>
-std::string orNull(const std::optional<T>& number) {
-  return number ? fmt::format("{}", *number) : "null";
-}
-
 std::string orDash(const std::optional<int64_t>& number) { return number ? std::to_string(*number) : "-"; }
 
-std::string secondsJson(const std::optional<int64_t>& ms) { return ms ? secondsText(ms) : "null"; }
+OutputJson secondsJson(const std::optional<int64_t>& ms) { return ms ? OutputJson(*ms / 1000.0) : OutputJson(); }
 
 // "orders:0,1 payments:2"
 std::string assignedText(const GroupMember& member) {
@@ -36,22 +32,17 @@ std::string assignedText(const GroupMember& member) {
 
 int runList(const Arguments& arguments) {
   Client client(clientOptions(arguments));
-  Output out;
   Table table({"GROUP", "STATE", "TYPE", "PROTOCOL"});
-  bool json = arguments.has("json");
   for (const ListedGroup& group : listGroups(client)) {
     if (auto state = arguments.text("state"); state && *state != group.state) continue;
-    if (json) {
-      out.write(fmt::format("{{\"group\":{},\"state\":{},\"type\":{},\"protocolType\":{}}}\n", jsonText(group.name),
-                            jsonText(group.state), jsonText(group.type), jsonText(group.protocolType)));
-    } else {
-      auto orNone = [](const std::string& text) { return text.empty() ? std::string("-") : text; };
-      table.row({group.name, orNone(group.state), orNone(group.type), orNone(group.protocolType)});
-    }
+    auto orNone = [](const std::string& text) { return text.empty() ? std::string("-") : text; };
+    table.row({group.name, orNone(group.state), orNone(group.type), orNone(group.protocolType)},
+              jsonLine({{"group", group.name},
+                        {"state", group.state},
+                        {"type", group.type},
+                        {"protocolType", group.protocolType}}));
   }
-  if (!json) table.print(out, arguments);
-  out.flush();
-  return exitDone;
+  return printTable(table, arguments);
 }
 
 // What `lag`, `describe` and `watch` show of a group at one moment.
@@ -100,23 +91,26 @@ void tellProblems(const Moment& moment) {
   }
 }
 
+OutputJson lagJson(const Moment& moment, const TopicPartition& at, const PartitionLag& lag) {
+  return {{"group", moment.view.name},
+          {"topic", at.topic},
+          {"partition", at.partition},
+          {"committed", jsonOrNull(lag.committed)},
+          {"end", jsonOrNull(lag.end)},
+          {"lag", jsonOrNull(lag.records)},
+          {"lagSeconds", secondsJson(lag.ms)},
+          {"member", moment.owners.contains(at) ? OutputJson(ownerOf(moment, at)) : OutputJson()}};
+}
+
 void printLags(Output& out, const Arguments& arguments, const Moment& moment) {
   Table table({"TOPIC", "PARTITION", "COMMITTED", "END", "LAG", "SECONDS", "MEMBER"},
               {false, true, true, true, true, true, false});
   for (const auto& [at, lag] : moment.lags) {
     table.row({at.topic, std::to_string(at.partition), orDash(lag.committed), orDash(lag.end), orDash(lag.records),
-               secondsText(lag.ms), ownerOf(moment, at)});
+               secondsText(lag.ms), ownerOf(moment, at)},
+              jsonLine(lagJson(moment, at, lag)));
   }
   table.print(out, arguments);
-}
-
-std::string lagJson(const Moment& moment, const TopicPartition& at, const PartitionLag& lag) {
-  std::string owner = ownerOf(moment, at);
-  return fmt::format(
-      "{{\"group\":{},\"topic\":{},\"partition\":{},\"committed\":{},\"end\":{},\"lag\":{},\"lagSeconds\":{},"
-      "\"member\":{}}}",
-      jsonText(moment.view.name), jsonText(at.topic), at.partition, orNull(lag.committed), orNull(lag.end),
-      orNull(lag.records), secondsJson(lag.ms), moment.owners.contains(at) ? jsonText(owner) : "null");
 }
 
 std::string totalText(const TotalLag& total) {
@@ -125,21 +119,12 @@ std::string totalText(const TotalLag& total) {
   return text;
 }
 
-std::string membersJson(const GroupView& view) {
-  std::string json = "[";
-  for (const GroupMember& member : view.members) {
-    json += fmt::format("{}{{\"id\":{},\"instance\":{},\"clientId\":{},\"host\":{},\"assigned\":{{",
-                        json.size() > 1 ? "," : "", jsonText(member.id),
-                        member.instance ? jsonText(*member.instance) : "null", jsonText(member.clientId),
-                        jsonText(member.host));
-    bool first = true;
-    for (const auto& [topic, partitions] : member.assigned) {
-      json += fmt::format("{}{}:[{}]", first ? "" : ",", jsonText(topic), fmt::join(partitions, ","));
-      first = false;
-    }
-    json += "}}";
-  }
-  return json + "]";
+OutputJson memberJson(const GroupMember& member) {
+  return {{"id", member.id},
+          {"instance", jsonOrNull(member.instance)},
+          {"clientId", member.clientId},
+          {"host", member.host},
+          {"assigned", member.assigned}};
 }
 
 int runDescribe(const Arguments& arguments) {
@@ -151,17 +136,18 @@ int runDescribe(const Arguments& arguments) {
     const GroupView& view = moment.view;
     TotalLag total = totalOf(moment.lags);
     if (arguments.has("json")) {
-      std::string line = fmt::format(
-          "{{\"group\":{},\"state\":{},\"type\":{},\"protocol\":{},\"coordinator\":{},\"lag\":{},\"lagSeconds\":{},"
-          "\"members\":{},\"partitions\":[",
-          jsonText(name), jsonText(view.state), jsonText(view.type), jsonText(view.protocol), view.coordinator,
-          total.records, secondsJson(total.ms), membersJson(view));
-      bool firstLag = true;
-      for (const auto& [at, lag] : moment.lags) {
-        line += (firstLag ? "" : ",") + lagJson(moment, at, lag);
-        firstLag = false;
-      }
-      out.write(line + "]}\n");
+      OutputJson members = OutputJson::array(), partitions = OutputJson::array();
+      for (const GroupMember& member : view.members) members.push_back(memberJson(member));
+      for (const auto& [at, lag] : moment.lags) partitions.push_back(lagJson(moment, at, lag));
+      out.write(jsonLine({{"group", name},
+                          {"state", view.state},
+                          {"type", view.type},
+                          {"protocol", view.protocol},
+                          {"coordinator", view.coordinator},
+                          {"lag", total.records},
+                          {"lagSeconds", secondsJson(total.ms)},
+                          {"members", members},
+                          {"partitions", partitions}}));
     } else {
       if (!first) out.write("\n");
       out.line("group        {}", name);
@@ -184,22 +170,11 @@ int runDescribe(const Arguments& arguments) {
 int runMembers(const Arguments& arguments) {
   Client client(clientOptions(arguments));
   GroupView view = describeGroup(client, *arguments.positional(0));
-  Output out;
-  if (arguments.has("json")) {
-    for (const GroupMember& member : view.members) {
-      GroupView one{.name = view.name};
-      one.members = {member};
-      std::string list = membersJson(one);
-      out.write(list.substr(1, list.size() - 2) + "\n");
-    }
-  } else {
-    Table table({"MEMBER", "INSTANCE", "CLIENT", "HOST", "PARTITIONS"});
-    for (const GroupMember& member : view.members)
-      table.row({member.id, member.instance.value_or("-"), member.clientId, member.host, assignedText(member)});
-    table.print(out, arguments);
-  }
-  out.flush();
-  return exitDone;
+  Table table({"MEMBER", "INSTANCE", "CLIENT", "HOST", "PARTITIONS"});
+  for (const GroupMember& member : view.members)
+    table.row({member.id, member.instance.value_or("-"), member.clientId, member.host, assignedText(member)},
+              jsonLine(memberJson(member)));
+  return printTable(table, arguments);
 }
 
 int runLag(const Arguments& arguments) {
@@ -207,11 +182,7 @@ int runLag(const Arguments& arguments) {
   const auto& words = arguments.positionals();
   Moment moment = look(client, words[0], {words.begin() + 1, words.end()});
   Output out;
-  if (arguments.has("json")) {
-    for (const auto& [at, lag] : moment.lags) out.write(lagJson(moment, at, lag) + "\n");
-  } else {
-    printLags(out, arguments, moment);
-  }
+  printLags(out, arguments, moment);
   out.flush();
   tellProblems(moment);
   if (moment.lags.empty() && words.size() > 1)
@@ -227,24 +198,21 @@ int runHistory(const Arguments& arguments) {
     fail(exitFailed, "{} has no rebalance history for group {}; only mq brokers keep one", client.where(),
          quoteShort(view.name));
   }
-  Output out;
   Table table({"BEGAN", "TOOK", "GENERATION", "MEMBERS", "REASON"}, {false, true, true, true, false});
   for (const auto& rebalance : view.history) {
     bool isOver = rebalance.endedMs >= 0;
-    if (arguments.has("json")) {
-      out.write(
-          fmt::format("{{\"group\":{},\"began\":{},\"ended\":{},\"generation\":{},\"members\":{},\"reason\":{}}}\n",
-                      jsonText(view.name), rebalance.beganMs, isOver ? std::to_string(rebalance.endedMs) : "null",
-                      rebalance.generation, rebalance.members, jsonText(rebalance.reason)));
-      continue;
-    }
     uint64_t took = static_cast<uint64_t>(std::max<int64_t>(0, rebalance.endedMs - rebalance.beganMs));
-    table.row({isoTime(rebalance.beganMs), isOver ? humanDuration(took) : "running",
-               std::to_string(rebalance.generation), isOver ? std::to_string(rebalance.members) : "-",
-               rebalance.reason});
+    table.row(
+        {isoTime(rebalance.beganMs), isOver ? humanDuration(took) : "running", std::to_string(rebalance.generation),
+         isOver ? std::to_string(rebalance.members) : "-", rebalance.reason},
+        jsonLine({{"group", view.name},
+                  {"began", rebalance.beganMs},
+                  {"ended", nullIfNegative(rebalance.endedMs)},
+                  {"generation", rebalance.generation},
+                  {"members", rebalance.members},
+                  {"reason", rebalance.reason}}));
   }
-  if (!arguments.has("json")) table.print(out, arguments);
-  out.flush();
+  printTable(table, arguments);
   printNote("{} has the history of group {} since {}", client.where(), quoteShort(view.name),
             isoTime(view.historySinceMs));
   return exitDone;
@@ -277,10 +245,13 @@ int runWatch(const Arguments& arguments) {
       TotalLag total = totalOf(moment.lags);
       std::string now = isoTime(wallClockMs());
       if (json) {
-        line = fmt::format(
-            "{{\"time\":{},\"group\":{},\"state\":{},\"members\":{},\"lag\":{},\"lagSeconds\":{},\"unknown\":{}}}\n",
-            jsonText(now), jsonText(words[0]), jsonText(moment.view.state), moment.view.members.size(), total.records,
-            secondsJson(total.ms), total.unknown);
+        line = jsonLine({{"time", now},
+                         {"group", words[0]},
+                         {"state", moment.view.state},
+                         {"members", moment.view.members.size()},
+                         {"lag", total.records},
+                         {"lagSeconds", secondsJson(total.ms)},
+                         {"unknown", total.unknown}});
       } else if (redraw) {
         out.write("\x1b[H\x1b[2J");
         out.line("{}  {}  {}, {} members, {}", now, words[0], moment.view.state, moment.view.members.size(),

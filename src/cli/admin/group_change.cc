@@ -7,7 +7,7 @@
 #include "cli/client/group_admin.h"
 #include "cli/client/offset_range.h"
 #include "cli/commands.h"
-#include "cli/formats/json_record.h"
+#include "cli/json_output.h"
 #include "cli/output.h"
 #include "cli/small_files.h"
 #include "wire/delete_groups_request.h"
@@ -36,26 +36,19 @@ void addResetOffsets(Client& client, const GroupView& group, const std::vector<T
 
 void printMoves(const Arguments& arguments, const std::string& group, const StoredOffsets& before,
                 const StoredOffsets& after) {
-  Output out;
   Table table({"TOPIC", "PARTITION", "FROM", "TO", "CHANGE"}, {false, true, true, true, true});
   for (const auto& [at, to] : after) {
     auto from = before.find(at);
     bool isNew = from == before.end();
-    if (arguments.has("json")) {
-      std::string line = "{\"group\":";
-      appendJsonBytes(line, asBytes(group));
-      line += ",\"topic\":";
-      appendJsonBytes(line, asBytes(at.topic));
-      line += fmt::format(",\"partition\":{},\"from\":{},\"to\":{}}}\n", at.partition,
-                          isNew ? "null" : std::to_string(from->second.offset), to.offset);
-      out.write(line);
-    } else {
-      table.row({at.topic, std::to_string(at.partition), isNew ? "-" : std::to_string(from->second.offset),
-                 std::to_string(to.offset), isNew ? "new" : fmt::format("{:+}", to.offset - from->second.offset)});
-    }
+    table.row({at.topic, std::to_string(at.partition), isNew ? "-" : std::to_string(from->second.offset),
+               std::to_string(to.offset), isNew ? "new" : fmt::format("{:+}", to.offset - from->second.offset)},
+              jsonLine({{"group", group},
+                        {"topic", at.topic},
+                        {"partition", at.partition},
+                        {"from", nullIfNegative(isNew ? -1 : from->second.offset)},
+                        {"to", to.offset}}));
   }
-  if (!arguments.has("json")) table.print(out, arguments);
-  out.flush();
+  printTable(table, arguments);
 }
 
 int runSeek(const Arguments& arguments) {

@@ -14,7 +14,7 @@
 
 #include "cli/admin/log_print.h"
 #include "cli/commands.h"
-#include "cli/formats/json_record.h"
+#include "cli/json_output.h"
 #include "cli/output.h"
 #include "runtime/tasks.h"
 #include "runtime/uv/file_system.h"
@@ -267,13 +267,10 @@ int runVerify(const Arguments& arguments) {
     for (const LogProblem& problem : verified.problems) {
       std::string_view remedy = remedyFor(verified.kinds[problem.file]);
       if (arguments.has("json")) {
-        std::string line = "{\"file\":";
-        appendJsonBytes(line, asBytes(pathOf(place, problem)));
-        line += fmt::format(",\"position\":{},\"problem\":", problem.position);
-        appendJsonBytes(line, asBytes(problem.what));
-        line += ",\"remedy\":";
-        appendJsonBytes(line, asBytes(remedy));
-        out.write(line + "}\n");
+        out.write(jsonLine({{"file", pathOf(place, problem)},
+                            {"position", problem.position},
+                            {"problem", problem.what},
+                            {"remedy", remedy}}));
       } else {
         out.line("{} at byte {}: {}{}{}", pathOf(place, problem), problem.position, problem.what,
                  remedy.empty() ? "" : "; ", remedy);

@@ -14,10 +14,6 @@ using storage::LogFileName;
 
 constexpr size_t kFlushBytes = 64 << 10;
 
-std::string text(const auto& value) { return fmt::format("{}", value); }
-
-const char* word(bool value) { return value ? "true" : "false"; }
-
 }  // namespace
 
 std::optional<DirectoryName> partitionOf(std::string_view directory) {
@@ -65,15 +61,15 @@ void LogPrinter::head(const LogFileName& file, std::string_view what) {
     out_ += oneLine(fmt::format("{}/{}  {}  {}", directory_, file.name, what, humanBytes(file.size))) + '\n';
 }
 
-void LogPrinter::line(const LogFileName& file, std::string_view type,
-                      std::initializer_list<std::pair<std::string_view, std::string>> fields) {
+void LogPrinter::line(const LogFileName& file, std::string_view type, const OutputJson& fields) {
   if (style_.json) {
-    out_ += fmt::format("{{\"type\":\"{}\",\"file\":{}", type, jsonText(directory_ + "/" + file.name));
-    for (const auto& [name, value] : fields) out_ += fmt::format(",\"{}\":{}", name, value);
-    out_ += "}\n";
+    OutputJson json = {{"type", type}, {"file", directory_ + "/" + file.name}};
+    json.update(fields);
+    out_ += jsonLine(std::move(json));
   } else {
     out_ += " ";
-    for (const auto& [name, value] : fields) out_ += fmt::format(" {} {}", name, value);
+    for (const auto& [name, value] : fields.items())
+      out_ += fmt::format(" {} {}", name, value.is_string() ? value.get<std::string>() : value.dump());
     out_ += '\n';
   }
   if (out_.size() >= kFlushBytes) flush_(out_);
@@ -90,24 +86,25 @@ void LogPrinter::print(const LogFileName& file) {
     case LogFileKind::offsetIndex:
       head(file, "offset index");
       for (const auto& entry : reader_.readOffsetIndex(file, true))
-        line(file, "offsetIndex", {{"offset", text(entry.offset)}, {"position", text(entry.position)}});
+        line(file, "offsetIndex", {{"offset", entry.offset.value()}, {"position", entry.position}});
       break;
     case LogFileKind::timeIndex:
       head(file, "time index");
       for (const auto& entry : reader_.readTimeIndex(file, true)) {
         line(file, "timeIndex",
-             {{style_.json ? "ts" : "time", style_.json ? text(entry.timestamp) : isoTime(entry.timestamp.value())},
-              {"offset", text(entry.offset)}});
+             {{style_.json ? "ts" : "time",
+               style_.json ? OutputJson(entry.timestamp.value()) : OutputJson(isoTime(entry.timestamp.value()))},
+              {"offset", entry.offset.value()}});
       }
       break;
     case LogFileKind::transactionIndex:
       head(file, "aborted transactions");
       for (const auto& entry : reader_.readTransactionIndex(file)) {
         line(file, "transaction",
-             {{"producerId", text(entry.producer)},
-              {"firstOffset", text(entry.first)},
-              {"lastOffset", text(entry.last)},
-              {"lastStableOffset", text(entry.lastStable)}});
+             {{"producerId", entry.producer.value()},
+              {"firstOffset", entry.first.value()},
+              {"lastOffset", entry.last.value()},
+              {"lastStableOffset", entry.lastStable.value()}});
       }
       break;
     case LogFileKind::snapshot: {
@@ -115,23 +112,22 @@ void LogPrinter::print(const LogFileName& file) {
       auto state = reader_.readSnapshot(file);
       for (const auto& [id, producer] : state.producers()) {
         line(file, "producer",
-             {{"producerId", text(id)},
-              {"producerEpoch", text(producer.epoch)},
-              {"lastSequence", text(producer.lastSequence())},
-              {"lastOffset", text(producer.lastOffset())},
-              {"transactionStart", text(producer.transactionFirst)}});
+             {{"producerId", id.value()},
+              {"producerEpoch", producer.epoch},
+              {"lastSequence", producer.lastSequence()},
+              {"lastOffset", producer.lastOffset().value()},
+              {"transactionStart", producer.transactionFirst.value()}});
       }
       break;
     }
     case LogFileKind::leaderEpochs:
       head(file, "leader epochs");
       for (const auto epochs = reader_.readLeaderEpochs(file); const auto& entry : epochs.entries())
-        line(file, "epoch", {{"epoch", text(entry.epoch)}, {"startOffset", text(entry.start)}});
+        line(file, "epoch", {{"epoch", entry.epoch.value()}, {"startOffset", entry.start.value()}});
       break;
     case LogFileKind::partitionMetadata:
       head(file, "topic id");
-      if (auto id = reader_.readPartitionMetadata(file))
-        line(file, "topicId", {{"topicId", style_.json ? fmt::format("\"{}\"", *id) : text(*id)}});
+      if (auto id = reader_.readPartitionMetadata(file)) line(file, "topicId", {{"topicId", id->toString()}});
       break;
     case LogFileKind::deleted: head(file, "deleted, waiting to be removed"); break;
     case LogFileKind::other: head(file, "not a log file"); break;
@@ -155,24 +151,24 @@ void LogPrinter::printBatch(const LogFileName& file, const storage::LogReader::D
   const record::BatchView& batch = dumped.batch;
   if (style_.json) {
     line(file, "batch",
-         {{"position", text(dumped.position)},
-          {"size", text(batch.sizeBytes())},
-          {"baseOffset", text(batch.baseOffset())},
-          {"lastOffset", text(batch.lastOffset())},
-          {"count", text(batch.recordCount())},
-          {"codec", jsonText(nameOf(batch.codec()))},
-          {"leaderEpoch", text(batch.leaderEpoch())},
-          {"producerId", text(batch.producerId())},
-          {"producerEpoch", text(batch.producerEpoch())},
-          {"baseSequence", text(batch.baseSequence())},
-          {"transactional", word(batch.isTransactional())},
-          {"control", word(batch.isControl())},
-          {"tstype", batch.isLogAppendTime() ? "\"append\"" : "\"create\""},
-          {"baseTimestamp", text(batch.baseTimestamp())},
-          {"maxTimestamp", text(batch.maxTimestamp())},
-          {"crc", text(batch.crc())},
-          {"valid", word(dumped.good)},
-          {"problem", dumped.good ? "null" : jsonText(dumped.problem)}});
+         {{"position", dumped.position},
+          {"size", batch.sizeBytes()},
+          {"baseOffset", batch.baseOffset().value()},
+          {"lastOffset", batch.lastOffset().value()},
+          {"count", batch.recordCount()},
+          {"codec", nameOf(batch.codec())},
+          {"leaderEpoch", batch.leaderEpoch().value()},
+          {"producerId", batch.producerId().value()},
+          {"producerEpoch", batch.producerEpoch()},
+          {"baseSequence", batch.baseSequence()},
+          {"transactional", batch.isTransactional()},
+          {"control", batch.isControl()},
+          {"tstype", batch.isLogAppendTime() ? "append" : "create"},
+          {"baseTimestamp", batch.baseTimestamp().value()},
+          {"maxTimestamp", batch.maxTimestamp().value()},
+          {"crc", batch.crc()},
+          {"valid", dumped.good},
+          {"problem", dumped.good ? OutputJson() : OutputJson(dumped.problem)}});
     return;
   }
   out_ += fmt::format("  @{:<10} offsets {}..{}  {} records  {} bytes  {}  epoch {}  {}", dumped.position,

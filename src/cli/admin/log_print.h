@@ -8,6 +8,7 @@
 #include <functional>
 #include <string>
 
+#include "cli/json_output.h"
 #include "record/compression.h"
 #include "storage/log_reader.h"
 
@@ -33,8 +34,7 @@ class LogPrinter {
   void printBatch(const storage::LogFileName& file, const storage::LogReader::DumpedBatch& batch);
   void printRecords(const storage::LogReader::DumpedBatch& batch);
   // One line: `name` and the fields as JSON, or the fields as words.
-  void line(const storage::LogFileName& file, std::string_view type,
-            std::initializer_list<std::pair<std::string_view, std::string>> fields);
+  void line(const storage::LogFileName& file, std::string_view type, const OutputJson& fields);
   void head(const storage::LogFileName& file, std::string_view what);
 
   storage::LogReader& reader_;

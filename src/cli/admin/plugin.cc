@@ -4,6 +4,7 @@
 #include "cli/admin/plugin_files.h"
 #include "cli/client/admin.h"
 #include "cli/commands.h"
+#include "cli/json_output.h"
 #include "cli/output.h"
 #include "plugin/directory.h"
 #include "plugin/names.h"
@@ -90,13 +91,17 @@ int showClusterPlugin(const Arguments& arguments, const std::string& name) {
   for (const auto& [broker, loaded] : found.plugins) {
     if (loaded.name != name) continue;
     if (arguments.has("json")) {
-      out.write(fmt::format(
-          R"({{"broker":{},"name":{},"version":{},"description":{},"path":{},"provides":{},"state":"{}",)"
-          R"("calls":{},"failures":{},"hung_calls":{},"last_error":{}}})"
-          "\n",
-          broker, jsonText(loaded.name), jsonText(loaded.version), jsonText(loaded.description), jsonText(loaded.path),
-          jsonTextList(loaded.provides), pluginState(loaded), loaded.calls, loaded.failures, loaded.hungCalls,
-          loaded.lastError.empty() ? "null" : jsonText(loaded.lastError)));
+      out.write(jsonLine({{"broker", broker},
+                          {"name", loaded.name},
+                          {"version", loaded.version},
+                          {"description", loaded.description},
+                          {"path", loaded.path},
+                          {"provides", loaded.provides},
+                          {"state", pluginState(loaded)},
+                          {"calls", loaded.calls},
+                          {"failures", loaded.failures},
+                          {"hung_calls", loaded.hungCalls},
+                          {"last_error", nullIfEmpty(loaded.lastError)}}));
     } else {
       if (shown > 0) out.write("\n");
       out.line("broker       {}", broker);
@@ -122,15 +127,15 @@ int showLocalPlugin(const Arguments& arguments, const std::string& wanted) {
 
   Output out;
   if (arguments.has("json")) {
-    std::vector<std::string> settings;
-    settings.reserve(info.settings.size());
-    for (const plugin::SettingInfo& setting : info.settings)
-      settings.push_back(fmt::format(R"({{"name":{},"help":{}}})", jsonText(setting.name), jsonText(setting.help)));
-    out.write(
-        fmt::format(R"({{"name":{},"version":{},"description":{},"path":{},"abi":{},"provides":{},"settings":[{}]}})"
-                    "\n",
-                    jsonText(info.name), jsonText(info.version), jsonText(info.description), jsonText(info.path),
-                    plugin::pluginAbi(), jsonTextList(plugin::providedBy(info)), fmt::join(settings, ",")));
+    OutputJson settings = OutputJson::array();
+    for (const auto& setting : info.settings) settings.push_back({{"name", setting.name}, {"help", setting.help}});
+    out.write(jsonLine({{"name", info.name},
+                        {"version", info.version},
+                        {"description", info.description},
+                        {"path", info.path},
+                        {"abi", plugin::pluginAbi()},
+                        {"provides", plugin::providedBy(info)},
+                        {"settings", settings}}));
   } else {
     out.line("plugin       {} {}: {}", info.name, info.version, info.description);
     out.line("path         {}", info.path);

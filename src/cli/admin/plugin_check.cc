@@ -10,6 +10,7 @@
 
 #include "cli/admin/plugin_files.h"
 #include "cli/client/admin.h"
+#include "cli/json_output.h"
 #include "cli/output.h"
 #include "cli/small_files.h"
 #include "plugin/contract.h"
@@ -85,9 +86,7 @@ class PluginCheck {
   void print(std::string_view result, std::string_view rule, const std::string& detail) const {
     Output out;
     if (arguments_.has("json")) {
-      out.write(fmt::format(R"({{"rule":{},"result":"{}","detail":{}}})"
-                            "\n",
-                            jsonText(rule), result, detail.empty() ? "null" : jsonText(detail)));
+      out.write(jsonLine({{"rule", rule}, {"result", result}, {"detail", nullIfEmpty(detail)}}));
     } else {
       out.line("{:8} {}{}{}", result, rule, detail.empty() ? "" : ": ", detail);
     }

@@ -7,6 +7,7 @@
 #include "cli/client/admin.h"
 #include "cli/commands.h"
 #include "cli/flag_values.h"
+#include "cli/json_output.h"
 #include "cli/output.h"
 #include "security/principal.h"
 #include "security/quota/quota_rules.h"
@@ -104,25 +105,20 @@ int changeQuotas(const Arguments& arguments, Client& client, const metadata::Quo
 
 // In JSON, "entity" has a member for each type, whose value is null for the default.
 int printQuotas(const Arguments& arguments, const std::vector<std::pair<std::string, security::AppliedQuota>>& rows) {
-  Output out;
   Table table({"USER", "CLIENT-ID", "IP", "QUOTA", "VALUE"}, {false, false, false, false, true});
   for (const auto& [key, quota] : rows) {
-    std::vector<std::string> cells, members;
+    std::vector<std::string> cells;
+    OutputJson entity = OutputJson::object();
     for (const char* type : kQuotaEntityTypes) {
       const auto part = quota.entity.find(type);
       cells.push_back(part == quota.entity.end() ? "-" : part->second.value_or("(default)"));
-      if (part == quota.entity.end()) continue;
-      members.push_back(fmt::format("\"{}\":{}", type, part->second ? jsonText(*part->second) : "null"));
+      if (part != quota.entity.end()) entity[type] = jsonOrNull(part->second);
     }
     cells.insert(cells.end(), {key, fmt::to_string(quota.value)});
-    table.row(std::move(cells));
-    if (!arguments.has("json")) continue;
-    out.write(fmt::format("{{\"entity\":{{{}}},\"quota\":{},\"value\":{}}}\n", fmt::join(members, ","), jsonText(key),
-                          quota.value));
+    const auto value = OutputJson::parse(cells.back(), nullptr, false);  // a whole number has no ".0"
+    table.row(std::move(cells), jsonLine({{"entity", entity}, {"quota", key}, {"value", value}}));
   }
-  if (!arguments.has("json")) table.print(out, arguments);
-  out.flush();
-  return exitDone;
+  return printTable(table, arguments);
 }
 
 int runQuotaList(const Arguments& arguments) {

@@ -7,7 +7,7 @@
 #include "cli/client/topic_layout.h"
 #include "cli/commands.h"
 #include "cli/flag_values.h"
-#include "cli/formats/json_record.h"
+#include "cli/json_output.h"
 #include "cli/output.h"
 #include "config/setting.h"
 #include "wire/create_partitions_request.h"
@@ -59,24 +59,18 @@ int runList(const Arguments& arguments) {
   Client client(clientOptions(arguments));
   auto metadata = client.metadata(nullptr);
   std::sort(metadata.topics.begin(), metadata.topics.end(), [](auto& a, auto& b) { return a.name < b.name; });
-  Output out;
   Table table({"NAME", "PARTITIONS", "REPLICAS"}, {false, true, true});
   for (const auto& topic : metadata.topics) {
     if (topic.isInternal && !arguments.has("internal")) continue;
     size_t replicas = topic.partitions.empty() ? 0 : topic.partitions[0].replicaNodes.size();
-    if (arguments.has("json")) {
-      std::string line = "{\"name\":";
-      appendJsonBytes(line, asBytes(topic.name.value_or("")));
-      line += fmt::format(",\"id\":\"{}\",\"partitions\":{},\"replicas\":{},\"internal\":{}}}\n", topic.topicId,
-                          topic.partitions.size(), replicas, topic.isInternal);
-      out.write(line);
-    } else {
-      table.row({topic.name.value_or(""), std::to_string(topic.partitions.size()), std::to_string(replicas)});
-    }
+    table.row({topic.name.value_or(""), std::to_string(topic.partitions.size()), std::to_string(replicas)},
+              jsonLine({{"name", topic.name.value_or("")},
+                        {"id", topic.topicId.toString()},
+                        {"partitions", topic.partitions.size()},
+                        {"replicas", replicas},
+                        {"internal", topic.isInternal}}));
   }
-  if (!arguments.has("json")) table.print(out, arguments);
-  out.flush();
-  return exitDone;
+  return printTable(table, arguments);
 }
 
 // Whether the topic can be used; if not, that is told.

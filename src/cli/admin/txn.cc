@@ -4,6 +4,7 @@
 #include "cli/client/offset_range.h"
 #include "cli/client/txn_admin.h"
 #include "cli/commands.h"
+#include "cli/json_output.h"
 #include "cli/output.h"
 
 namespace mq::cli {
@@ -15,12 +16,23 @@ std::string ageText(int64_t since, int64_t now) {
 }
 
 std::string orDash(int64_t number) { return number < 0 ? "-" : std::to_string(number); }
-std::string orNull(int64_t number) { return number < 0 ? "null" : std::to_string(number); }
 
 std::vector<TopicSelection> selectionsOf(const Arguments& arguments) {
   std::vector<TopicSelection> selections;
   for (const std::string& word : arguments.positionals()) selections.push_back(parseSelection(word, "TOPIC"));
   return selections;
+}
+
+OutputJson producerJson(const ProducerView& producer, const OutputJson& more) {
+  const auto& [at, leader, state] = producer;
+  OutputJson json = {{"topic", at.topic},
+                     {"partition", at.partition},
+                     {"producer", state.producerId},
+                     {"epoch", state.producerEpoch},
+                     {"lastMs", nullIfNegative(state.lastTimestamp)},
+                     {"openFrom", nullIfNegative(state.currentTxnStartOffset)}};
+  json.update(more);
+  return json;
 }
 
 int runList(const Arguments& arguments) {
@@ -29,22 +41,16 @@ int runList(const Arguments& arguments) {
   if (auto age = secondsFlag(arguments, "older-than")) filter.durationFilter = age->count();
   filter.transactionalIdPattern = arguments.text("pattern");
   Client client(clientOptions(arguments));
-  Output out;
   Table table({"ID", "STATE", "PRODUCER", "COORDINATOR"}, {false, false, true, true});
-  const bool json = arguments.has("json");
   for (const ListedTransaction& row : listTransactions(client, filter)) {
     // Brokers count an id that has begun no transaction as one that began in 1970.
     if (filter.durationFilter >= 0 && row.state == "Empty") continue;
-    if (json) {
-      out.write(fmt::format("{{\"id\":{},\"state\":{},\"producer\":{},\"coordinator\":{}}}\n", jsonText(row.id),
-                            jsonText(row.state), row.producerId, row.coordinator));
-    } else {
-      table.row({row.id, row.state, std::to_string(row.producerId), std::to_string(row.coordinator)});
-    }
+    table.row(
+        {row.id, row.state, std::to_string(row.producerId), std::to_string(row.coordinator)},
+        jsonLine(
+            {{"id", row.id}, {"state", row.state}, {"producer", row.producerId}, {"coordinator", row.coordinator}}));
   }
-  if (!json) table.print(out, arguments);
-  out.flush();
-  return exitDone;
+  return printTable(table, arguments);
 }
 
 int runDescribe(const Arguments& arguments) {
@@ -54,15 +60,16 @@ int runDescribe(const Arguments& arguments) {
     auto view = findTransaction(client, id);
     if (!view) noSuchTransaction(client, id);
     if (arguments.has("json")) {
-      std::string partitions;
-      for (const TopicPartition& at : view->partitions)
-        partitions += fmt::format("{}{{\"topic\":{},\"partition\":{}}}", partitions.empty() ? "" : ",",
-                                  jsonText(at.topic), at.partition);
-      out.write(
-          fmt::format("{{\"id\":{},\"state\":{},\"producer\":{},\"epoch\":{},\"timeoutMs\":{},\"startedMs\":{},"
-                      "\"coordinator\":{},\"partitions\":[{}]}}\n",
-                      jsonText(id), jsonText(view->state), view->producerId, view->epoch, view->timeoutMs,
-                      orNull(view->startedMs), view->coordinator, partitions));
+      OutputJson partitions = OutputJson::array();
+      for (const auto& at : view->partitions) partitions.push_back({{"topic", at.topic}, {"partition", at.partition}});
+      out.write(jsonLine({{"id", id},
+                          {"state", view->state},
+                          {"producer", view->producerId},
+                          {"epoch", view->epoch},
+                          {"timeoutMs", view->timeoutMs},
+                          {"startedMs", nullIfNegative(view->startedMs)},
+                          {"coordinator", view->coordinator},
+                          {"partitions", partitions}}));
       continue;
     }
     out.line("id:          {}", id);
@@ -72,10 +79,7 @@ int runDescribe(const Arguments& arguments) {
     const bool isOpen = view->state == "Ongoing" && view->startedMs >= 0;
     out.line("open:        {} (timeout {})", isOpen ? ageText(view->startedMs, wallClockMs()) : "no",
              humanDuration(static_cast<uint64_t>(std::max(view->timeoutMs, 0))));
-    std::string partitions;
-    for (const TopicPartition& at : view->partitions)
-      partitions += (partitions.empty() ? "" : " ") + fmt::to_string(at);
-    out.line("partitions:  {}", partitions.empty() ? "none" : partitions);
+    out.line("partitions:  {}{}", fmt::join(view->partitions, " "), view->partitions.empty() ? "none" : "");
   }
   out.flush();
   return exitDone;
@@ -84,28 +88,19 @@ int runDescribe(const Arguments& arguments) {
 int runProducers(const Arguments& arguments) {
   Client client(clientOptions(arguments));
   Outcome outcome;
-  Output out;
   Table table({"TOPIC", "PARTITION", "PRODUCER", "EPOCH", "SEQUENCE", "LAST", "OPEN FROM"},
               {false, true, true, true, true, true, true});
   const int64_t now = wallClockMs();
   for (const ProducerView& producer : listProducers(client, selectionsOf(arguments), outcome)) {
     const auto& state = producer.state;
     if (arguments.has("open") && !producer.isOpen()) continue;
-    if (arguments.has("json")) {
-      out.write(
-          fmt::format("{{\"topic\":{},\"partition\":{},\"producer\":{},\"epoch\":{},\"lastSequence\":{},"
-                      "\"lastMs\":{},\"openFrom\":{},\"coordinatorEpoch\":{}}}\n",
-                      jsonText(producer.at.topic), producer.at.partition, state.producerId, state.producerEpoch,
-                      orNull(state.lastSequence), orNull(state.lastTimestamp), orNull(state.currentTxnStartOffset),
-                      orNull(state.coordinatorEpoch)));
-    } else {
-      table.row({producer.at.topic, std::to_string(producer.at.partition), std::to_string(state.producerId),
-                 std::to_string(state.producerEpoch), orDash(state.lastSequence), ageText(state.lastTimestamp, now),
-                 orDash(state.currentTxnStartOffset)});
-    }
+    table.row({producer.at.topic, std::to_string(producer.at.partition), std::to_string(state.producerId),
+               std::to_string(state.producerEpoch), orDash(state.lastSequence), ageText(state.lastTimestamp, now),
+               orDash(state.currentTxnStartOffset)},
+              jsonLine(producerJson(producer, {{"lastSequence", nullIfNegative(state.lastSequence)},
+                                               {"coordinatorEpoch", nullIfNegative(state.coordinatorEpoch)}})));
   }
-  if (!arguments.has("json")) table.print(out, arguments);
-  out.flush();
+  printTable(table, arguments);
   return outcome.exitCode();
 }
 
@@ -123,25 +118,17 @@ int runHanging(const Arguments& arguments) {
     outcome.add("cannot check " + counted(unknown, "open transaction"), Error::coordinatorNotAvailable,
                 std::string(kJudgingNeeds));
   std::erase_if(hanging, [](const JudgedTransaction& one) { return one.fate != admin::TransactionFate::hanging; });
-  Output out;
   Table table({"TOPIC", "PARTITION", "PRODUCER", "EPOCH", "LAST", "OPEN FROM", "ID"},
               {false, true, true, true, true, true, false});
   const int64_t now = wallClockMs();
   for (const JudgedTransaction& row : hanging) {
     const auto& [at, leader, state] = row.producer;
-    if (arguments.has("json")) {
-      out.write(fmt::format(
-          "{{\"topic\":{},\"partition\":{},\"producer\":{},\"epoch\":{},\"lastMs\":{},\"openFrom\":{},\"id\":{}}}\n",
-          jsonText(at.topic), at.partition, state.producerId, state.producerEpoch, orNull(state.lastTimestamp),
-          state.currentTxnStartOffset, row.id.empty() ? "null" : jsonText(row.id)));
-    } else {
-      table.row({at.topic, std::to_string(at.partition), std::to_string(state.producerId),
-                 std::to_string(state.producerEpoch), ageText(state.lastTimestamp, now),
-                 std::to_string(state.currentTxnStartOffset), row.id.empty() ? "-" : row.id});
-    }
+    table.row(
+        {at.topic, std::to_string(at.partition), std::to_string(state.producerId), std::to_string(state.producerEpoch),
+         ageText(state.lastTimestamp, now), std::to_string(state.currentTxnStartOffset), row.id.empty() ? "-" : row.id},
+        jsonLine(producerJson(row.producer, {{"id", nullIfEmpty(row.id)}})));
   }
-  if (!arguments.has("json") && !hanging.empty()) table.print(out, arguments);
-  out.flush();
+  if (!hanging.empty()) printTable(table, arguments);
   if (hanging.empty() && outcome.exitCode() == exitDone) printNote("no hanging transactions found");
   if (!hanging.empty()) {
     const auto& [at, leader, state] = hanging.front().producer;

@@ -3,14 +3,11 @@
 #include <algorithm>
 #include <charconv>
 
-#include <nlohmann/json.hpp>
-
 #include "admin/group_members.h"
 #include "admin/plans/offsets.h"
 #include "base/escape.h"
 #include "cli/client/failover.h"
-#include "cli/formats/json_record.h"
-#include "formats/base64.h"
+#include "cli/json_output.h"
 #include "formats/json_error.h"
 #include "wire/consumer_group_describe_request.h"
 #include "wire/consumer_group_describe_response.h"
@@ -268,15 +265,10 @@ std::pair<TopicSelection, std::string> parseTarget(std::string_view text) {
 }
 
 void appendOffsetLine(std::string& into, std::string_view group, const TopicPartition& at, const StoredOffset& stored) {
-  into += "{\"group\":";
-  appendJsonBytes(into, asBytes(group));
-  into += ",\"topic\":";
-  appendJsonBytes(into, asBytes(at.topic));
-  into += fmt::format(",\"partition\":{},\"offset\":{}", at.partition, stored.offset);
-  if (stored.leaderEpoch >= 0) into += fmt::format(",\"leaderEpoch\":{}", stored.leaderEpoch);
-  into += ",\"metadata\":";
-  stored.metadata ? appendJsonBytes(into, asBytes(*stored.metadata)) : void(into += "null");
-  into += "}\n";
+  OutputJson line = {{"group", group}, {"topic", at.topic}, {"partition", at.partition}, {"offset", stored.offset}};
+  if (stored.leaderEpoch >= 0) line["leaderEpoch"] = stored.leaderEpoch;
+  line["metadata"] = jsonOrNull(stored.metadata);
+  into += jsonLine(std::move(line));
 }
 
 Result<OffsetLine> parseOffsetLine(std::string_view text) {
@@ -289,17 +281,9 @@ Result<OffsetLine> parseOffsetLine(std::string_view text) {
   auto bytes = [&](const char* field, std::optional<std::string>* into) {
     auto at = json.find(field);
     if (at == json.end() || at->is_null()) return;
-    if (at->is_string()) {
-      *into = at->get<std::string>();
-    } else if (at->is_object() && at->size() == 1 && at->contains("base64") && (*at)["base64"].is_string()) {
-      auto decoded = decodeBase64((*at)["base64"].get_ref<const std::string&>());
-      if (decoded)
-        *into = std::string(asText(*decoded));
-      else
-        wrong = fmt::format("\"{}\" is not valid base64", field);
-    } else {
-      wrong = fmt::format("\"{}\" must be a string", field);
-    }
+    *into = bytesOfJson(*at);
+    if (!*into)
+      wrong = fmt::format("\"{}\" {}", field, at->contains("base64") ? "is not valid base64" : "must be a string");
   };
   auto number = [&](const char* field, int64_t low, int64_t high, bool required, int64_t otherwise) {
     auto at = json.find(field);

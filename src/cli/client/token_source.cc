@@ -7,6 +7,7 @@
 #include "cli/output.h"
 #include "cli/secrets.h"
 #include "cli/small_files.h"
+#include "formats/base64.h"
 #include "runtime/http_request.h"
 #include "security/crypto.h"
 #include "security/login/sasl_messages.h"
@@ -120,7 +121,7 @@ std::string TokenSource::token() const {
 
 std::string TokenSource::encode() const {
   std::string text(kEncodedSourcePrefix);
-  for (const auto& [key, value] : properties) text += fmt::format("{},{},", key, security::toBase64(value));
+  for (const auto& [key, value] : properties) text += fmt::format("{},{},", key, toBase64(value));
   return text;
 }
 
@@ -129,7 +130,7 @@ TokenSource TokenSource::parse(std::string_view text) {
   if (!text.starts_with(kEncodedSourcePrefix)) return source;
   for (text.remove_prefix(kEncodedSourcePrefix.size()); !text.empty();) {
     const std::string key(security::takeField(text, ','));
-    source.properties[key] = security::fromBase64(security::takeField(text, ',')).value_or("");
+    source.properties[key] = fromBase64(security::takeField(text, ',')).value_or("");
   }
   return source;
 }
@@ -137,7 +138,7 @@ TokenSource TokenSource::parse(std::string_view text) {
 std::optional<int64_t> expiryOfToken(std::string_view token) {
   security::takeField(token, '.');
   const auto claims =
-      nlohmann::json::parse(security::fromBase64Url(security::takeField(token, '.')).value_or(""), nullptr, false);
+      nlohmann::json::parse(fromBase64Url(security::takeField(token, '.')).value_or(""), nullptr, false);
   const auto expiry = claims.find("exp");
   if (expiry == claims.end() || !expiry->is_number()) return std::nullopt;
   return static_cast<int64_t>(std::clamp(expiry->get<double>(), 0.0, 1e11) * 1000);

@@ -16,10 +16,6 @@ void appendJsonRecord(std::string& into, const PrintedRecord& record, unsigned f
   recordJsonOfThread().appendRecord(into, record, fields);
 }
 
-void appendJsonString(std::string& into, std::string_view text, JsonEscapes escapes) {
-  recordJsonOfThread().appendString(into, text, escapes);
-}
-
 void appendJsonBytes(std::string& into, Bytes bytes, JsonEscapes escapes) {
   recordJsonOfThread().appendBytes(into, bytes, escapes);
 }

@@ -5,7 +5,6 @@
 namespace mq::cli {
 
 void appendJsonRecord(std::string& into, const PrintedRecord& record, unsigned fields = kAllJsonFields);
-void appendJsonString(std::string& into, std::string_view text, JsonEscapes escapes = JsonEscapes::own);
 void appendJsonBytes(std::string& into, Bytes bytes, JsonEscapes escapes = JsonEscapes::own);
 
 Result<JsonRecord> parseJsonRecord(std::string_view line);

@@ -2,42 +2,48 @@
 #include <algorithm>
 
 #include "cli/flag_values.h"
+#include "cli/json_output.h"
 #include "cli/kcat/kcat.h"
 #include "cli/output.h"
 
 namespace mq::cli {
 namespace {
 
-std::string joined(const auto* items, int count, auto textOf) {
-  std::string text;
-  for (int i = 0; i < count; ++i) text += (i ? "," : "") + textOf(items[i]);
-  return text;
+OutputJson jsonList(const auto* items, int count, auto jsonOf) {
+  OutputJson list = OutputJson::array();
+  std::transform(items, items + count, std::back_inserter(list), jsonOf);
+  return list;
 }
 
-std::string errorField(rd_kafka_resp_err_t error) {
-  return error ? R"(,"error":)" + jsonText(rd_kafka_err2str(error)) : "";
+OutputJson withError(OutputJson head, rd_kafka_resp_err_t error, const OutputJson& tail = OutputJson::object()) {
+  if (error) head["error"] = rd_kafka_err2str(error);
+  head.update(tail);
+  return head;
 }
 std::string errorText(const char* before, rd_kafka_resp_err_t error) {
   return error ? std::string(before) + rd_kafka_err2str(error) : "";
 }
 
 void printJson(const rd_kafka_metadata_t& all, int32_t controller, const std::string& query) {
-  auto named = [](int32_t id, const std::string& name) {
-    return fmt::format(R"({{"id":{},"name":{}}})", id, jsonText(name));
-  };
-  auto broker = [&](auto& it) { return named(it.id, fmt::format("{}:{}", it.host, it.port)); };
-  auto replica = [](int32_t id) { return fmt::format(R"({{"id":{}}})", id); };
+  auto broker = [](auto& it) { return OutputJson{{"id", it.id}, {"name", fmt::format("{}:{}", it.host, it.port)}}; };
+  auto replica = [](int32_t id) { return OutputJson{{"id", id}}; };
   auto partition = [&](auto& it) {
-    return fmt::format(R"({{"partition":{}{},"leader":{},"replicas":[{}],"isrs":[{}]}})", it.id, errorField(it.err),
-                       it.leader, joined(it.replicas, it.replica_cnt, replica), joined(it.isrs, it.isr_cnt, replica));
+    return withError({{"partition", it.id}}, it.err,
+                     {{"leader", it.leader},
+                      {"replicas", jsonList(it.replicas, it.replica_cnt, replica)},
+                      {"isrs", jsonList(it.isrs, it.isr_cnt, replica)}});
   };
   auto topic = [&](auto& it) {
-    return fmt::format(R"({{"topic":{}{},"partitions":[{}]}})", jsonText(it.topic), errorField(it.err),
-                       joined(it.partitions, it.partition_cnt, partition));
+    return withError({{"topic", it.topic}}, it.err,
+                     {{"partitions", jsonList(it.partitions, it.partition_cnt, partition)}});
   };
-  fmt::print(R"({{"originating_broker":{},"query":{{"topic":{}}},"controllerid":{},"brokers":[{}],"topics":[{}]}})",
-             named(all.orig_broker_id, all.orig_broker_name), jsonText(query), controller,
-             joined(all.brokers, all.broker_cnt, broker), joined(all.topics, all.topic_cnt, topic));
+  const std::string line =
+      jsonLine({{"originating_broker", {{"id", all.orig_broker_id}, {"name", all.orig_broker_name}}},
+                {"query", {{"topic", query}}},
+                {"controllerid", controller},
+                {"brokers", jsonList(all.brokers, all.broker_cnt, broker)},
+                {"topics", jsonList(all.topics, all.topic_cnt, topic)}});
+  fmt::print("{}", line.substr(0, line.size() - 1));  // kcat prints no newline
 }
 
 void printText(const rd_kafka_metadata_t& all, int32_t controller, const std::string& query) {
@@ -95,14 +101,15 @@ int kcatQuery(Kcat& kcat) {
   if (list->cnt == 0) fail(exitUsage, "-t TOPIC:PARTITION:MS is missing");
   kcatOffsetsAtTimes(kcat, openHandle(RD_KAFKA_PRODUCER, std::move(kcat.conf)).get(), list);
   rd_kafka_topic_partition_list_sort(list.get(), nullptr, nullptr);
-  std::string text, json;
-  for (std::string_view last; const auto& it : itemsOf(list.get())) {
+  std::string text;
+  OutputJson json;
+  for (const auto& it : itemsOf(list.get())) {
     text += fmt::format("{} [{}] offset {}{}\n", it.topic, it.partition, it.offset, errorText(": ", it.err));
-    if (std::exchange(last, it.topic) != it.topic)
-      json += fmt::format(R"({0}{1}:{{"topic":{1})", json.empty() ? "{" : "},", jsonText(it.topic));
-    json += fmt::format(R"(,"{0}":{{"partition":{0},"offset":{1}{2}}})", it.partition, it.offset, errorField(it.err));
+    json[it.topic]["topic"] = it.topic;
+    json[it.topic][std::to_string(it.partition)] =
+        withError({{"partition", it.partition}, {"offset", it.offset}}, it.err);
   }
-  fmt::print("{}", kcat.arguments.has("json") ? json + "}}" : text);
+  fmt::print("{}", kcat.arguments.has("json") ? json.dump(-1, ' ', false, OutputJson::error_handler_t::replace) : text);
   return exitDone;
 }
 

@@ -12,6 +12,7 @@
 #include "base/random.h"
 #include "cli/commands.h"
 #include "cli/flag_values.h"
+#include "cli/json_output.h"
 #include "cli/output.h"
 #include "cli/pipes/library_reader.h"
 
@@ -116,16 +117,17 @@ void print(const Arguments& arguments, std::string_view what, Measured& measured
          mb = static_cast<double>(measured.bytes) / seconds / 1e6;
   auto us = [&](double quantile) { return static_cast<double>(measured.latency.quantile(quantile)); };
   if (arguments.has("json")) {
-    out.write(
-        fmt::format("{{\"bench\":\"{}\",\"records\":{},\"failed\":{},\"seconds\":{:.3f},\"records_per_s\":{:.0f},\"mb_"
-                    "per_s\":{:.2f}",
-                    what, measured.records, measured.failed, seconds, perSecond, mb));
-    if (latency) {
-      out.write(
-          fmt::format(",\"p50_us\":{:.0f},\"p90_us\":{:.0f},\"p99_us\":{:.0f},\"p999_us\":{:.0f},\"max_us\":{:.0f}",
-                      us(0.5), us(0.9), us(0.99), us(0.999), us(1.0)));
-    }
-    out.write("}\n");
+    OutputJson json = {{"bench", what},
+                       {"records", measured.records},
+                       {"failed", measured.failed},
+                       {"seconds", std::round(seconds * 1e3) / 1e3},
+                       {"records_per_s", std::llround(perSecond)},
+                       {"mb_per_s", std::round(mb * 1e2) / 1e2}};
+    using Quantile = std::pair<const char*, double>;
+    for (auto [name, at] :
+         {Quantile{"p50_us", 0.5}, {"p90_us", 0.9}, {"p99_us", 0.99}, {"p999_us", 0.999}, {"max_us", 1}})
+      if (latency) json[name] = std::llround(us(at));
+    out.write(jsonLine(json));
   } else {
     out.write(fmt::format("{}: {} records in {:.1f} s, {:.0f}/s, {:.1f} MB/s", what, measured.records, seconds,
                           perSecond, mb));

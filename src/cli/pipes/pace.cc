@@ -6,6 +6,7 @@
 
 #include "cli/client/kafka_client.h"
 #include "cli/flag_values.h"
+#include "cli/json_output.h"
 #include "cli/output.h"
 
 namespace mq::cli {
@@ -44,8 +45,7 @@ void Progress::show(uint64_t read, uint64_t done, uint64_t bytes) {
   shown_ = Clock::now();
   double seconds = std::chrono::duration<double>(shown_ - begin_).count();
   if (isJson_) {
-    fmt::print(stderr, "{{\"read\":{},\"{}\":{},\"bytes\":{},\"seconds\":{:.3f}}}\n", read, doneName_, done, bytes,
-               seconds);
+    fmt::print(stderr, "{}", jsonLine({{"read", read}, {doneName_, done}, {"bytes", bytes}, {"seconds", seconds}}));
     return;
   }
   std::string line = fmt::format("read {}, {} {}, {}/s", read, doneName_, done,

@@ -98,14 +98,6 @@ std::unique_ptr<Logger> stderrLogger(LogLevel threshold, LogStyle style) {
   return std::make_unique<StderrLogger>(threshold, json, style == LogStyle::byTerminal && systemd::stderrIsJournal());
 }
 
-std::optional<LogLevel> parseLogLevel(std::string_view word) {
-  if (word == "debug") return LogLevel::debug;
-  if (word == "info") return LogLevel::info;
-  if (word == "warning" || word == "warn") return LogLevel::warning;
-  if (word == "error") return LogLevel::error;
-  return std::nullopt;
-}
-
 bool RateLimit::admit(std::string_view event, int64_t second) {
   auto found = windows_.find(event);
   if (found == windows_.end()) found = windows_.emplace(std::string(event), Window{}).first;

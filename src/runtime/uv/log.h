@@ -17,7 +17,6 @@ enum class LogStyle { byTerminal, text, json };
 
 std::unique_ptr<Logger> stderrLogger(LogLevel threshold, LogStyle style = LogStyle::byTerminal);
 
-std::optional<LogLevel> parseLogLevel(std::string_view word);  // debug info warning error
 std::string jsonString(std::string_view text);  // quoted and escaped; bytes that are no UTF-8 become U+FFFD
 
 // At most `linesPerSecond` of each event. Not thread-safe.

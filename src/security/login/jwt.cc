@@ -11,6 +11,7 @@
 #include <kj/common.h>
 
 #include "base/escape.h"
+#include "formats/base64.h"
 #include "security/crypto.h"
 #include "security/login/sasl_messages.h"
 #include "security/principal.h"

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "formats/base64.h"
 #include "security/login/sasl_messages.h"
 
 namespace mq::security {

@@ -22,11 +22,7 @@ TEST_CASE(
 }
 
 TEST_CASE("bytes for a terminal: text stays, what does not print is escaped") {
-  auto escaped = [](std::string_view text) {
-    std::string out;
-    appendEscaped(out, asBytes(text));
-    return out;
-  };
+  auto escaped = [](std::string_view text) { return escapeText(text, LineBreaks::keep); };
   CHECK(escaped("a\tb") == "a\tb");
   CHECK(escaped("\xC3\xA9") == "\xC3\xA9");
   CHECK(escaped("\x1b[2J") == "\\x1b[2J");

@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+#include "formats/base64.h"
+
 namespace mq::security {
 
 TEST_CASE("SCRAM: both sides reproduce the exchange of RFC 7677") {
