@@ -18,7 +18,7 @@ const std::vector<Command>& allCommands() {
           reassignCommands(),   topicCommands(), topicRecordCommands(), txnChangeCommands(), txnCommands(),
           debugCommands(),      diskCommands(),  pluginCommands(),      profileCommands(),   trimCommands(),
           quotaCommands(),      userCommands(),  securityCommands(),    tierCommands(),      explainCommands(),
-          quarantineCommands(), readyCommands()})
+          quarantineCommands(), readyCommands(), clientCommands()})
       all.insert(all.end(), group.begin(), group.end());
     std::sort(all.begin(), all.end(), [](const Command& a, const Command& b) { return a.path < b.path; });
     return all;

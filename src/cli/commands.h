@@ -22,6 +22,7 @@ std::vector<Command> aclCommands();
 Command aclCheckCommand();
 std::vector<Command> benchCommands();
 std::vector<Command> brokerCommands();
+std::vector<Command> clientCommands();
 std::vector<Command> clusterCommands();
 std::vector<Command> configCommands();
 std::vector<Command> debugCommands();

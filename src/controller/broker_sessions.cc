@@ -64,7 +64,7 @@ std::map<NodeId, std::string> BrokerSessions::gone(const metadata::Image& image,
     if (broker->fenced && (id == self_ || peers_->directoryOf(id))) heard_[id] = now;
     const Instant heard = heard_.try_emplace(id, now).first->second;
     if (refusedAt(id) > heard) {
-      gone[id] = kProcessEnded;
+      gone[id] = broker->stopping ? "it was shut down" : kProcessEnded;
     } else if (now - heard > timeout_) {
       gone[id] = fmt::format("{} for {} ms", kNoHeartbeat, (now - heard) / 1ms);
     }

@@ -118,14 +118,38 @@ Result<void> readField(std::string_view name, Json json, JsonRecord& record) {
   }
   return {};
 }
+
+// An object with "base64" and other fields is ambiguous, so readBytes() refuses it.
+bool isNestedJson(Json json) { return json.is_array() || (json.is_object() && !fieldOf(json, "base64")); }
+
+// Copies the text of the line's last field of that name, because a parsed tree has lost the digits of its numbers.
+Result<void> readNested(simdjson::ondemand::parser& parser, std::string_view line, std::string_view name,
+                        MaybeBytes& into) {
+  std::string compact(line.size() + simdjson::SIMDJSON_PADDING, ' ');
+  size_t size = 0;
+  simdjson::ondemand::document document;
+  into.reset();
+  if (!simdjson::minify(line.data(), line.size(), compact.data(), size) &&
+      !parser.iterate(compact.data(), size, compact.size()).get(document)) {
+    for (auto field : document.get_object()) {
+      std::string_view text;
+      if (field.unescaped_key().get(text)) break;
+      if (text == name && !simdjson::to_json_string(field.value()).get(text)) into.emplace(text.begin(), text.end());
+    }
+  }
+  if (into) return {};
+  return Failure(Error::invalidRecord, "the nested JSON cannot be read; write it as a string");
+}
 }  // namespace
 
 struct RecordJson::Buffers {
   simdjson::dom::parser parser;
+  simdjson::ondemand::parser nestedParser;
   simdjson::internal::mini_formatter formatter;  // simdjson's own serializer, which allocates nothing per string
 };
 
-RecordJson::RecordJson(TimeParser parseTime) : buffers_(std::make_unique<Buffers>()), parseTime_(parseTime) {}
+RecordJson::RecordJson(TimeParser parseTime, bool takesNested)
+    : buffers_(std::make_unique<Buffers>()), parseTime_(parseTime), takesNested_(takesNested) {}
 RecordJson::~RecordJson() = default;
 
 std::string withHugeNumbersRounded(std::string_view json) {
@@ -158,7 +182,10 @@ Result<void> RecordJson::parse(std::string_view line, JsonRecord& record) {
   std::optional<Json> payload, timestamp;
   bool hasKey = false, hasValue = false;
   for (auto [name, field] : object) {
-    if (auto done = readField(name, field, record); !done) return done.failure();
+    const bool isNested = takesNested_ && (name == "value" || name == "key") && isNestedJson(field);
+    auto done = isNested ? readNested(buffers_->nestedParser, line, name, name == "key" ? record.key : record.value)
+                         : readField(name, field, record);
+    if (!done) return done;
     hasKey |= name == "key";
     record.hasMiscasedKey |= name == "Key" || name == "KEY";
     hasValue |= name == "value";

@@ -59,7 +59,9 @@ class RecordJson {
   // Reads a time that another tool wrote as a string. Returns milliseconds since 1970.
   using TimeParser = std::optional<int64_t> (*)(std::string_view text);
 
-  explicit RecordJson(TimeParser parseTime = nullptr);
+  // With `takesNested`, a key or value that is an object or array stands for its own text, without blanks. Use it only
+  // for lines as their author wrote them: a parser in between can reorder fields and round numbers.
+  explicit RecordJson(TimeParser parseTime = nullptr, bool takesNested = false);
   ~RecordJson();
 
   // With its newline. Bit N of `fields` asks for kJsonFieldNames[N].
@@ -77,6 +79,7 @@ class RecordJson {
   struct Buffers;
   std::unique_ptr<Buffers> buffers_;
   TimeParser parseTime_;
+  bool takesNested_;
 };
 
 bool isUtf8(Bytes bytes);  // RFC 3629: no surrogates, nothing overlong

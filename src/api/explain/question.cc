@@ -5,8 +5,9 @@
 namespace mq::api {
 
 Co<Result<std::string>> answerQuestion(Service& service, security::Principal principal, wire::ExplainRequest question) {
-  const Route* route = findRoute("explain." + question.subject);
-  if (route == nullptr || !route->path.starts_with("/explain/"))
+  const bool isClientList = question.subject == "clients";  // `name` is the cursor
+  const Route* route = findRoute(isClientList ? "clients.list" : "explain." + question.subject);
+  if (route == nullptr || (!isClientList && !route->path.starts_with("/explain/")))
     co_return failure(Error::invalidRequest, "This broker cannot explain a {}.", quoteShort(question.subject));
   Budget::Share slot(service.budgets().calls, principal);
   if (const Result<void> taken = slot.take(1); !taken) co_return taken.failure();
@@ -16,6 +17,8 @@ Co<Result<std::string>> answerQuestion(Service& service, security::Principal pri
   if (question.subject == "broker" || question.subject == "partition") arguments[question.subject] = question.number;
   if (question.key) arguments["key"] = *question.key;
   if (question.offset >= 0) arguments["offset"] = question.offset;
+  if (isClientList) arguments = {{"limit", 1000}};
+  if (isClientList && !question.name.empty()) arguments["after"] = question.name;
   const Result<Json> result = co_await service.call(*route, std::move(principal), std::move(arguments));
   if (!result) co_return result.failure();
   co_return jsonText(*result);

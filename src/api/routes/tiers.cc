@@ -179,6 +179,17 @@ Reply postTierGc(Call& call) {
   co_return std::move(result);
 }
 
+Reply postTierClaim(Call& call) {
+  wire::TierRequest request{.validateOnly = true};
+  const auto found = co_await tierAction(call, tier::Action::claim, request);
+  if (!found) co_return found.failure();
+  if (!found->notes.empty() && !call.isDryRun()) {
+    request.validateOnly = false;
+    if (const auto done = co_await tierAction(call, tier::Action::claim, request); !done) co_return done.failure();
+  }
+  co_return Json{{"url", found->url}, {"notes", found->notes}, {"dry_run", call.isDryRun()}};
+}
+
 // --- recall
 
 // Keeps no state: each call starts the recall, or ends it once all partitions are recalled.
@@ -263,6 +274,12 @@ constexpr Field kGcResult[] = {
     kDryRunResult,
 };
 
+constexpr Field kClaimResult[] = {
+    field("url", text(), "The URL of the store."),
+    field("notes", listOf(text()), "What the claim overrules; empty if this cluster already owns its objects."),
+    kDryRunResult,
+};
+
 constexpr Field kRecallArguments[] = {kTopicArgument, kDryRunArgument};
 constexpr Field kRecallResult[] = {
     field("complete", boolean(), "Whether the topic is no longer tiered. Repeat the request until it is."),
@@ -311,6 +328,16 @@ constexpr Route kTierRoutes[] = {
      .arguments = kGcArguments,
      .result = kGcResult,
      .handle = postTierGc},
+    {.name = "tiers.claim",
+     .method = Method::post,
+     .path = "/tiers/claim",
+     .summary =
+         "Make this cluster the only owner of its objects, so that it may delete those that another cluster needs.",
+     .needs = "Alter on the cluster",
+     .admit = needsAccess<Operation::alter>,
+     .arguments = kGcArguments,
+     .result = kClaimResult,
+     .handle = postTierClaim},
     {.name = kLedTiersRoute, .handle = answerLedTiers},
 };
 

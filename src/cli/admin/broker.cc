@@ -196,8 +196,29 @@ int runDrain(const Arguments& arguments) {
 
 int runResume(const Arguments& arguments) {
   Client client(clientOptions(arguments));
-  setDrained(client, nodeIdOf(arguments), false, arguments.has("dry-run"));
+  const int32_t id = nodeIdOf(arguments);
+  setDrained(client, id, false, arguments.has("dry-run"));
+  if (!arguments.has("dry-run")) printNote("broker {} may lead again from the next preferred leader election on", id);
   return exitDone;
+}
+
+int runLogLevel(const Arguments& arguments) {
+  constexpr int8_t kLoggerResource = 8;
+  const int32_t id = nodeIdOf(arguments);
+  const Resource logger{kLoggerResource, std::to_string(id)};
+  const std::map<std::string, std::string> log4jNames = {
+      {"debug", "DEBUG"}, {"info", "INFO"}, {"warning", "WARN"}, {"error", "ERROR"}};
+  const auto level = arguments.positional(1);
+  if (level && !log4jNames.contains(*level))
+    fail(exitUsage, "LEVEL is debug, info, warning or error, not {}", quoteShort(*level));
+  Client client(clientOptions(arguments));
+  client.versions(id);  // the next requests go to this broker, and no other accepts them
+  if (level) changeSettings(client, logger, {{"root", log4jNames.at(*level)}}, false);
+  const auto loggers = describeSettings(client, logger, std::vector<std::string>{"root"}).configs;
+  if (loggers.empty()) fail(exitFailed, "broker {} does not report its log level", id);
+  for (const auto& [name, log4jName] : log4jNames)
+    if (loggers[0].value == log4jName) return printLine(name);
+  return printLine(loggers[0].value.value_or(""));
 }
 
 // --- decommission
@@ -287,6 +308,13 @@ std::vector<Command> brokerCommands() {
        .flags = withBrokerFlags(withTableFlags({})),
        .examples = {{"mq broker disks", "compare the free space of all brokers"}},
        .run = runDisks},
+      {.path = "broker log-level",
+       .summary = "Show or change the log level of a running broker",
+       .details = "A change lasts until the broker restarts.",
+       .positionals = {broker[0], {.name = "LEVEL", .help = "debug, info, warning or error", .required = false}},
+       .flags = withBrokerFlags({}),
+       .examples = {{"mq broker log-level 1 debug", "make broker 1 log more"}},
+       .run = runLogLevel},
       {.path = "broker drain",
        .summary = "Move partition leadership off a broker",
        .details = "A drained broker keeps its replicas, but leads a partition only if no other in-sync replica can. It "

@@ -96,8 +96,10 @@ int changeQuorum(const Arguments& arguments, bool joins) {
   Quorum quorum = describeQuorum(client);
   const auto* replica = findNode(quorum, id);
   if (!replica)
-    fail(exitNotFound, "node {} is neither a voter nor an observer; start it with --controllers; see: {}", id,
-         client.suggest("cluster quorum"));
+    fail(exitNotFound,
+         "node {} is neither a voter nor an observer. A new node appears a few seconds after its start, if its "
+         "--controllers names this cluster; see: {}",
+         id, client.suggest("cluster quorum"));
   Outcome outcome;
   std::string what = fmt::format("node {}", id);
   if (arguments.has("dry-run")) {
@@ -113,10 +115,11 @@ int changeQuorum(const Arguments& arguments, bool joins) {
     request.voterDirectoryId = replica->replicaDirectoryId;
     request.timeoutMs = client.brokerTimeoutMs();
     auto answer = client.call(request);
-    if (answer.errorCode == Error::duplicateVoter)  // a node with a new disk may have been quicker than this command
+    if (answer.errorCode == Error::duplicateVoter) {  // a node with a new disk may have been quicker than this command
       printNote("{} is already a voter", what);
-    else
-      outcome.add(what, answer.errorCode, answer.errorMessage);
+      return exitDone;
+    }
+    outcome.add(what, answer.errorCode, answer.errorMessage);
   } else {
     confirm(arguments, fmt::format("remove node {} from the voters of the controller quorum?", id));
     wire::RemoveRaftVoterRequest request;
@@ -126,6 +129,7 @@ int changeQuorum(const Arguments& arguments, bool joins) {
     auto answer = client.call(request);
     outcome.add(what, answer.errorCode, answer.errorMessage);
   }
+  if (outcome.exitCode() == exitDone) printNote("{} is {} a voter", what, joins ? "now" : "no longer");
   return outcome.exitCode();
 }
 

@@ -177,7 +177,35 @@ int runMembers(const Arguments& arguments) {
   return printTable(table, arguments);
 }
 
+int printLagOfAll(const Arguments& arguments) {
+  Client client(clientOptions(arguments));
+  Table table({"GROUP", "STATE", "MEMBERS", "LAG", "LAG SECONDS", "UNKNOWN"}, {false, false, true, true, true, true});
+  int exitCode = exitDone;
+  for (const ListedGroup& group : listGroups(client)) {
+    try {
+      const Moment moment = look(client, group.name, {});
+      const TotalLag total = totalOf(moment.lags);
+      table.row({group.name, moment.view.state, std::to_string(moment.view.members.size()),
+                 std::to_string(total.records), secondsText(total.ms), std::to_string(total.unknown)});
+    } catch (const CommandError& error) {
+      table.row({group.name, group.state, "-", "-", "-", "-"});
+      if (error.exitCode == exitNotFound) continue;  // it was just deleted, or its kind has no committed offsets
+      complain(error.message);
+      exitCode = error.exitCode;
+    }
+  }
+  printTable(table, arguments);
+  const std::vector<std::string> names = {"__consumer_offsets"};
+  for (const auto topics = client.metadata(&names).topics; const auto& topic : topics) {
+    if (std::ranges::any_of(topic.partitions, [](const auto& row) { return row.leaderId < 0; }))
+      fail(exitFailed, "groups may be missing, because a partition of __consumer_offsets has no leader");
+  }
+  return exitCode;
+}
+
 int runLag(const Arguments& arguments) {
+  if (arguments.has("all") != arguments.positionals().empty()) fail(exitUsage, "pass either GROUP or --all");
+  if (arguments.has("all")) return printLagOfAll(arguments);
   Client client(clientOptions(arguments));
   const auto& words = arguments.positionals();
   Moment moment = look(client, words[0], {words.begin() + 1, words.end()});
@@ -315,10 +343,12 @@ std::vector<Command> groupCommands() {
       {.path = "group lag",
        .summary = "Show the lag of a group in records and in seconds",
        .details = kLagDetails,
-       .positionals = {kGroup, kTopics},
-       .flags = withBrokerFlags(withTableFlags({})),
+       .positionals = {{.name = kGroup.name, .help = kGroup.help, .required = false}, kTopics},
+       .flags = withBrokerFlags(withTableFlags(
+           {{.name = "all", .help = "show one line for each group; UNKNOWN counts the partitions that LAG lacks"}})),
        .examples = {{"mq group lag billing -J | jq 'select(.lagSeconds > 60)'",
-                     "list the partitions that lag by more than a minute"}},
+                     "list the partitions that lag by more than a minute"},
+                    {"mq group lag --all", "compare all groups"}},
        .run = runLag},
       {.path = "group history",
        .summary = "Show the recent rebalances of a group and their reasons",

@@ -4,6 +4,7 @@ cli_admin_sources = custom_target(kwargs: joined_many, input: files(
   'acl_file.cc',
   'acl_flags.cc',
   'broker.cc',
+  'client_list.cc',
   'cluster.cc',
   'cluster_events.cc',
   'cluster_health.cc',

@@ -4,6 +4,7 @@
 #include <ranges>
 
 #include "cli/client/admin.h"
+#include "cli/client/cluster_admin.h"
 #include "cli/client/config_admin.h"
 #include "cli/client/partition_admin.h"
 #include "cli/commands.h"
@@ -158,26 +159,63 @@ int runMove(const Arguments& arguments) {
   return apply(client, plan, arguments);
 }
 
+// The sizes of replicas. It asks each broker once and briefly, because a silent broker is a common cause of a slow
+// move.
+class ReplicaSizes {
+ public:
+  explicit ReplicaSizes(const Arguments& arguments) : options_(clientOptions(arguments)) {
+    if (!arguments.has("request-timeout")) options_.timeout = std::chrono::seconds(3);
+  }
+
+  // -1: one of them is unknown.
+  int64_t smallest(const TopicPartition& name, const Replicas& brokers) {
+    int64_t bytes = brokers.empty() ? -1 : INT64_MAX;
+    for (const int32_t broker : brokers) {
+      if (sizes_.try_emplace(broker).second && broker >= 0) ask(broker);
+      bytes = std::min(bytes, sizes_[broker].try_emplace(name, -1).first->second);
+    }
+    return bytes;
+  }
+
+ private:
+  void ask(int32_t broker) try {
+    for (Client client(options_); const LogDirectory& directory : logDirectories(client, broker))
+      for (const auto& topic : directory.topics)
+        for (const auto& row : topic.partitions) sizes_[broker][{topic.name, row.partitionIndex}] = row.partitionSize;
+  } catch (const CommandError& error) {
+    printNote("the progress on broker {} is unknown: {}", broker, error.message);
+  }
+
+  ClientOptions options_;
+  std::map<int32_t, std::map<TopicPartition, int64_t>> sizes_;
+};
+
 int runStatus(const Arguments& arguments) {
   Client client(clientOptions(arguments));
-  Output out;
-  Table table({"PARTITION", "REPLICAS", "ADDING", "REMOVING"});
-  size_t count = 0;
-  for (const auto& topic : movesUnderWay(client)) {
-    for (const auto& partition : topic.partitions) {
-      ++count;
-      table.row({fmt::format("{}-{}", topic.name, partition.partitionIndex),
-                 fmt::format("{}", fmt::join(partition.replicas, ",")),
-                 fmt::format("{}", fmt::join(partition.addingReplicas, ",")),
-                 fmt::format("{}", fmt::join(partition.removingReplicas, ","))});
+  const Moves moves = movesUnderWay(client);
+  if (moves.empty()) {
+    printNote("no reassignment is in progress");
+    return exitDone;
+  }
+  ClusterView view = viewCluster(client);
+  ReplicaSizes sizes(arguments);
+  const auto list = [](const Replicas& brokers) { return fmt::format("{}", fmt::join(brokers, ",")); };
+  const auto cell = [&](int64_t bytes) {
+    return bytes < 0 ? "-" : isForPeople(arguments) ? humanBytes(bytes) : std::to_string(bytes);
+  };
+  Table table({"PARTITION", "REPLICAS", "ADDING", "REMOVING", "COPIED", "SIZE", "PERCENT"},
+              {false, false, false, false, true, true, true});
+  for (const auto& topic : moves) {
+    for (const auto& row : topic.partitions) {
+      const TopicPartition name{topic.name, row.partitionIndex};
+      const int64_t copied = sizes.smallest(name, row.addingReplicas);
+      const int64_t size = sizes.smallest(name, {view.partitions[name].leader});
+      table.row({fmt::to_string(name), list(row.replicas), list(row.addingReplicas), list(row.removingReplicas),
+                 cell(copied), cell(size),
+                 copied < 0 || size <= 0 ? "-" : std::to_string(std::min(copied, size) * 100 / size)});
     }
   }
-  if (count > 0)
-    table.print(out, arguments);
-  else
-    printNote("no reassignment is in progress");
-  out.flush();
-  return exitDone;
+  return printTable(table, arguments);
 }
 
 int runCancel(const Arguments& arguments) {
@@ -256,6 +294,7 @@ std::vector<Command> reassignCommands() {
        .run = runMove},
       {.path = "reassign status",
        .summary = "Show the reassignments in progress",
+       .details = "COPIED is the size of the smallest new replica, and SIZE is that of the leader's local log.",
        .flags = withBrokerFlags(withTableFlags({})),
        .run = runStatus},
       {.path = "reassign cancel",

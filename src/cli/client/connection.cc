@@ -176,9 +176,9 @@ size_t Connection::receiveRaw(MutableBytes into, Clock::time_point deadline) {
     if (got >= 0) return static_cast<size_t>(got);
     if (errno == ECONNRESET) return 0;
     if (errno == EAGAIN)
-      wait(POLLIN, deadline, "waiting for the response");
+      wait(POLLIN, deadline, "reading");
     else if (errno != EINTR)
-      broken("waiting for the response", strerror(errno));
+      broken("reading", strerror(errno));
   }
 }
 
@@ -217,7 +217,7 @@ size_t Connection::receiveSome(MutableBytes into, Clock::time_point deadline) {
     const Result<size_t> count = tls_->read(into);
     // In TLS 1.3, a client learns from its first read that its certificate was refused.
     if (!count && versions_.empty()) refusedByTls(count.failure().message);
-    if (!count) broken("waiting for the response", count.failure().message);
+    if (!count) broken("reading", count.failure().message);
     if (*count > 0 || tls_->isClosed()) return *count;
     const MutableBytes space = tls_->inputSpace(into.size());
     const size_t received = receiveRaw(space, deadline);
@@ -232,7 +232,7 @@ void Connection::receiveAll(MutableBytes into, Clock::time_point deadline) {
     if (count == 0) {
       failIfTlsIsWanted();
       failIfLoginIsWanted();
-      broken("waiting for the response", "the connection was closed by the broker");
+      broken("reading", "the connection was closed by the broker");
     }
     into = into.subspan(count);
   }

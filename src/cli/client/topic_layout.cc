@@ -51,10 +51,16 @@ bool createTopic(Client& client, const std::string& topic, const TopicLayout& la
   return error == Error::none;
 }
 
-void failUnknownTopic(const Client& client, const std::string& topic) {
+void failUnknownTopic(Client& client, const std::string& topic) {
   constexpr Error error = Error::unknownTopicOrPartition;
-  fail(exitNotFound, "topic {} does not exist on {} ({} {}); create it with: {}", quoteShort(topic), client.where(),
-       kafkaName(error), static_cast<int>(error), client.suggest("topic create " + shellWord(topic)));
+  const auto topics = client.metadata(nullptr).topics;
+  std::vector<std::string_view> names;
+  for (const auto& other : topics)
+    if (other.name && other.name != topic) names.push_back(*other.name);
+  const std::string_view similar = topic.size() > 2 ? nearest(topic, names) : "";
+  const std::string guess = similar.empty() ? "" : fmt::format("did you mean {}? If not, ", quoteShort(similar));
+  fail(exitNotFound, "topic {} does not exist on {} ({} {}); {}create it with: {}", quoteShort(topic), client.where(),
+       kafkaName(error), static_cast<int>(error), guess, client.suggest("topic create " + shellWord(topic)));
 }
 
 }  // namespace mq::cli

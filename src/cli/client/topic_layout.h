@@ -17,7 +17,7 @@ struct TopicLayout {
 std::optional<TopicLayout> findLayout(Client& client, const std::string& topic);  // nullopt: no such topic
 // False: it exists already.
 bool createTopic(Client& client, const std::string& topic, const TopicLayout& layout, bool isDryRun);
-// Exit code 5, with the command that creates it.
-[[noreturn]] void failUnknownTopic(const Client& client, const std::string& topic);
+// Exit code 5, with a similar name and the command that creates the topic.
+[[noreturn]] void failUnknownTopic(Client& client, const std::string& topic);
 
 }  // namespace mq::cli

@@ -6,7 +6,7 @@ namespace mq::cli {
 namespace {
 
 RecordJson& recordJsonOfThread() {
-  thread_local RecordJson json([](std::string_view text) { return parseTimeMs(text, 0); });
+  thread_local RecordJson json([](std::string_view text) { return parseTimeMs(text, 0); }, /*takesNested=*/true);
   return json;
 }
 

@@ -45,7 +45,8 @@ const std::vector<Command>& helpTopics() {
        .details = "With -J, each record is one JSON object on one line. The format is lossless in both directions. "
                   "Bytes are written as a string, as null, or as {\"base64\":\"...\"} if they are not valid "
                   "UTF-8.\n\nInput may also be the JSON of kcat -J (payload, flat headers) or of rpk (timestamp, "
-                  "header objects). Unknown input fields are ignored.",
+                  "header objects). Unknown input fields are ignored. A key or value that is a JSON object or array is "
+                  "produced as its text, without blanks.",
        .positionals = {{"topic", "on input, used if the command line names no topic"},
                        {"partition", "on input, used only with --keep-partition"},
                        {"offset, leaderEpoch", "output only"},

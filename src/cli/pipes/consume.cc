@@ -92,6 +92,40 @@ bool usesLibrary(const Arguments& arguments, const Reading& reading) {
   return false;
 }
 
+// Like spansOf(). With -e it also says why a partition yields fewer records than the user may expect.
+Spans spansWithWarnings(Client& client, const Arguments& arguments, const std::string& topic,
+                        const Subscription& wanted) {
+  const bool untilEnd = arguments.has("exit") || arguments.has("tail");
+  const std::vector<int32_t> chosen = partitionsWanted(arguments);
+  std::map<int32_t, int64_t> watermarks;  // read first, so that new records do not pass for an open transaction
+  if (untilEnd && !arguments.has("quiet") && !arguments.has("follow")) {
+    std::vector<int32_t> partitions = partitionsOf(client, topic);
+    std::erase_if(partitions,
+                  [&](int32_t index) { return !chosen.empty() && !std::ranges::binary_search(chosen, index); });
+    watermarks = listOffsets(client, topic, partitions, -1, Read::uncommitted);
+  }
+  Spans spans = spansOf(client, topic, wanted.range, untilEnd, wanted.read, chosen);
+  using Kind = OffsetPoint::Kind;
+  const bool wantsEnd = !wanted.range.to || wanted.range.to->kind == Kind::end;
+  const bool namesOffset = wanted.range.from.kind == Kind::absolute || wanted.range.from.kind == Kind::fromStart;
+  std::vector<std::string> beyond, blocked;
+  for (const auto& [index, end] : watermarks) {
+    const PartitionBounds& span = spans[{topic, index}];
+    if (namesOffset && span.from > end && span.from > span.to)
+      beyond.push_back(fmt::format("{}-{} ends at offset {}, which is before {}", topic, index, end, span.from));
+    else if (wantsEnd && span.to < end)
+      blocked.push_back(fmt::format(
+          "an open transaction hides {}-{} from offset {} to its end at {}; --read-uncommitted shows those records",
+          topic, index, span.to.value_or(0), end));
+  }
+  for (const auto* notes : {&beyond, &blocked}) {
+    if (notes->size() == 1) printNote("warning: {}", notes->front());
+    if (notes->size() > 1)
+      printNote("warning: {} (likewise {})", notes->front(), counted(notes->size() - 1, "other partition"));
+  }
+  return spans;
+}
+
 void consumeAlone(const Arguments& arguments, const Subscription& wanted, Reading& reading, bool byLibrary) {
   const auto tail = arguments.number("tail", 1, 10'000'000);
   const auto perPartition = arguments.number("per-partition", 1, INT64_MAX);
@@ -104,8 +138,7 @@ void consumeAlone(const Arguments& arguments, const Subscription& wanted, Readin
 
   Spans spans;
   for (Client client(options.client); const std::string& topic : wanted.topics)
-    spans.merge(
-        spansOf(client, topic, wanted.range, arguments.has("exit") || tail, wanted.read, partitionsWanted(arguments)));
+    spans.merge(spansWithWarnings(client, arguments, topic, wanted));
   Interrupts interrupts;
   if (tail) spans = lastRecords(options, spans, *tail, [&](const Record& record) { return reading.matches(record); });
   if (arguments.has("follow")) {
@@ -154,8 +187,15 @@ int runConsume(const Arguments& given) {
       arguments.has("read-uncommitted"))
     wanted.read = Read::uncommitted;
   wanted.topics = topicsOf(arguments);
+  if (arguments.has("group") && arguments.has("exit")) {
+    for (Client client(clientOptions(arguments)); const std::string& topic : wanted.topics)
+      spansWithWarnings(client, arguments, topic, wanted);
+  }
   arguments.has("group") ? consumeInGroup(arguments, wanted, reading)
                          : consumeAlone(arguments, wanted, reading, byLibrary);
+  const bool hasEnd = arguments.has("exit") || wanted.range.to || (arguments.has("tail") && !arguments.has("follow"));
+  if (hasEnd && reading.hasIdledOut())
+    complain("warning: --idle-timeout passed before the end was reached, so the output may be incomplete");
   return reading.end();
 }
 
@@ -226,7 +266,8 @@ Command consumeCommand() {
            .help = "exit with code 3 if no record is printed for this long: 500ms, 5s (a bare number is ms)"},
           {.name = "idle-timeout",
            .value = "TIME",
-           .help = "stop normally if no record arrives for this long (a bare number is ms)"},
+           .help = "stop normally if no record arrives for this long (a bare number is ms); warns if -e has not "
+                   "reached the end"},
           {.name = "isolation",
            .value = "committed|uncommitted",
            .help = "uncommitted also reads open and aborted transactions (default committed)"},

@@ -32,6 +32,8 @@ class Reading {
   bool wantsMoreOf(const RecordSource& source) const;  // run() would go on
   int end();                                           // the exit code, or a CommandError that has it
 
+  bool hasIdledOut() const { return idleTimeout_.isOver; }
+
  private:
   void lookAtClock();
   bool isFirstOfItsKey(const Record& record);

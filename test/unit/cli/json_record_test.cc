@@ -98,9 +98,20 @@ TEST_CASE("JSON record: fields that are not there, that are null, that are unkno
   CHECK(textOf(parseJsonRecord(R"({"value":""})")->value) == "");
 }
 
+TEST_CASE("JSON record: a nested key or value keeps its order, digits and escapes") {
+  const std::string value = R"({"z":1.10,"a":[123456789012345678901234567890,"x \u00e9}"],"value":{}})";
+  CHECK(textOf(parseJsonRecord(R"({"value":)" + value + "}")->value) == value);
+  const auto record = parseJsonRecord(R"({"key": [ 1, 2 ] , "v\u0061lue": { "a" : { } } , "ts": 5})");
+  REQUIRE(record.has_value());
+  CHECK(textOf(record->key) == "[1,2]");
+  CHECK(textOf(record->value) == R"({"a":{}})");
+  CHECK(textOf(parseJsonRecord(R"({"value":{},"key":[]})")->value) == "{}");
+  CHECK(textOf(parseJsonRecord(R"({"value":{},"key":[]})")->key) == "[]");
+}
+
 TEST_CASE("JSON record: what is wrong is named") {
   CHECK(contains(refusal(R"({"key":"k"})"), "\"value\" is missing"));
-  CHECK(contains(refusal(R"({"value":{"a":1}})"), "nested JSON"));
+  CHECK(contains(refusal(R"({"value":"v","headers":{"h":{"a":1}}})"), "nested JSON"));
   CHECK(contains(refusal(R"({"value":12})"), "must be a string"));
   CHECK(contains(refusal(R"({"value":{"base64":"Zg="}})"), "invalid base64"));
   CHECK(contains(refusal(R"({"value":{"base64":"Zg==","more":1}})"), "must be a string"));
