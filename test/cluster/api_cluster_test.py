@@ -337,7 +337,8 @@ def test_a_user_without_rights():
             for path, body in [("/cluster/quorum/voters", {"node": 1}), ("/brokers/1/drain", {}), ("/brokers/1/resume", {}),
                                ("/brokers/1/decommission", {}), ("/reassignments", {"partitions": []}), ("/reassignments/balance", {}),
                                ("/reassignments/cancel", {"all": True}), ("/leaders/elect", {"all": True}),
-                               ("/leaders/transfer", {"partitions": ORDERS, "to": 1}), ("/tiers/gc", {}), ("/tiers/orders/recall", {})]:
+                               ("/leaders/transfer", {"partitions": ORDERS, "to": 1}), ("/tiers/gc", {}), ("/tiers/claim", {}),
+                               ("/tiers/orders/recall", {})]:
                 eve.post(path, body, status=403, dry_run=dry_run)
             eve.patch("/cluster/features", {"levels": {"group.version": 1}}, status=403, dry_run=dry_run)
             eve.delete("/cluster/quorum/voters/1", status=403, dry_run=dry_run)

@@ -23,6 +23,11 @@ foreach name : ['producer-ids', 'classic', 'epochs', 'waiting', 'time', 'restart
   test('scenario transactions ' + name, transactions_scenario, args: files('transactions' / name + '.txt'), suite: 'scenario')
 endforeach
 
+plans_scenario = executable('plans_scenario', 'plans_scenario.cc', link_with: scenario_lib, cpp_args: '-O0', dependencies: admin_dep)
+foreach name : ['hanging_transactions', 'leader_transfer', 'decommission', 'moves', 'offset_reset', 'trim', 'recall', 'hot_leaders']
+  test('scenario plans ' + name, plans_scenario, args: files('plans' / name + '.txt'), suite: 'scenario')
+endforeach
+
 raft_scenario = executable('raft_scenario', 'raft_scenario.cc', link_with: scenario_lib, cpp_args: '-O0', dependencies: raft_dep)
 foreach name : ['election', 'prevote', 'log_matching', 'figure7', 'commitment', 'durability', 'membership', 'observers', 'snapshot',
               'transfer', 'reads', 'bounds', 'contradictions', 'leader_gone']

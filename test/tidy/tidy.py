@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
-"""Style as a test: layers, the map, banned calls, leftovers, formatting, generated pages.
+"""Style as a test: layers, the map, banned calls, leftovers, dead code, formatting, generated pages.
 
 `tidy.py` checks the tree; `tidy.py --self-test` plants one fault for each check and sees it found.
 """
+import collections
 import os
 import pathlib
 import re
@@ -129,6 +130,33 @@ def check_dead_files(root):
                 yield f"{path}: no meson.build names it"
 
 
+TYPE = r"\w[\w:]*(?:<[^;=()\n]*>)?[*&]*"
+DECLARED = re.compile(rf"^ *(?:\[\[\w+\]\] )?(?!(?:return|co_\w+|else|throw|case|new|delete|do)\b)(?:{TYPE} )+(?:\w+::)*"
+                      r"([a-z][A-Za-z0-9]*(?=\((?![^;{]*\b(?:override|final)\b))|k[A-Z]\w*(?=(?:\[\])? ?[={]))", re.M)
+
+
+def check_dead_names(root):
+    """A function or constant of a new header is dead if its name occurs only where it is declared and defined.
+
+    The compiler finds those of a .cc file. This check goes by name, so it misses one that shares its name with a live one.
+    """
+    listed = root / "test/tidy/old_files.txt"
+    old = set(listed.read_text().split()) if listed.exists() else set()
+    uses, headers = collections.Counter(), {}
+    for path in [*code_files(root, "src", "plugins", "test", "perf"), *(root / "src").rglob("*.def")]:
+        relative = path.relative_to(root)
+        code = re.sub(r"(?<!\S)//.*", "", path.read_text())
+        uses.update(re.findall(r"\w+", code))
+        if relative.parts[0] in ("src", "plugins"):
+            declared = DECLARED.findall(code)
+            uses.subtract(declared)
+            if path.suffix == ".h" and str(relative) not in old:
+                headers.update(dict.fromkeys(declared, relative))
+    for name, header in headers.items():
+        if uses[name] <= 0:
+            yield f"{header}: nothing uses {name}"
+
+
 def check_machine(root):
     """The repository speaks of mq alone: no paths of one machine."""
     pattern = re.compile(r"(^|[^A-Za-z0-9_.])/(wor" r"k|roo" r"t|far" r"m)/")
@@ -159,7 +187,7 @@ def check_format(root):
             yield f"{found}: not formatted (./dev format)"
 
 
-CHECKS = [check_layers, check_banned, check_size, check_map, check_dead_files, check_machine, check_format]
+CHECKS = [check_layers, check_banned, check_size, check_map, check_dead_files, check_dead_names, check_machine, check_format]
 
 
 def run(root, checks=CHECKS):
@@ -174,6 +202,7 @@ def self_test():
         check_size: ("src/storage/a.cc", "int " + "x" * 200 + ";\n"),
         check_map: ("src/storage/a.cc", "\n"),
         check_dead_files: ("src/storage/a.cc", "\n"),
+        check_dead_names: ("src/storage/a.h", "int unused(int x);  // unused\n"),
         check_machine: ("src/storage/README.md", "see /wor" + "k/main\n"),
         check_format: ("src/storage/a.cc", "int   x ;\n"),
     }

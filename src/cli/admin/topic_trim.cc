@@ -93,7 +93,8 @@ bool isDamagedAtLeader(Client& client, const std::string& topic, int32_t partiti
 }
 
 bool isCompactOnly(Client& client, const std::string& topic) {
-  auto settings = findLayout(client, topic).value_or(TopicLayout()).settings;
+  auto settings =
+      retryDuringFailover(client, [&] { return findLayout(client, topic); }).value_or(TopicLayout()).settings;
   return settings.contains("cleanup.policy") && !settings["cleanup.policy"].contains("delete") &&
          settings["remote.storage.enable"] != "true";
 }

@@ -1,0 +1,250 @@
+"""Each workflow gets the same situations through the commands and the API, and both must decide alike."""
+import json
+import re
+import shutil
+
+from api import api_node, assert_no_api_fault, with_api
+from api_users import api_of, cluster_with_users, login_of
+from group_members import PATIENT, ClassicMember
+from logins import flags
+from node import Node
+from proxy import Proxy, Session
+from quorum import Quorum
+from tier_safety_test import tiered_topic
+from tier_test import Store
+from tiered import wait_tiered
+from transactional import Producer, forget_transactions, settled
+from wire import eventually
+
+SMALL = flags({"offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1, "transaction.state.log.replication.factor": 1,
+               "offsets.topic.replication.factor": 1, "shards": 1, "durability": "page-cache", "broker.session.timeout.ms": 60000})
+
+
+def rows(result):
+    return [json.loads(line) for line in result.stdout.splitlines()]
+
+
+def run(node, line, **options):
+    """Repeats a step of the setup until every broker that it asks has seen the step before."""
+    results = []
+    assert eventually(lambda: results.append(node.mq(*line.split(), check=False, **options)) or results[-1].returncode == 0, 60), results[-1]
+    return results[-1]
+
+
+def compare(node, line, path, body, agree):
+    """Dry runs of both. They are repeated, because a command can ask a broker that has not yet seen the situation."""
+    seen = []
+
+    def attempt():
+        seen[:] = node.mq(*line.split(), "--dry-run", check=False), node.api.request("POST", path, body, dry_run=True)
+        return agree(*seen)
+    assert eventually(attempt, 30, 0.2), (seen[0], seen[1].body)
+
+
+def both_refuse(node, line, path, body, code, status, words):
+    compare(node, line, path, body, lambda command, response: (command.returncode, response.status) == (code, status)
+            and words in command.stderr and words in response.json["detail"])
+
+
+def both_plan(node, line, path, body, readers, expected):
+    compare(node, line, path, body, lambda command, response: (command.returncode, response.status) == (0, 200)
+            and readers[0](command) == readers[1](response.json) == expected)
+
+
+def number_before(words):
+    return lambda command: int(re.search(rf"(\d+) {words}", command.stdout + command.stderr)[1])
+
+
+COPIED = number_before("replicas? to copy"), lambda result: result["summary"]["copied"]
+ELECTED = number_before("partition"), lambda result: len(result["elected"])
+STARTS = (lambda command: [row["newStart"] for row in rows(command)]), lambda result: [row["new_start"] for row in result["partitions"]]
+OFFSETS = (lambda command: [row["to"] for row in rows(command)]), lambda result: [row["to"] for row in result["offsets"]]
+
+
+def transfer(topic, to):
+    return f"leader transfer {topic} --to {to}", "/leaders/transfer", {"partitions": [{"topic": topic}], "to": to}
+
+
+def move(topic, partition, to):
+    return (f"reassign move {topic}:{partition} --to {to}", "/reassignments",
+            {"partitions": [{"topic": topic, "partition": partition, "replicas": [to]}]})
+
+
+def decommission(broker):
+    return f"broker decommission {broker}", f"/brokers/{broker}/decommission", {}
+
+
+def abort(producer, topic):
+    return f"txn abort --producer {producer.id} {topic}:0", f"/topics/{topic}/partitions/0/producers/{producer.id}/abort", {}
+
+
+def begin(node, topic):
+    producer = Producer(node, "x", timeout_ms=600_000).init()
+    assert producer.add(topic, [0]) == 0 and producer.write(topic, 0, [b"open"]) == 0
+    return producer
+
+
+def check_moves(node):
+    balance = "cluster balance", "/reassignments/balance", {}
+    both_plan(node, *balance, COPIED, 1)
+    both_plan(node, *transfer("pair", 2), ELECTED, 1)
+    both_plan(node, *transfer("pair", 1), ELECTED, 0)
+    both_refuse(node, *transfer("lone", 2), 6, 400, "not on broker 2")
+    both_plan(node, *move("lone", 0, 2), COPIED, 1)
+    both_refuse(node, *move("lone", 5, 2), 5, 404, "lone-5 does not exist")
+    both_refuse(node, *decommission(9), 5, 404, "broker 9 does not exist")
+    both_refuse(node, *decommission(1), 6, 400, "last voter")
+    both_refuse(node, *decommission(2), 6, 400, "needs 2 replicas")
+    run(node, "broker drain 2")
+    both_refuse(node, *transfer("pair", 2), 6, 400, "broker 2 is drained")
+    both_plan(node, *balance, COPIED, 0)
+    assert "may lead again" in run(node, "broker resume 2").stderr
+
+
+def check_a_slow_move(node):
+    run(node, "config set -t lone compression.type=uncompressed")
+    for _ in range(8):
+        run(node, "produce lone", input="x" * 700_000)
+    run(node, "reassign move lone --to 2 --throttle 1K")
+    both_refuse(node, *transfer("lone", 1), 6, 409, "being reassigned")
+
+    def progress():
+        return [(row["copied"], row["size"], row["percent"] is not None) for row in rows(run(node, "reassign status -J"))]
+    assert eventually(lambda: progress() == [(row["copied_bytes"], row["bytes"], True) for row in node.api.items("/reassignments")] != [], 60)
+    cancelled = (lambda command: command.stderr.count("-0")), lambda result: result["cancelled"]
+    both_plan(node, "reassign cancel lone pair", "/reassignments/cancel", {"partitions": [{"topic": "lone"}, {"topic": "pair"}]}, cancelled, 1)
+    run(node, "reassign cancel lone pair")
+    run(node, "reassign move lone --to 1 --throttle off")
+
+
+def check_a_stopped_broker(node, other):
+    run(node, "group seek g far=0")
+    run(node, "produce pair --txn first", input="1\n")
+    for topic, to in ("__consumer_offsets", 1), ("__transaction_state", 2), ("far", 2):
+        run(node, f"reassign move {topic} --to {to} --wait 60")
+    run(node, "leader transfer pair --to 2")
+    producer = begin(other, "pair")
+    both_refuse(node, *abort(producer, "pair"), 6, 409, "still tracks")
+    other.stop()
+    both_refuse(node, *abort(producer, "pair"), 6, 503, "may still commit")
+    hanging = node.mq("txn", "hanging", "pair", "--older-than", "0", check=False)
+    assert (hanging.returncode, hanging.stdout, node.api.items("/hanging-transactions")) == (1, "", []), hanging
+    both_refuse(node, *move("lone", 0, 2), 5, 400, "broker 2 is not online")
+    both_refuse(node, *decommission(1), 6, 400, "only broker online")
+    both_refuse(node, "topic empty far --request-timeout 500", "/topics/far/trim", {"keep_records": 0}, 1, 503, "far")
+    both_refuse(node, "group reset g --to end --request-timeout 500", "/groups/g/reset", {"to": "latest"}, 1, 503, "far")
+    run(node, "topic delete pair --yes")
+    both_plan(node, *decommission(2), COPIED, 2)
+
+
+def test_replicas_and_leaders():
+    with Quorum(1, *SMALL, prepare=with_api) as cluster:
+        node = cluster[1]
+        run(node, "topic create pair lone far -p 1")
+        other = cluster.add(2)
+        run(node, "reassign move pair --to 1,2 --wait 60")
+        check_moves(node)
+        check_a_slow_move(node)
+        check_a_stopped_broker(node, other)
+        assert_no_api_fault(node)
+
+
+def test_offsets_and_traffic():
+    with api_node(*SMALL, *flags(PATIENT)) as node:
+        run(node, "topic create t -p 2 -c retention.ms=-1")
+        run(node, "topic create table -c cleanup.policy=compact")
+        run(node, "produce t -p 0 -J", input="".join(json.dumps({"ts": 1000 * i, "value": "v"}) + "\n" for i in range(1, 11)))
+        run(node, "topic trim t:0 --before 2 --yes")
+        for point, body, starts in ("-3", {"keep_records": 3}, [7, 0]), ("0", {"before_offset": 0}, [2, 0]), ("s@4500", {"before_ms": 4500}, [4, 0]):
+            both_plan(node, f"topic trim t -J --before={point}", "/topics/t/trim", body, STARTS, starts)
+        both_refuse(node, "topic trim t --before 5", "/topics/t/trim", {"before_offset": 5}, 5, 400, "t-1 ends at offset 0")
+        both_refuse(node, "topic empty table", "/topics/table/trim", {"keep_records": 0}, 1, 409, "cleanup.policy")
+
+        run(node, "group seek g t=end")
+        both_refuse(node, "topic empty __consumer_offsets", "/topics/__consumer_offsets/trim", {"keep_records": 0}, 1, 400, "internal topic")
+        for point, body, offsets in [("start", {"to": "earliest"}, [2, 0]), ("99", {"to": "offset", "offset": 99}, [10, 0]),
+                                     ("s@4500", {"to": "time", "time_ms": 4500}, [4, 0])]:
+            both_plan(node, f"group reset g -J --to {point}", "/groups/g/reset", body, OFFSETS, offsets)
+        member = ClassicMember(node, "g", "t").join((0, 1))
+        both_refuse(node, "group reset g --to end", "/groups/g/reset", {"to": "latest"}, 6, 409, member.id)
+
+        def busiest():
+            run(node, "produce t -p 1", input="x" * 100_000)
+            served = [f"{row['topic']}-{row['partition']}" for row in node.api.get("/leaders/hot", top=1)["partitions"]]
+            return [row["partition"] for row in rows(run(node, "leader hot -n 1 -J"))] == served == ["t-1"]
+        assert eventually(busiest, 60, 0.2)
+
+
+def test_a_hanging_transaction_and_a_damaged_log():
+    with api_node("--set", "transaction.state.log.num.partitions=1") as node:
+        run(node, "topic create t damaged -p 1")
+        run(node, "produce damaged --txn done", input="1\n")
+        both_refuse(node, "txn abort done", "/transactions/done/abort", {}, 6, 409, "no open transaction")
+        producer = begin(node, "t")
+        forget_transactions(node)
+        both_plan(node, *abort(producer, "t"), (number_before("to t-0"), lambda result: result["producer"]["producer"]), producer.id)
+        node.stop()
+        next(node.data.glob("damaged-0/*.log")).unlink()
+        node.start()
+        both_refuse(node, "topic trim damaged --before=-1", "/topics/damaged/trim", {"keep_records": 1}, 1, 503, "is damaged")
+        both_plan(node, "topic trim damaged --before 2 -J", "/topics/damaged/trim", {"before_offset": 2}, STARTS, [2])
+        node.api.post("/topics/damaged/trim", {"keep_records": 0})
+        run(node, "produce damaged", input="2\n")
+
+
+def test_recall_and_claim():
+    with Store() as store, api_node(*store.arguments) as node:
+        tiered_topic(node, store)
+        complete = (lambda command: "not tiered" in command.stdout), lambda result: result["complete"]
+        both_plan(node, "tier recall t", "/tiers/t/recall", {}, complete, False)
+        run(node, "tier recall t")
+        both_plan(node, "tier recall t", "/tiers/t/recall", {}, complete, True)
+
+        run(node, "config set -t t remote.storage.enable=true")
+        wait_tiered(node, "t")
+        node.stop()
+        shutil.rmtree(next(store.path.iterdir()))
+        node.start()
+        disputed = (lambda command: "would claim" in command.stdout), lambda result: bool(result["notes"])
+        both_plan(node, "tier claim", "/tiers/claim", {}, disputed, True)
+        assert node.api.post("/tiers/claim")["notes"]
+        both_plan(node, "tier claim", "/tiers/claim", {}, disputed, False)
+
+
+def test_what_acls_hide_is_not_taken_for_absent():
+    with cluster_with_users(1, "ops") as cluster:
+        node = cluster[1]
+        run(node, "topic create t hidden -p 1")
+        for grant in "alter --cluster", "read -t t", "describe -t __transaction_state":
+            run(node, f"acl add --allow ops --op {grant}")
+        line, path, _ = abort(begin(node, "t"), "t")
+        api_of(node, "ops").post(path, status=409)
+        for words, code, reason in (line, 6, "may still commit"), ("broker decommission 1", 4, "may not describe"):
+            refused = node.mq(*words.split(), "--yes", *login_of(node, "ops"), check=False)
+            assert refused.returncode == code and reason in refused.stderr, refused
+
+
+class Dying(Session):
+    """Serves the first request of each kind in `doomed`, and hangs up in place of the response."""
+    doomed = set()
+
+    def answer(self, api, version, request):
+        response = super().answer(api, version, request)
+        if api not in self.doomed:
+            return response
+        self.doomed.remove(api)
+        return None
+
+
+def test_commands_repeat_a_request_whose_broker_dies():
+    with Node(*SMALL, start=False) as node, Proxy(node, Dying) as proxy:
+        run(node.start(), "topic create t -p 1")
+        producer = begin(node, "t")
+        forget_transactions(node)
+        for line, keys in [(abort(producer, "t")[0] + " --yes", {27, 61, 65, 66}), ("leader transfer t --to 1", {32, 43, 46}),
+                           ("leader hot", {35}), ("group seek g t=end", {2, 8, 9}), ("topic empty t --yes", {2, 21, 32}),
+                           ("reassign move t --to 1 --throttle 1M", {44, 46})]:
+            Dying.doomed = keys
+            node.mq(*line.split(), "-b", proxy.address)
+            assert not keys, (line, keys)
+        assert settled(node, [("t", 0)])
