@@ -2,6 +2,7 @@
 
 #include <set>
 
+#include "admin/cluster.h"
 #include "admin/preview.h"
 #include "admin/reassignments.h"
 #include "api/cluster_access.h"
@@ -81,7 +82,7 @@ std::vector<metadata::TopicRef> allTopics(const metadata::Image& image) {
 
 Co<Result<controller::QuorumState>> prepareMoves(Call& call) {
   if (auto allowed = authorizeOnCluster(call, admin::Operation::alter); !allowed) co_return allowed.failure();
-  co_return co_await call.context.controller().ask(controller::DescribeQuorumRequest());
+  co_return co_await admin::describeQuorum(call.context, call.principal);
 }
 
 Co<Result<void>> startMoves(Call& call, const admin::Assignment& changes, metadata::ConfigResource resource,

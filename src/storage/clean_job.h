@@ -82,7 +82,6 @@ class CleanJob {
  private:
   class Source;
   class Writer;
-  struct Mapped;
   Result<void> map(uint64_t bytes);
   Result<void> filter(uint64_t bytes);
   void nextGroup();

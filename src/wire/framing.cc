@@ -23,25 +23,12 @@ Result<void> encodeRequestHeader(const RequestHeader& header, Buffer& into) {
   return encode(header, api->requestHeaderVersion(header.requestApiVersion), into);
 }
 
-void encodeResponseHeader(int16_t apiKey, int16_t version, int32_t correlationId, Buffer& into) {
-  const Api* api = findApi(apiKey);
-  MQ_CHECK(api, apiKey);
-  auto done = encode(ResponseHeader{.correlationId = correlationId}, api->responseHeaderVersion(version), into);
-  MQ_CHECK(done, apiKey, version);
-}
-
 Result<int32_t> decodeResponseHeader(int16_t apiKey, int16_t version, ByteReader& from) {
   const Api* api = findApi(apiKey);
   MQ_CHECK(api, apiKey);
   auto header = decode<ResponseHeader>(from, api->responseHeaderVersion(version));
   if (!header) return header.failure();
   return header->correlationId;
-}
-
-int16_t recordTypeOf(Bytes key) {
-  ByteReader from(key);
-  int16_t type = from.int16();
-  return from.ok() ? type : int16_t(-1);
 }
 
 }  // namespace mq::wire

@@ -150,7 +150,7 @@ def test_replicas_and_leaders():
 
 
 def test_offsets_and_traffic():
-    with api_node(*SMALL, *flags(PATIENT)) as node:
+    with api_node(*flags(PATIENT)) as node:
         run(node, "topic create t -p 2 -c retention.ms=-1")
         run(node, "topic create table -c cleanup.policy=compact")
         run(node, "produce t -p 0 -J", input="".join(json.dumps({"ts": 1000 * i, "value": "v"}) + "\n" for i in range(1, 11)))

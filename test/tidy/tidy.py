@@ -130,7 +130,7 @@ def check_dead_files(root):
                 yield f"{path}: no meson.build names it"
 
 
-TYPE = r"\w[\w:]*(?:<[^;=()\n]*>)?[*&]*"
+TYPE = r"\w+(?:::\w+)*(?:<[^;=()\n]*>)?[*&]*"
 DECLARED = re.compile(rf"^ *(?:\[\[\w+\]\] )?(?!(?:return|co_\w+|else|throw|case|new|delete|do)\b)(?:{TYPE} )+(?:\w+::)*"
                       r"([a-z][A-Za-z0-9]*(?=\((?![^;{]*\b(?:override|final)\b))|k[A-Z]\w*(?=(?:\[\])? ?[={]))", re.M)
 

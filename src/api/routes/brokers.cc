@@ -132,10 +132,7 @@ Reply changeDrained(Call& call, bool isDrained) {
   if (!id) co_return id.failure();
   const Result<void> changed = co_await setDrained(call, *id, isDrained);
   if (!changed) co_return changed.failure();
-  Json result = Json::object();
-  result["leads"] = countReplicas(call)[*id].leads;
-  result["dry_run"] = call.isDryRun();
-  co_return std::move(result);
+  co_return Json{{"leads", countReplicas(call)[*id].leads}, {"dry_run", call.isDryRun()}};
 }
 
 Reply postDrain(Call& call) { return changeDrained(call, true); }
@@ -155,9 +152,7 @@ Co<Result<void>> removeBroker(Call& call, NodeId id) {
 Reply deleteBroker(Call& call) {
   const Result<void> removed = co_await removeBroker(call, NodeId(call.integer32("broker")));
   if (!removed) co_return removed.failure();
-  Json result = Json::object();
-  result["dry_run"] = call.isDryRun();
-  co_return std::move(result);
+  co_return Json{{"dry_run", call.isDryRun()}};
 }
 
 Reply postDecommission(Call& call) {

@@ -48,12 +48,7 @@ Result<void> refuseLiveGroup(const GroupStatus& group) {
   return admin::checkNoMembers({group.id, admin::namesOfMembers(group.members)}, "change");
 }
 
-Json groupChangeResult(const Call& call) {
-  Json result = Json::object();
-  result["group"] = call.text("group");
-  result["dry_run"] = call.isDryRun();
-  return result;
-}
+Json groupChangeResult(const Call& call) { return Json{{"group", call.text("group")}, {"dry_run", call.isDryRun()}}; }
 
 // Checks what the coordinator's operations check for each partition.
 Result<void> checkReadable(Call& call, const TopicPartition& partition) {
@@ -87,12 +82,10 @@ auto& appendPartition(Request& request, const TopicPartition& partition) {
 
 Json offsetMoveJson(const TopicPartition& partition, const CommittedOffsets& before, std::optional<int64_t> to) {
   const auto from = before.find(partition);
-  Json json = Json::object();
-  json["topic"] = partition.topic;
-  json["partition"] = partition.partition;
-  json["from"] = from == before.end() ? Json() : Json(from->second);
-  json["to"] = orNull(to);
-  return json;
+  return Json{{"topic", partition.topic},
+              {"partition", partition.partition},
+              {"from", from == before.end() ? Json() : Json(from->second)},
+              {"to", orNull(to)}};
 }
 
 constexpr Field kChangedGroup = field("group", text(), "The id of the group.");

@@ -169,19 +169,7 @@ Co<LeaderAnswers> askLeaders(Call& call, std::string_view route, metadata::Topic
 
 // --- the offsets of a time
 
-struct TimedOffset {
-  int64_t offset = 0;
-  std::optional<int64_t> timestamp;  // none: no record is that new, and the offset is the end
-};
-
-// `ends` must have been gathered before the search. A record that arrives in between is then at or after the offset.
-Result<TimedOffset> timedOffsetOf(const Result<Json>& answer, const PartitionOffsets& ends) {
-  if (!answer) return answer.failure();
-  const auto offset = answer->at("offset").get<int64_t>();
-  if (offset < 0) return TimedOffset{ends.highWatermark, std::nullopt};
-  return TimedOffset{offset, answer->at("timestamp_ms").get<int64_t>()};
-}
-
+// The ends are gathered before the search, so a record that arrives in between is at or after the offset.
 Reply getOffsetsOfTime(Call& call) {
   const auto topic = describableTopic(call, call.text("topic"));
   if (!topic) co_return topic.failure();
@@ -194,12 +182,12 @@ Reply getOffsetsOfTime(Call& call) {
   LeaderAnswers answers = co_await askLeaders(call, kFindTimeRoute, *topic, times);
 
   for (size_t i = 0; i < page.size(); ++i) {
-    Result<TimedOffset> found = failure(Error::leaderNotAvailable, "No leader reported the partition's offsets.");
-    if (gathered.partitions[i]) found = timedOffsetOf(answers.partitions.at(page[i]), *gathered.partitions[i]);
-    Json& row = result["items"].emplace_back(Json::object());
+    Result<Json> found = failure(Error::leaderNotAvailable, "No leader reported the partition's offsets.");
+    if (gathered.partitions[i]) found = answers.partitions.at(page[i]);
+    if (found && found->at("offset") < 0)
+      *found = {{"offset", gathered.partitions[i]->highWatermark}, {"timestamp_ms", nullptr}};
+    Json& row = result["items"].emplace_back(found.value_or(Json{{"offset", nullptr}, {"timestamp_ms", nullptr}}));
     row["partition"] = page[i];
-    row["offset"] = found ? Json(found->offset) : Json();
-    row["timestamp_ms"] = found ? orNull(found->timestamp) : Json();
     row["problem"] = found ? Json() : Json(found.failure().message);
   }
   std::vector<NodeId>& unavailable = answers.unavailableBrokers;

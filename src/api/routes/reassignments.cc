@@ -111,10 +111,7 @@ Result<admin::PlanWish> planWishOf(Call& call) {
 Json plannedRows(const admin::Assignment& changes) {
   Json rows = Json::array();
   for (const auto& [name, replicas] : changes) {
-    Json& row = rows.emplace_back(Json::object());
-    row["topic"] = name.topic;
-    row["partition"] = name.partition;
-    row["replicas"] = replicas;
+    rows.push_back({{"topic", name.topic}, {"partition", name.partition}, {"replicas", replicas}});
   }
   return rows;
 }

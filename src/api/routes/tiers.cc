@@ -167,10 +167,7 @@ Reply postTierGc(Call& call) {
   for (const TierObject& object : garbage->objects) {
     bytes += object.bytes;
     if (rows.size() == kGarbageShownMax) continue;
-    Json& row = rows.emplace_back(Json::object());
-    row["key"] = object.key;
-    row["bytes"] = object.bytes;
-    row["reason"] = object.state;
+    rows.push_back({{"key", object.key}, {"bytes", object.bytes}, {"reason", object.state}});
   }
   result["total"] = garbage->objects.size();
   result["bytes"] = bytes;
@@ -210,12 +207,10 @@ Reply postRecall(Call& call) {
     const metadata::ConfigResource resource{metadata::ResourceType::topic, (*topic)->name};
     if (const auto changed = co_await changeSettings(call, resource, changes); !changed) co_return changed.failure();
   }
-  Json result = Json::object();
-  result["complete"] = plan.progress.empty();
-  result["progress"] = unlessEmpty(plan.progress);
-  result["tiered_bytes"] = plan.tieredBytes;
-  result["dry_run"] = call.isDryRun();
-  co_return std::move(result);
+  co_return Json{{"complete", plan.progress.empty()},
+                 {"progress", unlessEmpty(plan.progress)},
+                 {"tiered_bytes", plan.tieredBytes},
+                 {"dry_run", call.isDryRun()}};
 }
 
 // --- the table

@@ -98,10 +98,7 @@ Reply abortOneTransaction(Call& call) {
     const auto aborted = co_await admin::abortTransaction(call.context, call.principal, *transaction);
     if (!aborted) co_return aborted.failure();
   }
-  Json result = Json::object();
-  result["transaction"] = jsonOf(*transaction);
-  result["dry_run"] = call.isDryRun();
-  co_return std::move(result);
+  co_return Json{{"transaction", jsonOf(*transaction)}, {"dry_run", call.isDryRun()}};
 }
 
 constexpr Field kListTransactionsArguments[] = {
@@ -205,10 +202,7 @@ Reply abortPartitionProducer(Call& call) {
     const Error error = written.markers.front().topics.front().partitions.front().errorCode;
     if (error != Error::none) co_return error;
   }
-  Json result = Json::object();
-  result["producer"] = jsonOf(partition, *producer);
-  result["dry_run"] = call.isDryRun();
-  co_return std::move(result);
+  co_return Json{{"producer", jsonOf(partition, *producer)}, {"dry_run", call.isDryRun()}};
 }
 
 // The partitions of the asked topic, or of all topics that the principal may read.

@@ -42,7 +42,6 @@ int runBrokers(const Arguments& arguments) {
   Client client(clientOptions(arguments));
   auto metadata = client.metadata(nullptr);
   auto loads = loadsOf(metadata);
-  Output out;
   Table table({"ID", "ADDRESS", "RACK", "LEADS", "REPLICAS"}, {true, false, false, true, true});
   std::set<int32_t> live;
   for (const auto& broker : metadata.brokers) {
@@ -55,9 +54,7 @@ int runBrokers(const Arguments& arguments) {
     if (id >= 0 && !live.contains(id))
       table.row({std::to_string(id), "not alive", "-", "0", std::to_string(load.replicas)});
   }
-  table.print(out, arguments);
-  out.flush();
-  return exitDone;
+  return printTable(table, arguments);
 }
 
 // The broker as the cluster has it registered, alive or not.

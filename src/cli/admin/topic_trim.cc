@@ -7,8 +7,6 @@
 #include "cli/output.h"
 #include "wire/delete_records_request.h"
 #include "wire/delete_records_response.h"
-#include "wire/list_offsets_request.h"
-#include "wire/list_offsets_response.h"
 
 namespace mq::cli {
 namespace {
@@ -73,25 +71,6 @@ Offsets deleteRecords(Client& client, const std::string& topic, const Offsets& b
   return deletion.starts;
 }
 
-// Whether the leader's log is offline, so that it cannot tell its offsets.
-bool isDamagedAtLeader(Client& client, const std::string& topic, int32_t partition) {
-  const std::vector<std::string> names = {topic};
-  for (const auto topics = client.metadata(&names).topics; const auto& found : topics) {
-    for (const auto& row : found.partitions) {
-      if (row.partitionIndex != partition) continue;
-      if (row.leaderId < 0)
-        failOrRetry(fmt::format("{}-{} has no leader", topic, partition), Error::leaderNotAvailable);
-      wire::ListOffsetsRequest request;
-      request.replicaId = -1;
-      request.topics = {{.name = topic, .partitions = {{.partitionIndex = partition, .timestamp = -2}}}};
-      const auto response = client.call(request, row.leaderId);
-      return !response.topics.empty() && !response.topics[0].partitions.empty() &&
-             response.topics[0].partitions[0].errorCode == Error::kafkaStorageError;
-    }
-  }
-  return false;
-}
-
 bool isCompactOnly(Client& client, const std::string& topic) {
   auto settings =
       retryDuringFailover(client, [&] { return findLayout(client, topic); }).value_or(TopicLayout()).settings;
@@ -107,10 +86,13 @@ int trim(const Arguments& arguments, const OffsetPoint& point) {
     topic = at.topic;
     partitions.push_back(at.partition);
   }
-  const bool isDamaged = partitions.size() == 1 &&
-                         retryDuringFailover(client, [&] { return isDamagedAtLeader(client, topic, partitions[0]); });
-  const auto ranges = isDamaged ? admin::LogRanges{{{topic, partitions[0]}, Error::kafkaStorageError}}
-                                : logRanges(client, topic, partitions, point);
+  admin::LogRanges ranges;
+  try {
+    ranges = logRanges(client, topic, partitions, point);
+  } catch (const DamagedLog&) {
+    if (partitions.size() > 1) throw;
+    ranges[{topic, partitions[0]}] = Error::kafkaStorageError;
+  }
   // The plan is fixed before the question, so records that arrive meanwhile are kept.
   const admin::Trim plan = planOrFail(client, admin::planTrim(ranges, isCompactOnly(client, topic), point),
                                       {Error::offsetOutOfRange, exitNotFound, "topic offsets " + topic});

@@ -35,10 +35,13 @@ inline bool isCausedByFailover(Error error) {
          error == Error::coordinatorNotAvailable;
 }
 
+struct DamagedLog : CommandError {};  // KAFKA_STORAGE_ERROR
+
 // Throws "WHAT: " and a broker's error, as a TransientError if a failover causes that error.
 [[noreturn]] inline void failOrRetry(std::string_view what, Error error) {
   CommandError failure{exitCodeOf(error), fmt::format("{}: {}", what, describeError(error, std::nullopt))};
   if (isCausedByFailover(error)) throw TransientError{std::move(failure)};
+  if (error == Error::kafkaStorageError) throw DamagedLog{std::move(failure)};
   throw CommandError(std::move(failure));
 }
 

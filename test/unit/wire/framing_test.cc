@@ -3,9 +3,11 @@
 #include <doctest/doctest.h>
 
 #include "vectors.h"
+#include "wire/api.h"
 #include "wire/apis.h"
 #include "wire/offset_commit_key.h"
 #include "wire/offset_commit_value.h"
+#include "wire/response_header.h"
 
 using namespace mq;
 using namespace mq::wire;
@@ -51,7 +53,8 @@ TEST_CASE("An unknown api key and a cut header are refused") {
 TEST_CASE("The response header of ApiVersions is never flexible, that of others from their flexible version on") {
   auto size = [](ApiKey key, int16_t version) {
     Buffer buffer;
-    encodeResponseHeader(static_cast<int16_t>(key), version, 1, buffer);
+    REQUIRE(encode(ResponseHeader{.correlationId = 1},
+                   findApi(static_cast<int16_t>(key))->responseHeaderVersion(version), buffer));
     ByteReader reader(buffer);
     CHECK(*decodeResponseHeader(static_cast<int16_t>(key), version, reader) == 1);
     return buffer.size();
@@ -66,15 +69,14 @@ TEST_CASE("The response header of ApiVersions is never flexible, that of others 
 TEST_CASE("Record keys carry their type and values their version in front") {
   OffsetCommitKey key{.group = "g", .topic = "t", .partition = 3};
   Buffer bytes;
-  REQUIRE(encodeKey(key, bytes));
+  ByteWriter(bytes).int16(OffsetCommitKey::kRecordType);
+  REQUIRE(encode(key, 0, bytes));
   CHECK(toHex(bytes) ==
         "00010001670001"
         "74"
         "00000003");
-  CHECK(recordTypeOf(bytes) == OffsetCommitKey::kRecordType);
-  CHECK(*decodeKey<OffsetCommitKey>(bytes) == key);
-  CHECK(recordTypeOf(Bytes(bytes).first(1)) == -1);
-  CHECK_FALSE(decodeKey<OffsetCommitKey>(Bytes(bytes).first(5)));
+  CHECK(*decode<OffsetCommitKey>(Bytes(bytes).subspan(2), 0) == key);
+  CHECK_FALSE(decode<OffsetCommitKey>(Bytes(bytes).subspan(2, 3), 0));
 
   OffsetCommitValue value{.offset = 42, .leaderEpoch = 1, .metadata = "m", .commitTimestamp = 9};
   Buffer valueBytes;
@@ -91,7 +93,7 @@ TEST_CASE("The prefixes of the golden records are the type of a key and the vers
     if (vector.prefix.empty()) continue;
     INFO(vector.title);
     ++seen;
-    CHECK(recordTypeOf(vector.prefix) ==
+    CHECK(ByteReader(vector.prefix).int16() ==
           (vector.message->kind == MessageKind::recordKey ? vector.message->number : vector.version));
   }
   CHECK(seen > 500);
