@@ -97,6 +97,7 @@ mq = executable('mq', 'src/main.cc', link_whole: data_path, dependencies: [cli_d
   # The tarball has its libraries there. Without new dtags, the path also holds for their libraries and for plugins.
   install_rpath: '$ORIGIN/../lib/mq/libraries',
   link_args: cpp.get_supported_link_arguments('-Wl,--disable-new-dtags', '-Wl,--gc-sections', '-Wl,-z,pack-relative-relocs'))
+subdir('plugins/support')
 subdir('plugins')
 alias_target('plugins', mq, plugin_files)
 subdir('etc')

@@ -2,7 +2,7 @@
 plugins = []
 foreach file : run_command('find', '-L', meson.current_source_dir(), '-mindepth', '2', '-maxdepth', '2', '-name', 'meson.build',
     '!', '-exec', 'grep', '-qE', '^\\s*project\\s*\\(', '{}', ';', '-printf', '%P\\n', check: true).stdout().split('\n')
-  if file != ''
+  if file not in ['', 'support/meson.build']
     subdir(file.split('/')[0])
   endif
 endforeach

@@ -9,7 +9,7 @@
 //   6. the instance metadata service (IMDSv2), unless AWS_EC2_METADATA_DISABLED is true
 #pragma once
 #include "aws_config.h"
-#include "http.h"
+#include "sigv4.h"
 
 namespace mq::stores {
 

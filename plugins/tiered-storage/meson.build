@@ -4,13 +4,12 @@ if not pugixml_dep.found()
   subdir_done()
 endif
 
-# runtime/libcurl.h loads libcurl when it is needed. The tests link the same library as the module.
-stores_deps = [mq_plugin_dep, curl_dep.partial_dependency(compile_args: true, includes: true), pugixml_dep, dependency('libcrypto'),
-               dependency('dl'), json_dep, fmt_dep, thread_dep]
+# The tests link the same library as the module.
+stores_deps = [plugin_support_dep, pugixml_dep, dependency('libcrypto'), json_dep]
 stores_lib = static_library('stores', dependencies: stores_deps, pic: true, sources: custom_target(kwargs: joined, input: files(
-  'aws_config.cc', 'credential_cache.cc', 'credential_chain.cc', 'directory_store.cc', 'http.cc', 's3_location.cc',
-  's3_responses.cc', 's3_store.cc', 'sigv4.cc', 'text.cc')),
-  include_directories: src_inc, override_options: cold_options)
+  'aws_config.cc', 'credential_cache.cc', 'credential_chain.cc', 'directory_store.cc', 's3_location.cc',
+  's3_responses.cc', 's3_store.cc', 'sigv4.cc')),
+  override_options: cold_options)
 stores_dep = declare_dependency(link_with: stores_lib, dependencies: stores_deps, include_directories: include_directories('.'))
 
 plugins += shared_module('tiered-storage', 'plugin.cc', name_prefix: '', dependencies: stores_dep,

@@ -28,19 +28,6 @@ struct PluginState {
   AwsConfig config;
 };
 
-// mq adds the operation, the store's URL and the key to the message.
-mq_status guarded(mq_call* call, auto step) noexcept {
-  try {
-    Deadline(*call).check();
-    step(Deadline(*call));
-    return MQ_OK;
-  } catch (const Failure& failure) {
-    return call->fail(call, failure.status(), failure.what());
-  } catch (const std::exception& exception) {
-    return call->fail(call, MQ_TRY_AGAIN, exception.what());
-  }
-}
-
 // No key or prefix may lead out of the store.
 std::string checkedPrefix(const char* text) {
   const std::string path = std::string("/") + text;

@@ -1,7 +1,7 @@
 // Turns s3://BUCKET/PREFIX and the configuration into the address of the bucket.
 #pragma once
 #include "aws_config.h"
-#include "http.h"
+#include "sigv4.h"
 
 namespace mq::stores {
 

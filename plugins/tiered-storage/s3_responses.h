@@ -3,7 +3,7 @@
 #include <optional>
 #include <vector>
 
-#include "http.h"
+#include "sigv4.h"
 
 namespace mq::stores {
 

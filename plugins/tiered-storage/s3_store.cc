@@ -53,7 +53,8 @@ class S3Store final : public Store {
       : location_(S3Location::resolve(url, config)),
         storageClass_(readableClass(config.setting("storage.class"))),
         warn_(warn),
-        http_(config.setting("ca.file").empty() ? config.variable("AWS_CA_BUNDLE") : config.setting("ca.file")),
+        http_("tiered-storage",
+              config.setting("ca.file").empty() ? config.variable("AWS_CA_BUNDLE") : config.setting("ca.file")),
         credentials_(CredentialChain(config, location_.region, http_), warn) {}
 
   // Content-MD5 is the one checksum that all stores verify. Some reject x-amz-checksum-* and aws-chunked bodies.

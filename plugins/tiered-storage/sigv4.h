@@ -4,13 +4,13 @@
 #include <string>
 #include <string_view>
 
+#include "http.h"
 #include "store.h"
 #include "text.h"
 
 namespace mq::stores {
 
-using Headers = std::map<std::string, std::string>;  // the names are in lower case
-using Query = std::map<std::string, std::string>;    // not encoded
+using Query = std::map<std::string, std::string>;  // not encoded
 
 inline constexpr std::string_view kEmptyPayloadHash =
     "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";

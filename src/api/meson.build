@@ -27,6 +27,7 @@ api_sources = files(
   'records/leaders.cc',
   'records/page.cc',
   'records/partition_reader.cc',
+  'records/plugin_decoding.cc',
   'records/record_form.cc',
   'records/retention_forecast.cc',
   'records/scan.cc',

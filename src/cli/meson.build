@@ -26,6 +26,7 @@ cli_record_sources = files(
   'pipes/producer.cc',
   'pipes/reading.cc',
   'pipes/record_editor.cc',
+  'pipes/record_decoding.cc',
   'pipes/record_filter.cc',
   'pipes/rejects.cc',
   'pipes/share_consume.cc',

@@ -261,6 +261,7 @@ void RecordJson::appendRecord(std::string& into, const PrintedRecord& record, un
   if (record.control.empty()) {
     if (opens()) bytes(record.key);
     if (opens()) bytes(record.value);
+    if (!record.decoded.empty() && fields == kAllJsonFields) into.append(",\"decoded\":").append(record.decoded);
   } else {  // without a value, so that no copy takes a marker for data
     name("control");
     appendString(into, record.control);

@@ -45,6 +45,7 @@ struct PrintedRecord {
   std::optional<Bytes> key;
   std::optional<Bytes> value;
   std::string_view control;  // of a transaction's marker: "commit", "abort"
+  std::string_view decoded;  // the field of that name, as JSON (formats/decode_note.h); may be empty
 };
 
 inline constexpr std::string_view kJsonFieldNames[] = {"topic",       "partition", "offset", "ts",   "tstype",

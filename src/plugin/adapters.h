@@ -13,5 +13,6 @@ struct InstanceRef {
 OpenedStore openPluginStore(const InstanceRef& plugin, const Call& call, std::string_view url);
 std::shared_ptr<RetentionPolicy> pluginPolicy(InstanceRef plugin);
 std::shared_ptr<Authenticator> pluginAuthenticator(InstanceRef plugin);
+std::shared_ptr<RecordDecoder> pluginDecoder(InstanceRef plugin);
 
 }  // namespace mq::plugin

@@ -143,6 +143,12 @@ void Caller::runDetached(Operation operation, Body body) {
   (void)start(std::make_shared<Invocation>(std::move(operation), Call()), std::move(body));
 }
 
+Outcome Caller::runHere(const Operation& operation, const Call& call,
+                        const std::function<mq_status(Invocation&)>& body) const {
+  Invocation invocation(operation, call);
+  return outcomeOf(invocation, invocation.callBack([&] { return body(invocation); }));
+}
+
 Outcome Caller::outcomeOf(Invocation& invocation, mq_status result) const {
   if (invocation.callbackError_) return {Status::refused, *invocation.callbackError_};
   const std::lock_guard lock(invocation.messageMutex_);
@@ -194,6 +200,9 @@ size_t Caller::countHung(std::string_view name, std::string_view scope) const {
 }
 
 std::optional<std::string> Caller::whyBlocked(const Operation& operation) const {
+  const auto isSame = [&](const Invocation* other) { return other->operation_.name == operation.name; };
+  if (std::cmp_greater_equal(std::ranges::count_if(running_, isSame), operation.runningMax))
+    return fmt::format("{} earlier calls are still running", operation.runningMax);
   const size_t hung = countHung(operation.name);
   const bool isBlocked =
       operation.scope.empty()

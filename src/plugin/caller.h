@@ -19,13 +19,14 @@
 namespace mq::plugin {
 
 struct Operation {
-  std::string_view name;       // a literal, such as "put"
-  bool mayRefuse = false;      // `refused` is an answer, and no failure of the plugin
-  bool mayBeNotFound = false;  // otherwise `notFound` is a failure, and becomes `refused`
-  bool isAtStart = false;      // the caller reports a failure itself, and a crash ends the process with code 1
-  bool isTrial = false;        // a failure says nothing about the plugin's health
-  bool hasProgress = false;    // progress restarts the time limit
-  std::string scope = {};      // such as a partition; hung calls of one scope do not block those of another
+  std::string_view name;         // a literal, such as "put"
+  bool mayRefuse = false;        // `refused` is an answer, and no failure of the plugin
+  bool mayBeNotFound = false;    // otherwise `notFound` is a failure, and becomes `refused`
+  bool isAtStart = false;        // the caller reports a failure itself, and a crash ends the process with code 1
+  bool isTrial = false;          // a failure says nothing about the plugin's health
+  bool hasProgress = false;      // progress restarts the time limit
+  size_t runningMax = SIZE_MAX;  // further calls of this operation fail at once
+  std::string scope = {};        // such as a partition; hung calls of one scope do not block those of another
 };
 
 // One running call.
@@ -73,6 +74,10 @@ class Caller : public std::enable_shared_from_this<Caller> {
   Outcome run(const Operation& operation, std::string_view subject, const Call& call, Body body);
   // Starts the body and does not wait for it. It also works after stop().
   void runDetached(Operation operation, Body body);
+
+  // Runs a short body on this thread, so nothing ends it if it hangs. It is not counted in the statistics.
+  Outcome runHere(const Operation& operation, const Call& call,
+                  const std::function<mq_status(Invocation&)>& body) const;
 
   // Keeps the secrets of this URL out of all later messages of the plugin.
   void hideSecretsOf(std::string_view url);

@@ -5,6 +5,8 @@
 #include <map>
 #include <stdexcept>
 
+#include "plugin/record_decoder.h"
+
 namespace mq::plugin {
 namespace {
 
@@ -237,6 +239,35 @@ void checkAuthenticatorContract(Authenticator& authenticator, const std::string&
     options.report("login: an invalid token is not accepted", problemWith(Credential::token, random));
     options.report("login: an empty token is not accepted", problemWith(Credential::token, ""));
   }
+}
+
+void checkDecoderContract(RecordDecoder& decoder, const std::vector<std::string>& samples,
+                          bool (*isJson)(std::string_view), const ContractOptions& options) {
+  constexpr size_t kDamagedBytesMax = 200;
+  // Damaged bytes name arbitrary schemas, so they may not wait for a registry.
+  const auto problemWith = [&](const std::vector<std::string>& values, bool mustDecode) -> std::string {
+    for (const std::string& value : values) {
+      const Decoded decoded =
+          decoder.decode({options.timeout}, "mq-plugin-check", {{asBytes(value)}}, mustDecode).front();
+      if (decoded.ok() && (!isJson(decoded.json) || decoded.json.contains('\n')))
+        return "its output is not one line of JSON";
+      if (!decoded.ok() && (mustDecode || (decoded.status == Status::tryAgain && !decoded.needsWait)))
+        return decoded.message;
+    }
+    return "";
+  };
+  if (!samples.empty()) options.report("decoder: the samples decode", problemWith(samples, true));
+  std::vector<std::string> damaged;
+  for (const size_t length : {0, 1, 4, 5, 100'000})
+    for (const char filler : {'\0', '\xff', '['})
+      damaged.push_back(std::string(asText(decoder.magic())).append(length, filler));
+  for (const std::string& sample : samples) {
+    for (size_t at = 0; at < std::min(sample.size(), kDamagedBytesMax); ++at) {
+      damaged.push_back(sample.substr(0, at));
+      damaged.emplace_back(sample)[at] = '\xff';
+    }
+  }
+  options.report("decoder: damaged bytes give JSON or a refusal", problemWith(damaged, false));
 }
 
 }  // namespace mq::plugin

@@ -20,5 +20,8 @@ void checkPolicyContract(RetentionPolicy& policy, const std::optional<std::strin
 // `random` is text that no real user name, password or token equals.
 void checkAuthenticatorContract(Authenticator& authenticator, const std::string& random,
                                 const ContractOptions& options);
+// The samples are values that must decode. `isJson` checks a text.
+void checkDecoderContract(RecordDecoder& decoder, const std::vector<std::string>& samples,
+                          bool (*isJson)(std::string_view), const ContractOptions& options);
 
 }  // namespace mq::plugin

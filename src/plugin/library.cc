@@ -24,6 +24,7 @@ constexpr size_t kPluginBytesMin = offsetof(mq_plugin, authenticator) + sizeof(v
 constexpr size_t kStoreBytesMin = offsetof(mq_segment_store, list) + sizeof(void*);
 constexpr size_t kPolicyBytesMin = offsetof(mq_retention_policy, decide) + sizeof(void*);
 constexpr size_t kAuthenticatorBytesMin = offsetof(mq_authenticator, check_token) + sizeof(void*);
+constexpr size_t kDecoderBytesMin = offsetof(mq_record_decoder, decode) + sizeof(void*);
 
 Failure notLoadable(std::string reason) { return {Error::invalidConfig, std::move(reason)}; }
 
@@ -73,10 +74,13 @@ Result<void> checkRequiredFields(const Library& library) {
       {"mq_segment_store.list", hasNoStore || store.list != nullptr},
       {"mq_retention_policy.name", hasNoPolicy || library.policy.name != nullptr},
       {"mq_retention_policy.decide", hasNoPolicy || library.policy.decide != nullptr},
+      {"mq_record_decoder.name", library.decoder.size == 0 || library.decoder.name != nullptr},
+      {"mq_record_decoder.magic", library.decoder.magic_length == 0 || library.decoder.magic != nullptr},
+      {"mq_record_decoder.decode", library.decoder.size == 0 || library.decoder.decode != nullptr},
   };
   for (const auto& [name, isSet] : fields)
     if (!isSet) return notLoadable(fmt::format("{} is required, but it is null", name));
-  for (const char* name : {library.plugin.name, library.policy.name}) {
+  for (const char* name : {library.plugin.name, library.policy.name, library.decoder.name}) {
     if (name != nullptr && !isValidPluginName(name))
       return notLoadable(
           fmt::format("the name {} must have 1 to 64 lower-case letters, digits, '-' or '_'", quoteShort(name)));
@@ -90,6 +94,7 @@ PluginInfo infoOfLibrary(const Library& library, const std::string& path) {
                   .description = lineFromPlugin(library.plugin.description),
                   .path = path,
                   .retentionPolicy = lineFromPlugin(library.policy.name),
+                  .recordDecoder = lineFromPlugin(library.decoder.name),
                   .checksPasswords = library.authenticator.check_password != nullptr,
                   .checksTokens = library.authenticator.check_token != nullptr};
   for (const char* const* scheme = library.store.schemes; scheme != nullptr && *scheme != nullptr; ++scheme)
@@ -120,6 +125,7 @@ Result<Library> openLibrary(const std::string& path) {
   if (valid) valid = copyTable(library.plugin.retention_policy, library.policy, "mq_retention_policy", kPolicyBytesMin);
   if (valid)
     valid = copyTable(library.plugin.authenticator, library.authenticator, "mq_authenticator", kAuthenticatorBytesMin);
+  if (valid) valid = copyTable(library.plugin.record_decoder, library.decoder, "mq_record_decoder", kDecoderBytesMin);
   if (valid) valid = checkRequiredFields(library);
   if (!valid) return valid.failure();
   library.info = infoOfLibrary(library, path);

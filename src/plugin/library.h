@@ -15,6 +15,7 @@ struct Library {
   mq_segment_store store = {};
   mq_retention_policy policy = {};
   mq_authenticator authenticator = {};
+  mq_record_decoder decoder = {};
 };
 
 // A failure's message names the path. If the library's constructors crash or exceed the timeout, this prints

@@ -57,6 +57,13 @@ class LoadedPlugins final : public PluginSet, public std::enable_shared_from_thi
     return nullptr;
   }
 
+  std::vector<std::shared_ptr<RecordDecoder>> recordDecoders() override {
+    std::vector<std::shared_ptr<RecordDecoder>> decoders;
+    for (const auto& instance : instances_)
+      if (instance->library().decoder.size > 0) decoders.push_back(pluginDecoder({shared_from_this(), instance}));
+    return decoders;
+  }
+
   std::vector<PluginInfo> describe() const override {
     std::vector<PluginInfo> infos;
     for (const auto& instance : instances_) {
@@ -75,7 +82,7 @@ class LoadedPlugins final : public PluginSet, public std::enable_shared_from_thi
   std::vector<std::shared_ptr<Instance>> instances_;  // by name; unchanged once the set is handed out
 };
 
-// No two plugins may claim one name, URL scheme or policy.
+// No two plugins may claim one name, URL scheme, policy or decoder.
 Result<void> checkForConflicts(const std::vector<Library>& libraries) {
   std::map<std::string, const Library*> owners;
   for (const Library& library : libraries) {
@@ -86,6 +93,7 @@ Result<void> checkForConflicts(const std::vector<Library>& libraries) {
       for (const std::string& name : {info.retentionPolicy, info.name})
         claims.push_back("the retention policy " + name);
     }
+    if (!info.recordDecoder.empty()) claims.push_back("the record decoder " + info.recordDecoder);
     for (const std::string& claim : claims) {
       const Library* owner = owners.emplace(claim, &library).first->second;
       if (owner == &library) continue;

@@ -7,6 +7,7 @@ std::vector<std::string> providedBy(const PluginInfo& info) {
   words.reserve(info.storeSchemes.size());
   for (const std::string& scheme : info.storeSchemes) words.push_back("segment-store:" + scheme);
   if (!info.retentionPolicy.empty()) words.push_back("retention-policy:" + info.retentionPolicy);
+  if (!info.recordDecoder.empty()) words.push_back("record-decoder:" + info.recordDecoder);
   if (info.checksPasswords) words.emplace_back("password-check");
   if (info.checksTokens) words.emplace_back("token-check");
   return words;

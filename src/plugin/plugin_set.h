@@ -13,6 +13,8 @@
 
 namespace mq::plugin {
 
+class RecordDecoder;
+
 struct OpenedStore : Outcome {
   std::shared_ptr<SegmentStore> store;
 };
@@ -37,6 +39,7 @@ struct PluginInfo {
   std::string path;
   std::vector<std::string> storeSchemes;
   std::string retentionPolicy;  // its name; empty if the plugin has none
+  std::string recordDecoder;    // likewise
   bool checksPasswords = false;
   bool checksTokens = false;
   std::vector<SettingInfo> settings;
@@ -58,6 +61,7 @@ class PluginSet {
   virtual std::shared_ptr<RetentionPolicy> retentionPolicy(std::string_view name) { return nullptr; }
   // The login check of the plugin with this name. Null if there is none.
   virtual std::shared_ptr<Authenticator> authenticator(std::string_view plugin) { return nullptr; }
+  virtual std::vector<std::shared_ptr<RecordDecoder>> recordDecoders() { return {}; }  // by the name of the plugin
   virtual std::vector<PluginInfo> describe() const { return {}; }
   // Makes running and later calls return `tryAgain` at once, so that the pools can end.
   virtual void stop() {}

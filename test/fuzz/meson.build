@@ -17,6 +17,7 @@ fuzz_targets = [
   ['storage_log_fuzz', [storage_dep]],
   ['journal_fuzz', [storage_dep]],
   ['s3_response_fuzz', [stores_dep]],
+  ['schema_decoder_fuzz', [schemas_dep]],
   ['peer_fuzz', [peer_dep], capnp_fix],
   ['tier_objects_fuzz', [tier_dep]],
 ]

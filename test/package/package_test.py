@@ -74,7 +74,7 @@ def upgrade_keeps_the_api_off(machine):
 
 def check_plugins(machine, prefix):
     """The service has loaded the shipped plugins, the S3 store finds libcurl, and the interface is installed."""
-    assert [json.loads(line)["name"] for line in machine("mq plugin list -J").splitlines()] == ["retention-consumed", "tiered-storage"]
+    assert [json.loads(line)["name"] for line in machine("mq plugin list -J").splitlines()] == ["retention-consumed", "schema-decoder", "tiered-storage"]
     assert f"{prefix}/lib/mq/plugins/tiered-storage.so" in machine("mq plugin list --local; mq plugin check tiered-storage")
     assert "libcurl.so.4" in machine("/sbin/ldconfig -p")
     flags = run("pkg-config", "--cflags", f"{machine.root}{prefix}/lib/pkgconfig/mq-plugin.pc")

@@ -16,7 +16,7 @@ def test_missing_parts_are_left_out_unless_they_are_required():
             return run("meson", "setup", build, ROOT, *options, code=code, env=offline)
 
         said = setup("-Dauto_features=disabled", code=0)
-        assert said.count("left out: the option is disabled") == 5, said
+        assert said.count("left out: the option is disabled") == 6, said
         targets = run("ninja", "-C", build, "-t", "targets", "all")
         assert "no_console" in targets and "tiered-storage.so" not in targets and "retention-consumed.so" not in targets
         run("ninja", "-C", build, "-n")

@@ -83,7 +83,7 @@ MQ_PLUGIN(longer.plugin);
 __attribute__((constructor)) static void construct(void) {
   if (has_fault("constructor-aborts")) abort();
   if (has_fault("constructor-hangs")) hang();
-  if (has_fault("short-struct")) longer.plugin.size -= sizeof(void*);
+  if (has_fault("short-struct")) longer.plugin.size = offsetof(mq_plugin, authenticator);
   if (has_fault("long-struct")) longer.plugin.size = sizeof longer;
   if (has_fault("short-policy")) policy.size = 0;
   if (has_fault("no-function")) policy.decide = NULL;

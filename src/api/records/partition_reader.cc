@@ -5,6 +5,7 @@
 #include <set>
 
 #include "api/quota_charge.h"
+#include "api/records/plugin_decoding.h"
 #include "api/service.h"
 
 namespace mq::api {
@@ -20,6 +21,7 @@ struct SliceDecoder {
   std::string topic;
   bool withMarkers = false;
   std::atomic<bool> isInterrupted = false;
+  std::optional<PluginDecoding> plugins;
   PrintedRecord shown;
   record::Workspace workspace;
 };
@@ -117,9 +119,12 @@ Result<bool> SliceDecoder::visitBatch(record::BatchView batch, OffsetRange range
     if (stored.offset >= range.end) return true;
     if (visitor.isFull() || (isInterrupted && progress.records > 0)) return false;
     show(stored);
+    const auto decoded = plugins ? plugins->apply(shown, *records, range.end) : PluginDecoding::State::done;
+    if (decoded == PluginDecoding::State::needsWait) return false;
     if (Result<void> visited = visitor.visit(shown, stored); !visited) return visited.failure();
     progress.next = stored.offset + 1;
     ++progress.records;
+    if (decoded == PluginDecoding::State::failed) ++progress.undecoded;
   }
   if (!records->ok()) return Failure(Error::corruptMessage, std::string(records->problem()));
   return true;
@@ -151,6 +156,7 @@ PartitionReader::PartitionReader(Call& call, metadata::TopicRef topic, ReadOptio
   decoder_->topic = topic_->name;
   decoder_->shown.topic = decoder_->topic;
   decoder_->withMarkers = options.withMarkers;
+  if (options.decodes) decoder_->plugins.emplace(call.context.plugins().recordDecoders(), topic_->name);
 }
 
 PartitionReader::~PartitionReader() noexcept(false) { decoder_->isInterrupted = true; }
@@ -162,8 +168,9 @@ bool PartitionReader::isSpent() const {
 Co<ReadProgress> PartitionReader::read(int32_t partition, OffsetRange range, std::shared_ptr<RecordVisitor> visitor) {
   ReadProgress progress{.next = range.first};
   decoder_->shown.partition = partition;
+  bool hasWaited = false;  // the record that was waited for is visited even if the budget is spent
   for (uint32_t bytesMax = kFirstSliceBytes;
-       progress.next < range.end && !progress.failure && !visitor->isFull() && !isSpent();
+       progress.next < range.end && !progress.failure && !visitor->isFull() && (hasWaited || !isSpent());
        bytesMax = std::min(4 * bytesMax, kSliceBytesMax)) {
     replica::Fetched slice = co_await fetch(partition, progress.next, bytesMax);
     if (slice.error == Error::offsetOutOfRange && slice.logStart > progress.next) {
@@ -185,7 +192,10 @@ Co<ReadProgress> PartitionReader::read(int32_t partition, OffsetRange range, std
     const RequestTime account(call_.context, call_.principal);
     ReadProgress step = co_await account.run(options_.pool, std::move(job));
     charge(partition, step.bytes);
-    progress = {step.next, progress.bytes + step.bytes, progress.records + step.records, std::move(step.failure)};
+    progress = {step.next, progress.bytes + step.bytes, progress.records + step.records, std::move(step.failure),
+                progress.undecoded + step.undecoded};
+    hasWaited = decoder_->plugins && decoder_->plugins->needsWait() && !(hasWaited && isSpent());
+    if (hasWaited) co_await call_.context.shard().run(Pool::plugin, [decoder = decoder_] { decoder->plugins->wait(); });
   }
   co_return std::move(progress);
 }

@@ -26,6 +26,7 @@ inline constexpr size_t kHeadersMax = 100'000;
 struct ReadOptions {
   bool isCommittedOnly = true;
   bool withMarkers = false;  // of transactions
+  bool decodes = false;      // with the plugins, before the visitor sees a record
   Pool pool = Pool::browse;
   uint64_t bytesMax = 0;  // as stored
   Duration timeMax{0};
@@ -35,6 +36,7 @@ struct ReadProgress {
   Offset next;  // every record before it was visited
   uint64_t bytes = 0, records = 0;
   std::optional<Failure> failure = std::nullopt;  // why nothing can be read from `next` on
+  uint64_t undecoded = 0;                         // the records that a decoder has failed on
 };
 
 struct SliceDecoder;

@@ -20,6 +20,15 @@ inline constexpr Field kRecordCutFields[] = {
     field("header_count", integer(0).orNull(), "The number of all headers, if any is cut or left out."),
     field("header_bytes", integer(0).orNull(), "The size of all headers, if any is cut or left out."),
 };
+inline constexpr Field kDecodeNoteFields[] = {
+    field("decoder", text(), "The name of the decoder."),
+    field("schema_id", integer(0).orNull(), "The schema that the bytes name."),
+    field("error", text().orNull(), "Why the stored bytes are shown. Null: they are replaced by JSON text."),
+};
+inline constexpr Field kRecordDecodedFields[] = {
+    optional("key", object("DecodeNote", kDecodeNoteFields), "Present if the key has a decoder's format."),
+    optional("value", object("DecodeNote", kDecodeNoteFields), "Present if the value has a decoder's format."),
+};
 inline constexpr Field kRecordFields[] = {
     field("topic", text(), "The name of the topic."),
     field("partition", integer(0), "The number of the partition."),
@@ -30,6 +39,7 @@ inline constexpr Field kRecordFields[] = {
     kRecordHeadersField,
     kRecordKeyField,
     kRecordValueField,
+    optional("decoded", object("RecordDecoded", kRecordDecodedFields), "With decode: what the decoders did."),
     optional("cut", object("RecordCut", kRecordCutFields), "Present only if cut_bytes has shortened the record."),
 };
 inline constexpr Type kRecordType = object("Record", kRecordFields);
@@ -37,6 +47,9 @@ inline constexpr Type kRecordType = object("Record", kRecordFields);
 inline constexpr Field kCutBytesArgument =
     optional("cut_bytes", integer(0, INT32_MAX),
              "For display: cut keys and values to this size, and show 100 headers of 256 bytes at most.");
+inline constexpr Field kDecodeArgument =
+    optional("decode", boolean(), "Show and filter keys and values as the brokers' decoders write them: mq-schemas(7).",
+             "false");
 
 struct ShownRecord {
   Json json;

@@ -198,6 +198,7 @@ class RecordCollector final : public RecordVisitor {
     Json item = {{"next", progress.next.value()},
                  {"scanned_bytes", progress.bytes},
                  {"scanned_records", progress.records},
+                 {"undecoded_records", progress.undecoded},
                  {"throttle_ms", throttle / 1ms}};
     item["records"] = std::move(records_);
     item["sizes"] = std::move(sizes_);
@@ -225,6 +226,7 @@ Reply answerScan(Call& call) {
       call, *topic,
       {.isCommittedOnly = call.flag("committed"),
        .withMarkers = call.flag("markers"),
+       .decodes = call.flag("decode"),
        .pool = call.has("filter") ? Pool::search : Pool::browse,
        .bytesMax = static_cast<uint64_t>(std::min(call.arguments.value("bytes_max", kScanBytesMax), kScanBytesMax)),
        .timeMax = kScanTimeMax});

@@ -132,6 +132,9 @@ Scanned TopicReader::takeScanned(const ScanRange& range, Result<Json>& answer) {
   Scanned scanned{.next = answer->at("next").get<int64_t>()};
   scannedBytes_ += answer->at("scanned_bytes").get<uint64_t>();
   scannedRecords_ += answer->at("scanned_records").get<uint64_t>();
+  // A leader of an earlier release ignores `decode`, and reports no count.
+  if (scanArguments.contains("decode"))
+    undecodedRecords_ += answer->value("undecoded_records", answer->at("scanned_records").get<uint64_t>());
   for (Json& record : answer->at("records")) {
     scanned.records.push_back({.lane = range.lane,
                                .offset = record.at("offset").get<int64_t>(),
@@ -178,6 +181,7 @@ Result<TopicReader> openReader(Call& call, ReadStart defaultStart) {
   if (call.has("time_ms")) start = {ReadStart::Kind::time, call.integer("time_ms")};
   TopicReader reader(call, *topic, partition, call.text("isolation") == "read_committed", start);
   if (call.has("cut_bytes")) reader.scanArguments["cut_bytes"] = call.integer("cut_bytes");
+  if (call.flag("decode")) reader.scanArguments["decode"] = true;
   if (call.has("cursor"))
     if (const Result<void> resumed = reader.resume(call.text("cursor")); !resumed) return resumed.failure();
   return reader;

@@ -73,6 +73,7 @@ class TopicReader {
   Co<std::vector<Scanned>> scan(std::vector<ScanRange> ranges);
   uint64_t scannedBytes() const { return scannedBytes_; }
   uint64_t scannedRecords() const { return scannedRecords_; }
+  uint64_t undecodedRecords() const { return undecodedRecords_; }
   Duration throttle() const { return throttle_; }  // the pause that the last scan() was asked for
 
   void addUnavailableLeaders(std::vector<NodeId>& brokers) const;  // of the lanes that have failed
@@ -91,7 +92,7 @@ class TopicReader {
   const bool isCommittedOnly_;
   const ReadStart start_;
   std::vector<Lane> lanes_;
-  uint64_t scannedBytes_ = 0, scannedRecords_ = 0;
+  uint64_t scannedBytes_ = 0, scannedRecords_ = 0, undecodedRecords_ = 0;
   Duration throttle_{0};
 };
 
@@ -105,7 +106,7 @@ inline constexpr Field kIsolationArgument = optional(
     "isolation", oneOf("read_committed|read_uncommitted"),
     "With read_uncommitted, the records of open and aborted transactions are read too.", R"("read_committed")");
 
-// A reader for the arguments above, `topic`, `time_ms` and `cut_bytes`. Needs Read on the topic.
+// A reader for the arguments above, `topic`, `time_ms`, `decode` and `cut_bytes`. Needs Read on the topic.
 Result<TopicReader> openReader(Call& call, ReadStart defaultStart);
 
 // After locate(), the unread offsets of its lanes are those of the records that were written lately.

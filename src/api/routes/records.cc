@@ -80,6 +80,7 @@ constexpr Field kReadArguments[] = {
     kNotFilterArgument,
     kIsolationArgument,
     kCutBytesArgument,
+    kDecodeArgument,
 };
 constexpr Field kReadCursorResult = field("cursor", text(), "Pass it as `cursor` for the records that follow.");
 constexpr Field kReadResult[] = {

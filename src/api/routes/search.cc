@@ -127,6 +127,7 @@ Json Search::cost() const {
   return {{"hits", hits_},
           {"scanned_bytes", reader_.scannedBytes()},
           {"scanned_records", reader_.scannedRecords()},
+          {"undecoded_records", reader_.undecodedRecords()},
           {"remaining_offsets", remaining},
           {"elapsed_ms", (shard_.now() - began_) / 1ms},
           {"cursor", reader_.cursorAt(reader_.positions())}};
@@ -168,12 +169,14 @@ constexpr Field kSearchArguments[] = {
     optional("timeout_ms", integer(1, 600'000), "Stop after this time. Without a stream, 20 s is the most.", "10000"),
     kIsolationArgument,
     kCutBytesArgument,
+    kDecodeArgument,
 };
-// The first six are also those of the event `progress`.
+// The first seven are also those of the event `progress`.
 constexpr Field kSearchResult[] = {
     field("hits", integer(0), "The number of records found."),
     field("scanned_bytes", integer(0), "The bytes read, as stored."),
     field("scanned_records", integer(0), "The records tested."),
+    field("undecoded_records", integer(0), "With decode: those that failed to decode, and were tested as bytes."),
     field("remaining_offsets", integer(0), "The offsets left until the end that the topic had at the beginning."),
     field("elapsed_ms", integer(0), "The time spent."),
     field("cursor", text(), "Pass it as `cursor`, with the same filters, to continue the search."),
@@ -183,7 +186,7 @@ constexpr Field kSearchResult[] = {
 };
 constexpr Field kSearchEvents[] = {
     field("record", kRecordType, "A hit."),
-    field("progress", object(std::span(kSearchResult).first(6)), "The cost so far. Its id continues the search."),
+    field("progress", object(std::span(kSearchResult).first(7)), "The cost so far. Its id continues the search."),
 };
 
 constexpr Route kSearchRoutes[] = {

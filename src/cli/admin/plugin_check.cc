@@ -13,6 +13,7 @@
 #include "cli/json_output.h"
 #include "cli/output.h"
 #include "cli/small_files.h"
+#include "formats/json_error.h"
 #include "plugin/contract.h"
 
 namespace mq::cli {
@@ -33,10 +34,7 @@ class PluginCheck {
     const plugin::PluginInfo& info = *inspected;
     report(fmt::format("plugin: {} {} loads with ABI {}", info.name, info.version, plugin::pluginAbi()), "");
 
-    for (const std::string& setting : arguments_.all("set")) {
-      auto [key, value] = keyValue(setting, "set");
-      options_.settings[info.name][key] = std::move(value);
-    }
+    addPluginSettings(arguments_, options_.settings[info.name]);
     options_.log = [](plugin::Severity severity, std::string_view name, std::string_view message) {
       if (severity == plugin::Severity::error) printNote("plugin {}: {}", name, message);
     };
@@ -69,6 +67,13 @@ class PluginCheck {
       plugin::checkPolicyContract(*policy, arguments_.text("argument"), contract);
     if (const auto authenticator = plugins.authenticator(info.name))
       plugin::checkAuthenticatorContract(*authenticator, random, contract);
+    if (arguments_.has("sample") && info.recordDecoder.empty())
+      fail(exitUsage, "--sample is given, but {} has no record decoder", info.name);
+    std::vector<std::string> samples;
+    for (const std::string& path : arguments_.all("sample")) samples.push_back(readSmallFile(path));
+    const auto isJson = [](std::string_view text) { return !findJsonError(text); };
+    for (const auto& decoder : plugins.recordDecoders())
+      plugin::checkDecoderContract(*decoder, samples, isJson, contract);
   }
 
   std::optional<std::string> storeUrl(const plugin::PluginInfo& info) const {
@@ -152,6 +157,10 @@ Command pluginCheckCommand() {
                                     {.name = "argument",
                                      .value = "TEXT",
                                      .help = "the argument for a retention policy, as in retention.policy=NAME:TEXT"},
+                                    {.name = "sample",
+                                     .value = "FILE",
+                                     .help = "the value of a record that a record decoder must decode",
+                                     .repeats = true},
                                     {.name = "set",
                                      .value = "KEY=VALUE",
                                      .help = "a setting of the plugin, as in [plugins.NAME]",

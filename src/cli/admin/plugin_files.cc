@@ -3,6 +3,7 @@
 #include <filesystem>
 
 #include "base/saturating.h"
+#include "cli/client/admin.h"
 #include "cli/output.h"
 #include "cli/small_files.h"
 #include "config/broker_settings.h"
@@ -17,7 +18,7 @@ std::vector<Flag> withPluginFlags(std::vector<Flag> own) {
   return own;
 }
 
-plugin::LoadOptions pluginOptions(const Arguments& arguments) {
+plugin::LoadOptions pluginOptions(const Arguments& arguments, std::string_view directoryFlag) {
   config::StartInput input;
   if (const auto path = arguments.text("config")) {
     input.tomlPath = *path;
@@ -25,13 +26,20 @@ plugin::LoadOptions pluginOptions(const Arguments& arguments) {
   }
   if (const char* directory = std::getenv("MQ_CFG_PLUGIN_DIR"))
     input.environment.emplace_back("MQ_CFG_PLUGIN_DIR", directory);
-  if (const auto directory = arguments.text("dir"))
-    input.flags.push_back({"plugin.dir", absolutePath(*directory), "--dir"});
+  if (const auto directory = arguments.text(directoryFlag))
+    input.flags.push_back({"plugin.dir", absolutePath(*directory), fmt::format("--{}", directoryFlag)});
   const auto loaded = config::BrokerConfig::load(input);
   if (!loaded) fail(exitUsage, "{}", loaded.error().front().toString());
   return {.directory = loaded->settings().pluginDir,
           .settings = loaded->pluginTables(),
           .timeout = durationOfMs(loaded->settings().pluginCallTimeoutMs)};
+}
+
+void addPluginSettings(const Arguments& arguments, plugin::Settings& settings) {
+  for (const std::string& setting : arguments.all("set")) {
+    auto [key, value] = keyValue(setting, "set");
+    settings[key] = std::move(value);
+  }
 }
 
 std::string findPluginFile(const std::string& pathOrName, const plugin::LoadOptions& options) {
@@ -51,7 +59,7 @@ std::string findPluginFile(const std::string& pathOrName, const plugin::LoadOpti
   for (const std::string& path : directory->files) {
     if (!plugin::checkPermissions(path)) continue;
     const Result<plugin::PluginInfo> inspected = plugin::inspectPlugin(path, options.timeout);
-    if (inspected && inspected->name == pathOrName) return path;
+    if (inspected && (inspected->name == pathOrName || inspected->recordDecoder == pathOrName)) return path;
   }
   fail(exitNotFound, "there is no plugin {} in {}; see: mq help plugin list", quoteShort(pathOrName), directory->path);
 }

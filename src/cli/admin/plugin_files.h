@@ -6,8 +6,10 @@
 namespace mq::cli {
 
 std::vector<Flag> withPluginFlags(std::vector<Flag> own);  // --dir and --config
-plugin::LoadOptions pluginOptions(const Arguments& arguments);
-// The file that a path or a plugin's name means. Looking for a name may load the plugins of the directory.
+plugin::LoadOptions pluginOptions(const Arguments& arguments, std::string_view directoryFlag = "dir");
+void addPluginSettings(const Arguments& arguments, plugin::Settings& settings);  // those of --set
+// The file that a path, or the name of a plugin or of its decoder, means. Looking for a name may load the plugins of
+// the directory.
 std::string findPluginFile(const std::string& pathOrName, const plugin::LoadOptions& options);
 
 Command pluginCheckCommand();

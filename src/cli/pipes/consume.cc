@@ -215,7 +215,7 @@ Command consumeCommand() {
           "date, RFC 3339, or a duration before now such as -1h or -30m.\n\n"
           "Each record is decoded (--decode), then must pass all filters, then --uniq-keys and --sample. -n counts the "
           "records that remain. If the filters match nothing, the exit code is 3. In a group, filtered records are "
-          "committed too.\n\n"
+          "committed too. --decode schema shows Avro, Protobuf and JSON records as JSON; see mq help schemas.\n\n"
           "With -g, the members of the group share the partitions. They start at the group's committed offsets "
           "(stored), or at the beginning if there are none. Fully written records are committed every second and on "
           "exit, also after a closed pipe, Ctrl-C or SIGTERM. A commit only shows that the record was written to "
@@ -279,8 +279,15 @@ Command consumeCommand() {
           {.name = "sample", .value = "1/N", .help = "print only the first of every N records"},
           {.name = "decode",
            .value = "k=TYPE,v=TYPE",
-           .help = "decode keys or values as string, hex, base64, json, int32be (uint16le, ...) or pack:LAYOUT",
+           .help = "decode keys or values as string, hex, base64, json, int32be (uint16le, ...), pack:LAYOUT, or with "
+                   "a plugin such as schema",
            .repeats = true},
+          {.name = "set",
+           .value = "KEY=VALUE",
+           .help = "a setting of the decoder plugin, such as registry.url=URL",
+           .repeats = true},
+          {.name = "config", .value = "FILE", .help = "take the settings of the decoder plugin from this mq.toml"},
+          {.name = "plugin-dir", .value = "DIR", .help = "the directory of the decoder plugin"},
           {.name = "dump",
            .value = "DIR",
            .help = "write each record to DIR/TOPIC-PARTITION-OFFSET; - writes them to stdout, ended by NUL bytes"},

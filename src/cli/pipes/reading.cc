@@ -7,6 +7,7 @@
 #include <fstream>
 
 #include "base/escape.h"
+#include "base/wording.h"
 #include "cli/client/kafka_client.h"
 #include "cli/flag_values.h"
 #include "cli/output.h"
@@ -23,6 +24,7 @@ bool leavesTerminalAlone(const Arguments& arguments) {
 Reading::Reading(const Arguments& arguments)
     : filter_(arguments),
       progress_(arguments, "shown", leavesTerminalAlone(arguments)),
+      decoding_(arguments),
       directory_(arguments.text("dump")),
       rate_(rateFlag(arguments, "rate")),
       limit_(arguments.number("number", 1, INT64_MAX).value_or(INT64_MAX)),
@@ -42,41 +44,24 @@ Reading::Reading(const Arguments& arguments)
     if (number.value_or(0) < 1) fail(exitUsage, "--sample takes 1/N, such as 1/100, not {}", quoteShort(*sample));
     oneOf_ = *number;
   }
-  for (const std::string& list : arguments.all("decode")) {
-    for (const std::string& item : splitAt(list, ',')) {
-      bool isKey = item.starts_with("k=") || item.starts_with("key=");
-      bool isNamed = isKey || item.starts_with("v=") || item.starts_with("value=");
-      auto decoder = Decoder::named(isNamed ? item.substr(item.find('=') + 1) : item);
-      if (!decoder) fail(exitUsage, "--decode: {}", decoder.failure().message);
-      (isKey ? keyDecoder_ : valueDecoder_) = *decoder;
-    }
-  }
-}
-
-Result<const Record*> Reading::decode(const Record& record) {
-  if ((!keyDecoder_ && !valueDecoder_) || !record.control.empty()) return &record;
-  decoded_ = record;
-  for (auto [decoder, bytes, text] :
-       {std::tie(keyDecoder_, decoded_.key, keyText_), std::tie(valueDecoder_, decoded_.value, valueText_)}) {
-    if (!decoder || !bytes) continue;
-    text.clear();
-    if (auto done = decoder->append(text, *bytes); !done) return done.failure();
-    bytes = asBytes(text);
-  }
-  return &decoded_;
 }
 
 bool Reading::matches(const Record& record) {
-  auto decoded = decode(record);
+  auto decoded = decoding_.decode(record);
   return !decoded || filter_.matches(**decoded);  // take() reports it
 }
 
 bool Reading::take(const Record& given, std::string& into) {
   if (++read_ % 1024 == 0) lookAtClock();
   bytes_ += given.value ? given.value->size() : 0;
-  auto decoded = decode(given);
+  auto decoded = decoding_.decode(given);
   if (!decoded) return refuse(given, decoded.failure());
   const Record& record = **decoded;
+  if (!decoding_.problem().empty()) {
+    progress_.clear();
+    complain(fmt::format("{} is not decoded: {}", whereIs(record), decoding_.problem()));
+    ++undecoded_;
+  }
   if (!filter_.matches(record)) return false;
   if (keysSeen_ && !isFirstOfItsKey(record)) return false;
   if (oneOf_ > 1 && matched_++ % oneOf_ != 0) return false;
@@ -167,6 +152,7 @@ int Reading::end() {
   if (isCounting_) fmt::print("{}\n", shown_);
   if (skipped_ > 0)
     fail(exitFailed, "{} skipped", skipped_ == 1 ? "1 record was" : fmt::format("{} records were", skipped_));
+  if (undecoded_ > 0) fail(exitFailed, "{} could not be decoded", counted(undecoded_, "record"));
   if (!timeout_.isOver && (shown_ > 0 || filter_.isEmpty())) return exitDone;
   if (isQuiet_) return exitNothing;
   if (timeout_.isOver)

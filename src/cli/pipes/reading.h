@@ -5,6 +5,7 @@
 
 #include "cli/formats/record_text.h"
 #include "cli/pipes/pace.h"
+#include "cli/pipes/record_decoding.h"
 #include "cli/pipes/record_filter.h"
 
 namespace mq::cli {
@@ -37,16 +38,13 @@ class Reading {
  private:
   void lookAtClock();
   bool isFirstOfItsKey(const Record& record);
-  Result<const Record*> decode(const Record& record);
   bool refuse(const Record& record, const Failure& why);
   void dump(const Record& record, std::string_view text) const;
 
   RecordStyle style_;
   RecordFilter filter_;
   Progress progress_;
-  std::optional<Decoder> keyDecoder_, valueDecoder_;
-  Record decoded_;
-  std::string keyText_, valueText_;
+  RecordDecoding decoding_;
   using Place = std::tuple<size_t, int32_t, int64_t>;  // hash of the topic, partition, offset
   std::optional<std::unordered_map<std::string, Place>> keysSeen_;
   std::optional<std::string> directory_;
@@ -55,7 +53,7 @@ class Reading {
   uint64_t limit_, oneOf_ = 1;
   bool isCounting_, isSkipping_, isQuiet_;
 
-  uint64_t read_ = 0, matched_ = 0, shown_ = 0, skipped_ = 0, bytes_ = 0;
+  uint64_t read_ = 0, matched_ = 0, shown_ = 0, skipped_ = 0, undecoded_ = 0, bytes_ = 0;
   // Runs out when a count has stood still for so long.
   struct Patience {
     std::optional<std::chrono::milliseconds> time;

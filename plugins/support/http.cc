@@ -9,7 +9,7 @@
 
 #include "runtime/libcurl.h"
 
-namespace mq::stores {
+namespace mq::support {
 namespace {
 
 const Libcurl& curl() {
@@ -114,10 +114,10 @@ HeaderList headerListOf(const Headers& headers) {
 
 std::string originOf(const std::string& url) { return url.substr(0, url.find('/', url.find("//") + 2)); }
 
-[[noreturn]] void failTransfer(CURLcode result, const std::string& url, const char* detail) {
+[[noreturn]] void failTransfer(CURLcode result, const std::string& url, const char* detail, const std::string& plugin) {
   const std::string reason = excerpt(*detail != '\0' ? detail : curl().easy_strerror(result));
   if (result == CURLE_PEER_FAILED_VERIFICATION || result == CURLE_SSL_CACERT_BADFILE)
-    fail(MQ_REFUSED, "cannot verify {}: {}; set ca.file in [plugins.tiered-storage]", originOf(url), reason);
+    fail(MQ_REFUSED, "cannot verify {}: {}; set ca.file in [plugins.{}]", originOf(url), reason, plugin);
   fail(MQ_TRY_AGAIN, "no complete response from {}: {}; check the endpoint and the network", originOf(url), reason);
 }
 
@@ -133,18 +133,19 @@ class HttpClient::Connection {
   ~Connection() { curl().multi_remove_handle(multi_.get(), easy_.get()); }
 
   // After an exception the connection must be destroyed.
-  HttpResponse send(Deadline deadline, const HttpRequest& request, const std::string& caFile) {
+  HttpResponse send(Deadline deadline, const HttpRequest& request, const HttpClient& client) {
     curl().easy_reset(easy_.get());
     error_[0] = '\0';
     headers_ = headerListOf(request.headers);
     transfer_.emplace(Transfer{.request = request, .easy = easy_.get()});
-    setTransport(request, caFile);
+    setTransport(request, client.caFile_);
     setMessage(request, *transfer_);
     const CURLcode result = perform(deadline, request.url);
     if (transfer_->exception) std::rethrow_exception(transfer_->exception);
     // A server may reject a put and close the connection while the body is still being sent.
     const bool isRejected = result == CURLE_SEND_ERROR && transfer_->response.status >= 300;
-    if (result != CURLE_OK && !transfer_->isBufferFull && !isRejected) failTransfer(result, request.url, error_.data());
+    if (result != CURLE_OK && !transfer_->isBufferFull && !isRejected)
+      failTransfer(result, request.url, error_.data(), client.plugin_);
     return std::move(transfer_->response);
   }
 
@@ -162,6 +163,7 @@ class HttpClient::Connection {
     set(CURLOPT_BUFFERSIZE, kSocketBufferBytes);
     set(CURLOPT_UPLOAD_BUFFERSIZE, kSocketBufferBytes);
     set(CURLOPT_CONNECTTIMEOUT_MS, request.isLocal ? kLocalConnectTimeoutMs : kConnectTimeoutMs);
+    set(CURLOPT_TIMEOUT_MS, static_cast<long>(request.timeout.count()));
     set(CURLOPT_LOW_SPEED_LIMIT, 1L);
     set(CURLOPT_LOW_SPEED_TIME, kStallSeconds);
     set(CURLOPT_SOCKOPTFUNCTION, &limitUnsentBytes);
@@ -226,7 +228,7 @@ class HttpClient::Connection {
         deadline.noteProgress();
       }
       if (deadline.hasExpired())
-        fail(MQ_TRY_AGAIN, "timed out waiting for {}; check the store's load and the network", originOf(url));
+        fail(MQ_TRY_AGAIN, "timed out waiting for {}; check its load and the network", originOf(url));
       require(curl().multi_poll(multi_.get(), nullptr, 0, Deadline::kPollInterval.count(), nullptr));
     }
   }
@@ -239,7 +241,8 @@ class HttpClient::Connection {
   std::unique_ptr<CURLM, decltype(Libcurl::multi_cleanup)> multi_;
 };
 
-HttpClient::HttpClient(std::string caFile) : caFile_(std::move(caFile)) {}
+HttpClient::HttpClient(std::string plugin, std::string caFile)
+    : plugin_(std::move(plugin)), caFile_(std::move(caFile)) {}
 HttpClient::~HttpClient() = default;
 
 HttpResponse HttpClient::send(Deadline deadline, const HttpRequest& request) {
@@ -250,7 +253,7 @@ HttpResponse HttpClient::send(Deadline deadline, const HttpRequest& request) {
     idle_.pop_back();
   }
   if (!connection) connection = std::make_unique<Connection>();
-  HttpResponse response = connection->send(deadline, request, caFile_);
+  HttpResponse response = connection->send(deadline, request, *this);
   const std::lock_guard lock(mutex_);
   idle_.push_back(std::move(connection));
   return response;
@@ -271,4 +274,4 @@ std::optional<Url> Url::parse(const std::string& text) {
   return url;
 }
 
-}  // namespace mq::stores
+}  // namespace mq::support

@@ -1,13 +1,16 @@
 // A blocking HTTP client on libcurl that keeps its connections open and gives up at the deadline.
 #pragma once
+#include <map>
 #include <mutex>
 #include <optional>
 #include <vector>
 
-#include "sigv4.h"
-#include "store.h"
+#include "call.h"
+#include "text.h"
 
-namespace mq::stores {
+namespace mq::support {
+
+using Headers = std::map<std::string, std::string>;  // the names are in lower case
 
 struct Url {
   std::string scheme;  // http or https
@@ -27,7 +30,8 @@ struct HttpRequest {
   Headers headers;
   const Content* content = nullptr;
   std::span<char> buffer;  // if given, it receives the body of a 2xx response, and the transfer ends when it is full
-  bool isLocal = false;    // to a service of this host: no proxy, and a short time limit
+  std::chrono::milliseconds timeout{0};  // of the whole request; 0 leaves only the deadline
+  bool isLocal = false;                  // to a service of this host: no proxy, and a short time limit
 };
 
 struct HttpResponse {
@@ -43,7 +47,8 @@ struct HttpResponse {
 // Several threads may send at once. Each uses a connection of its own, so there are at most as many as threads.
 class HttpClient {
  public:
-  explicit HttpClient(std::string caFile);  // empty: the system's certificates
+  // `caFile` is the setting ca.file of `plugin`. If it is empty, the system's certificates apply.
+  HttpClient(std::string plugin, std::string caFile);
   ~HttpClient();
 
   // Returns any complete response. Throws if there is none. Follows no redirect.
@@ -52,9 +57,9 @@ class HttpClient {
  private:
   class Connection;
 
-  const std::string caFile_;
+  const std::string plugin_, caFile_;
   std::mutex mutex_;
   std::vector<std::unique_ptr<Connection>> idle_;
 };
 
-}  // namespace mq::stores
+}  // namespace mq::support

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-namespace mq::stores {
+namespace mq::support {
 
 using Time = std::chrono::system_clock::time_point;
 
@@ -26,4 +26,4 @@ std::optional<Time> parseHttpTime(const std::string& text);  // Fri, 24 May 2013
 // A server's text, made fit for one line of a log: short, and printable ASCII.
 std::string excerpt(std::string_view text);
 
-}  // namespace mq::stores
+}  // namespace mq::support

@@ -7,7 +7,7 @@
 #include <charconv>
 #include <ctime>
 
-namespace mq::stores {
+namespace mq::support {
 namespace {
 
 constexpr size_t kExcerptBytesMax = 200;
@@ -90,4 +90,4 @@ std::string excerpt(std::string_view text) {
   return line;
 }
 
-}  // namespace mq::stores
+}  // namespace mq::support

@@ -1,0 +1,78 @@
+#include "catalog.h"
+
+#include <cstring>
+#include <filesystem>
+#include <fstream>
+
+#include "text.h"
+
+namespace mq::schemas {
+
+Catalog::Catalog(Settings settings) : settings_(std::move(settings)) {
+  if (!settings_.url.empty()) registry_.emplace(settings_);
+  if (std::error_code ignored;
+      !settings_.directory.empty() && !std::filesystem::is_directory(settings_.directory, ignored))
+    fail(MQ_REFUSED, "schema.dir is not a directory: {}", excerpt(settings_.directory));
+}
+
+SchemaRef Catalog::find(int32_t id) {
+  if (!registry_ && settings_.directory.empty())
+    fail(MQ_REFUSED, "the plugin schema-decoder has no schemas; set its registry.url or schema.dir");
+  const std::lock_guard lock(mutex_);
+  if (const SchemaRef* schema = schemas_.find(id)) return *schema;
+  if (const RememberedFailure* failed = failures_.find(id); failed != nullptr && Clock::now() < failed->until)
+    throw failed->failure;
+  return nullptr;
+}
+
+SchemaRef Catalog::load(Deadline deadline, int32_t id) {
+  std::unique_lock loading(loading_, std::defer_lock);
+  while (!loading.try_lock_for(Deadline::kPollInterval)) deadline.check();
+  if (SchemaRef schema = find(id)) return schema;
+  try {
+    size_t bytes = kBytesPerText;
+    SchemaRef schema = compile(deadline, id, bytes);
+    const std::lock_guard lock(mutex_);
+    schemas_.put(id, schema, bytes);
+    return schema;
+  } catch (const Failure& failure) {
+    const std::lock_guard lock(mutex_);
+    failures_.put(id, {failure, Clock::now() + settings_.retry}, 1);
+    throw;
+  }
+}
+
+SchemaRef Catalog::compile(Deadline deadline, int32_t id, size_t& bytes) {
+  SchemaSource source = sourceOf(deadline, id, bytes);
+  source.readFile = [&](const std::string& name) { return readFile(name, bytes); };
+  if (source.type == "AVRO") return avroSchema(source);
+  if (source.type == "PROTOBUF") return protobufSchema(source);
+  if (source.type == "JSON") return jsonSchema();
+  fail(MQ_REFUSED, "the schema has the type {}; only AVRO, PROTOBUF and JSON are supported", excerpt(source.type));
+}
+
+SchemaSource Catalog::sourceOf(Deadline deadline, int32_t id, size_t& bytes) {
+  constexpr std::pair<const char*, const char*> kEndings[] = {
+      {"avsc", "AVRO"}, {"proto", "PROTOBUF"}, {"json", "JSON"}};
+  for (const auto& [ending, type] : kEndings)
+    if (auto text = readFile(fmt::format("{}.{}", id, ending), bytes)) return {type, std::move(*text)};
+  if (!registry_) fail(MQ_REFUSED, "schema.dir has no file {0}.avsc, {0}.proto or {0}.json", id);
+  return registry_->fetch(deadline, id, bytes);
+}
+
+// A schema chooses the name, which must not lead out of the directory.
+std::optional<std::string> Catalog::readFile(const std::string& name, size_t& bytes) const {
+  if (settings_.directory.empty() || name.contains("..") || name.contains('\0')) return std::nullopt;
+  const std::string path = settings_.directory + "/" + name;
+  std::error_code error;
+  const uintmax_t size = std::filesystem::file_size(path, error);
+  if (error == std::errc::no_such_file_or_directory) return std::nullopt;
+  std::string text(error ? 0 : std::min<uintmax_t>(size, kSchemaBytesMax), '\0');
+  countSchemaText(bytes, text);
+  if (!error && !std::ifstream(path, std::ios::binary).read(text.data(), std::ssize(text)))
+    error.assign(errno == 0 ? EIO : errno, std::generic_category());
+  if (error) fail(MQ_TRY_AGAIN, "cannot read {} in schema.dir: {}", excerpt(name), error.message());
+  return text;
+}
+
+}  // namespace mq::schemas
