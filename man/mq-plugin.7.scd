@@ -6,11 +6,11 @@ mq-plugin - writing, installing and configuring plugins
 
 # DESCRIPTION
 
-A plugin is a shared object that a node loads at start. It can provide a segment store for tiered storage, a retention policy, and a check of passwords or tokens. The interface is one C11 header, <mq/plugin.h>, whose comments are the reference. Any language that can export a C function can implement it.
+A plugin is a shared object that a node loads at start. It can provide a segment store for tiered storage, a retention policy, a check of passwords or tokens, and a record decoder. The interface is one C11 header, <mq/plugin.h>, whose comments are the reference. Any language that can export a C function can implement it.
 
 A plugin runs inside the broker with the broker's permissions. If it crashes, the broker crashes.
 
-mq ships two plugins. tiered-storage has the stores for s3:// and file://. retention-consumed has the policy consumed.
+mq ships three plugins. tiered-storage has the stores for s3:// and file://. retention-consumed has the policy consumed. schema-decoder has the decoder schema; see *mq-schemas*(7).
 
 # A FIRST PLUGIN
 
@@ -121,6 +121,16 @@ mq hides the user information and the query of the URL, also in the plugin's mes
 # PASSWORD AND TOKEN CHECKS
 
 A listener with sasl.authenticator.plugin=NAME asks that plugin once per login: check\_password for PLAIN, check\_token for OAUTHBEARER. MQ\_OK accepts the login, and MQ\_NOT\_FOUND leaves it to mq's own users and keys. Any other result, and a hung call, rejects it. The plugin can set the user name for ACLs, and the time at which the client must log in again.
+
+# RECORD DECODERS
+
+A decoder turns a key or a value into one line of JSON. 'mq consume --decode NAME' loads it into the command. For the API and the console, a broker tries its decoders in the order of their plugins' names, until one returns something other than MQ\_NOT\_FOUND. mq passes only bytes that begin with the decoder's magic bytes. After a failure, mq shows the stored bytes with the schema id and the reason.
+
+- Any producer chooses the bytes. Bound the recursion and the memory.
+- Wait for the network only if may\_wait is set. Otherwise set needs\_wait and return MQ\_TRY\_AGAIN. mq then repeats the call where it delays no other reader.
+- The deadline is 8 seconds, and the JSON may have 16 MiB. mq consume cannot abandon a call that hangs without may\_wait.
+
+'mq plugin check FILE --sample VALUE-FILE' decodes the sample and damaged copies of it.
 
 # OTHER LANGUAGES AND COMPATIBILITY
 

@@ -26,6 +26,7 @@ foreach name, args : {
   'exactly once': [files('eos_loop.py'), '--seconds', '600', '--worker', eos_worker.full_path()],
   'java reads a restored cluster': [files('run.py', 'tier_s3_test.py'), 'java_reads_a_restored_cluster'],
   'seaweedfs restores': files('run.py', 'seaweed_restore.py'),
+  'apicurio': files('run.py', 'apicurio_registry.py'),
   'schemathesis': [files('run.py', 'api_schema_test.py'), 'many_generated_requests'],
   'quiet stream': [files('run.py', 'api_http_test.py'), 'a_quiet_stream_outlives_the_limit_of_a_connection'],
 }

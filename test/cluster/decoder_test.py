@@ -1,0 +1,209 @@
+"""Record decoders: the plugin schema-decoder in the commands and the API, and the host's rules for any decoder."""
+import concurrent.futures
+import datetime
+import decimal
+import json
+
+from api import api_cluster, api_node
+from certificates import Authority
+from node import MQ, Node
+from plugins import changed, compiled, directory, loading, run
+from records import varint
+from schemas import (CUSTOMER, ID, ORDER, PROTOS, SHOWN, Serializers, avro_record, bytes_of, consume, decoder_settings, framed,
+                     logical, registry, store, values_of)
+from wire import eventually
+
+
+def errors_of(records):
+    return [record["decoded"]["value"]["error"] for record in records]
+
+
+def read(node, topic, **query):
+    """All records of a topic, decoded by the API."""
+    records = []
+    for _ in range(100):
+        page = node.api.get(f"/topics/{topic}/records", decode="true", **query)
+        records += page["records"]
+        if page["at_end"]:
+            return records
+        query["cursor"] = page["cursor"]
+    raise AssertionError(page)
+
+
+def folder_with(files):
+    folder = directory()
+    for name, content in files.items():
+        (folder / name).write_text(content if isinstance(content, str) else json.dumps(content))
+    return folder
+
+
+def test_three_formats_decode_exactly_with_one_request_for_each_schema():
+    with registry() as server, api_node(*decoder_settings(f"registry.url={server.url}")) as node:
+        writers = Serializers(server.url)
+        values, key = [writers.avro(), writers.protobuf(), writers.json()] * 200, writers.any_avro("string", "k")
+        store(node, "t", values, key)
+        assert values_of(consume(node, "t", f"registry.url={server.url}")) == list(SHOWN.values()) * 200
+        assert list(server.requests.values()) == [1] * 5, server.requests
+
+        server.requests.clear()
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            for records in pool.map(lambda _: read(node, "t", limit=1000), range(3)):
+                assert values_of(records) == list(SHOWN.values()) * 200 and {record["key"] for record in records} == {'"k"'}
+        assert list(server.requests.values()) == [1] * 6, server.requests
+        assert records[0]["decoded"]["value"] == {"decoder": "schema", "schema_id": values[0][4], "error": None}
+        assert [bytes_of(record["value"]) for record in node.api.get("/topics/t/records", limit=3)["records"]] == values[:3]
+
+        config = folder_with({"mq.toml": f'[plugins.schema-decoder]\n"registry.url" = "{server.url}"\n'}) / "mq.toml"
+        for wanted, count in (ID, "400\n"), (ID - 1, "0\n"):
+            options = "--decode", "k=schema,v=schema", f"--config={config}", "--key", '"k"', "--jq-lite", f".id={wanted}"
+            assert node.mq("consume", "t", "--count", *options, check=False).stdout == count
+
+        files = folder_with({f"{values[0][4]}.avsc": ORDER, "shop.Customer.avsc": CUSTOMER, f"{values[2][4]}.json": {},
+                             f"{values[1][4]}.proto": PROTOS["order.proto"], "customer.proto": PROTOS["customer.proto"]})
+        assert values_of(consume(node, "t", f"schema.dir={files}")) == list(SHOWN.values()) * 200
+        (files / "sample").write_bytes(values[0])
+        run(MQ, "plugin", "check", "schema-decoder", f"--set=schema.dir={files}", "--sample", files / "sample")
+        run(MQ, "plugin", "check", "schema-decoder", "--sample", files / "sample", code=1)
+    assert not [name for name in ("avro", "protobuf") if name in run("ldd", MQ).stdout]
+
+
+def test_avro_values_at_their_boundaries():
+    cases = [
+        ("long", -2**63, -2**63), ("float", 0.1, 0.1), ("double", float("-inf"), "-Infinity"), ("boolean", True, True),
+        ("bytes", b"\xff\0", "/wA="), (["null", "int"], 5, 5), (["null", "int", CUSTOMER], None, None),
+        (["int", CUSTOMER], {"name": "", "city": "Ys"}, {"shop.Customer": {"name": "", "city": "Ys"}}),
+        (logical("bytes", "decimal", precision=9, scale=5), decimal.Decimal("-0.00128"), "-0.00128"),
+        (logical("fixed", "decimal", precision=4, size=3) | {"name": "F"}, decimal.Decimal(0), "0"),
+        (logical("int", "date"), datetime.date.min, "0001-01-01"), (logical("int", "date"), 2**31 - 1, 2**31 - 1),
+        (logical("int", "time-millis"), 86_399_999, "23:59:59.999"), (logical("long", "time-micros"), -1, -1),
+        (logical("long", "timestamp-millis"), -2**63, -2**63), (logical("long", "unheard-of"), 1, 1),
+        (logical("long", "local-timestamp-nanos"), ID, "2262-04-11T23:47:16.854775807"),
+    ]
+    with registry() as server, Node() as node:
+        writers = Serializers(server.url)
+        store(node, "t", [writers.any_avro(avro_record("R", v=kind), {"v": value}) for kind, value, _ in cases] + [writers.any_avro("bytes", b"a")])
+        shown = values_of(consume(node, "t", f"registry.url={server.url}"))
+        assert shown == [{"v": expected} for _, _, expected in cases] + ["YQ=="], shown
+
+
+def test_protobuf_types_with_a_form_of_their_own():
+    imports = "google/protobuf/duration", "google/protobuf/struct", "google/protobuf/wrappers", "confluent/type/decimal", "confluent/meta"
+    files = folder_with({"1.proto": 'syntax = "proto3";' + "".join(f'import "{name}.proto";' for name in imports) + """message M {
+        confluent.type.Decimal d = 1 [(confluent.field_meta) = {doc: "price"}]; google.protobuf.Duration u = 2;
+        google.protobuf.Value v = 3; google.protobuf.BoolValue b = 4; }"""})
+    with Node() as node:
+        store(node, "t", [framed(1, bytes.fromhex("00 0a050a01ff1802 120408021001 1a0632040a020800 2200 4801"))])
+        shown = values_of(consume(node, "t", f"schema.dir={files}"))
+        assert shown == [{"d": "-0.01", "u": "2.000000001s", "v": [None], "b": False, "@unknown": "SAE="}], shown
+
+
+def test_bad_records_and_schemas_are_shown_as_bytes_with_the_reason():
+    wide = "".join(f"optional int64 f{number} = {number};" for number in range(2, 2000))
+    chain = "".join(f"message M{number} {{ optional M{number + 1} m = 1; }}" for number in range(3000))
+    files = folder_with({
+        "1.avsc": '"string"', "2.avsc": avro_record("L", next=["null", "L"]), "3.avsc": {"type": "array", "items": "null"},
+        "4.avsc": {"type": "array", "items": avro_record("R", **{"n" * 100_000: "null"})}, "5.json": {},
+        "6.proto": f"message M {{ repeated M m = 1; {wide} }}", "7.proto": "message M {" * 50_000, "8.avsc": "[" * 100_000,
+        "9.proto": 'import "9.proto";', "10.avsc": '"Missing"', "11.proto": chain, "12.avsc": {"type": "record"}})
+    (files / "13.proto").write_text(f'import "../{files.name}/6.proto"; message N {{ optional M m = 1; }}')
+    cases = [
+        (1, varint(2**62), "ends inside"), (1, varint(-1), "negative"), (1, b"\xff" * 11, "64 bits"), (1, b"\2\xff", "UTF-8"),
+        (1, b"\0\0", "only 1 of 2"), (2, b"\2" * 100_000, "deeper"), (2, b"\4", "index 2"), (3, varint(2**62), "longer than"),
+        (4, varint(1000) + b"\0", "longer than"), (5, b"[" * 100_000, "deeper"), (5, b"1\0x", "not valid JSON"),
+        (6, b"\0" + b"\x0a\0" * 100_000, "memory"), (6, b"\0" + b"\x0b" * 100_000, "deeper"), (6, b"\2\2", "no message with index 1"),
+        (6, b"\0\x0a\5", "not a valid M"), (7, b"\0", "deeper"), (8, b"", "deeper"), (9, b"\0", "imports itself"), (10, b"", "Missing"),
+        (11, b"\0", "message types"), (12, b"", "'name'"), (13, b"\0", "missing imports"), (99, b"", "no file 99.avsc"),
+    ]
+    with api_node(*decoder_settings(f"schema.dir={files}")) as node:
+        store(node, "t", [framed(number, payload) for number, payload, _ in cases] + [framed(1, b"\4ok"), b"text", None])
+        for *records, good, text, tombstone in read(node, "t"), consume(node, "t", f"schema.dir={files}", code=1):
+            assert (good["value"], text["value"], tombstone["value"]) == ('"ok"', "text", None)
+            for record, (number, payload, reason) in zip(records, cases, strict=True):
+                note = record["decoded"]["value"]
+                assert note["schema_id"] == number and reason in note["error"], (reason, note)
+                assert bytes_of(record["value"]) == framed(number, payload)
+        assert node.api.get("/topics/t/search", decode="true", grep="^.ok", timeout_ms=20_000)["undecoded_records"] == len(cases)
+        assert node.api.items("/plugins", contains="schema")[0]["state"] == "ok"
+
+        for options, printed in (["--on-error", "skip"], '"ok"\n\n'), (["--on-error", "stop"], ""), (["-g", "g"], ""):
+            result = node.mq("consume", "t", "-e", "--decode", "schema", f"--set=schema.dir={files}", *options, check=False)
+            assert (result.returncode, result.stdout) == (1, printed) and "schema id 1" in result.stderr, result
+
+
+def test_a_registry_with_tls_and_a_password():
+    authority = Authority(directory())
+    with registry(authority.issue(), "ann:s3cret") as server, Node() as node:
+        server.documents["/schemas/ids/1"] = {"schema": '"int"'}
+        store(node, "t", [framed(1, b"\2")])
+        url, ca, login = f"registry.url={server.url}", f"ca.file={authority.path}", ["registry.user=ann", "registry.password=s3cret"]
+        assert values_of(consume(node, "t", url, ca, *login)) == [1]
+        for settings, advice in ([url, *login], "ca.file in [plugins.schema-decoder]"), ([url, ca], "registry.password"), ([], "registry.url"):
+            assert advice in errors_of(consume(node, "t", *settings, code=1))[0]
+        for setting in url.replace("//", "//ann:s3cret@"), "registry.ulr=x", "retry.ms=-1", "schema.dir=absent", login[1]:
+            result = node.mq("consume", "t", "-e", "--decode", "schema", "--set", setting, check=False)
+            assert result.returncode == 2 and setting.partition("=")[0] in result.stderr and "s3cret" not in result.stderr, result
+
+
+def test_a_hung_registry_delays_only_the_records_that_need_it():
+    with registry() as server, api_node(*decoder_settings(f"registry.url={server.url}", "retry.ms=0")) as node:
+        server.documents = {f"/schemas/ids/{number}": {"schema": '"int"'} for number in range(1, 50)}
+        store(node, "known", [framed(1, b"\2")])
+        store(node, "new", [framed(2, b"\4")])
+        store(node, "many", [framed(number, b"\4") for number in range(3, 50)])
+        assert values_of(read(node, "known")) == [1]
+        server.responsive.clear()
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            command = pool.submit(consume, node, "many", f"registry.url={server.url}", "retry.ms=600000", code=1)
+            waiting = pool.submit(node.api.get, "/topics/new/search", decode="true", grep="")
+            assert eventually(lambda: server.requests["/schemas/ids/2"], 60)
+            assert node.api.get("/topics/known/search", decode="true", grep="1")["hits"] == 1
+            assert not waiting.done()
+            assert all(server.url in error for error in errors_of(waiting.result()["records"] + command.result()))
+        assert len(server.requests) == 3, server.requests
+        assert node.api.items("/plugins", contains="schema")[0]["state"] == "failing"
+        server.responsive.set()
+        assert values_of(read(node, "new")) == [2]
+
+
+def test_every_broker_finds_and_follows_decoded_records():
+    with registry() as server, api_cluster(*decoder_settings(f"registry.url={server.url}")) as cluster:
+        writers = Serializers(server.url)
+        store(cluster[1], "t", [writers.avro(name) for name in ("Ann", "Bob", "Cy")])
+        for node in cluster.nodes.values():
+            def offsets(node=node):
+                found = node.api.request("GET", "/topics/t/search", decode="true", field=".customer.name=Bob")
+                return found.status == 200 and [record["offset"] for record in found.json["records"]]
+            assert eventually(lambda: offsets() == [1], 60)
+        with cluster[2].api.events("/topics/t/records", decode="true", offset=3) as events:
+            store(cluster[1], "t", [writers.json()])
+            assert next(json.loads(data["value"]) for name, data in events if name == "record") == SHOWN["json"]
+
+
+LENGTHS = r"""
+#include <mq/plugin.h>
+#include <stdio.h>
+#include <unistd.h>
+static mq_status decode(void* state, mq_call* call, const mq_encoded* in, mq_decoded* out) {
+  static char filler[1 << 20];
+  char text[300];
+  if (in->length == 3) while (out->write(out, filler, sizeof filler) == MQ_OK) {}
+  if (in->length == 7) return out->needs_wait = 1, MQ_TRY_AGAIN;
+  return out->write(out, text, snprintf(text, sizeof text, "[\"%s\",%d,%zu]", in->topic, in->is_key, in->length));
+}
+static const mq_record_decoder decoder = {.size = sizeof decoder, .name = "lengths", .decode = decode};
+static const mq_plugin plugin = {.size = sizeof plugin, .name = "mine", .version = "1", .record_decoder = &decoder};
+MQ_PLUGIN(plugin);
+"""
+
+
+def test_a_decoder_of_another_author():
+    plugin = compiled(LENGTHS)
+    run(MQ, "plugin", "check", plugin)
+    for old, new, finding in ("%zu]", "%zu", "not one line of JSON"), ("char text[300];", "char text[300]; pause();", "hung"):
+        assert finding in run(MQ, "plugin", "check", compiled(changed(LENGTHS, old, new)), "--timeout", "2s", code=1).stdout
+    with api_node(*loading(plugin)) as node:
+        store(node, "t", [b"ab", b"big", b"waiting"], b"k")
+        good, *bad = read(node, "t")
+        assert (good["key"], good["value"]) == ('["t",1,1]', '["t",0,2]')
+        assert "longer than" in errors_of(bad)[0] and "failed temporarily" in errors_of(bad)[1], bad
+        assert node.mq("consume", "t", "-n1", "--decode", "lengths", f"--plugin-dir={plugin.parent}").stdout == '["t",0,2]\n'
