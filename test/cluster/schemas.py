@@ -8,9 +8,9 @@ import functools
 import http.server
 import importlib
 import json
-import site
 import ssl
 import struct
+import sys
 import threading
 import urllib.parse
 
@@ -51,13 +51,13 @@ TOTAL = "-12345678901234567890123456.0010"
 SHOWN = {
     "avro": {"id": ID, "customer": {"name": "Ann", "city": None}, "total": TOTAL, "at": AT, "code": {"string": "7"}, **COMMON},
     "protobuf": {"id": str(ID), "customer": {"name": "Ann"}, "at": AT, "number": str(2**64 - 1), "line_count": 0, **COMMON},
-    "json": {"id": 10**30 + 1, "customer": {"name": "Ann"}, **COMMON},
+    "json": {"id": 2**53 + 1, "customer": {"name": "Ann"}, **COMMON},
 }
 
 
 @functools.cache
 def library(name):
-    site.addsitedir(next(environment_with("confluent", REQUIREMENTS).glob("lib/python*/site-packages")))
+    sys.path.insert(0, str(next(environment_with("confluent", REQUIREMENTS).glob("lib/python*/site-packages"))))
     return importlib.import_module(name)
 
 
@@ -67,7 +67,7 @@ def protobuf_order():
     for name, text in PROTOS.items():
         (folder / name).write_text(text)
     run("protoc", "--python_out=.", *PROTOS, cwd=folder)
-    site.addsitedir(folder)
+    sys.path.append(str(folder))
     return library("order_pb2").Outer.Order
 
 
@@ -98,7 +98,8 @@ class Serializers:
         return self.module("protobuf").ProtobufSerializer(type(order), self.client, self.options)(order, self.context("protobuf"))
 
     def json(self):
-        serializer = self.module("json_schema").JSONSerializer('{"title": "Order", "type": "object"}', self.client, conf=self.options)
+        schema = '{"$schema": "http://json-schema.org/draft-07/schema#", "title": "Order", "type": "object"}'
+        serializer = self.module("json_schema").JSONSerializer(schema, self.client, conf=self.options)
         return serializer(SHOWN["json"], self.context("json"))
 
 

@@ -50,6 +50,9 @@ inline constexpr Field kCutBytesArgument =
 inline constexpr Field kDecodeArgument =
     optional("decode", boolean(), "Show and filter keys and values as the brokers' decoders write them: mq-schemas(7).",
              "false");
+inline constexpr Field kUndecodedResult =
+    field("undecoded_records", integer(0),
+          "With decode: the scanned records that failed to decode. Filters saw their bytes.");
 
 struct ShownRecord {
   Json json;

@@ -57,6 +57,7 @@ Co<void> Tail::send(std::vector<FoundRecord> records) {
   reader_.call().memory.resize(0);
   Json position;
   position["cursor"] = after;
+  position["undecoded_records"] = reader_.undecodedRecords();
   position["errors"] = reader_.errors();
   co_await events_.send("position", std::move(position), after);
 }

@@ -30,6 +30,7 @@ Json recordPageJson(TopicReader& reader, std::vector<FoundRecord> records, const
                  {"cursor", reader.cursorAt(reader.positions())},
                  {"previous", hasPrevious ? Json(reader.cursorAt(first)) : Json()},
                  {"at_end", std::ranges::all_of(reader.lanes(), isAtEnd)},
+                 {"undecoded_records", reader.undecodedRecords()},
                  {"errors", reader.errors()}};
   for (FoundRecord& record : records) result["records"].push_back(std::move(record.json));
   return result;
@@ -88,9 +89,10 @@ constexpr Field kReadResult[] = {
     kReadCursorResult,
     field("previous", text().orNull(), "Pass it as `before` for the records that precede the page, if any."),
     field("at_end", boolean(), "Whether no record follows at present."),
+    kUndecodedResult,
     kPartitionErrorsResult,
 };
-constexpr Field kTailPosition[] = {kReadCursorResult, kPartitionErrorsResult};
+constexpr Field kTailPosition[] = {kReadCursorResult, kUndecodedResult, kPartitionErrorsResult};
 constexpr Field kTailEvents[] = {
     field("record", kRecordType, "A record. Without a start, the stream begins at the end of each partition."),
     field("position", object(kTailPosition), "Sent at the beginning and after each group of records."),

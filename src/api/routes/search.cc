@@ -176,7 +176,7 @@ constexpr Field kSearchResult[] = {
     field("hits", integer(0), "The number of records found."),
     field("scanned_bytes", integer(0), "The bytes read, as stored."),
     field("scanned_records", integer(0), "The records tested."),
-    field("undecoded_records", integer(0), "With decode: those that failed to decode, and were tested as bytes."),
+    kUndecodedResult,
     field("remaining_offsets", integer(0), "The offsets left until the end that the topic had at the beginning."),
     field("elapsed_ms", integer(0), "The time spent."),
     field("cursor", text(), "Pass it as `cursor`, with the same filters, to continue the search."),
