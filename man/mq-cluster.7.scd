@@ -38,6 +38,12 @@ mq cluster events
 
 *mq cluster health* exits with 10 and prints the reasons if the cluster is unhealthy; *mq help health* explains each one. *mq doctor* also says what to do. With *--http-listen*, a node serves /metrics, /livez and /readyz. The status of /readyz is about that node alone.
 
+# WHEN THE CONTROLLER CHANGES
+
+The voters replace the active controller at once if its process exits. A controller that is only silent keeps its office for *controller.quorum.fetch.timeout.ms* (2 seconds), so load and short pauses cause no election.
+
+A broker carries an admin request over to the next controller, within the request's timeout. The request takes effect once, and the client gets its usual response. After REQUEST_TIMED_OUT, the request may or may not have taken effect.
+
 # WHEN A NODE STALLS
 
 A node is stalled when its disk, one of its shards or its copy of the metadata has made no progress for *node.stall.timeout.ms* (15 seconds). Each node of a cluster tests its disk with a small write every few seconds, so this also works while it is idle.

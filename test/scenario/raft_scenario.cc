@@ -1,10 +1,11 @@
 // Scenarios of consensus: cores, a network that stands still until told, and disks that may be held.
 //
 //   nodes 1,2,3 [observers=4] [others=5] [bootstrapped]   begins anew; options: [promotion=N] [window=N] [batch=BYTES]
-//         [uncommitted=BYTES] [tail=BYTES] [chunk=BYTES]
+//         [uncommitted=BYTES] [tail=BYTES] [chunk=BYTES] [patience=MS], which is the leader timeout
 //   log N terms=1,1,4 [term=T] [vote=V]   starts N anew with this log
 //   timeout N              N's clock, and only its, goes on to what it waits for
 //   gone N                 N hears that its leader's process has ended
+//   pause N MS             N's process stands still, and notices that afterwards
 //   elect N                timeout N and settle, without a word
 //   run MS                 time passes for all; messages arrive at once
 //   sleep N,N MS           time passes for some; messages wait
@@ -137,6 +138,10 @@ class RaftWorld {
     }
     if (verb == "propose") return propose(node, command);
     if (verb == "change") return change(node, command);
+    if (verb == "pause") {
+      node.core->resumed(node.now + durationOf(command.word(1)));
+      return sleep(command);
+    }
     if (verb == "gone") {
       node.core->leaderGone();
       return answer(node, Result<void>());
@@ -160,6 +165,9 @@ class RaftWorld {
     number("batch", options_.batchBytesMax);
     number("uncommitted", options_.uncommittedBytesMax);
     number("tail", options_.tailBytesMax);
+    int64_t patienceMs = 0;
+    number("patience", patienceMs);
+    options_.leaderTimeout = patienceMs * 1ms;
     number("chunk", options_.snapshotChunkBytes);
     options_.entryBytesMax = std::min(options_.entryBytesMax, options_.uncommittedBytesMax - kEntryOverheadBytes);
     Membership membership;

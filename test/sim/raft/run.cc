@@ -18,6 +18,7 @@ Settings draw(Prng& chance) {
   Options& raft = settings.raft;
   raft.electionTimeout = between(100ms, 500ms);
   raft.heartbeat = raft.electionTimeout / 5;
+  raft.leaderTimeout = between(0ms, 3 * raft.electionTimeout);
   raft.entryBytesMax = 400;
   raft.batchBytesMax = chance.between(100, 2'000);
   raft.windowBytesMax = chance.between(100, 5'000);

@@ -43,6 +43,20 @@ TEST_CASE("AddressBook: a better source wins whenever it speaks, and among equal
   CHECK(book.takeChanged());
 }
 
+TEST_CASE("AddressBook: a broker that moves without a greeting is found by its registration") {
+  for (const int32_t voter : {1, 2, 3}) {
+    AddressBook book(NodeId(1), {{2, kListed}});
+    book.setVoters({NodeId(voter)});
+    book.said(NodeId(3), kSaid);
+    metadata::ImageRef image = metadata::emptyImage();
+    metadata::Broker broker;
+    broker.id = NodeId(3);
+    broker.peer = kMoved;
+    observe(book, image, {2, 3}, {metadata::recordOf(broker)});
+    CHECK(book.all().at(NodeId(3)) == (voter == 2 ? kMoved : kSaid));
+  }
+}
+
 TEST_CASE("AddressBook: who leaves the quorum is forgotten, unless listed; who is about to join is not") {
   AddressBook book(NodeId(1), {{2, kListed}});
   metadata::ImageRef image = metadata::emptyImage();

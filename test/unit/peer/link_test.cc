@@ -231,6 +231,40 @@ TEST_CASE("Link: a single message above the bound still goes when nothing else i
   });
 }
 
+TEST_CASE("RaftLinks: nodes without a vote are connected only while they use the link") {
+  Site site;
+  site.run([&](Shard& shard) -> Co<void> {
+    RaftLinks links(shard, site.calling, {});
+    links.setVoters({NodeId(9)});
+    links.setPeers({{NodeId(1), addressOf(1)}});
+    Link& link = *links.control(NodeId(1));
+    for (int round = 0; round < 2; ++round) {
+      co_await site.world.sleep(70s);
+      CHECK(site.server->connectionCount() == 0);
+      co_await link.open(1s);
+      CHECK(link.isUp());
+    }
+    links.setVoters({NodeId(2)});
+    co_await site.world.sleep(200s);
+    CHECK(site.server->connectionCount() == 2);
+    CHECK(link.figures().failed == 0);
+  });
+}
+
+TEST_CASE("Link: a quiet link notices a cut soon after it is used, and opening it ends in time") {
+  Site site;
+  site.run([&](Shard& shard) -> Co<void> {
+    Link link(shard, site.calling, site.target(), {.upkeep = Upkeep::onDemand});
+    co_await link.open(1s);
+    site.world.network().cut(1, 2);
+    link.post(beat(2, 1, 1));
+    co_await site.until([&] { return !link.isUp(); }, 5s);
+    co_await site.until([&] { return link.isDormant(); }, 70s);
+    co_await shard.within(200ms, link.open(100ms));
+    CHECK_FALSE(link.isUp());
+  });
+}
+
 TEST_CASE("RaftLinks: what keeps a leader in office is not behind entries") {
   Site site;
   site.run([&](Shard& shard) -> Co<void> {

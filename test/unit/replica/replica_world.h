@@ -215,6 +215,7 @@ class ReplicaWorld {
   // --- the controller
   enum class Answers { take, refuse, wait, lose, takeAndLose };
   Answers answers = Answers::take;
+  int fetches = 0;                     // of all followers
   std::vector<std::string> proposals;  // "epoch 1: 1/4 2/5": partition epoch, node/broker epoch
   controller::AlterPartitionsRequest lastProposal;
 
@@ -343,6 +344,7 @@ class ReplicaWorld {
 };
 
 inline kj::Promise<FollowResponse> TestSession::follow(FollowRequest request) {
+  ++world_.fetches;
   if (world_.isCut(from_, to_)) return lostLink();
   return world_.shard.after(kLink)
       .then([this, request = std::move(request)]() mutable { return (*served_)->follow(std::move(request)); })

@@ -32,6 +32,19 @@ TEST_CASE("Replication: what the leader takes is on all replicas before it is ac
   });
 }
 
+TEST_CASE("Replication: an idle follower fetches rarely, and still hears of records and commits at once") {
+  withReplicas(2, [](ReplicaWorld& w) -> Co<void> {
+    for (int64_t end : {5, 10}) {
+      const int before = w.fetches;
+      CHECK_FALSE(co_await w.within(20s, [&] { return w.fetches > before + 13; }));
+      Sent sent = w.produce(1, 5);
+      CHECK(co_await w.within(200ms, [&] { return sent.isDone(); }));
+      CHECK(co_await w.within(600ms, [&] { return w.partition(2).highWatermark() == Offset(end); }));
+    }
+    CHECK(w.proposals.empty());
+  });
+}
+
 TEST_CASE("Replication: under page-cache written is durable, also at the followers") {
   config::TopicSettings settings;
   settings.durability = config::Durability::pageCache;
