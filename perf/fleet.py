@@ -7,7 +7,9 @@ size needs about 5 GB of memory. The exit status is 1 if a request fails or the 
 import argparse
 import collections
 import contextlib
+import functools
 import json
+import os
 import pathlib
 import re
 import signal
@@ -33,9 +35,14 @@ def array(items: list[bytes]) -> bytes:
     return struct.pack(">i", len(items)) + b"".join(items)
 
 
+def pid_of(node: Node) -> int:
+    assert node.process is not None
+    return node.process.pid
+
+
 def cpu_seconds(node: Node) -> float:
     """Of all threads, in a finer unit than that of /proc/PID/stat. The number is what clock_getcpuclockid(3) returns."""
-    return time.clock_gettime(~node.process.pid << 3 | 2)
+    return time.clock_gettime(~pid_of(node) << 3 | 2)
 
 
 def wait_for(what: str, condition: Callable[[], bool], every: float = 1) -> None:
@@ -61,11 +68,11 @@ class Fleet:
 
     @contextlib.contextmanager
     def stage(self, name: str) -> Iterator[None]:
-        before = {node.process.pid: cpu_seconds(node) for node in self.running()}
+        before = {pid_of(node): cpu_seconds(node) for node in self.running()}
         began = time.monotonic()
         yield
         seconds = time.monotonic() - began
-        used = sum(cpu_seconds(node) - before.get(node.process.pid, 0) for node in self.running())
+        used = sum(cpu_seconds(node) - before.get(pid_of(node), 0) for node in self.running())
         memory = self.memory()
         print(f"{name:42}{seconds:9.1f}{used / seconds:7.2f}{sum(memory) / 1e6:10.0f}{max(memory) / 1e6:12.0f}", flush=True)
 
@@ -134,7 +141,7 @@ class Fleet:
         before = sum(self.memory())
         with self.stage(f"commit {count:,} offsets"):
             for number in range(groups):
-                wait_for("a coordinator", lambda number=number: self.commit(f"group-{number}", offsets), 0.1)
+                wait_for("a coordinator", functools.partial(self.commit, f"group-{number}", offsets), 0.1)
         self.idle("idle with offsets", 20)
         print(f"  {(sum(self.memory()) - before) / count:.0f} bytes of memory for each offset")
 
@@ -156,8 +163,8 @@ class Fleet:
             self.start()
         if offsets > 0:
             self.commit_offsets(offsets)
-        for node in reversed(self.running()):
-            node.process.send_signal(signal.SIGSTOP)  # the last nodes must not react to the end of the first
+        for node in self.running():
+            os.kill(pid_of(node), signal.SIGSTOP)  # the last nodes must not react to the end of the first
         for node in self.running():
             node.kill()
         with self.stage("restart after kill -9 of all nodes"):

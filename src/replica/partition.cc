@@ -11,7 +11,6 @@
 namespace mq::replica {
 namespace {
 constexpr int64_t kNoCheck = -1;
-constexpr Duration kWaitRemembered = 5s;  // a producer whose request timed out sends it again
 
 Failure storageFailure(std::string reason) { return Failure(Error::kafkaStorageError, std::move(reason)); }
 }  // namespace
@@ -64,7 +63,7 @@ void Partition::setAssignment(const metadata::Partition& assignment) {
   auto leaves = [&](NodeId node) {
     return std::ranges::count(assignment.isr, node) + std::ranges::count(verifiedEligible_, node) == 0;
   };
-  const bool rechecks = wasLeader && tierHead_->sequence > 0 &&
+  const bool rechecks = wasLeader && tierHead()->sequence > 0 &&
                         (std::ranges::any_of(followers_.inSync(), leaves) || std::ranges::any_of(wereEligible, leaves));
   isInSync_ = std::ranges::count(assignment.isr, self_) > 0;
   isDiverged_ = std::ranges::count(assignment.diverged, self_) > 0;
@@ -117,7 +116,7 @@ void Partition::setSettings(const config::TopicSettings& settings) {
 }
 
 void Partition::show(metrics::Registry& registry) {
-  shardMetrics_ = &registry.shard;
+  traffic_.setMetrics(&registry.shard);
   shown_ = registry.add(log_->metrics(), {.value = name_.topic, .partition = name_.partition},
                         [this] { log_->refreshMetrics(); });
 }
@@ -126,7 +125,7 @@ void Partition::stop(const Failure& why) {
   if (stopped_) return;
   stopped_ = why;
   shown_ = {};
-  shardMetrics_ = nullptr;
+  traffic_.setMetrics(nullptr);
   if (log_) log_->observe(nullptr);
   log_ = nullptr;
   nextAssignment_.reset();
@@ -136,11 +135,9 @@ void Partition::stop(const Failure& why) {
 }
 
 void Partition::endWaits() {
-  waitingSince_.reset();
-  for (auto* waits : {&waiting_, &deletions_}) {
-    for (Waiting& waiting : *waits) waiting.passed->fulfill();
-    waits->clear();
-  }
+  waits_.endAll();
+  for (Deletion& deletion : deletions_) deletion.passed->fulfill();
+  deletions_.clear();
 }
 
 Error Partition::epochProblem(LeaderEpoch currentLeaderEpoch) const {
@@ -199,8 +196,9 @@ kj::Promise<Result<Produced>> Partition::append(MutableBytes batch, Acks acks, A
       self->appendFailed(appended.failure());
       co_return appended.failure();
     }
-    Timing timing{.written = self->shard_.now()};
-    self->countAppend(*appended, batch.size(), options.received, timing.written);
+    AppendTiming timing{.written = self->shard_.now()};
+    self->noteActive();
+    self->traffic_.appended(*appended, batch.size(), options.received, timing.written);
     if (options.onWritten) options.onWritten();
     Produced produced{appended->offsets.first, appended->logAppendTime, self->logStart()};
     if (acks == Acks::none) co_return produced;
@@ -264,77 +262,28 @@ kj::Promise<Result<void>> Partition::whenCommitted(Offset end) {
   });
 }
 
-kj::Promise<void> Partition::whenHighWatermark(Offset end, Timing* timing) {
+kj::Promise<void> Partition::whenHighWatermark(Offset end, AppendTiming* timing) {
   const bool isDurable = log_ != nullptr && end <= log_->durableEnd();
   if (isDurable && timing != nullptr) timing->durable = timing->written;
   if (end <= highWatermark_) return kj::READY_NOW;
-  while (!waiting_.empty() && !waiting_.front().passed->isWaiting()) waiting_.pop_front();  // timed out
-  const Instant now = shard_.now();
-  if (!waitingSince_ || (waiting_.empty() && now - lastWait_ > kWaitRemembered)) waitingSince_ = now;
-  lastWait_ = now;
   noteActive();
-  auto promise = kj::newPromiseAndFulfiller<void>();
-  auto at = std::upper_bound(waiting_.begin(), waiting_.end(), end,
-                             [](Offset wanted, const Waiting& waiting) { return wanted < waiting.end; });
-  waiting_.insert(at, Waiting{end, kj::mv(promise.fulfiller), timing, isDurable});
-  return kj::mv(promise.promise);
+  return waits_.add(end, isDurable, timing, shard_.now());
 }
 
-Duration Partition::stalledFor() const {
-  if (!waitingSince_) return Duration::zero();
-  const Instant now = shard_.now();
-  const bool isAwaited =
-      now - lastWait_ <= kWaitRemembered ||
-      std::ranges::any_of(waiting_, [](const Waiting& waiting) { return waiting.passed->isWaiting(); });
-  return isAwaited ? now - *waitingSince_ : Duration::zero();
-}
+Duration Partition::stalledFor() const { return waits_.stalledFor(shard_.now()); }
 
 void Partition::noteActive() {
   if (!stopped_ && !std::exchange(isActive_, true)) watcher_.active(*this);
 }
 
-void Partition::countAppend(const storage::Appended& appended, size_t bytes, std::optional<Instant> received,
-                            Instant now) {
-  bytesIn_.add(bytes, now);
+void Partition::countWait(const AppendTiming& timing, Acks acks) {
+  if (!isLeader()) return;
+  traffic_.waited(timing, acks == Acks::all && !followers_.isAlone(), shard_.now());
   noteActive();
-  if (!appended.duplicate) {
-    activity_.bytesIn += bytes;
-    activity_.recordsIn += static_cast<uint64_t>(appended.offsets.end - appended.offsets.first);
-  }
-  if (!received || shardMetrics_ == nullptr) return;
-  activity_.queue.add(now - *received);
-  shardMetrics_->produceQueue.observe(now - *received);
-}
-
-// A wait that has timed out counts too, against the stage in which it was.
-void Partition::countWait(const Timing& timing, Acks acks) {
-  if (shardMetrics_ == nullptr || !isLeader()) return;
-  const Instant now = shard_.now();
-  const Instant durableAt = timing.durable.value_or(now);
-  noteActive();
-  activity_.sync.add(durableAt - timing.written);
-  shardMetrics_->produceSync.observe(durableAt - timing.written);
-  if (acks != Acks::all || followers_.isAlone()) return;
-  activity_.replication.add(now - durableAt);
-  shardMetrics_->produceReplication.observe(now - durableAt);
-  if (timing.lastFollower != kNoNode) activity_.follower(timing.lastFollower).add(now - durableAt);
-}
-
-// Without followers the wait ends now, so countWait() needs no second time.
-void Partition::noteDurable(Offset end) {
-  if (followers_.isAlone()) return;
-  auto waiting = std::ranges::partition_point(waiting_, &Waiting::isDurable);
-  if (waiting == waiting_.end()) return;
-  const Instant now = shard_.now();
-  for (; waiting != waiting_.end() && waiting->end <= end; ++waiting) {
-    waiting->isDurable = true;
-    if (waiting->timing != nullptr && waiting->passed->isWaiting()) waiting->timing->durable = now;
-  }
 }
 
 bool Partition::isStillActive() {
-  const Instant now = shard_.now();
-  isActive_ = waitingSince_ || !activity_.isEmpty() || bytesIn_.perSecond(now) + bytesOut_.perSecond(now) > 0;
+  isActive_ = waits_.isWaiting() || !traffic_.isIdle(shard_.now());
   return isActive_;
 }
 
@@ -348,13 +297,7 @@ void Partition::advanceHighWatermark(NodeId reporter) {
 void Partition::setHighWatermark(Offset next, NodeId reporter) {
   highWatermark_ = next;
   log_->setHighWatermark(next);
-  while (!waiting_.empty() && waiting_.front().end <= highWatermark_) {
-    const Waiting& waiting = waiting_.front();
-    if (waiting.timing != nullptr && waiting.passed->isWaiting()) waiting.timing->lastFollower = reporter;
-    waiting.passed->fulfill();
-    waiting_.pop_front();
-  }
-  waitingSince_ = waiting_.empty() ? std::nullopt : std::optional(shard_.now());
+  if (waits_.isWaiting()) waits_.committed(next, reporter, shard_.now());
   uint64_t bytes = log_->sizeBytes();
   uint64_t more = bytes > readableBytes_ ? bytes - readableBytes_ : 1;
   readableBytes_ = bytes;
@@ -370,7 +313,8 @@ void Partition::written(Offset end) {
 
 void Partition::durable(Offset end) {
   if (isLeader()) {
-    noteDurable(end);
+    // Without followers the waits end now, so they need no second time.
+    if (!followers_.isAlone() && waits_.isWaiting()) waits_.durable(end, shard_.now());
     advanceHighWatermark();
   } else if (isFollower()) {
     watcher_.durableHere(*this);
@@ -439,7 +383,7 @@ Fetched Partition::fetch(const Fetch& request) {
     const bool isAhead = asFollower && request.from > log_->end();
     fetched.error = isAhead ? Error::offsetNotAvailable : Error::offsetOutOfRange;
     // A follower may have begun after tiered records that its metadata does not show yet.
-    if (asFollower && !isAhead && settings_.remoteStorage && request.from >= tierHead_->start)
+    if (asFollower && !isAhead && settings_.remoteStorage && request.from >= tierHead()->start)
       fetched.error = Error::notLeaderOrFollower;
     return fetched;
   }
@@ -458,13 +402,14 @@ Fetched Partition::fetch(const Fetch& request) {
   Result<storage::LogSlice> slice =
       log_->read(std::max(request.from, localStart()), request.bytesMax, upTo, request.firstBatchWhole, request.disk);
   if (!slice) {
-    const bool isBeingMended = slice.errorCode() == Error::corruptMessage && replicas_.size() > 1 && !isBeyondRepair_;
+    const bool isBeingMended =
+        slice.errorCode() == Error::corruptMessage && replicas_.size() > 1 && !repair_.isBeyondRepair();
     fetched.error = isBeingMended ? Error::kafkaStorageError : slice.errorCode();
     return fetched;
   }
   fetched.cold = std::move(slice->cold);
   if (fetched.cold.file) return fetched;
-  noteRead(request.from);
+  if (repair_.isRepeatedRead(request.from)) suspect(request.from);
   if (request.isolation == Isolation::readCommitted && slice->file) {
     auto aborted = abortedIn(*slice, upTo);
     fetched.error = aborted.errorCode();
@@ -480,8 +425,7 @@ Fetched Partition::fetch(const Fetch& request) {
 }
 
 void Partition::countBytesOut(uint64_t bytes) {
-  bytesOut_.add(bytes, shard_.now());
-  activity_.bytesOut += bytes;
+  traffic_.sent(bytes, shard_.now());
   noteActive();
 }
 
@@ -586,7 +530,7 @@ Partition::EpochEnd Partition::boundaryOf(LeaderEpoch epoch) const {
 
 kj::Promise<Result<Offset>> Partition::deleteRecords(Offset before) {
   if (Error error = unserved(kNoLeaderEpoch); error != Error::none) return Result<Offset>(error);
-  if (!settings_.cleanup.deletes && tierHead_->isEmpty()) {  // see Tier::moveStart()
+  if (!settings_.cleanup.deletes && tierHead()->isEmpty()) {  // see Tier::moveStart()
     return Result<Offset>(failure(Error::policyViolation,
                                   "{}: records of a topic without cleanup.policy=delete cannot be deleted", name_));
   }

@@ -13,7 +13,6 @@
 // Consumers see records below the high watermark; read_committed ones below the last stable offset, which is the first
 // offset of the oldest transaction that is still open (or decided but not yet below the high watermark).
 #pragma once
-#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -29,11 +28,13 @@
 #include "metadata/image.h"
 #include "metrics/registry.h"
 #include "record/validate.h"
-#include "replica/activity.h"
+#include "replica/commit_waits.h"
 #include "replica/followers.h"
-#include "replica/rate.h"
+#include "replica/repair_state.h"
 #include "replica/replication.h"
 #include "replica/tier.h"
+#include "replica/tiered_range.h"
+#include "replica/traffic_meter.h"
 #include "runtime/file.h"
 #include "runtime/shard.h"
 #include "storage/log.h"
@@ -186,11 +187,11 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   Offset highWatermark() const { return highWatermark_; }
   Offset lastStableOffset() const;
   uint64_t sizeBytes() const;
-  const Rate& bytesIn() const { return bytesIn_; }    // from producers, as sent
-  const Rate& bytesOut() const { return bytesOut_; }  // to consumers, as stored
+  const Rate& bytesIn() const { return traffic_.bytesIn(); }    // from producers, as sent
+  const Rate& bytesOut() const { return traffic_.bytesOut(); }  // to consumers, as stored
   // Whether it has had traffic or waiting producers lately. After false, the next activity calls Watcher::active().
   bool isStillActive();
-  Activity takeActivity() { return std::exchange(activity_, {}); }  // since the last call
+  Activity takeActivity() { return traffic_.takeActivity(); }  // since the last call
   // For how long the high watermark has stood still under waiting producers; zero if none waits.
   Duration stalledFor() const;
   // Set: every call answers KAFKA_STORAGE_ERROR, for this reason.
@@ -290,21 +291,21 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   kj::Promise<storage::Mended> mend(Offset first, Buffer copy);
   kj::Promise<Result<Buffer>> copy(Offset from);  // see CopyRequest
   // Until then readers that meet damage are told to try again (KAFKA_STORAGE_ERROR), from then on CORRUPT_MESSAGE.
-  void setBeyondRepair(bool is) { isBeyondRepair_ = is; }
+  void setBeyondRepair(bool is) { repair_.setBeyondRepair(is); }
   // While it is held back it names no place: nobody may come to count on a log that is about to be given up.
   void holdBack(bool held);
-  bool takeLackOfSpace() { return std::exchange(lacksSpace_, false); }
+  bool takeLackOfSpace() { return repair_.takeLackOfSpace(); }
 
   // --- tiered storage (tier/)
 
-  const metadata::TierHeadRef& tierHead() const { return tierHead_; }  // never null
+  const metadata::TierHeadRef& tierHead() const { return tiered_.head(); }  // never null
   bool isStopped() const { return stopped_.has_value(); }
   // The log, for this turn. Null while it is offline, is being truncated or needs a seed.
   storage::Log* tieredLog();
   // The local records below this offset are in the store or deleted, so the local log does not need them.
   Offset tieredEnd() const;
   // This broker has seen the objects that hold its local records below this offset. A full disk deletes no others.
-  Offset seenInStore() const { return seenInStore_; }
+  Offset seenInStore() const { return tiered_.seenInStore(); }
   void setSeenInStore(Offset end);
   void limitLocalRetention();  // to tieredEnd(), which grows while a follower catches up
   // The log cannot continue the head. Until seedFromTier(), a leader serves nothing and a follower fetches nothing.
@@ -333,17 +334,9 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   void stop(const Failure& why);
 
  private:
-  // The wait of a produced batch. Its append owns it.
-  struct Timing {
-    Instant written;
-    std::optional<Instant> durable = std::nullopt;  // on this node
-    NodeId lastFollower = kNoNode;                  // whose report ended the wait
-  };
-  struct Waiting {
+  struct Deletion {
     Offset end;
-    mutable kj::Own<kj::PromiseFulfiller<void>> passed;  // or over for another reason: who waits looks
-    Timing* timing = nullptr;                            // valid only while passed->isWaiting()
-    bool isDurable = false;                              // on this node
+    kj::Own<kj::PromiseFulfiller<void>> passed;  // or the wait is over for another reason
   };
 
   void written(Offset end) override;
@@ -355,9 +348,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   void compacted() override;
   void advanceCompacted();
   void noteActive();
-  void countAppend(const storage::Appended& appended, size_t bytes, std::optional<Instant> received, Instant now);
-  void countWait(const Timing& timing, Acks acks);
-  void noteDurable(Offset end);
+  void countWait(const AppendTiming& timing, Acks acks);
   storage::Removed fateOf(Offset from);
 
   // none, or why a client cannot be served with its idea of the leader epoch (-1: it has none).
@@ -370,7 +361,6 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   void beginLeading(std::vector<NodeId> isr, int32_t partitionEpoch);
   void endWaits();
   void callHealer();
-  void noteRead(Offset from);
   void appendFailed(const Failure& why);
   NodeId nearerReplica(const Fetch& request) const;
   void lookAtFollowers(bool mayEnter);
@@ -383,7 +373,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   void beginAt(Offset start, storage::Removed removed = storage::Removed::discard);
   void cutDone(const Result<void>& outcome);
   void advanceHighWatermark(NodeId reporter = kNoNode);  // the follower whose news is the occasion
-  kj::Promise<void> whenHighWatermark(Offset end, Timing* timing = nullptr);
+  kj::Promise<void> whenHighWatermark(Offset end, AppendTiming* timing = nullptr);
   kj::Promise<void> whenAllBeginAt(Offset start);
   void releaseDeletions();
   Failure notYet() const;
@@ -391,12 +381,9 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   Result<std::vector<AbortedTransaction>> abortedIn(const storage::LogSlice& slice, Offset upTo);
 
   void tierChanged();
-  bool agreesWithTier() const;  // the log has the head's last record, or starts after it
   void compareWithTier();
   void alignStartsAfterDiscard();
   bool awaitsTierSeed(Offset start);
-  bool lacksTierHead(const Followed& news) const;
-  std::vector<storage::ProducerView> unfinishedTieredTransactions() const;
   storage::Removed fateBefore(const TierSeed& seed) const;
   Co<Result<void>> applyTierSeed(TierSeed seed);
   Co<Result<Offset>> deleteTieredRecords(Offset before);
@@ -424,18 +411,9 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   // Tiered storage.
   Tier* tier_ = nullptr;
   RemoteReader* remote_ = nullptr;
-  metadata::TierHeadRef tierHead_ = std::make_shared<const metadata::TierHead>();
-  Offset seenInStore_{0};
+  TieredRange tiered_{settings_};
   bool needsTierSeed_ = false;
   uint32_t downloads_ = 0;
-
-  // Health.
-  bool isHeldBack_ = false;
-  bool isBeyondRepair_ = false;
-  bool lacksSpace_ = false;
-  uint32_t repeatedReads_ = 0;
-  Offset lastRead_{-1};
-  Instant handOverAfter_;
 
   // As leader.
   uint64_t reign_ = 0;    // grows when leadership is lost: what waited in an earlier one will not come to be
@@ -455,15 +433,12 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   std::optional<metadata::Partition> nextAssignment_;  // that came meanwhile
 
   Offset highWatermark_{0};
-  uint64_t readableBytes_ = 0;   // of the log when the high watermark last moved
-  std::deque<Waiting> waiting_;  // by end, ascending
-  std::deque<Waiting> deletions_;
-  Rate bytesIn_, bytesOut_;
-  Activity activity_;
-  metrics::ShardMetrics* shardMetrics_ = nullptr;  // between show() and stop()
+  uint64_t readableBytes_ = 0;  // of the log when the high watermark last moved
+  CommitWaits waits_;
+  std::vector<Deletion> deletions_;
+  RepairState repair_;
+  TrafficMeter traffic_;
   bool isActive_ = false;
-  std::optional<Instant> waitingSince_;  // producers have waited since then, and the high watermark has not moved
-  Instant lastWait_;
   metrics::Registration shown_;
 };
 

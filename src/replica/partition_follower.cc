@@ -22,7 +22,8 @@ bool hasLaterEpoch(Bytes batches, LeaderEpoch epoch) {
 }  // namespace
 
 std::optional<FollowPlace> Partition::followPlace() const {
-  if (!isFollower() || isCutting_ || isHeldBack_ || needsTierSeed_ || log_->offlineReason()) return std::nullopt;
+  if (!isFollower() || isCutting_ || repair_.isHeldBack() || needsTierSeed_ || log_->offlineReason())
+    return std::nullopt;
   return FollowPlace{.id = id_,
                      .leaderEpoch = leaderEpoch_,
                      .from = log_->end(),
@@ -44,12 +45,12 @@ kj::Promise<Partition::Next> Partition::replicate(Followed news, std::shared_ptr
   if (news.leaderEpoch != leaderEpoch_) return Next::stay;
   if (news.error == Error::offsetOutOfRange) {
     leaderStart_ = news.logStart;
-    const bool missedRecall = tierHead_->sequence > 0 && log_->start() > std::max(news.logStart, tierHead_->end);
+    const bool missedRecall = tierHead()->sequence > 0 && log_->start() > std::max(news.logStart, tierHead()->end);
     if (missedRecall && log_->end() <= news.highWatermark) {
       beginAt(news.logStart);  // the leader has all records of this log, and older ones that the store lacks
       return Next::stay;
     }
-    if (lacksTierHead(news)) return Next::later;
+    if (tiered_.isBehind(*log_, news)) return Next::later;
     if (!awaitsTierSeed(news.logStart)) beginAt(news.logStart, fateOf(news.logStart));
     return Next::stay;
   }
@@ -93,7 +94,7 @@ kj::Promise<Partition::Next> Partition::replicate(Followed news, std::shared_ptr
     return Next::later;
   }
   if (isInSync_) {
-    activity_.bytesCopied += news.bytes.size();
+    traffic_.copied(news.bytes.size());
     noteActive();
   }
   auto outcome = kj::newPromiseAndFulfiller<Next>();
@@ -139,7 +140,7 @@ void Partition::followHighWatermark() {
 void Partition::followStart() {
   Offset start = std::min(leaderStart_, highWatermark_);
   // The leader has not heard of local retention, which matters once the store no longer has those records.
-  start = std::max(start, std::min(log_->start(), tierHead_->discardedEnd));
+  start = std::max(start, std::min(log_->start(), tierHead()->discardedEnd));
   if (start <= durableStart_ || isMovingStart_) return;
   isMovingStart_ = true;
   shard_.spawn(log_->deleteRecordsTo(start)

@@ -8,8 +8,6 @@ namespace mq::replica {
 namespace {
 
 constexpr uint32_t kCopyBytes = 1_MiB;
-constexpr uint32_t kRepeatsSuspect = 2;
-constexpr Duration kHandOverEvery = 30s;  // where all disks are full, leadership must not go round and round
 
 // Of the whole batches with good checksums at the beginning.
 size_t goodBytes(Bytes batches) {
@@ -23,8 +21,8 @@ size_t goodBytes(Bytes batches) {
 }  // namespace
 
 bool Partition::ails() const {
-  return isHeldBack_ ||
-         (replicas_.size() > 1 && (offlineReason() || isUnreadable() || lacksSpace_ || !damage().empty()));
+  return repair_.isHeldBack() ||
+         (replicas_.size() > 1 && (offlineReason() || isUnreadable() || repair_.lacksSpace() || !damage().empty()));
 }
 
 void Partition::callHealer() {
@@ -39,29 +37,18 @@ void Partition::suspect(Offset offset) {
   if (log_) log_->suspect(offset);
 }
 
-// Bytes are sent unread, and the protocol has no word for a bad checksum; but a reader that meets one asks again.
-void Partition::noteRead(Offset from) {
-  repeatedReads_ = from == std::exchange(lastRead_, from) ? repeatedReads_ + 1 : 0;
-  if (repeatedReads_ >= kRepeatsSuspect) suspect(from);
-}
-
 kj::Promise<storage::Mended> Partition::mend(Offset first, Buffer copy) {
   if (!log_) return storage::Mended::later;
   return log_->mend(first, std::move(copy));
 }
 
 void Partition::holdBack(bool held) {
-  if (std::exchange(isHeldBack_, held) != held && !stopped_) watcher_.followAnew(*this);
+  if (repair_.holdBack(held) && !stopped_) watcher_.followAnew(*this);
 }
 
 void Partition::appendFailed(const Failure& why) {
   if (why.error != Error::kafkaStorageError || stopped_ || !isInSync_ || log_->hasSpace()) return;
-  if (isLeader()) {
-    if (shard_.now() < handOverAfter_) return;
-    handOverAfter_ = shard_.now() + kHandOverEvery;
-  }
-  lacksSpace_ = true;
-  callHealer();
+  if (repair_.noteLackOfSpace(isLeader(), shard_.now())) callHealer();
 }
 
 kj::Promise<Result<Buffer>> Partition::copy(Offset from) {

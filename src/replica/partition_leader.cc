@@ -48,7 +48,7 @@ Followed Partition::follow(const FollowerId& who, const FollowPlace& place, bool
   // KIP-279). Only then is an end behind ours out of range: both say so together.
   bool isForeign = false;
   const bool continuesTier =
-      !tierHead_->isEmpty() && place.from == tierHead_->end && place.lastEpoch == tierHead_->lastEpoch;
+      !tierHead()->isEmpty() && place.from == tierHead()->end && place.lastEpoch == tierHead()->lastEpoch;
   if (place.lastEpoch != kNoLeaderEpoch && !continuesTier) {
     EpochEnd end = boundaryOf(place.lastEpoch);
     if (end.end.value() >= 0 && (end.epoch < place.lastEpoch || end.end < place.from)) {
@@ -61,7 +61,8 @@ Followed Partition::follow(const FollowerId& who, const FollowPlace& place, bool
     isForeign = !isKnown && place.from == log_->start() && !followers_.isInSync(who.node);
   }
   // A disk that was copied before a recall lacks records that have left the store. As leader it would delete them.
-  const bool missedRecall = mayHaveMissedRecall(who.node) && place.logStart > std::max(news.logStart, tierHead_->end) &&
+  const bool missedRecall = mayHaveMissedRecall(who.node) &&
+                            place.logStart > std::max(news.logStart, tierHead()->end) &&
                             !retentionExplains(place.logStart, segments(), settings_, shard_.wallNow());
   if (isForeign || missedRecall || place.from < log_->start() || place.from > log_->end()) {
     news.error = Error::offsetOutOfRange;
@@ -93,7 +94,7 @@ Followed Partition::follow(const FollowerId& who, const FollowPlace& place, bool
 
 // A replica that the controller may elect without a comparison must never restart its log.
 bool Partition::mayHaveMissedRecall(NodeId node) const {
-  return tierHead_->sequence > 0 && !followers_.isInSync(node) && std::ranges::count(verifiedEligible_, node) == 0;
+  return tierHead()->sequence > 0 && !followers_.isInSync(node) && std::ranges::count(verifiedEligible_, node) == 0;
 }
 
 void Partition::report(const FollowerId& who, const DurableReport& report) {
@@ -152,7 +153,7 @@ kj::Promise<void> Partition::whenAllBeginAt(Offset start) {
 
 void Partition::releaseDeletions() {
   if (followers_.inSync().size() < inSyncNeeded()) return;  // an eligible replica may lead next
-  std::erase_if(deletions_, [&](Waiting& waiting) {
+  std::erase_if(deletions_, [&](Deletion& waiting) {
     if (!followers_.beginAt(waiting.end)) return false;
     waiting.passed->fulfill();
     return true;
@@ -192,7 +193,7 @@ std::optional<std::vector<NodeId>> Partition::wantedInSync(
     if (!mayEnter(node, incarnation)) return false;
     if (!mayHaveMissedRecall(node)) return true;
     const Offset start =
-        latestExplainedStart(std::max(logStart(), tierHead_->end), segments(), settings_, shard_.wallNow());
+        latestExplainedStart(std::max(logStart(), tierHead()->end), segments(), settings_, shard_.wallNow());
     return followers_.serves(node, std::min(start, wantedOfFollowers().end));
   };
   auto wanted = followers_.wanted(now, lagMax, wantedOfFollowers(), isWelcome);

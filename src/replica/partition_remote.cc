@@ -48,7 +48,7 @@ bool Partition::fetchRemote(const Fetch& request, Offset upTo, Fetched& fetched)
     for (const storage::AbortedTransaction& each : remote.aborted)
       fetched.aborted.push_back({each.producer, each.first});
   }
-  if (request.isCounted) bytesOut_.add(slice.length, shard_.now());
+  if (request.isCounted) traffic_.sentFromTier(slice.length, shard_.now());
   noteActive();
   fetched.file = std::move(slice.file);
   fetched.position = slice.position;
@@ -60,11 +60,11 @@ bool Partition::fetchRemote(const Fetch& request, Offset upTo, Fetched& fetched)
 // As boundaryOf(), including the epochs of tiered records. nullopt: they are being downloaded.
 Result<std::optional<Partition::EpochEnd>> Partition::tieredBoundaryOf(LeaderEpoch epoch) {
   const std::vector<storage::EpochStart>& local = log_->epochs();
-  if (epoch >= leaderEpoch_ || epoch == kNoLeaderEpoch || tierHead_->sequence == 0) return boundaryOf(epoch);
+  if (epoch >= leaderEpoch_ || epoch == kNoLeaderEpoch || tierHead()->sequence == 0) return boundaryOf(epoch);
   std::vector<storage::EpochStart> older;
   if (logStart() < localStart() && (local.empty() || epoch < local.front().epoch)) {
-    if (epoch >= tierHead_->lastEpoch) {
-      older = {{tierHead_->lastEpoch, logStart()}};  // only its end matters
+    if (epoch >= tierHead()->lastEpoch) {
+      older = {{tierHead()->lastEpoch, logStart()}};  // only its end matters
     } else {
       if (remote_ == nullptr) return noSegmentStore(*this);
       auto tiered = remote_->epochs(*this);
@@ -92,7 +92,7 @@ kj::Promise<Result<Partition::EpochEnd>> Partition::findEpochEnd(LeaderEpoch epo
 // As storage::Log::offsetForTime(), over the tiered and the local records. The caller keeps the partition alive.
 kj::Promise<Result<TimestampedOffset>> Partition::offsetForTime(int64_t timestamp) {
   if (!settings_.remoteStorage && logStart() == localStart()) return log_->offsetForTime(timestamp);
-  const metadata::TierHead& head = *tierHead_;
+  const metadata::TierHead& head = *tierHead();
   const auto atOffset = [this](Offset offset) -> kj::Promise<Result<TimestampedOffset>> {
     const auto found = [offset](LeaderEpoch epoch) -> Result<TimestampedOffset> {
       return TimestampedOffset{.offset = offset, .epoch = epoch};

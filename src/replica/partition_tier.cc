@@ -9,12 +9,7 @@ namespace mq::replica {
 
 Offset Partition::localStart() const { return log_ ? log_->start() : Offset{-1}; }
 
-Offset Partition::logStart() const {
-  if (!log_) return Offset{-1};
-  // Retention may have moved the local start beyond the head's end before the topic became tiered.
-  const bool continuesHead = !tierHead_->isEmpty() && log_->start() <= tierHead_->end;
-  return continuesHead ? tierHead_->start : std::max(tierHead_->start, log_->start());
-}
+Offset Partition::logStart() const { return log_ ? tiered_.logStart(*log_) : Offset{-1}; }
 
 void Partition::setTier(Tier* tier) {
   tier_ = tier;
@@ -23,8 +18,7 @@ void Partition::setTier(Tier* tier) {
 
 void Partition::setTierHead(metadata::TierHeadRef head) {
   const Offset before = logStart();
-  tierHead_ = std::move(head);
-  seenInStore_ = std::min(seenInStore_, tierHead_->end);
+  tiered_.setHead(std::move(head));
   if (stopped_) return;
   tierChanged();
   alignStartsAfterDiscard();
@@ -37,40 +31,26 @@ void Partition::tierChanged() {
   limitLocalRetention();
   // Compaction in the store drops tombstones without waiting for replicas, and a recall brings the result back here.
   // A follower whose log ends below that offset must restart it, or it keeps deleted keys.
-  if (isLeader() && tieredLog() != nullptr && tierHead_->compactedEnd > log_->compactedEverywhere())
-    log_->setCompactedEverywhere(std::min(tierHead_->compactedEnd, log_->end()));
-  if (tier_ != nullptr && (settings_.remoteStorage || tierHead_->sequence > 0)) tier_->changed(*this);
+  if (isLeader() && tieredLog() != nullptr && tierHead()->compactedEnd > log_->compactedEverywhere())
+    log_->setCompactedEverywhere(std::min(tierHead()->compactedEnd, log_->end()));
+  if (tier_ != nullptr && (settings_.remoteStorage || tierHead()->sequence > 0)) tier_->changed(*this);
 }
 
 storage::Log* Partition::tieredLog() {
   return log_ == nullptr || isCutting_ || needsTierSeed_ || log_->offlineReason() ? nullptr : log_;
 }
 
-bool Partition::agreesWithTier() const {
-  const metadata::TierHead& head = *tierHead_;
-  if (log_->end() < std::max(head.start, head.end)) return false;
-  // A log starts at or after the head's end only because it agreed with the head before.
-  if (head.isEmpty() || log_->start() >= head.end) return true;
-  const LeaderEpoch epoch = storage::epochAt(log_->epochs(), head.end - 1);
-  if (epoch == head.lastEpoch) return true;
-  // The copy of a compacted log lacks the epochs whose records were all removed.
-  return settings_.cleanup.compacts && epoch < head.lastEpoch && log_->lastEpoch() >= head.lastEpoch;
-}
-
-Offset Partition::tieredEnd() const {
-  if (log_ == nullptr || isCutting_ || !agreesWithTier()) return Offset(0);
-  return settings_.remoteRecall ? tierHead_->start : std::max(tierHead_->start, tierHead_->end);
-}
+Offset Partition::tieredEnd() const { return log_ == nullptr || isCutting_ ? Offset(0) : tiered_.coveredEnd(*log_); }
 
 void Partition::setSeenInStore(Offset end) {
-  seenInStore_ = std::min(end, tierHead_->end);
+  tiered_.setSeenInStore(end);
   limitLocalRetention();
 }
 
 // tier/ applies retention to a tiered log. The log itself may only delete uploaded segments when its disk is full.
 void Partition::limitLocalRetention() {
   if (log_ == nullptr) return;
-  const Offset keepFrom = std::min(tieredEnd(), std::max(seenInStore_, tierHead_->start));
+  const Offset keepFrom = std::min(tieredEnd(), std::max(seenInStore(), tierHead()->start));
   log_->limitRetention(storage::RetentionOwner::tier,
                        settings_.remoteStorage ? storage::RetentionLimits{.keepFrom = keepFrom, .ms = -1, .bytes = -1}
                                                : storage::RetentionLimits{});
@@ -80,13 +60,13 @@ void Partition::limitLocalRetention() {
 // every replica that may be elected does, so that no election changes what it serves. Refilling the shorter logs
 // instead would restart them, and leave the newest records on the leader alone.
 void Partition::alignStartsAfterDiscard() {
-  if (tierHead_->discardedEnd <= tierHead_->start || isCutting_) return;
+  if (tierHead()->discardedEnd <= tierHead()->start || isCutting_) return;
   if (isFollower()) followStart();
   if (!isLeader() || needsTierSeed_) return;
   Offset start = log_->start();
   for (const NodeId node : replicas_)
     if (!mayHaveMissedRecall(node)) start = std::max(start, followers_.startOf(node));
-  start = std::min({start, tierHead_->discardedEnd, log_->durableEnd()});
+  start = std::min({start, tierHead()->discardedEnd, log_->durableEnd()});
   if (start <= log_->start()) return;
   shard_.log().info("retention", "{}: log start moves from {} to {}, because the tiered records were deleted", name_,
                     log_->start(), start);
@@ -97,27 +77,16 @@ void Partition::alignStartsAfterDiscard() {
 
 // --- a log that has to start again at the head's end
 
-// Every transaction below the head's end was complete when it was uploaded. One that is still open here lost its marker
-// in an unclean election or a restore.
-std::vector<storage::ProducerView> Partition::unfinishedTieredTransactions() const {
-  if (tierHead_->isEmpty()) return {};
-  std::vector<storage::ProducerView> open = log_->producers();
-  std::erase_if(open, [this](const storage::ProducerView& producer) {
-    return producer.transactionStart.value() < 0 || producer.transactionStart >= tierHead_->end;
-  });
-  return open;
-}
-
 // At the start of a leader epoch. Only a leader changes the head, so a leader that agrees with it now always will.
 void Partition::compareWithTier() {
-  const metadata::TierHead& head = *tierHead_;
+  const metadata::TierHead& head = *tierHead();
   if (log_->offlineReason()) {
     needsTierSeed_ = false;
   } else if (!isLeader()) {
     const bool isNew = log_->start() == log_->end() && log_->end() < head.end;
     needsTierSeed_ = tier_ != nullptr && isNew && !head.isEmpty() && !settings_.remoteRecall;
   } else {
-    needsTierSeed_ = !agreesWithTier() || !unfinishedTieredTransactions().empty();
+    needsTierSeed_ = !tiered_.agreesWith(*log_) || !tiered_.unfinishedTransactions(*log_).empty();
     const Offset committed = std::min(std::max(head.start, head.end), log_->durableEnd());
     if (!needsTierSeed_ && committed > highWatermark_) setHighWatermark(committed);
   }
@@ -128,19 +97,10 @@ void Partition::compareWithTier() {
 
 // The leader's local log does not reach back to this one's end, and `start` is the partition's log start.
 bool Partition::awaitsTierSeed(Offset start) {
-  if (tierHead_->isEmpty() || start > tierHead_->end) return false;
+  if (tierHead()->isEmpty() || start > tierHead()->end) return false;
   needsTierSeed_ = true;
   tierChanged();
   return true;
-}
-
-// Whether an OFFSET_OUT_OF_RANGE can only be explained by a head that this node has not received yet.
-bool Partition::lacksTierHead(const Followed& news) const {
-  const Offset end = log_->end();
-  if (end < news.logStart || end >= news.highWatermark) return false;
-  if (tierHead_->isEmpty() || news.logStart > tierHead_->end)
-    return end > news.logStart || log_->lastEpoch() == kNoLeaderEpoch;
-  return end >= tierHead_->end && agreesWithTier();
 }
 
 void Partition::followWithoutTierSeed() {
@@ -175,9 +135,9 @@ kj::Promise<Result<void>> Partition::seedFromTier(TierSeed seed) {
 // Committed records of this log that the store has in another version are kept aside.
 storage::Removed Partition::fateBefore(const TierSeed& seed) const {
   const Offset last = (isDiverged_ ? log_->end() : highWatermark_) - 1;
-  if (seed.epochs.empty() || last < std::max(tierHead_->start, log_->start())) return storage::Removed::discard;
+  if (seed.epochs.empty() || last < std::max(tierHead()->start, log_->start())) return storage::Removed::discard;
   if (storage::epochAt(seed.epochs, last) == storage::epochAt(log_->epochs(), last)) return storage::Removed::discard;
-  if (last >= seed.end && agreesWithTier()) return storage::Removed::discard;
+  if (last >= seed.end && tiered_.agreesWith(*log_)) return storage::Removed::discard;
   shard_.log().error(
       "committed-records-lost",
       "{}: after an unclean election, this replica's records below offset {} differ from those in tiered "
@@ -188,7 +148,7 @@ storage::Removed Partition::fateBefore(const TierSeed& seed) const {
 
 Co<Result<void>> Partition::applyTierSeed(TierSeed seed) {
   const std::shared_ptr<Partition> self = shared_from_this();
-  if (!isLeader() || !agreesWithTier()) {
+  if (!isLeader() || !tiered_.agreesWith(*log_)) {
     shard_.log().info("log-begins-anew",
                       "{}: restarting the log at offset {} in place of [{}, {}), after the tiered records", name_,
                       seed.end, log_->start(), log_->end());
@@ -199,7 +159,7 @@ Co<Result<void>> Partition::applyTierSeed(TierSeed seed) {
     highWatermark_ = durableStart_ = seed.end;
   }
   if (!isLeader()) co_return Result<void>();
-  for (const storage::ProducerView& producer : unfinishedTieredTransactions()) {
+  for (const storage::ProducerView& producer : tiered_.unfinishedTransactions(*log_)) {
     const bool isAborted = std::ranges::count(seed.aborted, producer.id) > 0;
     shard_.log().warning(
         "transaction-completed",
@@ -219,7 +179,7 @@ Co<Result<void>> Partition::applyTierSeed(TierSeed seed) {
 // --- DeleteRecords and recall
 
 Co<Result<Offset>> Partition::deleteTieredRecords(Offset before) {
-  if (before <= tierHead_->start && settings_.cleanup.deletes) co_return logStart();
+  if (before <= tierHead()->start && settings_.cleanup.deletes) co_return logStart();
   if (tier_ == nullptr) {
     co_return failure(Error::kafkaStorageError, "{} is tiered, but node {} has no remote.log.storage.url", name_,
                       self_);
@@ -232,7 +192,8 @@ Co<Result<Offset>> Partition::deleteTieredRecords(Offset before) {
 }
 
 bool Partition::isRecalled() const {
-  return settings_.remoteRecall && log_ != nullptr && !isCutting_ && log_->start() <= logStart() && agreesWithTier();
+  return settings_.remoteRecall && log_ != nullptr && !isCutting_ && log_->start() <= logStart() &&
+         tiered_.agreesWith(*log_);
 }
 
 void Partition::localStartLowered() {
