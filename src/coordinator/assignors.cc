@@ -178,6 +178,29 @@ Assignments range(const AssignorInput& input) {
 
 }  // namespace
 
+Assignments assignShared(const AssignorInput& input) {
+  Assignments result = uniform(input);
+  // Each round gives a partition at most one more member, so that the numbers of members stay even.
+  AssignorInput idle = input;
+  auto isServed = [&](const auto& member) { return !result[member.first].empty(); };
+  while (std::erase_if(idle.members, isServed) > 0) {
+    Start round = startOf(idle);
+    for (Load& load : round.loads) {
+      if (load.has.size() > 1) round.free.insert(round.free.end(), load.has.begin() + 1, load.has.end());
+    }
+    for (Load& load : round.loads) {
+      if (load.has.empty()) {
+        auto free = std::ranges::find_if(round.free, [&](const Place& place) { return load.reads(place.first); });
+        if (free == round.free.end()) continue;
+        load.has.push_back(*free);
+        round.free.erase(free);
+      }
+      result[*load.member] = {{load.has.front().first, {load.has.front().second}}};
+    }
+  }
+  return result;
+}
+
 Assignor findAssignor(std::string_view name) {
   if (name == "uniform") return uniform;
   if (name == "range") return range;

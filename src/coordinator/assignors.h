@@ -18,6 +18,21 @@ namespace mq::coordinator {
 
 using Assignment = std::map<TopicId, std::set<int32_t>>;  // no topic without partitions
 
+// Between an Assignment and a message's list of topic ids with their partitions.
+template <class Topics>
+Assignment fromTopicList(const Topics& topics) {
+  Assignment assignment;
+  for (const auto& topic : topics) {
+    if (!topic.partitions.empty()) assignment[topic.topicId].insert(topic.partitions.begin(), topic.partitions.end());
+  }
+  return assignment;
+}
+template <class Topics>
+void toTopicList(const Assignment& assignment, Topics& into) {
+  for (const auto& [topic, partitions] : assignment)
+    into.push_back({.topicId = topic, .partitions = {partitions.begin(), partitions.end()}});
+}
+
 // The member epoch at which each partition was assigned to a member (KIP-1251).
 using AssignmentEpochs = std::map<TopicIdPartition, int32_t>;
 
@@ -52,5 +67,8 @@ using Assignor = std::map<std::string, Assignment> (*)(const AssignorInput& inpu
 
 Assignor findAssignor(std::string_view name);  // null: there is none of that name
 inline constexpr std::string_view kDefaultAssignor = "uniform";
+
+// The assignor `simple` of share groups: as `uniform`, and the members that get nothing there share the partitions.
+std::map<std::string, Assignment> assignShared(const AssignorInput& input);
 
 }  // namespace mq::coordinator

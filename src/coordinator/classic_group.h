@@ -56,6 +56,8 @@ struct GroupSettings {
   // The consumer protocol.
   config::GroupLimits consumer;
   int32_t consumerSizeMax = INT32_MAX;
+  int32_t shareSizeMax = 200;
+  int32_t streamsSizeMax = INT32_MAX;
   // Whether a group may change its protocol while it has members of the classic one: to the consumer protocol, and
   // back.
   bool upgrades = true;
@@ -67,6 +69,21 @@ inline constexpr size_t kHistoryMax = 32;  // rebalances that a group remembers
 
 // Adds a rebalance to a group's history, or adds its reason to the rebalance that is still in progress.
 void noteRebalance(std::deque<Rebalance>& history, std::string_view reason, int32_t generation, WallMs now);
+
+// Into the description of a group of either protocol.
+template <class Described>
+void tellHistory(const std::deque<Rebalance>& rebalances, WallMs loadedAt, Described& described) {
+  bool isFull = rebalances.size() == kHistoryMax;
+  described.historySinceMs = (isFull ? rebalances.front().began : loadedAt).value();
+  for (const Rebalance& rebalance : rebalances) {
+    auto& told = described.history.emplace_back();
+    told.beganMs = rebalance.began.value();
+    told.endedMs = rebalance.ended.value();
+    told.generation = rebalance.generation;
+    told.members = static_cast<int32_t>(rebalance.members);
+    told.reason = rebalance.reason;
+  }
+}
 
 struct ClassicMember {
   std::string id;

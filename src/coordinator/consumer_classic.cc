@@ -107,7 +107,7 @@ Result<wire::JoinGroupResponse> ConsumerGroup::joinClassic(const Caller& caller,
   bool changed = isNew || wants.subscribedTopicNames != found->second.wants.subscribedTopicNames ||
                  wants.subscribedTopicRegex != found->second.wants.subscribedTopicRegex;
   if (isNew || !(wants == found->second.wants)) {
-    LogRecord record = memberRecord(id_, id, wants);
+    LogRecord record = recordOf(Kind::member, id, memberValue(id, wants));
     if (record.sizeBytes() > effects.batchBytesMax) return Error::unknownServerError;
     write(std::move(record));
   }
@@ -196,18 +196,18 @@ void ConsumerGroup::adopt(ClassicGroup::Migrated from, const Now& now, const Wri
     wants.subscribedTopicNames = sorted(subscription->topics);
     wants.rebalanceTimeoutMs = static_cast<int32_t>(member.rebalanceTimeout / 1ms);
     wants.classicMemberMetadata = metadataOf(static_cast<int32_t>(member.sessionTimeout / 1ms), member.protocols);
-    write(memberRecord(id_, member.id, wants));
+    write(recordOf(Kind::member, member.id, memberValue(member.id, wants)));
   }
-  write(consumerGroupRecord(id_, {.epoch = from.generation, .metadataHash = subscriptions_.hash(now.image)}));
+  write(recordOf(Kind::group, {}, groupValue(from.generation, subscriptions_.hash(now.image))));
   for (const ClassicMember& member : from.members) {
     Assignment has = readAssignment(member.assignment.view(), now.image).value_or(Assignment());
-    write(targetRecord(id_, member.id, has));
+    write(recordOf(Kind::target, member.id, targetValue(has)));
     writeCurrent(
         member.id,
         {.epoch = from.generation, .previousEpoch = from.generation, .state = 0, .assigned = has, .pending = {}},
         write);
   }
-  write(targetEpochRecord(id_, {.assignmentEpoch = from.generation, .assignmentTimestamp = now.wall.value()}));
+  writeTargetEpoch(now, write);
   for (auto& [id, member] : members_) member.sessionEnd = now.instant + session(member, now.image);
 }
 

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <tuple>
 
-#include "coordinator/records.h"
+#include "coordinator/record_encoding.h"
 
 namespace mq::coordinator {
 namespace {
@@ -19,14 +19,6 @@ constexpr Duration kHeartbeatWhileMoving = 1s;  // at most
 // once per interval, so that a burst of joins does not cost that for each join (as KIP-1263).
 constexpr size_t kBatchAssignmentsAbove = 32;
 constexpr Duration kAssignmentInterval = 500ms;
-
-Assignment assignmentOf(const std::vector<wire::ConsumerGroupHeartbeatRequest::TopicPartitions>& topics) {
-  Assignment assignment;
-  for (const auto& topic : topics) {
-    if (!topic.partitions.empty()) assignment[topic.topicId].insert(topic.partitions.begin(), topic.partitions.end());
-  }
-  return assignment;
-}
 
 bool contains(const Assignment& all, const Assignment& some) {
   return std::all_of(some.begin(), some.end(), [&](const auto& entry) {
@@ -87,7 +79,7 @@ Result<void> ConsumerGroup::check(const wire::ConsumerGroupHeartbeatRequest& ask
 }
 
 Result<Response> ConsumerGroup::heartbeat(const Caller& caller, const wire::ConsumerGroupHeartbeatRequest& asked,
-                                          const Now& now, const Write& write, Effects& effects) {
+                                          const Now& now, const Write& write, Effects& effects, const std::function<Result<bool>()>& update) {
   if (!effects.canWrite) return keepAlive(asked, now);
   if (asked.memberEpoch < 0) return leave(asked, now, write, effects);
   Result<std::shared_ptr<TopicMatcher::Expression>> expression;  // stays compiled until the member's record uses it
@@ -96,7 +88,7 @@ Result<Response> ConsumerGroup::heartbeat(const Caller& caller, const wire::Cons
   if (auto known = identify(asked, write, effects); !known) return known.failure();
   const std::string& id = asked.memberId;
   bool isNew = !members_.contains(id);
-  auto changed = updateMember(caller, asked, write, effects);
+  auto changed = update ? update() : updateMember(caller, asked, write, effects);
   if (!changed) return changed.failure();
   Member& member = members_.at(id);
   member.sessionEnd = now.instant + session(member, now.image);
@@ -109,7 +101,8 @@ Result<Response> ConsumerGroup::heartbeat(const Caller& caller, const wire::Cons
           Assigning::batched, now, write, effects);
 
   std::optional<Assignment> owned;
-  if (asked.topicPartitions) owned = assignmentOf(*asked.topicPartitions);
+  if (asked.topicPartitions) owned = fromTopicList(*asked.topicPartitions);
+  if (type() == GroupType::share) owned.emplace();  // its members have nothing to revoke
   Assignment before = member.assigned;
   reconcile(id, owned, now, write);
   settleHistory(now, effects);
@@ -120,10 +113,7 @@ Result<Response> ConsumerGroup::heartbeat(const Caller& caller, const wire::Cons
   response.heartbeatIntervalMs = static_cast<int32_t>(heartbeatInterval(now) / 1ms);
   bool tellsAll = asked.rebalanceTimeoutMs != -1 && (asked.subscribedTopicNames || asked.subscribedTopicRegex) && owned;
   if (asked.memberEpoch == kJoin || tellsAll || before != member.assigned) {
-    response.assignment.emplace();
-    for (const auto& [topic, partitions] : member.assigned)
-      response.assignment->topicPartitions.push_back(
-          {.topicId = topic, .partitions = {partitions.begin(), partitions.end()}});
+    toTopicList(member.assigned, response.assignment.emplace().topicPartitions);
   } else {
     response.assignment.reset();
   }
@@ -139,7 +129,7 @@ Result<Response> ConsumerGroup::keepAlive(const wire::ConsumerGroupHeartbeatRequ
                              asked.serverAssignor || asked.rackId || asked.rebalanceTimeoutMs != -1;
   // The member may have revoked its partitions in time; only its report cannot be stored.
   if (member.revocationEnd && asked.topicPartitions &&
-      !overlaps(assignmentOf(*asked.topicPartitions), member.pendingRevocation)) {
+      !overlaps(fromTopicList(*asked.topicPartitions), member.pendingRevocation)) {
     member.revocationEnd = std::max(*member.revocationEnd, member.sessionEnd);
   }
   if (reportsChange || asked.memberEpoch != member.epoch) return Error::coordinatorNotAvailable;
@@ -155,20 +145,32 @@ void ConsumerGroup::refresh(std::string reason, Assigning assigning, const Now& 
   if (!effects.canWrite) return;
   if (!reason.empty() || hashedAt_ != now.image.offset()) {
     hashedAt_ = now.image.offset();
-    int64_t hash = subscriptions_.hash(now.image);
+    int64_t hash = metadataHash(now);
     if (reason.empty() && hash != hash_) reason = "the subscribed topics changed";
     if (!reason.empty()) bump(std::move(reason), hash, now, write, effects);
   }
-  const bool waits = assigning == Assigning::batched && members_.size() > kBatchAssignmentsAbove && assignedAt_ &&
-                     now.instant - *assignedAt_ < kAssignmentInterval;
-  if (epoch_ > targetEpoch_ && !waits) assign(now, write);
+  if (epoch_ <= targetEpoch_) return;
+  // Members of a share or streams group do not wait while nobody has anything to do.
+  const bool mayWait = type() == GroupType::consumer ||
+                       std::ranges::any_of(target_, [](const auto& target) { return !target.second.empty(); });
+  const bool waits = assigning == Assigning::batched && mayWait && assignedAt_ &&
+                     now.instant - *assignedAt_ < assignmentInterval(now.image);
+  if (!waits) assign(now, write);
+}
+
+Duration ConsumerGroup::assignmentInterval(const metadata::Image&) {
+  return members_.size() > kBatchAssignmentsAbove ? kAssignmentInterval : Duration::zero();
+}
+
+bool ConsumerGroup::expectsChange(const Now& now) {
+  return bumped_ && now.instant - *bumped_ < std::chrono::milliseconds(times(now.image).heartbeatMs);
 }
 
 // Nothing moves but with a heartbeat: who has to give something back hears of it in one, and who gets it in another. So
 // they come closer together while the group is not stable, and for as long as somebody may not have heard of it.
 Duration ConsumerGroup::heartbeatInterval(const Now& now) {
   Duration usual = std::chrono::milliseconds(times(now.image).heartbeatMs);
-  bool moves = (bumped_ && now.instant - *bumped_ < usual) || state() != State::stable;
+  bool moves = expectsChange(now) || state() != State::stable;
   return moves ? std::min(usual, kHeartbeatWhileMoving) : usual;
 }
 
@@ -210,17 +212,18 @@ Result<void> ConsumerGroup::identify(const wire::ConsumerGroupHeartbeatRequest& 
   auto found = members_.find(asked.memberId);
   if (found == members_.end()) {
     if (!joins) return failure(Error::unknownMemberId, "Member {} is not a member of group {}.", asked.memberId, id_);
-    if (members_.size() >= static_cast<size_t>(settings_.consumerSizeMax)) {
-      return failure(Error::groupMaxSizeReached, "The group has reached its maximum size of {} members.",
-                     settings_.consumerSizeMax);
-    }
+    const int32_t sizeMax = type() == GroupType::share     ? settings_.shareSizeMax
+                            : type() == GroupType::streams ? settings_.streamsSizeMax
+                                                           : settings_.consumerSizeMax;
+    if (members_.size() >= static_cast<size_t>(sizeMax))
+      return failure(Error::groupMaxSizeReached, "The group has reached its maximum size of {} members.", sizeMax);
     return {};
   }
   const Member& member = found->second;
   if (joins || asked.memberEpoch == member.epoch) return {};
   // The answer that told it its new epoch was lost: it may go on, if it has nothing that is not its own.
   bool missedOne = asked.memberEpoch == member.previousEpoch &&
-                   (!asked.topicPartitions || contains(member.assigned, assignmentOf(*asked.topicPartitions)));
+                   (!asked.topicPartitions || contains(member.assigned, fromTopicList(*asked.topicPartitions)));
   if (missedOne && asked.memberEpoch < member.epoch) return {};
   return failure(Error::fencedMemberEpoch,
                  "The member epoch is {}, but the request has {}. The member must abandon its partitions and rejoin.",
@@ -232,11 +235,11 @@ void ConsumerGroup::replace(const std::string& oldId, const std::string& newId, 
   effects.notes.push_back(
       {"group-member-replaced", fmt::format("{}: static member {} restarted; member id {} replaces {}", id_,
                                             members_.at(oldId).wants.instanceId.value_or(""), newId, oldId)});
-  auto wants = members_.at(oldId).wants;
+  Buffer wants = memberValue(oldId, members_.at(oldId).wants);
   Assignment assigned = members_.at(oldId).assigned, target = target_[oldId];
   remove(oldId, write);
-  write(memberRecord(id_, newId, wants));
-  write(targetRecord(id_, newId, target));
+  write(recordOf(Kind::member, newId, std::move(wants)));
+  write(recordOf(Kind::target, newId, targetValue(target)));
   writeCurrent(newId, {.epoch = kJoin, .previousEpoch = kJoin, .state = 0, .assigned = assigned, .pending = {}}, write);
 }
 
@@ -244,16 +247,20 @@ void ConsumerGroup::replace(const std::string& oldId, const std::string& newId, 
 // partitions for a successor, whose epochs start again.
 void ConsumerGroup::writeCurrent(const std::string& id, const CurrentAssignment& next, const Write& write) {
   const AssignmentEpochs& before = members_.at(id).assignedAt;
-  AssignmentEpochs epochs;
-  for (const Assignment* part : {&next.assigned, &next.pending}) {
-    for (const auto& [topic, partitions] : *part) {
-      for (int32_t partition : partitions) {
-        auto kept = before.find({topic, partition});
-        epochs[{topic, partition}] = next.epoch <= kJoin ? kJoin : kept != before.end() ? kept->second : next.epoch;
+  wire::ConsumerGroupCurrentMemberAssignmentValue value{
+      .memberEpoch = next.epoch, .previousMemberEpoch = next.previousEpoch, .state = next.state};
+  toTopicList(next.assigned, value.assignedPartitions);
+  toTopicList(next.pending, value.partitionsPendingRevocation);
+  for (auto* part : {&value.assignedPartitions, &value.partitionsPendingRevocation}) {
+    for (auto& topic : *part) {
+      auto& epochs = topic.assignmentEpochs.emplace();
+      for (int32_t partition : topic.partitions) {
+        auto kept = before.find({topic.topicId, partition});
+        epochs.push_back(next.epoch <= kJoin ? kJoin : kept != before.end() ? kept->second : next.epoch);
       }
     }
   }
-  write(currentRecord(id_, id, next, epochs));
+  write(recordOf(Kind::current, id, currentValue(value)));
 }
 
 Result<bool> ConsumerGroup::updateMember(const Caller& caller, const wire::ConsumerGroupHeartbeatRequest& asked,
@@ -289,7 +296,7 @@ Result<bool> ConsumerGroup::updateMember(const Caller& caller, const wire::Consu
                  wants.subscribedTopicNames != found->second.wants.subscribedTopicNames ||
                  wants.subscribedTopicRegex != found->second.wants.subscribedTopicRegex;
   if (!isNew && wants == found->second.wants) return false;
-  LogRecord record = memberRecord(id_, asked.memberId, wants);
+  LogRecord record = recordOf(Kind::member, asked.memberId, memberValue(asked.memberId, wants));
   if (record.sizeBytes() > effects.batchBytesMax) {
     return failure(Error::invalidRequest, "The subscription needs {} bytes; the limit is {}.", record.sizeBytes(),
                    effects.batchBytesMax);
@@ -301,7 +308,7 @@ Result<bool> ConsumerGroup::updateMember(const Caller& caller, const wire::Consu
 // Members have gone.
 void ConsumerGroup::lost(std::string reason, const Now& now, const Write& write, Effects& effects) {
   if (isForClassic()) return begin(reason, now, effects);  // its members may go on with their generation
-  bump(std::move(reason), subscriptions_.hash(now.image), now, write, effects);
+  bump(std::move(reason), metadataHash(now), now, write, effects);
   if (members_.empty()) emptySince_ = now.wall;
   settleHistory(now, effects);
 }
@@ -309,7 +316,7 @@ void ConsumerGroup::lost(std::string reason, const Now& now, const Write& write,
 void ConsumerGroup::bump(std::string reason, int64_t hash, const Now& now, const Write& write, Effects& effects) {
   begin(reason, now, effects);
   bumped_ = now.instant;
-  write(consumerGroupRecord(id_, {.epoch = epoch_ + 1, .metadataHash = hash}));
+  write(recordOf(Kind::group, {}, groupValue(epoch_ + 1, hash)));
 }
 
 void ConsumerGroup::begin(const std::string& reason, const Now& now, Effects& effects) {
@@ -347,21 +354,34 @@ std::string ConsumerGroup::preferredAssignor() const {
   return best;
 }
 
-void ConsumerGroup::assign(const Now& now, const Write& write) {
-  assignedAt_ = now.instant;
+AssignorInput ConsumerGroup::assignorInput(const metadata::Image& image) const {
   AssignorInput input;
-  for (const auto& topic : subscriptions_.topics(now.image)) input.partitions[topic->id] = topic->partitionCount();
+  for (const auto& topic : subscriptions_.topics(image)) input.partitions[topic->id] = topic->partitionCount();
   for (const auto& [id, member] : members_) {
     AssignorInput::Member& in = input.members[id];
     in.instance = member.wants.instanceId;
-    if (member.subscription) in.topics = Subscriptions::topicsOf(*member.subscription, now.image);
+    if (member.subscription) in.topics = Subscriptions::topicsOf(*member.subscription, image);
     if (auto before = target_.find(id); before != target_.end()) in.before = before->second;
   }
-  for (auto& [id, assignment] : findAssignor(preferredAssignor())(input)) {
+  return input;
+}
+
+ConsumerGroup::Targets ConsumerGroup::computeTarget(const Now& now, const Write&) {
+  return findAssignor(preferredAssignor())(assignorInput(now.image));
+}
+
+void ConsumerGroup::writeTargetEpoch(const Now& now, const Write& write) {
+  write(recordOf(Kind::targetEpoch, {},
+               writeValue(wire::ConsumerGroupTargetAssignmentMetadataValue{epoch_, now.wall.value()})));
+}
+
+void ConsumerGroup::assign(const Now& now, const Write& write) {
+  assignedAt_ = now.instant;
+  for (auto& [id, assignment] : computeTarget(now, write)) {
     auto before = target_.find(id);
-    if (before == target_.end() || before->second != assignment) write(targetRecord(id_, id, assignment));
+    if (before == target_.end() || before->second != assignment) write(recordOf(Kind::target, id, targetValue(assignment)));
   }
-  write(targetEpochRecord(id_, {.assignmentEpoch = epoch_, .assignmentTimestamp = now.wall.value()}));
+  writeTargetEpoch(now, write);
 }
 
 bool ConsumerGroup::isFree(const TopicId& topic, int32_t partition, const std::string& forWhom) const {
@@ -469,9 +489,9 @@ void ConsumerGroup::noteDeparture(const std::string& id, Departure::Cause cause,
 
 void ConsumerGroup::remove(const std::string& id, const Write& write) {
   const std::string member = id;  // `id` may lie in what goes
-  write(currentTombstone(id_, member));
-  write(targetTombstone(id_, member));
-  write(memberTombstone(id_, member));
+  write(recordOf(Kind::current, member));
+  write(recordOf(Kind::target, member));
+  write(recordOf(Kind::member, member));
 }
 
 void ConsumerGroup::expire(const Now& now, const Write& write, Effects& effects) {

@@ -12,6 +12,9 @@
 //
 // All of it is in records: decisions are written one after the other and applied at once, since each builds on those
 // before it. This life's alone are sessions, the time a member has to give partitions back, and matched expressions.
+//
+// ShareGroup and StreamsGroup derive from it. They translate their requests and records, and override the rules that
+// differ.
 #pragma once
 #include <deque>
 #include <functional>
@@ -22,6 +25,7 @@
 
 #include "coordinator/assignors.h"
 #include "coordinator/classic_group.h"
+#include "coordinator/records.h"
 #include "coordinator/state_machine.h"
 #include "coordinator/subscriptions.h"
 #include "wire/consumer_group_current_member_assignment_value.h"
@@ -35,8 +39,6 @@
 
 namespace mq::coordinator {
 
-struct CurrentAssignment;  // records.h
-
 class ConsumerGroup {
  public:
   // Takes a record into the step's batch and applies it.
@@ -45,24 +47,29 @@ class ConsumerGroup {
 
   ConsumerGroup(std::string id, const GroupSettings& settings, TopicMatcher& matcher)
       : id_(std::move(id)), settings_(settings), matcher_(matcher), subscriptions_(matcher, settings.access) {}
-  void restart(const Now& now);
+  virtual ~ConsumerGroup() = default;
+  virtual void restart(const Now& now);
 
+  virtual GroupType type() const { return GroupType::consumer; }
+  static std::string_view nameOf(GroupType type);
   State state() const;
-  static std::string_view nameOf(State state);
+  virtual std::string_view stateName() const;
   bool isEmpty() const { return members_.empty(); }
   size_t memberCount() const { return members_.size(); }
   int32_t epoch() const { return epoch_; }
   WallMs emptySince() const { return emptySince_; }  // none: has members, or has been empty since before the start
-  bool subscribes(const std::string& topic, const metadata::Image& image) const {
+  virtual bool subscribes(const std::string& topic, const metadata::Image& image) const {
     return subscriptions_.includes(topic, image);
   }
   const std::deque<Rebalance>& history() const { return history_; }
 
   // What a request alone shows to be wrong; its message is for the client.
   static Result<void> check(const wire::ConsumerGroupHeartbeatRequest& asked, int16_t version);
+  // `update` takes the place of updateMember().
   Result<wire::ConsumerGroupHeartbeatResponse> heartbeat(const Caller& caller,
                                                          const wire::ConsumerGroupHeartbeatRequest& asked,
-                                                         const Now& now, const Write& write, Effects& effects);
+                                                         const Now& now, const Write& write, Effects& effects,
+                                                         const std::function<Result<bool>()>& update = nullptr);
   // Of members in the classic protocol (consumer_classic.cc).
   Result<wire::JoinGroupResponse> joinClassic(const Caller& caller, const wire::JoinGroupRequest& asked, const Now& now,
                                               const Write& write, Effects& effects);
@@ -85,21 +92,43 @@ class ConsumerGroup {
   void noteCommit(const std::string& member, const Now& now);
   Error admitFetch(const std::optional<std::string>& member, int32_t epoch) const;
   wire::ConsumerGroupDescribeResponse::DescribedGroup describe(const metadata::Image& image) const;
-  void fillStatus(const Now& now, GroupStatus& status);  // what its summary lacks
+  virtual void fillStatus(const Now& now, GroupStatus& status);  // what its summary lacks
   // The records that make the group be no more; it is empty.
-  void forget(std::vector<LogRecord>& records) const;
+  virtual void forget(std::vector<LogRecord>& records) const;
 
   std::optional<Instant> deadline() const;
   void expire(const Now& now, const Write& write, Effects& effects);
 
+  // Returns false if the value cannot be decoded.
+  virtual bool apply(const ConsumerKey& key, std::optional<Bytes> value);
+
+ protected:
+  using Kind = ConsumerKey::Kind;
+  using Targets = std::map<std::string, Assignment>;
+
+  // The values of records, in the formats of the group's protocol.
+  virtual Buffer groupValue(int32_t epoch, int64_t hash) const;
+  virtual Buffer memberValue(const std::string& id, const wire::ConsumerGroupMemberMetadataValue& wants) const;
+  virtual Buffer targetValue(const Assignment& target) const;
+  virtual Buffer currentValue(const wire::ConsumerGroupCurrentMemberAssignmentValue& current) const;
+  LogRecord recordOf(Kind kind, const std::string& member = {}, std::optional<Buffer> value = {}) const;
+
+  // Changes when the target may have to change although the members have not.
+  virtual int64_t metadataHash(const Now& now) { return subscriptions_.hash(now.image); }
+  virtual Duration assignmentInterval(const metadata::Image& image);
+  virtual Targets computeTarget(const Now& now, const Write& write);
+  AssignorInput assignorInput(const metadata::Image& image) const;
+  // Whether members should send heartbeats more often, although each of them has its target.
+  virtual bool expectsChange(const Now& now);
+  virtual config::ConsumerGroupSettings resolveSettings(const config::Overrides& overrides);
+  // What a member must be assigned in order to read the topic.
+  virtual TopicId assignedAs(const TopicId& topic) const { return topic; }
+
   // Records, one per kind; none: the key is deleted.
   void applyGroup(const wire::ConsumerGroupMetadataValue& value);
   void applyMember(const std::string& id, const wire::ConsumerGroupMemberMetadataValue* value);
-  void applyTargetEpoch(const wire::ConsumerGroupTargetAssignmentMetadataValue& value);
-  void applyTarget(const std::string& id, const wire::ConsumerGroupTargetAssignmentMemberValue* value);
   void applyCurrent(const std::string& id, const wire::ConsumerGroupCurrentMemberAssignmentValue* value);
 
- private:
   enum class MemberState : int8_t { stable = 0, unrevoked = 1, unreleased = 2 };
   struct Member {
     wire::ConsumerGroupMemberMetadataValue wants;
@@ -140,6 +169,7 @@ class ConsumerGroup {
   // True if the subscription has changed.
   Result<bool> updateMember(const Caller& caller, const wire::ConsumerGroupHeartbeatRequest& asked, const Write& write,
                             const Effects& effects);
+  void writeTargetEpoch(const Now& now, const Write& write);
   void writeCurrent(const std::string& id, const CurrentAssignment& next, const Write& write);
   void lost(std::string reason, const Now& now, const Write& write, Effects& effects);
   void begin(const std::string& reason, const Now& now, Effects& effects);  // of a rebalance, for the history
@@ -154,8 +184,8 @@ class ConsumerGroup {
 
   // The group's own settings, which AlterConfigs changes.
   const config::ConsumerGroupSettings& times(const metadata::Image& image);
-  std::string preferredAssignor() const;
-  bool isFree(const TopicId& topic, int32_t partition, const std::string& forWhom) const;
+  virtual std::string preferredAssignor() const;
+  virtual bool isFree(const TopicId& topic, int32_t partition, const std::string& forWhom) const;
   void own(const std::string& id, const Assignment& assignment, bool owns);
 
   const std::string id_;

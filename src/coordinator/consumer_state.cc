@@ -2,20 +2,11 @@
 #include <algorithm>
 
 #include "coordinator/consumer_group.h"
-#include "coordinator/records.h"
+#include "coordinator/record_encoding.h"
 #include "wire/text.h"
 
 namespace mq::coordinator {
 namespace {
-
-template <class Topics>
-Assignment read(const Topics& topics) {
-  Assignment assignment;
-  for (const auto& topic : topics) {
-    if (!topic.partitions.empty()) assignment[topic.topicId].insert(topic.partitions.begin(), topic.partitions.end());
-  }
-  return assignment;
-}
 
 // A record without assignment epochs counts as assigned at the member's epoch.
 template <class Topics>
@@ -43,8 +34,12 @@ constexpr int8_t kClassicMember = 0, kConsumerMember = 1;  // of ConsumerGroupDe
 
 }  // namespace
 
-std::string_view ConsumerGroup::nameOf(State state) {
-  switch (state) {
+std::string_view ConsumerGroup::nameOf(GroupType type) {
+  return type == GroupType::share ? "share" : type == GroupType::streams ? "streams" : "consumer";
+}
+
+std::string_view ConsumerGroup::stateName() const {
+  switch (state()) {
     case State::empty: return "Empty";
     case State::assigning: return "Assigning";
     case State::reconciling: return "Reconciling";
@@ -65,9 +60,13 @@ ConsumerGroup::State ConsumerGroup::state() const {
 const config::ConsumerGroupSettings& ConsumerGroup::times(const metadata::Image& image) {
   if (timesAt_ != image.offset()) {
     timesAt_ = image.offset();
-    times_ = config::resolveGroup(settings_.consumer, *image.configs({metadata::ResourceType::group, id_}));
+    times_ = resolveSettings(*image.configs({metadata::ResourceType::group, id_}));
   }
   return times_;
+}
+
+config::ConsumerGroupSettings ConsumerGroup::resolveSettings(const config::Overrides& overrides) {
+  return config::resolveGroup(settings_.consumer, overrides);
 }
 
 void ConsumerGroup::restart(const Now& now) {
@@ -92,6 +91,52 @@ std::optional<Instant> ConsumerGroup::deadline() const {
 }
 
 // --- records
+
+LogRecord ConsumerGroup::recordOf(Kind kind, const std::string& member, std::optional<Buffer> value) const {
+  return {writeKey({.kind = kind, .group = id_, .member = member, .type = type()}), std::move(value)};
+}
+
+Buffer ConsumerGroup::groupValue(int32_t epoch, int64_t hash) const {
+  return writeValue(wire::ConsumerGroupMetadataValue{.epoch = epoch, .metadataHash = hash});
+}
+
+Buffer ConsumerGroup::memberValue(const std::string&, const wire::ConsumerGroupMemberMetadataValue& wants) const {
+  return writeValue(wants);
+}
+
+Buffer ConsumerGroup::targetValue(const Assignment& target) const {
+  wire::ConsumerGroupTargetAssignmentMemberValue value;
+  toTopicList(target, value.topicPartitions);
+  return writeValue(value);
+}
+
+Buffer ConsumerGroup::currentValue(const wire::ConsumerGroupCurrentMemberAssignmentValue& current) const {
+  return writeValue(current);
+}
+
+bool ConsumerGroup::apply(const ConsumerKey& key, std::optional<Bytes> value) {
+  if (!value) {
+    if (key.kind == Kind::member) applyMember(key.member, nullptr);
+    if (key.kind == Kind::target) target_.erase(key.member);
+    if (key.kind == Kind::current) applyCurrent(key.member, nullptr);
+    return true;  // the other kinds go with the group
+  }
+  switch (key.kind) {
+    case Kind::group: return withValue<wire::ConsumerGroupMetadataValue>(*value, [&](auto& read) { applyGroup(read); });
+    case Kind::targetEpoch:
+      return withValue<wire::ConsumerGroupTargetAssignmentMetadataValue>(
+          *value, [&](auto& read) { targetEpoch_ = read.assignmentEpoch; });
+    case Kind::member:
+      return withValue<wire::ConsumerGroupMemberMetadataValue>(*value, [&](auto& read) { applyMember(key.member, &read); });
+    case Kind::target:
+      return withValue<wire::ConsumerGroupTargetAssignmentMemberValue>(
+          *value, [&](auto& read) { target_[key.member] = fromTopicList(read.topicPartitions); });
+    case Kind::current:
+      return withValue<wire::ConsumerGroupCurrentMemberAssignmentValue>(
+          *value, [&](auto& read) { applyCurrent(key.member, &read); });
+    default: return false;
+  }
+}
 
 void ConsumerGroup::applyGroup(const wire::ConsumerGroupMetadataValue& value) {
   epoch_ = value.epoch;
@@ -130,18 +175,6 @@ void ConsumerGroup::applyMember(const std::string& id, const wire::ConsumerGroup
   if (value->instanceId) instances_[*value->instanceId] = id;
 }
 
-void ConsumerGroup::applyTargetEpoch(const wire::ConsumerGroupTargetAssignmentMetadataValue& value) {
-  targetEpoch_ = value.assignmentEpoch;
-}
-
-void ConsumerGroup::applyTarget(const std::string& id, const wire::ConsumerGroupTargetAssignmentMemberValue* value) {
-  if (value == nullptr) {
-    target_.erase(id);
-  } else {
-    target_[id] = read(value->topicPartitions);
-  }
-}
-
 void ConsumerGroup::applyCurrent(const std::string& id, const wire::ConsumerGroupCurrentMemberAssignmentValue* value) {
   auto found = members_.find(id);
   if (found == members_.end()) {
@@ -165,8 +198,8 @@ void ConsumerGroup::applyCurrent(const std::string& id, const wire::ConsumerGrou
   member.state = value->state == 1   ? MemberState::unrevoked
                  : value->state == 2 ? MemberState::unreleased
                                      : MemberState::stable;
-  member.assigned = read(value->assignedPartitions);
-  member.pendingRevocation = read(value->partitionsPendingRevocation);
+  member.assigned = fromTopicList(value->assignedPartitions);
+  member.pendingRevocation = fromTopicList(value->partitionsPendingRevocation);
   readEpochs(value->assignedPartitions, member.epoch, member.assignedAt);
   readEpochs(value->partitionsPendingRevocation, member.epoch, member.assignedAt);
   own(id, member.assigned, true);
@@ -186,8 +219,8 @@ void ConsumerGroup::own(const std::string& id, const Assignment& assignment, boo
 }
 
 void ConsumerGroup::forget(std::vector<LogRecord>& records) const {
-  records.push_back(targetEpochTombstone(id_));
-  records.push_back(consumerGroupTombstone(id_));
+  records.push_back(recordOf(Kind::targetEpoch));
+  records.push_back(recordOf(Kind::group));
 }
 
 // --- offsets
@@ -198,8 +231,8 @@ Error ConsumerGroup::admitCommit(const std::string& member, int32_t epoch,
   auto found = members_.find(member);
   if (found == members_.end()) return Error::unknownMemberId;
   if (epoch == found->second.epoch) return Error::none;
-  auto ownedSince = [&assignedAt = found->second.assignedAt, epoch](const TopicIdPartition& partition) {
-    auto at = assignedAt.find(partition);
+  auto ownedSince = [this, &assignedAt = found->second.assignedAt, epoch](const TopicIdPartition& partition) {
+    auto at = assignedAt.find({assignedAs(partition.topic), partition.partition});
     return at != assignedAt.end() && at->second <= epoch;
   };
   if (epoch < found->second.epoch && std::ranges::all_of(partitions, ownedSince)) return Error::none;
@@ -220,7 +253,7 @@ Error ConsumerGroup::admitFetch(const std::optional<std::string>& member, int32_
 wire::ConsumerGroupDescribeResponse::DescribedGroup ConsumerGroup::describe(const metadata::Image& image) const {
   wire::ConsumerGroupDescribeResponse::DescribedGroup group;
   group.groupId = id_;
-  group.groupState = nameOf(state());
+  group.groupState = stateName();
   group.groupEpoch = epoch_;
   group.assignmentEpoch = targetEpoch_;
   group.assignorName = preferredAssignor();

@@ -25,7 +25,7 @@ kj::Promise<Result<GroupOffsets>> groupOffsetsHere(Shard& from, const std::vecto
       unknown.errorCode = Error::unknownTopicId;
       return effects.answer(std::move(answer), std::move(unknown));
     }
-    groups.fetch(fetch, false, now, std::move(answer), effects);
+    groups.fetchPositions(fetch, now, std::move(answer), effects);
   };
 
   const int32_t index = partitionOf(request.group, offsetsTopic->partitionCount());
@@ -50,6 +50,38 @@ kj::Promise<Result<GroupOffsets>> groupOffsets(Shard& from, const CoordinatorNod
   if (leader == kNoNode) return Result<GroupOffsets>(Error::coordinatorNotAvailable);
   if (leader == node.id || node.others == nullptr) return groupOffsetsHere(from, node.shards, image, request);
   return from.call(0, [others = node.others, leader, request] { return others->groupOffsets(leader, request, 10s); });
+}
+
+std::optional<int32_t> coordinatorPartitionOf(const metadata::Image& image, std::string_view group) {
+  const metadata::TopicRef topic = image.topic(kOffsetsTopic);
+  if (topic == nullptr) return std::nullopt;
+  return partitionOf(group, topic->partitionCount());
+}
+
+kj::Promise<Result<ShareStateResults>> shareStatesHere(Shard& from, const std::vector<CoordinatorShard>& shards,
+                                                       const metadata::Image& image, ShareStateCalls calls) {
+  if (calls.empty()) return Result<ShareStateResults>(ShareStateResults());
+  const std::optional<int32_t> index = coordinatorPartitionOf(image, calls.front().group);
+  if (!index) return Result<ShareStateResults>(Error::notCoordinator);
+  const uint32_t owner = replica::shardOf({image.topic(kOffsetsTopic)->id, *index}, from.count());
+  auto perform = [there = shards[owner].groups, index = *index, calls = std::move(calls)] {
+    return there->ask<ShareStateResults>(index, [&](Groups& groups, const Now& now, auto answer, Effects& effects) {
+      groups.shareStates(calls, now, std::move(answer), effects);
+    });
+  };
+  if (owner == from.index()) return perform();
+  return from.call(owner, std::move(perform));
+}
+
+kj::Promise<Result<ShareStateResults>> shareStates(Shard& from, const CoordinatorNode& node,
+                                                   const metadata::Image& image, ShareStateCalls calls, Duration limit) {
+  const std::optional<int32_t> index = coordinatorPartitionOf(image, calls.front().group);
+  const NodeId leader = index ? image.topic(kOffsetsTopic)->partition(*index)->leader : kNoNode;
+  if (leader == kNoNode) return Result<ShareStateResults>(Error::coordinatorNotAvailable);
+  if (leader == node.id || node.others == nullptr) return shareStatesHere(from, node.shards, image, std::move(calls));
+  return from.call(0, [others = node.others, leader, calls = std::move(calls), limit]() mutable {
+    return others->shareStates(leader, std::move(calls), limit);
+  });
 }
 
 }  // namespace mq::coordinator

@@ -5,6 +5,7 @@
 
 #include "coordinator/consumer_protocol.h"
 #include "coordinator/groups.h"
+#include "coordinator/share_group.h"
 
 namespace mq::coordinator {
 namespace {
@@ -108,9 +109,10 @@ GroupSummary Groups::summaryOf(const std::string& id, const Group& group, const 
   GroupSummary summary;
   summary.id = id;
   if (group.consumer) {
-    summary.state = ConsumerGroup::nameOf(group.consumer->state());
-    summary.type = "consumer";
-    summary.protocolType = kConsumerProtocol;
+    summary.state = group.consumer->stateName();
+    summary.type = ConsumerGroup::nameOf(group.consumer->type());
+    summary.protocolType = summary.type;
+    if (const ShareGroup* share = group.share()) summary.offsets = share->positions(image);
     summary.memberCount = group.consumer->memberCount();
   } else if (group.classic) {
     summary.state = ClassicGroup::nameOf(group.classic->state());
@@ -133,7 +135,8 @@ GroupSummary Groups::summaryOf(const std::string& id, const Group& group, const 
 void Groups::summarize(const metadata::Image& image, std::optional<WallMs> activeSince,
                        std::vector<GroupSummary>& into) const {
   for (const auto& [id, group] : groups_) {
-    if (!activeSince || !group.isEmpty() || hasCommittedSince(group.offsets, *activeSince))
+    if (!activeSince || !group.isEmpty() || hasCommittedSince(group.offsets, *activeSince) ||
+ (group.share() != nullptr && group.share()->storedAt() >= *activeSince))
       into.push_back(summaryOf(id, group, image));
   }
 }

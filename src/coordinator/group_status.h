@@ -17,12 +17,13 @@ struct GroupPosition {
   Offset offset;
   WallMs committed;
   WallMs moved;  // the first commit of this offset that the log still has
+  int64_t finishedCount = 0;  // of a share group, whose offset is its start: the finished offsets above that
 };
 
 struct GroupSummary {
   std::string id;
   std::string_view state;    // a literal: "Stable"
-  std::string_view type;     // a literal: "classic" or "consumer"
+  std::string_view type;     // a literal: "classic", "consumer", "share" or "streams"
   std::string protocolType;  // "consumer", "connect"; empty: the group only has offsets
   size_t memberCount = 0;
   std::map<std::string, std::vector<GroupPosition>> offsets;  // only of topics that exist

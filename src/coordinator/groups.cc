@@ -6,6 +6,7 @@
 #include "base/saturating.h"
 #include "coordinator/offset_records.h"
 #include "coordinator/records.h"
+#include "coordinator/share_group.h"
 
 namespace mq::coordinator {
 namespace {
@@ -23,21 +24,6 @@ bool sameState(std::string_view a, std::string_view b) {
 
 bool contains(const std::vector<std::string>& list, std::string_view word) {
   return std::any_of(list.begin(), list.end(), [&](const std::string& item) { return sameState(item, word); });
-}
-
-// Into the description of a group of either protocol.
-template <class Described>
-void tellHistory(const std::deque<Rebalance>& rebalances, WallMs loadedAt, Described& described) {
-  bool isFull = rebalances.size() == kHistoryMax;
-  described.historySinceMs = (isFull ? rebalances.front().began : loadedAt).value();
-  for (const Rebalance& rebalance : rebalances) {
-    auto& told = described.history.emplace_back();
-    told.beganMs = rebalance.began.value();
-    told.endedMs = rebalance.ended.value();
-    told.generation = rebalance.generation;
-    told.members = static_cast<int32_t>(rebalance.members);
-    told.reason = rebalance.reason;
-  }
 }
 
 }  // namespace
@@ -85,6 +71,10 @@ void Groups::join(const Caller& caller, wire::JoinGroupRequest asked, const Now&
   std::string id = asked.groupId;
   if (!becomeClassic(id, effects)) {
     ConsumerGroup& consumer = *find(id)->consumer;
+    if (consumer.type() != GroupType::consumer) {
+      const bool mayChange = consumer.type() == GroupType::streams && consumer.isEmpty();
+      return effects.answer(std::move(answer), mayChange ? Error::coordinatorNotAvailable : Error::inconsistentGroupProtocol);
+    }
     int32_t epoch = consumer.epoch();
     auto joined = consumer.joinClassic(caller, asked, now, writer(effects), effects);
     if (consumer.epoch() != epoch) ++counters_.rebalances;
@@ -169,7 +159,7 @@ ConsumerGroup::Write Groups::writer(Effects& effects) {
 bool Groups::becomeClassic(const std::string& id, Effects& effects) {
   Group* group = find(id);
   if (group == nullptr || !group->consumer) return true;
-  if (!group->consumer->isEmpty() || !effects.canWrite) return false;
+  if (!group->consumer->isEmpty() || group->is(GroupType::share) || !effects.canWrite) return false;
   std::vector<LogRecord> records;
   group->consumer->forget(records);
   auto write = writer(effects);
@@ -226,6 +216,8 @@ void Groups::consumerHeartbeat(const Caller& caller, wire::ConsumerGroupHeartbea
   const std::string id = asked.groupId;
   if (asked.memberId.empty()) asked.memberId = now.random.uuid().toString();
   Group* group = find(id);
+  if (group != nullptr && group->consumer && !group->is(GroupType::consumer))
+    return effects.answer(std::move(answer), notOfType(id, group, GroupType::consumer));
   if (asked.memberEpoch != kJoin && (group == nullptr || !group->consumer)) {
     if (group != nullptr && !group->classic->isEmpty() && !group->classic->isOfConsumers())
       return effects.answer(std::move(answer),
@@ -256,12 +248,8 @@ void Groups::describeConsumer(const std::string& id, bool history, const Now& no
   Group* group = find(id);
   // A group with the empty id can only hold offsets. GROUP_ID_NOT_FOUND makes clients ask DescribeGroups for it.
   if (group == nullptr && id.empty()) return effects.answer(std::move(answer), Error::invalidGroupId);
-  if (group == nullptr || !group->consumer) {
-    return effects.answer(std::move(answer),
-                          failure(Error::groupIdNotFound, "{}",
-                                  group == nullptr ? fmt::format("Group {} not found.", id)
-                                                   : fmt::format("Group {} is not a consumer group.", id)));
-  }
+  if (group == nullptr || !group->is(GroupType::consumer))
+    return effects.answer(std::move(answer), notOfType(id, group, GroupType::consumer));
   auto described = group->consumer->describe(now.image);
   if (history) tellHistory(group->consumer->history(), loadedAt_, described);
   effects.answer(std::move(answer), std::move(described));
@@ -280,6 +268,7 @@ void Groups::commit(wire::OffsetCommitRequest asked, int16_t version, const Now&
                           version >= kMemberEpochFrom ? Error::groupIdNotFound : Error::illegalGeneration);
   }
   if (group == nullptr) group = &findOrMake(id);
+  if (group->is(GroupType::share)) return effects.answer(std::move(answer), Error::groupIdNotFound);
   Error error = group->consumer ? group->consumer->admitCommit(asked.memberId, generation, committedPartitions(asked))
                                 : group->classic->admitCommit(asked.memberId, asked.groupInstanceId, generation, now);
   if (error != Error::none) {
@@ -349,7 +338,7 @@ void Groups::fetch(const FetchGroup& asked, bool stable, const Now& now, Answer<
 void Groups::deleteOffsets(const wire::OffsetDeleteRequest& asked, const Now& now,
                            Answer<wire::OffsetDeleteResponse> answer, Effects& effects) {
   Group* group = find(asked.groupId);
-  if (group == nullptr) return effects.answer(std::move(answer), Error::groupIdNotFound);
+  if (group == nullptr || group->is(GroupType::share)) return effects.answer(std::move(answer), Error::groupIdNotFound);
   if (!group->isEmpty() && !group->consumer && group->classic->protocolType() != kConsumer)
     return effects.answer(std::move(answer), Error::nonEmptyGroup);
   if (!effects.canWrite) return effects.answer(std::move(answer), Error::coordinatorNotAvailable);
@@ -383,12 +372,12 @@ void Groups::list(const wire::ListGroupsRequest& filter,
   std::vector<wire::ListGroupsResponse::ListedGroup> listed;
   for (const auto& [id, group] : groups_) {
     std::string_view state =
-        group.consumer ? ConsumerGroup::nameOf(group.consumer->state()) : ClassicGroup::nameOf(group.classic->state());
-    std::string_view type = group.consumer ? kConsumer : kClassic;
+        group.consumer ? group.consumer->stateName() : ClassicGroup::nameOf(group.classic->state());
+    std::string_view type = group.consumer ? ConsumerGroup::nameOf(group.consumer->type()) : kClassic;
     if (!filter.statesFilter.empty() && !contains(filter.statesFilter, state)) continue;
     if (!filter.typesFilter.empty() && !contains(filter.typesFilter, type)) continue;
     listed.push_back({.groupId = id,
-                      .protocolType = group.consumer ? std::string(kConsumer) : group.classic->protocolType(),
+                      .protocolType = group.consumer ? std::string(type) : group.classic->protocolType(),
                       .groupState = std::string(state),
                       .groupType = std::string(type)});
     effects.after = std::max(effects.after, group.written);
@@ -509,45 +498,16 @@ void Groups::applyConsumer(const ConsumerKey& key, std::optional<Bytes> value, R
   using Kind = ConsumerKey::Kind;
   if (key.kind == Kind::expression) return;  // what expressions match is found out anew
   auto found = groups_.find(key.group);
-  if (!value && (found == groups_.end() || !found->second.consumer)) return;
+  if (!value && (found == groups_.end() || !found->second.is(key.type))) return;
   Group& group = found == groups_.end() ? findOrMake(key.group) : found->second;
-  if (!group.consumer) group.consumer = std::make_unique<ConsumerGroup>(key.group, settings_, matcher_);
+  if (!group.is(key.type)) group.consumer = make(key.group, key.type);
   group.written = revision;
-  ConsumerGroup& consumer = *group.consumer;
-  auto take = [&](auto read, auto take) {
-    if (read) {
-      take(&*read);
-    } else {
-      ++counters_.unknown;
-    }
-  };
-  switch (key.kind) {
-    case Kind::group:
-      if (value) {
-        take(readConsumer<wire::ConsumerGroupMetadataValue>(*value), [&](auto* read) { consumer.applyGroup(*read); });
-        return;
-      }
-      group.consumer = nullptr;
-      if (isNothing(key.group, group)) drop(groups_.find(key.group));
-      return;
-    case Kind::targetEpoch:
-      if (!value) return;  // goes with the group
-      return take(readConsumer<wire::ConsumerGroupTargetAssignmentMetadataValue>(*value),
-                  [&](auto* read) { consumer.applyTargetEpoch(*read); });
-    case Kind::member:
-      if (!value) return consumer.applyMember(key.member, nullptr);
-      return take(readConsumer<wire::ConsumerGroupMemberMetadataValue>(*value),
-                  [&](auto* read) { consumer.applyMember(key.member, read); });
-    case Kind::target:
-      if (!value) return consumer.applyTarget(key.member, nullptr);
-      return take(readConsumer<wire::ConsumerGroupTargetAssignmentMemberValue>(*value),
-                  [&](auto* read) { consumer.applyTarget(key.member, read); });
-    case Kind::current:
-      if (!value) return consumer.applyCurrent(key.member, nullptr);
-      return take(readConsumer<wire::ConsumerGroupCurrentMemberAssignmentValue>(*value),
-                  [&](auto* read) { consumer.applyCurrent(key.member, read); });
-    case Kind::expression: return;
+  if (key.kind == Kind::group && !value) {
+    group.consumer = nullptr;
+    if (isNothing(key.group, group)) drop(groups_.find(key.group));
+    return;
   }
+  if (!group.consumer->apply(key, value)) ++counters_.unknown;
 }
 
 void Groups::loaded(const Now& now) {
@@ -618,6 +578,10 @@ void Groups::expire(const Now& now, Effects& effects) {
 // (KIP-211): of a simple consumer, which is never in a group, each one that long after it was committed. Never while
 // the group has members.
 void Groups::sweep(const std::string& id, Group& group, const Now& now, Effects& effects) {
+  if (const ShareGroup* share = group.share()) {  // it does not expire
+    share->forgetTopics([&](const TopicId& topic) { return now.image.wasDeleted(topic); }, effects.records);
+    return;
+  }
   const ClassicGroup& classic = *group.classic;
   auto hasExpired = [&](WallMs since) {
     return settings_.offsetsRetention < kForever && since <= now.wall - settings_.offsetsRetention / 1ms;

@@ -14,6 +14,7 @@
 #include "coordinator/committed_offsets.h"
 #include "coordinator/consumer_group.h"
 #include "coordinator/pending_offsets.h"
+#include "coordinator/share_state.h"
 #include "coordinator/state_machine.h"
 #include "wire/describe_groups_response.h"
 #include "wire/list_groups_request.h"
@@ -27,7 +28,18 @@
 #include "wire/txn_offset_commit_request.h"
 #include "wire/txn_offset_commit_response.h"
 
+namespace mq::wire {
+struct ShareGroupDescribeResponse;
+struct ShareGroupHeartbeatRequest;
+struct ShareGroupHeartbeatResponse;
+struct StreamsGroupDescribeResponse;
+struct StreamsGroupHeartbeatRequest;
+}  // namespace mq::wire
+
 namespace mq::coordinator {
+
+class ShareGroup;
+struct StreamsHeartbeat;  // streams_group.h
 
 class Groups final : public StateMachine {
  public:
@@ -58,6 +70,25 @@ class Groups final : public StateMachine {
   void describeConsumer(const std::string& group, bool history, const Now& now,
                         Answer<wire::ConsumerGroupDescribeResponse::DescribedGroup> answer, Effects& effects);
 
+  // Share groups (KIP-932) and streams groups (KIP-1071), in groups_types.cc. A description has one group.
+  void shareHeartbeat(const Caller& caller, const wire::ShareGroupHeartbeatRequest& request, const Now& now,
+                      Answer<wire::ShareGroupHeartbeatResponse> answer, Effects& effects);
+  void streamsHeartbeat(const Caller& caller, const wire::StreamsGroupHeartbeatRequest& request, const Now& now,
+                        Answer<StreamsHeartbeat> answer, Effects& effects);
+  void describeShare(const std::string& id, bool history, const Now& now,
+                     Answer<wire::ShareGroupDescribeResponse> answer, Effects& effects);
+  void describeStreams(const std::string& id, bool history, const Now& now,
+                       Answer<wire::StreamsGroupDescribeResponse> answer, Effects& effects);
+  void shareStates(const ShareStateCalls& calls, const Now& now, Answer<ShareStateResults> answer, Effects& effects);
+  // The states without their runs. Any other group has none.
+  void shareProgress(const std::string& id, Answer<ShareProgress> answer, Effects& effects);
+  // Creates a missing group.
+  void resetShareStarts(const std::string& id, const ShareStarts& starts, const Now& now, Answer<Left> answer,
+                        Effects& effects);
+  // Returns the topics that had states.
+  void deleteShareStates(const std::string& id, const std::set<TopicId>& topics, Answer<std::set<TopicId>> answer,
+                         Effects& effects);
+
   // The topics of a commit carry names and, where known, ids; the handler has seen to both. Partitions it has refused
   // already are not in it.
   void commit(wire::OffsetCommitRequest asked, int16_t version, const Now& now,
@@ -66,6 +97,8 @@ class Groups final : public StateMachine {
   using FetchedGroup = wire::OffsetFetchResponse::OffsetFetchResponseGroup;
   // With `stable`, UNSTABLE_OFFSET_COMMIT for what an open transaction may yet change (KIP-447).
   void fetch(const FetchGroup& asked, bool stable, const Now& now, Answer<FetchedGroup> answer, Effects& effects);
+  // As fetch(), but the starts of a share group count as its offsets.
+  void fetchPositions(const FetchGroup& query, const Now& now, Answer<FetchedGroup> answer, Effects& effects);
   void deleteOffsets(const wire::OffsetDeleteRequest& asked, const Now& now, Answer<wire::OffsetDeleteResponse> answer,
                      Effects& effects);
 
@@ -108,9 +141,11 @@ class Groups final : public StateMachine {
   struct Group {
     Group(const std::string& id, const GroupSettings& settings) : classic(std::in_place, id, settings) {}
     std::optional<ClassicGroup> classic;      // always there; unused while the group is in the consumer protocol
-    std::unique_ptr<ConsumerGroup> consumer;  // null: it is not
+    std::unique_ptr<ConsumerGroup> consumer;  // null: it is not; also a share or streams group
     CommittedOffsets offsets;
     bool isEmpty() const { return consumer ? consumer->isEmpty() : classic->isEmpty(); }
+    bool is(GroupType type) const { return consumer && consumer->type() == type; }
+    ShareGroup* share() const;  // null: it is of another type
     bool isUnused() const { return classic->isUnused() && !consumer && offsets.empty(); }
     Revision written = 0;         // of its latest record
     std::optional<Instant> wake;  // its entry in wakes_
@@ -119,6 +154,12 @@ class Groups final : public StateMachine {
   static GroupSummary summaryOf(const std::string& id, const Group& group, const metadata::Image& image);
   Group* find(const std::string& id);
   Group& findOrMake(const std::string& id);
+  std::unique_ptr<ConsumerGroup> make(const std::string& id, GroupType type);
+  static Failure notOfType(const std::string& id, const Group* group, GroupType type);
+  // Answers with what step() returns for the share or streams group of that id.
+  enum class IfMissing : bool { refuse, create };
+  template <class Typed, class Response, class Step>
+  void withGroup(const std::string& id, IfMissing missing, Answer<Response> answer, Effects& effects, Step step);
   void applyOffset(const struct OffsetKey& key, std::optional<Bytes> value, Revision revision);
   void applyGroup(const std::string& id, std::optional<Bytes> value, Revision revision);
   void applyConsumer(const struct ConsumerKey& key, std::optional<Bytes> value, Revision revision);

@@ -11,6 +11,7 @@ void Groups::commitPending(wire::TxnOffsetCommitRequest asked, const Now& now,
   Group* group = find(id);
   if (group == nullptr && generation >= 0) return effects.answer(std::move(answer), Error::illegalGeneration);
   if (group == nullptr) group = &findOrMake(id);
+  if (group->is(GroupType::share)) return effects.answer(std::move(answer), Error::groupIdNotFound);
   Error error = Error::none;
   if (!group->consumer) {
     error = group->classic->admitCommit(asked.memberId, asked.groupInstanceId, generation, now,

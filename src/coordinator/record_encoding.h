@@ -16,4 +16,27 @@ Buffer encodeWithPrefix(const Message& message, int16_t prefix, int16_t version)
   return bytes;
 }
 
+template <class Message>
+Buffer writeValue(const Message& message) {
+  return encodeWithPrefix(message, 0, 0);
+}
+
+template <class M>
+Result<M> readValue(Bytes value) {
+  ByteReader reader(value);
+  int16_t version = reader.int16();
+  if (!reader.ok() || version < M::kVersionMin || version > M::kVersionMax) {
+    return failure(Error::invalidRecord, "the record value has the unknown version {}", version);
+  }
+  return wire::decode<M>(reader, version);
+}
+
+// Calls use() with the decoded value. Returns false if the value cannot be decoded.
+template <class Message, class Use>
+bool withValue(Bytes value, Use use) {
+  Result<Message> read = readValue<Message>(value);
+  if (read) use(*read);
+  return read.has_value();
+}
+
 }  // namespace mq::coordinator

@@ -1,15 +1,14 @@
 #include "coordinator/records.h"
 
+#include <algorithm>
+
 #include "coordinator/record_encoding.h"
-#include "wire/consumer_group_current_member_assignment_key.h"
 #include "wire/consumer_group_member_metadata_key.h"
 #include "wire/consumer_group_metadata_key.h"
-#include "wire/consumer_group_regular_expression_key.h"
-#include "wire/consumer_group_target_assignment_member_key.h"
-#include "wire/consumer_group_target_assignment_metadata_key.h"
 #include "wire/group_metadata_key.h"
 #include "wire/legacy_offset_commit_key.h"
 #include "wire/offset_commit_key.h"
+#include "wire/share_state_key.h"
 
 namespace mq::coordinator {
 namespace {
@@ -29,100 +28,58 @@ Buffer keyOf(const OffsetKey& key) {
 
 Buffer groupKeyOf(std::string_view group) { return keyOf(wire::GroupMetadataKey{.group = std::string(group)}); }
 
-template <class M>
-Result<M> readValue(Bytes value) {
-  ByteReader reader(value);
-  int16_t version = reader.int16();
-  if (!reader.ok() || version < M::kVersionMin || version > M::kVersionMax) {
-    return failure(Error::invalidRecord, "the record value has the unknown version {}", version);
-  }
-  return wire::decode<M>(reader, version);
+using KeyKind = ConsumerKey::Kind;
+
+// Kafka's record types, and mq's own for share states. Keys of one kind have the same fields in every protocol.
+struct RecordType {
+  int16_t number;
+  GroupType type;
+  KeyKind kind;
+};
+constexpr RecordType kRecordTypes[] = {
+    {3, GroupType::consumer, KeyKind::group},
+    {5, GroupType::consumer, KeyKind::member},
+    {6, GroupType::consumer, KeyKind::targetEpoch},
+    {7, GroupType::consumer, KeyKind::target},
+    {8, GroupType::consumer, KeyKind::current},
+    {16, GroupType::consumer, KeyKind::expression},
+    {10, GroupType::share, KeyKind::member},
+    {11, GroupType::share, KeyKind::group},
+    {12, GroupType::share, KeyKind::targetEpoch},
+    {13, GroupType::share, KeyKind::target},
+    {14, GroupType::share, KeyKind::current},
+    {17, GroupType::streams, KeyKind::group},
+    {19, GroupType::streams, KeyKind::member},
+    {20, GroupType::streams, KeyKind::targetEpoch},
+    {21, GroupType::streams, KeyKind::target},
+    {22, GroupType::streams, KeyKind::current},
+    {23, GroupType::streams, KeyKind::topology},
+    {wire::ShareStateKey::kRecordType, GroupType::share, KeyKind::shareState},
+};
+
+bool isOfWholeGroup(KeyKind kind) {
+  return kind == KeyKind::group || kind == KeyKind::targetEpoch || kind == KeyKind::topology;
 }
 
 template <class Key>
-Buffer consumerKeyOf(std::string_view group) {
-  return keyOf(Key{.groupId = std::string(group)});
-}
-template <class Key>
-Buffer consumerKeyOf(std::string_view group, std::string_view member) {
-  return keyOf(Key{.groupId = std::string(group), .memberId = std::string(member)});
-}
-
-template <class Key>
-Result<GroupRecordKey> readConsumerKey(ByteReader& reader, ConsumerKey::Kind kind) {
+Result<GroupRecordKey> readConsumerKey(ByteReader& reader, const RecordType& row) {
   auto read = wire::decode<Key>(reader, 0);
   if (!read) return read.failure();
-  ConsumerKey key{.kind = kind, .group = std::move(read->groupId)};
+  ConsumerKey key{.kind = row.kind, .group = std::move(read->groupId), .type = row.type};
   if constexpr (requires { read->memberId; }) key.member = std::move(read->memberId);
-  if constexpr (requires { read->regularExpression; }) key.member = std::move(read->regularExpression);
+  if constexpr (requires { read->topicId; }) key.partition = {read->topicId, read->partition};
   return GroupRecordKey(std::move(key));
 }
 
-template <class Topics>
-void write(const Assignment& assignment, Topics& into) {
-  for (const auto& [topic, partitions] : assignment) {
-    auto& row = into.emplace_back();
-    row.topicId = topic;
-    row.partitions.assign(partitions.begin(), partitions.end());
-  }
-}
-
-template <class Topics>
-void writeEpochs(const AssignmentEpochs& epochs, Topics& topics) {
-  for (auto& topic : topics) {
-    auto& list = topic.assignmentEpochs.emplace();
-    for (int32_t partition : topic.partitions) list.push_back(epochs.at({topic.topicId, partition}));
-  }
-}
-
-using ConsumerMetadataKey = wire::ConsumerGroupMetadataKey;
-using MemberKey = wire::ConsumerGroupMemberMetadataKey;
-using TargetEpochKey = wire::ConsumerGroupTargetAssignmentMetadataKey;
-using TargetKey = wire::ConsumerGroupTargetAssignmentMemberKey;
-using CurrentKey = wire::ConsumerGroupCurrentMemberAssignmentKey;
-using ExpressionKey = wire::ConsumerGroupRegularExpressionKey;
-
 }  // namespace
 
-LogRecord consumerGroupRecord(std::string_view group, const wire::ConsumerGroupMetadataValue& value) {
-  return {consumerKeyOf<ConsumerMetadataKey>(group), encodeWithPrefix(value, 0, 0)};
-}
-LogRecord consumerGroupTombstone(std::string_view group) {
-  return {consumerKeyOf<ConsumerMetadataKey>(group), std::nullopt};
-}
-LogRecord memberRecord(std::string_view group, std::string_view member,
-                       const wire::ConsumerGroupMemberMetadataValue& value) {
-  return {consumerKeyOf<MemberKey>(group, member), encodeWithPrefix(value, 0, 0)};
-}
-LogRecord memberTombstone(std::string_view group, std::string_view member) {
-  return {consumerKeyOf<MemberKey>(group, member), std::nullopt};
-}
-LogRecord targetEpochRecord(std::string_view group, const wire::ConsumerGroupTargetAssignmentMetadataValue& value) {
-  return {consumerKeyOf<TargetEpochKey>(group), encodeWithPrefix(value, 0, 0)};
-}
-LogRecord targetEpochTombstone(std::string_view group) { return {consumerKeyOf<TargetEpochKey>(group), std::nullopt}; }
-LogRecord targetRecord(std::string_view group, std::string_view member, const Assignment& assignment) {
-  wire::ConsumerGroupTargetAssignmentMemberValue value;
-  write(assignment, value.topicPartitions);
-  return {consumerKeyOf<TargetKey>(group, member), encodeWithPrefix(value, 0, 0)};
-}
-LogRecord targetTombstone(std::string_view group, std::string_view member) {
-  return {consumerKeyOf<TargetKey>(group, member), std::nullopt};
-}
-LogRecord currentRecord(std::string_view group, std::string_view member, const CurrentAssignment& assignment,
-                        const AssignmentEpochs& epochs) {
-  wire::ConsumerGroupCurrentMemberAssignmentValue value;
-  value.memberEpoch = assignment.epoch;
-  value.previousMemberEpoch = assignment.previousEpoch;
-  value.state = assignment.state;
-  write(assignment.assigned, value.assignedPartitions);
-  write(assignment.pending, value.partitionsPendingRevocation);
-  writeEpochs(epochs, value.assignedPartitions);
-  writeEpochs(epochs, value.partitionsPendingRevocation);
-  return {consumerKeyOf<CurrentKey>(group, member), encodeWithPrefix(value, 0, 0)};
-}
-LogRecord currentTombstone(std::string_view group, std::string_view member) {
-  return {consumerKeyOf<CurrentKey>(group, member), std::nullopt};
+Buffer writeKey(const ConsumerKey& key) {
+  if (key.kind == KeyKind::shareState)
+    return keyOf(wire::ShareStateKey{key.group, key.partition.topic, key.partition.partition});
+  const auto* row = std::ranges::find_if(
+      kRecordTypes, [&](const RecordType& known) { return known.type == key.type && known.kind == key.kind; });
+  if (isOfWholeGroup(key.kind)) return encodeWithPrefix(wire::ConsumerGroupMetadataKey{key.group}, row->number, 0);
+  return encodeWithPrefix(wire::ConsumerGroupMemberMetadataKey{key.group, key.member}, row->number, 0);
 }
 
 LogRecord offsetRecord(const OffsetKey& key, const wire::OffsetCommitValue& value) {
@@ -154,15 +111,13 @@ Result<GroupRecordKey> readGroupKey(Bytes key) {
       if (!read) return read.failure();
       return GroupRecordKey(GroupKey{std::move(read->group)});
     }
-    case ConsumerMetadataKey::kRecordType:
-      return readConsumerKey<ConsumerMetadataKey>(reader, ConsumerKey::Kind::group);
-    case MemberKey::kRecordType: return readConsumerKey<MemberKey>(reader, ConsumerKey::Kind::member);
-    case TargetEpochKey::kRecordType: return readConsumerKey<TargetEpochKey>(reader, ConsumerKey::Kind::targetEpoch);
-    case TargetKey::kRecordType: return readConsumerKey<TargetKey>(reader, ConsumerKey::Kind::target);
-    case CurrentKey::kRecordType: return readConsumerKey<CurrentKey>(reader, ConsumerKey::Kind::current);
-    case ExpressionKey::kRecordType: return readConsumerKey<ExpressionKey>(reader, ConsumerKey::Kind::expression);
-    default: return GroupRecordKey();
+    default: break;
   }
+  const auto* row = std::ranges::find(kRecordTypes, type, &RecordType::number);
+  if (row == std::end(kRecordTypes)) return GroupRecordKey();
+  if (row->kind == KeyKind::shareState) return readConsumerKey<wire::ShareStateKey>(reader, *row);
+  if (isOfWholeGroup(row->kind)) return readConsumerKey<wire::ConsumerGroupMetadataKey>(reader, *row);
+  return readConsumerKey<wire::ConsumerGroupMemberMetadataKey>(reader, *row);
 }
 
 Result<wire::OffsetCommitValue> readOffset(Bytes value) { return readValue<wire::OffsetCommitValue>(value); }
@@ -176,15 +131,5 @@ CommittedOffset committedOffset(const wire::OffsetCommitValue& value) {
 }
 
 Result<wire::GroupMetadataValue> readGroup(Bytes value) { return readValue<wire::GroupMetadataValue>(value); }
-
-template <class Value>
-Result<Value> readConsumer(Bytes value) {
-  return readValue<Value>(value);
-}
-template Result<wire::ConsumerGroupMetadataValue> readConsumer(Bytes);
-template Result<wire::ConsumerGroupMemberMetadataValue> readConsumer(Bytes);
-template Result<wire::ConsumerGroupTargetAssignmentMetadataValue> readConsumer(Bytes);
-template Result<wire::ConsumerGroupTargetAssignmentMemberValue> readConsumer(Bytes);
-template Result<wire::ConsumerGroupCurrentMemberAssignmentValue> readConsumer(Bytes);
 
 }  // namespace mq::coordinator

@@ -53,6 +53,8 @@ class RemoteCoordinators {
   virtual kj::Promise<Result<void>> mayEnter(NodeId node, EntryRequest request, Duration limit) = 0;
   // COORDINATOR_NOT_AVAILABLE: not delivered or not answered.
   virtual kj::Promise<Result<GroupOffsets>> groupOffsets(NodeId node, GroupOffsetsRequest request, Duration limit) = 0;
+  // COORDINATOR_NOT_AVAILABLE: not delivered or not answered.
+  virtual kj::Promise<Result<ShareStateResults>> shareStates(NodeId node, ShareStateCalls calls, Duration limit) = 0;
 };
 
 }  // namespace mq::coordinator

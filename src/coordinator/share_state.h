@@ -1,6 +1,7 @@
 // The stored state of a share group in one partition. The group's coordinator keeps it; the partition's leader loads
 // and stores it.
 #pragma once
+#include <map>
 #include <string>
 #include <vector>
 
@@ -43,5 +44,8 @@ struct ShareStateResult {
 
 using ShareStateCalls = std::vector<ShareStateCall>;
 using ShareStateResults = std::vector<ShareStateResult>;  // one for each call, in their order
+
+using ShareProgress = std::map<TopicIdPartition, ShareState>;
+using ShareStarts = std::map<TopicIdPartition, Offset>;
 
 }  // namespace mq::coordinator

@@ -44,8 +44,8 @@ FAULTS = {
         "src/coordinator/consumer_group.cc", "auto stillOwns = [&](const Assignment& what) { return !what.empty() &&",
         "auto stillOwns = [&](const Assignment& what) { return what.size() > 99 &&"),
     "what a member has is forgotten in a restart": (
-        "src/coordinator/groups.cc", "[&](auto* read) { consumer.applyCurrent(key.member, read); }",
-        "[&](auto* read) { if (isLoaded_) consumer.applyCurrent(key.member, read); }"),
+        "src/coordinator/groups.cc", "  if (!group.consumer->apply(key, value))",
+        "  if ((isLoaded_ || key.kind != Kind::current) && !group.consumer->apply(key, value))"),
     "a silent member loses its place too early": (
         "src/coordinator/consumer_group.cc", "  member.sessionEnd = now.instant + session(member, now.image);\n  member.classicEnd.reset();",
         "  member.sessionEnd = now.instant + session(member, now.image) / 8;\n  member.classicEnd.reset();"),

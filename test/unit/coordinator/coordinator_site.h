@@ -46,6 +46,9 @@ class Others final : public RemoteCoordinators {
     entries.push_back({node, std::move(request)});
     return onEntry(entries.back());
   }
+  kj::Promise<Result<ShareStateResults>> shareStates(NodeId, ShareStateCalls, Duration) override {
+    return Result<ShareStateResults>(Error::coordinatorNotAvailable);
+  }
   kj::Promise<Result<GroupOffsets>> groupOffsets(NodeId, GroupOffsetsRequest, Duration) override {
     return Result<GroupOffsets>(Error::coordinatorNotAvailable);
   }
