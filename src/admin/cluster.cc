@@ -125,6 +125,16 @@ Co<Result<void>> updateFeatures(Context& context, const Principal& principal, co
   }
   std::erase_if(request.features, [](const auto& feature) { return feature.name == kMetadataVersion; });
   if (request.features.empty()) co_return Result<void>();
+  for (const std::string type : {"share", "streams"}) {
+    const std::string name = type + ".version";
+    const auto turnsOff = [&](const auto& feature) { return feature.name == name && feature.level == 0; };
+    if (std::ranges::none_of(request.features, turnsOff) || context.image().level(name) == 0 ||
+        !context.checkNoGroups())
+      continue;
+    const Result<void> unused = co_await context.checkNoGroups()(context.shard(), principal, type);
+    if (!unused)
+      co_return failure(Error::invalidUpdateVersion, "{} cannot be lowered to 0. {}", name, unused.failure().message);
+  }
   const bool validateOnly = request.validateOnly;
   Result<void> updated = co_await context.controller().within(timeoutMs).updateFeatures(std::move(request));
   if (!validateOnly) auditClusterChange(context, principal, "UpdateFeatures", updated.errorCode(), detail);

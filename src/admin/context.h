@@ -54,6 +54,9 @@ struct ContextOptions {
                                           const metadata::Configs&)>
       tryKeyStores = nullptr;
   std::vector<share::Service*> shares = {};  // by shard
+  // These two ask other brokers (api/group_survey.h). Called on the given shard. May be null.
+  std::function<kj::Promise<std::vector<int64_t>>(Shard&, const std::vector<TopicPartition>&)> highWatermarks = nullptr;
+  std::function<kj::Promise<Result<void>>(Shard&, const Principal&, const std::string& type)> checkNoGroups = nullptr;
 };
 
 class Context {
@@ -78,6 +81,8 @@ class Context {
   security::QuotaLedger* quotas() { return options_.quotas; }
   const security::TlsPorts* tlsPorts() const { return options_.tlsPorts; }
   const auto& keyStoreTrial() const { return options_.tryKeyStores; }
+  const auto& highWatermarks() const { return options_.highWatermarks; }
+  const auto& checkNoGroups() const { return options_.checkNoGroups; }
   security::AuditTrail& audit() { return audit_; }
   kj::Promise<std::vector<metrics::Condition>> conditions();
 

@@ -48,9 +48,6 @@ auto atOwner(Context& context, const TopicIdPartition& id, Fn fn) {
   return Promise(context.shard().call(owner, [&partitions, fn = std::move(fn)]() mutable { return fn(partitions); }));
 }
 
-// The topics that hold the state of coordinators.
-inline bool isInternal(std::string_view topic) {
-  return topic == "__consumer_offsets" || topic == "__transaction_state" || topic == "__share_group_state";
-}
+using metadata::isInternal;
 
 }  // namespace mq::admin

@@ -131,6 +131,16 @@ kj::Promise<Result<void>> tryChangedKeyStores(Context& context, const Principal&
   return context.keyStoreTrial()(context.shard(), principal, asked.resource, next);
 }
 
+// The broker writes dead letters on behalf of the principal that names their topic.
+Result<void> checkDeadLetterTopic(Context& context, const Principal& principal, const config::Alteration& change) {
+  if (change.name != config::kDeadLetterTopicSetting || change.op != config::AlterOp::set || !change.value) return {};
+  const std::string_view topic = trimBlanks(*change.value);
+  if (topic.empty()) return {};
+  if (auto legal = controller::checkTopicName(topic); !legal)
+    return failure(Error::invalidConfig, "{}: {}", change.name, legal.failure().message);
+  return context.authorize(principal, security::onTopic(Operation::write, topic));
+}
+
 // For the audit trail. Values are left out, because a client may send a secret under any name.
 std::string changedNames(const controller::AlterConfigsRequest::Resource& resource) {
   const char* owner = resource.resource.type == ConfigType::clientMetrics ? "subscription" : "broker";
@@ -195,6 +205,7 @@ Co<controller::AlterConfigsResponse> alterConfigs(Context& context, const Princi
     for (const config::Alteration& change : one.changes) {
       if (result && one.resource.type == ConfigType::topic && change.op == config::AlterOp::set)
         result = checkPolicyIsLoaded(context, change.name, change.value);
+      if (result && one.resource.type == ConfigType::group) result = checkDeadLetterTopic(context, principal, change);
     }
     if (result) {
       details[one.resource] = changedNames(one);

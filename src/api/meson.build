@@ -16,6 +16,7 @@ api_sources = files(
   'explain/replication.cc',
   'explain/retention.cc',
   'explain/stable_offset.cc',
+  'group_survey.cc',
   'joined_page.cc',
   'key_store_trial.cc',
     'metadata_change.cc',

@@ -103,6 +103,10 @@ class CoordinatorModule final : public Module {
     node_.peerHandlers.mayEnter = [this](const coordinator::EntryRequest& request) {
       return coordinator::mayEnterHere(node_.first, node_.coordinators, *node_.controller->image(), request);
     };
+    node_.peerHandlers.shareStates = [this](coordinator::ShareStateCalls calls) {
+      return coordinator::shareStatesHere(node_.first, node_.coordinators, *node_.controller->image(),
+                                          std::move(calls));
+    };
     node_.peerHandlers.groupOffsets = [this](const coordinator::GroupOffsetsRequest& request) {
       return coordinator::groupOffsetsHere(node_.first, node_.coordinators, *node_.controller->image(), request);
     };

@@ -1,5 +1,6 @@
 // The module "kafka": the listeners and request handlers, and the registration that makes the node a broker.
 #include "api/explain/question.h"
+#include "api/group_survey.h"
 #include "api/key_store_trial.h"
 #include "base/saturating.h"
 #include "broker/incarnation_file.h"
@@ -47,6 +48,18 @@ class KafkaModule final : public Module {
       options.tryKeyStores = [this](Shard& from, const auto& principal, const auto& resource, const auto& next) {
         return from.call(0, [this, principal, resource, next]() -> kj::Promise<Result<void>> {
           if (node_.api != nullptr) return api::tryKeyStores(*node_.api, principal, resource, next);
+          return Result<void>(failure(Error::brokerNotAvailable, "Broker {} is starting or stopping.", node_.id));
+        });
+      };
+      options.highWatermarks = [this](Shard& from, const std::vector<TopicPartition>& partitions) {
+        return from.call(0, [this, partitions]() -> kj::Promise<std::vector<int64_t>> {
+          if (node_.api != nullptr) return api::highWatermarksOf(*node_.api, partitions);
+          return std::vector<int64_t>(partitions.size(), -1);
+        });
+      };
+      options.checkNoGroups = [this](Shard& from, const auto& principal, const std::string& type) {
+        return from.call(0, [this, principal, type]() -> kj::Promise<Result<void>> {
+          if (node_.api != nullptr) return api::checkNoGroups(*node_.api, principal, type);
           return Result<void>(failure(Error::brokerNotAvailable, "Broker {} is starting or stopping.", node_.id));
         });
       };

@@ -116,6 +116,12 @@ kj::Promise<Result<void>> Neighbours::mayEnter(NodeId node, coordinator::EntryRe
   return call(&peer::Link::mayEnter, node, std::move(request), limit, Error::coordinatorNotAvailable);
 }
 
+kj::Promise<Result<coordinator::ShareStateResults>> Neighbours::shareStates(NodeId node,
+                                                                            coordinator::ShareStateCalls calls,
+                                                                            Duration limit) {
+  return call(&peer::Link::shareStates, node, std::move(calls), limit, Error::coordinatorNotAvailable);
+}
+
 kj::Promise<Result<coordinator::GroupOffsets>> Neighbours::groupOffsets(NodeId node,
                                                                         coordinator::GroupOffsetsRequest request,
                                                                         Duration limit) {

@@ -60,6 +60,8 @@ coordinator::GroupCoordinator::Options coordinatorOptions(const config::BrokerSe
   options.settings.upgrades = policy == Policy::upgrade || policy == Policy::bidirectional;
   options.settings.downgrades = policy == Policy::downgrade || policy == Policy::bidirectional;
   options.settings.consumerSizeMax = settings.consumerSizeMax;
+  options.settings.shareSizeMax = settings.shareSizeMax;
+  options.settings.streamsSizeMax = settings.streamsSizeMax;
   options.settings.access = security::AccessPolicy::of(settings.security);
   options.settings.sizeMax = settings.groupSizeMax;
   options.settings.offsetsRetention = durationOf(settings.offsetsRetentionMinutes, 1min);

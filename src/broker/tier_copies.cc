@@ -32,23 +32,24 @@ Co<Result<tier::OffsetsCopy>> TierCopies::read(int32_t partition) {
   tier::OffsetsCopy copy;
   for (const auto& group : *listed) {
     auto fetch = [&group](Groups& groups, const auto& now, auto answer, auto& effects) {
-      groups.fetch({.groupId = group.groupId, .topics = std::nullopt}, false, now, std::move(answer), effects);
+      groups.fetchPositions({.groupId = group.groupId, .topics = std::nullopt}, now, std::move(answer), effects);
     };
     const auto fetched = co_await coordinator_.groups->ask<Groups::FetchedGroup>(partition, fetch);
     if (!fetched) co_return fetched.failure();
     tier::OffsetsCopy::CopiedGroup copied{.name = group.groupId};
+    auto& offsets = group.groupType == "share" ? copied.shareStarts : copied.offsets;
     for (const auto& topic : fetched->topics) {
       const metadata::TopicRef known = feed_.image()->topic(topic.name);
       if (known == nullptr) continue;
       for (const auto& committed : topic.partitions) {
-        copied.offsets.push_back({.topicId = topic.topicId.isZero() ? known->id : topic.topicId,
-                                  .partition = committed.partitionIndex,
-                                  .offset = committed.committedOffset,
-                                  .leaderEpoch = committed.committedLeaderEpoch,
-                                  .metadata = committed.metadata.value_or("")});
+        offsets.push_back({.topicId = topic.topicId.isZero() ? known->id : topic.topicId,
+                           .partition = committed.partitionIndex,
+                           .offset = committed.committedOffset,
+                           .leaderEpoch = committed.committedLeaderEpoch,
+                           .metadata = committed.metadata.value_or("")});
       }
     }
-    if (!copied.offsets.empty()) copy.groups.push_back(std::move(copied));
+    if (!offsets.empty()) copy.groups.push_back(std::move(copied));
   }
   co_return copy;
 }

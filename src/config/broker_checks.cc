@@ -2,6 +2,7 @@
 #include <set>
 
 #include "config/broker_settings.h"
+#include "config/group_type_settings.h"
 #include "config/names.h"
 
 namespace mq::config {
@@ -165,6 +166,7 @@ std::vector<std::string> contradictions(const BrokerSettings& s) {
         fmt::format("group.consumer.session.timeout.ms ({}) must be above group.consumer.heartbeat.interval.ms ({})",
                     s.consumerSessionMs, s.consumerHeartbeatMs));
   }
+  checkGroupTypeDefaults(s, found);
   return found;
 }
 

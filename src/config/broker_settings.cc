@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "config/group_type_settings.h"
 #include "config/names.h"
 #include "config/security_names.h"
 #include "config/text.h"
@@ -614,6 +615,7 @@ Table brokerTable() {
       {"Replication", kReplication},
       {"Tiered storage", tierRows()},
       {"Consumer groups", kGroups},
+      {"Share groups and streams groups", groupTypeBrokerRows()},
       {"Transactions", kTransactions},
       {"The cluster", kCluster},
       {"Plugins", kPlugins},

@@ -17,6 +17,7 @@
 
 #include "base/address.h"
 #include "base/types.h"
+#include "config/group_settings.h"
 #include "config/security_settings.h"
 #include "config/topic_settings.h"
 
@@ -164,7 +165,11 @@ struct BrokerSettings {
   int32_t consumerSizeMax = std::numeric_limits<int32_t>::max();
   int32_t groupSizeMax = std::numeric_limits<int32_t>::max();
 
-  // Share groups.
+  // Share groups and streams groups.
+  ShareLimits share;
+  StreamsLimits streams;
+  int32_t shareSizeMax = 200;
+  int32_t streamsSizeMax = std::numeric_limits<int32_t>::max();
   int32_t shareSessionsMax = 2000;
   std::string deadLetterPrefix = "dlq.";
   bool deadLetterAutoCreate = false;

@@ -210,10 +210,10 @@ std::string manualScdoc() {
     }
   }
   page +=
-      "\n# GROUP SETTINGS\n\nSet these for a group in the consumer protocol with *kafka-configs --entity-type groups*. "
-      "Changes take effect immediately. Kafka's other group settings, such as those of share and streams groups, are "
-      "accepted and have no effect.\n";
-  ConsumerGroupSettings group;
+      "\n# GROUP SETTINGS\n\nSet these for one group with *kafka-configs --entity-type groups*. Changes take effect "
+      "immediately. A stored setting of a share or streams group counts as unset if the broker does not allow its "
+      "value. Kafka's other group settings are accepted and have no effect.\n";
+  AllGroupSettings group;
   for (const Section& section : groupTable()) {
     for (const Setting& row : section.rows) {
       if (!row.hidden) printRow(row, row.field->print(&group), true);

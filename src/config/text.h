@@ -172,6 +172,20 @@ inline constexpr Field kField = {
     },
 };
 
+// The same for a member of a member.
+template <auto Outer, const Field& Inner>
+inline constexpr Field kInnerField = {
+    Inner.type,
+    [](const Setting& row, std::string_view text, void* object) {
+      return Inner.parse(row, text, &(static_cast<typename MemberOf<decltype(Outer)>::Struct*>(object)->*Outer));
+    },
+    [](const void* object) {
+      return Inner.print(&(static_cast<const typename MemberOf<decltype(Outer)>::Struct*>(object)->*Outer));
+    },
+    Inner.allowed,
+    Inner.normalise,
+};
+
 // For a setting without effect: its values are checked and described, but no member stores them.
 template <class T, int64_t Default = 0>
 inline constexpr Field kUnusedField = {

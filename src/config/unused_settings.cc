@@ -23,7 +23,7 @@ constexpr Setting unusedRow(std::string_view name, int64_t min, std::string_view
 constexpr std::string_view kNoThreadPools = "No effect: the setting shards determines the number of threads.";
 constexpr std::string_view kNoTierPools = "No effect: tiered storage has fixed pools for uploads and downloads.";
 constexpr std::string_view kNoAssignmentDelay = "No effect: mq computes a new assignment as soon as the group changes.";
-constexpr std::string_view kNoSuchGroups = "No effect: mq has no share groups and no streams groups.";
+constexpr std::string_view kNoOffload = "No effect: the coordinator computes assignments itself.";
 
 constexpr Setting kUnusedBrokerRows[] = {
     unusedRow<int32_t, 8>("num.io.threads", 1, kNoThreadPools),
@@ -54,36 +54,17 @@ constexpr Setting kUnusedBrokerRows[] = {
 
 // A group lists these only if they are set on it.
 template <class T, int64_t Default = 0>
-constexpr Setting unusedGroupRow(std::string_view name, int64_t min = kAnyValue, std::string_view doc = kNoSuchGroups) {
+constexpr Setting unusedGroupRow(std::string_view name, int64_t min, std::string_view doc) {
   return unusedRow<T, Default>(name, min, doc, true);
 }
 
 constexpr Setting kUnusedGroupRows[] = {
     unusedGroupRow<int32_t, 1000>("consumer.assignment.interval.ms", 0, kNoAssignmentDelay),
     unusedGroupRow<bool, 1>("consumer.assignor.offload.enable", kAnyValue, kNoAssignmentDelay),
-    unusedGroupRow<bool>("errors.deadletterqueue.copy.record.enable"),
-    unusedGroupRow<std::string>("errors.deadletterqueue.topic.name"),
-    unusedGroupRow<int32_t, 1000>("share.assignment.interval.ms", 0),
-    unusedGroupRow<bool, 1>("share.assignor.offload.enable"),
-    unusedGroupRow<std::string>("share.auto.offset.reset"),
-    unusedGroupRow<int32_t, 5>("share.delivery.count.limit", 2),
-    unusedGroupRow<int32_t, 5000>("share.heartbeat.interval.ms", 1),
-    unusedGroupRow<std::string>("share.isolation.level"),
-    unusedGroupRow<int32_t, 2000>("share.partition.max.record.locks", 100),
-    unusedGroupRow<int32_t, 30000>("share.record.lock.duration.ms", 1000),
-    unusedGroupRow<bool, 1>("share.renew.acknowledge.enable"),
-    unusedGroupRow<int32_t, 45000>("share.session.timeout.ms", 1),
-    unusedGroupRow<int64_t, 10000>("streams.acceptable.recovery.lag", 0),
-    unusedGroupRow<int32_t, 1000>("streams.assignment.interval.ms", 0),
-    unusedGroupRow<std::string>("streams.assignor.name"),
-    unusedGroupRow<bool, 1>("streams.assignor.offload.enable"),
-    unusedGroupRow<int32_t, 5000>("streams.heartbeat.interval.ms", 1),
-    unusedGroupRow<int32_t, 3000>("streams.initial.rebalance.delay.ms", 0),
-    unusedGroupRow<int32_t>("streams.num.standby.replicas", 0),
-    unusedGroupRow<int32_t, 2>("streams.num.warmup.replicas", 0),
-    unusedGroupRow<std::string>("streams.rack.aware.assignment.tags"),
-    unusedGroupRow<int32_t, 45000>("streams.session.timeout.ms", 1),
-    unusedGroupRow<int32_t, 60000>("streams.task.offset.interval.ms", 1),
+    unusedGroupRow<bool, 1>("share.assignor.offload.enable", kAnyValue, kNoOffload),
+    unusedGroupRow<std::string>("streams.assignor.name", kAnyValue, "No effect: the only assignor is sticky."),
+    unusedGroupRow<bool, 1>("streams.assignor.offload.enable", kAnyValue, kNoOffload),
+    unusedGroupRow<int32_t, 2>("streams.num.warmup.replicas", 0, "No effect: mq assigns no warm-up tasks."),
 };
 
 }  // namespace

@@ -313,13 +313,14 @@ Co<Result<Answered>> ActiveController::describeQuorum() {
   co_return Answered{local_.image()->offset(), voters_.describe(local_.core(), shard_.now(), shard_.wallNow())};
 }
 
-// A level of cluster.version comes into force only when every node has said that it supports it.
 Co<Result<Answered>> ActiveController::updateFeatures(UpdateFeaturesRequest request, Ticket ticket) {
-  auto wish = std::ranges::find(request.features, metadata::kClusterVersion, &UpdateFeaturesRequest::Feature::name);
   std::vector<NodeSettings> nodes;
-  if (peers_ && wish != request.features.end() && wish->level > decided_->level(metadata::kClusterVersion) &&
-      wish->level <= metadata::kClusterVersionMax) {
-    auto others = co_await settingsOfOthers(*peers_, decided_, options_.node, wish->level);
+  for (const ConfirmedFeature& feature : kConfirmedFeatures) {
+    auto wish = std::ranges::find(request.features, feature.name, &UpdateFeaturesRequest::Feature::name);
+    if (!peers_ || wish == request.features.end() || wish->level <= decided_->level(feature.name) ||
+        wish->level > feature.levelMax)
+      continue;
+    auto others = co_await settingsOfOthers(*peers_, decided_, options_.node, feature, wish->level);
     if (!others) co_return others.failure();
     nodes = std::move(*others);
     nodes.push_back(local_.ownSettings());

@@ -154,6 +154,8 @@ class Controller::Impl final : public StateMachine {
       status.controllers.emplace_back(NodeId(voter.id), voter.address);
     status.addresses.assign(addresses_.all().begin(), addresses_.all().end());
     status.clusterVersionMax = metadata::kClusterVersionMax;
+    status.shareVersionMax = metadata::kShareVersionMax;
+    status.streamsVersionMax = metadata::kStreamsVersionMax;
     status.settings = local_.ownSettings();
     status.vitals = vitals_;
     status.isOutOfSpace = isOutOfSpace();

@@ -69,7 +69,7 @@ std::optional<std::string> whyNoQuorum(const raft::Core& core, NodeId self, cons
 }
 
 Co<Result<std::vector<NodeSettings>>> settingsOfOthers(Peers& peers, metadata::ImageRef image, NodeId self,
-                                                       int16_t level) {
+                                                       ConfirmedFeature feature, int16_t level) {
   std::set<NodeId> others;
   for (const auto* members : {&image->voters(), &image->observers()})
     for (const metadata::Voter& member : *members) others.insert(member.id);
@@ -79,15 +79,15 @@ Co<Result<std::vector<NodeSettings>>> settingsOfOthers(Peers& peers, metadata::I
   for (NodeId node : others) {
     try {
       const NodeStatus status = co_await peers.status(node, 2s);
-      if (status.clusterVersionMax < level)
+      if (status.*feature.supported < level)
         co_return failure(Error::invalidUpdateVersion, "Node {} does not support {} {}. Upgrade it first.", node,
-                          metadata::kClusterVersion, level);
+                          feature.name, level);
       settings.push_back({node, status.settings.safety});
     } catch (...) {
       co_return failure(
           Error::invalidUpdateVersion,
           "Node {} must confirm that it supports {} {}, and cannot be reached ({}). Start or decommission it.", node,
-          metadata::kClusterVersion, level, describe(caughtException()));
+          feature.name, level, describe(caughtException()));
     }
   }
   co_return settings;

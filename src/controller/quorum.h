@@ -23,10 +23,20 @@ NodeId replacedAt(const raft::Core& core, NodeId named, const Peers& peers);
 
 // Why `self` sees no working quorum; nullopt: it sees one.
 std::optional<std::string> whyNoQuorum(const raft::Core& core, NodeId self, const Peers& peers);
+// A level of these features comes into force only when every node has said that it supports it.
+struct ConfirmedFeature {
+  const char* name;
+  int16_t levelMax;
+  int16_t NodeStatus::* supported;
+};
+inline constexpr ConfirmedFeature kConfirmedFeatures[] = {
+    {metadata::kClusterVersion, metadata::kClusterVersionMax, &NodeStatus::clusterVersionMax},
+    {metadata::kShareVersion, metadata::kShareVersionMax, &NodeStatus::shareVersionMax},
+    {metadata::kStreamsVersion, metadata::kStreamsVersionMax, &NodeStatus::streamsVersionMax}};
 // Asks every other node of the cluster for its settings. Fails if one is unreachable or does not support `level` of
-// cluster.version. `peers` outlive the promise.
+// the feature. `peers` outlive the promise.
 Co<Result<std::vector<NodeSettings>>> settingsOfOthers(Peers& peers, metadata::ImageRef image, NodeId self,
-                                                       int16_t level);
+                                                       ConfirmedFeature feature, int16_t level);
 
 bool votes(const raft::Membership& members, NodeId node);
 // Whom a node asks for its place in the quorum, those that are likely to lead first. `named`: by another node.

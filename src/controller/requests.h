@@ -419,6 +419,7 @@ struct NodeStatus {
   Vitals vitals = {};
   bool isOutOfSpace = false;                    // its metadata log cannot grow
   std::vector<std::string> voterProblems = {};  // from the active controller: ControllerHealth::voterProblems
+  int16_t shareVersionMax = 0, streamsVersionMax = 0;
 };
 
 // A node that is no member yet wants the metadata log. The leader makes it an observer; any other node answers with who

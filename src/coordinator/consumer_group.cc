@@ -79,7 +79,8 @@ Result<void> ConsumerGroup::check(const wire::ConsumerGroupHeartbeatRequest& ask
 }
 
 Result<Response> ConsumerGroup::heartbeat(const Caller& caller, const wire::ConsumerGroupHeartbeatRequest& asked,
-                                          const Now& now, const Write& write, Effects& effects, const std::function<Result<bool>()>& update) {
+                                          const Now& now, const Write& write, Effects& effects,
+                                          const std::function<Result<bool>()>& update) {
   if (!effects.canWrite) return keepAlive(asked, now);
   if (asked.memberEpoch < 0) return leave(asked, now, write, effects);
   Result<std::shared_ptr<TopicMatcher::Expression>> expression;  // stays compiled until the member's record uses it
@@ -372,14 +373,15 @@ ConsumerGroup::Targets ConsumerGroup::computeTarget(const Now& now, const Write&
 
 void ConsumerGroup::writeTargetEpoch(const Now& now, const Write& write) {
   write(recordOf(Kind::targetEpoch, {},
-               writeValue(wire::ConsumerGroupTargetAssignmentMetadataValue{epoch_, now.wall.value()})));
+                 writeValue(wire::ConsumerGroupTargetAssignmentMetadataValue{epoch_, now.wall.value()})));
 }
 
 void ConsumerGroup::assign(const Now& now, const Write& write) {
   assignedAt_ = now.instant;
   for (auto& [id, assignment] : computeTarget(now, write)) {
     auto before = target_.find(id);
-    if (before == target_.end() || before->second != assignment) write(recordOf(Kind::target, id, targetValue(assignment)));
+    if (before == target_.end() || before->second != assignment)
+      write(recordOf(Kind::target, id, targetValue(assignment)));
   }
   writeTargetEpoch(now, write);
 }

@@ -127,7 +127,8 @@ bool ConsumerGroup::apply(const ConsumerKey& key, std::optional<Bytes> value) {
       return withValue<wire::ConsumerGroupTargetAssignmentMetadataValue>(
           *value, [&](auto& read) { targetEpoch_ = read.assignmentEpoch; });
     case Kind::member:
-      return withValue<wire::ConsumerGroupMemberMetadataValue>(*value, [&](auto& read) { applyMember(key.member, &read); });
+      return withValue<wire::ConsumerGroupMemberMetadataValue>(*value,
+                                                               [&](auto& read) { applyMember(key.member, &read); });
     case Kind::target:
       return withValue<wire::ConsumerGroupTargetAssignmentMemberValue>(
           *value, [&](auto& read) { target_[key.member] = fromTopicList(read.topicPartitions); });

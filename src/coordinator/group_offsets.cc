@@ -74,7 +74,8 @@ kj::Promise<Result<ShareStateResults>> shareStatesHere(Shard& from, const std::v
 }
 
 kj::Promise<Result<ShareStateResults>> shareStates(Shard& from, const CoordinatorNode& node,
-                                                   const metadata::Image& image, ShareStateCalls calls, Duration limit) {
+                                                   const metadata::Image& image, ShareStateCalls calls,
+                                                   Duration limit) {
   const std::optional<int32_t> index = coordinatorPartitionOf(image, calls.front().group);
   const NodeId leader = index ? image.topic(kOffsetsTopic)->partition(*index)->leader : kNoNode;
   if (leader == kNoNode) return Result<ShareStateResults>(Error::coordinatorNotAvailable);

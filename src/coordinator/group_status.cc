@@ -136,7 +136,7 @@ void Groups::summarize(const metadata::Image& image, std::optional<WallMs> activ
                        std::vector<GroupSummary>& into) const {
   for (const auto& [id, group] : groups_) {
     if (!activeSince || !group.isEmpty() || hasCommittedSince(group.offsets, *activeSince) ||
- (group.share() != nullptr && group.share()->storedAt() >= *activeSince))
+        (group.share() != nullptr && group.share()->storedAt() >= *activeSince))
       into.push_back(summaryOf(id, group, image));
   }
 }

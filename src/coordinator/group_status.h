@@ -16,7 +16,7 @@ struct GroupPosition {
   int32_t partition = 0;
   Offset offset;
   WallMs committed;
-  WallMs moved;  // the first commit of this offset that the log still has
+  WallMs moved;               // the first commit of this offset that the log still has
   int64_t finishedCount = 0;  // of a share group, whose offset is its start: the finished offsets above that
 };
 

@@ -73,7 +73,8 @@ void Groups::join(const Caller& caller, wire::JoinGroupRequest asked, const Now&
     ConsumerGroup& consumer = *find(id)->consumer;
     if (consumer.type() != GroupType::consumer) {
       const bool mayChange = consumer.type() == GroupType::streams && consumer.isEmpty();
-      return effects.answer(std::move(answer), mayChange ? Error::coordinatorNotAvailable : Error::inconsistentGroupProtocol);
+      return effects.answer(std::move(answer),
+                            mayChange ? Error::coordinatorNotAvailable : Error::inconsistentGroupProtocol);
     }
     int32_t epoch = consumer.epoch();
     auto joined = consumer.joinClassic(caller, asked, now, writer(effects), effects);

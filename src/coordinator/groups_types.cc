@@ -35,7 +35,8 @@ void Groups::withGroup(const std::string& id, IfMissing missing, Answer<Response
   const bool isNew = group == nullptr || !group->is(Typed::kType);
   if (isNew) {
     // An empty classic group can become a streams group, and keeps its offsets.
-    const bool isFree = group == nullptr || (Typed::kType == GroupType::streams && !group->consumer && group->isEmpty());
+    const bool isFree =
+        group == nullptr || (Typed::kType == GroupType::streams && !group->consumer && group->isEmpty());
     if (missing == IfMissing::refuse || !isFree) {
       effects.answer(std::move(answer), notOfType(id, group, Typed::kType));
       return settle(id, effects);

@@ -30,7 +30,7 @@ class ShareGroup final : public ConsumerGroup {
   // Adds the records that delete the states of the chosen topics. Returns the topics that had states.
   std::set<TopicId> forgetTopics(const std::function<bool(const TopicId&)>& isChosen,
                                  std::vector<LogRecord>& records) const;
-  ShareProgress progress() const;  // without the runs
+  ShareProgress progress() const;                           // without the runs
   Offset startOf(const TopicIdPartition& partition) const;  // -1: none
   // The partitions that have a start, by the name of their topic.
   std::map<std::string, std::vector<GroupPosition>> positions(const metadata::Image& image) const;

@@ -102,7 +102,8 @@ Result<void> StreamsGroup::checkOwnedTasks(const Request& request) const {
         if (partition >= 0 && (resolved_.problem || partition < subtopologies_[number->second].taskCount ||
                                holds(request.memberId, number->second, partition)))
           continue;
-        return failure(Error::invalidRequest, "Subtopology {} has no task {}.", quoteShort(tasks.subtopologyId), partition);
+        return failure(Error::invalidRequest, "Subtopology {} has no task {}.", quoteShort(tasks.subtopologyId),
+                       partition);
       }
     }
   }
@@ -175,14 +176,16 @@ void StreamsGroup::addStatuses(const Profile& profile, int16_t version, const No
   }
   if (resolved_.problem) add(resolved_.problem->status, resolved_.problem->detail);
   if (shutdownBy_)
-    add(StreamsStatus::shutdown, fmt::format("Member {} asked the application to shut down.", quoteShort(*shutdownBy_)));
+    add(StreamsStatus::shutdown,
+        fmt::format("Member {} asked the application to shut down.", quoteShort(*shutdownBy_)));
   if (isDelayed(now))
     add(StreamsStatus::delayed, "The group waits for more members (streams.initial.rebalance.delay.ms).");
   if (version == 0) return;  // its clients do not know the last status
   for (const std::string& tag : config::listItems(own_.clientTags)) {
     if (std::ranges::count(profile.clientTags, tag, &Profile::KeyValue::key) > 0) continue;
-    return add(StreamsStatus::missingClientTags,
-               fmt::format("The member lacks the client tag {} (streams.rack.aware.assignment.tags).", quoteShort(tag)));
+    return add(
+        StreamsStatus::missingClientTags,
+        fmt::format("The member lacks the client tag {} (streams.rack.aware.assignment.tags).", quoteShort(tag)));
   }
 }
 
@@ -226,7 +229,8 @@ void StreamsGroup::resolve(const metadata::Image& image) {
     const Topology::Subtopology& part = topology_->subtopologies[i];
     const size_t number = numberOf(part.subtopologyId);
     Subtopology& subtopology = subtopologies_[number];
-    subtopology = {part.subtopologyId, resolved_.problem ? 0 : resolved_.taskCounts[i], !part.stateChangelogTopics.empty()};
+    subtopology = {part.subtopologyId, resolved_.problem ? 0 : resolved_.taskCounts[i],
+                   !part.stateChangelogTopics.empty()};
     for (const std::string& name : sourcesOf(part)) {
       const metadata::TopicRef topic = image.topic(name);
       if (topic == nullptr) continue;

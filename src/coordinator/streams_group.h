@@ -54,7 +54,9 @@ class StreamsGroup final : public ConsumerGroup {
     std::map<std::string, int32_t> sources = {};  // the partition counts of those that exist
   };
 
-  static TopicId idOf(size_t subtopology, Role role) { return Uuid::fromHalves(static_cast<uint64_t>(role), subtopology); }
+  static TopicId idOf(size_t subtopology, Role role) {
+    return Uuid::fromHalves(static_cast<uint64_t>(role), subtopology);
+  }
   static size_t subtopologyOf(const TopicId& id) { return loadBigEndian<uint64_t>(id.bytes.data() + 8); }
   static Role roleOf(const TopicId& id) { return static_cast<Role>(id.bytes[7]); }
   // Numbers a subtopology when it is first seen. In a compacted log, assignments may precede the topology.

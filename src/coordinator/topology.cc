@@ -134,7 +134,7 @@ Result<void> checkSubtopology(const wire::StreamsGroupHeartbeatRequest::Subtopol
   if (part.sourceTopics.empty() && part.repartitionSourceTopics.empty()) return invalid("has no source topic");
   for (const std::string& name : allTopicsOf(part)) {
     if (!controller::checkTopicName(name)) return invalid("has the invalid topic name " + quoteShort(name));
-    if (metadata::isInternalTopic(name)) return invalid("uses the broker's internal topic " + name);
+    if (metadata::isInternal(name)) return invalid("uses the broker's internal topic " + name);
   }
   for (const auto& topic : part.stateChangelogTopics)
     if (topic.partitions != 0) return invalid("sets the partition count of the changelog topic " + topic.name);
@@ -174,7 +174,8 @@ Result<Topology> checkedTopology(const wire::StreamsGroupHeartbeatRequest::Topol
   auto& parts = topology.subtopologies;
   std::ranges::sort(parts, {}, &Topology::Subtopology::subtopologyId);
   if (auto twice = std::ranges::adjacent_find(parts, {}, &Topology::Subtopology::subtopologyId); twice != parts.end())
-    return failure(Error::streamsInvalidTopology, "Two subtopologies have the id {}.", quoteShort(twice->subtopologyId));
+    return failure(Error::streamsInvalidTopology, "Two subtopologies have the id {}.",
+                   quoteShort(twice->subtopologyId));
   addRepartitionCounts(topology, counts);
   for (const auto& part : parts) {
     for (const auto& topic : part.repartitionSourceTopics) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "kafka/handlers/group_types.h"
 #include "kafka/handlers/handlers.h"
 #include "kafka/handlers/sasl.h"
 #include "kafka/handlers/telemetry.h"
@@ -293,6 +294,23 @@ constexpr std::array kServed = {
                                        serve<ConsumerGroupHeartbeatRequest, consumerGroupHeartbeat>),
     row<ConsumerGroupDescribeRequest>("ConsumerGroupDescribe", {.topic = Op::describe, .group = Op::describe},
                                       serve<ConsumerGroupDescribeRequest, consumerGroupDescribe>),
+    row<ShareGroupHeartbeatRequest>("ShareGroupHeartbeat", {.topic = Op::describe, .group = Op::read},
+                                    serve<ShareGroupHeartbeatRequest, shareGroupHeartbeat>),
+    row<ShareGroupDescribeRequest>("ShareGroupDescribe", {.topic = Op::describe, .group = Op::describe},
+                                   serve<ShareGroupDescribeRequest, shareGroupDescribe>),
+    row<StreamsGroupHeartbeatRequest>("StreamsGroupHeartbeat", {.topic = Op::describe, .group = Op::read},
+                                      serve<StreamsGroupHeartbeatRequest, streamsGroupHeartbeat>),
+    row<StreamsGroupDescribeRequest>("StreamsGroupDescribe", {.topic = Op::describe, .group = Op::describe},
+                                     serve<StreamsGroupDescribeRequest, streamsGroupDescribe>),
+    row<DescribeShareGroupOffsetsRequest>("DescribeShareGroupOffsets", {.topic = Op::describe, .group = Op::describe},
+                                          serve<DescribeShareGroupOffsetsRequest, describeShareGroupOffsets>),
+    row<AlterShareGroupOffsetsRequest>("AlterShareGroupOffsets", {.topic = Op::read, .group = Op::read},
+                                       serve<AlterShareGroupOffsetsRequest, alterShareGroupOffsets>),
+    row<DeleteShareGroupOffsetsRequest>("DeleteShareGroupOffsets", {.topic = Op::read, .group = Op::delete_},
+                                        serve<DeleteShareGroupOffsetsRequest, deleteShareGroupOffsets>),
+    row<StreamsGroupTopologyDescriptionUpdateRequest>(
+        "StreamsGroupTopologyDescriptionUpdate", {.group = Op::read},
+        serve<StreamsGroupTopologyDescriptionUpdateRequest, streamsGroupTopologyDescriptionUpdate>),
     row<DescribeTransactionsRequest>("DescribeTransactions", {.topic = Op::describe, .transaction = Op::describe},
                                      serve<DescribeTransactionsRequest, describeTransactions>),
     row<ListTransactionsRequest>("ListTransactions", {.transaction = Op::describe, .isFiltered = true},

@@ -35,11 +35,11 @@ BufferPool::Options poolOptions(const config::BrokerSettings& settings, uint32_t
 Server::Server(Shard& shard, ServerOptions options, controller::MetadataFeed& feed,
                controller::ControllerClient controller, std::vector<coordinator::CoordinatorShard> shards,
                metrics::Registry& metrics)
-    : Context(
-          shard,
-          {options.node, options.config, options.logDirectory, options.conditions, options.plugins, options.credentials,
-           options.quotas, options.tiering, options.tlsPorts, options.tryKeyStores, options.shares},
-          feed, controller, std::move(shards)),
+    : Context(shard,
+              {options.node, options.config, options.logDirectory, options.conditions, options.plugins,
+               options.credentials, options.quotas, options.tiering, options.tlsPorts, options.tryKeyStores,
+               options.shares, options.highWatermarks, options.checkNoGroups},
+              feed, controller, std::move(shards)),
       options_(std::move(options)),
       clientMetrics_(std::make_unique<telemetry::ShardState>(shard.count())),
       registry_(metrics),

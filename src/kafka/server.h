@@ -50,6 +50,8 @@ struct ServerOptions {
       nullptr;
   const security::TlsPorts* tlsPorts = nullptr;
   decltype(admin::ContextOptions::tryKeyStores) tryKeyStores = nullptr;
+  decltype(admin::ContextOptions::highWatermarks) highWatermarks = nullptr;
+  decltype(admin::ContextOptions::checkNoGroups) checkNoGroups = nullptr;
   std::shared_ptr<PlainBatches> plainBatches = nullptr;  // null: the server makes its own
 };
 

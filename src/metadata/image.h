@@ -86,11 +86,12 @@ inline constexpr int16_t kClusterVersionMax = 2;
 inline constexpr char kShareVersion[] = "share.version";
 inline constexpr int16_t kShareVersionDeadLetters = 2;
 inline constexpr char kStreamsVersion[] = "streams.version";  // level 1: streams groups
+inline constexpr int16_t kShareVersionMax = 2, kStreamsVersionMax = 1;
 inline constexpr Feature kFeatures[] = {
     {kClusterVersion, kClusterVersionMax},
-    {"group.version", 1},        // 1: the consumer protocol of KIP-848
-    {kShareVersion, kShareVersionDeadLetters},
-    {kStreamsVersion, 1},
+    {"group.version", 1},  // 1: the consumer protocol of KIP-848
+    {kShareVersion, kShareVersionMax},
+    {kStreamsVersion, kStreamsVersionMax},
     {"transaction.version", 2},  // 2: an epoch for each transaction (KIP-890)
 };
 
@@ -242,6 +243,11 @@ struct Applied {
   ImageRef image;
   DeltaRef delta;
 };
+
+// The topics that hold the state of coordinators.
+inline bool isInternal(std::string_view topic) {
+  return topic == "__consumer_offsets" || topic == "__transaction_state" || topic == "__share_group_state";
+}
 
 // The name with '_' for each '.': topics that share one collide.
 std::string metricName(std::string_view topic);

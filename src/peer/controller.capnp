@@ -449,6 +449,8 @@ struct NodeStatus {
   vitals @10 :Vitals;
   isOutOfSpace @11 :Bool;
   voterProblems @12 :List(Text);
+  shareVersionMax @13 :Int16;
+  streamsVersionMax @14 :Int16;
   struct Controller {
     node @0 :Int32;
     address @1 :Address;

@@ -863,6 +863,8 @@ void write(schema::NodeStatus::Builder into, const controller::NodeStatus& statu
   into.setLeader(status.leader.value());
   into.setTerm(status.term);
   into.setClusterVersionMax(status.clusterVersionMax);
+  into.setShareVersionMax(status.shareVersionMax);
+  into.setStreamsVersionMax(status.streamsVersionMax);
   write(into.initSettings(), status.settings);
   write(into.initVitals(), status.vitals);
   into.setIsOutOfSpace(status.isOutOfSpace);
@@ -892,7 +894,9 @@ controller::NodeStatus read(schema::NodeStatus::Reader status) {
                     .settings = read(status.getSettings()),
                     .vitals = read(status.getVitals()),
                     .isOutOfSpace = status.getIsOutOfSpace(),
-                    .voterProblems = listOf(status.getVoterProblems(), asString)};
+                    .voterProblems = listOf(status.getVoterProblems(), asString),
+                    .shareVersionMax = status.getShareVersionMax(),
+                    .streamsVersionMax = status.getStreamsVersionMax()};
   if (status.hasCluster()) result.cluster = asUuid(status.getCluster());
   // As everybody who looks a member up expects them.
   for (size_t i = 1; i < result.members.members.size(); ++i) {

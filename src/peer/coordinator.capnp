@@ -36,3 +36,27 @@ struct GroupOffsetsRequest {
   topicHigh @1 :UInt64;
   topicLow @2 :UInt64;
 }
+
+struct ShareState {
+  generation @0 :Int64;
+  leaderEpoch @1 :Int32;
+  sequence @2 :Int64;
+  start @3 :Int64;
+  batchEpoch @4 :Int32;
+  finishedCount @5 :Int64;
+  runs @6 :Data;
+}
+
+struct ShareStateCall {
+  isStore @0 :Bool;
+  group @1 :Text;
+  topicHigh @2 :UInt64;
+  topicLow @3 :UInt64;
+  partition @4 :Int32;
+  state @5 :ShareState;
+}
+
+struct ShareStateResult {
+  error @0 :Int16;
+  state @1 :ShareState;
+}

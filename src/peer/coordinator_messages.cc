@@ -25,6 +25,26 @@ coordinator::ProducerEpoch readProducer(Reader from) {
   return {.id = ProducerId(from.getProducer()), .epoch = from.getProducerEpoch()};
 }
 
+void writeShareState(schema::ShareState::Builder into, const coordinator::ShareState& state) {
+  into.setGeneration(state.generation);
+  into.setLeaderEpoch(state.leaderEpoch.value());
+  into.setSequence(state.sequence);
+  into.setStart(state.start.value());
+  into.setBatchEpoch(state.batchEpoch.value());
+  into.setFinishedCount(state.finishedCount);
+  into.setRuns(asText(state.runs).asBytes());
+}
+coordinator::ShareState readShareState(schema::ShareState::Reader state) {
+  const auto runs = state.getRuns();
+  return {.generation = state.getGeneration(),
+          .leaderEpoch = LeaderEpoch(state.getLeaderEpoch()),
+          .sequence = state.getSequence(),
+          .start = Offset(state.getStart()),
+          .batchEpoch = LeaderEpoch(state.getBatchEpoch()),
+          .finishedCount = state.getFinishedCount(),
+          .runs = std::string(runs.begin(), runs.end())};
+}
+
 }  // namespace
 
 void write(schema::MarkerRequest::Builder into, const coordinator::MarkerRequest& request) {
@@ -76,6 +96,32 @@ coordinator::EntryRequest read(schema::EntryRequest::Reader request) {
           .producer = readProducer(request),
           .partition = {asString(request.getTopic()), partitionIn(request.getPartition())},
           .adds = request.getAdds()};
+}
+
+void write(schema::ShareStateCall::Builder into, const coordinator::ShareStateCall& call) {
+  into.setIsStore(call.kind == coordinator::ShareStateCall::Kind::store);
+  into.setGroup(asText(call.group));
+  into.setTopicHigh(loadBigEndian<uint64_t>(call.partition.topic.bytes.data()));
+  into.setTopicLow(loadBigEndian<uint64_t>(call.partition.topic.bytes.data() + 8));
+  into.setPartition(call.partition.partition);
+  writeShareState(into.initState(), call.state);
+}
+
+coordinator::ShareStateCall read(schema::ShareStateCall::Reader call) {
+  using Kind = coordinator::ShareStateCall::Kind;
+  return {.kind = call.getIsStore() ? Kind::store : Kind::load,
+          .group = asString(call.getGroup()),
+          .partition = {Uuid::fromHalves(call.getTopicHigh(), call.getTopicLow()), partitionIn(call.getPartition())},
+          .state = readShareState(call.getState())};
+}
+
+void write(schema::ShareStateResult::Builder into, const coordinator::ShareStateResult& result) {
+  into.setError(static_cast<int16_t>(result.error));
+  writeShareState(into.initState(), result.state);
+}
+
+coordinator::ShareStateResult read(schema::ShareStateResult::Reader result) {
+  return {static_cast<Error>(result.getError()), readShareState(result.getState())};
 }
 
 void write(schema::GroupOffsetsRequest::Builder into, const coordinator::GroupOffsetsRequest& request) {

@@ -18,5 +18,9 @@ coordinator::EntryRequest read(schema::EntryRequest::Reader request);
 
 void write(schema::GroupOffsetsRequest::Builder into, const coordinator::GroupOffsetsRequest& request);
 coordinator::GroupOffsetsRequest read(schema::GroupOffsetsRequest::Reader request);
+void write(schema::ShareStateCall::Builder into, const coordinator::ShareStateCall& call);
+coordinator::ShareStateCall read(schema::ShareStateCall::Reader call);
+void write(schema::ShareStateResult::Builder into, const coordinator::ShareStateResult& result);
+coordinator::ShareStateResult read(schema::ShareStateResult::Reader result);
 
 }  // namespace mq::peer

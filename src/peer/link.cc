@@ -160,6 +160,25 @@ class Link::Impl {
     co_return co_await statusOf(kLost, limit, call.send());
   }
 
+  Co<Result<coordinator::ShareStateResults>> shareStates(const coordinator::ShareStateCalls& calls, Duration limit) {
+    if (!isUp()) co_return failure(Error::coordinatorNotAvailable, "{}", whyAway());
+    auto call = up_->services.shareStatesRequest();
+    const auto count = static_cast<uint32_t>(calls.size());
+    auto list = call.initCalls(count);
+    for (uint32_t i = 0; i < count; ++i) write(list[i], calls[i]);
+    try {
+      auto answer = co_await answerOf(limit, call.send());
+      if (auto status = readStatus(answer.getStatus()); !status) co_return status.failure();
+      if (answer.getResults().size() != count)
+        co_return Failure(Error::coordinatorNotAvailable, "the coordinator sent the wrong number of results");
+      coordinator::ShareStateResults results;
+      for (auto result : answer.getResults()) results.push_back(read(result));
+      co_return results;
+    } catch (...) {
+      co_return Failure(Error::coordinatorNotAvailable, describe(caughtException()));
+    }
+  }
+
   Co<Result<coordinator::GroupOffsets>> groupOffsets(const coordinator::GroupOffsetsRequest& request, Duration limit) {
     if (!isUp()) co_return failure(Error::coordinatorNotAvailable, "{}", whyAway());
     auto call = up_->services.groupOffsetsRequest();
@@ -440,6 +459,10 @@ kj::Promise<Result<void>> Link::mayEnter(const coordinator::EntryRequest& reques
   return impl_->mayEnter(request, limit);
 }
 
+kj::Promise<Result<coordinator::ShareStateResults>> Link::shareStates(const coordinator::ShareStateCalls& calls,
+                                                                      Duration limit) {
+  return impl_->shareStates(calls, limit);
+}
 kj::Promise<Result<coordinator::GroupOffsets>> Link::groupOffsets(const coordinator::GroupOffsetsRequest& request,
                                                                   Duration limit) {
   return impl_->groupOffsets(request, limit);

@@ -96,6 +96,8 @@ class Link {
   kj::Promise<Result<void>> writeMarker(const coordinator::MarkerRequest& request, Duration limit);
   kj::Promise<Result<void>> mayEnter(const coordinator::EntryRequest& request, Duration limit);
   // Never rejected: coordinatorNotAvailable when there was no answer.
+  kj::Promise<Result<coordinator::ShareStateResults>> shareStates(const coordinator::ShareStateCalls& calls,
+                                                                  Duration limit);
   kj::Promise<Result<coordinator::GroupOffsets>> groupOffsets(const coordinator::GroupOffsetsRequest& request,
                                                               Duration limit);
   // Never rejected: networkException when there was no answer.

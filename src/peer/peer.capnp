@@ -48,4 +48,5 @@ interface Services {
   # As ask, with a controller::Ticket. It is a method of its own, because an older node would ignore new parameters.
   askOnce @10 (request :Controller.Request, ticket :UInt64, term :Int64) -> (answer :Controller.Answer);
   appendLetters @11 (request :Coordinator.LettersRequest) -> (status :Controller.Status);
+  shareStates @12 (calls :List(Coordinator.ShareStateCall)) -> (status :Controller.Status, results :List(Coordinator.ShareStateResult));
 }

@@ -130,6 +130,20 @@ class ServicesOf final : public schema::Services::Server {
     return performed(context, handlers_.mayEnter);
   }
 
+  kj::Promise<void> shareStates(ShareStatesContext context) override {
+    heard_ = shard_.now();
+    if (!handlers_.shareStates) return Server::shareStates(context);
+    coordinator::ShareStateCalls calls;
+    for (auto call : context.getParams().getCalls()) calls.push_back(read(call));
+    auto done = kj::newPromiseAndFulfiller<Result<coordinator::ShareStateResults>>();
+    tasks_.add(settle(handlers_.shareStates(std::move(calls)), kj::mv(done.fulfiller)));
+    return done.promise.then([context](Result<coordinator::ShareStateResults>&& results) mutable {
+      if (!results) return writeStatus(context.initResults().initStatus(), results.failure());
+      auto list = context.initResults().initResults(results->size());
+      for (uint32_t i = 0; i < list.size(); ++i) write(list[i], (*results)[i]);
+    });
+  }
+
   kj::Promise<void> groupOffsets(GroupOffsetsContext context) override {
     heard_ = shard_.now();
     if (!handlers_.groupOffsets) return Server::groupOffsets(context);

@@ -35,6 +35,7 @@ struct Handlers {
   std::function<kj::Promise<Result<void>>(coordinator::MarkerRequest)> writeMarker = {};
   std::function<kj::Promise<Result<void>>(coordinator::EntryRequest)> mayEnter = {};
   std::function<kj::Promise<Result<coordinator::GroupOffsets>>(coordinator::GroupOffsetsRequest)> groupOffsets = {};
+  std::function<kj::Promise<Result<coordinator::ShareStateResults>>(coordinator::ShareStateCalls)> shareStates = {};
   std::function<kj::Promise<Result<Buffer>>(replica::CopyRequest)> copy = {};
   std::function<kj::Promise<Result<std::string>>(ApiCall)> callApi = {};
   std::function<kj::Promise<Result<void>>(coordinator::LettersRequest)> appendLetters = {};

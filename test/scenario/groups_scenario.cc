@@ -40,6 +40,7 @@
 #include "command.h"
 #include "coordinator/consumer_protocol.h"
 #include "coordinator/group_coordinator.h"
+#include "coordinator/record_encoding.h"
 #include "coordinator/records.h"
 #include "metadata/record.h"
 #include "scenario.h"
@@ -263,27 +264,27 @@ class GroupsWorld {
     };
     switch (key.kind) {
       case Kind::group:
-        return fmt::format("{}: epoch {}", name, readConsumer<wire::ConsumerGroupMetadataValue>(value)->epoch);
+        return fmt::format("{}: epoch {}", name, readValue<wire::ConsumerGroupMetadataValue>(value)->epoch);
       case Kind::member: {
-        auto read = readConsumer<wire::ConsumerGroupMemberMetadataValue>(value);
+        auto read = readValue<wire::ConsumerGroupMemberMetadataValue>(value);
         return fmt::format("{}{}: {}reads {} /{}/", name, read->instanceId ? "/" + *read->instanceId : "",
                            read->classicMemberMetadata ? "classic, " : "", fmt::join(read->subscribedTopicNames, ","),
                            read->subscribedTopicRegex.value_or("null"));
       }
       case Kind::targetEpoch:
         return fmt::format("{}: {}", name,
-                           readConsumer<wire::ConsumerGroupTargetAssignmentMetadataValue>(value)->assignmentEpoch);
+                           readValue<wire::ConsumerGroupTargetAssignmentMetadataValue>(value)->assignmentEpoch);
       case Kind::target:
         return fmt::format("{}:{}", name,
-                           list(readConsumer<wire::ConsumerGroupTargetAssignmentMemberValue>(value)->topicPartitions));
+                           list(readValue<wire::ConsumerGroupTargetAssignmentMemberValue>(value)->topicPartitions));
       case Kind::current: {
-        auto read = readConsumer<wire::ConsumerGroupCurrentMemberAssignmentValue>(value);
+        auto read = readValue<wire::ConsumerGroupCurrentMemberAssignmentValue>(value);
         static constexpr const char* kStates[] = {"stable", "unrevoked", "unreleased"};
         return fmt::format("{}: epoch {} after {} {} has{} gives back{}", name, read->memberEpoch,
                            read->previousMemberEpoch, kStates[read->state], list(read->assignedPartitions),
                            list(read->partitionsPendingRevocation));
       }
-      case Kind::expression: return name;
+      default: return name;
     }
     return name;
   }

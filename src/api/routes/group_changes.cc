@@ -266,7 +266,8 @@ Reply deleteGroupOffsets(Call& call) {
   const std::string& topic = call.text("topic");
   const int32_t only = call.has("partition") ? call.integer32("partition") : -1;
   if (auto readable = checkReadable(call, {topic, std::max(only, 0)}); !readable) co_return readable.failure();
-  if (auto idle = refuseLiveGroup(*group); !idle && group->protocolType != "consumer") co_return idle.failure();
+  if (auto idle = refuseLiveGroup(*group); !idle && group->protocolType != "consumer" && group->type != "streams")
+    co_return idle.failure();
   if (isSubscribed(*group, topic))
     co_return failure(Error::groupSubscribedToTopic, "A member of the group {} subscribes to the topic {}.",
                       quoteShort(group->id), quoteShort(topic));

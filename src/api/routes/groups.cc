@@ -2,6 +2,7 @@
 #include "admin/group_status.h"
 #include "api/common_fields.h"
 #include "api/event_search.h"
+#include "api/group_survey.h"
 #include "api/joined_page.h"
 #include "api/routes/tables.h"
 #include "api/service.h"
@@ -396,6 +397,7 @@ constexpr Route kGroupRoutes[] = {
      .result = kDescribeGroupResult,
      .place = Place::group,
      .handle = describeOneGroup},
+    {.name = kCountGroupsRoute, .handle = countGroupsHere},
     {.name = "groups.status", .place = Place::group, .handle = checkGroupExists},
     {.name = "groups.lag",
      .path = "/groups/{group}/lag",

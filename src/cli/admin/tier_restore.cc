@@ -186,14 +186,14 @@ class Restore {
   }
 
   // An offset beyond the restored records would make the group skip new ones.
-  std::map<std::string, StoredOffsets> cappedOffsets(const wire::TierResponse& copied) {
+  std::map<std::string, StoredOffsets> cappedOffsets(const std::vector<wire::TierResponse::TierGroupOffset>& copied) {
     std::map<std::pair<TopicId, int32_t>, const wire::TierResponse::TierPartition*> restored;
     for (const RestoredTopic& topic : topics_) {
       for (const auto& partition : topic.result.partitions) restored[{topic.source, partition.partition}] = &partition;
     }
     std::map<std::string, StoredOffsets> groups;
     size_t capped = 0;
-    for (const auto& offset : copied.offsets) {
+    for (const auto& offset : copied) {
       const auto found = restored.find({offset.topicId, offset.partition});
       if (found == restored.end()) continue;
       const int64_t end = found->second->tieredEnd;
@@ -208,21 +208,32 @@ class Restore {
   void restoreGroupOffsets() {
     const auto copied = tiers_.require(tier::Action::groupOffsets, requestOf(false), "cannot read the group offsets");
     for (const std::string& note : copied.notes) complain(note);
-    std::map<std::string, StoredOffsets> groups = cappedOffsets(copied);
+    std::map<std::string, StoredOffsets> groups = cappedOffsets(copied.offsets);
     size_t done = 0, stored = 0;
     for (auto& [group, offsets] : groups) {
       progress_.show(fmt::format("restoring the offsets of group {} of {}", ++done, groups.size()));
       // What the group has committed in this cluster is newer.
       for (const auto& present : storedOffsets(tiers_.client(), group)) offsets.erase(present.first);
       progress_.clear();
-      stored += commitWhenKnown(group, offsets);
+      awaitTopics(group, offsets);
+      stored += storeOffsets(tiers_.client(), group, offsets, outcome_).size();
     }
     printNote("restored {} of {}", counted(stored, "committed offset"), counted(groups.size(), "group"));
+
+    groups = cappedOffsets(copied.shareStarts);
+    stored = 0;
+    for (auto& [group, starts] : groups) {
+      awaitTopics(group, starts);
+      for (const auto& present : shareStarts(tiers_.client(), group)) starts.erase(present.first);
+      stored += storeShareStarts(tiers_.client(), group, starts, outcome_).size();
+    }
+    if (!groups.empty())
+      printNote("restored {} of {}", counted(stored, "start offset"), counted(groups.size(), "share group"));
   }
 
   // A coordinator refuses offsets until its metadata has the new topics.
-  size_t commitWhenKnown(const std::string& group, const StoredOffsets& offsets) {
-    if (offsets.empty()) return 0;
+  void awaitTopics(const std::string& group, const StoredOffsets& offsets) {
+    if (offsets.empty()) return;
     Client& client = tiers_.client();
     const int32_t coordinator = client.coordinatorOf(group);
     wire::MetadataRequest request;
@@ -234,7 +245,6 @@ class Restore {
       if (known.topics.empty() || known.topics[0].errorCode != Error::unknownTopicOrPartition) break;
       std::this_thread::sleep_for(kLeaderPollInterval);
     }
-    return storeOffsets(client, group, offsets, outcome_).size();
   }
 
   // Empty if every leader serves. A leader does so once it has read the partition's producers from the store.

@@ -9,10 +9,14 @@
 #include "cli/client/failover.h"
 #include "cli/json_output.h"
 #include "formats/json_error.h"
+#include "wire/alter_share_group_offsets_request.h"
+#include "wire/alter_share_group_offsets_response.h"
 #include "wire/consumer_group_describe_request.h"
 #include "wire/consumer_group_describe_response.h"
 #include "wire/consumer_protocol_assignment.h"
 #include "wire/describe_groups_request.h"
+#include "wire/describe_share_group_offsets_request.h"
+#include "wire/describe_share_group_offsets_response.h"
 #include "wire/framing.h"
 #include "wire/list_groups_request.h"
 #include "wire/list_groups_response.h"
@@ -20,6 +24,8 @@
 #include "wire/offset_commit_response.h"
 #include "wire/offset_fetch_request.h"
 #include "wire/offset_fetch_response.h"
+#include "wire/streams_group_describe_request.h"
+#include "wire/streams_group_describe_response.h"
 
 namespace mq::cli {
 namespace {
@@ -51,9 +57,41 @@ GroupView classicView(const std::string& name, wire::DescribeGroupsResponse::Des
   return view;
 }
 
-// A group of the consumer protocol (KIP-848), which DescribeGroups does not know.
-std::optional<GroupView> findConsumerGroup(Client& client, const std::string& name, bool withHistory) {
-  using Request = wire::ConsumerGroupDescribeRequest;
+void addAssigned(Client&, const wire::ConsumerGroupDescribeResponse::DescribedGroup& group, GroupView& view) {
+  for (size_t i = 0; i < group.members.size(); ++i) {
+    for (const auto& topic : group.members[i].assignment.topicPartitions)
+      view.members[i].assigned[topic.topicName] = topic.partitions;
+  }
+}
+
+// An active task reads its partition of each source topic that has so many.
+void addAssigned(Client& client, const wire::StreamsGroupDescribeResponse::DescribedGroup& group, GroupView& view) {
+  if (group.members.empty() || !group.topology || !group.topology->subtopologies) return;
+  std::multimap<std::string, std::string> readers;  // the subtopologies of each topic
+  for (const auto& part : *group.topology->subtopologies) {
+    for (const std::string& name : part.sourceTopics) readers.emplace(name, part.subtopologyId);
+    for (const auto& topic : part.repartitionSourceTopics) readers.emplace(topic.name, part.subtopologyId);
+  }
+  std::vector<std::string> names;
+  for (auto at = readers.begin(); at != readers.end(); at = readers.upper_bound(at->first)) names.push_back(at->first);
+  const wire::MetadataResponse known = client.metadata(&names);
+  std::map<std::string, std::map<std::string, size_t>> sources;  // their partition counts, by subtopology
+  for (const auto& topic : known.topics) {
+    for (auto [at, end] = readers.equal_range(topic.name.value_or("")); at != end; ++at)
+      sources[at->second][at->first] = topic.partitions.size();
+  }
+  for (size_t i = 0; i < group.members.size(); ++i) {
+    for (const auto& tasks : group.members[i].assignment.activeTasks) {
+      for (const auto& [topic, count] : sources[tasks.subtopologyId])
+        for (const int32_t partition : tasks.partitions)
+          if (static_cast<size_t>(partition) < count) view.members[i].assigned[topic].push_back(partition);
+    }
+  }
+}
+
+// A group of a type that DescribeGroups does not know.
+template <class Request>
+std::optional<GroupView> findGroupOfType(Client& client, const std::string& name, const char* type, bool withHistory) {
   int32_t coordinator = client.coordinatorOf(name);
   if (client.versionOf(Request::kApiKey, Request::kVersionMin, Request::kVersionMax, coordinator) < 0)
     return std::nullopt;
@@ -62,11 +100,12 @@ std::optional<GroupView> findConsumerGroup(Client& client, const std::string& na
       [](const auto& answer) { return answer.groups.empty() ? Error::none : answer.groups[0].errorCode; });
   if (response.groups.empty()) return std::nullopt;
   const auto& told = response.groups[0];
-  if (told.errorCode == Error::groupIdNotFound) return std::nullopt;
+  if (told.errorCode == Error::groupIdNotFound || told.errorCode == Error::unsupportedVersion) return std::nullopt;
   if (told.errorCode != Error::none)
     fail(exitCodeOf(told.errorCode), "group {}: {}", quoteShort(name),
          describeError(told.errorCode, told.errorMessage));
-  GroupView view{.name = name, .state = told.groupState, .type = "consumer", .protocol = told.assignorName};
+  GroupView view{
+      .name = name, .state = told.groupState, .type = type, .protocol = std::optional(told.assignorName).value_or("")};
   view.coordinator = coordinator;
   view.historySinceMs = told.historySinceMs;
   for (const auto& rebalance : told.history) {
@@ -82,8 +121,8 @@ std::optional<GroupView> findConsumerGroup(Client& client, const std::string& na
     row.instance = member.instanceId;
     row.clientId = member.clientId;
     row.host = member.clientHost;
-    for (const auto& topic : member.assignment.topicPartitions) row.assigned[topic.topicName] = topic.partitions;
   }
+  addAssigned(client, told, view);
   return view;
 }
 
@@ -132,7 +171,8 @@ std::optional<GroupView> findGroup(Client& client, const std::string& name, bool
   bool isThere = version >= kNotFoundFrom ? told.errorCode != Error::groupIdNotFound : told.groupState != "Dead";
   std::optional<GroupView> view;
   if (!isThere) {
-    view = findConsumerGroup(client, name, withHistory);
+    view = findGroupOfType<wire::ConsumerGroupDescribeRequest>(client, name, "consumer", withHistory);
+    if (!view) view = findGroupOfType<wire::StreamsGroupDescribeRequest>(client, name, "streams", withHistory);
     if (!view) return std::nullopt;
   } else if (told.errorCode != Error::none) {
     fail(exitCodeOf(told.errorCode), "group {}: {}", quoteShort(name),
@@ -229,6 +269,52 @@ StoredOffsets storeOffsets(Client& client, const std::string& group, const Store
         auto asked = offsets.find(where);
         if (partition.errorCode == Error::none && asked != offsets.end()) done.insert(*asked);
       }
+    }
+  }
+  return done;
+}
+
+StoredOffsets shareStarts(Client& client, const std::string& group) {
+  const auto response = client.callCoordinator(
+      group, wire::DescribeShareGroupOffsetsRequest{.groups = {{.groupId = group, .topics = std::nullopt}}},
+      [](const auto& answer) { return answer.groups.empty() ? Error::none : answer.groups[0].errorCode; });
+  auto require = [&](const auto& part) {
+    if (part.errorCode == Error::none) return;
+    fail(exitCodeOf(part.errorCode), "cannot fetch the offsets of share group {}: {}", quoteShort(group),
+         describeError(part.errorCode, part.errorMessage));
+  };
+  StoredOffsets starts;
+  for (const auto& described : response.groups) {
+    require(described);
+    for (const auto& topic : described.topics) {
+      for (const auto& partition : topic.partitions) {
+        require(partition);
+        if (partition.startOffset >= 0)
+          starts[{topic.topicName, partition.partitionIndex}].offset = partition.startOffset;
+      }
+    }
+  }
+  return starts;
+}
+
+StoredOffsets storeShareStarts(Client& client, const std::string& group, const StoredOffsets& starts,
+                               Outcome& outcome) {
+  if (starts.empty()) return {};
+  wire::AlterShareGroupOffsetsRequest request{.groupId = group};
+  for (const auto& [at, start] : starts) {
+    if (request.topics.empty() || request.topics.back().topicName != at.topic) request.topics.push_back({at.topic});
+    request.topics.back().partitions.push_back({at.partition, start.offset});
+  }
+  const auto response = client.callCoordinator(group, request, [](const auto& answer) { return answer.errorCode; });
+  if (response.errorCode != Error::none)
+    outcome.add("group " + quoteShort(group), response.errorCode, response.errorMessage);
+  StoredOffsets done;
+  for (const auto& topic : response.responses) {
+    for (const auto& partition : topic.partitions) {
+      const TopicPartition at{topic.topicName, partition.partitionIndex};
+      outcome.add(fmt::format("group {}, {}", quoteShort(group), fmt::to_string(at)), partition.errorCode,
+                  partition.errorMessage);
+      if (partition.errorCode == Error::none && starts.contains(at)) done[at] = starts.at(at);
     }
   }
   return done;

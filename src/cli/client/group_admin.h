@@ -35,7 +35,7 @@ struct GroupMember {
 struct GroupView {
   std::string name;
   std::string state;     // as Kafka prints it: "Empty", "Stable"
-  std::string type;      // "classic" or "consumer"
+  std::string type;      // "classic", "consumer" or "streams"
   std::string protocol;  // the assignor in use; empty: none
   int32_t coordinator = -1;
   std::vector<GroupMember> members;
@@ -58,6 +58,9 @@ GroupView describeGroup(Client& client, const std::string& name, bool withHistor
 StoredOffsets storedOffsets(Client& client, const std::string& group);
 // As a client outside of the group; what was refused goes to the outcome. Returns what is stored now.
 StoredOffsets storeOffsets(Client& client, const std::string& group, const StoredOffsets& offsets, Outcome& outcome);
+// The same for the starts of a share group.
+StoredOffsets shareStarts(Client& client, const std::string& group);
+StoredOffsets storeShareStarts(Client& client, const std::string& group, const StoredOffsets& starts, Outcome& outcome);
 
 // Ends the command with 6 and the names of the members while there are any: they would not notice, and commit over it.
 void refuseMembers(const GroupView& group, std::string_view doing);

@@ -26,7 +26,7 @@ Failure absence(const Request& request, int8_t keyType) {
   if (keyType != static_cast<int8_t>(KeyType::share) || request.version < kShareFrom) {
     return failure(Error::invalidRequest, "key type {} is not supported in version {}", keyType, request.version);
   }
-  return {Error::coordinatorNotAvailable, "share groups are not supported"};
+  return {Error::coordinatorNotAvailable, "mq has no share coordinator: the group coordinator stores share states"};
 }
 
 Found find(const Request& request, const metadata::Topic& topic, std::string_view key) {

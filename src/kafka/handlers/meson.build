@@ -27,6 +27,7 @@ kafka_cold_sources = custom_target(kwargs: joined_many, input: files(
   'elect_leaders.cc',
   'explain.cc',
   'find_coordinator.cc',
+  'group_types.cc',
   'heartbeat.cc',
   'incremental_alter_configs.cc',
   'init_producer_id.cc',

@@ -171,6 +171,8 @@ Co<Result<wire::TierResponse>> RestoreSource::groupOffsetsOf(Uuid cluster) {
     }
     if (!first->value) co_return Result<void>();
     for (const OffsetsCopy::CopiedGroup& group : first->value->groups) {
+      for (const OffsetsCopy::CopiedOffset& start : group.shareStarts)
+        response.shareStarts.push_back({group.name, start.topicId, start.partition, start.offset});
       for (const OffsetsCopy::CopiedOffset& offset : group.offsets) {
         response.offsets.push_back({.group = group.name,
                                     .topicId = offset.topicId,

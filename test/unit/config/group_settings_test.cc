@@ -69,7 +69,7 @@ TEST_CASE("group settings: each value names its source") {
   auto broker = BrokerConfig::load({.flags = {{"group.consumer.heartbeat.interval.ms", "6000", "--set"}}});
   REQUIRE(broker.has_value());
   auto entries = describeGroup(*broker, {{"consumer.session.timeout.ms", "050000"}});
-  REQUIRE(entries.size() == 2);
+  REQUIRE(entries.size() == 22);
   CHECK(entries[0].name == "consumer.heartbeat.interval.ms");
   CHECK(entries[0].value == "6000");
   CHECK(entries[0].source == Source::staticBroker);

@@ -215,7 +215,7 @@ TEST_CASE("topic settings: every row reads what it prints") {
         CAPTURE(row.name);
         bool ofTopic = table.data() == topicTable().data() || &section == &brokerTable().back();
         TopicSettings topic, topicAgain;
-        ConsumerGroupSettings group, groupAgain;
+        AllGroupSettings group, groupAgain;
         BrokerSettings broker, brokerAgain;
         bool ofGroup = table.data() == groupTable().data();
         void* object = ofTopic ? static_cast<void*>(&topic) : ofGroup ? static_cast<void*>(&group) : &broker;

@@ -1,5 +1,6 @@
 // These tests link a broker without api/ and http/, which the process tests and the simulation cover.
 #include "api/explain/question.h"
+#include "api/group_survey.h"
 #include "api/key_store_trial.h"
 #include "broker/module.h"
 
@@ -15,6 +16,10 @@ namespace mq::api {
 Co<Result<std::string>> answerQuestion(Service&, security::Principal, wire::ExplainRequest) {
   co_return Error::unsupportedVersion;
 }
+
+Co<std::vector<int64_t>> highWatermarksOf(Service&, std::vector<TopicPartition>) { co_return {}; }
+
+Co<Result<void>> checkNoGroups(Service&, security::Principal, std::string) { co_return Error::unsupportedVersion; }
 
 Co<Result<void>> tryKeyStores(Service&, security::Principal, metadata::ConfigResource, metadata::Configs) {
   co_return Error::unsupportedVersion;

@@ -1,0 +1,59 @@
+#include "api/group_survey.h"
+
+#include <algorithm>
+
+#include "admin/group_status.h"
+#include "api/partition_offsets.h"
+#include "api/service.h"
+
+namespace mq::api {
+namespace {
+
+// The number of partitions of __consumer_offsets that each node leads.
+std::map<NodeId, int64_t> coordinatorCounts(const metadata::Image& image) {
+  std::map<NodeId, int64_t> counts;
+  if (const metadata::TopicRef topic = image.topic("__consumer_offsets"))
+    for (const metadata::PartitionRef& partition : topic->partitions) ++counts[partition->leader];
+  return counts;
+}
+
+}  // namespace
+
+Co<std::vector<int64_t>> highWatermarksOf(Service& service, std::vector<TopicPartition> partitions) {
+  const auto gathered = co_await gatherOffsets(service, std::move(partitions));
+  std::vector<int64_t> ends;
+  ends.reserve(gathered.partitions.size());
+  for (const auto& offsets : gathered.partitions) ends.push_back(offsets ? offsets->highWatermark : -1);
+  co_return ends;
+}
+
+Reply countGroupsHere(Call& call) {
+  const int64_t led = coordinatorCounts(call.context.image())[call.context.node()];
+  const admin::GroupSummaries all = co_await admin::summarizeGroups(call.context, std::nullopt);
+  if (!all.isComplete) co_return Error::coordinatorLoadInProgress;
+  Json result = Json::object();
+  result["partitions"] = led;
+  result["groups"] = std::ranges::count(all.groups, call.text("type"), &coordinator::GroupSummary::type);
+  co_return result;
+}
+
+Co<Result<void>> checkNoGroups(Service& service, security::Principal principal, std::string type) {
+  const std::map<NodeId, int64_t> coordinators = coordinatorCounts(service.context().image());
+  Json arguments = Json::object();
+  arguments["type"] = type;
+  for (const auto& coordinator : coordinators) {
+    Result<Json> counts = Error::coordinatorNotAvailable;
+    if (coordinator.first != kNoNode)
+      counts = co_await service.callBroker(coordinator.first, kCountGroupsRoute, principal, arguments, kBrokerTimeout);
+    if (!counts || counts->at("partitions") != coordinator.second) {
+      co_return failure(Error::coordinatorNotAvailable,
+                        "A coordinator cannot confirm that it has no {} group. Try again when all brokers are up.",
+                        type);
+    }
+    if (counts->at("groups") != 0)
+      co_return failure(Error::nonEmptyGroup, "A {} group exists. Deleting it also deletes its offsets.", type);
+  }
+  co_return {};
+}
+
+}  // namespace mq::api
