@@ -10,6 +10,7 @@ from api_users import cluster_with_users, connect, password_of
 from browser import chromium, expect, open_console
 from logins import password_flags
 from reporter import Reporter, metric
+from schemas import ID, Serializers, decoder_settings, framed, registry, store as store_records
 from shell import Shell
 from tier_test import Store, create, fill, wait_local_base
 from transactional import Producer
@@ -582,3 +583,23 @@ def test_odd_data_on_one_node():
             node.stop()
             expect(console.main.get_by_role("alert")).to_contain_text("does not answer")
             console.faults = [fault for fault in console.faults if "net::ERR_" not in fault]
+
+
+def test_an_avro_record_is_found_by_a_field():
+    with registry() as server, api_node(*decoder_settings(f"registry.url={server.url}")) as node, chromium() as browser:
+        writers = Serializers(server.url)
+        store_records(node, "orders", [writers.avro("Ann"), writers.avro("Bob"), framed(99, b"\xff")])
+        with open_console(browser, node) as console:
+            console.go("topics", "orders", "messages")
+            expect(console.records().first).to_contain_text("schema 99")
+            expect(console.main).to_contain_text("the registry does not have /schemas/ids/99")
+            console.fill({"JSON field": ".customer.name=Bob"})
+            console.click("Search")
+            expect(console.records()).to_have_text([re.compile('"name":"Bob"')])
+            expect(console.main).to_contain_text("1 scanned record could not be decoded")
+            expect(console.main).to_contain_text("--decode v=schema")
+            console.open_dialog("Open offset 1 of partition 0")
+            expect(console.card("Value")).to_contain_text(f'"id": {ID}')
+            assert console.download(console.card("Value").get_by_label("Download the exact bytes")) == writers.avro("Bob")
+            console.go("topics", "orders", "messages", stored="true")
+            expect(console.records()).to_have_text([re.compile("binary")] * 3)

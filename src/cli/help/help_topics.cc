@@ -50,6 +50,7 @@ const std::vector<Command>& helpTopics() {
        .positionals = {{"topic", "on input, used if the command line names no topic"},
                        {"partition", "on input, used only with --keep-partition"},
                        {"offset, leaderEpoch", "output only"},
+                       {"decoded", "output only: what a decoder plugin did with the key and the value"},
                        {"ts, tstype",
                         "the timestamp in Unix milliseconds, and whether the producer or the broker set it"},
                        {"headers", "a list of [name, bytes] pairs, in order"},

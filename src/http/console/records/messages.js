@@ -11,6 +11,7 @@ import { Button, Command, Muted } from "../ui/basics.js";
 import { Checkbox, Input, useForm } from "../ui/form.js";
 import { Card } from "../ui/layout.js";
 import { Empty, Loaded } from "../ui/states.js";
+import { decodeOptions, OnDecoders } from "./decoded.js";
 import { RecordDialog } from "./record.js";
 import { PAGE_RECORDS, ROW_BYTES, Rows } from "./rows.js";
 import { Search, SEARCH_HITS, Tail } from "./streams.js";
@@ -19,7 +20,9 @@ import { Export } from "./whole.js";
 /** @typedef {import("../lib/api.js").Fields} Fields */
 
 /** What the URL holds, with the defaults. */
-const CHOICE = { partition: "", to: "latest", offset: "", time: "", key: "", header: "", grep: "", field: "", uncommitted: "", live: "" };
+const CHOICE = {
+  partition: "", to: "latest", offset: "", time: "", key: "", header: "", grep: "", field: "", uncommitted: "", stored: "", live: "",
+};
 /** @typedef {typeof CHOICE} Choice */
 
 const STARTS = { latest: "Newest", earliest: "Oldest", offset: "Offset", time: "Time" };
@@ -27,10 +30,11 @@ const STARTS = { latest: "Newest", earliest: "Oldest", offset: "Offset", time: "
 /** @param {Fields} choice */
 const isSearch = ({ key, header, grep, field }) => Boolean(key || header || grep || field);
 
-/** @type {(topic: string, choice: Choice) => string} */
-function commandOf(topic, choice) {
+/** @type {(topic: string, choice: Choice, decoders: string) => string} */
+function commandOf(topic, choice, decoders) {
   const filters = { "--key": choice.key, "--header": choice.header, "--grep": choice.grep, "--jq-lite": choice.field };
-  const common = { ...filters, "-p": choice.partition, "--read-uncommitted": Boolean(choice.uncommitted), "-J": true };
+  const reading = { "-p": choice.partition, "--read-uncommitted": Boolean(choice.uncommitted), "-J": true };
+  const common = { ...decodeOptions(decoders), ...filters, ...reading };
   if (choice.live || choice.to === "latest")
     return mq("consume", [topic], { "--tail": PAGE_RECORDS, "--follow": Boolean(choice.live), ...common });
   const limits = isSearch(choice) ? { "-n": SEARCH_HITS } : { "--order": "time", "-n": PAGE_RECORDS };
@@ -47,7 +51,7 @@ function whyEmpty(fields, hasOlder) {
 function Pages({ fields, start }) {
   const [page, setPage] = useState(/** @type {Fields} */ (start ? { ...start, limit: PAGE_RECORDS } : { last: PAGE_RECORDS }));
   const query = useQuery("GET /topics/{topic}/records", { ...fields, ...page }, { everyMs: 0 });
-  const show = ({ records, errors, previous, cursor, at_end }) => {
+  const show = ({ records, errors, previous, cursor, at_end, undecoded_records }) => {
     const older = { label: "Older", disabled: previous === null, onClick: () => setPage({ last: PAGE_RECORDS, before: previous }) };
     const newer = { label: "Newer", disabled: at_end, onClick: () => setPage({ limit: PAGE_RECORDS, cursor }) };
     const [back, forward] = start ? [older, newer] : [newer, older];
@@ -60,7 +64,7 @@ function Pages({ fields, start }) {
           <${Button} class="button forward" icon=${ChevronRight} ...${forward}>${forward.label}<//>
         </div>
       </div>
-      <${Rows} records=${start ? records : records.toReversed()} errors=${errors} />
+      <${Rows} records=${start ? records : records.toReversed()} errors=${errors} undecoded=${undecoded_records} />
       ${!records.length && html`<${Empty} title=${whyEmpty(fields, previous !== null)} />`}
     `;
   };
@@ -71,7 +75,7 @@ function Pages({ fields, start }) {
 function Results({ topic, choice }) {
   const isolation = choice.uncommitted ? "read_uncommitted" : undefined;
   const filters = Object.fromEntries(["key", "header", "grep", "field"].map((name) => [name, choice[name] || undefined]));
-  const fields = { topic, ...filters, partition: choice.partition || undefined, isolation, cut_bytes: ROW_BYTES };
+  const fields = { topic, ...filters, partition: choice.partition || undefined, isolation, cut_bytes: ROW_BYTES, decode: !choice.stored };
   if (choice.live) return html`<${Tail} fields=${fields} />`;
   const start = { earliest: {}, offset: { offset: choice.offset || 0 }, time: { time_ms: choice.time || 0 } }[choice.to] ?? null;
   if (!isSearch(choice) || !start) return html`<${Pages} fields=${fields} start=${start} />`;
@@ -99,6 +103,7 @@ function Controls({ partitions, choice, onChoose }) {
       ${!choice.live && html`<${PositionInputs} label="From" options=${STARTS} to=${form.to} bind=${bind} />`}
       <${Checkbox} label="Include open and aborted transactions" value=${Boolean(form.uncommitted)}
         onChange=${(isOn) => bind("uncommitted").onChange(isOn ? "true" : "")} />
+      <${Checkbox} label="Do not decode" value=${Boolean(form.stored)} onChange=${(isOn) => bind("stored").onChange(isOn ? "true" : "")} />
       <div class="actions">
         <${Button} icon=${choice.live ? Pause : Radio} onClick=${toggleLive}>${choice.live ? "Stop the tail" : "Live tail"}<//>
         <${Button} type="submit" kind="primary" icon=${SearchIcon}>${choice.live ? "Apply" : isSearch(form) ? "Search" : "Show"}<//>
@@ -114,6 +119,7 @@ export function Messages({ topic: { name, partitions } }) {
     Object.fromEntries(Object.entries(CHOICE).map(([field, fallback]) => [field, query[field] ?? fallback]))
   );
   const [runs, setRuns] = useState(0);
+  const [decoders, setDecoders] = useState("");
   const onChoose = (chosen) => {
     setQuery(chosen);
     setRuns(runs + 1);
@@ -121,10 +127,13 @@ export function Messages({ topic: { name, partitions } }) {
   const [partition, offset] = query.record?.split(":").map(Number) ?? [];
   return html`
     <${Card}>
-      <${Controls} partitions=${partitions} choice=${choice} onChoose=${onChoose} /><${Command} text=${commandOf(name, choice)} />
+      <${Controls} partitions=${partitions} choice=${choice} onChoose=${onChoose} /><${Command} text=${commandOf(name, choice, decoders)} />
     <//>
-    <${Card}><${Results} key="${runs} ${JSON.stringify(choice)}" topic=${name} choice=${choice} /><//>
+    <${OnDecoders.Provider} value=${setDecoders}>
+      <${Card}><${Results} key="${runs} ${JSON.stringify(choice)}" topic=${name} choice=${choice} /><//>
+    <//>
     ${query.record &&
-      html`<${RecordDialog} topic=${name} partition=${partition} offset=${offset} onClose=${() => setQuery({ record: null })} />`}
+      html`<${RecordDialog} topic=${name} partition=${partition} offset=${offset} decode=${!choice.stored}
+        onClose=${() => setQuery({ record: null })} />`}
   `;
 }

@@ -11,6 +11,7 @@ import { Dialog, openDialog } from "../ui/dialog.js";
 import { Facts } from "../ui/layout.js";
 import { Empty, Loaded, Refusal } from "../ui/states.js";
 import { column, Table } from "../ui/table.js";
+import { decodeOptions, decodersOf } from "./decoded.js";
 import { SendAgain } from "./produce.js";
 import { Brief, Viewer } from "./value.js";
 import { jsonLine, wholeRecord } from "./whole.js";
@@ -54,7 +55,8 @@ function Details({ record, onClose }) {
   const options = { "-p": partition, "-o": `${offset}:${offset + 1}`, "--read-uncommitted": true, "-J": true };
   const view = (part, label) =>
     record[part]
-      ? html`<${Viewer} label=${label} value=${record[part]} wholeBytes=${record.cut?.[`${part}_bytes`]} onDownload=${saving(part)} />`
+      ? html`<${Viewer} label=${label} value=${record[part]} wholeBytes=${record.cut?.[`${part}_bytes`]}
+          note=${record.decoded?.[part]} onDownload=${saving(part)} />`
       : html`<section class="viewer" aria-label=${label}><header><h3>${label}</h3><${Brief} value=${record[part]} /></header></section>`;
 
   return html`
@@ -65,7 +67,7 @@ function Details({ record, onClose }) {
     }} />
     ${view("key", "Key")} ${view("value", "Value")} <${Headers} record=${record} />
     ${problem && html`<${Refusal} problem=${problem} />`}
-    <${Command} text=${mq("consume", [topic], options)} />
+    <${Command} text=${mq("consume", [topic], { ...options, ...decodeOptions(decodersOf([record])) })} />
     <footer class="row">
       <span class="muted" role="status">${isBusy && "Fetching the whole record"}</span>
       <${Button} icon=${Send} onClick=${sendAgain}>Send again<//>
@@ -74,10 +76,10 @@ function Details({ record, onClose }) {
   `;
 }
 
-/** @param {{topic: string, partition: number, offset: number, onClose: () => void}} props */
-export function RecordDialog({ topic, partition, offset, onClose }) {
+/** @param {{topic: string, partition: number, offset: number, decode: boolean, onClose: () => void}} props */
+export function RecordDialog({ topic, partition, offset, decode, onClose }) {
   const fields = { topic, partition, offset, limit: 1, isolation: "read_uncommitted" };
-  const query = useQuery(ROUTE, { ...fields, cut_bytes: SHOWN_BYTES }, { everyMs: 0 });
+  const query = useQuery(ROUTE, { ...fields, cut_bytes: SHOWN_BYTES, decode }, { everyMs: 0 });
   const gone = html`<${Empty} icon=${SearchX} title="No record has this offset"><p>Retention or compaction may have deleted it.</p><//>`;
   return html`<${Dialog} kind="record" title="Offset ${offset} of ${topic}:${partition}" onClose=${onClose}>
     <div class="body">

@@ -4,6 +4,7 @@ import { html } from "../lib/html.js";
 import { setQuery } from "../lib/router.js";
 import { Time } from "../ui/basics.js";
 import { Notice } from "../ui/states.js";
+import { Decoding } from "./decoded.js";
 import { Brief } from "./value.js";
 
 /** @typedef {import("../lib/api.js").Fields} Fields */
@@ -12,20 +13,21 @@ export const PAGE_RECORDS = 50;
 export const ROW_BYTES = 300; // more than a row can show
 
 /** @param {{record: Fields}} props */
-const Row = ({ record: { partition, offset, ts, key, value, headers, cut } }) =>
+const Row = ({ record: { partition, offset, ts, key, value, headers, cut, decoded } }) =>
   html`<tr onClick=${() => getSelection()?.isCollapsed !== false && setQuery({ record: `${partition}:${offset}` })}>
     <td><${Time} exact ms=${ts} /></td>
     <td class="number">${partition}</td>
     <td class="number">
       <button type="button" class="name" aria-label="Open offset ${offset} of partition ${partition}">${offset}</button>
     </td>
-    <td><${Brief} value=${key} wholeBytes=${cut?.key_bytes} /></td>
-    <td><${Brief} value=${value} wholeBytes=${cut?.value_bytes} /></td>
+    <td><${Brief} value=${key} wholeBytes=${cut?.key_bytes} note=${decoded?.key} /></td>
+    <td><${Brief} value=${value} wholeBytes=${cut?.value_bytes} note=${decoded?.value} /></td>
     <td class="number muted">${headers?.length > 0 && count(cut?.header_count ?? headers.length)}</td>
   </tr>`;
 
-/** @param {{records: Fields[], errors?: Fields[]}} props errors: the partitions that could not be read */
-export const Rows = ({ records, errors = [] }) => html`
+/** @param {{records: Fields[], errors?: Fields[], undecoded?: number}} props errors: the partitions that could not be read */
+export const Rows = ({ records, errors = [], undecoded }) => html`
+  <${Decoding} records=${records} count=${undecoded} />
   ${
     errors.length > 0 &&
     html`<${Notice}>The records of partition ${errors

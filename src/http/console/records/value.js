@@ -6,14 +6,18 @@ import { bytes, counted } from "../lib/format.js";
 import { html } from "../lib/html.js";
 import { Badge, Button, CopyButton, Muted } from "../ui/basics.js";
 import { Switch } from "../ui/form.js";
+import { Notice } from "../ui/states.js";
+import { SchemaBadge } from "./decoded.js";
 
 /** @typedef {import("../lib/bytes.js").Bytes} Bytes */
+/** @typedef {import("../lib/api.js").Fields} Fields */
 
-/** @param {{value: Bytes | null, wholeBytes?: number | null}} props wholeBytes: its size, if the broker has cut it */
-export function Brief({ value, wholeBytes }) {
+/** @param {{value: Bytes | null, wholeBytes?: number | null, note?: Fields}} props wholeBytes: its size, if the broker has cut it */
+export function Brief({ value, wholeBytes, note }) {
   if (value === null || value === "") return html`<i class="muted">${value === null ? "null" : "empty"}</i>`;
   const isText = typeof value === "string";
   return html`<span class="brief">
+    <${SchemaBadge} note=${note} />
     ${!isText && html`<${Badge} tone="warn" title="It is not UTF-8">binary<//>`}
     <code>${isText ? visible(value) : hex(bytesOf(value))}</code>
     ${wholeBytes && html`<${Badge} title="The whole size">${bytes(wholeBytes)}<//>`}
@@ -31,8 +35,8 @@ function viewsOf(value) {
   };
 }
 
-/** @param {{label: string, value: Bytes, wholeBytes?: number | null, onDownload: () => void}} props */
-export function Viewer({ label, value, wholeBytes, onDownload }) {
+/** @param {{label: string, value: Bytes, wholeBytes?: number | null, note?: Fields, onDownload: () => void}} props */
+export function Viewer({ label, value, wholeBytes, note, onDownload }) {
   const views = useMemo(() => viewsOf(value), [value]);
   const [view, setView] = useState(Object.keys(views)[0]);
   const size = bytesOf(value).length;
@@ -40,6 +44,7 @@ export function Viewer({ label, value, wholeBytes, onDownload }) {
   return html`<section class="viewer" aria-label=${label}>
     <header>
       <h3>${label}</h3>
+      <${SchemaBadge} note=${note} />
       <${Muted}>${counted(wholeBytes ?? size, "byte")}<//>
       ${wholeBytes && html`<${Badge} tone="warn">cut after ${bytes(size)}<//>`} ${!isText && html`<${Badge} tone="warn">not UTF-8<//>`}
       <div class="actions">
@@ -48,6 +53,7 @@ export function Viewer({ label, value, wholeBytes, onDownload }) {
         <${Button} kind="quiet" icon=${Download} label="Download the exact bytes" onClick=${onDownload} />
       </div>
     </header>
+    ${note?.error && html`<${Notice}>Not decoded: ${note.error}<//>`}
     <pre tabindex="0" class=${view === "Hex" ? "hex" : ""}>${views[view]()}</pre>
   </section>`;
 }
