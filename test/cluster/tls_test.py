@@ -244,7 +244,9 @@ def test_an_idle_connection_costs_less_than_30_kb():
         sizes = [open_some(100) for _ in range(6)]
         each = statistics.median(after - before for before, after in itertools.pairwise(sizes)) * 1024 / 100
         print(f"{each:.0f} bytes for each idle connection")
-        assert each < 30_000
+        # OpenSSL 3.5 itself keeps 15 kB more than 3.0: two record layers and the client's ML-KEM key.
+        version = tuple(map(int, openssl("version").split()[1].split(".")[:2]))
+        assert each < 30_000 + (16_000 if version >= (3, 5) else 0)
 
 
 def test_secrets_are_never_shown():
