@@ -117,7 +117,8 @@ if get_option('tests')
   if left_out.length() > 0
     error('The tests need every part of mq. ' + ' '.join(left_out))
   endif
-  doctest_dep = dependency('doctest')
+  cpp.has_header('doctest/doctest.h', required: true)  # Debian 13 has no pkg-config file for it
+  doctest_dep = declare_dependency()
   subdir('test')
   subdir('perf/micro')
   subdir('perf/kafka/loadgen')
