@@ -40,6 +40,7 @@ std::string_view adviceFor(std::string_view condition) {
       {"certificate-reload-failed", "repair the named files before the node restarts"},
       {"peer-port-open", "complete the remaining steps of the security guide"},
       {"security-incomplete", "complete the remaining steps of the security guide"},
+      {"address-shared", "give each broker its own address in advertised.listeners, and restart the changed brokers"},
       {"conditions-denied", "run the command as a user who has that permission"},
   };
   for (const auto& [name, advice] : kAdvice)
@@ -76,6 +77,11 @@ class Doctor {
     partitions();
     topics();
     std::ranges::move(warnings_, std::back_inserter(problems_));
+    for (Finding& finding : problems_) {
+      if (!finding.check.starts_with("partitions-") || finding.items.empty()) continue;
+      const std::string& first = finding.items.front();  // "orders-3: ..."
+      finding.topic = first.substr(0, first.rfind('-', first.find(':')));
+    }
     return std::move(problems_);
   }
 
@@ -135,10 +141,17 @@ class Doctor {
                           quorum.leader),
               {}, "add two more voters; see: mq help cluster join");
     } else if (voters > 1 && voters % 2 == 0) {
-      warning("voters-even",
-              voters == 2 ? "two voters cannot tolerate a failure"
-                          : fmt::format("{} voters tolerate no more failures than {}", voters, voters - 1),
-              {}, "add or remove a voter to get an odd number; see: mq help cluster");
+      const auto spare = std::ranges::find_if(
+          live_, [&](int32_t node) { return std::ranges::count(quorum.voters, node, &QuorumFacts::Voter::id) == 0; });
+      std::string todo = "add or remove a voter to get an odd number; see: mq help cluster";
+      if (spare != live_.end())
+        todo = fmt::format("if node {} has the controller role, make it a voter: {}", *spare,
+                           suggest(fmt::format("cluster join {}", *spare)));
+      if (voters == 2)
+        problem("voters-even", "two voters cannot tolerate a failure", {}, todo);
+      else
+        warning("voters-even", fmt::format("{} voters tolerate no more failures than {}", voters, voters - 1), {},
+                todo);
     }
     if (quorum.leaderNow >= 0) {
       int64_t apart = quorum.leaderNow < quorum.asked      ? quorum.asked - quorum.leaderNow
@@ -183,6 +196,7 @@ class Doctor {
                 {},
                 node.unreachable ? "start the broker, or check its log"
                                  : "check its log for the events peer-unreachable and not-registered-yet");
+        problems_.back().broker = node.id;
       } else if (node.unreachable) {
         problem("broker-unreachable",
                 fmt::format("the advertised address {} of broker {} cannot be reached from here: {}", node.address,
@@ -272,6 +286,7 @@ class Doctor {
     std::vector<std::string> offline, refusing, lacking, away;
     std::set<int32_t> wanted;  // brokers that offline partitions wait for
     std::string anyOffline;
+    bool isReplicaDown = false, canBalance = false;
     const auto reasons = leaderlessReasons(facts_);
     for (const TopicFacts& topic : facts_.topics) {
       for (const PartitionFacts& partition : topic.partitions) {
@@ -291,6 +306,9 @@ class Doctor {
           offline.push_back(fmt::format("{}: {}", name, why));
           continue;
         }
+        isReplicaDown = isReplicaDown || !deadOf(partition.replicas).empty();
+        canBalance = canBalance || (partition.leader != partition.replicas.front() &&
+                                    has(partition.inSync, partition.replicas.front()));
         if (inSync < needed(topic, replicas)) {
           refusing.push_back(fmt::format("{}: {} of {} replicas are in sync ({}), {} needed", name, inSync, replicas,
                                          list(partition.inSync), needed(topic, replicas)));
@@ -319,24 +337,27 @@ class Doctor {
                           : fmt::format("start broker {}; if it is permanently lost, ", fmt::join(wanted, " or "))) +
               "run an unclean election, which loses the records that the new leader lacks: " +
               suggest(fmt::format("leader elect {} --unclean", anyOffline)));
+    const std::string repair =
+        isReplicaDown ? "start the brokers that are down"
+                      : "all brokers of these partitions run, so check their disks, their network and any reassignment";
     if (!refusing.empty())
       problem("partitions-under-min-isr",
               fmt::format("{} acks=all because fewer than min.insync.replicas replicas are in sync",
                           counted(refusing.size(), "partition rejects", "partitions reject")),
-              std::move(refusing),
-              "start the brokers that are down, then wait for the replicas: " + suggest("cluster health --wait 60"));
+              std::move(refusing), repair + ", then wait for the replicas: " + suggest("cluster health --wait 60"));
     if (!lacking.empty())
       warning("partitions-under-replicated",
               fmt::format("{} under-replicated", counted(lacking.size(), "partition is", "partitions are")),
               std::move(lacking),
-              "start the brokers that are down; lagging replicas catch up by themselves: " +
-                  suggest("cluster health --wait 60"));
+              repair + "; lagging replicas catch up by themselves: " + suggest("cluster health --wait 60"));
     if (!away.empty())
       warning(
           "leaders-not-preferred",
           fmt::format("{} not led by the preferred replica", counted(away.size(), "partition is", "partitions are")),
           std::move(away),
-          "the controller rebalances leaders every few minutes; to do it now: " + suggest("leader balance"));
+          !canBalance
+              ? "leadership can return when the preferred replicas are in sync again"
+              : "the controller rebalances leaders every few minutes; to do it now: " + suggest("leader balance"));
   }
 
   // --- settings

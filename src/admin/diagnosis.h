@@ -90,6 +90,9 @@ struct Finding {
   std::string what;                // one line
   std::vector<std::string> items;  // of it
   std::string todo;                // what to do; with a command that works when pasted
+  // Where `mq explain` has more, if anywhere.
+  int32_t broker = -1;
+  std::string topic = {};
 };
 
 inline constexpr std::string_view kNoQuorumCondition = "no-quorum";

@@ -32,9 +32,10 @@ Co<GroupSummaries> summarizeGroups(Context& context, std::optional<WallMs> activ
 }
 
 bool hideDeniedTopics(Context& context, const Principal& principal, GroupSummary& group) {
-  return std::erase_if(group.offsets, [&](const auto& topic) {
-           return !context.allows(principal, security::onTopic(Operation::describe, topic.first));
-         }) > 0;
+  const auto isDenied = [&](const auto& topic) {
+    return !context.allows(principal, security::onTopic(Operation::describe, topic.first));
+  };
+  return std::erase_if(group.offsets, isDenied) + std::erase_if(group.assigned, isDenied) > 0;
 }
 
 Co<Result<GroupStatus>> uncheckedGroupStatus(Context& context, std::string id) {

@@ -7,7 +7,8 @@ namespace {
 
 void addPartitionHealth(const Facts& facts, ClusterHealth& health) {
   std::set<int32_t> online;
-  for (const NodeFacts& node : facts.nodes) online.insert(node.id);
+  for (const NodeFacts& node : facts.nodes)
+    if (!node.isFenced) online.insert(node.id);
   const auto reasons = leaderlessReasons(facts);
   for (const TopicFacts& topic : facts.topics) {
     for (const PartitionFacts& partition : topic.partitions) {
@@ -41,7 +42,7 @@ ClusterHealth healthOf(const Facts& facts) {
   ClusterHealth health{.conditions = mergedConditions(facts)};
   metrics::Condition silent{.name = "broker-unreachable", .summary = "brokers cannot be reached from this machine"};
   for (const NodeFacts& node : facts.nodes)
-    if (node.unreachable)
+    if (node.unreachable && !node.isFenced)
       silent.items.push_back(fmt::format("broker {} at {}: {}", node.id, node.address, *node.unreachable));
   if (!silent.items.empty()) health.conditions.push_back(std::move(silent));
   if (facts.quorum) addSilentVoters(*facts.quorum, health);

@@ -25,7 +25,7 @@ struct ClusterHealth {
   }
 };
 
-// `facts.nodes` are the brokers that are online.
+// A fenced broker counts as down, like one that `facts.nodes` lacks.
 ClusterHealth healthOf(const Facts& facts);
 
 }  // namespace mq::admin

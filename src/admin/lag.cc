@@ -7,15 +7,15 @@
 namespace mq::admin {
 
 std::optional<int64_t> countUnread(PartitionLag& lag, int64_t logStart) {
-  if (!lag.end || !lag.committed) return std::nullopt;
-  if (*lag.committed > *lag.end) {
+  if (!lag.end) return std::nullopt;
+  if (lag.committed > lag.end) {
     lag.problem = fmt::format(
         "committed offset {} is beyond the end offset {}; the topic may have been deleted and created again",
         *lag.committed, *lag.end);
     return std::nullopt;
   }
-  const int64_t from = std::max(*lag.committed, logStart);
-  lag.records = *lag.end - from;
+  const int64_t from = std::max(lag.committed.value_or(0), logStart);
+  lag.records = std::max<int64_t>(*lag.end - from - lag.finished, 0);
   if (from != *lag.end) return from;
   lag.ms = 0;
   return std::nullopt;

@@ -1,7 +1,7 @@
 // Lag: how far a group is behind the end of what it reads, in records and in time.
 //
 //   records   end (high watermark) minus the committed offset, or minus the start of the log where retention has taken
-//             what the group had not read
+//             what the group had not read, or where a member owns a partition and has committed nothing
 //   time      now minus the append time of the first record that is not committed; 0 when there is none. A topic of
 //             LogAppendTime keeps that time; of others the batch's largest time is taken, which its producer gave.
 #pragma once
@@ -20,7 +20,8 @@ struct PartitionLag {
   std::optional<int64_t> end;        // none: the topic or its leader is gone
   std::optional<int64_t> records;    // none: not known
   std::optional<int64_t> ms;
-  std::string problem;  // why something is not known, for people
+  std::string problem;   // why something is not known, for people
+  int64_t finished = 0;  // records beyond `committed` that a share group is done with
 };
 using Lags = std::map<TopicPartition, PartitionLag>;
 

@@ -55,6 +55,12 @@ void Service::stop() {
   calls_.cancel("the broker is stopping");
 }
 
+void Service::countFindings() {
+  if (isStopped_ || context_.shard().now() < nextCountAt_) return;
+  nextCountAt_ = context_.shard().now() + kCallTimeout;
+  changes_.add(callBroker(context_.node(), "explain.count", {}, Json::object(), kCallTimeout).ignoreResult());
+}
+
 Reply Service::call(const Route& route, security::Principal principal, Json arguments, Receiver receiver) {
   if (!route.isInternal()) {
     if (auto checked = checkFields(route.arguments, arguments); !checked) return Result<Json>(checked.failure());

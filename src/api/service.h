@@ -64,6 +64,8 @@ class Service {
                    Duration limit);
   // Runs a call that another broker has forwarded, and returns the JSON text of its result.
   Co<Result<std::string>> answerPeer(peer::ApiCall call);
+  // Renews the gauges mq_findings_* in the background, unless they are recent.
+  void countFindings();
   // Ends all calls with BROKER_NOT_AVAILABLE, and refuses new ones.
   void stop();
 
@@ -85,6 +87,7 @@ class Service {
   admin::Context& context_;
   const ServiceOptions options_;
   bool isStopped_ = false;
+  Instant nextCountAt_ = Instant::min();
   Budgets budgets_;
   kj::Canceler calls_;
   std::unique_ptr<GroupWatch> groups_;

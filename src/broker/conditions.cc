@@ -31,6 +31,7 @@ constexpr std::array<ConditionRow, static_cast<size_t>(ConditionId::count)> kCon
     {"partitions-offline", "partitions have no leader", true},
     {"partitions-under-min-isr", "partitions reject acks=all because too few replicas are in sync"},
     {"broker-fenced", "registered brokers are fenced", true},
+    {"address-shared", "brokers advertise the same address, so clients reach only one of them", true},
     {"certificate-expired", "certificates have expired or are not valid yet"},
     {"tier-unreadable", "records in tiered storage cannot be read"},
     {"tier-failing", "tiered partitions cannot use their store, so local disks keep their records"},
@@ -89,7 +90,9 @@ Co<std::vector<metrics::Condition>> gatherConditions(Shard& from, NodeId node,
     for (ConditionReport& report : reports) {
       for (std::string& item : report.items[i]) {
         item.resize(std::min(item.size(), kConditionItemBytesMax));
-        items.push_back(row.isClusterWide ? std::move(item) : fmt::format("{} (node {})", item, node));
+        items.push_back(row.isClusterWide || item.starts_with(fmt::format("node {} ", node))
+                            ? std::move(item)
+                            : fmt::format("{} (node {})", item, node));
       }
     }
     if (items.empty()) continue;

@@ -35,6 +35,7 @@ enum class ConditionId : uint8_t {
   partitionsOffline,
   underMinInSync,
   brokerFenced,
+  addressShared,
   certificateExpired,
   tierUnreadable,
   tierFailing,

@@ -14,10 +14,15 @@ std::vector<monitor::ClientConnection> connectionsOf(const kafka::Server& server
   std::vector<monitor::ClientConnection> connections;
   for (const kafka::Session* session : server.sessions()) {
     const std::string software = fmt::format("{:.100} {:.100}", session->softwareName, session->softwareVersion);
+    const kafka::SessionActivity& activity = session->activity;
     connections.push_back({.principal = session->principal,
                            .listener = session->listener.name,
                            .software = session->softwareName.empty() ? "" : software,
-                           .since = session->connected});
+                           .since = session->connected,
+                           .fetchedTopics = {activity.fetchedTopics.begin(), activity.fetchedTopics.end()},
+                           .fetchingUntil = activity.fetchingUntil,
+                           .transactionalId = activity.transactionalId,
+                           .producedAt = activity.producedAt});
   }
   return connections;
 }

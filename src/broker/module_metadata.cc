@@ -8,12 +8,29 @@
 namespace mq::broker {
 namespace {
 
+// An extra listener on the loopback address serves only tools on its own machine, so only that machine counts.
+void reportSharedAddresses(const metadata::Image& image, ConditionReport& report) {
+  std::map<std::pair<std::string, std::string>, std::set<NodeId>> brokersByAddress;  // and by machine
+  for (const auto& [id, broker] : image.brokers()) {
+    for (const metadata::Listener& listener : broker->listeners) {
+      if (broker->fenced || listener.host.empty() || listener.port == 0) continue;
+      const bool isLocal = broker->listeners.size() > 1 && (listener.host == "localhost" || listener.host == "::1" ||
+                                                            listener.host.starts_with("127."));
+      brokersByAddress[{Address{listener.host, listener.port}.toString(), isLocal ? broker->peer.host : ""}].insert(id);
+    }
+  }
+  for (const auto& [address, brokers] : brokersByAddress)
+    if (brokers.size() > 1)
+      report.add(ConditionId::addressShared, "{}: brokers {}", address.first, fmt::join(brokers, ", "));
+}
+
 void reportCluster(const controller::Controller& replica, NodeId self, ConditionReport& report) {
   const controller::ControllerHealth health = replica.health();
   if (health.noQuorum) report.add(ConditionId::noQuorum, "{}", *health.noQuorum);
   if (health.isOutOfSpace) report.add(ConditionId::writesRefused, "metadata log");
   for (const std::string& line : health.settingsDisagree) report.add(ConditionId::settingsDisagree, "{}", line);
   const metadata::Image& image = *replica.image();
+  reportSharedAddresses(image, report);
   for (const std::string& line : health.voterProblems) report.add(ConditionId::voterUnavailable, "{}", line);
   if (replica.vitals().pace >= controller::Pace::slow)
     report.add(ConditionId::nodeStalled, "node {}: {}", self, replica.vitals().cause);

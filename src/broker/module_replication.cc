@@ -5,9 +5,9 @@
 namespace mq::broker {
 namespace {
 
-void reportReplicas(replica::Partitions& partitions, ConditionReport& report) {
+void reportReplicas(replica::Partitions& partitions, const std::string& directory, ConditionReport& report) {
   const replica::Partitions::Troubles troubles = partitions.troubles();
-  if (troubles.refusesWrites) report.add(ConditionId::writesRefused, "log directory");
+  if (troubles.refusesWrites) report.add(ConditionId::writesRefused, "log directory {}", directory);
   for (const std::string& line : troubles.stalled) report.add(ConditionId::stalled, "{}", line);
   for (const std::string& line : troubles.setAside) report.add(ConditionId::setAside, "{}", line);
   for (const std::string& line : troubles.offline) report.add(ConditionId::replicasOffline, "{}", line);
@@ -50,7 +50,9 @@ struct ShardReplication {
       : links(shard, {}, {}),
         partitions(shard, node.id, node.options.config, *node.logs[shard.index()], base.feed, base.metrics),
         server(shard, [this](replica::Follower who) { return partitions.serveFollower(who); }, {}) {
-    base.conditions.add([this](ConditionReport& report) { reportReplicas(partitions, report); });
+    base.conditions.add([this, directory = node.options.dataDirectory](ConditionReport& report) {
+      reportReplicas(partitions, directory, report);
+    });
     if (shard.index() == 0 && node.settings.remoteUrl.empty())
       base.conditions.add([&base](ConditionReport& report) { reportTieredTopics(*base.feed.image(), report); });
     base.gauges.add([this, isFirst = shard.index() == 0](metrics::ShardMetrics& shown, auto& directory) {

@@ -199,14 +199,14 @@ class CommandLine {
     while (at < words.size()) {
       if (words[at].starts_with('-')) {
         // Connection flags may come before the command: mq -b HOST topic list.
-        const size_t taken = command && command->run ? 0 : connectionFlagWords(words[at]);
+        const size_t taken = connectionFlagWords(words[at]);
         if (taken == 0) break;
         for (const size_t end = std::min(at + taken, words.size()); at < end; ++at) rest.push_back(words[at]);
         continue;
       }
       const Command* found = findSubcommand(path, words[at]);
       if (!found) {
-        if (!command || !command->run) unknownWord(path, words[at]);
+        if (!command || command->positionals.empty()) unknownWord(path, words[at]);
         break;
       }
       command = found;

@@ -230,7 +230,12 @@ Duration ActiveController::balanceEvery() const { return std::chrono::seconds(se
 Co<void> ActiveController::fenceGone() {
   if (!isLeading_) co_return;
   const auto gone = sessions_.gone(*decided_, shard_.now());
-  for (const auto& [id, why] : gone) shard_.log().warning("broker-fenced", "broker {}: {}", id, why);
+  for (const auto& [id, why] : gone) {
+    if (decided_->broker(id)->stopping)
+      shard_.log().info("broker-fenced", "broker {}: it has shut down", id);
+    else
+      shard_.log().warning("broker-fenced", "broker {}: {}", id, why);
+  }
   if (!gone.empty()) std::ignore = co_await decide([&](Now now) { return planner_.fence(now, gone); });
 }
 

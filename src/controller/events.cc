@@ -70,7 +70,8 @@ void tell(Lines& lines, NodeId id, const Broker* was, const Broker* is) {
   if (was->directories != is->directories) return say("broker-started", "restarted with a new or empty data directory");
   if (was->incarnation != is->incarnation) return say("broker-started", "restarted");
   if (is->stopping && !was->stopping) say("broker-stopping", "is shutting down and transfers its leaderships");
-  if (is->fenced && !was->fenced) say("broker-fenced", "was fenced: " + is->whyFenced);
+  if (is->fenced && !was->fenced)
+    say("broker-fenced", is->stopping ? "was fenced after its shutdown" : "was fenced: " + is->whyFenced);
   if (!is->fenced && was->fenced) say("broker-ready", "is online");
 }
 

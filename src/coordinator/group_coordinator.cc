@@ -26,10 +26,25 @@ Error GroupCoordinator::whyNotServed(int32_t partition) const {
   return std::ranges::count(led_.list(), partition) > 0 ? Error::coordinatorLoadInProgress : Error::notCoordinator;
 }
 
+namespace {
+
+void collectAssigned(const GroupStatus& status, GroupSummary& into) {
+  if (status.type == "share") return;
+  for (const MemberStatus& member : status.members)
+    for (const auto& [topic, partitions] : member.assigned)
+      std::ranges::copy(partitions, std::back_inserter(into.assigned[topic]));
+}
+
+}  // namespace
+
 Result<std::vector<GroupSummary>> GroupCoordinator::summaries(int32_t partition, std::optional<WallMs> activeSince) {
   std::optional<std::vector<GroupSummary>> found;
   led_.step<Groups>(partition, [&](Groups& groups, const Now& now, Effects&) {
     groups.summarize(now.image, activeSince, found.emplace());
+    for (GroupSummary& summary : *found) {
+      if (summary.memberCount == 0) continue;
+      if (const auto status = groups.status(summary.id, now)) collectAssigned(*status, summary);
+    }
   });
   if (!found) return whyNotServed(partition);
   return std::move(*found);
@@ -39,6 +54,7 @@ Result<GroupStatus> GroupCoordinator::status(int32_t partition, const std::strin
   std::optional<Result<GroupStatus>> found;
   led_.step<Groups>(partition, [&](Groups& groups, const Now& now, Effects&) { found = groups.status(group, now); });
   if (!found) return whyNotServed(partition);
+  if (*found) collectAssigned(**found, **found);
   return std::move(*found);
 }
 

@@ -27,6 +27,7 @@ struct GroupSummary {
   std::string protocolType;  // "consumer", "connect"; empty: the group only has offsets
   size_t memberCount = 0;
   std::map<std::string, std::vector<GroupPosition>> offsets;  // only of topics that exist
+  std::map<std::string, std::vector<int32_t>> assigned;       // to members that commit offsets
 };
 
 struct MemberStatus : MemberProfile {

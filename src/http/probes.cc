@@ -93,8 +93,10 @@ Co<Answer> metricsPage(Shard& shard, const Options& options, const Providers& pr
     }
   }
   metrics::Snapshot all = co_await gatherMetrics(shard, providers.registries(), detail);
-  if (api::Service* service = providers.api ? providers.api() : nullptr)
+  if (api::Service* service = providers.api ? providers.api() : nullptr) {
     all.groups = co_await service->groups().series(detail);
+    service->countFindings();
+  }
   const metrics::TextFormat format = formatFor(request.header("accept"));
   std::vector<telemetry::ReportRef> reports;
   if (api::Service* service = providers.api ? providers.api() : nullptr)

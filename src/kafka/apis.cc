@@ -8,6 +8,7 @@
 #include "kafka/handlers/sasl.h"
 #include "kafka/handlers/telemetry.h"
 #include "kafka/handlers/users_and_quotas.h"
+#include "kafka/refusals.h"
 #include "kafka/server.h"
 #include "wire/add_offsets_to_txn_request.h"
 #include "wire/add_offsets_to_txn_response.h"
@@ -132,27 +133,9 @@ Response malformed(const Request& request, const Failure& why) {
       fmt::format("sent a malformed {} version {}: {}", request.api.name, request.version, why.message));
 }
 
-// Whether any field of that name in the answer says that something went wrong.
-bool carriesError(const wire::Structure& structure, const void* object) {
-  for (const wire::Field& field : structure.fields) {
-    const void* at = static_cast<const uint8_t*>(object) + field.offset;
-    if (field.type == wire::Type::int16 && std::string_view(field.name) == "errorCode") {
-      if (*static_cast<const int16_t*>(at) != 0) return true;
-    } else if (field.type == wire::Type::structure && field.array != nullptr) {
-      if (field.optional != nullptr) at = field.optional->get(at);
-      if (at == nullptr) continue;
-      const auto* element = static_cast<const uint8_t*>(field.array->data(at));
-      for (size_t i = field.array->size(at); i > 0; --i, element += field.array->stride) {
-        if (carriesError(*field.structure, element)) return true;
-      }
-    }
-  }
-  return false;
-}
-
 template <class M>
 Response finish(Request& request, M answer) {
-  if (carriesError(M::kDescriptor.body, &answer)) request.server.metrics(request.api).errors.add();
+  countErrors(request, answer);
   return respond(request, answer);
 }
 
@@ -161,6 +144,7 @@ template <class M, auto handler>
 kj::Promise<Response> serve(Request& request) {
   auto message = decodeBody<M>(request);
   if (!message) return malformed(request, message.failure());
+  noteSubject(request.session, *message);
   using Answer = decltype(handler(request, std::move(*message)));
   if constexpr (requires(Answer answer) { Answer::kDescriptor; }) {
     return finish(request, handler(request, std::move(*message)));

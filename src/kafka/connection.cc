@@ -11,6 +11,7 @@
 #include "kafka/plain_batches.h"
 #include "kafka/server.h"
 #include "runtime/tls_context.h"
+#include "security/refusal.h"
 #include "wire/produce_request.h"
 #include "wire/sasl_authenticate_request.h"
 #include "wire/sasl_handshake_request.h"
@@ -225,6 +226,9 @@ Connection::Overdue Connection::overdue(Instant now) const {
 }
 
 void Connection::reject(const std::string& mistake) {
+  security::recordRefusal(server_.audit().incidents(), session_.principal, security::kConnectionRequest,
+                          "Listener:" + session_.listener.name, {Error::invalidRequest, "the client " + mistake},
+                          server_.shard().wallNow());
   server_.shard().log().warning("bad-request", "{} {}; closing the connection (listener {}, {})", describePeer(),
                                 mistake, session_.listener.name, session_.listener.listen.toString());
 }

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/saturating.h"
 #include "runtime/tls_stream.h"
+#include "security/refusal.h"
 
 namespace mq::kafka {
 namespace {
@@ -138,6 +139,9 @@ bool Acceptor::handOver(int descriptor, Bound& bound) {
     if (auto why = refusal(descriptor, host)) {
       servers_[shard_.index()]->metrics().connectionsRefused.add();
       shard_.log().warning("connection-refused", "{}: {}", stream->peer().toString(), *why);
+      security::recordRefusal(servers_[shard_.index()]->audit().incidents(), {.host = host},
+                              security::kConnectionRequest, "Listener:" + bound.options->name,
+                              {Error::policyViolation, *why}, shard_.wallNow());
       descriptor = -1;
     } else {
       descriptor = stream->release();

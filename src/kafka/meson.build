@@ -17,6 +17,7 @@ kafka_sources = custom_target(kwargs: joined, input: files(
   'listener.cc',
   'login.cc',
   'plain_batches.cc',
+  'refusals.cc',
   'server.cc',
   'session.cc',
   'share_client.cc',

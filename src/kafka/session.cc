@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <string_view>
 
+#include "security/incident_log.h"
+
 namespace mq::kafka {
 
 // Clients whose stock installation decodes lz4. Others, and those without a name (kafkajs, kafka-python and kafka-go
@@ -18,6 +20,17 @@ bool Session::decodesLz4(const std::vector<std::string>& furtherClients) const {
 }
 
 bool Session::isAdminTool() const { return clientId == "mq" || clientId.starts_with("adminclient-"); }
+
+void SessionActivity::setGroup(std::string_view id) { group = id.substr(0, security::kIncidentNameBytesMax); }
+
+void SessionActivity::setTransactionalId(std::string_view id) {
+  transactionalId = id.substr(0, security::kIncidentNameBytesMax);
+}
+
+void SessionActivity::addFetched(const TopicId& topic) {
+  constexpr size_t kTopicsMax = 256;  // one topic is enough to show that a consumer fetches
+  if (fetchedTopics.insert(topic).second && fetchedTopics.size() > kTopicsMax) fetchedTopics = {topic};
+}
 
 std::string plainHost(const std::string& host) {
   static constexpr std::string_view kMapped = "::ffff:";

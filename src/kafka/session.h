@@ -2,6 +2,7 @@
 #pragma once
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 #include <kj/async.h>
@@ -32,6 +33,18 @@ struct ListenerOptions {
 // Numeric addresses as people know them: an IPv4 address that came through an IPv6 socket loses its prefix.
 std::string plainHost(const std::string& host);
 
+// What the client works on. `mq explain` tells from it whether a consumer or a transaction hangs.
+struct SessionActivity {
+  std::string group, transactionalId;    // the beginnings of those that the client named last
+  std::optional<Instant> producedAt;     // in a transaction
+  std::optional<Instant> fetchingUntil;  // when the wait of the last Fetch ends
+  std::set<TopicId> fetchedTopics;
+
+  void setGroup(std::string_view id);
+  void setTransactionalId(std::string_view id);
+  void addFetched(const TopicId& topic);
+};
+
 struct Session {
   const ListenerOptions& listener;
   Address peer;
@@ -48,6 +61,7 @@ struct Session {
   Login* login = nullptr;              // the connection owns these two
   security::ClientQuotas* quotas = nullptr;
   WallMs connected{0};
+  SessionActivity activity = {};
   telemetry::Pacing pacing = {};
 
   // Whether batches may be sent as lz4 that the client's producer did not choose itself (compression.type=auto).

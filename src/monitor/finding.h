@@ -1,9 +1,12 @@
 // Finding: one answer of `mq explain`.
 #pragma once
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
+
+#include "base/types.h"
 
 namespace mq::monitor {
 
@@ -13,12 +16,30 @@ enum class Severity : uint8_t {
   info,     // the answer to a question that a healthy cluster has too, such as who leads
 };
 
+// What a finding is about.
+struct Subject {
+  enum class Kind : uint8_t { cluster, broker, topic, group, client };  // a cause tends to come before its effects
+  static constexpr std::array<std::string_view, 5> kKindNames = {"cluster", "broker", "topic", "group", "client"};
+
+  Kind kind = Kind::cluster;
+  std::string name = {};
+
+  static Subject broker(NodeId id);
+  std::string toString() const;  // "group billing"
+  std::string explainCommand() const;
+  friend bool operator==(const Subject&, const Subject&) = default;
+};
+
 struct Finding {
   std::string cause;  // an id that scripts may rely on, such as "consumer-hung"; mq-explain(7) lists all
   Severity severity = Severity::problem;
-  std::string summary;                // one sentence
-  std::vector<std::string> evidence;  // what was observed, with its figures; one fact each
-  std::string next;                   // a command for a shell; names go through shellWord()
+  std::string summary;                            // one sentence
+  std::vector<std::string> evidence;              // what was observed, with its figures; one fact each
+  std::string next;                               // a command for a shell; names go through shellWord()
+  std::optional<Subject> subject = std::nullopt;  // nullopt: that of the question
+  int64_t weight = 0;  // the records or requests that are affected; ranks findings that are otherwise equal
+
+  bool isConcern() const { return severity != Severity::info; }
 };
 
 // A topic, or one of its partitions.
@@ -26,6 +47,12 @@ struct TopicScope {
   std::string topic;
   std::optional<int32_t> partition;
 };
+
+// Keeps the `limit` most important concerns, in that order. One frequent cause does not hide the others. Returns how
+// many concerns it has dropped.
+size_t rankConcerns(std::vector<Finding>& findings, size_t limit);
+
+void cutEvidence(std::vector<std::string>& evidence, size_t linesMax);
 
 // Names as the last words of a command. "--" precedes them if one could pass for a flag.
 std::string operandWords(const std::vector<std::string>& names);

@@ -6,7 +6,7 @@
 namespace mq::security {
 namespace {
 
-constexpr size_t kPendingIncidentsMax = 128;
+constexpr size_t kPendingIncidentsPerKind = 128;
 constexpr uint32_t kPendingIncidentsPerSource = 16;
 
 std::string incidentName(std::string_view text) { return std::string(text.substr(0, kIncidentNameBytesMax)); }
@@ -26,7 +26,7 @@ void IncidentTally::add(const IncidentTally& other) {
 }
 
 void IncidentLog::record(Incident::Kind kind, const Principal& client, std::string_view action,
-                         std::string_view resource, IncidentTally occurrence, WallMs now) {
+                         std::string_view resource, IncidentTally occurrence, WallMs now, Error error) {
   if (!listener_) return;
   if (pending_.tallies.empty()) listener_();
   occurrence.first = occurrence.last = now;
@@ -36,27 +36,30 @@ void IncidentLog::record(Incident::Kind kind, const Principal& client, std::stri
                     .host = client.host,
                     .clientId = incidentName(client.clientId),
                     .action = std::string(action),
-                    .resource = incidentName(resource)};
+                    .resource = incidentName(resource),
+                    .error = error};
   if (const auto known = pending_.tallies.find(incident); known != pending_.tallies.end())
     known->second.add(occurrence);
   else if (admits(incident))
     pending_.tallies.emplace(std::move(incident), std::move(occurrence));
-  else
+  else if (kind != Incident::Kind::retried)
     ++pending_.dropped;
 }
 
 // Each source has a share, so a flood of new names from one client does not hide another client. The source of a
 // failed login is the address alone, because a client can claim a new name with every attempt.
 bool IncidentLog::admits(const Incident& incident) {
-  if (pending_.tallies.size() == kPendingIncidentsMax) return false;
+  if (byKind_[incident.kind] == kPendingIncidentsPerKind) return false;
   const bool isClaimed = incident.kind == Incident::Kind::loginFailed;
-  uint32_t& count = bySource_[isClaimed ? incident.host : incident.host + ' ' + incident.principal];
+  uint32_t& count = bySource_[{incident.kind, isClaimed ? incident.host : incident.host + ' ' + incident.principal}];
   if (count == kPendingIncidentsPerSource) return false;
   ++count;
+  ++byKind_[incident.kind];
   return true;
 }
 
 Incidents IncidentLog::take() {
+  byKind_.clear();
   bySource_.clear();
   return std::exchange(pending_, {});
 }

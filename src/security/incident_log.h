@@ -1,4 +1,4 @@
-// IncidentLog: counts the denials, failed logins and throttled requests of one shard by client, for `mq explain`.
+// IncidentLog: counts the errors, denials, failed logins and throttling of one shard by client, for `mq explain`.
 //
 // It holds only what has happened since the last take(). A request that passes never reaches it.
 #pragma once
@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/error.h"
 #include "base/types.h"
 #include "security/principal.h"
 
@@ -18,12 +19,14 @@ inline constexpr size_t kIncidentNameBytesMax = 255;
 inline constexpr size_t kIncidentTopicsMax = 8;
 
 struct Incident {
-  enum class Kind : uint8_t { denied, loginFailed, throttled };
+  // The last two are responses with an error. Clients usually recover from a `retried` one, so it has its own budget.
+  enum class Kind : uint8_t { denied, loginFailed, throttled, refused, retried };
 
   Kind kind = Kind::denied;
   std::string principal, host, clientId;
-  std::string action;    // the operation, "Login:MECHANISM", or the key of the quota
+  std::string action;    // the operation, "Login:MECHANISM", the request, or the key of the quota
   std::string resource;  // "Topic:orders" or "Listener:NAME"; empty for a quota
+  Error error = Error::none;
 
   friend auto operator<=>(const Incident&, const Incident&) = default;
 };
@@ -51,7 +54,7 @@ class IncidentLog {
 
   // The log sets the times of the occurrence to `now`.
   void record(Incident::Kind kind, const Principal& client, std::string_view action, std::string_view resource,
-              IncidentTally occurrence, WallMs now);
+              IncidentTally occurrence, WallMs now, Error error = Error::none);
   Incidents take();
 
  private:
@@ -59,7 +62,9 @@ class IncidentLog {
 
   std::function<void()> listener_;
   Incidents pending_;
-  std::map<std::string, uint32_t> bySource_;  // the number of pending incidents
+  // The numbers of pending incidents.
+  std::map<Incident::Kind, uint32_t> byKind_;
+  std::map<std::pair<Incident::Kind, std::string>, uint32_t> bySource_;
 };
 
 }  // namespace mq::security

@@ -108,7 +108,7 @@ def test_no_quorum():
 def test_writes_refused_on_another_broker():
     with Quorum(1, prepare=with_http) as cluster:
         full = cluster.add(2, "--set", f"disk.free.min.bytes={1 << 60}", "--set", "disk.free.min.percent=99")
-        assert assert_reported(full, "writes-refused", "mq_log_directory_full") == ["log directory (node 2)"]
+        assert assert_reported(full, "writes-refused", "mq_log_directory_full") == [f"log directory {full.data} (node 2)"]
         assert "writes-refused" in by_name(health(cluster[1])["conditions"])
         assert metric(cluster[1], "mq_health_problems") == 0
 

@@ -54,7 +54,7 @@ def hints(source):
 
 def is_in_findings(path):
     """The tests of `mq explain` stage its findings and run their commands."""
-    return "api/explain/" in str(path) or path.match("api/routes/explain.cc")
+    return "api/explain/" in str(path) or "src/monitor/" in str(path) or path.match("api/routes/explain.cc")
 
 
 def all_hints():

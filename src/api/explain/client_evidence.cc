@@ -20,19 +20,25 @@ using Cure = std::optional<std::string>;
 
 constexpr size_t kEvidenceIncidentsMax = 100;
 
-bool namesClient(std::string_view subject, const security::Principal& client) {
-  subject = subject.substr(0, security::kIncidentNameBytesMax);
-  return subject == client.clientId || subject == client.name || subject == client.user() || subject == client.host;
-}
-
 security::Principal clientOf(const Incident& incident) {
   return {incident.principal, incident.host, incident.clientId};
 }
 
-bool isAskedFor(const Call& call, const Incident& incident, const IncidentTally& tally) {
-  if (call.has("client")) return namesClient(call.text("client"), clientOf(incident));
-  if (incident.kind != Incident::Kind::throttled) return false;
-  return call.has("topic") ? tally.topics.contains(call.text("topic")) : !tally.topics.empty();
+monitor::IncidentFilter incidentFilterOf(const Call& call) {
+  monitor::IncidentFilter filter;
+  if (call.has("client")) filter.client = call.text("client");
+  if (call.has("topic")) filter.topic = call.text("topic");
+  if (call.has("group")) {
+    filter.group = call.text("group");
+    call.at("member_clients").get_to(filter.memberClients);
+    call.at("member_topics").get_to(filter.memberTopics);
+  }
+  return filter;
+}
+
+// A broker that does not ask for errors cannot read them, and expects only throttled producers of a topic or broker.
+bool isUnderstood(const Call& call, const Incident& incident, const IncidentTally& tally) {
+  return call.flag("errors") || (call.has("client") ? incident.error == Error::none : !tally.topics.empty());
 }
 
 // An incident has only the start of a long name, which no command may use.
@@ -53,7 +59,13 @@ Cure cureOfDenial(Call& call, const Incident& incident) {
   if (!seesAllClients(call))
     return fmt::format("mq acl check --as {} --host {} --op {} {}", shellWord(client.name), shellWord(client.host),
                        incident.action, security::flagsOf(access.resource));
-  const std::vector<std::string> commands = security::commandsThatAllow(policy, acls, client, access);
+  std::vector<std::string> commands = security::commandsThatAllow(policy, acls, client, access);
+  // A consumer needs Read on its group next, and Read includes Describe. No Deny is removed for that.
+  if (*type == security::ResourceType::group && *operation == security::Operation::describe && commands.size() == 1 &&
+      commands.front().starts_with("acl add")) {
+    auto forRead = security::commandsThatAllow(policy, acls, client, {security::Operation::read, access.resource});
+    if (forRead.size() == 1) commands = std::move(forRead);
+  }
   if (commands.empty()) return "mq acl list " + security::flagsOf(access.resource);
   return fmt::format("mq {}", fmt::join(commands, " && mq "));
 }
@@ -89,10 +101,35 @@ Cure cureOfFailedLogin(const Incident& incident, const IncidentTally& tally,
   return claimed.name == security::kAnonymous ? "mq help security" : "mq user list";
 }
 
+// The command only shows something, because the client may be the one to change.
+Cure cureOfRefusal(Call& call, const Incident& incident) {
+  const size_t colon = incident.resource.find(':');
+  const std::string type = incident.resource.substr(0, colon), name = incident.resource.substr(colon + 1);
+  if (mayBeCut(incident.resource)) return "mq doctor";
+  if (type == "Topic") {
+    if (call.context.image().topic(name) == nullptr) return "mq topic list";
+    if (incident.error == Error::unknownTopicOrPartition && incident.action == "Metadata") return std::nullopt;
+    return "mq topic describe " + monitor::operandWords({name});
+  }
+  if (incident.error == Error::invalidSessionTimeout) return "mq config explain group.min.session.timeout.ms";
+  if (incident.error == Error::invalidTransactionTimeout) return "mq config explain transaction.max.timeout.ms";
+  if (isRetriable(incident.error)) return "mq doctor";
+  // A refused request may be the only trace of its group or transactional id, so that describing it would fail.
+  constexpr Error kOfExistingGroup[] = {Error::inconsistentGroupProtocol, Error::groupMaxSizeReached,
+                                        Error::fencedInstanceId, Error::unreleasedInstanceId};
+  if (type == "Group")
+    return std::ranges::count(kOfExistingGroup, incident.error) > 0
+               ? "mq group describe " + monitor::operandWords({name})
+               : "mq group list";
+  return type == "TransactionalId" ? "mq txn list" : "mq doctor";
+}
+
 Json evidenceOf(Call& call, const Incident& incident, const IncidentTally& tally,
                 const std::vector<ClientConnection>& connections) {
   Json json = monitor::jsonOf(incident, tally);
   switch (incident.kind) {
+    case Incident::Kind::refused:
+    case Incident::Kind::retried: json["cure"] = orNull(cureOfRefusal(call, incident)); break;
     case Incident::Kind::denied: json["cure"] = orNull(cureOfDenial(call, incident)); break;
     case Incident::Kind::loginFailed: json["cure"] = orNull(cureOfFailedLogin(incident, tally, connections)); break;
     case Incident::Kind::throttled: json["cure"] = orNull(cureOfThrottling(call, incident, tally)); break;
@@ -106,41 +143,67 @@ Json evidenceOf(Call& call, const Incident& incident, const IncidentTally& tally
 
 bool seesAllClients(Call& call) { return isAllowedOnCluster(call, security::Operation::describe); }
 
-Co<std::vector<ClientConnection>> visibleConnections(Call& call) {
+Co<std::vector<ClientConnection>> allConnections(Call& call) {
   Shard& shard = call.context.shard();
   std::vector<kj::Promise<std::vector<ClientConnection>>> parts;
   parts.reserve(shard.count());
   for (uint32_t index = 0; index < shard.count(); ++index)
     parts.push_back(shard.call(index, [&list = call.service.options().connections, index] { return list(index); }));
-  const bool seesAll = seesAllClients(call);
-  std::vector<ClientConnection> visible;
+  std::vector<ClientConnection> all;
   for (auto& pending : parts) {
     std::vector<ClientConnection> part = co_await pending;
-    for (ClientConnection& connection : part)
-      if (seesAll || connection.principal.name == call.principal.name) visible.push_back(std::move(connection));
+    std::ranges::move(part, std::back_inserter(all));
   }
-  co_return visible;
+  co_return all;
+}
+
+Co<std::vector<ClientConnection>> visibleConnections(Call& call) {
+  std::vector<ClientConnection> connections = co_await allConnections(call);
+  if (!seesAllClients(call))
+    std::erase_if(connections,
+                  [&](const ClientConnection& each) { return each.principal.name != call.principal.name; });
+  co_return connections;
+}
+
+Json argumentsOf(const monitor::IncidentFilter& filter) {
+  return {{"errors", true},
+          {"client", orNull(filter.client)},
+          {"topic", orNull(filter.topic)},
+          {"group", orNull(filter.group)},
+          {"member_clients", filter.memberClients},
+          {"member_topics", filter.memberTopics}};
 }
 
 Reply clientEvidence(Call& call) {
   std::vector<ClientConnection> connections;
-  if (call.has("client")) connections = co_await visibleConnections(call);
-  std::erase_if(connections,
-                [&](const ClientConnection& each) { return !namesClient(call.text("client"), each.principal); });
+  // They show whether a client has logged in since its login failed.
+  if (!call.has("topic") && !call.has("group")) connections = co_await visibleConnections(call);
+  std::erase_if(connections, [&](const ClientConnection& each) {
+    return call.has("client") && !monitor::namesClient(call.text("client"), each.principal);
+  });
   ClientHistory& history = *call.service.options().clients;
   co_await history.collect();
 
   const bool seesAll = seesAllClients(call);
+  const monitor::IncidentFilter filter = incidentFilterOf(call);
   std::vector<const ClientHistory::Entries::value_type*> found;
   for (const auto& entry : history.entries()) {
     // Anyone can claim a name, so a failed login is not the principal's own.
     const bool isOwn = entry.first.principal == call.principal.name && entry.first.kind != Incident::Kind::loginFailed;
-    if ((seesAll || isOwn) && isAskedFor(call, entry.first, entry.second.tally)) found.push_back(&entry);
+    if ((seesAll || isOwn) && isUnderstood(call, entry.first, entry.second.tally) &&
+        filter.matches(entry.first, entry.second.tally))
+      found.push_back(&entry);
   }
-  std::ranges::stable_sort(found, std::greater(), [](const auto* entry) { return entry->second.tally.last; });
+  std::ranges::stable_sort(found, std::greater(), [now = call.context.shard().wallNow()](const auto* entry) {
+    const auto& [incident, known] = *entry;
+    return std::pair(incident.error == Error::none ||
+                         monitor::severityOfRefusal(incident, known.tally, now) != monitor::Severity::info,
+                     known.tally.last);
+  });
   found.resize(std::min(found.size(), kEvidenceIncidentsMax));
 
   Json result = {{"incidents", Json::array()},
+                 {"errors", true},
                  {"connections", connections.size()},
                  {"last_dropped_ms", history.lastDropped().value()}};
   for (const auto* entry : found)

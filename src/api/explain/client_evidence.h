@@ -6,15 +6,18 @@
 
 #include "api/service.h"
 #include "monitor/history/client_history.h"
+#include "monitor/rules/clients.h"
 
 namespace mq::api {
 
 bool seesAllClients(Call& call);
 
+Co<std::vector<ClientConnection>> allConnections(Call& call);  // checks no access
 Co<std::vector<ClientConnection>> visibleConnections(Call& call);
 
-// The handler of the internal route "clients.evidence". It takes the argument `client` for all incidents of a client.
-// Otherwise it returns the throttled Produce requests, to the argument `topic` if that is given.
+Json argumentsOf(const monitor::IncidentFilter& filter);
+
+// The handler of the internal route "clients.evidence", which takes those arguments.
 //
 // The result has `incidents`, `connections` and `last_dropped_ms`. Each incident also has `cure`: the command that ends
 // it. That is null if the ACLs or quotas have ended it already.

@@ -1,27 +1,34 @@
-// The findings of monitor/ as JSON.
+// What the checks of `mq explain` collect, and the schema of a finding.
 #pragma once
 #include "api/route.h"
-#include "monitor/finding.h"
+#include "monitor/finding_json.h"
 
 namespace mq::api {
 
-using monitor::Finding, monitor::operandWords, monitor::Severity, monitor::TopicScope;
+using monitor::Finding, monitor::operandWords, monitor::Severity, monitor::Subject, monitor::TopicScope;
 
 // What the rules found about one subject.
 struct Explanation {
   std::vector<Finding> findings;
   std::vector<NodeId> unavailableBrokers;  // their evidence is missing; a broker may be named more than once
+  std::vector<std::string> gaps;           // other evidence that is missing, as sentences
+  size_t omitted = 0;                      // concerns that a broker has left out
+
+  void add(std::vector<Finding> more) { std::ranges::move(more, std::back_inserter(findings)); }
 };
 
+inline constexpr Field kSubjectFields[] = {
+    field("kind", oneOf("cluster|broker|topic|group|client"), "The kind of the subject."),
+    field("name", text(), "Its name or id; empty for the cluster."),
+};
 inline constexpr Field kFindingFields[] = {
     field("cause", text(), "The id of the cause. mq-explain(7) lists all."),
     field("severity", oneOf("problem|warning|info"), "Whether something fails, works badly, or is as it should be."),
     field("summary", text(), "The finding in one sentence."),
     field("evidence", listOf(text()), "What was observed."),
     field("next", text(), "The command to run next."),
+    field("subject", object("Subject", kSubjectFields), "What the finding is about."),
+    field("weight", integer(), "The number of affected records or requests, or 0. It ranks similar findings."),
 };
-
-Json jsonOf(const Finding& finding);
-Finding findingOf(const Json& json);
 
 }  // namespace mq::api

@@ -1,5 +1,7 @@
 // Why a group lags, rebalances or is stuck. Its coordinator gathers the evidence and applies the rules.
+#include "admin/context.h"
 #include "api/event_search.h"
+#include "api/explain/client_activity.h"
 #include "api/explain/rules.h"
 #include "api/routes/tables.h"
 #include "api/service.h"
@@ -15,20 +17,30 @@ constexpr std::string_view kExplainGroupRoute = "groups.explain";
 Reply explainAtCoordinator(Call& call) {
   auto view = co_await call.service.groups().view(call.principal, call.text("group"));
   if (!view) co_return view.failure();
-  monitor::GroupEvidence group;
-  group.view = std::move(*view);
-  group.curve = call.service.groups().curveOf(group.status().id);
-  group.history = co_await findGroupHistory(call, group.status());
+  Co<monitor::GroupHistory> findingHistory = findGroupHistory(call, view->status);
+  const monitor::ClientActivity activity = co_await gatherClientActivity(call);
+  monitor::GroupHistory history = co_await findingHistory;
+  const GroupWatch& watch = call.service.groups();
+  monitor::GroupEvidence group{std::move(*view), std::move(history), watch.curveOf(call.text("group")),
+                               watch.progressOf(call.text("group")), activity};
+  std::vector<TopicPartition> unstable;
+  for (const auto& [partition, offsets] : group.view.reading.offsets)
+    if (offsets && offsets->lastStable < offsets->highWatermark) unstable.push_back(partition);
+  Explanation transactions;
+  group.stalledTransactions = co_await explainTransactions(call, std::move(unstable), transactions);
 
-  std::vector<Finding> findings;
-  explainRebalances(group, findings);
-  explainLag(group, findings);
-  Json result = Json::object();
-  Json& items = result["findings"] = Json::array();
-  for (const Finding& finding : findings) items.push_back(jsonOf(finding));
+  std::set<std::string> clients, topics;
+  for (const coordinator::MemberStatus& member : group.status().members) {
+    clients.insert(member.clientId.substr(0, security::kIncidentNameBytesMax));
+    topics.insert(member.subscribed.begin(), member.subscribed.end());
+    for (const auto& assigned : member.assigned) topics.insert(assigned.first);
+  }
   std::vector<NodeId> unavailable = group.history.unavailableBrokers;
   std::ranges::copy(group.view.reading.unavailableBrokers, std::back_inserter(unavailable));
-  result["unavailable_brokers"] = nodeList(unavailable);
+  Json result = {{"findings", monitor::jsonOf(findingsOf(group))},
+                 {"unavailable_brokers", nodeList(unavailable)},
+                 {"member_clients", clients},
+                 {"member_topics", topics}};
   co_return std::move(result);
 }
 
@@ -41,6 +53,13 @@ Co<void> explainGroup(Call& call, std::string group, Explanation& into) {
   Json arguments = Json::object();
   arguments["group"] = group;
   const Result<Json> answer = co_await call.ask(kExplainGroupRoute, std::move(arguments));
+  monitor::IncidentFilter filter{.group = group};
+  if (answer && answer->contains("member_clients")) {
+    answer->at("member_clients").get_to(filter.memberClients);
+    answer->at("member_topics").get_to(filter.memberTopics);
+  }
+  co_await explainClientErrors(call, std::move(filter), into);
+  if (answer.errorCode() == Error::groupIdNotFound) co_return;
   if (!answer) {
     const Failure& why = answer.failure();
     const bool isDown = isRetriable(why.error);
@@ -52,7 +71,7 @@ Co<void> explainGroup(Call& call, std::string group, Explanation& into) {
          .next = "mq cluster health"});
     co_return;
   }
-  for (const Json& finding : answer->at("findings")) into.findings.push_back(findingOf(finding));
+  into.add(monitor::findingsIn(*answer));
   for (const Json& broker : answer->at("unavailable_brokers"))
     into.unavailableBrokers.emplace_back(broker.get<int32_t>());
 }

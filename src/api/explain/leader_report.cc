@@ -5,6 +5,7 @@
 
 #include "admin/context.h"
 #include "api/routes/tables.h"
+#include "api/service.h"
 #include "base/wording.h"
 #include "monitor/history/reasons.h"
 #include "monitor/rules/slow_produce.h"
@@ -13,7 +14,9 @@ namespace mq::api {
 namespace {
 
 constexpr std::string_view kLeaderReportRoute = "explain.own-partitions";
+constexpr std::string_view kAllLedRoute = "explain.all-own-partitions";  // without a topic
 constexpr Duration kLeaderReportTimeout = 4s;
+constexpr size_t kWaitsShown = 10;
 constexpr Duration kProduceStalledAfter = 3s;
 
 // One partition's view of a follower outside the ISR.
@@ -25,7 +28,7 @@ struct FollowerLag {
 };
 
 struct ProduceStall {
-  int32_t partition = 0;
+  TopicPartition partition;
   NodeId awaited = kNoNode;  // a follower, or the leader if its own sync is missing
   Duration since{0};
 };
@@ -50,7 +53,7 @@ LedPartitionsView viewOfLed(replica::Partitions& partitions, const std::vector<T
     // Below min.insync.replicas the high watermark stands still by design, which is another finding.
     const bool mayAdvance = partition->followers().inSync().size() >= partition->inSyncNeeded();
     if (mayAdvance && partition->stalledFor() >= kProduceStalledAfter)
-      view.stalls.push_back({id.partition, awaited, partition->stalledFor()});
+      view.stalls.push_back({partition->name(), awaited, partition->stalledFor()});
   }
   return view;
 }
@@ -78,32 +81,35 @@ Json lagEvidence(const std::string& topic, NodeId leader, const std::vector<Foll
   return lines;
 }
 
-void addStalls(const std::string& topic, NodeId leader, const std::vector<ProduceStall>& stalls,
-               std::vector<Finding>& findings) {
-  std::map<NodeId, std::pair<std::vector<int32_t>, Duration>> byAwaited;
+void addStalls(NodeId leader, const std::vector<ProduceStall>& stalls, std::vector<Finding>& findings) {
+  std::map<std::pair<NodeId, std::string>, std::pair<std::vector<int32_t>, Duration>> byAwaited;
   for (const ProduceStall& stall : stalls) {
-    auto& [partitions, longest] = byAwaited[stall.awaited];
-    partitions.push_back(stall.partition);
+    auto& [partitions, longest] = byAwaited[{stall.awaited, stall.partition.topic}];
+    partitions.push_back(stall.partition.partition);
     longest = std::max(longest, stall.since);
   }
-  for (const auto& [awaited, stalled] : byAwaited) {
+  for (const auto& [key, stalled] : byAwaited) {
+    const auto& [awaited, topic] = key;
     const std::string what = awaited == leader ? "its own disk" : fmt::format("follower {}", awaited);
     findings.push_back({.cause = "produce-stalled",
                         .summary = fmt::format("Producers get no answer because broker {} waits for {}.", leader, what),
                         .evidence = {fmt::format("The high watermark of {} has stood still for {} s.",
                                                  monitor::partitionList(topic, stalled.first), stalled.second / 1s)},
-                        .next = fmt::format("mq explain broker {}", awaited)});
+                        .next = fmt::format("mq explain broker {}", awaited),
+                        .subject = Subject::broker(awaited)});
   }
 }
 
 // Leaves the access check to its caller.
 Reply reportAsLeader(Call& call) {
-  TopicScope scope{.topic = call.text("topic")};
-  if (call.has("partition")) scope.partition = call.integer32("partition");
+  std::optional<TopicScope> scope;
+  if (call.has("topic")) scope = {.topic = call.text("topic")};
+  if (scope && call.has("partition")) scope->partition = call.integer32("partition");
   std::map<uint32_t, std::vector<TopicIdPartition>> byShard;
-  if (const metadata::TopicRef topic = call.context.image().topic(scope.topic)) {
-    for (const int32_t index : partitionsIn(*topic, scope))
-      byShard[call.context.shardOf({topic->id, index})].push_back({topic->id, index});
+  for (const auto& [name, topic] : call.context.image().topics()) {
+    if (scope && scope->topic != name) continue;
+    const std::vector<int32_t> indexes = partitionsIn(*topic, scope.value_or(TopicScope()));
+    for (const int32_t index : indexes) byShard[call.context.shardOf({topic->id, index})].push_back({topic->id, index});
   }
   LedPartitionsView all;
   for (auto& owned : byShard) {
@@ -116,13 +122,14 @@ Reply reportAsLeader(Call& call) {
   }
   std::vector<Finding> findings = co_await explainOwnProduce(call.context, call.service.sampler(), scope);
   if (!all.stalls.empty()) std::erase_if(findings, [](const Finding& each) { return each.severity == Severity::info; });
-  addStalls(scope.topic, call.context.node(), all.stalls, findings);
-  Json result = {{"followers", lagEvidence(scope.topic, call.context.node(), all.lags)}, {"findings", Json::array()}};
-  for (const Finding& finding : findings) result["findings"].push_back(jsonOf(finding));
+  addStalls(call.context.node(), all.stalls, findings);
+  Json result = {{"findings", monitor::jsonOf(findings)}};
+  if (scope) result["followers"] = lagEvidence(scope->topic, call.context.node(), all.lags);
   co_return std::move(result);
 }
 
-constexpr Route kLeaderReportRoutes[] = {{.name = kLeaderReportRoute, .handle = reportAsLeader}};
+constexpr Route kLeaderReportRoutes[] = {{.name = kLeaderReportRoute, .handle = reportAsLeader},
+                                         {.name = kAllLedRoute, .handle = reportAsLeader}};
 
 }  // namespace
 
@@ -151,11 +158,25 @@ Co<FollowerEvidence> askLeaders(Call& call, metadata::TopicRef topic, TopicScope
       into.unavailableBrokers.push_back(asked.first);
       continue;
     }
-    for (const Json& finding : report->at("findings")) into.findings.push_back(findingOf(finding));
+    into.add(monitor::findingsIn(*report));
     for (const Json& line : report->at("followers"))
       evidence[NodeId(line.at("broker").get<int32_t>())].push_back(line.at("evidence").get<std::string>());
   }
   co_return std::move(evidence);
+}
+
+Co<std::vector<Finding>> askLeadersAbout(Call& call, NodeId broker) {
+  const std::vector<BrokerReply> replies = co_await call.askBrokers(kAllLedRoute, {});
+  std::vector<Finding> findings;
+  for (const BrokerReply& reply : replies)
+    if (reply.result) std::ranges::move(monitor::findingsIn(*reply.result), std::back_inserter(findings));
+  std::erase_if(findings, [&](const Finding& finding) { return finding.subject != Subject::broker(broker); });
+  monitor::rankConcerns(findings, kWaitsShown);
+  for (Finding& finding : findings) {
+    finding.evidence.push_back(fmt::format("Check the disk, the CPU and the network of broker {}.", broker));
+    finding.next = fmt::format("mq broker describe {}", broker);
+  }
+  co_return findings;
 }
 
 std::span<const Route> leaderReportRoutes() { return kLeaderReportRoutes; }

@@ -7,12 +7,12 @@ namespace mq::api {
 Co<Result<std::string>> answerQuestion(Service& service, security::Principal principal, wire::ExplainRequest question) {
   const bool isClientList = question.subject == "clients";  // `name` is the cursor
   const Route* route = findRoute(isClientList ? "clients.list" : "explain." + question.subject);
-  if (route == nullptr || (!isClientList && !route->path.starts_with("/explain/")))
+  if (route == nullptr || (!isClientList && !route->path.starts_with("/explain")))
     co_return failure(Error::invalidRequest, "This broker cannot explain a {}.", quoteShort(question.subject));
   Budget::Share slot(service.budgets().calls, principal);
   if (const Result<void> taken = slot.take(1); !taken) co_return taken.failure();
   Json arguments = Json::object();
-  if (question.subject != "broker")
+  if (question.subject != "broker" && question.subject != "cluster")
     arguments[question.subject == "partition" ? "topic" : question.subject] = question.name;
   if (question.subject == "broker" || question.subject == "partition") arguments[question.subject] = question.number;
   if (question.key) arguments["key"] = *question.key;

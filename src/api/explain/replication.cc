@@ -25,21 +25,16 @@ bool hasNode(const std::vector<NodeId>& nodes, NodeId node) { return std::ranges
 
 const PartitionNumbers& partitionsOfEvent(const Event& event) { return event.topics.at(0).second; }
 
-void cutEvidence(std::vector<std::string>& evidence) {
-  if (evidence.size() <= kEvidenceLinesMax) return;
-  const size_t more = evidence.size() - kEvidenceLinesMax;
-  evidence.resize(kEvidenceLinesMax);
-  evidence.push_back(fmt::format("There are {} more.", more));
-}
-
 // `outage` is the state of the follower's broker now, and `reason` is why it left the ISR.
-Finding followerFinding(NodeId follower, std::string_view outage, std::string_view reason, const std::string& names) {
+Finding followerFinding(NodeId follower, std::string_view outage, std::string_view reason,
+                        std::string_view storageFault, const std::string& names) {
   const auto with = [&](Finding finding, std::string_view why) {
     finding.severity = Severity::warning;
     finding.summary = fmt::format("Broker {} is outside the ISR of {} because {}.", follower, names, why);
     finding.next = fmt::format("mq explain broker {}", follower);
     return finding;
   };
+  if (!storageFault.empty()) return with({.cause = "follower-cannot-write"}, storageFault);
   if (outage == "died") return with({.cause = "follower-dead"}, "its process has ended");
   if (outage == "stopped") return with({.cause = "follower-stopped"}, "it was shut down");
   if (outage == "stalled") return with({.cause = "follower-unresponsive"}, "it is stalled");
@@ -111,17 +106,24 @@ class ReplicationRules {
          .next = nextForMissing(first)});
   }
 
-  void findFollowers(const std::vector<Event>& shrinks, const FollowerEvidence& fromLeaders) {
+  std::map<NodeId, PartitionNumbers> outsideIsr() const {
     std::map<NodeId, PartitionNumbers> outside;
     for (const int32_t index : indexes_) {
       for (const NodeId node : at(index).replicas)
         if (!hasNode(reportedIsr(at(index)), node) && !hasNode(at(index).adding, node)) outside[node].push_back(index);
     }
+    return outside;
+  }
+
+  void findFollowers(const std::vector<Event>& shrinks, const FollowerEvidence& fromLeaders,
+                     std::map<NodeId, std::string> storageFaults) {
+    const auto outside = outsideIsr();
     for (const auto& [follower, missed] : outside) {
       const metadata::Broker* broker = image_->broker(follower);
       const Event* shrink = latestAbout(shrinks, missed.front(), follower);
-      Finding finding = followerFinding(follower, broker != nullptr ? controller::outageOf(*broker) : "",
-                                        shrink != nullptr ? reasonIn(*shrink) : "", names(missed));
+      Finding finding =
+          followerFinding(follower, broker != nullptr ? controller::outageOf(*broker) : "",
+                          shrink != nullptr ? reasonIn(*shrink) : "", storageFaults[follower], names(missed));
       if (shrink != nullptr) finding.evidence.push_back(datedSentenceOf(*shrink, now_));
       if (const auto lines = fromLeaders.find(follower); lines != fromLeaders.end())
         finding.evidence.insert(finding.evidence.end(), lines->second.begin(), lines->second.end());
@@ -143,7 +145,7 @@ class ReplicationRules {
     }
     if (evidence.empty()) return;
     const std::string times = counted(evidence.size(), "time");
-    cutEvidence(evidence);
+    monitor::cutEvidence(evidence, kEvidenceLinesMax);
     findings_.push_back(
         {.cause = "isr-shrank-earlier",
          .severity = Severity::info,
@@ -182,7 +184,7 @@ class ReplicationRules {
                                                : datedSentenceOf(elections[static_cast<size_t>(key.second)], now_);
         finding.evidence.push_back(fmt::format("Broker {} leads {}. {}", key.first, names(partitions), how));
       }
-      cutEvidence(finding.evidence);
+      monitor::cutEvidence(finding.evidence, kEvidenceLinesMax);
       if (led.all.size() == 1) finding.evidence.push_back(replicasOf(led.all.front()));
       finding.next = describe_;
       findings_.push_back(std::move(finding));
@@ -256,7 +258,11 @@ Co<void> explainReplication(Call& call, TopicScope scope, Explanation& into) {
   ReplicationRules rules(call.context, image, topic, scope, into);
   rules.findOffline(elections);
   rules.findUnderMinInSync();
-  rules.findFollowers(shrinks, fromLeaders);
+  const auto outside = rules.outsideIsr();
+  std::set<NodeId> followers;
+  for (const auto& entry : outside) followers.insert(entry.first);
+  auto storageFaults = co_await findStorageFaults(call, std::move(followers));
+  rules.findFollowers(shrinks, fromLeaders, std::move(storageFaults));
   rules.findLeaders(elections);
   rules.findEarlierShrinks(shrinks);
 }

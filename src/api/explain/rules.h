@@ -7,6 +7,7 @@
 #include <string>
 
 #include "api/explain/finding.h"
+#include "monitor/rules/clients.h"
 
 namespace mq::api {
 
@@ -19,9 +20,15 @@ Co<void> explainStableOffset(Call& call, TopicScope scope, Explanation& into);
 Co<void> explainHotKeys(Call& call, TopicScope scope, Explanation& into);
 Co<void> explainRetention(Call& call, TopicScope scope, Explanation& into);
 
-// Whether quotas delay the producers.
-Co<void> explainTopicQuotas(Call& call, TopicScope scope, Explanation& into);
-Co<void> explainBrokerQuotas(Call& call, NodeId broker, Explanation& into);
+// `partitions` are sorted. Returns those whose oldest open transaction is a concern.
+Co<std::set<TopicPartition>> explainTransactions(Call& call, std::vector<TopicPartition> partitions, Explanation& into);
+Co<void> explainReassignments(Call& call, std::optional<TopicScope> scope, Explanation& into);  // nullopt: all topics
+// The errors, denials and throttling that are a concern.
+Co<void> explainClientErrors(Call& call, monitor::IncidentFilter filter, Explanation& into);
+// Why these brokers cannot store records, if they know a reason: "its disk is full".
+Co<std::map<NodeId, std::string>> findStorageFaults(Call& call, std::set<NodeId> brokers);
+
+inline constexpr size_t kFindingsMax = 100;  // of a list that grows with the cluster
 
 // Where a record is. The query has a key, or an offset and a partition.
 struct RecordQuery {

@@ -2,15 +2,16 @@
 #include <map>
 
 #include "admin/context.h"
+#include "api/explain/client_activity.h"
 #include "api/explain/rules.h"
 #include "api/transactions/open_transactions.h"
 #include "base/escape.h"
 #include "base/wording.h"
+#include "monitor/rules/transactions.h"
 
 namespace mq::api {
 namespace {
 
-constexpr int64_t kUsuallyOpenMs = 10'000;  // a transaction that is open for longer gets a warning
 constexpr size_t kBlockersShown = 10, kBlockedShown = 5;
 
 // A producer, and the partitions where its transaction is the oldest.
@@ -56,7 +57,8 @@ Finding hangingFinding(const OpenTransaction& open, const std::string& who) {
                               operandWords({blockedName(open.partition)}))};
 }
 
-Finding openFinding(const OpenTransaction& open, const std::string& who, int64_t nowMs) {
+Finding openFinding(const OpenTransaction& open, const std::string& who, const monitor::ClientActivity& activity,
+                    int64_t nowMs) {
   Finding finding{.cause = "transaction-open",
                   .severity = Severity::warning,
                   .summary = fmt::format("An open transaction of {} blocks the last stable offset of {}.", who,
@@ -68,7 +70,11 @@ Finding openFinding(const OpenTransaction& open, const std::string& who, int64_t
     return finding;
   }
   const admin::TransactionView& transaction = *open.transaction;
-  if (nowMs - transaction.startedMs < kUsuallyOpenMs) finding.severity = Severity::info;
+  const monitor::ProducerLiveness producer =
+      livenessOf(transaction, open.producer.lastTimestamp.value(), activity, nowMs);
+  if (!producer.isStalled) finding.severity = Severity::info;
+  finding.evidence.push_back(fmt::format("The producer last wrote {} ago{}.", spanUntil(0, producer.silentMs),
+                                         producer.isGone ? ", and has no connection" : ""));
   if (!open.maySeeId) return finding;
   finding.evidence.push_back(
       fmt::format("The transaction has been open for {}.", spanUntil(transaction.startedMs, nowMs)));
@@ -80,17 +86,21 @@ Finding openFinding(const OpenTransaction& open, const std::string& who, int64_t
   finding.evidence.push_back(fmt::format(
       "It times out in {}, and broker {} then aborts it (transaction.timeout.ms={}).",
       spanUntil(nowMs, transaction.startedMs + transaction.timeoutMs), transaction.coordinator, transaction.timeoutMs));
-  finding.next = fmt::format("mq txn abort {}", operandWords({transaction.id}));
+  if (producer.isStalled)
+    finding.evidence.emplace_back(
+        "Restart the producer if it is down. An abort discards records that it may still commit, as Flink does.");
+  finding.next = fmt::format("mq txn describe {}", operandWords({transaction.id}));
   return finding;
 }
 
-Finding blockerFinding(const Blocker& blocker, int64_t nowMs) {
+Finding blockerFinding(const Blocker& blocker, const monitor::ClientActivity& activity, int64_t nowMs) {
   const OpenTransaction& open = *blocker.first;
   std::string who = fmt::format("producer {}", open.producer.id);
   if (open.maySeeId) who = fmt::format("{} ({}, epoch {})", quoteShort(open.transaction->id), who, open.producer.epoch);
   Finding finding =
-      open.fate == OpenTransaction::Fate::hanging ? hangingFinding(open, who) : openFinding(open, who, nowMs);
-  if (open.producer.lastTimestamp.value() >= 0)
+      open.fate == OpenTransaction::Fate::hanging ? hangingFinding(open, who) : openFinding(open, who, activity, nowMs);
+  finding.subject = {Subject::Kind::topic, open.partition.topic};
+  if (!open.transaction && open.producer.lastTimestamp.value() >= 0)
     finding.evidence.push_back(fmt::format("The producer's last record in {} is {} old.", blockedName(open.partition),
                                            spanUntil(open.producer.lastTimestamp.value(), nowMs)));
   std::ranges::move(blockedEvidence(blocker.partitions), std::back_inserter(finding.evidence));
@@ -108,17 +118,26 @@ std::vector<TopicPartition> scopePartitions(const metadata::Image& image, const 
 }  // namespace
 
 Co<void> explainStableOffset(Call& call, TopicScope scope, Explanation& into) {
-  const auto blocked =
-      co_await findBlockedPartitions(call, scopePartitions(call.context.image(), scope), into.unavailableBrokers);
-  if (blocked.empty()) co_return;
-  if (!call.context.allows(call.principal, security::onTopic(admin::Operation::read, scope.topic))) {
+  co_await explainTransactions(call, scopePartitions(call.context.image(), scope), into);
+}
+
+Co<std::set<TopicPartition>> explainTransactions(Call& call, std::vector<TopicPartition> partitions,
+                                                 Explanation& into) {
+  std::set<TopicPartition> stalled;
+  const auto blocked = co_await findBlockedPartitions(call, std::move(partitions), into.unavailableBrokers);
+  if (blocked.empty()) co_return stalled;
+  const auto mayRead = [&](const BlockedPartition& one) {
+    return call.context.allows(call.principal, security::onTopic(admin::Operation::read, one.partition.topic));
+  };
+  if (std::ranges::none_of(blocked, mayRead)) {
     into.findings.push_back({.cause = "transaction-open",
                              .severity = Severity::info,
                              .summary = "A transaction is open. Showing its producer needs Read on the topic.",
                              .evidence = blockedEvidence({&blocked.front()}),
                              .next = producersCommand(blocked.front().partition)});
-    co_return;
+    co_return stalled;
   }
+  const monitor::ClientActivity activity = co_await gatherClientActivity(call);
   const OpenTransactions found = co_await findOpenTransactions(call, partitionsOf(blocked));
   std::ranges::copy(found.unavailableBrokers, std::back_inserter(into.unavailableBrokers));
 
@@ -135,11 +154,15 @@ Co<void> explainStableOffset(Call& call, TopicScope scope, Explanation& into) {
   }
   std::vector<Finding> findings;
   findings.reserve(blockers.size());
-  for (const auto& entry : blockers)
-    findings.push_back(blockerFinding(entry.second, call.context.shard().wallNow().value()));
+  for (const auto& [key, blocker] : blockers) {
+    findings.push_back(blockerFinding(blocker, activity, call.context.shard().wallNow().value()));
+    if (!findings.back().isConcern()) continue;
+    for (const BlockedPartition* partition : blocker.partitions) stalled.insert(partition->partition);
+  }
   std::ranges::stable_sort(findings, {}, &Finding::severity);
   findings.resize(std::min(findings.size(), kBlockersShown));
-  std::ranges::move(findings, std::back_inserter(into.findings));
+  into.add(std::move(findings));
+  co_return stalled;
 }
 
 }  // namespace mq::api

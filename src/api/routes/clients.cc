@@ -4,6 +4,7 @@
 
 #include "admin/context.h"
 #include "api/common_fields.h"
+#include "api/explain/client_activity.h"
 #include "api/explain/client_evidence.h"
 #include "api/routes/tables.h"
 #include "api/sorted_page.h"
@@ -55,8 +56,9 @@ void keepClientValue(std::set<std::string>& values, const Json& value) {
 // These two run on a pool, because a broker can have a hundred thousand connections.
 Json connectionsJson(const std::vector<ClientConnection>& connections) {
   Json rows = Json::array();
-  for (const auto& [principal, listener, software, since] : connections)
-    rows.push_back({principal.clientId, principal.name, principal.host, listener, software, since.value()});
+  for (const ClientConnection& each : connections)
+    rows.push_back({each.principal.clientId, each.principal.name, each.principal.host, each.listener, each.software,
+                    each.since.value()});
   return {{"connections", std::move(rows)}};
 }
 
@@ -124,6 +126,7 @@ constexpr Route kClientRoutes[] = {
      .result = kListClientsResult,
      .handle = listClients},
     {.name = "clients.connections", .handle = listOwnConnections},
+    {.name = "clients.activity", .handle = ownClientActivity},
     {.name = "clients.evidence", .handle = clientEvidence},
 };
 

@@ -6,15 +6,18 @@
 #include "api/cluster_access.h"
 #include "api/common_fields.h"
 #include "api/explain/rules.h"
+#include "api/explain/sweep.h"
 #include "api/routes/tables.h"
 #include "api/topic_lookup.h"
 #include "base/escape.h"
+#include "monitor/rules/cluster.h"
 #include "runtime/tasks.h"
 
 namespace mq::api {
 namespace {
 
 constexpr Duration kRuleTimeout = 15s;
+constexpr std::string_view kErrorsMatter = "the errors and quotas of clients";
 
 constexpr Field kExplainKeyArgument =
     optional("key", text(0, kNameBytesMax), "Find the record with this key, instead of running the other rules.");
@@ -32,9 +35,35 @@ constexpr Field kExplainClientArguments[] = {
 constexpr Field kExplanationResult[] = {
     field("subject", text(), "What was explained, such as partition orders:3."),
     field("findings", listOf(object("Finding", kFindingFields)),
-          "The most severe first. Nothing is wrong if all have the severity info."),
+          "The most severe first. The sweep of the cluster leaves out those with the severity info."),
+    field("omitted", integer(0), "How many further problems and warnings there are."),
+    field("checked", listOf(text()), "What the brokers have checked."),
+    field("unknown", listOf(text()), "What they could not see."),
     kUnavailableResult,
 };
+
+// Without a quorum, no controller fences a dead broker or replaces a dead leader.
+Co<void> explainStaleMetadata(Call& call, Explanation& into) {
+  const std::vector<metrics::Condition> conditions = co_await call.context.conditions();
+  const auto lost = std::ranges::find(conditions, admin::kNoQuorumCondition, &metrics::Condition::name);
+  if (lost == conditions.end()) co_return;
+  into.findings.push_back(
+      {.cause = "metadata-stale",
+       .summary = fmt::format(
+           "Broker {} has no controller quorum, so it does not know which brokers are online, lead or are in sync.",
+           call.context.node()),
+       .evidence = {"No leader is elected and no ISR shrinks, so writes that need a dead broker fail."},
+       .next = "mq doctor",
+       .subject = Subject()});
+  if (isAllowedOnCluster(call, admin::Operation::describe))
+    std::ranges::copy(lost->items, std::back_inserter(into.findings.back().evidence));
+}
+
+// These findings only repeat the metadata.
+bool isStaleWithoutQuorum(const Finding& finding) {
+  return !finding.isConcern() && (finding.cause.starts_with("leader-") || finding.cause == "broker-online" ||
+                                  finding.cause == "isr-shrank-earlier");
+}
 
 // The rules that run for one subject. A rule that fails or takes too long keeps what it has found so far.
 class Inquiry {
@@ -42,17 +71,24 @@ class Inquiry {
   explicit Inquiry(Call& call) : call_(call) {}
 
   // Starts rule(call, subject..., explanation). `matter` completes "The check of ...".
-  template <class Rule, class... Subject>
-  void start(std::string_view matter, Rule rule, const Subject&... subject) {
+  template <class Rule, class... Arguments>
+  void start(std::string_view matter, Rule rule, const Arguments&... subject) {
+    checked_.emplace_back(matter);
     running_.push_back(watch(matter, rule(call_, subject..., parts_.emplace_back())));
   }
 
-  Reply finish(std::string subject) {
+  void cannotSee(std::string_view what) { unknown_.emplace_back(what); }
+
+  // `title` names the subject if that is a partition.
+  Reply finish(Subject subject, std::string title = "") {
     for (kj::Promise<void>& rule : running_) co_await rule;
     std::vector<Finding> findings;
     std::set<NodeId> unavailable;
+    size_t omitted = 0;
     for (Explanation& part : parts_) {
       std::ranges::move(part.findings, std::back_inserter(findings));
+      std::ranges::move(part.gaps, std::back_inserter(gaps_));
+      omitted += part.omitted;
       unavailable.insert(part.unavailableBrokers.begin(), part.unavailableBrokers.end());
     }
     for (const NodeId broker : unavailable) gaps_.push_back(fmt::format("Broker {} did not answer.", broker));
@@ -62,12 +98,22 @@ class Inquiry {
                           .summary = "Some evidence is missing, so there may be other causes.",
                           .evidence = gaps_,
                           .next = "mq doctor"});
+    if (std::ranges::count(findings, "metadata-stale", &Finding::cause) > 0)
+      std::erase_if(findings, isStaleWithoutQuorum);
+    for (Finding& finding : findings)
+      if (!finding.subject) finding.subject = subject;
+    if (subject.kind == Subject::Kind::cluster) omitted += rankConcerns(findings, kFindingsMax);
     std::ranges::stable_sort(findings, {}, &Finding::severity);
+    if (!isAllowedOnCluster(call_, admin::Operation::describe))
+      cannotSee("The errors of other users' clients, which need Describe on the cluster.");
+    unknown_.insert(unknown_.begin(), gaps_.begin(), gaps_.end());
 
-    Json result = {{"subject", std::move(subject)},
-                   {"findings", Json::array()},
+    Json result = {{"subject", title.empty() ? subject.toString() : title},
+                   {"findings", monitor::jsonOf(findings)},
+                   {"omitted", omitted},
+                   {"checked", checked_},
+                   {"unknown", unknown_},
                    {"unavailable_brokers", nodeList({unavailable.begin(), unavailable.end()})}};
-    for (const Finding& finding : findings) result["findings"].push_back(jsonOf(finding));
     co_return result;
   }
 
@@ -80,13 +126,16 @@ class Inquiry {
     } catch (...) {
       const std::string why = describe(caughtException());
       if (shard.now() < deadline) shard.log().error("api-failed", "the check of {} failed: {}", matter, why);
+      std::erase(checked_, matter);
       gaps_.push_back(fmt::format("The check of {} did not finish: {}.", matter, why));
     }
   }
 
   Call& call_;
   std::deque<Explanation> parts_;  // one for each rule, so that the order of the findings does not depend on timing
-  std::vector<std::string> gaps_;
+  std::vector<std::string> checked_;
+  std::vector<std::string> gaps_;           // missing evidence, which is a warning
+  std::vector<std::string> unknown_;        // what this question never sees
   std::vector<kj::Promise<void>> running_;  // last: the rules use the rest
 };
 
@@ -95,11 +144,17 @@ Reply answerAboutGroup(Call& call) {
   const auto allowed = call.context.authorize(call.principal, security::onGroup(admin::Operation::describe, group));
   if (!allowed) co_return allowed.failure();
   Inquiry inquiry(call);
-  inquiry.start("the group", explainGroup, group);
+  inquiry.start("the quorum", explainStaleMetadata);
+  inquiry.start("members, rebalances, lag and errors", explainGroup, group);
+  inquiry.cannotSee("What the consumers do with the records that they fetch.");
   // Any other failure is the rule's to explain.
   const Result<Json> status = co_await call.ask("groups.status", call.arguments);
-  if (status.errorCode() == Error::groupIdNotFound) co_return status.failure();
-  co_return co_await inquiry.finish("group " + group);
+  Result<Json> result = co_await inquiry.finish({Subject::Kind::group, group});
+  // A group does not exist while all of its joins are refused.
+  const auto isOfClient = [](const Finding& finding) { return finding.subject->kind == Subject::Kind::client; };
+  if (status.errorCode() == Error::groupIdNotFound && std::ranges::none_of(monitor::findingsIn(*result), isOfClient))
+    co_return status.failure();
+  co_return std::move(result);
 }
 
 Result<TopicScope> explainedScope(Call& call) {
@@ -128,14 +183,18 @@ Reply answerAboutTopic(Call& call) {
   if (query.key || query.offset) {
     inquiry.start("the record", explainRecord, *scope, query);
   } else {
+    inquiry.cannotSee(monitor::kAddressesUntried);
+    inquiry.start("the quorum", explainStaleMetadata);
     inquiry.start("replication", explainReplication, *scope);
-    inquiry.start("quotas", explainTopicQuotas, *scope);
+    inquiry.start("reassignments", explainReassignments, *scope);
+    inquiry.start(kErrorsMatter, explainClientErrors, monitor::IncidentFilter{.topic = scope->topic});
     inquiry.start("the last stable offset", explainStableOffset, *scope);
     inquiry.start("hot keys", explainHotKeys, *scope);
     inquiry.start("retention", explainRetention, *scope);
   }
-  co_return co_await inquiry.finish(scope->partition ? fmt::format("partition {}:{}", scope->topic, *scope->partition)
-                                                     : "topic " + scope->topic);
+  co_return co_await inquiry.finish(
+      {Subject::Kind::topic, scope->topic},
+      scope->partition ? fmt::format("partition {}:{}", scope->topic, *scope->partition) : "");
 }
 
 Reply answerAboutBroker(Call& call) {
@@ -143,23 +202,46 @@ Reply answerAboutBroker(Call& call) {
   const Result<NodeId> broker = registeredBroker(call);
   if (!broker) co_return broker.failure();
   Inquiry inquiry(call);
-  inquiry.start("the broker", explainBroker, *broker);
-  inquiry.start("quotas", explainBrokerQuotas, *broker);
-  co_return co_await inquiry.finish(fmt::format("broker {}", *broker));
+  inquiry.cannotSee(monitor::kAddressesUntried);
+  inquiry.start("the quorum", explainStaleMetadata);
+  inquiry.start("its state, disk and writes", explainBroker, *broker);
+  inquiry.start(kErrorsMatter, explainClientErrors, monitor::IncidentFilter{.broker = *broker});
+  co_return co_await inquiry.finish(Subject::broker(*broker));
 }
 
 Reply answerAboutClient(Call& call) {
   const std::string& client = call.text("client");
   Inquiry inquiry(call);
-  inquiry.start("the client", explainClient, client);
-  Result<Json> result = co_await inquiry.finish("client " + client);
+  inquiry.cannotSee("Requests that never reached a broker.");
+  inquiry.start("its connections, logins, errors and quotas", explainClient, client);
+  Result<Json> result = co_await inquiry.finish({Subject::Kind::client, client});
   // The rule finds nothing if the client is another principal's, and this principal may see only its own.
   if (result->at("findings").empty())
     if (auto allowed = authorizeOnCluster(call, admin::Operation::describe); !allowed) co_return allowed.failure();
   co_return std::move(result);
 }
 
+Reply answerAboutCluster(Call& call) {
+  Inquiry inquiry(call);
+  inquiry.start("the quorum, brokers, partitions and settings", sweepDiagnosis);
+  inquiry.start("groups, writes and disks", sweepBrokers);
+  inquiry.start("transactions", sweepTransactions);
+  inquiry.start("reassignments", explainReassignments, std::nullopt);
+  inquiry.start(kErrorsMatter, explainClientErrors, monitor::IncidentFilter());
+  inquiry.cannotSee(monitor::kAddressesUntried);
+  inquiry.cannotSee("Hot keys and retention, which are checked for one topic at a time.");
+  co_return co_await inquiry.finish({});
+}
+
 constexpr Route kExplainRoutes[] = {
+    {.name = "explain.cluster",
+     .path = "/explain",
+     .summary = "Sweep the whole cluster, and rank its problems and warnings.",
+     .needs = "Describe on each checked topic and group; Describe on the cluster for brokers and other users' clients",
+     .result = kExplanationResult,
+     .handle = answerAboutCluster},
+    {.name = "explain.own-sweep", .handle = sweepOwnBroker},
+    {.name = "explain.count", .handle = countOwnFindings},
     {.name = "explain.group",
      .path = "/explain/group/{group}",
      .summary = "Explain why a group lags, rebalances or is stuck.",
@@ -190,7 +272,7 @@ constexpr Route kExplainRoutes[] = {
      .handle = answerAboutBroker},
     {.name = "explain.client",
      .path = "/explain/client/{client}",
-     .summary = "Explain why a client was denied or throttled.",
+     .summary = "Explain why a client was refused, denied or throttled.",
      .needs = "Describe on the cluster, unless the client is the principal's own",
      .arguments = kExplainClientArguments,
      .result = kExplanationResult,

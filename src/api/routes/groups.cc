@@ -97,7 +97,10 @@ Reply listCoordinatedGroups(Call& call) {
   std::vector<monitor::GroupLag> lags;
   Pace pace(call.context.shard());
   for (GroupSummary* group : page) {
-    if (!mayDescribeGroup(call, group->id)) group->offsets.clear();
+    if (!mayDescribeGroup(call, group->id)) {
+      group->offsets.clear();
+      group->assigned.clear();
+    }
     admin::hideDeniedTopics(call.context, call.principal, *group);
     lags.push_back(monitor::committedOf(*group));
     if (pace.isDue()) co_await pace.pause();

@@ -1,77 +1,17 @@
 // The verdict of `mq cluster health` and the findings of `mq doctor`, from the facts that this broker can gather.
 #include "admin/health.h"
 
-#include "admin/enforced_configs.h"
-#include "admin/quorum_loss.h"
-#include "api/broker_survey.h"
 #include "api/cluster_access.h"
+#include "api/cluster_facts.h"
 #include "api/common_fields.h"
+#include "api/explain/sweep.h"
 #include "api/routes/tables.h"
-#include "api/topic_lookup.h"
-#include "metadata/reported_isr.h"
+#include "monitor/rules/cluster.h"
 
 namespace mq::api {
 namespace {
 
-constexpr int32_t kQuorumProofWithinMs = 5000;  // longer than a controller election takes
 constexpr size_t kHealthItemsMax = 100;
-
-// --- facts
-
-// The active controller responds only after a majority has confirmed it, so this notices a loss that no broker knows
-// of.
-Co<void> addQuorumFacts(Call& call, admin::Facts& facts) {
-  facts.noQuorum = admin::reportedQuorumLoss(facts);
-  if (facts.noQuorum) co_return;
-  admin::QuorumFacts quorum{.asked = call.context.shard().wallNow().value()};
-  const auto state = co_await admin::describeQuorum(call.context, call.principal, kQuorumProofWithinMs);
-  if (!state) {
-    facts.noQuorum = state.failure().message;
-    co_return;
-  }
-  quorum.answered = call.context.shard().wallNow().value();
-  quorum.leader = state->leader.value();
-  quorum.highWatermark = state->highWatermark;
-  for (const controller::QuorumState::Replica& voter : state->voters) {
-    quorum.voters.push_back({voter.id.value(), voter.logEnd, voter.lastFetch.value()});
-    if (voter.id == state->leader) quorum.leaderNow = voter.lastFetch.value();
-  }
-  facts.quorum = std::move(quorum);
-}
-
-std::vector<int32_t> plainIds(const std::vector<NodeId>& nodes) {
-  std::vector<int32_t> ids(nodes.size());
-  std::ranges::transform(nodes, ids.begin(), [](NodeId node) { return node.value(); });
-  return ids;
-}
-
-admin::TopicFacts factsOfTopic(const metadata::Topic& topic, int32_t minInSync) {
-  admin::TopicFacts facts{.name = topic.name, .isInternal = admin::isInternal(topic.name), .minInSync = minInSync};
-  for (int32_t index = 0; index < topic.partitionCount(); ++index) {
-    const metadata::Partition& partition = *topic.partition(index);
-    facts.partitions.push_back({index, partition.leader.value(), plainIds(partition.replicas),
-                                plainIds(reportedIsr(partition)), plainIds(partition.eligibleLeaders)});
-  }
-  return facts;
-}
-
-// Adds the topics to the facts, and lets `judge` make the result of them. Both grow with the partitions, so they run on
-// a pool.
-kj::Promise<Json> judged(Call& call, admin::Facts facts, Json (*judge)(const admin::Facts&)) {
-  const config::TopicSettings defaults = admin::describedTopicDefaults(call.context);
-  std::vector<std::pair<metadata::TopicRef, int32_t>> topics;  // with min.insync.replicas
-  for (const metadata::TopicRef& topic : describableTopics(call)) {
-    const bool mayShow =
-        call.context.allows(call.principal, security::onTopic(admin::Operation::describeConfigs, topic->name));
-    const metadata::ConfigsRef overrides = call.context.image().topicConfigs(topic->name);
-    topics.emplace_back(topic, mayShow ? config::resolveTopic(defaults, *overrides).minInSyncReplicas : 0);
-  }
-  return call.context.shard().run(Pool::compute, [facts = std::move(facts), topics = std::move(topics), judge] {
-    admin::Facts all = facts;
-    for (const auto& [topic, minInSync] : topics) all.topics.push_back(factsOfTopic(*topic, minInSync));
-    return judge(all);
-  });
-}
 
 // --- results
 
@@ -111,10 +51,12 @@ Json healthVerdict(const admin::Facts& facts) {
   return result;
 }
 
-Json doctorFindings(const admin::Facts& facts) {
+Json doctorFindings(const admin::Facts& facts, const std::vector<Finding>& sweep) {
+  std::vector<admin::Finding> findings = admin::findingsOf(facts);
+  monitor::addSweep(sweep, "", findings);
   Json result = Json::object();
   Json& rows = result["findings"] = Json::array();
-  for (const admin::Finding& finding : admin::findingsOf(facts)) {
+  for (const admin::Finding& finding : findings) {
     Json& row = rows.emplace_back(Json::object());
     row["level"] = finding.isProblem ? "problem" : "warning";
     row["check"] = finding.check;
@@ -125,28 +67,27 @@ Json doctorFindings(const admin::Facts& facts) {
   return result;
 }
 
+// The verdicts grow with the partitions, so they run on a pool.
 Reply getHealth(Call& call) {
-  std::vector<SurveyedBroker> brokers = co_await surveyBrokers(call, {.conditions = true});
-  Json silent = silentBrokers(brokers);
-  admin::Facts facts;
-  for (SurveyedBroker& broker : brokers)
-    if (!broker.facts.isFenced) facts.nodes.push_back(std::move(broker.facts));
-  if (isAllowedOnCluster(call, admin::Operation::describe)) co_await addQuorumFacts(call, facts);
-  Json result = co_await judged(call, std::move(facts), healthVerdict);
-  result["unavailable_brokers"] = std::move(silent);
+  ClusterFacts gathered = co_await gatherClusterFacts(call, {.conditions = true});
+  auto judge = [facts = std::move(gathered.facts)] { return healthVerdict(facts); };
+  Json result = co_await call.context.shard().run(Pool::compute, std::move(judge));
+  result["unavailable_brokers"] = nodeList(gathered.unavailableBrokers);
   co_return std::move(result);
 }
 
 Reply getDoctor(Call& call) {
   if (const auto allowed = authorizeOnCluster(call, admin::Operation::describe); !allowed) co_return allowed.failure();
-  std::vector<SurveyedBroker> brokers =
-      co_await surveyBrokers(call, {.conditions = true, .disk = true, .settings = true});
-  Json silent = silentBrokers(brokers);
-  admin::Facts facts;
-  for (SurveyedBroker& broker : brokers) facts.nodes.push_back(std::move(broker.facts));
-  co_await addQuorumFacts(call, facts);
-  Json result = co_await judged(call, std::move(facts), doctorFindings);
-  result["unavailable_brokers"] = std::move(silent);
+  ClusterFacts gathered = co_await gatherClusterFacts(call, kAllSurveyParts);
+  std::vector<Finding> sweep;
+  if (monitor::canSweep(gathered.facts)) {
+    const Result<Json> answer = co_await call.ask("explain.cluster", {});
+    if (!answer) co_return answer.failure();
+    sweep = monitor::findingsIn(*answer);
+  }
+  auto judge = [facts = std::move(gathered.facts), sweep = std::move(sweep)] { return doctorFindings(facts, sweep); };
+  Json result = co_await call.context.shard().run(Pool::compute, std::move(judge));
+  result["unavailable_brokers"] = nodeList(gathered.unavailableBrokers);
   co_return std::move(result);
 }
 

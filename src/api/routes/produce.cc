@@ -15,6 +15,7 @@
 #include "base/wording.h"
 #include "formats/base64.h"
 #include "record/builder.h"
+#include "security/refusal.h"
 
 namespace mq::api {
 namespace {
@@ -204,6 +205,9 @@ Co<Result<ProduceOutcome>> produceRecords(Call& call, Json records) {
   ProduceOutcome outcome{.records = std::move(built->records)};
   for (auto& sent : pending) {
     Result<Json> appended = co_await sent.second;
+    if (!appended && !call.isDryRun())
+      security::recordRefusal(call.context.audit().incidents(), call.principal, "Produce", "Topic:" + (*topic)->name,
+                              appended.failure(), shard.wallNow());
     outcome.appended.emplace(sent.first, std::move(appended));
   }
   co_return std::move(outcome);

@@ -6,6 +6,10 @@
 #include "cli/client/cluster_admin.h"
 #include "cli/commands.h"
 #include "cli/output.h"
+#include "monitor/finding_json.h"
+#include "monitor/rules/cluster.h"
+#include "wire/explain_request.h"
+#include "wire/explain_response.h"
 
 namespace mq::cli {
 namespace {
@@ -21,6 +25,17 @@ void printFindingJson(Output& out, const Finding& finding) {
                         finding.isProblem ? "problem" : "warning", jsonText(finding.check), jsonText(finding.what),
                         jsonTextList(finding.items), jsonText(finding.todo)) +
             '\n');
+}
+
+// Nullopt: the broker is Apache Kafka or an older mq, or did not answer.
+std::optional<std::vector<monitor::Finding>> requestSweep(Client& client) try {
+  const wire::ExplainResponse response = client.call(wire::ExplainRequest{.subject = "cluster"});
+  if (response.errorCode != Error::none) return std::nullopt;
+  return monitor::findingsIn(nlohmann::json::parse(asText(response.json.view())));
+} catch (const CommandError&) {
+  return std::nullopt;
+} catch (const nlohmann::json::exception&) {
+  return std::nullopt;
 }
 
 int runDoctor(const Arguments& arguments) {
@@ -40,7 +55,9 @@ int runDoctor(const Arguments& arguments) {
   surveyTopicDetails(client, facts);
 
   Output out;
-  const std::vector<Finding> findings = findingsOf(facts);
+  std::vector<Finding> findings = findingsOf(facts);
+  const auto sweep = monitor::canSweep(facts) ? requestSweep(client) : std::nullopt;
+  if (sweep) monitor::addSweep(*sweep, facts.flags, findings);
   const bool isJson = arguments.has("json");
   if (!isJson) {
     out.line("cluster {}; {} advertises these brokers:", cluster.clusterId, client.where());
@@ -51,7 +68,10 @@ int runDoctor(const Arguments& arguments) {
                                   : ": responds");
   }
   for (const Finding& finding : findings) isJson ? printFindingJson(out, finding) : printFinding(out, finding);
-  if (!isJson && findings.empty()) out.write("no problems found\n");
+  if (!isJson && findings.empty())
+    out.line("no problems found in the quorum, brokers, disks, partitions and settings{}",
+             sweep ? ", or in groups, transactions and the errors of clients" : "");
+  if (!isJson && !sweep) out.write("not checked: groups, transactions and the errors of clients\n");
   out.flush();
   return std::ranges::any_of(findings, &Finding::isProblem) ? exitUnhealthy : exitDone;
 }
@@ -65,7 +85,8 @@ Command doctorCommand() {
               "Lists the advertised address of each broker and whether it is reachable from this machine. Then checks "
               "controllers, brokers, disks, coordinators, partitions, topics, settings, clocks and versions. A PROBLEM "
               "means that something does not work, or would stop working with one more failure. A warning is a risk or "
-              "an unusual state. 'mq help health' explains the conditions that brokers report.\n\nThe command changes "
+              "an unusual state. The problems that 'mq explain' finds in groups, transactions and clients are warnings "
+              "here. 'mq help health' explains the conditions that brokers report.\n\nThe command changes "
               "nothing. It exits with 10 if there is a problem, and with 0 if there are only warnings.",
           .flags = withBrokerFlags({kJson}),
           .examples = {{"mq doctor -b broker.example.org:9092", "find out why clients cannot use this cluster"}},

@@ -1,13 +1,17 @@
-// `mq explain`: asks a broker why something happens, and prints its findings. The rules are in api/explain/.
+// `mq explain`: asks a broker why something happens, and prints its findings. The rules are in monitor/.
 #include <algorithm>
 
 #include <nlohmann/json.hpp>
 
+#include "base/address.h"
 #include "cli/admin/next_command.h"
+#include "cli/admin/survey.h"
 #include "cli/client/admin.h"
 #include "cli/commands.h"
 #include "cli/flag_values.h"
 #include "cli/output.h"
+#include "monitor/finding_json.h"
+#include "monitor/rules/cluster.h"
 #include "wire/explain_request.h"
 #include "wire/explain_response.h"
 
@@ -29,6 +33,7 @@ int32_t subjectNumber(std::string_view word, std::string_view what) {
 }
 
 wire::ExplainRequest questionOf(const Arguments& arguments) {
+  if (arguments.positionals().empty()) return {.subject = "cluster"};
   wire::ExplainRequest question{.subject = std::string(arguments.command().name())};
   const std::string& word = arguments.positionals().front();
   if (question.subject == "broker") {
@@ -67,39 +72,81 @@ std::string askQuestion(const ClientOptions& options, bool hasOwnTimeout, const 
   return std::string(asText(response.json.view()));
 }
 
-bool isConcern(const nlohmann::json& finding) { return finding.at("severity") != "info"; }
+// The brokers that clients need for this subject. Those that did not answer their peers have a finding already.
+Facts advertisedBrokers(const ClientOptions& options, const wire::ExplainRequest& question,
+                        const nlohmann::json& answer) {
+  std::vector<std::string> topics;
+  if (!question.name.empty()) topics.push_back(question.name);
+  const auto metadata = Client(options).metadata(&topics);
+  std::set<int32_t> needed;
+  if (question.subject == "broker") needed.insert(question.number);
+  for (const auto& topic : metadata.topics)
+    for (const auto& partition : topic.partitions)
+      if (question.subject == "topic" || partition.partitionIndex == question.number) needed.insert(partition.leaderId);
+  const auto silent = answer.at("unavailable_brokers").get<std::set<int32_t>>();
+  Facts facts;
+  for (const auto& broker : metadata.brokers)
+    if ((question.subject == "cluster" || needed.contains(broker.nodeId)) && !silent.contains(broker.nodeId))
+      facts.nodes.push_back(
+          {.id = broker.nodeId, .address = Address{broker.host, static_cast<uint16_t>(broker.port)}.toString()});
+  return facts;
+}
+
+void tryAdvertisedAddresses(const ClientOptions& options, const wire::ExplainRequest& question,
+                            nlohmann::json& answer) try {
+  auto unknown = answer.value("unknown", std::vector<std::string>());
+  if (std::erase(unknown, monitor::kAddressesUntried) == 0) return;
+  Facts facts = advertisedBrokers(options, question, answer);
+  surveyBrokers(options, SurveyDepth::address, facts);
+  std::erase_if(facts.nodes, [](const NodeFacts& node) { return !node.unreachable; });
+  std::vector<monitor::Finding> findings;
+  std::ranges::transform(findingsOf(facts), std::back_inserter(findings), monitor::findingOf);
+  const nlohmann::json added = monitor::jsonOf(findings);
+  answer["findings"].insert(answer["findings"].begin(), added.begin(), added.end());
+  answer["unknown"] = unknown;
+  answer["checked"].push_back("the advertised addresses, from this machine");
+} catch (const CommandError& error) {
+  printNote("the advertised addresses were not tried: {}", error.message);
+}
+
+void printLabeled(Output& out, std::string_view label, const std::vector<std::string>& lines) {
+  for (const std::string& line : lines) out.line("  {:<8}  {}", std::exchange(label, ""), line);
+}
 
 void printExplanation(Output& out, const nlohmann::json& answer, const ClientOptions& options) {
-  const auto textOf = [](const nlohmann::json& object, const char* name) { return object.at(name).get<std::string>(); };
-  const nlohmann::json& findings = answer.at("findings");
-  const auto concerns = static_cast<uint64_t>(std::ranges::count_if(findings, isConcern));
-  out.line(
-      "{}: {}", textOf(answer, "subject"),
-      concerns == 0 ? "nothing is wrong" : counted(concerns, "finding needs attention", "findings need attention"));
-  for (const nlohmann::json& finding : findings) {
-    const std::string severity = textOf(finding, "severity");
+  const auto subject = answer.at("subject").get<std::string>();
+  const std::vector<monitor::Finding> findings = monitor::findingsIn(answer);
+  const auto omitted = answer.value("omitted", uint64_t{0});
+  const auto concerns = omitted + static_cast<uint64_t>(std::ranges::count_if(findings, &monitor::Finding::isConcern));
+  out.line("{}: {}{}", subject,
+           concerns == 0 ? "the checks raised no warning"
+                         : counted(concerns, "finding needs attention", "findings need attention"),
+           omitted == 0 ? "" : fmt::format(" ({} not shown)", omitted));
+  printLabeled(out, "checked", answer.value("checked", std::vector<std::string>()));
+  printLabeled(out, "unknown", answer.value("unknown", std::vector<std::string>()));
+  constexpr std::array<std::string_view, 3> kLabels = {"PROBLEM", "warning", "info"};
+  for (const monitor::Finding& finding : findings) {
     out.write("\n");
-    out.line("{:<7}  {}", severity == "problem" ? "PROBLEM" : severity, textOf(finding, "summary"));
-    out.line("  cause     {}", textOf(finding, "cause"));
-    std::string_view label = "evidence";
-    for (const nlohmann::json& fact : finding.at("evidence"))
-      out.line("  {:<8}  {}", std::exchange(label, ""), fact.get<std::string>());
-    if (const std::string next = textOf(finding, "next"); !next.empty())
-      out.line("  next      {}", withConnectionFlags(next, options.flags()));
+    out.line("{:<7}  {}", kLabels.at(static_cast<size_t>(finding.severity)), finding.summary);
+    if (subject == "cluster" && finding.subject) printLabeled(out, "subject", {finding.subject->toString()});
+    printLabeled(out, "cause", {finding.cause});
+    printLabeled(out, "evidence", finding.evidence);
+    if (!finding.next.empty()) printLabeled(out, "next", {withConnectionFlags(finding.next, options.flags())});
   }
 }
 
 int runExplain(const Arguments& arguments) try {
   const wire::ExplainRequest question = questionOf(arguments);
   const ClientOptions options = clientOptions(arguments);
-  const auto answer = nlohmann::json::parse(askQuestion(options, arguments.has("request-timeout"), question));
+  auto answer = nlohmann::json::parse(askQuestion(options, arguments.has("request-timeout"), question));
+  tryAdvertisedAddresses(options, question, answer);
   Output out;
   if (arguments.has("json"))
     out.write(answer.dump(-1, ' ', /*ensure_ascii=*/true) + '\n');
   else
     printExplanation(out, answer, options);
   out.flush();
-  return std::ranges::any_of(answer.at("findings"), isConcern) ? exitUnhealthy : exitDone;
+  return std::ranges::any_of(monitor::findingsIn(answer), &monitor::Finding::isConcern) ? exitUnhealthy : exitDone;
 } catch (const nlohmann::json::exception& error) {
   fail(exitFailed, "the broker's explanation is not valid: {}", quoteShort(error.what(), 200));
 }
@@ -113,9 +160,14 @@ std::vector<Command> explainCommands() {
   return {
       {.path = "explain",
        .summary = "Explain why something lags, fails or is slow",
-       .details = "Each finding has a cause, its evidence and the command to run next. The commands change nothing. "
-                  "They exit with 0 if nothing is wrong, and with 10 if there is a problem or a warning. Missing "
-                  "evidence is a warning. 'mq help explain' and mq-explain(7) list all causes."},
+       .details = "Without a subject, the command sweeps the cluster with its groups, transactions and clients, and "
+                  "ranks what it finds. Each finding has a cause, its evidence and the command to run next. The output "
+                  "also says what was checked and what is unknown.\n\nThe commands change nothing. They exit with 10 "
+                  "if there is a problem or a warning, and otherwise with 0. Missing evidence is a warning. 'mq help "
+                  "explain' and mq-explain(7) list all causes.",
+       .flags = withBrokerFlags({kJson}),
+       .examples = {{"mq explain", "find what needs attention"}},
+       .run = runExplain},
       {.path = "explain group",
        .summary = "Explain why a group lags, rebalances or is stuck",
        .positionals = {{.name = "GROUP", .help = "the id of the group"}},
@@ -124,8 +176,8 @@ std::vector<Command> explainCommands() {
        .run = runExplain},
       {.path = "explain topic",
        .summary = "Explain a topic's replication, speed, hot keys and retention",
-       .details =
-           "The findings also say what holds back read_committed consumers, and whether producers are throttled.",
+       .details = "The findings also say what holds back read_committed consumers, and which clients are refused or "
+                  "throttled.",
        .positionals = {{.name = "TOPIC", .help = "the name of the topic"}},
        .flags = withBrokerFlags({kExplainKey, kExplainOffset, kJson}),
        .examples = {{"mq explain topic orders", "check all partitions"},
@@ -146,7 +198,7 @@ std::vector<Command> explainCommands() {
        .examples = {{"mq explain broker 1 -J", "print the findings as the HTTP API returns them"}},
        .run = runExplain},
       {.path = "explain client",
-       .summary = "Explain why a client was denied or throttled",
+       .summary = "Explain why a client was refused, denied or throttled",
        .details = "A user without Describe on the cluster sees only the requests of its own principal, and neither the "
                   "deciding ACLs nor failed logins.",
        .positionals = {{.name = "CLIENT", .help = "a client id, a user, or an IP address"}},

@@ -313,7 +313,8 @@ const Positional kTopics = {.name = "TOPIC",
                             .repeats = true};
 
 constexpr std::string_view kLagDetails =
-    "LAG is the end offset minus the committed offset. It includes transaction markers and the records of open and "
+    "LAG is the end offset minus the committed offset. An assigned partition without a commit counts from its start. "
+    "LAG includes transaction markers and the records of open and "
     "aborted transactions.\n\nSECONDS is the age of the first record that the group has not committed: 0 if there is "
     "none, and - if it is unknown. With message.timestamp.type=LogAppendTime the age comes from the broker's clock. "
     "Otherwise it comes from the largest producer timestamp in that record's batch.";

@@ -79,8 +79,8 @@ void surveyBroker(NodeFacts& node, ClientOptions options, SurveyDepth depth) {
   options.brokers = {node.address};
   Client client(std::move(options));
   node.unreachable = errorMessageOf([&] {
-    node.conditions = requestConditions(client);
-    if (depth == SurveyDepth::everything) requestVersions(client, node);
+    if (depth != SurveyDepth::address) node.conditions = requestConditions(client);
+    if (depth != SurveyDepth::conditions) requestVersions(client, node);
   });
   if (node.unreachable) {
     // Keeps the reason alone: the report adds the address and its own advice.

@@ -13,7 +13,11 @@ using admin::PartitionFacts;
 using admin::QuorumFacts;
 using admin::TopicFacts;
 
-enum class SurveyDepth : bool { conditions, everything };  // everything: also versions, disks and the drained flag
+enum class SurveyDepth : uint8_t {
+  address,  // only whether the broker responds
+  conditions,
+  everything,  // also versions, disks and the drained flag
+};
 
 // Asks all of facts.nodes in parallel, so that a frozen broker does not delay the others.
 void surveyBrokers(const ClientOptions& options, SurveyDepth depth, Facts& facts);

@@ -128,6 +128,7 @@ Lags lagsOf(Client& client, const StoredOffsets& stored, const std::set<TopicPar
     std::vector<Wanted> wanted;
     for (const TopicPartition& at : partitions) {
       admin::PartitionLag& lag = lags[at];
+      if (!lag.committed && !starts.contains(at)) continue;
       if (auto from = admin::countUnread(lag, starts[at])) wanted.push_back({at, *from, lag.end.value_or(0)});
     }
     if (wanted.empty()) continue;

@@ -79,7 +79,7 @@ std::string pageOf(const Command& command, int chapter) {
     page += "\n";
   }
   if (!command.details.empty()) page += "\n# DESCRIPTION\n\n" + paragraphs(command.details);
-  if (command.run == nullptr && chapter == 1) page += "\n# COMMANDS\n\n" + listed(command.path);
+  if (chapter == 1 && !commandsBelow(command.path).empty()) page += "\n# COMMANDS\n\n" + listed(command.path);
   if (!command.positionals.empty()) page += (chapter == 1 ? "\n# ARGUMENTS\n" : "\n# TERMS\n") + terms(command);
   if (!command.flags.empty()) {
     page += "\n# OPTIONS\n";

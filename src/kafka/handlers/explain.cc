@@ -10,7 +10,8 @@ namespace {
 // The route checks the same. This check keeps the questions of a client without rights away from shard 0.
 Result<void> authorizeQuestion(Request& request, const wire::ExplainRequest& asked) {
   const Needs& needs = request.api.needs;
-  if (asked.subject == "client" || asked.subject == "clients") return {};  // a principal may ask about itself
+  if (asked.subject == "cluster" || asked.subject == "client" || asked.subject == "clients")
+    return {};  // they show what the principal may see
   security::Access access = security::onCluster(needs.cluster);
   if (asked.subject == "group") access = security::onGroup(needs.group, asked.name);
   if (asked.subject == "topic" || asked.subject == "partition") access = security::onTopic(needs.topic, asked.name);

@@ -13,6 +13,7 @@
 #include "kafka/handlers/handlers.h"
 #include "kafka/handlers/lookup.h"
 #include "kafka/plain_batches.h"
+#include "kafka/refusals.h"
 #include "security/quota/client_quotas.h"
 #include "wire/fetch_request.h"
 #include "wire/fetch_response.h"
@@ -504,6 +505,7 @@ Response answer(Request& request, Plan& plan) {
     const FetchWish& asked = item.asked();
     if (previous == nullptr || previous->id != asked.id || previous->topic != asked.topic) {
       response.responses.push_back({.topic = asked.topic, .topicId = asked.id});
+      request.session.activity.addFetched(item.id.topic);
     }
     previous = &asked;
     response.responses.back().partitions.push_back(describe(plan, item));
@@ -517,7 +519,7 @@ Response answer(Request& request, Plan& plan) {
       slices.push_back({std::move(item.found.file), item.found.position, item.found.length});
     }
   }
-  if (errors) request.server.metrics(request.api).errors.add();
+  if (errors) countErrors(request, response);
   if (security::ClientQuotas& quotas = *request.session.quotas; quotas.any()) {
     request.throttleBy(security::QuotaKind::fetch, quotas.chargeFetch(bytes, request.server.shard().now()));
   }
@@ -527,9 +529,9 @@ Response answer(Request& request, Plan& plan) {
 }
 
 Response refuse(Request& request, Error error) {
-  request.server.metrics(request.api).errors.add();
   wire::FetchResponse response;
   response.errorCode = error;
+  countErrors(request, response);
   return respond(request, response);
 }
 
@@ -646,6 +648,7 @@ kj::Promise<Response> fetch(Request& request, wire::FetchRequest asked) {
             .rack = asked.rackId.substr(0, kRackBytesMax),
             .bytesMin = std::min(static_cast<uint64_t>(std::max(asked.minBytes, 0)), static_cast<uint64_t>(bytesMax)),
             .bytesMax = static_cast<uint64_t>(bytesMax)};
+  request.session.activity.fetchingUntil = request.received + std::chrono::milliseconds(std::max(asked.maxWaitMs, 0));
   todo.isDenied = std::max(asked.replicaId, asked.replicaState.replicaId) >= 0 && !authorizeCluster(request);
   const security::ClientQuotas& quotas = *request.session.quotas;
   if (const Duration delay = quotas.fetchDelay(request.received); delay > 0s) {

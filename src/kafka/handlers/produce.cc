@@ -12,6 +12,7 @@
 #include "coordinator/transaction_gate.h"
 #include "kafka/handlers/handlers.h"
 #include "kafka/handlers/lookup.h"
+#include "kafka/refusals.h"
 #include "record/batch.h"
 #include "wire/produce_request.h"
 #include "wire/produce_response.h"
@@ -192,7 +193,7 @@ Response answer(Request& request, int16_t acks, wire::ProduceResponse& response)
       addEndpoint(request, partition.currentLeader.leaderId, response.nodeEndpoints);
     }
   }
-  if (first != Error::none) request.server.metrics(request.api).errors.add();
+  if (first != Error::none) countErrors(request, response);
   if (acks != 0) return respond(request, response);
   if (first == Error::none) return {};
   return Response::close(fmt::format("sent a Produce with acks=0 that failed with {}", first));
@@ -241,6 +242,10 @@ kj::Promise<Response> produce(Request& request, wire::ProduceRequest asked) {
   appends->outcomes.resize(count);
   std::vector<TopicIdPartition> ids(count);
 
+  if (asked.transactionalId) {
+    request.session.activity.setTransactionalId(*asked.transactionalId);
+    request.session.activity.producedAt = request.received;
+  }
   const Failure outside = refusedTransaction(request, asked);
   const Transactional transaction{.id = asked.transactionalId.value_or(""),
                                   .adds = request.version >= kAddsToTransactionFrom,

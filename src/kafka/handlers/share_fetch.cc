@@ -5,6 +5,7 @@
 #include "kafka/handlers/handlers.h"
 #include "kafka/handlers/lookup.h"
 #include "kafka/plain_batches.h"
+#include "kafka/refusals.h"
 #include "kafka/share_client.h"
 #include "security/quota/client_quotas.h"
 #include "wire/share_acknowledge_request.h"
@@ -296,7 +297,7 @@ Response answerShareFetch(Request& request, wire::ShareFetchResponse response, S
   }
   if (security::ClientQuotas& quotas = *request.session.quotas; quotas.any())
     request.throttleBy(security::QuotaKind::fetch, quotas.chargeFetch(bytes, request.server.shard().now()));
-  if (response.errorCode != Error::none) request.server.metrics(request.api).errors.add();
+  countErrors(request, response);
   Response frame = respond(request, response);
   frame.slices = std::move(slices);
   return frame;

@@ -17,6 +17,7 @@ using coordinator::Departure;
 using coordinator::Rebalance;
 
 constexpr std::string_view kRebalancedKind = "group-rebalanced", kMemberLeftKind = "group-member-left";
+constexpr std::string_view kSkippedKind = "group-records-skipped";
 constexpr size_t kStoredTextBytesMax = 300;
 constexpr size_t kGroupEventsMax = 1000;
 
@@ -71,6 +72,15 @@ Departure departureOf(const Json& details) {
   member.rebalanceTimeout = durationOfMs(storedNumber(details, "rebalance_timeout_ms"));
   member.activity = {WallMs(storedNumber(details, "joined_ms")), WallMs(storedNumber(details, "committed_ms"))};
   return departure;
+}
+
+SkippedRecords skipOf(const Event& event) {
+  const Json& details = event.details;
+  return {.partition = {storedString(details, "topic"), static_cast<int32_t>(storedNumber(details, "partition"))},
+          .from = storedNumber(details, "from"),
+          .logStart = storedNumber(details, "log_start"),
+          .to = storedNumber(details, "to"),
+          .at = event.time};
 }
 
 // A group's generation only grows. So a higher one in the past belongs to a group that has been deleted since.
@@ -136,8 +146,18 @@ void recordGroupEvent(EventStore& store, const coordinator::GroupEvent& event) {
   }
 }
 
+void recordSkippedRecords(EventStore& store, const std::string& group, const SkippedRecords& skipped) {
+  store.record(std::string(kSkippedKind), "group:" + group,
+               fmt::format("Group {} skipped deleted records", quoteShort(group)),
+               {{"topic", skipped.partition.topic},
+                {"partition", skipped.partition.partition},
+                {"from", skipped.from},
+                {"log_start", skipped.logStart},
+                {"to", skipped.to}});
+}
+
 EventQuery historyQuery(const std::string& group) {
-  return {.kinds = {std::string(kRebalancedKind), std::string(kMemberLeftKind)},
+  return {.kinds = {std::string(kRebalancedKind), std::string(kMemberLeftKind), std::string(kSkippedKind)},
           .subject = "group:" + group,
           .limit = kGroupEventsMax};
 }
@@ -149,6 +169,8 @@ GroupHistory historyOf(const coordinator::GroupStatus& status, FoundEvents found
   for (const Event& event : std::views::reverse(found.events)) {
     if (event.kind == kMemberLeftKind)
       history.departures.push_back(departureOf(event.details));
+    else if (event.kind == kSkippedKind)
+      history.skips.push_back(skipOf(event));
     else if (const Rebalance rebalance = rebalanceOf(event.details); rebalance.ended < status.now)
       add(rebalance);
   }
@@ -156,6 +178,9 @@ GroupHistory historyOf(const coordinator::GroupStatus& status, FoundEvents found
   // The coordinator's memory also has what the events of other groups have pushed out of the store.
   for (const Rebalance& rebalance : status.history) add(rebalance);
   for (auto& entry : rebalances) history.rebalances.push_back(std::move(entry.second));
+  // `status` has only the topics that the principal may describe.
+  std::erase_if(history.skips,
+                [&](const SkippedRecords& one) { return !status.offsets.contains(one.partition.topic); });
   dropEarlierGroup(history, status.generation);
   history.unavailableBrokers = std::move(found.unavailableBrokers);
   return history;

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "coordinator/group_status.h"
+#include "monitor/groups/group_progress.h"
 #include "monitor/history/event.h"
 
 namespace mq::monitor {
@@ -13,10 +14,13 @@ class EventStore;
 
 void recordGroupEvent(EventStore& store, const coordinator::GroupEvent& event);
 
+void recordSkippedRecords(EventStore& store, const std::string& group, const SkippedRecords& skipped);
+
 struct GroupHistory {
   // Both oldest first. They leave out an earlier group that had the same id.
   std::vector<coordinator::Rebalance> rebalances;
   std::vector<coordinator::Departure> departures;
+  std::vector<SkippedRecords> skips;  // oldest first
   std::vector<NodeId> unavailableBrokers;
 };
 EventQuery historyQuery(const std::string& group);

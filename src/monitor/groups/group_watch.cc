@@ -97,7 +97,7 @@ Co<void> GroupWatch::sample(Scope scope) {
   {
     const admin::GroupSummaries summaries = co_await admin::summarizeGroups(context_, activeSince);
     for (const coordinator::GroupSummary& summary : summaries.groups) {
-      if (summary.offsets.empty()) continue;
+      if (summary.offsets.empty() && summary.assigned.empty()) continue;
       addEarlierTimes(groups.emplace_back(committedOf(summary)));
       offsets += groups.back().lags.size();
       if (pace.isDue()) co_await pace.pause();
@@ -119,6 +119,8 @@ Co<void> GroupWatch::sample(Scope scope) {
   for (GroupLag& lag : reading.groups) {
     Watched& watched = groups_[lag.group];
     watched.curve.add(LagPoint::of(lag.lags, reading.time), pointsMax);
+    const std::vector<SkippedRecords> skips = addSample(watched.progress, lag.lags, reading);
+    for (const SkippedRecords& skipped : skips) recordSkippedRecords(events_, lag.group, skipped);
     watched.lag = std::move(lag);
     if (pace.isDue()) co_await pace.pause();
   }
@@ -170,9 +172,17 @@ Co<Result<GroupView>> GroupWatch::view(const security::Principal& principal, std
   view.status = std::move(*status);
   std::vector<GroupLag> lags;
   lags.push_back(committedOf(view.status));
-  for (const auto& owned : view.owners()) lags.front().lags.try_emplace(owned.first);
   view.reading = co_await measure(std::move(lags));
   co_return std::move(view);
+}
+
+bool GroupWatch::hasLag() const {
+  return std::ranges::any_of(groups_, [](const auto& entry) { return !entry.second.lag.firstUnread.empty(); });
+}
+
+GroupProgress GroupWatch::progressOf(const std::string& group) const {
+  const auto watched = groups_.find(group);
+  return watched == groups_.end() ? GroupProgress() : watched->second.progress;
 }
 
 LagCurve GroupWatch::curveOf(const std::string& group) const {

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "metrics/registry.h"
+#include "monitor/groups/group_progress.h"
 #include "monitor/groups/group_view.h"
 #include "monitor/groups/lag_curve.h"
 #include "runtime/shard.h"
@@ -28,11 +29,14 @@ class GroupWatch {
   // With the access checks of admin::groupStatus().
   Co<Result<GroupView>> view(const security::Principal& principal, std::string group);
   LagCurve curveOf(const std::string& group) const;  // empty before the group's first sample
+  GroupProgress progressOf(const std::string& group) const;
+  bool hasLag() const;  // in the last sample of any group
 
  private:
   struct Watched {
     GroupLag lag;
     LagCurve curve;
+    GroupProgress progress;
   };
   enum class Scope : bool { active, all };
 

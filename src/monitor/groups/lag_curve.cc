@@ -18,7 +18,8 @@ bool isUnchanged(const LagPoint& a, const LagPoint& b) {
 
 // False across a reset of the offsets, and across a change of the partitions that are counted.
 bool continues(const LagPoint& earlier, const LagPoint& later) {
-  return earlier.partitions == later.partitions && earlier.committed <= later.committed && earlier.end <= later.end;
+  return earlier.partitions == later.partitions && earlier.uncommitted == later.uncommitted &&
+         earlier.committed <= later.committed && earlier.end <= later.end;
 }
 
 }  // namespace
@@ -31,6 +32,7 @@ LagPoint LagPoint::of(const admin::Lags& lags, WallMs time) {
     point.committed += lag.committed.value_or(0);
     point.end += lag.end.value_or(0);
     ++point.partitions;
+    if (!lag.committed) ++point.uncommitted;
   }
   return point;
 }
@@ -62,7 +64,10 @@ void LagCurve::add(const LagPoint& point, size_t pointsMax) {
 }
 
 std::optional<LagRates> LagCurve::rates(const LagPoint& present) const {
-  const int64_t windowMaxMs = std::max(kRateWindowMs, kPausesInRateWindow * usualPauseMs());
+  return rates(present, std::max(kRateWindowMs, kPausesInRateWindow * usualPauseMs()));
+}
+
+std::optional<LagRates> LagCurve::rates(const LagPoint& present, int64_t windowMaxMs) const {
   double produced = 0, consumed = 0;
   int64_t windowMs = 0;
   const LagPoint* later = &present;
@@ -91,12 +96,6 @@ int64_t LagCurve::usualPauseMs() const {
     waitingSince = nullptr;
   }
   return std::min(last, beforeLast);
-}
-
-std::optional<int64_t> LagCurve::lastCaughtUpMs() const {
-  for (const LagPoint& point : std::views::reverse(points_))
-    if (point.partitions > 0 && point.records == 0) return point.timeMs;
-  return std::nullopt;
 }
 
 }  // namespace mq::monitor

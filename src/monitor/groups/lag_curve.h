@@ -14,7 +14,7 @@ struct LagPoint {
   int64_t lagMs = -1;  // -1: unknown
   // The sums of the committed offsets and of the end offsets, over the partitions whose lag is known.
   int64_t committed = 0, end = 0;
-  uint32_t partitions = 0;
+  uint32_t partitions = 0, uncommitted = 0;
 
   static LagPoint of(const admin::Lags& lags, WallMs time);
 };
@@ -35,9 +35,9 @@ class LagCurve {
   // Over up to 30 s before `present`, or over several pauses of a group that commits rarely. Nullopt: less than 5 s can
   // be compared with it.
   std::optional<LagRates> rates(const LagPoint& present) const;
+  std::optional<LagRates> rates(const LagPoint& present, int64_t windowMaxMs) const;
   // For how long the group usually commits nothing although records wait. 0 until that has happened twice.
   int64_t usualPauseMs() const;
-  std::optional<int64_t> lastCaughtUpMs() const;
 
  private:
   std::vector<LagPoint> points_;

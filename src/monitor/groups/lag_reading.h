@@ -30,7 +30,7 @@ struct GroupLag {
   std::map<TopicPartition, FirstUnread> firstUnread;
 };
 
-// The input of measureLags(): the committed offsets alone.
+// The input of measureLags(): the committed offsets, and the assigned partitions that have none.
 GroupLag committedOf(const coordinator::GroupSummary& group);
 
 struct LagReading {

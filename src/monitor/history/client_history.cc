@@ -3,7 +3,10 @@
 #include <algorithm>
 #include <array>
 
+#include "base/escape.h"
+#include "base/wording.h"
 #include "monitor/history/event_store.h"
+#include "security/refusal.h"
 
 namespace mq::monitor {
 namespace {
@@ -17,8 +20,11 @@ constexpr Duration kIncidentsSentAfter = 1s;
 constexpr Duration kIncidentStoredEvery = 1min;
 
 // The kinds of the events, by Incident::Kind.
-constexpr std::array<std::string_view, 3> kIncidentKinds = {"client-denied", "client-login-failed", "client-throttled"};
+constexpr std::array<std::string_view, 5> kIncidentKinds = {"client-denied", "client-login-failed", "client-throttled",
+                                                            "client-refused", "client-retried"};
 std::string incidentKindName(Incident::Kind kind) { return std::string(kIncidentKinds.at(static_cast<size_t>(kind))); }
+
+bool isRetried(const Incident& incident) { return incident.kind == Incident::Kind::retried; }
 
 // A client can claim a new name with every failed login.
 bool haveSameSource(const Incident& a, const Incident& b) {
@@ -76,7 +82,12 @@ Co<void> ClientHistory::close() {
 
 void ClientHistory::add(const Incident& incident, const IncidentTally& tally) {
   if (const auto known = entries_.find(incident); known != entries_.end()) {
-    known->second.tally.add(tally);
+    // How long and how often such an error has come decides its severity, so a pause starts a new count.
+    const int64_t quietMs = security::quietAfter(security::weightOf(incident.action, incident.error)) / 1ms;
+    if (isRetried(incident) && tally.first - known->second.tally.last > quietMs)
+      known->second.tally = tally;
+    else
+      known->second.tally.add(tally);
     if (known->second.storedAt <= shard_.now() - kIncidentStoredEvery) store(incident, known->second);
     return;
   }
@@ -85,13 +96,15 @@ void ClientHistory::add(const Incident& incident, const IncidentTally& tally) {
   if (isWithinShare) store(incident, entry);
 }
 
-// A source that has used up its share loses its own oldest incident, and the result is false.
+// A source that has used up its share loses its own oldest incident, and the result is false. Retried errors are
+// frequent, so they have their own bound.
 bool ClientHistory::makeRoomFor(const Incident& incident) {
   const auto isOfSource = [&](const auto& entry) { return haveSameSource(entry.first, incident); };
   const bool isWithinShare = std::cmp_less(std::ranges::count_if(entries_, isOfSource), kIncidentsPerSourceMax);
-  if (isWithinShare && entries_.size() < kClientIncidentsMax) return true;
+  const auto sharesBound = [&](const auto& entry) { return isRetried(entry.first) == isRetried(incident); };
+  if (isWithinShare && std::cmp_less(std::ranges::count_if(entries_, sharesBound), kClientIncidentsMax)) return true;
   entries_.erase(std::ranges::min_element(entries_, {}, [&](const auto& entry) {
-    return std::pair(!isWithinShare && !isOfSource(entry), entry.second.tally.last);
+    return std::pair(isWithinShare ? !sharesBound(entry) : !isOfSource(entry), entry.second.tally.last);
   }));
   return isWithinShare;
 }
@@ -99,6 +112,11 @@ bool ClientHistory::makeRoomFor(const Incident& incident) {
 void ClientHistory::store(const Incident& incident, Entry& entry) {
   entry.storedAt = shard_.now();
   entry.storedCount = entry.tally.count;
+  if (isRetried(incident)) return;
+  if (incident.kind == Incident::Kind::refused)
+    shard_.log().info("request-refused", "client {} at {}: {} on {} failed with {} ({} so far)",
+                      quoteShort(incident.clientId), incident.host, incident.action, quoteShort(incident.resource),
+                      incident.error, counted(entry.tally.count, "time"));
   events_.record(
       incidentKindName(incident.kind), "client:" + incident.clientId,
       fmt::format("{} at {}: {}{}{}: {}", incident.principal.empty() ? "a client" : incident.principal, incident.host,
@@ -113,6 +131,7 @@ Json jsonOf(const Incident& incident, const IncidentTally& tally) {
           {"client_id", incident.clientId},
           {"action", incident.action},
           {"resource", incident.resource},
+          {"error", static_cast<int16_t>(incident.error)},
           {"count", tally.count},
           {"first_ms", tally.first.value()},
           {"last_ms", tally.last.value()},
@@ -130,7 +149,8 @@ std::pair<Incident, IncidentTally> incidentOf(const Json& json) {
            .host = textOf("host"),
            .clientId = textOf("client_id"),
            .action = textOf("action"),
-           .resource = textOf("resource")},
+           .resource = textOf("resource"),
+           .error = static_cast<Error>(json.value("error", int16_t{0}))},
           {.count = json.at("count").get<uint64_t>(),
            .first = WallMs(json.at("first_ms").get<int64_t>()),
            .last = WallMs(json.at("last_ms").get<int64_t>()),

@@ -1,4 +1,4 @@
-// ClientHistory: the denials, failed logins and throttled requests that this broker has seen. Used on shard 0 only.
+// ClientHistory: the errors, denials, failed logins and throttling that this broker has seen. Used on shard 0 only.
 //
 // Each shard counts its incidents and sends them here a second later. The event store keeps them across a restart.
 #pragma once
@@ -20,6 +20,10 @@ struct ClientConnection {
   std::string listener;
   std::string software;  // "librdkafka 2.8.0"; empty if the client has not said it
   WallMs since;
+  std::vector<TopicId> fetchedTopics = {};
+  std::optional<Instant> fetchingUntil = std::nullopt;
+  std::string transactionalId = {};
+  std::optional<Instant> producedAt = std::nullopt;  // in a transaction
 };
 
 class ClientHistory {

@@ -19,7 +19,7 @@ constexpr ReasonWords kReasonWords[] = {
     {"unresponsive", "broker {} sent no heartbeats to the controller"},
     {"stopped", "broker {} was shut down"},
     {"restarted", "broker {} restarted"},
-    {"lagging", "broker {} stayed behind the leader for longer than replica.lag.time.max.ms"},
+    {"lagging", "broker {} stayed behind the leader (it exceeded replica.lag.time.max.ms, or could not write)"},
     {"withdrawn", "broker {} gave up a replica that was damaged or had no disk space"},
     {"reassigned", "a reassignment took the replica from broker {}"},
     {"drained", "broker {} is drained"},

@@ -11,6 +11,17 @@ std::vector<TopicPartition> GroupEvidence::uncommitted() const {
   return partitions;
 }
 
+std::vector<Finding> findingsOf(const GroupEvidence& group) {
+  std::vector<Finding> findings;
+  explainRebalances(group, findings);
+  explainLag(group, findings);
+  for (Finding& finding : findings) {
+    finding.subject = {Subject::Kind::group, group.status().id};
+    finding.weight = admin::totalOf(group.view.lags()).records;
+  }
+  return findings;
+}
+
 std::string lagCommand(const GroupEvidence& group) {
   return fmt::format("mq group lag {}", operandWords({group.status().id}));
 }

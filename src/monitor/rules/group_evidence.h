@@ -1,9 +1,10 @@
-// What the rules about a group look at. group.cc gathers it, and the rules are pure functions of it.
+// What the rules about a group look at. The rules are pure functions of it.
 #pragma once
 #include <string>
 #include <vector>
 
 #include "base/wording.h"
+#include "monitor/client_activity.h"
 #include "monitor/finding.h"
 #include "monitor/groups/group_history.h"
 #include "monitor/groups/group_view.h"
@@ -15,6 +16,9 @@ struct GroupEvidence {
   GroupView view;
   GroupHistory history;
   LagCurve curve;
+  GroupProgress progress;
+  const ClientActivity& activity;
+  std::set<TopicPartition> stalledTransactions = {};  // whose oldest open transaction is a concern
 
   const coordinator::GroupStatus& status() const { return view.status; }
   int64_t ageOf(WallMs time) const { return status().now.value() - time.value(); }
@@ -24,6 +28,7 @@ struct GroupEvidence {
 inline std::string spanText(int64_t ms) { return humanDuration(static_cast<uint64_t>(std::max<int64_t>(ms, 0))); }
 inline std::string spanText(Duration span) { return spanText(span / 1ms); }
 
+std::vector<Finding> findingsOf(const GroupEvidence& group);                     // of the two below
 void explainLag(const GroupEvidence& group, std::vector<Finding>& into);         // group_lag.cc
 void explainRebalances(const GroupEvidence& group, std::vector<Finding>& into);  // group_rebalances.cc
 

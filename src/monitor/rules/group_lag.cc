@@ -4,6 +4,7 @@
 
 #include "base/escape.h"
 #include "monitor/rules/group_evidence.h"
+#include "security/incident_log.h"
 
 namespace mq::monitor {
 namespace {
@@ -12,14 +13,26 @@ using coordinator::MemberStatus;
 
 // A consumer that commits every 5 s, as by default, leaves no record uncommitted for this long.
 constexpr int64_t kPatienceMinMs = 10'000, kPatienceMaxMs = 300'000;
+constexpr int64_t kCommitIntervalMaxMs = 900'000;
+constexpr int64_t kBurstMs = 120'000;  // a backlog that is younger, and gone as soon, is no concern
+constexpr int64_t kLatestRatesMs = 5000;
+constexpr int64_t kRecentSkipMs = 3'600'000;
 constexpr size_t kLaggingShown = 3;
+
+// A member, or all consumers that assign partitions themselves.
+struct Reader {
+  bool isFetching = false;
+  std::optional<int64_t> commitIntervalMs;
+  std::optional<int64_t> movedAgoMs;  // since any of its offsets has moved; nullopt: it has none
+};
 
 // A partition with records that the group has not committed.
 struct Lagging {
   const TopicPartition* partition;
   const admin::PartitionLag* lag;
-  PartitionOffsets offsets;
   const MemberStatus* owner;  // null: none
+  int64_t records;            // without those that a consumer may have left out at its start
+  int64_t waitingMs;          // of the oldest of them
   int64_t movedAgoMs;
   int64_t stalledMs;  // for how long an owner could have committed more, and has not
 };
@@ -37,21 +50,28 @@ class LagRules {
       : group_(group),
         status_(group.status()),
         into_(into),
+        owners_(group.view.owners()),
+        positions_(group.view.positions()),
         present_(LagPoint::of(group.view.lags(), group.view.reading.time)),
         rates_(group.curve.rates(present_)),
         patienceMs_(std::clamp(2 * group.curve.usualPauseMs(), kPatienceMinMs, kPatienceMaxMs)),
         assignedMs_(assignedForMs()) {
+    findReaders();
     findLagging();
   }
 
   void apply() {
     const size_t before = into_.size();
     explainUnreadable();
+    explainSkips();
+    explainEmptyAssignment();
     if (status_.members.empty() && !lagging_.empty() && !commitsWithoutMembers()) return explainAbsent();
-    explainStalled();
+    explainBlocked();
+    status_.type == "share" ? explainStalledShares() : explainStalled();
     explainUncommitted();
-    const bool isExplained = std::ranges::any_of(into_ | std::views::drop(before),
-                                                 [](const Finding& one) { return one.severity == Severity::problem; });
+    const bool isExplained = std::ranges::any_of(into_ | std::views::drop(before), [](const Finding& one) {
+      return one.severity == Severity::problem || (one.isConcern() && one.cause == "no-commits");
+    });
     if (!isExplained && present_.partitions > 0) explainPace();
   }
 
@@ -64,30 +84,82 @@ class LagRules {
     return group_.ageOf(since);
   }
 
-  void findLagging() {
-    const auto owners = group_.view.owners();
-    // Producers set the timestamps, so an old record may have come just now.
-    const int64_t behindMs = present_.timeMs - group_.curve.lastCaughtUpMs().value_or(0);
-    for (const auto& [partition, position] : group_.view.positions()) {
-      const auto& [name, lag] = *group_.view.lags().find(partition);
-      const auto first = group_.view.reading.groups.front().firstUnread.find(partition);
-      if (lag.records.value_or(0) == 0 || first == group_.view.reading.groups.front().firstUnread.end()) continue;
-      if (first->second.time.nothingLeft) continue;
-      const int64_t movedAgoMs = group_.ageOf(position->moved);
-      lagging_.push_back({.partition = &name,
-                          .lag = &lag,
-                          .offsets = *group_.view.reading.offsets.at(partition),
-                          .owner = owners.contains(partition) ? owners.at(partition) : nullptr,
-                          .movedAgoMs = movedAgoMs,
-                          .stalledMs = std::min({movedAgoMs, assignedMs_, behindMs, lag.ms.value_or(INT64_MAX)})});
+  const MemberStatus* ownerOf(const TopicPartition& partition) const {
+    const auto found = owners_.find(partition);
+    return found == owners_.end() ? nullptr : found->second;
+  }
+
+  // A Fetch names no group, so the client id has to tell. Any client may be one that assigns partitions itself.
+  bool mayFetch(const MemberStatus* member, const std::string& topic) const {
+    if (member == nullptr ? !status_.protocolType.empty()
+                          : member->silentFor / 1ms > std::max(kPatienceMinMs, member->sessionTimeout / 3ms))
+      return false;
+    if (!group_.activity.isComplete) return true;
+    const auto clients = group_.activity.fetchers.find(topic);
+    if (clients == group_.activity.fetchers.end()) return false;
+    return member == nullptr || clients->second.contains(member->clientId.substr(0, security::kIncidentNameBytesMax));
+  }
+
+  void findReaders() {
+    const auto lower = [](std::optional<int64_t>& least, std::optional<int64_t> value) {
+      if (value && (!least || value < least)) least = value;
+    };
+    for (const auto& [partition, lag] : group_.view.lags()) {
+      Reader& reader = readers_[ownerOf(partition)];
+      reader.isFetching = reader.isFetching || mayFetch(ownerOf(partition), partition.topic);
+      if (lag.committed) lower(reader.movedAgoMs, group_.ageOf(positions_.at(partition)->moved));
+      if (const auto known = group_.progress.find(partition); known != group_.progress.end())
+        lower(reader.commitIntervalMs, known->second.commitIntervalMs());
     }
-    std::ranges::stable_sort(lagging_, std::greater(), [](const Lagging& one) { return *one.lag->records; });
+  }
+
+  // For how long a record may stay uncommitted.
+  int64_t patienceMsOf(const MemberStatus* owner) const {
+    const Reader& reader = readers_.at(owner);
+    if (status_.type == "share") return kBurstMs;  // one locked record holds the offset
+    if (!reader.isFetching) return patienceMs_;
+    if (!reader.commitIntervalMs) return kPatienceMaxMs;
+    return kPatienceMinMs + 2 * std::min(*reader.commitIntervalMs, kCommitIntervalMaxMs);
+  }
+
+  void findLagging() {
+    for (const auto& [partition, first] : group_.view.reading.groups.front().firstUnread) {
+      if (first.time.nothingLeft) continue;
+      const admin::PartitionLag& lag = group_.view.lags().at(partition);
+      const PartitionOffsets& offsets = *group_.view.reading.offsets.at(partition);
+      const auto known = group_.progress.find(partition);
+      const PartitionProgress progress =
+          known != group_.progress.end() ? known->second : PartitionProgress{.firstEnd = offsets.highWatermark};
+      // Without a commit, the consumer may have begun behind the records that are older than its assignment.
+      const int64_t ageMs = lag.ms.value_or(INT64_MAX);
+      const bool countsAll = lag.committed || ageMs < assignedMs_;
+      const int64_t position = countsAll ? first.offset : std::max(first.offset, progress.firstEnd);
+      if (position >= offsets.highWatermark) continue;
+      const bool isBlocked =
+          waitsForTransaction(position, offsets) && (!status_.members.empty() || readers_.at(nullptr).isFetching);
+      // Producers set the timestamps, so an old record may have come just now.
+      const bool hasWaitedSinceAssignment = !lag.committed && countsAll && position < progress.firstEnd;
+      const int64_t waitingMs =
+          hasWaitedSinceAssignment ? ageMs : std::min(ageMs, present_.timeMs - progress.caughtUpMs);
+      const int64_t movedAgoMs = lag.committed ? group_.ageOf(positions_.at(partition)->moved) : INT64_MAX;
+      (isBlocked ? blocked_ : lagging_)
+          .push_back({.partition = &partition,
+                      .lag = &lag,
+                      .owner = ownerOf(partition),
+                      .records = offsets.highWatermark - position,
+                      .waitingMs = waitingMs,
+                      .movedAgoMs = movedAgoMs,
+                      .stalledMs = std::min({movedAgoMs, assignedMs_, waitingMs})});
+    }
+    std::ranges::stable_sort(lagging_, std::greater(), &Lagging::records);
   }
 
   // Consumers that assign partitions themselves commit without joining.
   bool commitsWithoutMembers() const {
-    const auto hasMoved = [&](const Lagging& one) { return one.movedAgoMs < std::min(patienceMs_, assignedMs_); };
-    return rates_ && rates_->consumed > 0 && std::ranges::any_of(lagging_, hasMoved);
+    const Reader& reader = readers_.at(nullptr);
+    const auto isInTime = [&](const Lagging& one) { return one.stalledMs < patienceMsOf(nullptr); };
+    if (reader.isFetching) return std::ranges::any_of(lagging_, isInTime);
+    return rates_ && rates_->consumed > 0 && reader.movedAgoMs < std::min(patienceMs_, assignedMs_);
   }
 
   std::string lagText() const {
@@ -113,9 +185,12 @@ class LagRules {
 
   static void addPartitions(const LaggingList& partitions, std::vector<std::string>& evidence) {
     for (const Lagging* one : partitions | std::views::take(kLaggingShown))
-      evidence.push_back(fmt::format("{} lags by {}; its committed offset {} last moved {} ago.",
-                                     laggingName(*one->partition), recordsText(*one->lag->records),
-                                     *one->lag->committed, spanText(one->movedAgoMs)));
+      evidence.push_back(!one->lag->committed
+                             ? fmt::format("{} has {} and no committed offset.", laggingName(*one->partition),
+                                           recordsText(*one->lag->records))
+                             : fmt::format("{} lags by {}; its committed offset {} last moved {} ago.",
+                                           laggingName(*one->partition), recordsText(*one->lag->records),
+                                           *one->lag->committed, spanText(one->movedAgoMs)));
     if (partitions.size() > kLaggingShown)
       evidence.push_back(fmt::format(
           "{} too.", counted(partitions.size() - kLaggingShown, "more partition lags", "more partitions lag")));
@@ -183,31 +258,91 @@ class LagRules {
          .next = lagCommand(group_)});
   }
 
+  void explainSkips() {
+    const std::vector<SkippedRecords>& skips = group_.history.skips;
+    if (skips.empty()) return;
+    std::vector<std::string> evidence;
+    int64_t deleted = 0;
+    for (const SkippedRecords& skip : std::views::reverse(skips)) {
+      deleted += skip.logStart - skip.from;
+      evidence.push_back(fmt::format("{} ago, the committed offset of {} jumped from {} to {}. The log started at {}.",
+                                     spanText(group_.ageOf(skip.at)), laggingName(skip.partition), skip.from, skip.to,
+                                     skip.logStart));
+    }
+    cutEvidence(evidence, kLaggingShown);
+    evidence.emplace_back("With auto.offset.reset=latest, a consumer also skips the records that are still there.");
+    into_.push_back(
+        {.cause = "records-skipped",
+         .severity = group_.ageOf(skips.back().at) < kRecentSkipMs ? Severity::warning : Severity::info,
+         .summary = fmt::format("The group skipped {} deleted before it had committed them.",
+                                counted(static_cast<uint64_t>(deleted), "record that was", "records that were")),
+         .evidence = std::move(evidence),
+         .next = partitionCommand(skips.back().partition)});
+  }
+
+  void explainEmptyAssignment() {
+    if (status_.state != "Stable" || !owners_.empty() || assignedMs_ < kPatienceMinMs) return;
+    const auto member =
+        std::ranges::find_if(status_.members, [](const MemberStatus& one) { return !one.subscribed.empty(); });
+    if (member == status_.members.end()) return;
+    into_.push_back({.cause = "nothing-assigned",
+                     .severity = Severity::warning,
+                     .summary = "No member has a partition. The subscribed topics may not exist.",
+                     .evidence = {fmt::format("Member {} subscribes to {}.", shortNameOf(*member),
+                                              quoteShort(*member->subscribed.begin()))},
+                     .next = "mq topic list"});
+  }
+
+  void explainBlocked() {
+    LaggingList all, stalled;
+    for (const Lagging& one : blocked_) {
+      all.push_back(&one);
+      if (group_.stalledTransactions.contains(*one.partition)) stalled.push_back(&one);
+    }
+    if (all.empty()) return;
+    const LaggingList& shown = stalled.empty() ? all : stalled;
+    std::vector<std::string> evidence;
+    addPartitions(shown, evidence);
+    into_.push_back(
+        {.cause = "blocked-by-transaction",
+         .severity = stalled.empty() ? Severity::info : Severity::problem,
+         .summary = fmt::format("The group has reached the last stable offset of {}, where a transaction is open.",
+                                laggingName(*shown.front()->partition)),
+         .evidence = std::move(evidence),
+         .next = partitionCommand(*shown.front()->partition)});
+  }
+
+  // Several members read each partition, so none of them can be blamed.
+  void explainStalledShares() {
+    LaggingList stalled = allLagging();
+    std::erase_if(stalled, [](const Lagging* one) { return one->stalledMs < kPatienceMaxMs; });
+    if (stalled.empty()) return;
+    into_.push_back(
+        {.cause = "commits-overdue",
+         .summary = fmt::format("The oldest record of {} has not been acknowledged for {}.",
+                                laggingName(*stalled.front()->partition), spanText(stalled.front()->stalledMs)),
+         .evidence = evidenceFor(stalled),
+         .next = "mq share locks " + operandWords({status_.id})});
+  }
+
   void explainStalled() {
-    LaggingList blocked, unowned;
+    LaggingList unowned;
     std::map<std::string, LaggingList> byMember;
     // A member that works through the backlog of one partition may leave its other partitions waiting. It is slow.
     std::set<const MemberStatus*> busy;
     for (const Lagging& one : lagging_)
-      if (one.movedAgoMs < patienceMs_ && one.lag->ms.value_or(0) >= patienceMs_) busy.insert(one.owner);
+      if (one.movedAgoMs < patienceMsOf(one.owner) && one.waitingMs >= patienceMsOf(one.owner)) busy.insert(one.owner);
     for (const Lagging& one : lagging_) {
-      if (one.stalledMs < patienceMs_) continue;
-      if (*one.lag->committed >= one.offsets.lastStable)
-        blocked.push_back(&one);
-      else if (one.owner == nullptr)
+      if (one.stalledMs < patienceMsOf(one.owner)) continue;
+      // A member without any commit, and one that has not reached this partition yet, have other findings.
+      if (!one.lag->committed && readers_.at(one.owner).movedAgoMs.value_or(0) < patienceMsOf(one.owner)) continue;
+      if (one.owner == nullptr)
         unowned.push_back(&one);
       else if (!busy.contains(one.owner))
         byMember[one.owner->id].push_back(&one);
     }
-    for (const auto& entry : byMember | std::views::take(kLaggingShown)) explainHung(entry.second);
-    if (!blocked.empty())
-      into_.push_back(
-          {.cause = "blocked-by-transaction",
-           .severity = Severity::problem,
-           .summary = fmt::format("The group has reached the last stable offset of {}, where a transaction is open.",
-                                  laggingName(*blocked.front()->partition)),
-           .evidence = evidenceFor(blocked),
-           .next = partitionCommand(*blocked.front()->partition)});
+    for (const auto& [id, partitions] : byMember | std::views::take(kLaggingShown))
+      readers_.at(partitions.front()->owner).isFetching ? explainOverdue(partitions) : explainHung(partitions);
     // During a rebalance, a partition may be on its way to a member.
     if (!unowned.empty() && (status_.state == "Stable" || status_.state == "Empty"))
       into_.push_back({.cause = "partitions-unassigned",
@@ -226,11 +361,34 @@ class LagRules {
         spanText(member.silentFor), spanText(member.sessionTimeout - member.silentFor));
   }
 
+  std::string clientCommand(const MemberStatus& member) const {
+    return member.clientId.empty() ? lagCommand(group_)
+                                   : Subject{Subject::Kind::client, member.clientId}.explainCommand();
+  }
+
+  void explainOverdue(const LaggingList& partitions) {
+    const MemberStatus& member = *partitions.front()->owner;
+    std::vector<std::string> evidence = evidenceFor(partitions);
+    if (const auto intervalMs = readers_.at(&member).commitIntervalMs)
+      evidence.push_back(fmt::format("It used to commit at least every {}.", spanText(*intervalMs)));
+    evidence.emplace_back(group_.activity.isComplete
+                              ? "Its client id still fetches. librdkafka does that in the background, also while the "
+                                "application is stuck."
+                              : "Whether it fetches is unknown, because a broker did not answer.");
+    into_.push_back({.cause = "commits-overdue",
+                     .summary = fmt::format("Member {} has committed no progress on {} for {}, although records wait.",
+                                            shortNameOf(member), counted(partitions.size(), "partition"),
+                                            spanText(partitions.front()->stalledMs)),
+                     .evidence = std::move(evidence),
+                     .next = clientCommand(member)});
+  }
+
   void explainHung(const LaggingList& partitions) {
     const MemberStatus& member = *partitions.front()->owner;
     std::vector<std::string> evidence = evidenceFor(partitions);
-    evidence.insert(evidence.begin(), heartbeatText(member));
-    if (member.silentFor / 1ms < kPatienceMinMs && partitions.front()->stalledMs < member.rebalanceTimeout / 1ms)
+    evidence.insert(evidence.begin(), {heartbeatText(member), "It does not fetch."});
+    const bool isCertain = partitions.front()->stalledMs >= member.rebalanceTimeout / 1ms;
+    if (member.silentFor / 1ms < kPatienceMinMs && !isCertain)
       evidence.push_back(fmt::format(
           "A slow consumer looks the same until it has processed one poll. Its max.poll.interval.ms allows {}.",
           spanText(member.rebalanceTimeout)));
@@ -240,27 +398,28 @@ class LagRules {
                                             shortNameOf(member), counted(partitions.size(), "partition"),
                                             spanText(partitions.front()->stalledMs)),
                      .evidence = std::move(evidence),
-                     .next = kickCommand(group_, member)});
+                     .next = isCertain ? kickCommand(group_, member) : clientCommand(member)});
   }
 
-  // Without a committed offset there is no lag, but a member may hang before its first commit.
+  // A member may hang before its first commit.
   void explainUncommitted() {
     const std::vector<TopicPartition> partitions = group_.uncommitted();
     if (partitions.empty()) return;
-    const auto owners = group_.view.owners();
-    std::set<const MemberStatus*> committing;
-    for (const auto& [partition, owner] : owners)
-      if (group_.view.lags().at(partition).committed) committing.insert(owner);
-    const auto idle =
-        std::ranges::find_if(partitions, [&](const auto& one) { return !committing.contains(owners.at(one)); });
-    const TopicPartition& shown = idle == partitions.end() ? partitions.front() : *idle;
-    const MemberStatus& member = *owners.at(shown);
-    const bool isLate = idle != partitions.end() && assignedMs_ >= patienceMs_;
-    std::vector<std::string> evidence = {fmt::format("The lag of {} with records is unknown, such as that of {}.",
-                                                     counted(partitions.size(), "partition"), laggingName(shown)),
-                                         heartbeatText(member)};
-    if (isLate)
-      evidence.emplace_back("A consumer that began at the end, or that stores its offsets elsewhere, looks the same.");
+    std::set<const MemberStatus*> stalled;
+    for (const Lagging& one : lagging_)
+      if (one.stalledMs >= patienceMsOf(one.owner)) stalled.insert(one.owner);
+    const auto late = std::ranges::find_if(partitions, [&](const TopicPartition& one) {
+      const Reader& reader = readers_.at(ownerOf(one));
+      return !reader.movedAgoMs && (reader.isFetching ? stalled.contains(ownerOf(one)) : assignedMs_ >= patienceMs_);
+    });
+    const bool isLate = late != partitions.end();
+    const TopicPartition& shown = isLate ? *late : partitions.front();
+    const MemberStatus& member = *owners_.at(shown);
+    std::vector<std::string> evidence = {
+        fmt::format("The lag counts all records of {} without a commit, such as {}.",
+                    counted(partitions.size(), "partition"), laggingName(shown)),
+        heartbeatText(member),
+        "A consumer that began at the end, or that stores its offsets elsewhere, has less lag than that."};
     into_.push_back(
         {.cause = "no-commits",
          .severity = isLate ? Severity::warning : Severity::info,
@@ -273,31 +432,41 @@ class LagRules {
   }
 
   void explainPace() {
-    const bool isOld = !lagging_.empty() && (present_.lagMs < 0 || present_.lagMs >= patienceMs_);
-    const bool hasPace = rates_ && rates_->consumed > 0;
-    // The second test keeps old timestamps alone from making a group slow.
-    const bool isBehind =
-        isOld && hasPace &&
-        1000.0 * static_cast<double>(present_.records) / rates_->consumed >= static_cast<double>(patienceMs_);
-    if (isBehind) return explainSlow();
-    if (!lagging_.empty() && !hasPace) {
-      std::vector<std::string> evidence = paceEvidence();
-      evidence.push_back(
-          fmt::format("A verdict needs 5 s of samples with commits, or {} without a commit.", spanText(patienceMs_)));
-      into_.push_back({.cause = "too-little-evidence",
+    int64_t records = 0, waitingMs = 0, patienceMs = 0;
+    for (const Lagging& one : lagging_) {
+      records += one.records;
+      waitingMs = std::max(waitingMs, one.waitingMs);
+      patienceMs = std::max(patienceMs, patienceMsOf(one.owner));
+    }
+    const auto keepsUp = [&](std::string summary) {
+      into_.push_back({.cause = "group-keeps-up",
                        .severity = Severity::info,
-                       .summary = "It is too early to tell whether the group keeps up. Ask again in a few seconds.",
-                       .evidence = std::move(evidence),
+                       .summary = std::move(summary),
+                       .evidence = {lagText()},
                        .next = lagCommand(group_)});
+    };
+    if (lagging_.empty())
+      return keepsUp(present_.records == 0 ? "The group has no lag."
+                                           : "No new record that the group can read waits for it.");
+    if (!rates_ || rates_->consumed == 0) {
+      into_.push_back(
+          {.cause = "too-little-evidence",
+           .severity = Severity::info,
+           .summary = "It is too early to tell whether the group keeps up. Ask again after its next commit.",
+           .evidence = {lagText(), fmt::format("A verdict needs 5 s of samples with commits, or {} without a commit.",
+                                               spanText(patienceMs))},
+           .next = lagCommand(group_)});
       return;
     }
-    into_.push_back({.cause = "group-keeps-up",
-                     .severity = Severity::info,
-                     .summary = lagging_.empty()
-                                    ? "The group has committed every record."
-                                    : fmt::format("The group is less than {} of work behind.", spanText(patienceMs_)),
-                     .evidence = lagging_.empty() && !rates_ ? std::vector{lagText()} : paceEvidence(),
-                     .next = lagCommand(group_)});
+    // The second test keeps old timestamps alone from making a group slow.
+    if (waitingMs < patienceMs ||
+        1000.0 * static_cast<double>(records) / rates_->consumed < static_cast<double>(patienceMs))
+      return keepsUp(fmt::format("The group is less than {} behind.", spanText(patienceMs)));
+    LagRates latest = group_.curve.rates(present_, kLatestRatesMs).value_or(*rates_);
+    latest.consumed = std::max(latest.consumed, rates_->consumed);
+    if (const auto leftMs = latest.catchUpMs(records); leftMs && std::max(*leftMs, waitingMs) < kBurstMs)
+      return keepsUp(fmt::format("The group works off a burst, and needs about {} more.", spanText(*leftMs)));
+    explainSlow();
   }
 
   void explainSlow() {
@@ -305,7 +474,7 @@ class LagRules {
     addPartitions(allLagging(), evidence);
     if (const MemberStatus* owner = lagging_.front().owner) {
       evidence.push_back(fmt::format("Member {} owns the partition with the most lag.", shortNameOf(*owner)));
-      const size_t partitions = group_.view.owners().size();
+      const size_t partitions = owners_.size();
       evidence.push_back(fmt::format(
           "The group has {} for {}, so {}.", counted(status_.members.size(), "member"),
           counted(partitions, "partition"),
@@ -325,11 +494,15 @@ class LagRules {
   const GroupEvidence& group_;
   const coordinator::GroupStatus& status_;
   std::vector<Finding>& into_;
+  const std::map<TopicPartition, const MemberStatus*> owners_;
+  const std::map<TopicPartition, const coordinator::GroupPosition*> positions_;
   const LagPoint present_;
   const std::optional<LagRates> rates_;
-  const int64_t patienceMs_;  // for how long a record may stay uncommitted in a healthy group
+  const int64_t patienceMs_;  // for how long a record may stay uncommitted while no consumer fetches
   const int64_t assignedMs_;
-  std::vector<Lagging> lagging_;  // the most records first
+  std::map<const MemberStatus*, Reader> readers_;  // only for look-ups
+  std::vector<Lagging> blocked_;                   // by an open transaction
+  std::vector<Lagging> lagging_;                   // the most records first
 };
 
 }  // namespace

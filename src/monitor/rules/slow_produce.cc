@@ -90,7 +90,8 @@ void addSlowFollowers(admin::Context& context, const SlowPartitions& slow, std::
          .summary = fmt::format("Produce with acks=all is slow on broker {}, which waits for follower {}.",
                                 context.node(), follower),
          .evidence = slowEvidence(context.image(), slow, share),
-         .next = fmt::format("mq explain broker {}", follower)});
+         .next = fmt::format("mq explain broker {}", follower),
+         .subject = Subject::broker(follower)});
   }
 }
 
@@ -149,12 +150,16 @@ Co<std::vector<Finding>> explainOwnProduce(admin::Context& context, Sampler& sam
   addSlowStages(context, recent, all, findings);
   addMemoryPauses(context, sampler, findings);
   if (findings.empty() && all.queue.batches > 0) {
-    findings.push_back({.cause = "produce-time",
-                        .severity = Severity::info,
-                        .summary = fmt::format("No stage of a produce is slow on broker {}.", context.node()),
-                        .evidence = {stagesOf(all), fmt::format("The figures are of the last {}.",
-                                                                counted(all.queue.batches, "batch", "batches"))},
-                        .next = "mq leader hot"});
+    const uint64_t slow = std::max({all.queue.slowBatches, all.sync.slowBatches, all.replication.slowBatches});
+    findings.push_back(
+        {.cause = "produce-time",
+         .severity = Severity::info,
+         .summary = slow > 0 ? fmt::format("{} slow on broker {}, which is too few for a verdict.",
+                                           counted(slow, "recent batch was", "recent batches were"), context.node())
+                             : fmt::format("No stage of a produce is slow on broker {}.", context.node()),
+         .evidence = {stagesOf(all),
+                      fmt::format("The figures are of the last {}.", counted(all.queue.batches, "batch", "batches"))},
+         .next = "mq leader hot"});
   }
   co_return findings;
 }

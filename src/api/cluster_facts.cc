@@ -1,0 +1,78 @@
+#include "api/cluster_facts.h"
+
+#include "admin/enforced_configs.h"
+#include "admin/quorum_loss.h"
+#include "api/cluster_access.h"
+#include "api/topic_lookup.h"
+#include "metadata/reported_isr.h"
+#include "runtime/pace.h"
+
+namespace mq::api {
+namespace {
+
+constexpr int32_t kQuorumProofWithinMs = 5000;  // longer than a controller election takes
+
+// The active controller responds only after a majority has confirmed it, so this notices a loss that no broker knows
+// of.
+Co<void> addQuorumFacts(Call& call, admin::Facts& facts) {
+  facts.noQuorum = admin::reportedQuorumLoss(facts);
+  if (facts.noQuorum) co_return;
+  admin::QuorumFacts quorum{.asked = call.context.shard().wallNow().value()};
+  const auto state = co_await admin::describeQuorum(call.context, call.principal, kQuorumProofWithinMs);
+  if (!state) {
+    facts.noQuorum = state.failure().message;
+    co_return;
+  }
+  quorum.answered = call.context.shard().wallNow().value();
+  quorum.leader = state->leader.value();
+  quorum.highWatermark = state->highWatermark;
+  for (const controller::QuorumState::Replica& voter : state->voters) {
+    quorum.voters.push_back({voter.id.value(), voter.logEnd, voter.lastFetch.value()});
+    if (voter.id == state->leader) quorum.leaderNow = voter.lastFetch.value();
+  }
+  facts.quorum = std::move(quorum);
+}
+
+std::vector<int32_t> plainIds(const std::vector<NodeId>& nodes) {
+  std::vector<int32_t> ids(nodes.size());
+  std::ranges::transform(nodes, ids.begin(), [](NodeId node) { return node.value(); });
+  return ids;
+}
+
+admin::TopicFacts factsOfTopic(const metadata::Topic& topic, int32_t minInSync) {
+  admin::TopicFacts facts{.name = topic.name, .isInternal = admin::isInternal(topic.name), .minInSync = minInSync};
+  for (int32_t index = 0; index < topic.partitionCount(); ++index) {
+    const metadata::Partition& partition = *topic.partition(index);
+    facts.partitions.push_back({index, partition.leader.value(), plainIds(partition.replicas),
+                                plainIds(reportedIsr(partition)), plainIds(partition.eligibleLeaders)});
+  }
+  return facts;
+}
+
+}  // namespace
+
+Co<ClusterFacts> gatherClusterFacts(Call& call, SurveyParts parts) {
+  std::vector<SurveyedBroker> brokers = co_await surveyBrokers(call, parts);
+  ClusterFacts gathered;
+  admin::Facts& facts = gathered.facts;
+  for (SurveyedBroker& broker : brokers) {
+    if (!broker.hasAnswered) gathered.unavailableBrokers.emplace_back(broker.facts.id);
+    facts.nodes.push_back(std::move(broker.facts));
+  }
+  if (isAllowedOnCluster(call, admin::Operation::describe)) co_await addQuorumFacts(call, facts);
+
+  const config::TopicSettings defaults = admin::describedTopicDefaults(call.context);
+  const std::vector<metadata::TopicRef> topics = describableTopics(call);
+  Pace pace(call.context.shard());
+  for (const metadata::TopicRef& topic : topics) {
+    const bool mayShow =
+        call.context.allows(call.principal, security::onTopic(admin::Operation::describeConfigs, topic->name));
+    const metadata::ConfigsRef overrides = call.context.image().topicConfigs(topic->name);
+    facts.topics.push_back(
+        factsOfTopic(*topic, mayShow ? config::resolveTopic(defaults, *overrides).minInSyncReplicas : 0));
+    if (pace.isDue()) co_await pace.pause();
+  }
+  co_return std::move(gathered);
+}
+
+}  // namespace mq::api

@@ -1,0 +1,111 @@
+// Why a reassignment does not end: its target cannot copy, or its throttle is too low.
+#include <charconv>
+
+#include "admin/context.h"
+#include "api/explain/rules.h"
+#include "api/partition_offsets.h"
+#include "api/topic_lookup.h"
+#include "base/wording.h"
+#include "monitor/history/reasons.h"
+
+namespace mq::api {
+namespace {
+
+// A lower throttle is probably a mistake in the unit, so it is a concern much sooner.
+constexpr int64_t kUsualThrottleMin = 1'000'000;
+constexpr int64_t kLowThrottleSecondsMax = 60, kThrottleSecondsMax = 86'400;
+
+// The partitions of one topic that one broker has to copy.
+struct PendingCopy {
+  std::vector<int32_t> partitions;
+  int64_t bytes = 0;
+  int64_t rate = INT64_MAX;
+  bool lacksLeader = false;
+};
+
+// `side` is "leader" or "follower". INT64_MAX: not throttled.
+int64_t copyRateLimit(const metadata::Image& image, const std::string& topic, NodeId broker, const std::string& side) {
+  int64_t rate = INT64_MAX;
+  if (!image.topicConfigs(topic)->contains(side + ".replication.throttled.replicas")) return rate;
+  const std::string names[] = {"", fmt::to_string(broker)};  // the default of all brokers, and then its own value
+  for (const std::string& name : names) {
+    const metadata::ConfigsRef configs = image.configs({metadata::ResourceType::broker, name});
+    if (const auto found = configs->find(side + ".replication.throttled.rate"); found != configs->end())
+      std::from_chars(found->second.data(), found->second.data() + found->second.size(), rate);
+  }
+  return std::max<int64_t>(rate, 1);
+}
+
+Finding copyFinding(const std::string& topic, NodeId target, const PendingCopy& copy, std::string_view obstacle) {
+  const std::string what =
+      fmt::format("The reassignment of {} to broker {}", monitor::partitionList(topic, copy.partitions), target);
+  Finding finding{.cause = "reassignment-running",
+                  .severity = Severity::info,
+                  .summary = what + " is in progress.",
+                  .evidence = {"It ends when the new replicas are in the ISR."},
+                  .next = "mq reassign status",
+                  .subject = Subject{Subject::Kind::topic, topic}};
+  if (!obstacle.empty() || copy.lacksLeader) {
+    finding.cause = "reassignment-stuck";
+    finding.severity = Severity::problem;
+    finding.summary =
+        fmt::format("{} cannot end, because {}.", what, obstacle.empty() ? "no leader serves the records" : obstacle);
+    if (!obstacle.empty()) finding.next = Subject::broker(target).explainCommand();
+  } else if (copy.rate != INT64_MAX) {
+    const int64_t seconds = copy.bytes / copy.rate;
+    finding.evidence.push_back(fmt::format("The throttle is {}/s, so the whole copy of {} takes at least {}.",
+                                           humanBytes(static_cast<uint64_t>(copy.rate)),
+                                           humanBytes(static_cast<uint64_t>(copy.bytes)),
+                                           humanDuration(static_cast<uint64_t>(seconds) * 1000)));
+    if (seconds <= (copy.rate < kUsualThrottleMin ? kLowThrottleSecondsMax : kThrottleSecondsMax)) return finding;
+    finding.cause = "reassignment-slow";
+    finding.severity = Severity::warning;
+    finding.summary = what + " is held back by its throttle.";
+    finding.evidence.emplace_back("Raise leader.replication.throttled.rate and follower.replication.throttled.rate.");
+  }
+  return finding;
+}
+
+}  // namespace
+
+Co<void> explainReassignments(Call& call, std::optional<TopicScope> scope, Explanation& into) {
+  const metadata::ImageRef image = call.context.feed().image();
+  const auto topics = scope ? std::vector{image->topic(scope->topic)} : describableTopics(call);
+  std::vector<TopicPartition> moving;
+  std::set<NodeId> targets;
+  for (const metadata::TopicRef& topic : topics) {
+    for (int32_t index = 0; topic != nullptr && index < topic->partitionCount(); ++index) {
+      const std::vector<NodeId>& adding = topic->partition(index)->adding;
+      if (adding.empty() || (scope && scope->partition.value_or(index) != index)) continue;
+      moving.push_back({topic->name, index});
+      targets.insert(adding.begin(), adding.end());
+    }
+  }
+  auto faults = co_await findStorageFaults(call, std::move(targets));
+  const GatheredOffsets offsets = co_await gatherOffsets(call.service, moving);
+  const bool seesSizes = call.context.allows(call.principal, security::onCluster(admin::Operation::describe));
+
+  std::map<std::pair<std::string, NodeId>, PendingCopy> copies;
+  for (size_t i = 0; i < moving.size(); ++i) {
+    const std::string& topic = moving[i].topic;
+    const metadata::Partition partition = *image->topic(topic)->partition(moving[i].partition);
+    for (const NodeId target : partition.adding) {
+      if (std::ranges::count(partition.isr, target) > 0) continue;
+      PendingCopy& copy = copies[{topic, target}];
+      copy.partitions.push_back(moving[i].partition);
+      copy.lacksLeader |= partition.leader == kNoNode;
+      if (!seesSizes || !offsets.partitions[i]) continue;
+      copy.bytes += offsets.partitions[i]->bytes;
+      copy.rate = std::min({copy.rate, copyRateLimit(*image, topic, partition.leader, "leader"),
+                            copyRateLimit(*image, topic, target, "follower")});
+    }
+  }
+  for (const auto& [key, copy] : copies) {
+    const metadata::Broker* broker = image->broker(key.second);
+    const bool isDown = broker == nullptr || !broker->mayHold();
+    into.findings.push_back(
+        copyFinding(key.first, key.second, copy, isDown ? "that broker is down or stalled" : faults[key.second]));
+  }
+}
+
+}  // namespace mq::api

@@ -1,0 +1,96 @@
+#include "api/explain/sweep.h"
+
+#include "api/cluster_access.h"
+#include "api/cluster_facts.h"
+#include "api/explain/client_activity.h"
+#include "api/service.h"
+#include "api/topic_lookup.h"
+#include "monitor/groups/group_sweep.h"
+#include "monitor/history/client_history.h"
+#include "monitor/history/event_store.h"
+#include "monitor/rules/brokers.h"
+#include "monitor/rules/cluster.h"
+#include "monitor/rules/slow_produce.h"
+
+namespace mq::api {
+namespace {
+
+constexpr Duration kOwnSweepTimeout = 8s;  // the broker itself may wait twice for a silent one
+
+// A null principal sees everything.
+Co<monitor::GroupSweep> ownConcerns(Call& call, const security::Principal* principal) {
+  Service& service = call.service;
+  // In an idle cluster, scrapes must not make every broker call every other.
+  monitor::ClientActivity activity{.isComplete = false};
+  if (principal != nullptr || service.groups().hasLag()) activity = co_await gatherClientActivity(call);
+  monitor::GroupSweep sweep =
+      co_await sweepGroups(call.context, service.groups(), service.events(), activity, principal);
+  if (principal != nullptr && !isAllowedOnCluster(call, admin::Operation::describe)) co_return std::move(sweep);
+
+  std::vector<Finding> findings = co_await explainOwnProduce(call.context, service.sampler(), std::nullopt);
+  const monitor::DiskForecast forecast = co_await forecastDisk(call.context, service.sampler());
+  findings.push_back(diskFinding(call.context.node(), forecast, service.sampler().uptime()));
+  for (Finding& finding : findings) {
+    if (!finding.subject) finding.subject = Subject::broker(call.context.node());
+    if (finding.isConcern()) sweep.concerns.push_back(std::move(finding));
+  }
+  co_return std::move(sweep);
+}
+
+}  // namespace
+
+Co<void> sweepDiagnosis(Call& call, Explanation& into) {
+  ClusterFacts gathered = co_await gatherClusterFacts(call, kAllSurveyParts);
+  into.unavailableBrokers = std::move(gathered.unavailableBrokers);
+  auto judge = [facts = std::move(gathered.facts)] { return admin::findingsOf(facts); };
+  std::vector<admin::Finding> diagnosed = co_await call.context.shard().run(Pool::compute, std::move(judge));
+  for (admin::Finding& finding : diagnosed) into.findings.push_back(monitor::findingOf(std::move(finding)));
+  if (isAllowedOnCluster(call, admin::Operation::describe))
+    into.add(explainElections(call.service.events().find(monitor::electionsQuery(call.context.shard().wallNow()))));
+}
+
+Co<void> sweepBrokers(Call& call, Explanation& into) {
+  const std::vector<BrokerReply> replies = co_await call.askBrokers("explain.own-sweep", {}, kOwnSweepTimeout);
+  for (const auto& [broker, result] : replies) {
+    if (result.errorCode() == Error::unsupportedVersion) {
+      into.gaps.push_back(fmt::format("Broker {} runs a version that cannot check all of its groups at once.", broker));
+    } else if (!result) {
+      into.unavailableBrokers.push_back(broker);
+    } else {
+      into.add(monitor::findingsIn(*result));
+      into.omitted += result->at("omitted").get<size_t>();
+      if (!result->at("complete").get<bool>())
+        into.gaps.push_back(fmt::format("Broker {} has not loaded all of its groups.", broker));
+    }
+  }
+}
+
+Co<void> sweepTransactions(Call& call, Explanation& into) {
+  std::vector<metadata::TopicRef> topics = describableTopics(call);
+  std::ranges::sort(topics, {}, &metadata::Topic::name);
+  std::vector<TopicPartition> partitions;
+  for (const metadata::TopicRef& topic : topics)
+    for (int32_t index = 0; index < topic->partitionCount(); ++index) partitions.push_back({topic->name, index});
+  co_await explainTransactions(call, std::move(partitions), into);
+}
+
+Reply sweepOwnBroker(Call& call) {
+  monitor::GroupSweep sweep = co_await ownConcerns(call, &call.principal);
+  const size_t omitted = rankConcerns(sweep.concerns, kFindingsMax);
+  co_return Json{{"findings", monitor::jsonOf(sweep.concerns)}, {"omitted", omitted}, {"complete", sweep.isComplete}};
+}
+
+Reply countOwnFindings(Call& call) {
+  const monitor::GroupSweep sweep = co_await ownConcerns(call, nullptr);
+  std::map<Severity, int64_t> counts;
+  for (const Finding& finding : sweep.concerns) ++counts[finding.severity];
+  for (const auto& [incident, entry] : call.service.options().clients->entries())
+    if (incident.error != Error::none)
+      ++counts[monitor::severityOfRefusal(incident, entry.tally, call.context.shard().wallNow())];
+  metrics::ShardMetrics& gauges = call.service.options().registries.front()->shard;
+  gauges.findingProblems.set(counts[Severity::problem]);
+  gauges.findingWarnings.set(counts[Severity::warning]);
+  co_return Json::object();
+}
+
+}  // namespace mq::api

@@ -1,0 +1,118 @@
+#include "kafka/refusals.h"
+
+#include <algorithm>
+
+#include "kafka/server.h"
+#include "security/refusal.h"
+
+namespace mq::kafka {
+namespace {
+
+constexpr size_t kRefusalsPerResponseMax = 16;
+
+// One structure of a response, with those that contain it.
+struct ResponsePart {
+  const wire::Structure& structure;
+  const void* object;
+  const ResponsePart* outer;
+
+  const void* valueOf(const wire::Field& field) const {  // null: the value is null
+    const void* value = static_cast<const uint8_t*>(object) + field.offset;
+    return field.optional != nullptr ? field.optional->get(value) : value;
+  }
+
+  const void* find(wire::Type type, std::string_view name) const {
+    for (const wire::Field& field : structure.fields)
+      if (field.type == type && field.array == nullptr && field.name == name) return valueOf(field);
+    return nullptr;
+  }
+
+  std::string_view text(std::string_view name) const {
+    const auto* value = static_cast<const std::string*>(find(wire::Type::string, name));
+    return value == nullptr ? std::string_view() : std::string_view(*value).substr(0, security::kIncidentNameBytesMax);
+  }
+};
+
+bool isErrorField(const wire::Field& field) {
+  if (field.type != wire::Type::int16) return false;
+  const std::string_view name = field.name;
+  return name == "errorCode" || name == "partitionErrorCode" || name == "acknowledgeErrorCode";
+}
+
+class ErrorCounter {
+ public:
+  explicit ErrorCounter(const Request& request) : request_(request) {}
+
+  bool hasFound() const { return !counted_.empty(); }
+
+  void walk(const ResponsePart& part) {
+    for (const wire::Field& field : part.structure.fields) {
+      if (isErrorField(field)) {
+        if (const Error error = *static_cast<const Error*>(part.valueOf(field)); error != Error::none)
+          count(part, error);
+      } else if (field.type == wire::Type::structure && field.array != nullptr) {
+        const void* array = part.valueOf(field);
+        if (array == nullptr) continue;
+        const auto* element = static_cast<const uint8_t*>(field.array->data(array));
+        for (size_t left = field.array->size(array); left > 0; --left, element += field.array->stride)
+          walk({*field.structure, element, &part});
+      }
+    }
+  }
+
+ private:
+  // The partitions of one topic that have the same error count once.
+  void count(const ResponsePart& part, Error error) {
+    if (counted_.size() == kRefusalsPerResponseMax) return;
+    std::pair refusal(error, resourceOfRequest());
+    if (refusal.second.empty()) refusal.second = resourceOf(part);
+    if (std::ranges::count(counted_, refusal) > 0) return;
+    Server& server = request_.server;
+    security::recordRefusal(server.audit().incidents(), request_.session.principal, request_.api.name, refusal.second,
+                            {error, std::string(part.text("errorMessage"))}, server.shard().wallNow());
+    counted_.push_back(std::move(refusal));
+  }
+
+  std::string resourceOfRequest() const {
+    if (request_.api.name == "Produce") return "";
+    const SessionActivity& activity = request_.session.activity;
+    for (const wire::Field& field : request_.api.request.body.fields) {
+      const std::string_view name = field.name;
+      if (field.optional == nullptr && name == "groupId" && !activity.group.empty()) return "Group:" + activity.group;
+      if ((name == "transactionalId" || name == "v3AndBelowTransactionalId") && !activity.transactionalId.empty() &&
+          request_.api.needs.group == security::Operation{})
+        return "TransactionalId:" + activity.transactionalId;
+    }
+    return "";
+  }
+
+  // The outermost name counts: a group comes before its topics.
+  std::string resourceOf(const ResponsePart& part) const {
+    static constexpr std::pair<std::string_view, std::string_view> kTypeByField[] = {
+        {"groupId", "Group"},   {"transactionalId", "TransactionalId"},
+        {"name", "Topic"},      {"topic", "Topic"},
+        {"topicName", "Topic"}, {"resourceName", "Config"},
+        {"key", "Coordinator"}};
+    if (part.outer == nullptr) return "";
+    if (std::string outer = resourceOf(*part.outer); !outer.empty()) return outer;
+    for (const auto& [field, type] : kTypeByField)
+      if (const std::string_view name = part.text(field); !name.empty()) return fmt::format("{}:{}", type, name);
+    const auto* id = static_cast<const Uuid*>(part.find(wire::Type::uuid, "topicId"));
+    if (id == nullptr) return "";
+    const metadata::TopicRef topic = request_.server.image().topic(*id);
+    return topic != nullptr ? "Topic:" + topic->name : "TopicId:" + id->toString();
+  }
+
+  const Request& request_;
+  std::vector<std::pair<Error, std::string>> counted_;
+};
+
+}  // namespace
+
+void countErrors(const Request& request, const wire::Message& descriptor, const void* response) {
+  ErrorCounter counter(request);
+  counter.walk({descriptor.body, response, nullptr});
+  if (counter.hasFound()) request.server.metrics(request.api).errors.add();
+}
+
+}  // namespace mq::kafka

@@ -1,0 +1,28 @@
+// Finds the errors in a response of any API, and counts them for the metrics and for `mq explain`.
+#pragma once
+#include "kafka/request.h"
+
+namespace mq::kafka {
+
+// Most responses do not repeat the group or transactional id of their request, so the session keeps it. Only Produce
+// requests overlap on a connection, and they do not call this.
+template <class M>
+void noteSubject(Session& session, const M& message) {
+  if constexpr (requires { message.groupId.size(); }) session.activity.setGroup(message.groupId);
+  if constexpr (requires { message.transactionalId.size(); })
+    session.activity.setTransactionalId(message.transactionalId);
+  if constexpr (requires { message.v3AndBelowTransactionalId; })
+    session.activity.setTransactionalId(message.v3AndBelowTransactionalId);
+  if constexpr (requires { message.transactionalId->size(); })
+    session.activity.setTransactionalId(message.transactionalId.value_or(""));
+}
+
+void countErrors(const Request& request, const wire::Message& descriptor, const void* response);
+
+// It walks the whole response, so Produce and Fetch call it only if they have set an error.
+template <class M>
+void countErrors(const Request& request, const M& response) {
+  countErrors(request, M::kDescriptor, &response);
+}
+
+}  // namespace mq::kafka

@@ -1,0 +1,219 @@
+#include "monitor/rules/clients.h"
+
+#include <algorithm>
+#include <tuple>
+
+#include "base/escape.h"
+#include "base/wording.h"
+#include "security/refusal.h"
+
+namespace mq::monitor {
+namespace {
+
+using security::ErrorWeight;
+using security::Incident;
+
+constexpr size_t kListedNamesMax = 5;
+constexpr uint64_t kErrorsForRepeated = 5;
+constexpr int64_t kErrorLastingMs = 10'000;
+constexpr std::string_view kTopicResource = "Topic:", kGroupResource = "Group:";
+
+struct ClientTrouble {
+  Incident incident;
+  std::optional<std::string> cure;
+  security::IncidentTally tally;
+  Subject subject;
+  Severity refusalSeverity;
+  std::set<std::string> clientIds = {}, hosts = {}, brokers = {};
+};
+
+Subject subjectOfIncident(const Incident& incident) {
+  return {Subject::Kind::client, incident.clientId.empty() ? incident.host : incident.clientId};
+}
+
+// Where to look, if the error's own text does not say it.
+std::string_view adviceForError(Error error) {
+  switch (error) {
+    case Error::messageTooLarge: return "Send smaller batches, or raise max.message.bytes of the topic.";
+    case Error::invalidTimestamp: return "Check the producer's clock, and the topic's limits for timestamps.";
+    case Error::inconsistentGroupProtocol:
+      return "All members need a common assignor in partition.assignment.strategy.";
+    case Error::invalidSessionTimeout:
+      return "The limits are group.min.session.timeout.ms and group.max.session.timeout.ms.";
+    case Error::invalidTransactionTimeout: return "The limit is transaction.max.timeout.ms.";
+    case Error::fencedInstanceId:
+    case Error::unreleasedInstanceId: return "Look for two consumers with the same group.instance.id.";
+    case Error::producerFenced:
+    case Error::invalidProducerEpoch:
+      return "Two producers have the same transactional.id, or a transaction has timed out.";
+    case Error::offsetOutOfRange:
+      return "auto.offset.reset decides where the consumer goes on, so it may skip records.";
+    case Error::notLeaderOrFollower:
+      return "If this lasts, check that each advertised address leads to its own broker.";
+    default: return "";
+  }
+}
+
+Finding describeRefusal(const ClientTrouble& trouble) {
+  const Incident& incident = trouble.incident;
+  const std::string who = someNames(trouble.clientIds.empty() ? trouble.hosts : trouble.clientIds);
+  const std::string where = incident.resource.empty() ? "" : " on " + incident.resource;
+  Finding finding{.cause = "request-refused",
+                  .severity = trouble.refusalSeverity,
+                  .summary = incident.action == security::kConnectionRequest
+                                 ? fmt::format("A broker closed or refused the connection of {}{}.", who, where)
+                                 : fmt::format("{} of {}{} failed with {}: {}.", incident.action, who, where,
+                                               incident.error, meaningOf(incident.error)),
+                  .next = "mq topic list"};
+  if (std::string_view reason = trouble.tally.reason; !reason.empty())
+    finding.evidence.push_back(fmt::format("The reason was: {}{}", reason, reason.ends_with('.') ? "" : "."));
+  if (!trouble.cure) finding.evidence.emplace_back("The topic exists now.");
+  if (const std::string_view advice = adviceForError(incident.error); !advice.empty())
+    finding.evidence.emplace_back(advice);
+  if (incident.kind == Incident::Kind::retried && !finding.isConcern())
+    finding.evidence.emplace_back("Healthy clients get this error at times too.");
+  return finding;
+}
+
+Finding describeDenial(const ClientTrouble& trouble) {
+  const Incident& incident = trouble.incident;
+  const std::string what =
+      fmt::format("{} was denied {} on {}", incident.principal, incident.action, incident.resource);
+  const std::string reason = fmt::format("The reason was: {}.", trouble.tally.reason);
+  if (!trouble.cure)
+    return {.cause = "access-restored",
+            .summary = what + ", and is allowed now.",
+            .evidence = {reason},
+            .next = "mq acl list"};
+  Finding finding{.cause = "access-denied", .summary = what + ".", .evidence = {reason}};
+  if (incident.action == "Describe" && !incident.resource.starts_with("Cluster:"))
+    finding.evidence.emplace_back(
+        "A client asks for Describe first. A consumer then needs Read, and a producer Write.");
+  if (incident.action == "DescribeConfigs") {
+    finding.severity = Severity::warning;
+    finding.evidence.emplace_back("Some clients ask for the settings, and work without them.");
+  }
+  return finding;
+}
+
+Finding describeFailedLogin(const ClientTrouble& trouble) {
+  const Incident& incident = trouble.incident;
+  std::string what = fmt::format("A login as {} failed", incident.principal);
+  if (incident.principal == security::kAnonymous)
+    what = fmt::format("A {} from {} failed", incident.action == "Login:TLS" ? "TLS handshake" : "login",
+                       someNames(trouble.hosts));
+  const std::vector<std::string> evidence = {
+      fmt::format("The reason was: {}.", trouble.tally.reason),
+      fmt::format("The attempt was {} on {}.", incident.action, incident.resource)};
+  if (!trouble.cure)
+    return {.cause = "login-restored",
+            .summary = what + ", and the client has logged in since.",
+            .evidence = evidence,
+            .next = "mq user list"};
+  return {.cause = "login-failed", .summary = what + ".", .evidence = evidence};
+}
+
+Finding describeThrottling(const ClientTrouble& trouble) {
+  const Incident& incident = trouble.incident;
+  const std::string what =
+      fmt::format("{} was throttled by the quota {}",
+                  incident.principal.empty() ? someNames(trouble.hosts) : incident.principal, incident.action);
+  std::vector<std::string> evidence = {
+      fmt::format("The quota on each broker was {}.", trouble.tally.reason),
+      fmt::format("The longest delay was {}.", humanDuration(static_cast<uint64_t>(trouble.tally.longestDelay / 1ms)))};
+  if (!trouble.tally.topics.empty())
+    evidence.push_back(fmt::format("It produced to {}.", someNames(trouble.tally.topics)));
+  if (!trouble.cure)
+    return {.cause = "quota-changed",
+            .summary = what + ", which has changed since.",
+            .evidence = evidence,
+            .next = "mq quota list"};
+  return {.cause = "throttled", .severity = Severity::warning, .summary = what + ".", .evidence = evidence};
+}
+
+Finding findingOfTrouble(const ClientTrouble& trouble, WallMs now) {
+  const auto ago = [&](WallMs time) {
+    return humanDuration(static_cast<uint64_t>(std::max<int64_t>(now - time, 0))) + " ago";
+  };
+  const Incident::Kind kind = trouble.incident.kind;
+  Finding finding = kind == Incident::Kind::denied        ? describeDenial(trouble)
+                    : kind == Incident::Kind::loginFailed ? describeFailedLogin(trouble)
+                    : kind == Incident::Kind::throttled   ? describeThrottling(trouble)
+                                                          : describeRefusal(trouble);
+  const security::IncidentTally& tally = trouble.tally;
+  finding.subject = trouble.subject;
+  finding.weight = static_cast<int64_t>(tally.count);
+  if (!trouble.cure || now - tally.last >= kRecentIncidentMs) finding.severity = Severity::info;
+  if (trouble.cure) finding.next = *trouble.cure;
+  finding.evidence.push_back(
+      tally.count == 1 ? fmt::format("It happened once, {}, on broker {}.", ago(tally.last), someNames(trouble.brokers))
+                       : fmt::format("It happened {} times on broker {}, first {} and last {}.", tally.count,
+                                     someNames(trouble.brokers), ago(tally.first), ago(tally.last)));
+  finding.evidence.push_back(
+      fmt::format("The client came from {}{}.", someNames(trouble.hosts),
+                  trouble.clientIds.empty() ? "" : ", with the client id " + someNames(trouble.clientIds)));
+  return finding;
+}
+
+}  // namespace
+
+std::string someNames(const std::set<std::string>& names) {
+  std::vector<std::string> listed(names.begin(), names.end());
+  listed.resize(std::min(names.size(), kListedNamesMax));
+  return fmt::format("{}{}", fmt::join(listed, ", "),
+                     names.size() > listed.size() ? fmt::format(" and {} more", names.size() - listed.size()) : "");
+}
+
+bool namesClient(std::string_view subject, const security::Principal& client) {
+  subject = subject.substr(0, security::kIncidentNameBytesMax);
+  return subject == client.clientId || subject == client.name || subject == client.user() || subject == client.host;
+}
+
+bool IncidentFilter::matches(const Incident& incident, const security::IncidentTally& tally) const {
+  const auto isOn = [&](std::string_view type, const std::string& name) {
+    return incident.resource == (std::string(type) + name).substr(0, security::kIncidentNameBytesMax);
+  };
+  if (client) return namesClient(*client, {incident.principal, incident.host, incident.clientId});
+  if (topic) return isOn(kTopicResource, *topic) || tally.topics.contains(*topic);
+  if (!group || isOn(kGroupResource, *group)) return true;
+  if (!memberClients.contains(incident.clientId)) return false;
+  if (incident.kind == Incident::Kind::throttled) return tally.topics.empty();
+  return incident.action != "Produce" && incident.action != "Write" && incident.resource.starts_with(kTopicResource) &&
+         memberTopics.contains(incident.resource.substr(kTopicResource.size()));
+}
+
+Severity severityOfRefusal(const Incident& incident, const security::IncidentTally& tally, WallMs now) {
+  const ErrorWeight weight = security::weightOf(incident.action, incident.error);
+  const bool isPresent = now - tally.last < security::quietAfter(weight) / 1ms;
+  if (weight == ErrorWeight::always && now - tally.last < kRecentIncidentMs)
+    return isPresent ? Severity::problem : Severity::warning;
+  if (weight == ErrorWeight::routine || !isPresent || tally.count < kErrorsForRepeated) return Severity::info;
+  if (tally.last - tally.first >= kErrorLastingMs) return Severity::problem;
+  return weight == ErrorWeight::ifLasting ? Severity::info : Severity::warning;
+}
+
+std::vector<Finding> explainIncidents(std::vector<BrokerIncident> incidents, WallMs now) {
+  std::ranges::stable_sort(incidents, std::greater(), [](const BrokerIncident& one) { return one.tally.last; });
+  std::vector<ClientTrouble> troubles;
+  std::map<std::tuple<Incident, std::optional<std::string>, Severity>, size_t> indexes;
+  for (auto& [broker, incident, tally, cure] : incidents) {
+    // Each client is judged alone: one error for each of many clients is no repetition.
+    const Severity severity = incident.error == Error::none ? Severity::info : severityOfRefusal(incident, tally, now);
+    Subject subject = subjectOfIncident(incident);
+    const std::string clientId = std::exchange(incident.clientId, "");
+    const std::string host = std::exchange(incident.host, "");
+    const auto [known, isNew] = indexes.try_emplace({incident, cure, severity}, troubles.size());
+    if (isNew) troubles.push_back({incident, cure, tally, std::move(subject), severity});
+    ClientTrouble& trouble = troubles[known->second];
+    if (!isNew) trouble.tally.add(tally);
+    if (!clientId.empty()) trouble.clientIds.insert(quoteShort(clientId));
+    trouble.hosts.insert(host);
+    trouble.brokers.insert(fmt::to_string(broker));
+  }
+  std::vector<Finding> findings;
+  findings.reserve(troubles.size());
+  for (const ClientTrouble& trouble : troubles) findings.push_back(findingOfTrouble(trouble, now));
+  return findings;
+}
+
+}  // namespace mq::monitor

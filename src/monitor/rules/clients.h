@@ -1,0 +1,38 @@
+// The rules about clients: why was one refused, denied or throttled, and why did its login fail? Pure.
+#pragma once
+#include "monitor/finding.h"
+#include "security/incident_log.h"
+
+namespace mq::monitor {
+
+// An older incident is history: the client has stopped trying.
+inline constexpr int64_t kRecentIncidentMs = int64_t{15} * 60 * 1000;
+
+// Selects the incidents of one subject. Without a subject it selects all.
+struct IncidentFilter {
+  std::optional<std::string> client = std::nullopt, topic = std::nullopt, group = std::nullopt;
+  std::optional<NodeId> broker = std::nullopt;
+  // Of a group: the client ids of its members and their topics. A Fetch names no group.
+  std::set<std::string> memberClients = {}, memberTopics = {};
+
+  bool matches(const security::Incident& incident, const security::IncidentTally& tally) const;
+};
+
+bool namesClient(std::string_view subject, const security::Principal& client);
+
+struct BrokerIncident {
+  NodeId broker;
+  security::Incident incident;
+  security::IncidentTally tally;
+  std::optional<std::string> cure = std::nullopt;  // the next command; nullopt: the cause has ended
+};
+
+// Joins the incidents that have the same cause and the same cure. The latest comes first.
+std::vector<Finding> explainIncidents(std::vector<BrokerIncident> incidents, WallMs now);
+
+// Of a response with an error.
+Severity severityOfRefusal(const security::Incident& incident, const security::IncidentTally& tally, WallMs now);
+
+std::string someNames(const std::set<std::string>& names);  // "a, b, c, d, e and 3 more"
+
+}  // namespace mq::monitor

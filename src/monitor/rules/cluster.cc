@@ -1,0 +1,79 @@
+#include "monitor/rules/cluster.h"
+
+#include <algorithm>
+#include <cctype>
+
+#include "base/wording.h"
+
+namespace mq::monitor {
+namespace {
+
+constexpr size_t kDiagnosedItemsShown = 5;
+constexpr int64_t kElectionsWithinMs = 600'000;
+constexpr int64_t kSpareElectionsMax = 4;
+
+std::string asSentence(std::string text) {
+  if (!text.empty()) text.front() = static_cast<char>(std::toupper(static_cast<unsigned char>(text.front())));
+  return text + ".";
+}
+
+bool isNewToDoctor(const Finding& finding) {
+  if (finding.cause == "controller-unstable" || finding.cause == "reassignment-slow") return true;
+  return finding.severity == Severity::problem && finding.subject && finding.subject->kind >= Subject::Kind::topic;
+}
+
+}  // namespace
+
+Finding findingOf(admin::Finding diagnosed) {
+  Finding finding{.cause = std::move(diagnosed.check),
+                  .severity = diagnosed.isProblem ? Severity::problem : Severity::warning,
+                  .summary = asSentence(std::move(diagnosed.what)),
+                  .evidence = std::move(diagnosed.items),
+                  .next = "mq doctor",
+                  .subject = Subject()};
+  cutEvidence(finding.evidence, kDiagnosedItemsShown);
+  finding.evidence.push_back("What to do: " + diagnosed.todo);
+  if (diagnosed.broker >= 0) finding.next = Subject::broker(NodeId(diagnosed.broker)).explainCommand();
+  if (!diagnosed.topic.empty()) finding.next = Subject{Subject::Kind::topic, diagnosed.topic}.explainCommand();
+  return finding;
+}
+
+bool canSweep(const admin::Facts& facts) {
+  return !facts.noQuorum && std::ranges::none_of(facts.nodes, [](const admin::NodeFacts& node) {
+    return node.unreachable && !node.isFenced;
+  });
+}
+
+void addSweep(const std::vector<Finding>& sweep, std::string_view flags, std::vector<admin::Finding>& into) {
+  std::map<std::string, std::vector<std::string>> byCause;
+  for (const Finding& finding : sweep)
+    if (isNewToDoctor(finding))
+      byCause[finding.cause].push_back(
+          fmt::format("{}: {}", finding.subject.value_or(Subject()).toString(), finding.summary));
+  for (auto& [cause, items] : byCause) {
+    std::string what = fmt::format("{} the cause {}", counted(items.size(), "finding has", "findings have"), cause);
+    into.push_back({.check = cause,
+                    .what = std::move(what),
+                    .items = std::move(items),
+                    .todo = fmt::format("read the evidence: mq explain{}{}", flags.empty() ? "" : " ", flags)});
+  }
+}
+
+EventQuery electionsQuery(WallMs now) {
+  return {.kinds = {"controller-elected", "broker-started"}, .since = now - kElectionsWithinMs};
+}
+
+std::vector<Finding> explainElections(const std::vector<Event>& events) {
+  const int64_t elections = std::ranges::count(events, "controller-elected", &Event::kind);
+  const int64_t starts = std::ssize(events) - elections;  // each may have caused an election
+  if (elections - starts <= kSpareElectionsMax) return {};
+  return {{.cause = "controller-unstable",
+           .severity = Severity::warning,
+           .summary = fmt::format("A controller was elected {} times in the last {}.", elections,
+                                  humanDuration(kElectionsWithinMs)),
+           .evidence = {"Voters that are overloaded, have slow disks or lose packets miss the election timeout."},
+           .next = "mq cluster events --kind controller",
+           .subject = Subject()}};
+}
+
+}  // namespace mq::monitor

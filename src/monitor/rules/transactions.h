@@ -1,0 +1,34 @@
+// Whether an open transaction is a concern. Its age alone says nothing: a sink commits only at its checkpoints. Pure.
+#pragma once
+#include <algorithm>
+
+#include "admin/transaction_view.h"
+#include "monitor/client_activity.h"
+#include "security/incident_log.h"
+
+namespace mq::monitor {
+
+struct ProducerLiveness {
+  int64_t silentMs = 0;
+  bool isGone = false;  // no broker has a connection of it
+  bool isStalled = false;
+};
+
+// `lastRecordMs` is the producer's own timestamp. It counts only if no connection knows the time of the last write.
+inline ProducerLiveness livenessOf(const admin::TransactionView& transaction, int64_t lastRecordMs,
+                                   const ClientActivity& activity, int64_t nowMs) {
+  constexpr int64_t kReconnectMs = 10'000;
+  constexpr int64_t kSilentMaxMs = 90'000;  // longer than the usual checkpoint interval of a minute
+  const auto seen = activity.producerSilenceMs.find(transaction.id.substr(0, security::kIncidentNameBytesMax));
+  const bool isConnected = seen != activity.producerSilenceMs.end();
+  int64_t silentMs = isConnected ? seen->second : INT64_MAX;
+  if ((silentMs == INT64_MAX || !activity.isComplete) && lastRecordMs >= 0 && lastRecordMs <= nowMs)
+    silentMs = std::min(silentMs, nowMs - lastRecordMs);
+  silentMs = std::min(silentMs, nowMs - transaction.startedMs);
+  const bool isGone = !isConnected && activity.isComplete;
+  const int64_t limitMs =
+      isGone ? kReconnectMs : std::clamp(int64_t{transaction.timeoutMs} * 3 / 4, kReconnectMs, kSilentMaxMs);
+  return {.silentMs = silentMs, .isGone = isGone, .isStalled = silentMs >= limitMs};
+}
+
+}  // namespace mq::monitor
