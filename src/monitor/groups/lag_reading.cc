@@ -82,7 +82,8 @@ GroupLag committedOf(const coordinator::GroupSummary& group) {
   lag.group = group.id;
   for (const auto& [topic, positions] : group.offsets)
     for (const coordinator::GroupPosition& position : positions)
-      lag.lags[{topic, position.partition}].committed = position.offset.value();
+      lag.lags[{topic, position.partition}] = {.committed = position.offset.value(),
+                                               .finished = position.finishedCount};
   for (const auto& [topic, partitions] : group.assigned)
     for (const int32_t partition : partitions) lag.lags.try_emplace({topic, partition});
   return lag;

@@ -322,7 +322,7 @@ class LagRules {
          .summary = fmt::format("The oldest record of {} has not been acknowledged for {}.",
                                 laggingName(*stalled.front()->partition), spanText(stalled.front()->stalledMs)),
          .evidence = evidenceFor(stalled),
-         .next = "mq share locks " + operandWords({status_.id})});
+         .next = lagCommand(group_)});
   }
 
   void explainStalled() {
