@@ -133,8 +133,8 @@ void StreamsGroup::addPartitions(const Assignment& assignment, Role role,
     for (const auto& [topic, count] : subtopologies_[subtopologyOf(id)].sources) {
       if (*partitions.begin() >= count) continue;
       std::vector<int32_t>& list = into[topic];
-      const auto added = list.insert(list.end(), partitions.begin(), partitions.lower_bound(count));
-      std::ranges::inplace_merge(list, added);
+      list.insert(list.end(), partitions.begin(), partitions.lower_bound(count));
+      std::ranges::sort(list);
     }
   }
 }

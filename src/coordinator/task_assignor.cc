@@ -48,7 +48,7 @@ class TaskAssignor {
     };
     // In this order, a member with too many tasks loses some of each subtopology.
     std::vector<StreamsTask> byPartition = tasks;
-    std::ranges::stable_sort(byPartition, {}, &StreamsTask::partition);
+    std::ranges::sort(byPartition, {}, [](const StreamsTask& task) { return std::pair(task.partition, task); });
     for (const StreamsTask& task : byPartition)
       for (const size_t member : owners[task]) offer(task, member);
     for (MembersByTask* withState : {&wasActive_, &wasStandby_, &onDisk_}) {

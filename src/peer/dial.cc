@@ -58,7 +58,8 @@ Co<Dialed> dial(Shard& shard, const Identity& self, Dial request) {
   } catch (...) {
     failure.emplace(caughtException());
   }
-  std::ranges::stable_partition(addresses, [&](const Address& address) { return address == request.preferred; });
+  if (auto at = std::ranges::find(addresses, request.preferred); at != addresses.end())
+    std::rotate(addresses.begin(), at, at + 1);
   std::vector<Address> known = addresses;
   for (size_t i = 0;; ++i) {
     // After every attempt, because the node may have greeted meanwhile.
