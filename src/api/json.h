@@ -1,6 +1,6 @@
 // The JSON values of the API.
 #pragma once
-#include "formats/json_value.h"
+#include "formats/json_tree.h"
 
 namespace mq::api {
 

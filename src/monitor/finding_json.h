@@ -1,6 +1,6 @@
 // A list of findings as JSON: for the API, for `mq explain`, and between brokers.
 #pragma once
-#include "formats/json_value.h"
+#include "formats/json_tree.h"
 #include "monitor/finding.h"
 
 namespace mq::monitor {

@@ -224,7 +224,7 @@ class Restore {
     stored = 0;
     for (auto& [group, starts] : groups) {
       awaitTopics(group, starts);
-      for (const auto& present : shareStarts(tiers_.client(), group)) starts.erase(present.first);
+      for (const auto& present : storedShareStarts(tiers_.client(), group)) starts.erase(present.first);
       stored += storeShareStarts(tiers_.client(), group, starts, outcome_).size();
     }
     if (!groups.empty())

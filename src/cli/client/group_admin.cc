@@ -274,7 +274,7 @@ StoredOffsets storeOffsets(Client& client, const std::string& group, const Store
   return done;
 }
 
-StoredOffsets shareStarts(Client& client, const std::string& group) {
+StoredOffsets storedShareStarts(Client& client, const std::string& group) {
   const auto response = client.callCoordinator(
       group, wire::DescribeShareGroupOffsetsRequest{.groups = {{.groupId = group, .topics = std::nullopt}}},
       [](const auto& answer) { return answer.groups.empty() ? Error::none : answer.groups[0].errorCode; });

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "formats/json_value.h"
+#include "formats/json_tree.h"
 
 namespace mq::monitor {
 

@@ -1,4 +1,4 @@
-#include "formats/json_value.h"
+#include "formats/json_tree.h"
 
 #include <set>
 
