@@ -13,6 +13,7 @@ fuzz_targets = [
   ['frame_fuzz', [kafka_dep]],
   ['api_request_fuzz', [api_dep, http_dep]],
   ['wire_request_fuzz', [wire_dep]],
+  ['share_state_fuzz', [share_dep]],
   ['storage_files_fuzz', [storage_dep]],
   ['storage_log_fuzz', [storage_dep]],
   ['journal_fuzz', [storage_dep]],

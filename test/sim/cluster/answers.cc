@@ -40,4 +40,12 @@ Co<bool> attempted(kj::Promise<void> attempt) {
   co_return done;
 }
 
+Co<void> untilDone(Shard& shard, const char* what, std::function<kj::Promise<Error>()> ask) {
+  const auto judge = [what](Error error) {
+    if (error != Error::none && !isPassing(error)) unexpected(what, error);
+    return error == Error::none ? std::optional(true) : std::nullopt;
+  };
+  co_await patiently<bool>(shard, what, [&] { return ask().then(judge); });
+}
+
 }  // namespace mq::sim

@@ -41,4 +41,7 @@ Co<T> patiently(Shard& shard, const char* what, Ask ask) {
   }
 }
 
+// The same for a request that must end without an error.
+Co<void> untilDone(Shard& shard, const char* what, std::function<kj::Promise<Error>()> ask);
+
 }  // namespace mq::sim

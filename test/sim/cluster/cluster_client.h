@@ -98,8 +98,9 @@ class ClusterClient {
   KJ_DISALLOW_COPY(ClusterClient);
 
   template <class Request>
-  Co<Answer<typename Request::Response>> call(Request request, int16_t version, Duration limit = 30s) {
-    const Route route = routeOf(request);
+  Co<Answer<typename Request::Response>> call(Request request, int16_t version, Duration limit = 30s,
+                                              std::optional<Route> to = std::nullopt) {
+    const Route route = to ? *to : routeOf(request);
     KafkaClient* broker = connected(route);
     if (broker == nullptr) broker = co_await find(route, limit);
     if constexpr (std::is_same_v<Request, wire::FetchRequest>) stamp(request);
@@ -120,6 +121,7 @@ class ClusterClient {
   const std::string& leaderOf(const TopicPartition& partition) const { return leaders_.at(partition); }  // if prepared
   bool asksFor(const std::string& group, const std::string& broker) const;  // takes it for the coordinator
   void close(const char* why);                                              // all connections
+  void forget(const Route& route);
 
  private:
   using Broker = std::string;  // its address
@@ -131,7 +133,6 @@ class ClusterClient {
   Co<KafkaClient*> find(Route route, Duration limit);
   Co<void> learnLeaders(Duration limit);
   Co<void> learnCoordinator(Route route, Duration limit);
-  void forget(const Route& route);
   void stamp(wire::FetchRequest& request) const;
 
   Shard& shard_;

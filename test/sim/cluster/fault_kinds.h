@@ -21,6 +21,7 @@ enum class FaultKind : uint8_t {
   shards,
   damage,
   hang,
+  share,
   tiered,
   tls
 };
@@ -57,6 +58,7 @@ inline constexpr FaultKindInfo kFaultKinds[] = {
       "tier-purged", "tier-recalled", "twin-search"}},
     {FaultKind::tls, "tls", 2, 4, {"peer-tls-steps-differ", "peer-tls-required"}},
     {FaultKind::hang, "hang", 2, 5, {"disk-hung", "shard-hung", "broker-relieved"}},
+    {FaultKind::share, "share", 1, 4, {"share-confirmed", "share-refused", "share-redelivered", "share-letters"}},
 };
 
 // Coverage counters by name: how often a run went through something.

@@ -1,4 +1,5 @@
 mq_sim_sources = files(
+  'queue_stories.cc', 'share_clients.cc', 'work_queue.cc',
   'availability.cc', 'monitor.cc',
   'answers.cc', 'cluster_client.cc', 'fleet.cc', 'group_history.cc', 'group_members.cc', 'history.cc', 'kafka_client.cc',
   'last_epoch.cc', 'main.cc', 'operator.cc', 'outages.cc', 'peer_tls.cc', 'replicas.cc', 'reused_name.cc', 'rollback.cc', 'run.cc',
@@ -11,6 +12,7 @@ mq_sim = executable('mq_sim', custom_target(kwargs: joined_many, input: mq_sim_s
   cpp_pch: '../../../src/runtime/precompiled.h', dependencies: [sim_world_dep, broker_dep, tier_dep, wire_dep, record_dep, sim_allocator])
 test('sim availability', mq_sim, args: ['--availability', '--runs', '84'], suite: 'sim', timeout: 900)
 test('sim cluster', mq_sim, args: ['--suite'], suite: 'sim', timeout: 1500, priority: 50)
+test('sim queues', mq_sim, args: ['--queues', '--runs', '100'], suite: 'sim', timeout: 900)
 test('sim recovery', mq_sim, args: ['--recovery', '--runs', '30'], suite: 'sim', timeout: 900)
 test('sim restores', mq_sim, args: ['--restores', '--runs', '20'], suite: 'sim', timeout: 900)
 test('sim more seeds', mq_sim, args: ['--runs', '10', '--from', '1307225378'], suite: 'sim', timeout: 900)

@@ -26,6 +26,7 @@
 #include "tiering.h"
 #include "transactions.h"
 #include "twins.h"
+#include "work_queue.h"
 #include "workload.h"
 
 namespace mq::sim {
@@ -122,6 +123,7 @@ class Cluster {
     draw("log.open.files.max", 16, has(FaultKind::scarcity) ? 16 : 200);
     draw("metadata.log.max.record.bytes.between.snapshots", 1000, isLarge() ? 2'000'000 : isAlone() ? 100'000 : 4000);
     draw("offsets.topic.num.partitions", 1, 4);
+    set("group.share.min.record.lock.duration.ms", "1000");
     set("group.min.session.timeout.ms", "1000");
     set("group.consumer.min.session.timeout.ms", "1000");
     set("group.consumer.session.timeout.ms", "4000");
@@ -592,8 +594,11 @@ class Cluster {
     ReusedName reused(w, marks);
     std::optional<Twins> twins;
     if (tiering_) co_await twins.emplace(w, marks).create();
+    std::optional<WorkQueue> queue;
+    if (has(FaultKind::share)) co_await queue.emplace(w, fleet_, has(FaultKind::hang)).create();
     started->fulfill();
     std::vector<kj::Promise<void>> actors;
+    if (queue) queue->startActors(actors);
     if (tiering_) actors.push_back(twins->runUntilStopped());
     if (tiering_) actors.push_back(Tiering::reconfigureUntilStopped(w));
     if (hasCachedTopic) actors.push_back(produceLooselyUntilStopped(w, kCachedTopic));
@@ -629,6 +634,7 @@ class Cluster {
     if (!isAlone()) co_await compareReplicas(w, std::move(partitions));
     co_await table.checkReplicas();
     co_await reused.check();
+    if (queue) co_await queue->check();
     groups_.mayBeDeposed(false);
     co_await checkCommits(w, groups_, groupNames_);
     if (!transactions_.producers().empty()) co_await checkTransactions(w, transactions_);

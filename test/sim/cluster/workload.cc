@@ -11,6 +11,7 @@
 #include "reused_name.h"
 #include "runtime/tasks.h"
 #include "scarcity.h"
+#include "share_clients.h"
 #include "table.h"
 #include "tiering.h"
 #include "twins.h"
@@ -241,8 +242,8 @@ int64_t takeRecords(const Workload& w, Bytes left, const TopicPartition& partiti
 
 // Topics of which the History knows nothing.
 bool hasOwnChecks(std::string_view topic) {
-  const std::string_view prefixes[] = {kGroupTopic, "txn-",       kLooseTopic, kTableTopic,
-                                       kWideTopics, kReusedTopic, kBulkTopic,  kTwinTopics};
+  const std::string_view prefixes[] = {kGroupTopic,  "txn-",     kLooseTopic, kTableTopic, kWideTopics,
+                                       kReusedTopic, kBulkTopic, kTwinTopics, kJobTopic,   kLetterTopic};
   return std::ranges::any_of(prefixes, [&](std::string_view prefix) { return topic.starts_with(prefix); });
 }
 

@@ -158,7 +158,8 @@ class RequestRun {
       std::deque<BoundaryClient> clients;
       kj::Promise<void> all = shard.after(kBusyFor).exclusiveJoin(runAuditor(auditor, "audited"));
       for (auto* actor : {runClassicMember, runClassicMember, runClassicMember, runClassicMember, runConsumerMember,
-                          runConsumerMember, runConsumerMember, runProducer, runProducer, runAdministrator}) {
+                          runConsumerMember, runConsumerMember, runProducer, runProducer, runShareWorker,
+                          runShareWorker, runAdministrator}) {
         clients.emplace_back(shard, target_, random_.fork(), BoundaryClient::Mutation::sometimes);
         all = all.exclusiveJoin(actor(clients.back(), names_));
       }

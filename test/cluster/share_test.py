@@ -1,0 +1,182 @@
+"""Share sessions on a real node: metrics, ACLs, quotas, long scans and memory. `mq_sim --queues` has the faults."""
+import io
+import os
+import struct
+
+import openmetrics
+from acl_test import AUTHORIZER
+from transactional import Producer
+from watch_test import Watched, catalog, produce
+from wire import Raw, eventually, frame
+
+GAP, ACCEPT, RELEASE, REJECT, RENEW = range(5)
+TOPIC_DENIED, GROUP_DENIED = 29, 30
+SMALL = ("--set", "offsets.topic.num.partitions=1", "--set", "transaction.state.log.num.partitions=1",
+         "--set", "offsets.commit.timeout.ms=50000")
+
+
+def text(value):
+    return bytes([len(value) + 1]) + value.encode()
+
+
+def structs(items):
+    """A compact array of fewer than 127 structures without tags."""
+    return bytes([len(items) + 1]) + b"".join(item + b"\0" for item in items)
+
+
+class Reply(io.BytesIO):
+    def take(self, form):
+        return struct.unpack(">" + form, self.read(struct.calcsize(">" + form)))
+
+    def length(self):
+        value, shift = 0, 0
+        while (byte := self.read(1)[0]) & 0x80:
+            value, shift = value | (byte & 0x7F) << shift, shift + 7
+        return max((value | byte << shift) - 1, 0)
+
+    def skip_bytes(self):
+        self.read(self.length())
+
+    def structs(self):
+        for _ in range(self.length()):
+            yield
+            self.read(1)
+
+
+class Worker(Raw):
+    """Resets the group to offset 0 of the topic `jobs`, and then keeps one share session."""
+
+    def __init__(self, node, group="workers", partitions=1):
+        super().__init__(node.port, timeout=60)
+        self.group, self.partitions, self.epoch, self.throttle_ms = group, partitions, 0, 0
+        self.topic = eventually(self.reset, within=60)
+        assert self.topic
+
+    def call(self, api, version, body):
+        self.send(frame(api, version, text(self.group) + body + b"\0", flexible=True))
+        reply = Reply(self.receive()[5:])
+        self.throttle_ms, error = reply.take("ih")
+        reply.skip_bytes()
+        return error, reply
+
+    def reset(self):
+        self.call(10, 3, b"\0")
+        error, reply = self.call(91, 0, structs([text("jobs") + structs([struct.pack(">iq", p, 0) for p in range(self.partitions)])]))
+        if error:
+            return None
+        reply.length()
+        reply.skip_bytes()
+        return reply.read(16)
+
+    def fetch(self, *acks, records=500):
+        """The errors, and the acquired (first, last, deliveries). An acknowledgement is (offset, type)."""
+        batches = structs([struct.pack(">qqbb", offset, offset, 2, kind) for offset, kind in acks])
+        named = [struct.pack(">i", p) + batches for p in range(self.partitions) if acks or self.epoch == 0]
+        limits = struct.pack(">6ib?", self.epoch, 0, 0, records << 12, records, 0, 1, records == 0)
+        error, reply = self.call(78, 2, text("member") + limits + structs([self.topic + structs(named)]) + structs([]))
+        if error:
+            return [error]
+        self.epoch += 1
+        found = []
+        reply.take("i")
+        for _topic in reply.structs():
+            reply.read(16)
+            for _partition in reply.structs():
+                for form in ("4xh", "h"):
+                    found += filter(None, reply.take(form))
+                    reply.skip_bytes()
+                reply.take("iix")
+                reply.skip_bytes()
+                found += [reply.take("qqh") for _range in reply.structs()]
+        return found
+
+    def records(self, **limits):
+        return eventually(lambda: self.fetch(**limits), within=60)
+
+
+def configure(node, *settings):
+    node.mq("config", "set", "--group", "workers", *settings)
+
+
+def transaction(node, values):
+    producer = Producer(node, "writer", timeout_ms=600_000).init()
+    assert producer.add("jobs", [0]) == 0 and producer.write("jobs", 0, values) == 0
+    return producer
+
+
+def test_every_outcome_is_counted():
+    with Watched(*SMALL, "--set", "group.share.min.record.lock.duration.ms=1000") as node:
+        def reach(**wanted):
+            def seen():
+                families = node.metrics()
+                return {name: openmetrics.total(families, f"mq_share_{name}") for name in wanted}
+            assert eventually(lambda: seen() == wanted, within=60), seen()
+
+        node.mq("topic", "create", "jobs", "-p", "1")
+        configure(node, "share.delivery.count.limit=2", "errors.deadletterqueue.topic.name=dlq.jobs")
+        assert transaction(node, [b"job"] * 6).end(True) == 0
+        with Worker(node) as worker:
+            assert worker.records() == [(0, 5, 1)]
+            assert worker.fetch((0, ACCEPT), (1, GAP), (2, REJECT), (3, RELEASE), (4, RENEW), records=0) == []
+            reach(sessions=1, partitions=1, acquired_records=6, accepted_records=1, gap_offsets=1, rejected_records=1,
+                  released_records=1, renewed_records=1, open_records=4, archiving_records=1)
+            for name in ("dead_letter_failures", "oldest_open_seconds", "sent_bytes", "store_seconds"):
+                assert eventually(lambda name=name: node.total(f"mq_share_{name}") > 0), name
+            configure(node, "share.record.lock.duration.ms=1000")
+            assert worker.records() == [(3, 3, 2)]
+            reach(expired_records=1, exhausted_records=1)
+            assert eventually(lambda: not worker.fetch() and node.total("mq_share_skipped_offsets") == 1)
+        reach(sessions=0, abandoned_records=2)
+        with Raw(node.port) as raw:
+            raw.send(frame(21, 0, struct.pack(">ih4siiqi", 1, 4, b"jobs", 1, 0, -1, 30_000)))  # DeleteRecords
+            raw.receive()
+        reach(lost_records=2)
+        node.mq("topic", "create", "dlq.jobs", "-c", "errors.deadletterqueue.group.enable=true")
+        reach(dead_letters=2, open_records=0, partitions=0)
+        assert {name for name in catalog() if name.startswith("mq_share_")} <= set(node.metrics())
+
+
+def test_acls_and_quotas_apply_to_the_next_request_of_a_session():
+    with Watched(*SMALL, *AUTHORIZER, "--threads", "1", "--set", "allow.everyone.if.no.acl.found=true") as node:
+        node.mq("topic", "create", "jobs", "-p", "1")
+        produce(node, "jobs", [os.urandom(2000).hex() for _ in range(20)])
+        with Worker(node) as worker:
+            assert worker.records(records=1) == [(0, 0, 1)]
+            node.mq("acl", "add", "--allow", "other", "--op", "read", "-t", "jobs")
+            assert worker.fetch() == [TOPIC_DENIED]
+            assert worker.fetch((0, ACCEPT)) == [TOPIC_DENIED, TOPIC_DENIED]
+            node.mq("acl", "add", "--allow", "other", "--op", "read", "--group", "workers")
+            assert worker.fetch() == [GROUP_DENIED]
+            node.mq("acl", "remove", "--principal", "other", "--yes")
+            assert worker.fetch((0, RELEASE), records=1) == [(0, 0, 2)]
+            node.mq("quota", "set", "--client-id", "raw", "consumer_byte_rate=100")
+            worker.fetch()
+            assert worker.throttle_ms > 0
+
+
+def test_a_million_aborted_records_are_skipped():
+    with Watched(*SMALL) as node:
+        node.mq("topic", "create", "jobs", "-p", "1", "-c", "compression.type=producer")
+        configure(node, "share.isolation.level=read_committed")
+        producer = transaction(node, [b""] * 10_000)
+        for _ in range(99):
+            assert producer.write("jobs", 0, [b""] * 10_000) == 0
+        produce(node, "jobs", ["job"])
+        assert producer.end(False) == 0
+        with Worker(node) as worker:
+            assert worker.records(records=1) == [(1_000_000, 1_000_000, 1)]
+
+
+def test_ten_thousand_idle_share_partitions_take_little_memory():
+    with Watched(*SMALL, "--threads", "1") as node:
+        node.mq("topic", "create", "jobs", "-p", "100")
+        workers = [Worker(node, f"group{number}", 100) for number in range(100)]
+        before = node.rss_kb()
+        assert not any(worker.fetch() for worker in workers)
+        assert node.total("mq_share_partitions") == 10_000
+        grown = node.rss_kb() - before
+        print(f"{grown / 10:.0f} bytes for each share partition")
+        assert grown < 20_000
+        for worker in workers:
+            worker.close()
+        assert eventually(lambda: node.total("mq_share_partitions") == 0, within=60)
