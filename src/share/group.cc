@@ -50,8 +50,8 @@ void Group::show(Environment& environment) {
 }
 
 void Group::count(const TopicIdPartition& partition, const Event& event, std::string_view member, Shard& shard) {
-  const auto remember = [&](std::deque<FailedRecords>& latest) {
-    if (latest.size() == kFailuresKept) latest.pop_front();
+  const auto remember = [&](std::vector<FailedRecords>& latest) {
+    if (latest.size() == kFailuresKept) latest.erase(latest.begin());
     latest.push_back({partition, event, std::string(member), shard.wallNow()});
   };
   const auto records = static_cast<uint64_t>(sizeOf(event.offsets));

@@ -139,6 +139,7 @@ Co<Result<RecordStates>> SharePartition::fitToLog(coordinator::ShareState stored
   const std::shared_ptr<replica::Partition> replica = (*found)->shared_from_this();
   const LeaderEpoch epoch = leaderEpoch_;
 
+  if (stored.batchEpoch == kNoLeaderEpoch) group_->history.beforeStart.erase(id_);  // after a reset
   const bool isFirstStart = stored.start < Offset(0);
   if (isFirstStart) {
     const int64_t timestamp = timestampOf(group_->settings.offsetReset, environment_.shard.wallNow());
@@ -146,7 +147,6 @@ Co<Result<RecordStates>> SharePartition::fitToLog(coordinator::ShareState stored
     const Result<replica::FoundOffset> start = co_await replica->findOffset(timestamp, isolation(), epoch);
     if (!start) co_return start.failure();
     stored.start = start->offset < Offset(0) ? log.end : start->offset;
-    group_->history.beforeStart.erase(id_);
     if (stored.start > log.first) group_->history.beforeStart[id_] = {log.first, stored.start};
   }
   // A new start is tied to the present log, unless an operator has put it beyond the end.

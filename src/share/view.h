@@ -1,7 +1,6 @@
 // What the leaders of one shard know about a share group, as plain values. Service::view() fills it. The counters are
 // kept in memory: they begin at the group's first fetch on this shard, and end an hour after its last session.
 #pragma once
-#include <deque>
 #include <map>
 #include <optional>
 #include <string>
@@ -66,7 +65,7 @@ struct FailedRecords {
 // It outlives the sessions.
 struct GroupHistory {
   metrics::ShareMetrics counters;
-  std::deque<FailedRecords> archived, expired, lost;    // the latest of each kind, oldest first
+  std::vector<FailedRecords> archived, expired, lost;   // the latest of each kind, oldest first
   std::map<TopicIdPartition, OffsetRange> beforeStart;  // the records that share.auto.offset.reset has left out
 };
 

@@ -12,7 +12,7 @@ from wire import Raw, eventually, frame
 GAP, ACCEPT, RELEASE, REJECT, RENEW = range(5)
 TOPIC_DENIED, GROUP_DENIED = 29, 30
 SMALL = ("--set", "offsets.topic.num.partitions=1", "--set", "transaction.state.log.num.partitions=1",
-         "--set", "offsets.commit.timeout.ms=50000")
+         "--set", "offsets.commit.timeout.ms=50000", "--set", "shards=1")
 
 
 def text(value):
@@ -137,7 +137,7 @@ def test_every_outcome_is_counted():
 
 
 def test_acls_and_quotas_apply_to_the_next_request_of_a_session():
-    with Watched(*SMALL, *AUTHORIZER, "--threads", "1", "--set", "allow.everyone.if.no.acl.found=true") as node:
+    with Watched(*SMALL, *AUTHORIZER, "--set", "allow.everyone.if.no.acl.found=true") as node:
         node.mq("topic", "create", "jobs", "-p", "1")
         produce(node, "jobs", [os.urandom(2000).hex() for _ in range(20)])
         with Worker(node) as worker:
@@ -168,7 +168,7 @@ def test_a_million_aborted_records_are_skipped():
 
 
 def test_ten_thousand_idle_share_partitions_take_little_memory():
-    with Watched(*SMALL, "--threads", "1") as node:
+    with Watched(*SMALL) as node:
         node.mq("topic", "create", "jobs", "-p", "100")
         workers = [Worker(node, f"group{number}", 100) for number in range(100)]
         before = node.rss_kb()

@@ -1,0 +1,84 @@
+#include "share/service.h"
+
+#include "../coordinator/coordinator_site.h"
+
+namespace mq::share {
+namespace {
+
+using coordinator::test::Site;
+
+const TopicIdPartition kJobs{Site::idOf("jobs"), 0};
+
+Co<void> appendJobs(Site& site, int count) {
+  replica::Partition* partition = co_await site.open("jobs", 0);
+  for (int i = 0; i < count; ++i) {
+    Buffer batch = coordinator::test::batchOf();
+    const auto produced = co_await partition->append(batch, replica::Acks::all);
+    REQUIRE(produced);
+  }
+}
+
+Co<void> createGroup(Site& site) {
+  const auto reset = [](coordinator::Groups& groups, const auto& now, auto answer, auto& effects) {
+    groups.resetShareStarts("g", {{kJobs, Offset(-1)}}, now, std::move(answer), effects);
+  };
+  co_await site.until([&] { return site.groups.summaries(0, std::nullopt).has_value(); });
+  const auto done = co_await site.groups.ask<coordinator::Left>(0, reset);
+  REQUIRE(done);
+}
+
+Co<FetchId> openSession(Site& site, Service& service, std::string member) {
+  const SessionRequest request{.client = {"g", member}, .connection = 1, .isFetch = true};
+  const Result<SessionUse> use = co_await service.useSession(request);
+  service.subscribe(use->fetch, {kJobs});
+  co_await site.until([&] { return !service.look({use->fetch, {1}, 1000}).isPending; });
+  co_return use->fetch;
+}
+
+Co<void> checkView(Site& site) {
+  site.topic("__consumer_offsets", {{}});
+  site.topic("jobs", {{}});
+  Service service({site.shard, site.feed, site.metrics, site.node});
+  service.connect({&service});
+  co_await appendJobs(site, 2);
+  co_await createGroup(site);
+  const FetchId busy = co_await openSession(site, service, "busy");
+  co_await openSession(site, service, "idle");
+  co_await appendJobs(site, 4);
+  REQUIRE(service.look({busy, {3}, 1000}).deliveries.size() == 1);
+  const std::vector<Acknowledgement> reject(1, {{Offset(3), Offset(4)}, Outcome::reject});
+  const Result<void> rejected = co_await service.acknowledge(busy.session, kJobs, reject);
+  CHECK(rejected);
+  co_await site.shard.after(10s);
+
+  CHECK(service.groups() == std::vector<std::string>{"g"});
+  CHECK_FALSE(service.view("other", 1));
+  const PartitionView partition = service.view("g", 1)->partitions.at(0);
+  CHECK(std::tie(partition.start, partition.lag, partition.open) == std::tuple(Offset(2), 3, 2));
+  CHECK(partition.runsOmitted == 1);
+  const OpenRecords& lock = partition.records.at(0);
+  CHECK(lock.member == "busy");
+  CHECK(lock.heldFor / 1s == 10);
+  CHECK(*lock.dueIn / 1s == 19);
+  CHECK(partition.sessions.at(0).held == 2);
+  CHECK(partition.sessions.at(1).counts.acquired == 0);
+
+  co_await site.shard.after(21s);
+  CHECK(service.view("g", 0)->partitions.at(0).sessions.at(0).counts.expired == 2);
+  service.disconnect(1);
+  co_await site.until([&] { return service.partitionCount() == 0; });
+  const GroupHistory history = service.view("g", 0)->history;
+  CHECK(history.beforeStart.at(kJobs) == OffsetRange{Offset(0), Offset(2)});
+  CHECK(history.archived.at(0).event.offsets.first == Offset(3));
+  CHECK(history.expired.at(1).member == "busy");
+  co_await site.shard.after(90min);
+  CHECK(service.groups().empty());
+}
+
+TEST_CASE("Service: the view shows locks and members, and keeps the history for a while after the last session") {
+  sim::SimWorld world({.seed = 1});
+  coordinator::test::live(world, checkView);
+}
+
+}  // namespace
+}  // namespace mq::share
