@@ -103,11 +103,11 @@ void SharePartition::setTimer() {
   if (!deadline && !timerAt_) timer_ = nullptr;
   if (!deadline || (timerAt_ && *timerAt_ <= *deadline)) return;
   timerAt_ = deadline;
-  const auto expire = [this] {
+  auto expire = [this] {
     timerAt_.reset();
     reviewSoon();
   };
-  timer_ = environment_.shard.after(*deadline - environment_.shard.now()).then(expire).eagerlyEvaluate(nullptr);
+  timer_ = environment_.shard.after(*deadline - environment_.shard.now()).then(kj::mv(expire)).eagerlyEvaluate(nullptr);
 }
 
 void SharePartition::subscribe(Member& member) {
