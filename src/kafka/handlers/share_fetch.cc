@@ -35,6 +35,7 @@ Result<share::SessionRequest> sessionRequestOf(Request& request, const Message& 
   if (request.server.image().level(metadata::kShareVersion) < 1)
     return Failure(Error::unsupportedVersion, "Share groups are turned off: the feature share.version is at level 0.");
   if (!asked.groupId || asked.groupId->empty()) return Failure(Error::invalidRequest, "The group id is missing.");
+  request.session.activity.setGroup(*asked.groupId);
   if (Result<void> allowed = authorizeGroup(request, *asked.groupId); !allowed) return allowed.failure();
   if (!asked.memberId || asked.memberId->empty() || asked.memberId->size() > kMemberIdBytesMax)
     return failure(Error::invalidRequest, "The member id must have 1 to {} characters.", kMemberIdBytesMax);
@@ -293,6 +294,7 @@ Response answerShareFetch(Request& request, wire::ShareFetchResponse response, S
     data.records = wire::Blob::external(length);
     slices.push_back({std::move(delivery.file), delivery.position, length, std::move(partition.plain)});
     request.server.countFetched(id, length);
+    request.session.activity.addFetched(id.topic);
     bytes += length;
   }
   if (security::ClientQuotas& quotas = *request.session.quotas; quotas.any())
@@ -309,6 +311,7 @@ Co<Response> shareFetch(Request& request, wire::ShareFetchRequest asked) {
   Server& server = request.server;
   request.frame = {};  // the message has copies, and a long poll must not hold the frame
   const Duration wait = std::chrono::milliseconds(std::max(asked.maxWaitMs, 0));
+  request.session.activity.fetchingUntil = request.received + wait;
   Result<share::SessionRequest> session = checkShareFetch(request, asked);
   SharedPartitions partitions = session ? acknowledgementsOf(request, asked) : SharedPartitions();
   const Result<share::SessionUse> use = co_await useAndAcknowledge(request, std::move(session), partitions);
