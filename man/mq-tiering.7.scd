@@ -112,7 +112,7 @@ Repeat the command to finish an interrupted restore, or to add *--adopt* later. 
 
 If the old cluster enforced ACLs or required a login, the command refuses a broker that does not. It checks only the broker that it talks to, so give all brokers the same security settings. The command needs Alter on the cluster; use a super user, because the restored ACLs apply at once.
 
-Without *--adopt*, the new cluster reads the old objects and never deletes them; keep them for as long as the restored topics need them. With *--adopt*, retention deletes them as usual, and *mq tier gc* removes the rest of the old cluster. Never adopt the objects of a cluster that may run again.
+Without *--adopt*, the new cluster reads the old objects and never deletes them; keep them for as long as the restored topics need them. With *--adopt*, retention deletes them as usual, and *mq tier gc* removes the rest of the old cluster once all its topics are restored. Run it before you recall or delete those topics; afterwards it only reports what is left. Never adopt the objects of a cluster that may run again.
 
 # TURNING IT OFF
 
