@@ -113,15 +113,6 @@ std::string jsonText(std::string_view text) {
   return json;
 }
 
-std::string jsonTextList(const std::vector<std::string>& texts) {
-  std::string json = "[";
-  for (const std::string& text : texts) {
-    if (json.size() > 1) json += ',';
-    appendJsonBytes(json, asBytes(text));
-  }
-  return json + ']';
-}
-
 int64_t wallClockMs() {
   return std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch())
       .count();

@@ -82,7 +82,6 @@ std::string shortList(const std::vector<std::string>& items, size_t indent);
 
 std::string oneLine(std::string_view text);   // escapes control characters, also newlines and tabs
 std::string jsonText(std::string_view text);  // a JSON string, or {"base64":"..."} when it is no UTF-8
-std::string jsonTextList(const std::vector<std::string>& texts);
 
 int64_t wallClockMs();                              // since 1970
 std::string isoTime(int64_t milliseconds);          // "2026-11-30T08:00:00.000Z"; "none" for -1

@@ -13,7 +13,7 @@ from quorum import Quorum
 from tier_safety_test import tiered_topic
 from tier_test import Store
 from tiered import wait_tiered
-from transactional import Producer, forget_transactions, settled
+from transactional import Producer, forget_transactions
 from wire import eventually
 
 SMALL = flags({"offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1, "transaction.state.log.replication.factor": 1,
@@ -214,14 +214,17 @@ def test_recall_and_claim():
 def test_what_acls_hide_is_not_taken_for_absent():
     with cluster_with_users(1, "ops") as cluster:
         node = cluster[1]
-        run(node, "topic create t hidden -p 1")
-        for grant in "alter --cluster", "read -t t", "describe -t __transaction_state":
-            run(node, f"acl add --allow ops --op {grant}")
-        line, path, _ = abort(begin(node, "t"), "t")
-        api_of(node, "ops").post(path, status=409)
-        for words, code, reason in (line, 6, "may still commit"), ("broker decommission 1", 4, "may not describe"):
-            refused = node.mq(*words.split(), "--yes", *login_of(node, "ops"), check=False)
+
+        def refuses(line, code, reason):
+            refused = node.mq(*line.split(), "--yes", *login_of(node, "ops"), check=False)
             assert refused.returncode == code and reason in refused.stderr, refused
+        run(node, "topic create t -p 1")
+        line, path, _ = abort(begin(node, "t"), "t")
+        run(node, "acl add --allow ops --op alter --cluster")
+        refuses("broker decommission 1", 4, "may not describe")
+        run(node, "acl add --allow ops --op read -t t -t __transaction_state")
+        api_of(node, "ops").post(path, status=409)
+        refuses(line, 6, "may still commit")
 
 
 class Dying(Session):
@@ -247,4 +250,4 @@ def test_commands_repeat_a_request_whose_broker_dies():
             Dying.doomed = keys
             node.mq(*line.split(), "-b", proxy.address)
             assert not keys, (line, keys)
-        assert settled(node, [("t", 0)])
+        assert not rows(run(node, "txn producers --open -J"))

@@ -9,6 +9,7 @@
 #include "cli/client/admin.h"
 #include "cli/commands.h"
 #include "cli/flag_values.h"
+#include "cli/json_output.h"
 #include "cli/output.h"
 
 namespace mq::cli {
@@ -40,24 +41,26 @@ ClusterHealth checkClusterHealth(const ClientOptions& options) {
 }
 
 std::string healthJson(const ClusterHealth& health) {
-  std::string line = fmt::format(R"({{"healthy":{},"reachable":{})", health.isHealthy(), health.unreachable.empty());
-  if (!health.unreachable.empty()) return line + "}\n";
+  if (!health.unreachable.empty()) return jsonLine({{"healthy", false}, {"reachable", false}});
   auto names = [](const std::vector<UnhealthyPartition>& partitions) {
     std::vector<std::string> list(partitions.size());
     std::ranges::transform(partitions, list.begin(), &UnhealthyPartition::name);
-    return jsonTextList(list);
+    return list;
   };
-  std::vector<std::string> conditions;
-  conditions.reserve(health.conditions.size());
-  for (const metrics::Condition& condition : health.conditions)
-    conditions.push_back(fmt::format(R"({{"name":{},"level":"{}","summary":{},"items":{}}})", jsonText(condition.name),
-                                     condition.isProblem ? "problem" : "warning", jsonText(condition.summary),
-                                     jsonTextList(condition.items)));
-  line += fmt::format(R"(,"brokersAway":[{}],"offline":{},"lacking":{})", fmt::join(health.brokersDown, ","),
-                      health.offline.size(), health.underReplicated.size());
-  line += fmt::format(R"(,"offlinePartitions":{},"underReplicatedPartitions":{},"conditions":[{}])",
-                      names(health.offline), names(health.underReplicated), fmt::join(conditions, ","));
-  return line + "}\n";
+  OutputJson conditions = OutputJson::array();
+  for (const metrics::Condition& one : health.conditions)
+    conditions.push_back({{"name", one.name},
+                          {"level", one.isProblem ? "problem" : "warning"},
+                          {"summary", one.summary},
+                          {"items", one.items}});
+  return jsonLine({{"healthy", health.isHealthy()},
+                   {"reachable", true},
+                   {"brokersAway", health.brokersDown},
+                   {"offline", health.offline.size()},
+                   {"lacking", health.underReplicated.size()},
+                   {"offlinePartitions", names(health.offline)},
+                   {"underReplicatedPartitions", names(health.underReplicated)},
+                   {"conditions", conditions}});
 }
 
 std::string healthText(const ClusterHealth& health) {

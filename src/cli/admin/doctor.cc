@@ -5,6 +5,7 @@
 #include "cli/admin/survey.h"
 #include "cli/client/cluster_admin.h"
 #include "cli/commands.h"
+#include "cli/json_output.h"
 #include "cli/output.h"
 #include "monitor/finding_json.h"
 #include "monitor/rules/cluster.h"
@@ -21,10 +22,11 @@ void printFinding(Output& out, const Finding& finding) {
 }
 
 void printFindingJson(Output& out, const Finding& finding) {
-  out.write(fmt::format(R"({{"level":"{}","check":{},"what":{},"items":{},"todo":{}}})",
-                        finding.isProblem ? "problem" : "warning", jsonText(finding.check), jsonText(finding.what),
-                        jsonTextList(finding.items), jsonText(finding.todo)) +
-            '\n');
+  out.write(jsonLine({{"level", finding.isProblem ? "problem" : "warning"},
+                      {"check", finding.check},
+                      {"what", finding.what},
+                      {"items", finding.items},
+                      {"todo", finding.todo}}));
 }
 
 // Nullopt: the broker is Apache Kafka or an older mq, or did not answer.
