@@ -230,11 +230,16 @@ int unregister(Client& client, int32_t id) {
   return exitDone;
 }
 
-// Metadata leaves out the topics that the user may not describe, but a broker's log directory lists them.
-bool hasUnseenReplicas(Client& client, int32_t id) {
+// Metadata leaves out the topics that the user may not describe, but a broker's log directory lists them. The broker is
+// asked only when it seems empty, so that a hung disk does not prevent the moves.
+bool hasUnseenReplicas(Client& client, const ClusterView& view, int32_t id) {
+  for (const auto& [name, partition] : view.partitions)
+    if (std::ranges::count(partition.replicas, id) > 0) return false;
   std::vector<std::string> names;
+  const std::string first = client.where();
   for (const LogDirectory& directory : logDirectories(client, id))
     for (const auto& topic : directory.topics) names.push_back(topic.name);
+  client.returnTo(first);
   return std::ranges::any_of(client.metadata(&names).topics,
                              [](const auto& topic) { return topic.errorCode == Error::topicAuthorizationFailed; });
 }
@@ -250,7 +255,7 @@ int runDecommission(const Arguments& arguments) {
   const auto nextStep = [&] {
     view = viewCluster(client);
     if (isRegistered || hasBegun) view.brokers.try_emplace(id);
-    const bool hasUnseen = view.alive.contains(id) && hasUnseenReplicas(client, id);
+    const bool hasUnseen = view.alive.contains(id) && hasUnseenReplicas(client, view, id);
     return planOrFail(client, admin::planDecommission(view, stateOf(describeQuorum(client)), id, hasUnseen));
   };
   admin::Decommission plan = retryDuringFailover(client, nextStep);

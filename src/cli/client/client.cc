@@ -86,6 +86,8 @@ Client::~Client() = default;
 
 std::string Client::where() const { return current_ ? current_->address() : options_.brokers.front(); }
 
+void Client::returnTo(const std::string& address) { current_ = connections_[address].get(); }
+
 std::string Client::suggest(std::string_view words) const { return fmt::format("mq {} {}", words, options_.flags()); }
 
 std::map<int16_t, wire::VersionRange> Client::versions(int32_t broker) {

@@ -96,7 +96,8 @@ class Client {
   std::chrono::milliseconds timeout() const { return options_.timeout; }
   // For a request's timeoutMs: the broker gives up before we do, and tells why.
   int32_t brokerTimeoutMs() const { return static_cast<int32_t>(timeout().count() * 3 / 4); }
-  std::string where() const;  // "127.0.0.1:9092", the broker last spoken to
+  std::string where() const;                  // "127.0.0.1:9092", the broker last spoken to
+  void returnTo(const std::string& address);  // makes an earlier where() the broker of kAnyBroker again
   // "mq WORDS -b ADDRESS", for the end of a message: pasted, it reaches the same cluster.
   std::string suggest(std::string_view words) const;
 

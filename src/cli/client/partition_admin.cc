@@ -108,6 +108,7 @@ static ClusterView viewClusterOnce(Client& client, const std::function<bool(int3
     if (std::exchange(moves, std::move(again)) == moves) break;
   }
   ClusterView view;
+  const std::string first = client.where();  // the next command asks this broker too, and must see the changes
   for (const auto& broker : metadata.brokers) {
     view.alive.emplace(broker.nodeId, broker.rack);
     view.brokers[broker.nodeId].isOnline = true;
@@ -118,6 +119,7 @@ static ClusterView viewClusterOnce(Client& client, const std::function<bool(int3
       if (error.exitCode != exitDenied) throw;
     }
   }
+  client.returnTo(first);
   for (const auto& topic : metadata.topics)
     for (const auto& row : topic.partitions)
       view.add({topic.name.value_or(""), row.partitionIndex}, {row.replicaNodes, row.isrNodes, row.leaderId}, {});
