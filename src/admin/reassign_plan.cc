@@ -8,6 +8,7 @@
 
 #include "base/escape.h"
 #include "base/text_file.h"
+#include "base/wording.h"
 #include "formats/json_error.h"
 
 namespace mq::admin {
@@ -115,9 +116,9 @@ class Planning {
     while (replicas.size() < wanted) {
       auto added = best(partition, replicas);
       if (!added)
-        return failure(Error::invalidReplicationFactor,
-                       "{} needs {} replicas, but the number of available brokers is {} ({})",
-                       fmt::to_string(partition), wanted, mayHold(present).size(), fmt::join(mayHold(present), ", "));
+        return failure(Error::invalidReplicationFactor, "{} needs {}, but the number of available brokers is {} ({})",
+                       fmt::to_string(partition), counted(wanted, "replica"), mayHold(present).size(),
+                       fmt::join(mayHold(present), ", "));
       replicas.push_back(*added);
     }
     if (replicas != present) set(partition, std::move(replicas));

@@ -5,6 +5,7 @@
 #include "admin/lookup.h"
 #include "admin/policy_trial.h"
 #include "admin/settings.h"
+#include "base/wording.h"
 
 namespace mq::admin {
 namespace {
@@ -93,11 +94,11 @@ Co<controller::CreateTopicsResponse> createTopics(Context& context, const Princi
   auto created = co_await context.controller().within(options.timeoutMs).createTopics(std::move(request));
   for (auto& topic : created.topics) {
     if (!validateOnly) {
-      context.audit().changed(principal, "CreateTopics", security::Resource::topic(topic.name).toString(),
-                              topic.result.errorCode(),
-                              topic.result ? fmt::format("{} partitions, replication factor {}",
-                                                         topic.result->partitions, topic.result->replicationFactor)
-                                           : "");
+      context.audit().changed(
+          principal, "CreateTopics", security::Resource::topic(topic.name).toString(), topic.result.errorCode(),
+          topic.result ? fmt::format("{}, replication factor {}", counted(topic.result->partitions, "partition"),
+                                     topic.result->replicationFactor)
+                       : "");
     }
     response.topics.push_back(std::move(topic));
   }
@@ -172,7 +173,8 @@ Co<controller::CreatePartitionsResponse> createPartitions(Context& context, cons
   for (auto& topic : created.topics) {
     if (!validateOnly) {
       context.audit().changed(principal, "CreatePartitions", security::Resource::topic(topic.name).toString(),
-                              topic.result.errorCode(), fmt::format("{} partitions in all", counts[topic.name]));
+                              topic.result.errorCode(),
+                              fmt::format("{} in all", counted(counts[topic.name], "partition")));
     }
     response.topics.push_back(std::move(topic));
   }

@@ -1,4 +1,5 @@
 // The module "http": liveness, readiness and metrics, and the JSON API with the console.
+#include "base/wording.h"
 #include "broker/in_sync.h"
 #include "broker/module.h"
 #include "http/server.h"
@@ -51,7 +52,8 @@ class HttpModule final : public Module {
       case Phase::starting: reason = "opening the metadata"; break;
       case Phase::joining: reason = "waiting for a controller of the cluster"; break;
       case Phase::recovering:
-        reason = fmt::format("recovering: {} of {} partitions are open", node_.recovered.opened, node_.recovered.total);
+        reason = fmt::format("recovering: {} of {} open", node_.recovered.opened,
+                             counted(node_.recovered.total, "partition is", "partitions are"));
         break;
       case Phase::serving:
         reason = node_.isRelieved ? "stalled: other brokers have taken over" : node_.watchdog.stuckShard();

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/saturating.h"
+#include "base/wording.h"
 #include "broker/module.h"
 #include "broker/options.h"
 #include "broker/plugin_status.h"
@@ -115,10 +116,9 @@ class Node::Impl {
     if (size_t count = node_.directory().partitions().size(); !node_.settings.roles.broker && count > 0)
       kj::throwFatalException(KJ_EXCEPTION(
           FAILED,
-          fmt::format("{} holds {} partitions, which a node without the role broker does not serve: start it as "
-                      "a broker, move them to others (mq help reassign) and unregister it, or give this node "
-                      "another directory",
-                      node_.options.dataDirectory, count)
+          fmt::format("{} holds {}, which a node without the role broker does not serve: start it as a broker, move "
+                      "them to others (mq help reassign) and unregister it, or give this node another directory",
+                      node_.options.dataDirectory, counted(count, "partition"))
               .c_str()));
   }
 

@@ -260,8 +260,9 @@ class Announcement {
     const bool isBroker = settings_.roles.broker;
     out +=
         fmt::format("cluster    {}, node {}{}\n", serving.clusterId, serving.node, isBroker ? "" : ", controller only");
-    std::string state =
-        serving.newDirectory ? "new" : fmt::format("{} topics, {}", serving.topics, humanBytes(serving.bytes));
+    std::string state = serving.newDirectory
+                            ? "new"
+                            : fmt::format("{}, {}", counted(serving.topics, "topic"), humanBytes(serving.bytes));
     out += fmt::format("data       {} ({}{}{})\n", directory_, state,
                        serving.wasClean || serving.newDirectory ? "" : ", recovered",
                        isThrownAway_ ? "; --dev: deleted on exit" : "");
@@ -277,7 +278,7 @@ class Announcement {
     out += durability() == "fsync" ? "durability fsync: acknowledged records are synced to disk\n"
                                    : "durability page-cache: acknowledged records can be lost in a power failure\n";
     if (serving.offlinePartitions > 0)
-      out += fmt::format("OFFLINE    {} partitions; see the log above\n", serving.offlinePartitions);
+      out += fmt::format("OFFLINE    {}; see the log above\n", counted(serving.offlinePartitions, "partition"));
     out += fmt::format("try        seq 10 | mq produce hello --create -b {}\n", connectTo(serving));
     out += fmt::format("ready in {} ms\n", milliseconds);
     return out;
@@ -405,9 +406,9 @@ int runServe(const Arguments& arguments) {
     systemd::notify(settings.controllers.empty() ? "STATUS=starting" : "STATUS=waiting for a quorum of controllers");
     kj::Promise<void> extending = extendStartTimeout(first).eagerlyEvaluate(nullptr);
     auto started = node.start([&](broker::RecoveryProgress progress) {
-      log->info("recovery", "{} of {} partitions recovered", progress.opened, progress.total);
-      systemd::notify(fmt::format("STATUS={} of {} partitions recovered\nEXTEND_TIMEOUT_USEC=90000000", progress.opened,
-                                  progress.total));
+      log->info("recovery", "{} of {} recovered", progress.opened, counted(progress.total, "partition"));
+      systemd::notify(fmt::format("STATUS={} of {} recovered\nEXTEND_TIMEOUT_USEC=90000000", progress.opened,
+                                  counted(progress.total, "partition")));
     });
     // A signal during recovery stops it too.
     bool ready = false;

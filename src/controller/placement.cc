@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "base/wording.h"
 #include "controller/elections.h"
 
 namespace mq::controller {
@@ -140,19 +141,19 @@ Placement::Placement(std::vector<Broker> brokers, int64_t replicasMax) : replica
 }
 
 Failure Placement::overBudget(int64_t asked, const Broker& broker) const {
-  return failure(Error::policyViolation,
-                 "{} more replicas do not fit on broker {}, which holds {} of at most {}: delete topics, add brokers "
-                 "or raise max.partitions",
-                 asked, broker.id, broker.holds, replicasMax_);
+  return failure(
+      Error::policyViolation,
+      "{} not fit on broker {}, which holds {} of at most {}: delete topics, add brokers or raise max.partitions",
+      counted(asked, "more replica does", "more replicas do"), broker.id, broker.holds, replicasMax_);
 }
 
 Failure Placement::overBudget(int64_t asked) const {
   int64_t held = 0;
   for (const auto& [id, broker] : brokers_) held += broker.holds;
   return failure(Error::policyViolation,
-                 "{} more replicas do not fit on {} broker(s), which hold {} and may hold {} each: delete topics, add "
-                 "brokers or raise max.partitions",
-                 asked, brokers_.size(), held, replicasMax_);
+                 "{} not fit on {} broker(s), which hold {} and may hold {} each: delete topics, add brokers or raise "
+                 "max.partitions",
+                 counted(asked, "more replica does", "more replicas do"), brokers_.size(), held, replicasMax_);
 }
 
 Result<std::vector<std::vector<NodeId>>> Placement::place(int32_t count, int32_t replicationFactor,

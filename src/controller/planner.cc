@@ -8,6 +8,7 @@
 #include <set>
 
 #include "base/escape.h"
+#include "base/wording.h"
 #include "config/group_settings.h"
 #include "controller/dynamic_config.h"
 #include "controller/elections.h"
@@ -545,9 +546,9 @@ Plan<Result<void>> Planner::updateFeatures(Now now, const UpdateFeaturesRequest&
     if (wish.name != metadata::kClusterVersion) continue;
     if (wish.level == 0 && now.image.unverifiedCount() > 0)
       return {failure(Error::invalidUpdateVersion,
-                      "{} partitions have a replica that has not caught up since its restart. Start all brokers and "
-                      "wait until the cluster is healthy; see: mq help cluster health",
-                      now.image.unverifiedCount()),
+                      "{} a replica that has not caught up since its restart. Start all brokers and wait until the "
+                      "cluster is healthy; see: mq help cluster health",
+                      counted(now.image.unverifiedCount(), "partition has", "partitions have")),
               {}};
     if (auto fits = checkLevelForSecurityState(now.image, wish.level); !fits) return {fits.failure(), {}};
     for (const auto& [resource, configs] : now.image.allConfigs()) {

@@ -4,6 +4,7 @@
 #include <set>
 #include <tuple>
 
+#include "base/wording.h"
 #include "controller/elections.h"
 #include "controller/outage.h"
 #include "controller/planner.h"
@@ -325,8 +326,8 @@ Plan<Result<void>> Planner::unregisterBroker(Now now, const UnregisterBrokerRequ
     return {failure(Error::invalidRequest, "broker {} is running and would register again; stop it first", request.id),
             {}};
   if (int64_t count = now.image.replicaCount(request.id); count > 0) {
-    return {failure(Error::invalidRequest, "broker {} still has {} replicas; move them first (mq help reassign)",
-                    request.id, count),
+    return {failure(Error::invalidRequest, "broker {} still has {}; move them first (mq help reassign)", request.id,
+                    counted(count, "replica")),
             {}};
   }
   if (now.space == Space::none) return {noSpace(), {}};

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/saturating.h"
+#include "base/wording.h"
 #include "coordinator/offset_records.h"
 #include "coordinator/records.h"
 #include "coordinator/share_group.h"
@@ -609,8 +610,8 @@ void Groups::sweep(const std::string& id, Group& group, const Now& now, Effects&
   if (isOver && !group.consumer && classic.isRecorded()) effects.records.push_back(groupTombstone(id));
   if (effects.records.empty()) return;
   effects.notes.push_back(
-      {"offsets-expired", fmt::format("{}: deleted {} of {} records, which expired or belong to deleted topics", id,
-                                      effects.records.size(), effects.records.size() + kept)});
+      {"offsets-expired", fmt::format("{}: deleted {} of {}, which expired or belong to deleted topics", id,
+                                      effects.records.size(), counted(effects.records.size() + kept, "record"))});
 }
 
 }  // namespace mq::coordinator

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/saturating.h"
+#include "base/wording.h"
 #include "record/batch.h"
 #include "record/builder.h"
 #include "record/records.h"
@@ -396,8 +397,8 @@ void Runtime::timeIsUp() {
   }
   if (given > 0) {
     shard_.log().warning("coordinator-commit-slow",
-                         "{}: {} requests timed out because their records were not committed within {} ms",
-                         options_.name, given, options_.commitWithin / 1ms);
+                         "{}: {} timed out because their records were not committed within {} ms", options_.name,
+                         counted(given, "request"), options_.commitWithin / 1ms);
   }
   step<StateMachine>([](StateMachine& machine, const Now& at, Effects& effects) { machine.expire(at, effects); });
 }

@@ -1,5 +1,6 @@
 #include "coordinator/share_group.h"
 
+#include "base/wording.h"
 #include "coordinator/record_encoding.h"
 #include "wire/share_group_current_member_assignment_value.h"
 #include "wire/share_group_member_metadata_value.h"
@@ -93,8 +94,8 @@ Result<void> ShareGroup::checkStateBytes(const PartitionCounts& topics) const {
   size_t partitions = 0;
   for (const auto& [topic, count] : topics) partitions += static_cast<size_t>(count);
   if (partitions * id_.size() <= kBatchBytesMax) return {};
-  return failure(Error::invalidRequest, "A group id of {} bytes is too long for {} partitions. Use a shorter id.",
-                 id_.size(), partitions);
+  return failure(Error::invalidRequest, "A group id of {} bytes is too long for {}. Use a shorter id.", id_.size(),
+                 counted(partitions, "partition"));
 }
 
 // A topic gets the states of all its partitions at once. So a partition that lacks one later was added to the topic,

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "base/escape.h"
+#include "base/wording.h"
 #include "controller/planner.h"
 
 namespace mq::coordinator {
@@ -98,8 +99,8 @@ TopologyProblem countPartitions(const Topology& topology, const metadata::Image&
     for (const auto& topic : part.stateChangelogTopics) counts[topic.name] = std::max(counts[topic.name], tasks);
   }
   if (total <= kSourcePartitionsMax) return std::nullopt;
-  return {{StreamsStatus::wrongPartitionCounts,
-           fmt::format("The subtopologies read {} partitions; the limit is {}.", total, kSourcePartitionsMax)}};
+  return {{StreamsStatus::wrongPartitionCounts, fmt::format("The subtopologies read {}; the limit is {}.",
+                                                            counted(total, "partition"), kSourcePartitionsMax)}};
 }
 
 TopologyProblem findInternalTopics(const Topology& topology, const metadata::Image& image, ResolvedTopology& resolved) {

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/saturating.h"
+#include "base/wording.h"
 #include "runtime/tls_stream.h"
 #include "security/refusal.h"
 
@@ -116,17 +117,18 @@ Co<void> Acceptor::accept(Bound& bound) {
 
 std::optional<std::string> Acceptor::refusal(int descriptor, const std::string& host) const {
   if (count_ >= static_cast<size_t>(settings().connectionsMax))
-    return fmt::format("{} connections are open, which is the limit of max.connections", count_);
+    return fmt::format("{} open, which is the limit of max.connections",
+                       counted(count_, "connection is", "connections are"));
   auto found = perAddress_.find(host);
   const size_t fromHost = found == perAddress_.end() ? 0 : found->second;
   if (fromHost >= static_cast<size_t>(settings().connectionsPerAddressMax))
-    return fmt::format("{} connections from this address are open, which is the limit of max.connections.per.ip",
-                       fromHost);
+    return fmt::format("{} open, which is the limit of max.connections.per.ip",
+                       counted(fromHost, "connection from this address is", "connections from this address are"));
   if (shard_.network().isReserved(descriptor, Port::kafka)) {
     return fmt::format(
-        "{} connections are open, and the remaining file descriptors are reserved for logs and peers; raise the hard "
-        "limit of open files (ulimit -Hn, LimitNOFILE)",
-        count_);
+        "{} open, and the remaining file descriptors are reserved for logs and peers; raise the hard limit of open "
+        "files (ulimit -Hn, LimitNOFILE)",
+        counted(count_, "connection is", "connections are"));
   }
   return std::nullopt;
 }

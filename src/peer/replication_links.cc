@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/wording.h"
 #include "peer/connection.h"
 #include "peer/dial.h"
 #include "peer/replication_messages.h"
@@ -212,8 +213,8 @@ Co<kj::Own<replica::LeaderSession>> ReplicationLinks::openSession(NodeId node, u
   bool isNews = known != shards_.end() && known->second != opened.shards;
   shards_[node] = opened.shards;
   if (isNews || shard >= opened.shards)
-    throw disconnected(fmt::format("node {} now has {} shards, so the partitions of its shard {} have moved", node,
-                                   opened.shards, shard));
+    throw disconnected(fmt::format("node {} now has {}, so the partitions of its shard {} have moved", node,
+                                   counted(opened.shards, "shard"), shard));
   auto onBroken = [call = onBroken_, &here = shard_, node] {
     if (call) call(here, node);
   };

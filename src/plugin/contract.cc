@@ -5,6 +5,7 @@
 #include <map>
 #include <stdexcept>
 
+#include "base/wording.h"
 #include "plugin/record_decoder.h"
 
 namespace mq::plugin {
@@ -156,7 +157,8 @@ class StoreContract {
   static std::string printed(const Listing& listing) {
     constexpr size_t kPrintedMax = 10;
     if (listing.size() > kPrintedMax)
-      return fmt::format("{} keys from {} to {}", listing.size(), listing.begin()->first, listing.rbegin()->first);
+      return fmt::format("{} from {} to {}", counted(listing.size(), "key"), listing.begin()->first,
+                         listing.rbegin()->first);
     std::string text;
     for (const auto& [key, size] : listing) text += fmt::format("{}{} ({} bytes)", text.empty() ? "" : ", ", key, size);
     return text.empty() ? "nothing" : text;

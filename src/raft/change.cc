@@ -1,5 +1,6 @@
 // Members come and go, and leadership is handed over (dissertation chapter 4 and §3.10).
 #include "base/check.h"
+#include "base/wording.h"
 #include "raft/core.h"
 
 namespace mq::raft {
@@ -18,8 +19,8 @@ Result<Position> Core::setMember(Member member) {
                      member.replica.id);
     const Progress* progress = progressOf(member.replica.id);
     if (progress && progress->match + options_.promotionLagMax < log_.lastIndex())
-      return failure(Error::ineligibleReplica, "node {} is {} entries behind; try again when it has caught up",
-                     member.replica.id, log_.lastIndex() - progress->match);
+      return failure(Error::ineligibleReplica, "node {} is {} behind; try again when it has caught up",
+                     member.replica.id, counted(log_.lastIndex() - progress->match, "entry", "entries"));
   }
   std::erase_if(next.members, [&](const Member& one) { return one.replica.id == member.replica.id; });
   auto at = std::find_if(next.members.begin(), next.members.end(),

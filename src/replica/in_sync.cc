@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "base/wording.h"
 #include "replica/partition.h"
 
 namespace mq::replica {
@@ -117,14 +118,15 @@ Co<void> InSync::propose() {
   try {
     answer = co_await shard_.within(kAnswerWithin, propose_(asked));
   } catch (...) {
-    shard_.log().warning("in-sync-unknown", "{} proposals: {}", asked.partitions.size(), describe(caughtException()));
+    shard_.log().warning("in-sync-unknown", "{}: {}", counted(asked.partitions.size(), "proposal"),
+                         describe(caughtException()));
     settleAll(Outcome::unknown);
     co_return;
   }
   if (!answer) {
     bool isFinal = answer.failure().error == Error::notController || answer.failure().error == Error::staleBrokerEpoch;
-    shard_.log().info("in-sync-refused", "{} proposals: {} {}", asked.partitions.size(), answer.failure().error,
-                      answer.failure().message);
+    shard_.log().info("in-sync-refused", "{}: {} {}", counted(asked.partitions.size(), "proposal"),
+                      answer.failure().error, answer.failure().message);
     settleAll(isFinal ? Outcome::refused : Outcome::unknown);
     co_return;
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/wording.h"
 #include "record/batch.h"
 #include "runtime/coro.h"
 #include "storage/batch_walk.h"
@@ -169,8 +170,8 @@ Result<void> Partition::admitsAppend(Acks acks) const {
   if (error == Error::kafkaStorageError) return storageFailure(offlineReason().value_or(""));
   if (error != Error::none) return error;
   if (acks == Acks::all && followers_.inSync().size() < inSyncNeeded()) {
-    return failure(Error::notEnoughReplicas, "{}: {} in-sync replicas, {} needed (min.insync.replicas)", name_,
-                   followers_.inSync().size(), inSyncNeeded());
+    return failure(Error::notEnoughReplicas, "{}: {}, {} needed (min.insync.replicas)", name_,
+                   counted(followers_.inSync().size(), "in-sync replica"), inSyncNeeded());
   }
   return {};
 }
@@ -220,8 +221,8 @@ kj::Promise<Result<Produced>> Partition::append(MutableBytes batch, Acks acks, A
     }
     if (auto why = self->lost(reign)) co_return *why;
     if (acks == Acks::all && inSync() < self->inSyncNeeded()) {
-      co_return failure(Error::notEnoughReplicasAfterAppend, "{}: written, but only {} replicas were left in sync",
-                        self->name_, inSync());
+      co_return failure(Error::notEnoughReplicasAfterAppend, "{}: written, but only {} left in sync", self->name_,
+                        counted(inSync(), "replica was", "replicas were"));
     }
     produced.logStart = self->logStart();
     co_return produced;

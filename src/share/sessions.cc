@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/crc32c.h"
+#include "base/wording.h"
 
 namespace mq::share {
 namespace {
@@ -44,7 +45,8 @@ Result<SessionUse> Sessions::use(const SessionRequest& request, const Limits& li
   const auto before = opens ? std::make_shared<const PartitionSet>() : found->second.last.partitions;
   auto list = listAfter(before, request);
   if (list->size() > std::max(limits.partitionsMax, before->size()))
-    return failure(Error::invalidRequest, "The session names {} partitions, more than the cluster has.", list->size());
+    return failure(Error::invalidRequest, "The session names {}, more than the cluster has.",
+                   counted(list->size(), "partition"));
 
   if (isNew) found = sessions_.emplace(key, Session{{{std::exchange(nextId_, nextId_ + shards_)}}}).first;
   Session& session = found->second;

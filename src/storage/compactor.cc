@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/wording.h"
 #include "storage/shard_logs.h"
 
 namespace mq::storage {
@@ -135,10 +136,9 @@ Co<bool> Compactor::clean(TopicPartition name, uint64_t epoch) {
   if (cleaned) {
     ++logs_.figures.cleans;
     logs_.figures.cleanRecordsDropped += figures.records.recordsRead - figures.records.recordsKept;
-    logs_.shard.log().info("compacted",
-                           "{}: compacted offsets [{}, {}), kept {} of {} records; {} bytes read, {} written", name,
-                           range->dirty, end, figures.records.recordsKept, figures.records.recordsRead,
-                           figures.readBytes, figures.writtenBytes);
+    logs_.shard.log().info("compacted", "{}: compacted offsets [{}, {}), kept {} of {}; {} bytes read, {} written",
+                           name, range->dirty, end, figures.records.recordsKept,
+                           counted(figures.records.recordsRead, "record"), figures.readBytes, figures.writtenBytes);
     co_return true;
   }
   co_await discard(name, epoch, directory);

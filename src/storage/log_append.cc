@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/wording.h"
 #include "record/recompress.h"
 #include "storage/file_names.h"
 #include "storage/partition_metadata.h"
@@ -633,9 +634,9 @@ void LogAppender::takeBack(std::vector<Queued>& writes, Offset end, uint64_t siz
   }
   if (full) {
     log_.home.refusedForSpace(writes.size());
-    log_.home.shard.log().warning(
-        "disk-full", "the disk is full: {} appends to {} were refused. No acknowledged record is lost ({})",
-        writes.size(), active.path(), describe(reason));
+    log_.home.shard.log().warning("disk-full",
+                                  "the disk is full, so it refused {} to {}. No acknowledged record is lost ({})",
+                                  counted(writes.size(), "append"), active.path(), describe(reason));
   }
   Failure answer(Error::kafkaStorageError, describe(reason));
   for (Queued& queued : writes) {

@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "base/check.h"
+#include "base/wording.h"
 #include "storage/directory_files.h"
 #include "storage/file_names.h"
 #include "storage/log_directory_state.h"
@@ -693,8 +694,8 @@ Co<void> LogDirectory::State::close() {
     if (keepsJournal) refuseDirectory("some logs could not be synced, so the next start replays the journal");
     co_await closeJournal();
     if (size_t left = unrecovered(); left > 0) {
-      shard.log().warning("unclean-stop", "{}: {} partitions are not recovered yet. The next start recovers them",
-                          options.path, left);
+      shard.log().warning("unclean-stop", "{}: {} not recovered yet. The next start recovers them", options.path,
+                          counted(left, "partition is", "partitions are"));
       co_return;
     }
     const std::string stop = std::string(kCleanVersion) + catalog.fingerprint();

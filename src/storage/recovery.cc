@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/check.h"
+#include "base/wording.h"
 #include "record/batch.h"
 #include "runtime/coro.h"
 #include "runtime/shortage.h"
@@ -310,8 +311,8 @@ class Recovery {
                     settings_.mark, facts.end, problem);
     }
     if (!joins(facts.end, next)) {
-      return damage("{} ends at offset {}, but the next segment is {}: {} records are missing",
-                    pathOf(base, kLogSuffix), facts.end, fileName(next, kLogSuffix), next - facts.end);
+      return damage("{} ends at offset {}, but the next segment is {}: {} missing", pathOf(base, kLogSuffix), facts.end,
+                    fileName(next, kLogSuffix), counted(next - facts.end, "record is", "records are"));
     }
     if (epochsLost_) {
       FileRef log = files_.open(pathOf(base, kLogSuffix), OpenMode::read);
@@ -381,9 +382,9 @@ class Recovery {
       if (i > 0 && !joins(log_.end, base)) {
         if (log_.end < settings_.mark) {
           return damage(
-              "{} begins at offset {}, but the log before it ends at {}: {} records are missing below the "
-              "recovery point {}",
-              pathOf(base, kLogSuffix), base, log_.end, base - log_.end, settings_.mark);
+              "{} begins at offset {}, but the log before it ends at {}: {} missing below the recovery point {}",
+              pathOf(base, kLogSuffix), base, log_.end, counted(base - log_.end, "record is", "records are"),
+              settings_.mark);
         }
         note("{}: records [{}, {}) are missing above the recovery point {}", directory_, log_.end, base,
              settings_.mark);
@@ -551,8 +552,9 @@ class Recovery {
     if (!log_.segments.empty()) log_.start = std::max(log_.start, log_.segments.front().facts.base);
     if (log_.end >= log_.start && log_.end >= settings_.mark) return;
     if (log_.end < settings_.mark && settings_.mark > log_.start) {
-      return damage("{} ends at offset {}, below its recovery point {}: {} records are missing", directory_, log_.end,
-                    settings_.mark, settings_.mark - std::max(log_.end, log_.start));
+      return damage("{} ends at offset {}, below its recovery point {}: {} missing", directory_, log_.end,
+                    settings_.mark,
+                    counted(settings_.mark - std::max(log_.end, log_.start), "record is", "records are"));
     }
     if (log_.end >= log_.start) return;
     note("{} ends at offset {}, below its log start offset {}: the log continues at its start offset", directory_,

@@ -399,7 +399,7 @@ def test_a_broker_that_holds_partitions_does_not_become_a_controller_only():
         broker = cluster[4].arguments
         cluster[4].arguments = ["--node-id", "4", "--roles=controller", "--controllers", cluster.controllers + ",4@127.0.0.1:1"]
         assert cluster[4].spawn().process.wait(20) == 1
-        assert "holds 1 partitions" in cluster[4].log(), cluster[4].log()
+        assert "holds 1 partition," in cluster[4].log(), cluster[4].log()
         cluster[4].arguments = broker
         cluster[4].start()
         assert '"clean":true' in [line for line in cluster[4].log().splitlines() if '"event":"ready"' in line][-1]

@@ -34,7 +34,8 @@ int runInfo(const Arguments& arguments) {
   Output out;
   out.line("cluster     {}", metadata.clusterId.value_or("(unknown)"));
   out.line("brokers     {}", metadata.brokers.size());
-  out.line("topics      {} and {} internal, {} partitions", metadata.topics.size() - internal, internal, partitions);
+  out.line("topics      {} and {} internal, {}", metadata.topics.size() - internal, internal,
+           counted(partitions, "partition"));
   out.flush();
   return exitDone;
 }
@@ -72,7 +73,8 @@ int runQuorum(const Arguments& arguments) {
   Quorum quorum = describeQuorum(client);
   Output out;
   if (isForPeople(arguments))
-    out.line("leader {}, term {}, {} entries committed", quorum.leaderId, quorum.leaderEpoch, quorum.highWatermark);
+    out.line("leader {}, term {}, {} committed", quorum.leaderId, quorum.leaderEpoch,
+             counted(quorum.highWatermark, "entry", "entries"));
   Table table({"NODE", "ROLE", "LAG", "DIRECTORY"}, {true, false, true, false});
   auto rows = [&](const auto& replicas, const char* role) {
     for (const auto& replica : replicas) {

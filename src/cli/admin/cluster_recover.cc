@@ -42,12 +42,13 @@ void printRecovery(const controller::QuorumRecovery& recovery, NodeId node) {
   if (!recovery.wasVoter)
     printLine(fmt::format("Node {} is not a voter now. Add it to the setting controllers of the other nodes.", node));
   if (!recovery.atRisk.empty())
-    printLine(fmt::format("{} partitions lose any record that only those nodes hold: {}.", recovery.atRisk.size(),
+    printLine(fmt::format("{} any record that only those nodes hold: {}.",
+                          counted(recovery.atRisk.size(), "partition loses", "partitions lose"),
                           somePartitionsOf(recovery.atRisk)));
   if (!recovery.offline.empty())
-    printLine(
-        fmt::format("{} partitions stay offline until one of those nodes returns or you elect an unclean leader: {}.",
-                    recovery.offline.size(), somePartitionsOf(recovery.offline)));
+    printLine(fmt::format("{} offline until one of those nodes returns or you elect an unclean leader: {}.",
+                          counted(recovery.offline.size(), "partition stays", "partitions stay"),
+                          somePartitionsOf(recovery.offline)));
 }
 
 NodeId ownerOfMetadata(FileSystem& files, const std::string& directory) {

@@ -114,8 +114,8 @@ void printLags(Output& out, const Arguments& arguments, const Moment& moment) {
 }
 
 std::string totalText(const TotalLag& total) {
-  std::string text = fmt::format("{} records, {} s", total.records, secondsText(total.ms));
-  if (total.unknown > 0) text += fmt::format(" (unknown for {} partitions)", total.unknown);
+  std::string text = fmt::format("{}, {} s", counted(total.records, "record"), secondsText(total.ms));
+  if (total.unknown > 0) text += fmt::format(" (unknown for {})", counted(total.unknown, "partition"));
   return text;
 }
 
@@ -282,13 +282,13 @@ int runWatch(const Arguments& arguments) {
                          {"unknown", total.unknown}});
       } else if (redraw) {
         out.write("\x1b[H\x1b[2J");
-        out.line("{}  {}  {}, {} members, {}", now, words[0], moment.view.state, moment.view.members.size(),
+        out.line("{}  {}  {}, {}, {}", now, words[0], moment.view.state, counted(moment.view.members.size(), "member"),
                  totalText(total));
         out.write("\n");
         printLags(out, arguments, moment);
       } else {
-        line =
-            fmt::format("{} {} {} members, {}\n", now, moment.view.state, moment.view.members.size(), totalText(total));
+        line = fmt::format("{} {} {}, {}\n", now, moment.view.state, counted(moment.view.members.size(), "member"),
+                           totalText(total));
       }
     } catch (const CommandError& error) {
       // What was there once may come back: a broker that restarts, a coordinator that moves.

@@ -225,7 +225,7 @@ int runImport(const Arguments& arguments) {
   bool dry = arguments.has("dry-run");
   for (const auto& [group, offsets] : groups) {
     size_t done = dry ? offsets.size() : storeOffsets(client, group, offsets, outcome).size();
-    out.line("{} {} {} offsets", dry ? "would import" : "imported", group, done);
+    out.line("{} {} {}", dry ? "would import" : "imported", group, counted(done, "offset"));
   }
   out.flush();
   return outcome.exitCode();

@@ -171,8 +171,8 @@ void LogPrinter::printBatch(const LogFileName& file, const storage::LogReader::D
           {"problem", dumped.good ? OutputJson() : OutputJson(dumped.problem)}});
     return;
   }
-  out_ += fmt::format("  @{:<10} offsets {}..{}  {} records  {} bytes  {}  epoch {}  {}", dumped.position,
-                      batch.baseOffset(), batch.lastOffset(), batch.recordCount(), batch.sizeBytes(),
+  out_ += fmt::format("  @{:<10} offsets {}..{}  {}  {} bytes  {}  epoch {}  {}", dumped.position, batch.baseOffset(),
+                      batch.lastOffset(), counted(batch.recordCount(), "record"), batch.sizeBytes(),
                       nameOf(batch.codec()), batch.leaderEpoch(), isoTime(batch.maxTimestamp().value()));
   if (batch.isLogAppendTime()) out_ += " (append)";
   if (batch.producerId().value() >= 0)

@@ -108,8 +108,8 @@ int showClusterPlugin(const Arguments& arguments, const std::string& name) {
       out.line("plugin       {} {}: {}", loaded.name, loaded.version, loaded.description);
       out.line("path         {}", loaded.path);
       out.line("provides     {}", fmt::join(loaded.provides, ", "));
-      out.line("state        {} ({} calls, {} failed, {} hung)", pluginState(loaded), loaded.calls, loaded.failures,
-               loaded.hungCalls);
+      out.line("state        {} ({}, {} failed, {} hung)", pluginState(loaded), counted(loaded.calls, "call"),
+               loaded.failures, loaded.hungCalls);
       if (!loaded.lastError.empty()) out.line("last error   {}", loaded.lastError);
     }
     ++shown;

@@ -183,7 +183,7 @@ int runTierGc(const Arguments& arguments) {
     confirm(arguments, fmt::format("delete {} ({}) from {} that no partition uses?",
                                    counted(found.objects.size(), "object"), bytesOf(found.objects), found.url));
     while (objects.size() < found.objects.size()) {
-      progress.show(fmt::format("deleted {} of {} objects", objects.size(), found.objects.size()));
+      progress.show(fmt::format("deleted {} of {}", objects.size(), counted(found.objects.size(), "object")));
       const auto step =
           tiers.require(tier::Action::collectGarbage, {.offset = kDeletionsPerListing}, "cannot delete the garbage");
       if (step.objects.empty()) break;

@@ -48,8 +48,8 @@ int runCreate(const Arguments& arguments) {
     if (topic.errorCode == Error::topicAlreadyExists && arguments.has("if-not-exists")) continue;
     outcome.add(fmt::format("topic {}", quoteShort(topic.name)), topic.errorCode, topic.errorMessage);
     if (topic.errorCode != Error::none) continue;
-    out.line("{} {} ({} partitions, {} replicas)", request.validateOnly ? "would create" : "created", topic.name,
-             topic.numPartitions, topic.replicationFactor);
+    out.line("{} {} ({}, {})", request.validateOnly ? "would create" : "created", topic.name,
+             counted(topic.numPartitions, "partition"), counted(topic.replicationFactor, "replica"));
   }
   out.flush();
   return outcome.exitCode();

@@ -168,8 +168,8 @@ bool waitForMoves(Client& client, const std::set<TopicPartition>& partitions, Cl
       for (const auto& partition : topic.partitions)
         left += partitions.contains({topic.name, partition.partitionIndex});
     if (shows) {
-      fmt::print(stderr, "\rmq: {} of {} partitions have moved{}", partitions.size() - left, partitions.size(),
-                 left == 0 ? "\n" : "");
+      fmt::print(stderr, "\rmq: {} of {} moved{}", partitions.size() - left,
+                 counted(partitions.size(), "partition has", "partitions have"), left == 0 ? "\n" : "");
       std::fflush(stderr);
     }
     if (left == 0) return true;
@@ -232,11 +232,12 @@ void printLoads(const ClusterView& view, const Assignment& plan) {
     for (const auto& [id, load] : *loads) ids.insert(id);
   for (int32_t id : ids) {
     auto rack = view.alive.find(id);
-    printNote("broker {}{}: {} replicas -> {}, {} leaders -> {}", id,
+    printNote("broker {}{}: {} -> {}, {} -> {}", id,
               rack == view.alive.end() ? " (down)"
               : rack->second           ? " in " + *rack->second
                                        : "",
-              before[id].holds, after[id].holds, before[id].leads, after[id].leads);
+              counted(before[id].holds, "replica"), after[id].holds, counted(before[id].leads, "leader"),
+              after[id].leads);
   }
 }
 

@@ -129,8 +129,8 @@ void print(const Arguments& arguments, std::string_view what, Measured& measured
       if (latency) json[name] = std::llround(us(at));
     out.write(jsonLine(json));
   } else {
-    out.write(fmt::format("{}: {} records in {:.1f} s, {:.0f}/s, {:.1f} MB/s", what, measured.records, seconds,
-                          perSecond, mb));
+    out.write(fmt::format("{}: {} in {:.1f} s, {:.0f}/s, {:.1f} MB/s", what, counted(measured.records, "record"),
+                          seconds, perSecond, mb));
     if (latency)
       out.write(fmt::format("; latency p50 {:.2f} p90 {:.2f} p99 {:.2f} p99.9 {:.2f} max {:.2f} ms", us(0.5) / 1000,
                             us(0.9) / 1000, us(0.99) / 1000, us(0.999) / 1000, us(1.0) / 1000));

@@ -116,15 +116,15 @@ int runClone(const Arguments& arguments) {
   if (!createTopic(client, target, layout, arguments.has("dry-run")))
     fail(exitConflict, "topic '{}': {}; choose a new name for the clone", target,
          describeError(Error::topicAlreadyExists, std::nullopt));
-  std::string what =
-      fmt::format("{} to {} ({} partitions, {} settings", source, target, layout.partitions, layout.ownSettings.size());
+  std::string what = fmt::format("{} to {} ({}, {}", source, target, counted(layout.partitions, "partition"),
+                                 counted(layout.ownSettings.size(), "setting"));
   if (arguments.has("dry-run")) return printLine("would clone " + what + ")");
   if (arguments.has("no-records")) return printLine("cloned " + what + ")");
   if (layout.settings["message.timestamp.type"] == "LogAppendTime")
     complain("the topic uses LogAppendTime, so the copied records get new timestamps");
   uint64_t copied =
       copyRecords(arguments, spans, target, integerOf(layout.settings["max.message.bytes"]).value_or(1_MiB));
-  return printLine(fmt::format("cloned {}, {} records)", what, copied));
+  return printLine(fmt::format("cloned {}, {})", what, counted(copied, "record")));
 }
 
 // The first field in which they differ; empty: none.

@@ -12,6 +12,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/escape.h"
+#include "base/wording.h"
 #include "runtime/uv/systemd.h"
 
 namespace mq {
@@ -69,7 +70,7 @@ class StderrLogger final : public Logger {
   void reportLeftOut(int64_t second) {
     while (auto leftOut = limit_.overdue(second)) {
       print(LogLevel::warning, leftOut->event,
-            fmt::format("the rate limit suppressed {} lines of this event", leftOut->lines));
+            fmt::format("the rate limit suppressed {} of this event", counted(leftOut->lines, "line")));
     }
   }
   void print(LogLevel level, std::string_view event, std::string_view text, std::span<const LogField> fields = {}) {

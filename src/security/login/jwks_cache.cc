@@ -6,6 +6,7 @@
 
 #include "base/saturating.h"
 #include "base/text_file.h"
+#include "base/wording.h"
 #include "runtime/http_request.h"
 
 namespace mq::security {
@@ -92,7 +93,7 @@ Co<void> JwksCache::fetch() {
       error = fmt::format("the JWKS from {} has no RSA key of 2048 bits or more and no ECDSA key for signatures",
                           withoutUrlSecrets(url_));
     } else if (!keys_ || !lastError_.empty()) {
-      shard_.log().info("jwks-loaded", "{} keys from {}", keys->size(), withoutUrlSecrets(url_));
+      shard_.log().info("jwks-loaded", "{} from {}", counted(keys->size(), "key"), withoutUrlSecrets(url_));
     }
     if (!keys->skipped().empty() && (!keys_ || keys_->skipped() != keys->skipped())) {
       shard_.log().warning("jwks-key-skipped", "the JWKS from {} has keys that are skipped: {:.1000}",

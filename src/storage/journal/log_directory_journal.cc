@@ -1,6 +1,7 @@
 // LogDirectory: the life of the journal, from the replay at the start through checkpoints to its removal.
 #include <algorithm>
 
+#include "base/wording.h"
 #include "storage/directory_files.h"
 #include "storage/journal/replay.h"
 #include "storage/log_directory_state.h"
@@ -21,8 +22,8 @@ void LogDirectory::State::openJournal() {
   replayedBytes = replayed.bytes;
   replayedTails = replayed.tails;
   if (replayed.bytes > 0) {
-    shard.log().info("journal-replayed", "{}: {} bytes of {} partitions were copied from the journal", options.path,
-                     replayed.bytes, replayed.logs);
+    shard.log().info("journal-replayed", "{}: {} bytes of {} were copied from the journal", options.path,
+                     replayed.bytes, counted(replayed.logs, "partition"));
   }
   reserved = reserved && files.exists(path(kReserveFile));
   space = files.space(options.path);
