@@ -99,8 +99,8 @@ class Fleet:
             for first in range(0, len(self.topics), TOPICS_PER_REQUEST):
                 names = [string(topic) for topic in self.topics[first:first + TOPICS_PER_REQUEST]]
                 wanted = array([name + struct.pack(">ihii", self.partitions, 3, 0, 0) for name in names])
-                response = client.ask(CREATE_TOPICS, 0, wanted + struct.pack(">i", 60_000))
-                if response != array([name + b"\0\0" for name in names]):
+                response = client.ask(CREATE_TOPICS, 2, wanted + struct.pack(">i?", 60_000, False))
+                if not all(name + b"\0\0" in response for name in names):
                     self.failures.append(f"CreateTopics: {response!r}")
         self.wait_until_healthy()
 

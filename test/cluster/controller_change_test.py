@@ -17,7 +17,7 @@ def create(broker, *names):
     """The error codes of one CreateTopics request. Unlike a real client, it never tries again."""
     topics = b"".join(string(name) + struct.pack(">ihii", 1, 1, 0, 0) for name in names)
     with Client(broker.port, 90) as client:
-        response = client.ask(19, 0, struct.pack(">i", len(names)) + topics + struct.pack(">i", 60000))
+        response = client.ask(19, 2, struct.pack(">i", len(names)) + topics + struct.pack(">i?", 60000, False))
     return [struct.unpack_from(">h", response.partition(string(name))[2])[0] for name in names]
 
 
