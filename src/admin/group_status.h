@@ -9,12 +9,16 @@
 
 namespace mq::admin {
 
-struct GroupSummaries {
-  std::vector<coordinator::GroupSummary> groups;  // sorted by id
-  bool isComplete = true;                         // false: a partition of __consumer_offsets is still loading
+template <class Group>
+struct CoordinatedGroups {
+  std::vector<Group> groups;  // sorted by id
+  bool isComplete = true;     // false: a partition of __consumer_offsets is still loading
 };
-// Checks no access. With `activeSince`, only the groups that have members or have committed since then.
-Co<GroupSummaries> summarizeGroups(Context& context, std::optional<WallMs> activeSince);
+using GroupSummaries = CoordinatedGroups<coordinator::GroupSummary>;
+using GroupSizes = CoordinatedGroups<coordinator::GroupSize>;
+// These two check no access.
+Co<GroupSummaries> summarizeGroups(Context& context);
+Co<GroupSizes> groupSizes(Context& context);
 
 // Removes the offsets of the topics that the principal may not describe. Returns whether there were any.
 bool hideDeniedTopics(Context& context, const Principal& principal, coordinator::GroupSummary& group);

@@ -29,7 +29,7 @@ Co<std::vector<int64_t>> highWatermarksOf(Service& service, std::vector<TopicPar
 
 Reply countGroupsHere(Call& call) {
   const int64_t led = coordinatorCounts(call.context.image())[call.context.node()];
-  const admin::GroupSummaries all = co_await admin::summarizeGroups(call.context, std::nullopt);
+  const admin::GroupSummaries all = co_await admin::summarizeGroups(call.context);
   if (!all.isComplete) co_return Error::coordinatorLoadInProgress;
   Json result = Json::object();
   result["partitions"] = led;

@@ -30,28 +30,32 @@ std::set<NodeId> groupCoordinatorsOf(const metadata::Image& image) {
 // The result has [records, group] for each topic that a group reads, or null if that is unknown.
 Reply answerTopicLags(Call& call) {
   const auto topics = call.at("topics").get<std::set<std::string>>();
-  admin::GroupSummaries all = co_await admin::summarizeGroups(call.context, std::nullopt);
-  if (!all.isComplete) co_return Error::coordinatorLoadInProgress;
-  std::vector<monitor::GroupLag> groups;
-  Pace pace(call.context.shard());
-  for (const coordinator::GroupSummary& group : all.groups) {
-    if (!call.context.allows(call.principal, security::onGroup(admin::Operation::describe, group.id))) continue;
-    monitor::GroupLag lag = monitor::committedOf(group);
-    std::erase_if(lag.lags, [&](const auto& entry) { return !topics.contains(entry.first.topic); });
-    if (!lag.lags.empty()) groups.push_back(std::move(lag));
-    if (pace.isDue()) co_await pace.pause();
-  }
-  const monitor::LagReading reading = co_await call.service.groups().measure(std::move(groups));
+  admin::GroupSizes all = co_await admin::groupSizes(call.context);
   std::map<std::string, TopicLag> largest;
-  for (const monitor::GroupLag& group : reading.groups) {
-    std::map<std::string, TopicLag> own;
-    for (const auto& [partition, lag] : group.lags) {
-      std::optional<int64_t>& sum = own[partition.topic].records;
-      sum = sum && lag.records ? std::optional(*sum + *lag.records) : std::nullopt;
+  const std::vector<monitor::GroupBatch> batches = monitor::batchesOf(all.groups);
+  for (const monitor::GroupBatch batch : batches) {
+    const auto statuses = co_await monitor::statusesOf(call.context, batch, nullptr, all.isComplete);
+    std::vector<monitor::GroupLag> groups;
+    Pace pace(call.context.shard());
+    for (const coordinator::GroupSummary& group : statuses) {
+      if (!call.context.allows(call.principal, security::onGroup(admin::Operation::describe, group.id))) continue;
+      monitor::GroupLag lag = monitor::committedOf(group);
+      std::erase_if(lag.lags, [&](const auto& entry) { return !topics.contains(entry.first.topic); });
+      if (!lag.lags.empty()) groups.push_back(std::move(lag));
+      if (pace.isDue()) co_await pace.pause();
     }
-    for (const auto& [topic, lag] : own) keepLargerLag(largest[topic], {lag.records, distinctUtf8(group.group)});
-    if (pace.isDue()) co_await pace.pause();
+    const monitor::LagReading reading = co_await call.service.groups().measure(std::move(groups));
+    for (const monitor::GroupLag& group : reading.groups) {
+      std::map<std::string, TopicLag> own;
+      for (const auto& [partition, lag] : group.lags) {
+        std::optional<int64_t>& sum = own[partition.topic].records;
+        sum = sum && lag.records ? std::optional(*sum + *lag.records) : std::nullopt;
+      }
+      for (const auto& [topic, lag] : own) keepLargerLag(largest[topic], {lag.records, distinctUtf8(group.group)});
+      if (pace.isDue()) co_await pace.pause();
+    }
   }
+  if (!all.isComplete) co_return Error::coordinatorLoadInProgress;
   Json result = Json::object();
   for (const auto& [topic, lag] : largest)
     result[topic] = lag.records ? Json::array({*lag.records, *lag.group}) : Json();

@@ -3,6 +3,7 @@
 #include <kj/debug.h>
 
 #include "peer/stored_answer.h"
+#include "runtime/certificates.h"
 
 namespace mq::broker {
 
@@ -65,7 +66,12 @@ void Neighbours::tellShards() {
 }
 
 void Neighbours::setPeers(const std::map<NodeId, Address>& peers) {
+  // The name of this node may still resolve to its former host. One greeting shows every node the new one (noteOrigin).
+  std::vector<NodeId> toGreet;
+  for (const auto& [node, address] : peers)
+    if (links_.control(node) == nullptr && !isIpAddress(self_.address.host)) toGreet.push_back(node);
   links_.setPeers(peers);
+  for (const NodeId node : toGreet) tasks_.add(reach(node).open(0s));
   for (uint32_t i = 0; i < shards_.size(); ++i)
     first_.post(i, [links = shards_[i], peers]() mutable { links->setPeers(std::move(peers)); });
 }

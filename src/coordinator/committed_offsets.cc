@@ -26,6 +26,7 @@ void CommittedOffsets::set(std::string_view name, const TopicId& id, int32_t par
   const bool isNew = at == topic.entries.end() || at->partition != partition;
   if (isNew) at = topic.entries.insert(at, Entry{});
   if (isNew || at->offset != offset.offset) at->moved = offset.committed;
+  lastCommit_ = std::max(lastCommit_, offset.committed);
   at->partition = partition;
   at->leaderEpoch = offset.leaderEpoch;
   at->offset = offset.offset;

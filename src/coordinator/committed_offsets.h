@@ -48,9 +48,11 @@ class CommittedOffsets {
   void remove(std::string_view topic, int32_t partition);
   const Entry* find(std::string_view topic, int32_t partition) const;  // null: none
   const Topics& topics() const { return topics_; }
+  WallMs lastCommit() const { return lastCommit_; }
   bool empty() const { return topics_.empty(); }
 
  private:
+  WallMs lastCommit_ = kNoTimestamp;
   Topics topics_;  // none of them without entries
 };
 

@@ -37,15 +37,22 @@ void collectAssigned(const GroupStatus& status, GroupSummary& into) {
 
 }  // namespace
 
-Result<std::vector<GroupSummary>> GroupCoordinator::summaries(int32_t partition, std::optional<WallMs> activeSince) {
+Result<std::vector<GroupSummary>> GroupCoordinator::summaries(int32_t partition) {
   std::optional<std::vector<GroupSummary>> found;
   led_.step<Groups>(partition, [&](Groups& groups, const Now& now, Effects&) {
-    groups.summarize(now.image, activeSince, found.emplace());
+    groups.summarize(now.image, found.emplace());
     for (GroupSummary& summary : *found) {
       if (summary.memberCount == 0) continue;
       if (const auto status = groups.status(summary.id, now)) collectAssigned(*status, summary);
     }
   });
+  if (!found) return whyNotServed(partition);
+  return std::move(*found);
+}
+
+Result<std::vector<GroupSize>> GroupCoordinator::sizes(int32_t partition) {
+  std::optional<std::vector<GroupSize>> found;
+  led_.step<Groups>(partition, [&](Groups& groups, const Now& now, Effects&) { found = groups.sizes(now.image); });
   if (!found) return whyNotServed(partition);
   return std::move(*found);
 }

@@ -28,12 +28,6 @@ void setAwaited(MemberStatus& member, MemberStatus::Awaited what, Instant since,
   member.removedIn = std::max(until - now.instant, Duration::zero());
 }
 
-bool hasCommittedSince(const CommittedOffsets& offsets, WallMs since) {
-  return std::ranges::any_of(offsets.topics(), [since](const auto& topic) {
-    return std::ranges::any_of(topic.second.entries, [since](const auto& entry) { return entry.committed >= since; });
-  });
-}
-
 }  // namespace
 
 MemberProfile ClassicGroup::profileOf(const Member& member) {
@@ -132,13 +126,21 @@ GroupSummary Groups::summaryOf(const std::string& id, const Group& group, const 
   return summary;
 }
 
-void Groups::summarize(const metadata::Image& image, std::optional<WallMs> activeSince,
-                       std::vector<GroupSummary>& into) const {
+void Groups::summarize(const metadata::Image& image, std::vector<GroupSummary>& into) const {
+  for (const auto& [id, group] : groups_) into.push_back(summaryOf(id, group, image));
+}
+
+std::vector<GroupSize> Groups::sizes(const metadata::Image& image) const {
+  std::vector<GroupSize> sizes;
   for (const auto& [id, group] : groups_) {
-    if (!activeSince || !group.isEmpty() || hasCommittedSince(group.offsets, *activeSince) ||
-        (group.share() != nullptr && group.share()->storedAt() >= *activeSince))
-      into.push_back(summaryOf(id, group, image));
+    GroupSize& size = sizes.emplace_back(id, 0, !group.isEmpty(), group.offsets.lastCommit());
+    for (const auto& [name, topic] : group.offsets.topics()) size.offsets += topic.entries.size();
+    if (group.share() == nullptr) continue;
+    size.lastCommit = group.share()->storedAt();
+    const auto starts = group.share()->positions(image);
+    for (const auto& [name, positions] : starts) size.offsets += positions.size();
   }
+  return sizes;
 }
 
 Result<GroupStatus> Groups::status(const std::string& id, const Now& now) {

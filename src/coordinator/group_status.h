@@ -30,6 +30,14 @@ struct GroupSummary {
   std::map<std::string, std::vector<int32_t>> assigned;       // to members that commit offsets
 };
 
+// Enough of a group to plan work on it without copying its offsets.
+struct GroupSize {
+  std::string id;
+  size_t offsets = 0;
+  bool hasMembers = false;
+  WallMs lastCommit = kNoTimestamp;
+};
+
 struct MemberStatus : MemberProfile {
   // The request that the group needs from this member.
   enum class Awaited : uint8_t { nothing, join, sync, revocation, heartbeat, restart };

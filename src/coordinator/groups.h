@@ -121,9 +121,8 @@ class Groups final : public StateMachine {
   // Topics were deleted: what was committed for them goes soon.
   void sweepSoon(const Now& now) { nextSweep_ = now.instant; }
 
-  // With `activeSince`, only the groups that have members or have committed since then.
-  void summarize(const metadata::Image& image, std::optional<WallMs> activeSince,
-                 std::vector<GroupSummary>& into) const;
+  std::vector<GroupSize> sizes(const metadata::Image& image) const;
+  void summarize(const metadata::Image& image, std::vector<GroupSummary>& into) const;
   Result<GroupStatus> status(const std::string& id, const Now& now);
   const std::deque<Rebalance>* history(const std::string& group);  // null: no such group
   size_t groupCount() const { return groups_.size(); }

@@ -1,7 +1,7 @@
 monitor_sources = files(
   'finding.cc',
   'finding_json.cc',
-  'groups/group_history.cc',
+  'groups/group_batches.cc', 'groups/group_history.cc',
   'groups/group_progress.cc',
   'groups/group_sweep.cc',
   'groups/group_view.cc',

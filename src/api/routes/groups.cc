@@ -84,7 +84,7 @@ bool readsAskedTopic(Call& call, const GroupSummary& group) {
 
 // This broker's part of the list.
 Reply listCoordinatedGroups(Call& call) {
-  admin::GroupSummaries all = co_await admin::summarizeGroups(call.context, std::nullopt);
+  admin::GroupSummaries all = co_await admin::summarizeGroups(call.context);
   const bool seesAll = call.context.allows(call.principal, security::onCluster(admin::Operation::describe));
   std::vector<GroupSummary*> listed;
   for (GroupSummary& group : all.groups) {

@@ -8,32 +8,7 @@
 namespace mq::monitor {
 namespace {
 
-constexpr size_t kStatusesAtOnce = 50;
 constexpr int64_t kSweptEventsMs = 3'600'000;  // no older event makes a concern
-
-Co<std::vector<coordinator::GroupStatus>> coordinatedStatuses(admin::Context& context,
-                                                              const security::Principal* principal, bool& isComplete) {
-  const admin::GroupSummaries all = co_await admin::summarizeGroups(context, std::nullopt);
-  isComplete = all.isComplete;
-  std::vector<coordinator::GroupStatus> statuses;
-  Pace pace(context.shard());
-  for (auto group = all.groups.begin(); group != all.groups.end();) {
-    std::vector<kj::Promise<Result<coordinator::GroupStatus>>> pending;
-    for (; group != all.groups.end() && pending.size() < kStatusesAtOnce; ++group) {
-      if (principal == nullptr)
-        pending.push_back(admin::uncheckedGroupStatus(context, group->id));
-      else if (context.allows(*principal, security::onGroup(admin::Operation::describe, group->id)))
-        pending.push_back(admin::groupStatus(context, *principal, group->id));
-    }
-    for (auto& asked : pending) {
-      Result<coordinator::GroupStatus> status = co_await asked;
-      if (isRetriable(status.errorCode())) isComplete = false;
-      if (status) statuses.push_back(std::move(*status));
-    }
-    if (pace.isDue()) co_await pace.pause();
-  }
-  co_return std::move(statuses);
-}
 
 std::map<std::string, FoundEvents> eventsBySubject(const EventStore& store, WallMs now) {
   std::vector<Event> events =
@@ -51,28 +26,34 @@ std::map<std::string, FoundEvents> eventsBySubject(const EventStore& store, Wall
 Co<GroupSweep> sweepGroups(admin::Context& context, GroupWatch& watch, const EventStore& events,
                            const ClientActivity& activity, const security::Principal* principal) {
   GroupSweep sweep;
-  auto statuses = co_await coordinatedStatuses(context, principal, sweep.isComplete);
-  Pace pace(context.shard());
-  std::vector<GroupLag> lags;
-  for (const coordinator::GroupStatus& status : statuses) {
-    lags.push_back(committedOf(status));
-    if (pace.isDue()) co_await pace.pause();
-  }
-  LagReading reading = co_await watch.measure(std::move(lags));
-  auto found = eventsBySubject(events, reading.time);
-  for (size_t i = 0; i < statuses.size(); ++i) {
-    const std::string id = statuses[i].id;
-    GroupEvidence group{.history = historyOf(statuses[i], std::move(found["group:" + id])),
-                        .curve = watch.curveOf(id),
-                        .progress = watch.progressOf(id),
-                        .activity = activity};
-    group.view.status = std::move(statuses[i]);
-    LagReading& own = group.view.reading;
-    own.time = reading.time;
-    own.groups.push_back(std::move(reading.groups[i]));
-    for (const auto& entry : group.view.lags()) own.offsets.insert(*reading.offsets.find(entry.first));
-    std::ranges::copy_if(findingsOf(group), std::back_inserter(sweep.concerns), &Finding::isConcern);
-    if (pace.isDue()) co_await pace.pause();
+  admin::GroupSizes all = co_await admin::groupSizes(context);
+  sweep.isComplete = all.isComplete;
+  if (principal == nullptr) takeUnwatched(all.groups, context.shard().wallNow());
+  auto found = eventsBySubject(events, context.shard().wallNow());
+  const std::vector<GroupBatch> batches = batchesOf(all.groups);
+  for (const GroupBatch batch : batches) {
+    auto statuses = co_await statusesOf(context, batch, principal, sweep.isComplete);
+    Pace pace(context.shard());
+    std::vector<GroupLag> lags;
+    for (const coordinator::GroupStatus& status : statuses) {
+      lags.push_back(committedOf(status));
+      if (pace.isDue()) co_await pace.pause();
+    }
+    LagReading reading = co_await watch.measure(std::move(lags));
+    for (size_t i = 0; i < statuses.size(); ++i) {
+      const std::string id = statuses[i].id;
+      GroupEvidence group{.history = historyOf(statuses[i], std::move(found["group:" + id])),
+                          .curve = watch.curveOf(id),
+                          .progress = watch.progressOf(id),
+                          .activity = activity};
+      group.view.status = std::move(statuses[i]);
+      LagReading& own = group.view.reading;
+      own.time = reading.time;
+      own.groups.push_back(std::move(reading.groups[i]));
+      for (const auto& entry : group.view.lags()) own.offsets.insert(*reading.offsets.find(entry.first));
+      std::ranges::copy_if(findingsOf(group), std::back_inserter(sweep.concerns), &Finding::isConcern);
+      if (pace.isDue()) co_await pace.pause();
+    }
   }
   co_return std::move(sweep);
 }

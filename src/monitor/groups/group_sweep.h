@@ -11,7 +11,8 @@ struct GroupSweep {
   bool isComplete = true;  // false: some groups are loading or have moved
 };
 
-// Leaves out what `principal` may not describe; null sees everything. It reads only this broker's events.
+// Leaves out what `principal` may not describe; null stands for a scrape, which sees all that GroupWatch samples
+// in the background. It reads only this broker's events.
 Co<GroupSweep> sweepGroups(admin::Context& context, GroupWatch& watch, const EventStore& events,
                            const ClientActivity& activity, const security::Principal* principal);
 

@@ -1,5 +1,7 @@
 #include "monitor/groups/group_watch.h"
 
+#include <set>
+
 #include "admin/group_status.h"
 #include "base/saturating.h"
 #include "coordinator/group_coordinator.h"
@@ -14,7 +16,6 @@ constexpr Duration kSampleEveryMin = 5s, kSampleEveryMax = 60s;
 constexpr Duration kActivePausePerOffset = 1ms, kIdlePausePerOffset = 10ms, kScrapePausePerOffset = 100us;
 constexpr Duration kScrapeWait = 40ms;
 constexpr Duration kSampleTimeBudget = 1s, kClientTimeBudget = 100ms;
-constexpr int64_t kActiveWithinMs = 60'000;
 constexpr size_t kAllPointsMax = 100'000, kGroupPointsMin = 16, kGroupPointsMax = 720;
 
 Duration samplePause(size_t offsets, Duration perOffset) {
@@ -77,9 +78,9 @@ Co<void> GroupWatch::sampleForever() {
       co_await woken.promise.exclusiveJoin(shard_.after(samplePause(activeOffsets_, kActivePausePerOffset)));
     }
     auto scrapes = std::exchange(scrapes_, {});
-    const bool isAllDue = shard_.now() - allSampledAt_ >= samplePause(offsets_, kIdlePausePerOffset);
+    const bool areIdleDue = shard_.now() - watchedSampledAt_ >= samplePause(offsets_, kIdlePausePerOffset);
     try {
-      co_await sample(isAllDue || !scrapes.empty() ? Scope::all : Scope::active);
+      co_await sample(!scrapes.empty() ? Scope::all : areIdleDue ? Scope::watched : Scope::active);
     } catch (...) {
       shard_.log().error("api-failed", "sampling the lag of groups failed: {}", describe(caughtException()));
     }
@@ -87,43 +88,68 @@ Co<void> GroupWatch::sampleForever() {
   }
 }
 
-Co<void> GroupWatch::sample(Scope scope) {
-  std::optional<WallMs> activeSince;
-  if (scope == Scope::active) activeSince = shard_.wallNow() - kActiveWithinMs;
+Co<LagReading> GroupWatch::read(GroupBatch batch, Duration timeBudget) {
+  bool isComplete = true;  // a group that has moved away is dropped by a later sample
+  const auto statuses = co_await statusesOf(context_, batch, nullptr, isComplete);
   std::vector<GroupLag> groups;
-  size_t offsets = 0;
-  const Instant began = shard_.now();
   Pace pace(shard_);
-  {
-    const admin::GroupSummaries summaries = co_await admin::summarizeGroups(context_, activeSince);
-    for (const coordinator::GroupSummary& summary : summaries.groups) {
-      if (summary.offsets.empty() && summary.assigned.empty()) continue;
-      addEarlierTimes(groups.emplace_back(committedOf(summary)));
-      offsets += groups.back().lags.size();
+  for (const coordinator::GroupStatus& status : statuses) {
+    if (status.offsets.empty() && status.assigned.empty())
+      groups_.erase(status.id);
+    else
+      addEarlierTimes(groups.emplace_back(committedOf(status)));
+    if (pace.isDue()) co_await pace.pause();
+  }
+  co_return co_await measureLags(context_, leaders_, std::move(groups), timeBudget);
+}
+
+Co<void> GroupWatch::sampleUnwatched(GroupBatch groups) {
+  std::vector<metrics::GroupSeries> measured;
+  const std::vector<GroupBatch> batches = batchesOf(groups);
+  for (const GroupBatch batch : batches) {
+    const LagReading reading = co_await read(batch, kClientTimeBudget);
+    for (const GroupLag& lag : reading.groups) addSeries(lag, metrics::Detail::topic, measured);
+  }
+  unwatched_ = std::move(measured);
+}
+
+Co<void> GroupWatch::sample(Scope scope) {
+  const Instant began = shard_.now();
+  admin::GroupSizes due = co_await admin::groupSizes(context_);
+  const WallMs now = shard_.wallNow();
+  offsets_ = activeOffsets_ = 0;
+  for (const coordinator::GroupSize& group : due.groups) offsets_ += group.offsets;
+  const std::vector<coordinator::GroupSize> unwatched = takeUnwatched(due.groups, now);
+  std::set<std::string> ids;
+  for (const coordinator::GroupSize& group : due.groups) {
+    ids.insert(group.id);
+    if (isActiveGroup(group, now)) activeOffsets_ += group.offsets;
+  }
+  std::erase_if(groups_, [&](const auto& entry) { return !ids.contains(entry.first); });
+  if (scope == Scope::active)
+    std::erase_if(due.groups, [now](const auto& group) { return !isActiveGroup(group, now); });
+
+  const size_t pointsMax =
+      std::clamp(kAllPointsMax / std::max<size_t>(ids.size(), 1), kGroupPointsMin, kGroupPointsMax);
+  const std::vector<GroupBatch> batches = batchesOf(due.groups);
+  for (const GroupBatch batch : batches) {
+    LagReading reading = co_await read(batch, kSampleTimeBudget);
+    Pace pace(shard_);
+    for (GroupLag& lag : reading.groups) {
+      Watched& watched = groups_[lag.group];
+      watched.curve.add(LagPoint::of(lag.lags, reading.time), pointsMax);
+      const std::vector<SkippedRecords> skips = addSample(watched.progress, lag.lags, reading);
+      for (const SkippedRecords& skipped : skips) recordSkippedRecords(events_, lag.group, skipped);
+      watched.lag = std::move(lag);
       if (pace.isDue()) co_await pace.pause();
     }
   }
-  LagReading reading = co_await measureLags(context_, leaders_, std::move(groups), kSampleTimeBudget);
-
-  if (scope == Scope::all) {
-    std::erase_if(groups_, [&](const auto& entry) {
-      return !std::ranges::binary_search(reading.groups, entry.first, {}, &GroupLag::group);
-    });
-    offsets_ = offsets;
-    allSampledAt_ = shard_.now();
-    allSampledIn_ = allSampledAt_ - began;
-  }
-  activeOffsets_ = scope == Scope::active ? offsets : std::min(activeOffsets_, offsets);
-  const size_t groupCount = std::max({groups_.size(), reading.groups.size(), size_t{1}});
-  const size_t pointsMax = std::clamp(kAllPointsMax / groupCount, kGroupPointsMin, kGroupPointsMax);
-  for (GroupLag& lag : reading.groups) {
-    Watched& watched = groups_[lag.group];
-    watched.curve.add(LagPoint::of(lag.lags, reading.time), pointsMax);
-    const std::vector<SkippedRecords> skips = addSample(watched.progress, lag.lags, reading);
-    for (const SkippedRecords& skipped : skips) recordSkippedRecords(events_, lag.group, skipped);
-    watched.lag = std::move(lag);
-    if (pace.isDue()) co_await pace.pause();
-  }
+  if (scope == Scope::active) co_return;
+  watchedSampledAt_ = shard_.now();
+  if (scope == Scope::watched && !unwatched.empty()) co_return;
+  co_await sampleUnwatched(unwatched);
+  allSampledAt_ = shard_.now();
+  allSampledIn_ = allSampledAt_ - began;
 }
 
 void GroupWatch::addEarlierTimes(GroupLag& group) const {
@@ -149,6 +175,8 @@ Co<std::vector<metrics::GroupSeries>> GroupWatch::series(metrics::Detail detail)
     co_await pace.pause();
     next = groups_.upper_bound(last);  // a sample may have removed groups
   }
+  std::ranges::copy_if(unwatched_, std::back_inserter(all),
+                       [this](const auto& one) { return !groups_.contains(one.group); });
   if (isDue && !mayEndInTime && !isStopped_) tasks_.add(requestSample());
   co_return all;
 }

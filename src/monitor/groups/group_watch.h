@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "metrics/registry.h"
+#include "monitor/groups/group_batches.h"
 #include "monitor/groups/group_progress.h"
 #include "monitor/groups/group_view.h"
 #include "monitor/groups/lag_curve.h"
@@ -38,11 +39,13 @@ class GroupWatch {
     LagCurve curve;
     GroupProgress progress;
   };
-  enum class Scope : bool { active, all };
+  enum class Scope : uint8_t { active, watched, all };
 
   void listenToCoordinators();
   Co<void> sampleForever();
   Co<void> sample(Scope scope);
+  Co<LagReading> read(GroupBatch batch, Duration timeBudget);
+  Co<void> sampleUnwatched(GroupBatch groups);
   kj::Promise<void> requestSample();  // of all groups; resolves when it has ended, or at stop()
   void addEarlierTimes(GroupLag& group) const;
 
@@ -52,9 +55,10 @@ class GroupWatch {
   Shard& shard_;
   bool isStopped_ = false;
   std::map<std::string, Watched> groups_;
-  size_t offsets_ = 0;        // of all groups
-  size_t activeOffsets_ = 0;  // in the last periodic sample
-  Instant allSampledAt_;
+  std::vector<metrics::GroupSeries> unwatched_;  // by topic; measured only for scrapes
+  size_t offsets_ = 0;                           // of all groups
+  size_t activeOffsets_ = 0;                     // in the last periodic sample
+  Instant watchedSampledAt_, allSampledAt_;
   Duration allSampledIn_{0};
   kj::Own<kj::PromiseFulfiller<void>> wake_;
   std::vector<kj::Own<kj::PromiseFulfiller<void>>> scrapes_;  // they wait for a sample that has not begun
