@@ -467,7 +467,11 @@ class Controller::Impl final : public StateMachine {
           }
         }
       }
-      co_await nextTick(shard_, kJoinEvery);
+      // The leader admits one node at a time, so new nodes must not all try at the same moment.
+      if (core.membership().has(self()))
+        co_await nextTick(shard_, kJoinEvery);
+      else
+        co_await shard_.after(kJoinEvery / 10 * static_cast<int64_t>(1 + shard_.random().below(10)));
     }
   }
 
