@@ -175,6 +175,27 @@ def test_offsets_and_traffic():
         assert eventually(busiest, 60, 0.2)
 
 
+def test_a_share_group():
+    with api_node(*SMALL) as node:
+        def lag_is(expected):
+            return eventually(lambda: [row["lag"] for row in rows(run(node, "group lag jobs -J"))] == [expected]
+                              and node.api.get("/groups/jobs")["lag"] == expected, 30)
+        run(node, "topic create t -p 1")
+        run(node, "produce t", input="1\n2\n3\n")
+        run(node, "consume t --share jobs -n 3")
+        shown = rows(run(node, "group list -J")) + rows(run(node, "group describe jobs -J")) + node.api.items("/groups")
+        assert [row["type"] for row in shown] == ["share"] * 3 and lag_is(0), shown
+        both_plan(node, "group reset jobs -J --to 1", "/groups/jobs/reset", {"to": "offset", "offset": 1}, OFFSETS, [1])
+        run(node, "group reset jobs --to 1 --yes")
+        assert lag_is(2)
+        node.api.post("/groups/jobs/reset", {"to": "shift", "shift": 1})
+        assert lag_is(1) and run(node, "consume t --share jobs -n 1").stdout == "3\n"
+        assert "not exported" in run(node, "group export --all").stderr
+        assert "with 1 offset" in run(node, "group delete jobs --dry-run").stdout
+        run(node, "group delete jobs --yes")
+        node.api.get("/groups/jobs", status=404)
+
+
 def test_a_hanging_transaction_and_a_damaged_log():
     with api_node("--set", "transaction.state.log.num.partitions=1") as node:
         run(node, "topic create t damaged -p 1")

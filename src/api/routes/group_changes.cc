@@ -4,6 +4,7 @@
 
 #include "admin/group_members.h"
 #include "admin/group_status.h"
+#include "admin/group_types.h"
 #include "admin/groups.h"
 #include "admin/lookup.h"
 #include "api/body_access.h"
@@ -40,7 +41,9 @@ struct OffsetToCommit {
 CommittedOffsets offsetsOf(const GroupStatus& group) {
   CommittedOffsets offsets;
   for (const auto& [topic, positions] : group.offsets)
-    for (const auto& position : positions) offsets[{topic, position.partition}] = position.offset.value();
+    for (const auto& position : positions)
+      if (group.type != "share" || position.offset.value() >= 0)
+        offsets[{topic, position.partition}] = position.offset.value();
   return offsets;
 }
 
@@ -146,7 +149,24 @@ constexpr Field kListOffsetsResult[] = {
 
 // --- set and reset
 
-Reply commitGroupOffsets(Call& call, CommittedOffsets before, std::map<TopicPartition, OffsetToCommit> wanted) {
+Co<Result<void>> commitAsShareStarts(Call& call, wire::OffsetCommitRequest commit) {
+  wire::AlterShareGroupOffsetsRequest request{.groupId = commit.groupId};
+  for (const auto& topic : commit.topics) {
+    request.topics.push_back({.topicName = topic.name});
+    for (const auto& row : topic.partitions)
+      request.topics.back().partitions.push_back({row.partitionIndex, row.committedOffset});
+  }
+  const auto response = co_await admin::alterShareOffsets(call.context, call.principal, std::move(request));
+  if (response.errorCode != Error::none) co_return Failure(response.errorCode, response.errorMessage.value_or(""));
+  for (const auto& topic : response.responses)
+    for (const auto& row : topic.partitions)
+      if (row.errorCode != Error::none)
+        co_return failure(row.errorCode, "The start of {}:{} was not changed.", topic.topicName, row.partitionIndex);
+  co_return Result<void>();
+}
+
+Reply commitGroupOffsets(Call& call, const GroupStatus& group, std::map<TopicPartition, OffsetToCommit> wanted) {
+  const CommittedOffsets before = offsetsOf(group);
   wire::OffsetCommitRequest request;
   request.groupId = call.text("group");
   Json moves = Json::array();
@@ -158,7 +178,9 @@ Reply commitGroupOffsets(Call& call, CommittedOffsets before, std::map<TopicPart
     added.committedMetadata = stored.metadata;
     moves.push_back(offsetMoveJson(partition, before, stored.offset));
   }
-  if (!call.isDryRun()) {
+  if (!call.isDryRun() && group.type == "share") {
+    if (auto done = co_await commitAsShareStarts(call, std::move(request)); !done) co_return done.failure();
+  } else if (!call.isDryRun()) {
     const auto response =
         co_await admin::commitOffsets(call.context, call.principal, std::move(request), {.isReset = true});
     const auto committed = firstRefusedPartition(response);
@@ -186,7 +208,7 @@ Reply setGroupOffsets(Call& call) {
     if (const auto max = call.context.settings().offsetMetadataBytesMax; std::cmp_greater(stored.metadata.size(), max))
       co_return failure(Error::offsetMetadataTooLarge, "The metadata of an offset has more than {} bytes.", max);
   }
-  co_return co_await commitGroupOffsets(call, offsetsOf(*group), std::move(wanted));
+  co_return co_await commitGroupOffsets(call, *group, std::move(wanted));
 }
 
 Result<admin::OffsetPoint> askedResetPoint(const Call& call) {
@@ -230,7 +252,7 @@ Reply resetGroupOffsets(Call& call) {
   if (!plan) co_return plan.failure();
   std::map<TopicPartition, OffsetToCommit> wanted;
   for (const auto& [name, offset] : plan->offsets) wanted[name].offset = offset;
-  co_return co_await commitGroupOffsets(call, group.committed, std::move(wanted));
+  co_return co_await commitGroupOffsets(call, *status, std::move(wanted));
 }
 
 constexpr Field kSetOffsetsArguments[] = {

@@ -30,7 +30,7 @@ Json secondsOrNull(std::optional<int64_t> ms) { return ms ? Json(static_cast<dou
 constexpr Field kGroupId = field("group", text(), "The id of the group.");
 constexpr Field kGroupState =
     field("state", text(), "Empty, PreparingRebalance, CompletingRebalance, Assigning, Reconciling or Stable.");
-constexpr Field kGroupType = field("type", oneOf("classic|consumer"), "The group protocol.");
+constexpr Field kGroupType = field("type", oneOf("classic|consumer|streams|share"), "The group protocol.");
 constexpr Field kGroupProtocolType =
     field("protocol_type", text(), "Such as consumer or connect. It is empty if the group only has offsets.");
 constexpr Field kGroupCoordinator = field("coordinator", integer(), "The broker that coordinates the group.");
@@ -268,7 +268,7 @@ Reply listGroupLag(Call& call) {
   for (const TopicPartition* partition : pageOf(
            call, listed, [](const TopicPartition* one) { return partitionKey(one->topic, one->partition); }, result)) {
     const admin::PartitionLag& lag = view->lags().at(*partition);
-    const std::optional<PartitionOffsets>& offsets = view->reading.offsets.at(*partition);
+    const std::optional<monitor::PartitionOffsets>& offsets = view->reading.offsets.at(*partition);
     const auto owner = owners.find(*partition);
     const auto position = positions.find(*partition);
     Json& item = result["items"].emplace_back(Json::object());

@@ -8,6 +8,7 @@
 #include "cli/client/group_admin.h"
 #include "cli/client/group_lag.h"
 #include "cli/client/kafka_client.h"
+#include "cli/client/share_starts.h"
 #include "cli/commands.h"
 #include "cli/flag_values.h"
 #include "cli/json_output.h"
@@ -54,13 +55,11 @@ struct Moment {
 
 Moment look(Client& client, const std::string& name, const std::vector<std::string>& topics) {
   Moment moment;
-  StoredOffsets stored = storedOffsets(client, name);
-  auto found = findGroup(client, name);
+  const auto found = findGroup(client, name);
+  moment.view = found.value_or(GroupView{.name = name, .state = "-", .type = "-"});
+  std::map<TopicPartition, int64_t> unfinished;  // of a share group
+  StoredOffsets stored = positionsOf(client, moment.view, &unfinished);
   if (!found && stored.empty()) noSuchGroup(client, name);
-  if (found)
-    moment.view = std::move(*found);
-  else
-    moment.view = {.name = name, .state = "-", .type = "-"};
   auto isWanted = [&](const std::string& topic) {
     return topics.empty() || std::find(topics.begin(), topics.end(), topic) != topics.end();
   };
@@ -76,6 +75,8 @@ Moment look(Client& client, const std::string& name, const std::vector<std::stri
   }
   std::erase_if(stored, [&](const auto& entry) { return !isWanted(entry.first.topic); });
   moment.lags = retryDuringFailover(client, [&] { return lagsOf(client, stored, assigned, wallClockMs()); });
+  for (auto& [at, lag] : moment.lags)
+    if (lag.records && unfinished.contains(at)) lag.records = std::min(*lag.records, unfinished[at]);
   return moment;
 }
 
@@ -189,7 +190,7 @@ int printLagOfAll(const Arguments& arguments) {
                  std::to_string(total.records), secondsText(total.ms), std::to_string(total.unknown)});
     } catch (const CommandError& error) {
       table.row({group.name, group.state, "-", "-", "-", "-"});
-      if (error.exitCode == exitNotFound) continue;  // it was just deleted, or its kind has no committed offsets
+      if (error.exitCode == exitNotFound) continue;  // it was just deleted
       complain(error.message);
       exitCode = error.exitCode;
     }
@@ -317,7 +318,8 @@ constexpr std::string_view kLagDetails =
     "LAG includes transaction markers and the records of open and "
     "aborted transactions.\n\nSECONDS is the age of the first record that the group has not committed: 0 if there is "
     "none, and - if it is unknown. With message.timestamp.type=LogAppendTime the age comes from the broker's clock. "
-    "Otherwise it comes from the largest producer timestamp in that record's batch.";
+    "Otherwise it comes from the largest producer timestamp in that record's batch.\n\nFor a share group, COMMITTED is "
+    "the start offset, LAG leaves out the finished records after it, and MEMBER is one of the partition's members.";
 
 }  // namespace
 

@@ -6,6 +6,7 @@
 #include "cli/admin/offsets_file.h"
 #include "cli/client/group_admin.h"
 #include "cli/client/offset_range.h"
+#include "cli/client/share_starts.h"
 #include "cli/commands.h"
 #include "cli/json_output.h"
 #include "cli/output.h"
@@ -60,11 +61,11 @@ int runSeek(const Arguments& arguments) {
   }
   Client client(clientOptions(arguments));
   const GroupView group = findGroup(client, words[0]).value_or(GroupView{.name = words[0]});
-  StoredOffsets before = storedOffsets(client, words[0]), wanted;
+  StoredOffsets before = positionsOf(client, group), wanted;
   for (const auto& [selection, point] : targets) addResetOffsets(client, group, {selection}, point, wanted);
   checkOffsets(client, {{words[0], wanted}});
   Outcome outcome;
-  StoredOffsets done = arguments.has("dry-run") ? wanted : storeOffsets(client, words[0], wanted, outcome);
+  StoredOffsets done = arguments.has("dry-run") ? wanted : storePositions(client, group, wanted, outcome);
   printMoves(arguments, words[0], before, done);
   if (arguments.has("dry-run")) printNote("nothing was changed (--dry-run)");
   return outcome.exitCode();
@@ -78,22 +79,23 @@ int runReset(const Arguments& arguments) {
   std::vector<TopicSelection> selections;
   for (const std::string& text : arguments.all("topic")) selections.push_back(parseSelection(text, "--topic"));
   Client client(clientOptions(arguments));
-  auto group = findGroup(client, name);
-  StoredOffsets before = storedOffsets(client, name), wanted;
-  if (!group && before.empty()) noSuchGroup(client, name);
+  const auto found = findGroup(client, name);
+  const GroupView group = found.value_or(GroupView{.name = name});
+  StoredOffsets before = positionsOf(client, group), wanted;
+  if (!found && before.empty()) noSuchGroup(client, name);
   if (selections.empty()) {
     for (const auto& [at, stored] : before) {
       if (selections.empty() || selections.back().topic != at.topic) selections.push_back({at.topic, {}});
       selections.back().partitions.push_back(at.partition);
     }
   }
-  addResetOffsets(client, group.value_or(GroupView{.name = name}), selections, point, wanted);
+  addResetOffsets(client, group, selections, point, wanted);
   checkOffsets(client, {{name, wanted}});
   printMoves(arguments, name, before, wanted);
   if (arguments.has("dry-run")) return exitDone;
   confirm(arguments, fmt::format("reset {} of group {} as shown?", counted(wanted.size(), "offset"), quoteShort(name)));
   Outcome outcome;
-  storeOffsets(client, name, wanted, outcome);
+  storePositions(client, group, wanted, outcome);
   return outcome.exitCode();
 }
 
@@ -103,7 +105,7 @@ int runDelete(const Arguments& arguments) {
   size_t offsets = 0;
   for (const std::string& name : arguments.positionals()) {
     auto group = findGroup(client, name);
-    StoredOffsets stored = storedOffsets(client, name);
+    StoredOffsets stored = positionsOf(client, group.value_or(GroupView{.name = name}));
     if (!group && stored.empty()) noSuchGroup(client, name);
     if (group) refuseMembers(*group, "delete");
     list += fmt::format("{}{}", list.empty() ? "" : ", ", quoteShort(name));
@@ -192,7 +194,8 @@ int runExport(const Arguments& arguments) {
   std::string line;
   for (const std::string& name : names) {
     StoredOffsets stored = storedOffsets(client, name);
-    if (stored.empty() && !findGroup(client, name)) noSuchGroup(client, name);
+    if (stored.empty() && describeGroup(client, name).type == "share")
+      printNote("warning: the start offsets of the share group {} are not exported", quoteShort(name));
     for (const auto& [at, offset] : stored) {
       line.clear();
       appendOffsetLine(line, name, at, offset);
@@ -276,7 +279,7 @@ constexpr std::string_view kPoints =
     "POINT is start (earliest), end (latest), an offset N, -N (N before the end), +N (N after the start), or @TIME "
     "(the first record at or after TIME). TIME is Unix time in seconds or milliseconds, a date, an RFC 3339 timestamp, "
     "or a relative time such as -1h.\n\nThe group must have no active members, because they would overwrite the new "
-    "offsets.";
+    "offsets. A share group gets new start offsets, and forgets its acknowledgements and delivery counts.";
 
 }  // namespace
 

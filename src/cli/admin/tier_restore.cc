@@ -8,6 +8,7 @@
 #include "cli/admin/tier_client.h"
 #include "cli/client/group_admin.h"
 #include "cli/client/offset_range.h"
+#include "cli/client/share_starts.h"
 #include "cli/output.h"
 #include "tier/restore/restored_id.h"
 #include "wire/metadata_request.h"
@@ -224,8 +225,9 @@ class Restore {
     stored = 0;
     for (auto& [group, starts] : groups) {
       awaitTopics(group, starts);
-      for (const auto& present : storedShareStarts(tiers_.client(), group)) starts.erase(present.first);
-      stored += storeShareStarts(tiers_.client(), group, starts, outcome_).size();
+      const GroupView view{.name = group, .type = "share"};
+      for (const auto& present : positionsOf(tiers_.client(), view)) starts.erase(present.first);
+      stored += storePositions(tiers_.client(), view, starts, outcome_).size();
     }
     if (!groups.empty())
       printNote("restored {} of {}", counted(stored, "start offset"), counted(groups.size(), "share group"));

@@ -9,14 +9,10 @@
 #include "cli/client/failover.h"
 #include "cli/json_output.h"
 #include "formats/json_error.h"
-#include "wire/alter_share_group_offsets_request.h"
-#include "wire/alter_share_group_offsets_response.h"
 #include "wire/consumer_group_describe_request.h"
 #include "wire/consumer_group_describe_response.h"
 #include "wire/consumer_protocol_assignment.h"
 #include "wire/describe_groups_request.h"
-#include "wire/describe_share_group_offsets_request.h"
-#include "wire/describe_share_group_offsets_response.h"
 #include "wire/framing.h"
 #include "wire/list_groups_request.h"
 #include "wire/list_groups_response.h"
@@ -24,6 +20,8 @@
 #include "wire/offset_commit_response.h"
 #include "wire/offset_fetch_request.h"
 #include "wire/offset_fetch_response.h"
+#include "wire/share_group_describe_request.h"
+#include "wire/share_group_describe_response.h"
 #include "wire/streams_group_describe_request.h"
 #include "wire/streams_group_describe_response.h"
 
@@ -57,7 +55,7 @@ GroupView classicView(const std::string& name, wire::DescribeGroupsResponse::Des
   return view;
 }
 
-void addAssigned(Client&, const wire::ConsumerGroupDescribeResponse::DescribedGroup& group, GroupView& view) {
+void addAssigned(Client&, const auto& group, GroupView& view) {
   for (size_t i = 0; i < group.members.size(); ++i) {
     for (const auto& topic : group.members[i].assignment.topicPartitions)
       view.members[i].assigned[topic.topicName] = topic.partitions;
@@ -118,7 +116,7 @@ std::optional<GroupView> findGroupOfType(Client& client, const std::string& name
   for (const auto& member : told.members) {
     GroupMember& row = view.members.emplace_back();
     row.id = member.memberId;
-    row.instance = member.instanceId;
+    if constexpr (requires { member.instanceId; }) row.instance = member.instanceId;
     row.clientId = member.clientId;
     row.host = member.clientHost;
   }
@@ -173,6 +171,7 @@ std::optional<GroupView> findGroup(Client& client, const std::string& name, bool
   if (!isThere) {
     view = findGroupOfType<wire::ConsumerGroupDescribeRequest>(client, name, "consumer", withHistory);
     if (!view) view = findGroupOfType<wire::StreamsGroupDescribeRequest>(client, name, "streams", withHistory);
+    if (!view) view = findGroupOfType<wire::ShareGroupDescribeRequest>(client, name, "share", withHistory);
     if (!view) return std::nullopt;
   } else if (told.errorCode != Error::none) {
     fail(exitCodeOf(told.errorCode), "group {}: {}", quoteShort(name),
@@ -269,52 +268,6 @@ StoredOffsets storeOffsets(Client& client, const std::string& group, const Store
         auto asked = offsets.find(where);
         if (partition.errorCode == Error::none && asked != offsets.end()) done.insert(*asked);
       }
-    }
-  }
-  return done;
-}
-
-StoredOffsets storedShareStarts(Client& client, const std::string& group) {
-  const auto response = client.callCoordinator(
-      group, wire::DescribeShareGroupOffsetsRequest{.groups = {{.groupId = group, .topics = std::nullopt}}},
-      [](const auto& answer) { return answer.groups.empty() ? Error::none : answer.groups[0].errorCode; });
-  auto require = [&](const auto& part) {
-    if (part.errorCode == Error::none) return;
-    fail(exitCodeOf(part.errorCode), "cannot fetch the offsets of share group {}: {}", quoteShort(group),
-         describeError(part.errorCode, part.errorMessage));
-  };
-  StoredOffsets starts;
-  for (const auto& described : response.groups) {
-    require(described);
-    for (const auto& topic : described.topics) {
-      for (const auto& partition : topic.partitions) {
-        require(partition);
-        if (partition.startOffset >= 0)
-          starts[{topic.topicName, partition.partitionIndex}].offset = partition.startOffset;
-      }
-    }
-  }
-  return starts;
-}
-
-StoredOffsets storeShareStarts(Client& client, const std::string& group, const StoredOffsets& starts,
-                               Outcome& outcome) {
-  if (starts.empty()) return {};
-  wire::AlterShareGroupOffsetsRequest request{.groupId = group};
-  for (const auto& [at, start] : starts) {
-    if (request.topics.empty() || request.topics.back().topicName != at.topic) request.topics.push_back({at.topic});
-    request.topics.back().partitions.push_back({at.partition, start.offset});
-  }
-  const auto response = client.callCoordinator(group, request, [](const auto& answer) { return answer.errorCode; });
-  if (response.errorCode != Error::none)
-    outcome.add("group " + quoteShort(group), response.errorCode, response.errorMessage);
-  StoredOffsets done;
-  for (const auto& topic : response.responses) {
-    for (const auto& partition : topic.partitions) {
-      const TopicPartition at{topic.topicName, partition.partitionIndex};
-      outcome.add(fmt::format("group {}, {}", quoteShort(group), fmt::to_string(at)), partition.errorCode,
-                  partition.errorMessage);
-      if (partition.errorCode == Error::none && starts.contains(at)) done[at] = starts.at(at);
     }
   }
   return done;

@@ -58,9 +58,6 @@ GroupView describeGroup(Client& client, const std::string& name, bool withHistor
 StoredOffsets storedOffsets(Client& client, const std::string& group);
 // As a client outside of the group; what was refused goes to the outcome. Returns what is stored now.
 StoredOffsets storeOffsets(Client& client, const std::string& group, const StoredOffsets& offsets, Outcome& outcome);
-// The same for the starts of a share group.
-StoredOffsets storedShareStarts(Client& client, const std::string& group);
-StoredOffsets storeShareStarts(Client& client, const std::string& group, const StoredOffsets& starts, Outcome& outcome);
 
 // Ends the command with 6 and the names of the members while there are any: they would not notice, and commit over it.
 void refuseMembers(const GroupView& group, std::string_view doing);

@@ -1,6 +1,7 @@
 #include "cli/client/share_starts.h"
 
 #include "base/escape.h"
+#include "cli/client/failover.h"
 #include "wire/alter_share_group_offsets_request.h"
 #include "wire/alter_share_group_offsets_response.h"
 #include "wire/describe_configs_request.h"
@@ -18,7 +19,7 @@ void failOnShareError(const std::string& group, Error error, const std::optional
   throw CommandError(std::move(failure));
 }
 
-ShareStarts shareStarts(Client& client, const std::string& group) {
+ShareStarts shareStarts(Client& client, const std::string& group, std::map<TopicPartition, int64_t>* lags) {
   wire::DescribeShareGroupOffsetsRequest request;
   request.groups.push_back({.groupId = group, .topics = std::nullopt});
   const auto response = client.callCoordinator(group, request, [](auto& all) { return all.groups.at(0).errorCode; });
@@ -28,19 +29,25 @@ ShareStarts shareStarts(Client& client, const std::string& group) {
     for (const auto& partition : topic.partitions) {
       failOnShareError(group, partition.errorCode, partition.errorMessage);
       starts[{topic.topicName, partition.partitionIndex}] = partition.startOffset;
+      if (lags != nullptr && partition.lag >= 0) (*lags)[{topic.topicName, partition.partitionIndex}] = partition.lag;
     }
   }
   return starts;
 }
 
-bool setShareStarts(Client& client, const std::string& group, const ShareStarts& starts) {
+static wire::AlterShareGroupOffsetsResponse alterShareStarts(Client& client, const std::string& group,
+                                                             const ShareStarts& starts) {
   wire::AlterShareGroupOffsetsRequest request{.groupId = group};
   for (const auto& [at, start] : starts) {
     if (request.topics.empty() || request.topics.back().topicName != at.topic)
       request.topics.push_back({.topicName = at.topic});
     request.topics.back().partitions.push_back({.partitionIndex = at.partition, .startOffset = start});
   }
-  const auto response = client.callCoordinator(group, request, [](auto& answer) { return answer.errorCode; });
+  return client.callCoordinator(group, request, [](auto& answer) { return answer.errorCode; });
+}
+
+bool setShareStarts(Client& client, const std::string& group, const ShareStarts& starts) {
+  const auto response = alterShareStarts(client, group, starts);
   if (response.errorCode == Error::nonEmptyGroup) return false;
   if (response.errorCode == Error::groupIdNotFound)
     fail(exitConflict, "group {} exists and is not a share group; choose another name", quoteShort(group));
@@ -48,6 +55,31 @@ bool setShareStarts(Client& client, const std::string& group, const ShareStarts&
   for (const auto& topic : response.responses)
     for (const auto& partition : topic.partitions) failOnShareError(group, partition.errorCode, partition.errorMessage);
   return true;
+}
+
+StoredOffsets positionsOf(Client& client, const GroupView& group, std::map<TopicPartition, int64_t>* lags) {
+  if (group.type != "share") return storedOffsets(client, group.name);
+  StoredOffsets begun;
+  for (const auto& [at, start] : retryDuringFailover(client, [&] { return shareStarts(client, group.name, lags); }))
+    if (start >= 0) begun[at].offset = start;
+  return begun;
+}
+
+StoredOffsets storePositions(Client& client, const GroupView& group, const StoredOffsets& offsets, Outcome& outcome) {
+  if (group.type != "share" || offsets.empty()) return storeOffsets(client, group.name, offsets, outcome);
+  ShareStarts starts;
+  for (const auto& [at, stored] : offsets) starts[at] = stored.offset;
+  const auto response = alterShareStarts(client, group.name, starts);
+  outcome.add("group " + quoteShort(group.name), response.errorCode, response.errorMessage);
+  StoredOffsets done;
+  for (const auto& topic : response.responses) {
+    for (const auto& row : topic.partitions) {
+      const TopicPartition at{topic.topicName, row.partitionIndex};
+      outcome.add(fmt::format("group {}, {}", quoteShort(group.name), at), row.errorCode, row.errorMessage);
+      if (row.errorCode == Error::none && offsets.contains(at)) done[at] = offsets.at(at);
+    }
+  }
+  return done;
 }
 
 std::optional<std::string> ownGroupSetting(Client& client, const std::string& group, const std::string& key) {

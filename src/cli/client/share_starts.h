@@ -1,14 +1,18 @@
 // The start offsets of a share group, below which every record is finished. Errors end the command.
 #pragma once
-#include "cli/client/client.h"
+#include "cli/client/group_admin.h"
 
 namespace mq::cli {
 
 using ShareStarts = std::map<TopicPartition, int64_t>;  // -1: the group has not begun there
 
-ShareStarts shareStarts(Client& client, const std::string& group);  // empty for an unknown group
+// Empty for an unknown group. `lags` gets the number of unfinished records where the broker knows it.
+ShareStarts shareStarts(Client& client, const std::string& group, std::map<TopicPartition, int64_t>* lags = nullptr);
 // Creates a missing group. Returns false and changes nothing if the group has members.
 bool setShareStarts(Client& client, const std::string& group, const ShareStarts& starts);
+// Like storedOffsets() and storeOffsets(), for a group of any type. The offsets of a share group are its starts.
+StoredOffsets positionsOf(Client& client, const GroupView& group, std::map<TopicPartition, int64_t>* lags = nullptr);
+StoredOffsets storePositions(Client& client, const GroupView& group, const StoredOffsets& offsets, Outcome& outcome);
 // The value that is set on the group itself. None if there is none, or if the user may not read it.
 std::optional<std::string> ownGroupSetting(Client& client, const std::string& group, const std::string& key);
 
