@@ -310,6 +310,9 @@ These findings need DescribeConfigs on the topic.
 *client-seen* (info)
 	The number of the client's open connections.
 
+*client-metrics* (info)
+	The latest metrics that an instance of the client has pushed. See *mq-telemetry*(7).
+
 *client-not-seen* (info)
 	No broker has a connection or an incident of this client. Check the spelling.
 

@@ -27,7 +27,7 @@ A client gets the metrics of all subscriptions that match it, at the shortest of
 
 # READING THE METRICS
 
-*mq explain client* shows up to 20 values of each instance, with errors, latency and lag first. The console and the route /telemetry/clients/{client} of *mq-api*(7) show all values. A user without Describe on the cluster sees only its own clients.
+*mq explain client* shows up to 20 values of the three instances that pushed last, with errors, latency and lag first. The console and the route /telemetry/clients/{client} of *mq-api*(7) show all values. A user without Describe on the cluster sees only its own clients.
 
 The broker that receives the pushes also has them in /metrics, with the labels client_id, client_instance_id, metric and attributes:
 

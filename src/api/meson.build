@@ -9,6 +9,7 @@ api_sources = files(
   'explain/client.cc',
   'explain/client_activity.cc',
   'explain/client_evidence.cc',
+  'explain/client_metrics.cc',
   'explain/group.cc',
   'explain/hot_keys.cc',
   'explain/leader_report.cc',

@@ -13,7 +13,8 @@ namespace mq::api {
 
 Co<void> explainGroup(Call& call, std::string group, Explanation& into);    // lagging, rebalancing, stuck
 Co<void> explainClient(Call& call, std::string client, Explanation& into);  // denied, throttled
-Co<void> explainBroker(Call& call, NodeId broker, Explanation& into);       // down, slow produce, disk full
+Co<void> explainClientMetrics(Call& call, std::string client, Explanation& into);
+Co<void> explainBroker(Call& call, NodeId broker, Explanation& into);  // down, slow produce, disk full
 
 Co<void> explainReplication(Call& call, TopicScope scope, Explanation& into);  // the leader, the ISR, slow produce
 Co<void> explainStableOffset(Call& call, TopicScope scope, Explanation& into);

@@ -214,6 +214,7 @@ Reply answerAboutClient(Call& call) {
   Inquiry inquiry(call);
   inquiry.cannotSee("Requests that never reached a broker.");
   inquiry.start("its connections, logins, errors and quotas", explainClient, client);
+  inquiry.start("the metrics that it pushes", explainClientMetrics, client);
   Result<Json> result = co_await inquiry.finish({Subject::Kind::client, client});
   // The rule finds nothing if the client is another principal's, and this principal may see only its own.
   if (result->at("findings").empty())

@@ -25,7 +25,7 @@ function Verdict({ sweep: { data, problem } }) {
     return found ? [html`<${Badge} tone=${tone}>${data.omitted > 0 && "At least "}${counted(found, severity)}<//>`] : [];
   });
   if (badges.length) return badges;
-  return isStale() || data.unknown.length ? html`<${Badge}>Health unknown<//>` : html`<${Badge} tone="good">No problem found<//>`;
+  return isStale() ? html`<${Badge}>Health unknown<//>` : html`<${Badge} tone="good">No problem found<//>`;
 }
 
 /** @param {{cluster?: Fields}} props */

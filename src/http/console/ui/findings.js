@@ -38,11 +38,11 @@ export function Finding({ finding: { severity, summary, cause, evidence, next, s
   </li>`;
 }
 
-/** @param {{tone: string, icon: import("./basics.js").IconShape, title: string, lines: string[], isOpen: boolean}} props */
-const Coverage = ({ tone, icon, title, lines, isOpen }) =>
+/** @param {{tone: string, icon: import("./basics.js").IconShape, title: string, lines: string[]}} props */
+const Coverage = ({ tone, icon, title, lines }) =>
   html`<li class=${tone}>
     <${Icon} shape=${icon} />
-    <details open=${isOpen}>
+    <details>
       <summary><span>${title}</span><${Icon} shape=${ChevronDown} /></summary>
       <ul class="evidence">${lines.map((line) => html`<li>${line}</li>`)}</ul>
     </details>
@@ -52,10 +52,10 @@ const Coverage = ({ tone, icon, title, lines, isOpen }) =>
 function FindingList({ result: { findings, checked = [], unknown = [], omitted = 0 }, isSweep, isOld }) {
   const [showsAll, setShowsAll] = useState(!isSweep);
   const shown = showsAll ? findings : findings.slice(0, SWEEP_SHOWN);
-  const isClean = !isOld && !unknown.length && findings.every(({ severity }) => severity === "info");
+  const isClean = !isOld && findings.every(({ severity }) => severity === "info");
   return html`<ul class="findings">
       ${shown.map((finding, at) => html`<${Finding} finding=${finding} namesSubject=${isSweep} isOpen=${isSweep && at === 0} />`)}
-      ${unknown.length > 0 && html`<${Coverage} isOpen tone="warn" icon=${CircleHelp} title="What could not be checked" lines=${unknown} />`}
+      ${unknown.length > 0 && html`<${Coverage} tone="info" icon=${CircleHelp} title="What was not checked" lines=${unknown} />`}
       <${Coverage} tone=${isClean ? "good" : "info"} icon=${isClean ? CircleCheck : ListChecks} lines=${checked}
         title=${isClean ? "These checks found no problem" : "What was checked"} />
     </ul>
