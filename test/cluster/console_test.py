@@ -119,8 +119,8 @@ def kill_a_broker_and_read_why(console, cluster):
     cluster[3].kill()
     console.follow("#/overview")
     expect(console.figure("Brokers online")).to_have_text("2 of 3")
-    finding = console.card("Findings").locator("details").filter(has_text=re.compile("broker-(dead|unresponsive)")).first
-    expect(finding.locator(".command")).to_contain_text(f" -b 127.0.0.1:{cluster[1].sasl_port}")
+    finding = console.card("Findings").locator("details").filter(has_text="See broker 3").first
+    expect(finding.locator(".command")).to_contain_text(f"mq explain broker 3 -b 127.0.0.1:{cluster[1].sasl_port}")
     console.photograph("sweep")
     finding.get_by_role("link", name="broker 3").click()
     expect(console.main.locator("h1")).to_have_text("Broker 3")

@@ -17,10 +17,16 @@ const EXPLAIN_EVERY_MS = 10000; // the rules ask every broker
 const SWEEP_SHOWN = 6;
 const LOOKS = { problem: ["bad", CircleAlert], warning: ["warn", TriangleAlert], info: ["info", Info] };
 
-/** @param {Fields} subject */
-const subjectLink = ({ kind, name }) =>
-  kind !== "cluster" &&
-  html`<a class="subject" href=${link([`${kind}s`, name, ...(kind === "topic" ? ["explain"] : [])])}>${kind} ${name}</a>`;
+/** @type {(kind: string, name: string, text: string) => import("../lib/html.js").Content} */
+const findingsLink = (kind, name, text) =>
+  html`<a class="subject" href=${link([`${kind}s`, name, ...(kind === "topic" ? ["explain"] : [])])}>${text}</a>`;
+
+/** @type {(subject: Fields, next: string) => import("../lib/html.js").Content} A finding of the cluster leads where its command does. */
+function subjectLink(subject, next) {
+  if (subject.kind !== "cluster") return findingsLink(subject.kind, subject.name, `${subject.kind} ${subject.name}`);
+  const [, kind, name] = next.match(/^mq explain (broker|topic) (?:-- )?([\w.-]+)$/) ?? [];
+  return kind && findingsLink(kind, name, `See ${kind} ${name}`);
+}
 
 /** @param {{finding: Fields, namesSubject?: boolean, isOpen?: boolean}} props */
 export function Finding({ finding: { severity, summary, cause, evidence, next, subject }, namesSubject, isOpen = severity !== "info" }) {
@@ -29,7 +35,7 @@ export function Finding({ finding: { severity, summary, cause, evidence, next, s
     <${Icon} shape=${icon} />
     <details open=${isOpen}>
       <summary>
-        <span>${namesSubject && subjectLink(subject)}${summary} <${Badge} tone=${tone} title=${severity}>${cause}<//></span>
+        <span>${summary} <${Badge} tone=${tone} title=${severity}>${cause}<//>${namesSubject && subjectLink(subject, next)}</span>
         <${Icon} shape=${ChevronDown} />
       </summary>
       <ul class="evidence">${evidence.map((fact) => html`<li>${fact}</li>`)}</ul>
