@@ -6,12 +6,12 @@ mq-explain - find the cause of lag, denials, slow writes and full disks
 
 # DESCRIPTION
 
-Start with the subject that someone complains about, and follow the command under *next*.
+*mq explain* sweeps the cluster and lists up to 100 problems and warnings, the worst first. You can also start with the subject that someone complains about. Then follow the command under *next*.
 
 A consumer falls behind, rebalances or stands still
 	mq explain group GROUP
 
-A client gets authorization errors, cannot log in, or is slowed down
+A client gets errors, cannot log in, or is slowed down
 	mq explain client CLIENT
 
 Writes are slow or fail, the load is uneven, or records are gone or not visible
@@ -23,9 +23,9 @@ A record is wanted
 A broker is down or slow, or its disk fills up
 	mq explain broker ID
 
-For a check of the whole cluster, run *mq doctor*.
+Each answer says what was *checked*, and what is *unknown*. The sweep includes the findings of *mq doctor* and the conditions of *mq-health*(7), with their ids as causes. Only the command, and not the HTTP API, tries the advertised addresses (broker-unreachable).
 
-Any broker answers for the whole cluster. The commands use the Kafka port with the usual profile and login, so they work without *http.listen*. They do not work with Apache Kafka. The HTTP API has the same answers under /explain/, and so has the console.
+Any broker answers for the whole cluster. The commands use the Kafka port with the usual profile and login, so they work without *http.listen*. They do not work with Apache Kafka. The HTTP API has the same answers under /explain, and so has the console.
 
 # FINDINGS
 
@@ -40,11 +40,11 @@ warning
 info
 	The answer to a question that a healthy cluster has too, such as who leads a partition.
 
-The exit code is 0 if all findings are info, and 10 if there is a problem or a warning. It is 4 without permission, and 5 if the subject does not exist. With *-J* the output is the JSON object of the HTTP API, with *subject*, *findings* and *unavailable_brokers*. Scripts can rely on *cause* and *severity*. The other texts are for people, and may change.
+The exit code is 0 if all findings are info, and 10 if there is a problem or a warning. It is 4 without permission, and 5 if the subject does not exist. With *-J* the output is the JSON object of the HTTP API, with *subject*, *findings*, *omitted*, *checked*, *unknown* and *unavailable_brokers*. Scripts can rely on *cause* and *severity*. The other texts are for people, and may change.
 
 # PERMISSIONS
 
-A question needs Describe on its group or topic. A question about a broker needs Describe on the cluster. Evidence that needs more is left out; a key, for example, needs Read on the topic.
+A question needs Describe on its group or topic. A question about a broker needs Describe on the cluster. The sweep covers what the user may describe. Evidence that needs more is left out; a key, for example, needs Read on the topic.
 
 Every user may ask about the requests of its own principal. Other clients, failed logins and the ACL behind a denial need Describe on the cluster.
 
@@ -52,12 +52,21 @@ Every user may ask about the requests of its own principal. Other clients, faile
 
 Each broker keeps its newest events in the file events.jsonl of its data directory, up to 2,000 events or 1 MiB of each kind. They survive a restart. Rates are measured in memory, and begin again after a restart.
 
-A broker remembers 500 different incidents of clients, and at most 50 of one kind from one principal and address. It keeps the first 255 bytes of each name. After a crash, the count of an incident may lack its last minute. An incident that is older than 15 minutes has the severity info. All HTTP clients have the client id mq-api.
+A broker remembers 500 different incidents of clients, and 500 errors that clients usually recover from. The latter do not survive a restart. It keeps at most 50 of one kind from one principal and address. It keeps the first 255 bytes of each name. After a crash, the count of an incident may lack its last minute. An incident that is older than 15 minutes has the severity info. All HTTP clients have the client id mq-api.
 
 # CAUSES OF ANY SUBJECT
 
 *evidence-missing* (warning)
 	A broker did not answer, or a check did not finish. The other findings are true, but there may be more.
+
+*metadata-stale* (problem)
+	The answering broker has no controller quorum. Leaders, ISRs and the state of brokers are unknown.
+
+*controller-unstable* (warning)
+	The sweep found at least five controller elections in 10 minutes that no restart explains.
+
+*request-refused* (problem, warning or info)
+	A broker returned an error to a client, or closed or refused its connection. An error that stops a producer or consumer, such as MESSAGE\_TOO\_LARGE, is a problem for a minute and a warning for 15. Other errors are a warning from the fifth time, and a problem after 10 seconds. The errors of a failover count only after 10 seconds. Steps of the protocol, such as REBALANCE\_IN\_PROGRESS, are info.
 
 # CAUSES OF LEADERS AND REPLICAS
 
@@ -79,6 +88,9 @@ A broker remembers 500 different incidents of clients, and at most 50 of one kin
 *follower-restarted* (warning)
 	A follower has restarted and has not caught up yet.
 
+*follower-cannot-write* (warning)
+	The disk of a follower is full or has failed.
+
 *follower-slow* (warning)
 	A follower was behind for longer than replica.lag.time.max.ms.
 
@@ -99,6 +111,15 @@ A broker remembers 500 different incidents of clients, and at most 50 of one kin
 
 *leader-unclean* (warning)
 	An unclean election within the last day chose the leader, so records may be lost.
+
+*reassignment-stuck* (problem)
+	The target of a reassignment is down or cannot write, or the partition has no leader.
+
+*reassignment-slow* (warning)
+	The throttle makes the copy take over a day, or over a minute at less than 1 MB/s.
+
+*reassignment-running* (info)
+	New replicas are copying.
 
 # CAUSES OF SLOW WRITES
 
@@ -136,6 +157,9 @@ Topics, partitions and brokers have these causes. A stage is slow if at least fi
 *broker-starting* (warning)
 	It has registered and is opening its logs.
 
+*broker-unknown* (warning)
+	It does not answer, and is not fenced yet.
+
 *broker-out-of-sync* (warning)
 	It is online, but outside the ISR of some partitions.
 
@@ -149,7 +173,7 @@ Topics, partitions and brokers have these causes. A stage is slow if at least fi
 	It refuses writes for lack of space.
 
 *disk-filling* (warning)
-	At the recent rates, and with retention, its disk is full within 7 days.
+	At the recent rates, and with retention, its disk is full within 7 days. In its first hour, a broker looks less far ahead.
 
 *disk-space* (info)
 	The free space, and how long it lasts.
@@ -163,7 +187,7 @@ Topics, partitions and brokers have these causes. A stage is slow if at least fi
 	A partition gets three times the mean of the others, and at least 1,000 records in 15 minutes. No key dominates it, or the user may not read its keys. It is info for fewer than 100,000 records that mostly have no key, because producers send such a burst to one partition.
 
 *transaction-open* (warning or info)
-	An open transaction holds the last stable offset. It is a warning after 10 seconds.
+	An open transaction holds the last stable offset. It is a warning if its producer has written nothing for 90 seconds or for three quarters of its timeout, or for 10 seconds if it has no connection. Its age alone is no concern.
 
 *transaction-hanging* (problem)
 	A transaction that no coordinator will end holds the last stable offset.
@@ -234,13 +258,22 @@ These findings need DescribeConfigs on the topic.
 	The group has lag and no members.
 
 *consumer-hung* (problem)
-	Records wait, but a member has committed no progress for 10 seconds, or for twice the group's usual pause. A consumer that needs longer for one poll has this cause until it has committed a few times.
+	Records wait, but a member does not fetch and has committed no progress for 10 seconds, or for twice the group's usual pause. A consumer that needs longer for one poll has this cause until it has committed a few times. The next command kicks the member only after its max.poll.interval.ms.
+
+*commits-overdue* (problem)
+	A member still fetches, but has committed no progress for twice its usual interval plus 10 seconds. Until that interval is known, and for a share group, the limit is 5 minutes. A Fetch names no group, so give each application its own client id.
 
 *consumer-slow* (problem or warning)
-	The group commits, but is more than 10 seconds of work behind. The evidence has both rates. It is a warning, with the time that it needs, if the group is catching up.
+	The group commits, but is further behind than those limits. A burst that is younger than 2 minutes, and is worked off within 2 more, does not count. The evidence has both rates. It is a warning, with the time that it needs, if the group is catching up.
 
 *no-commits* (warning or info)
-	Assigned partitions have records but no committed offset.
+	Assigned partitions have records but no committed offset. Their lag counts from the start of the log. The verdicts and mq\_group\_lag\_seconds leave out older records, because a consumer may have begun at the end.
+
+*nothing-assigned* (warning)
+	The members subscribe to topics, but none has a partition.
+
+*records-skipped* (warning or info)
+	Records were deleted before the group had committed them, and it went on behind them. It is a warning for an hour.
 
 *partitions-unassigned* (warning)
 	The group lags on partitions that no member owns.
@@ -251,8 +284,8 @@ These findings need DescribeConfigs on the topic.
 *offset-out-of-range* (warning)
 	A committed offset is before the start or after the end of its partition.
 
-*blocked-by-transaction* (problem)
-	The group stands at the last stable offset.
+*blocked-by-transaction* (problem or info)
+	The group stands at the last stable offset. It is a problem if that transaction hangs or its producer is silent.
 
 *too-little-evidence* (info)
 	The group has lag, but there are too few samples for a verdict.
@@ -299,7 +332,7 @@ These findings need DescribeConfigs on the topic.
 	A login failed, and the same client has logged in since.
 
 *throttled* (warning)
-	A quota delayed the client. The next command doubles the quota. Topics and brokers report their throttled producers with this cause too.
+	A quota delayed the client. The next command doubles the quota. Topics, groups and brokers report their throttled clients with this cause too.
 
 *quota-changed* (info)
 	The client was throttled by a quota that has since been changed or deleted.

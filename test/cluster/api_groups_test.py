@@ -102,7 +102,7 @@ def check_members(node):
         member = ClassicMember(node, name, "t").join((0, 1)) if name == "classic" else ConsumerMember(node, name, "t").join()
         member.commit({0: 4})
         group = api.get(path)
-        assert (group["state"], group["type"], group["lag"], group["unknown_partitions"]) == ("Stable", name, 16, 1), group
+        assert (group["state"], group["type"], group["lag"], group["unknown_partitions"]) == ("Stable", name, 24, 0), group
         assert [(one["id"], one["assigned"]) for one in group["members"]] == [(member.id, [{"topic": "t", "partitions": [0, 1]}])]
         assert [row["member"] for row in api.items(f"{path}/lag")] == [member.id] * 2
         assert [row["group"] for row in api.items("/groups", state="Stable")] == [name]

@@ -142,6 +142,7 @@ def test_why_the_isr_shrank_and_who_leads():
 
         delay_syncs(three, 0.3)
         expect(two, "partition/t/0", "produce-slow-follower", "follower 3", "t:0", meanwhile=lambda: send(one, "t"))
+        expect(two, "broker/3", "produce-slow-follower", "follower 3", meanwhile=lambda: send(one, "t"))
         expect_healthy(one, "topic/twin", lambda: send(one, "twin"))
 
         delay_syncs(three, 600)

@@ -14,7 +14,7 @@ import time
 from api import api_node, quoted
 from group_members import PATIENT, ClassicMember, ConsumerMember, Outsider, append
 from logins import flags
-from transactional import Producer, forget_transactions, settled
+from transactional import Producer, fetch, forget_transactions, settled
 from wire import eventually
 
 WITHIN = 120
@@ -157,7 +157,16 @@ def stage_transactions(stage):
     assert producers["ended"].end(True) == 0
     stage.member(ClassicMember, "blocked", "open").join().commit({0: 3})
     stage.member(ClassicMember, "unblocked", "ended").join().commit({0: 5})
-    return producers["open"]
+    producers["open"].lost()
+
+
+def stage_patient_clients(stage):
+    """A producer in one long transaction, and a consumer that fetches and has not committed again."""
+    producer = Producer(stage.node, "sink", 600_000).init()
+    stage.callback(producer.lost)
+    assert producer.add(stage.topic("patient", 30), [0]) == 0
+    member = stage.member(ClassicMember, "patient", "patient").join().commit({0: 5})
+    stage.repeat(lambda: (producer.write("patient", 0, [b"a"]), member.heartbeat(), fetch(member, "patient", 0, 29)))
 
 
 def check_at_once(stage):
@@ -189,7 +198,8 @@ def check_lag(node, hung):
     for name in PROTOCOLS:
         finding = expect(node, f"group/hung-{name}", "consumer-hung", hung[name].id, "lags by 45 records", "still runs")
         assert "consumer-slow" not in findings(node, f"group/hung-{name}")
-        follow(node, finding)
+        assert finding["next"].startswith("mq explain client"), finding  # its max.poll.interval.ms has not passed
+        node.mq("group", "kick", "--yes", "--", f"hung-{name}", hung[name].id)
         expect(node, f"group/hung-{name}", "consumer-absent", "mq group kick")
         follow(node, expect(node, f"group/slow-{name}", "consumer-slow", "records/s were produced", "never catches up"))
         expect_healthy(node, f"group/fast-{name}", "group-keeps-up")
@@ -205,7 +215,10 @@ def check_stable_offset(node):
     finding = expect(node, "topic/open", "transaction-open", "'open tx'", "open:0 is 3", "2 records", "times out in", severity="warning")
     assert "open tx" in follow(node, blocked, code=10)
     assert not [cause for cause in findings(node, "topic/ended") if cause.startswith("transaction")]
-    follow(node, finding)
+    expect_healthy(node, "group/patient")
+    expect(node, "topic/patient", "transaction-open", "last wrote", severity="info")
+    assert "Ongoing" in follow(node, finding)
+    node.mq("txn", "abort", "open tx", "--yes")
     assert eventually(lambda: "transaction-open" not in findings(node, "partition/open/0"), WITHIN)
 
 
@@ -223,6 +236,7 @@ def check_after_restart(node):
 def test_incidents_and_their_twins():
     with api_node(*flags(PATIENT)) as node:
         with Stage(node) as stage:
+            stage_patient_clients(stage)
             hung = {name: stage_hung(stage, kind, f"hung-{name}", 5) for name, kind in PROTOCOLS.items()}
             # The first answer is honest, unless the machine is so slow that the evidence is there already.
             assert findings(node, "group/hung-consumer").keys() & {"too-little-evidence", "consumer-hung"}

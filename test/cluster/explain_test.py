@@ -56,7 +56,7 @@ def test_a_denial_is_explained_at_any_broker_and_after_a_restart():
         assert kcat_produces(sh, cluster[1], "twin", "twin-1") and not kcat_produces(sh, cluster[1], "app", "app-1")
 
         assert concerns(cluster[1].api, "client/twin-1") == concerns(cluster[1].api, "client/User:twin") == {}
-        assert printed(sh, f"client twin-1 {at}", 0).startswith("client twin-1: nothing is wrong\n")
+        assert printed(sh, f"client twin-1 {at}", 0).startswith("client twin-1: the checks raised no warning\n  checked")
         for name in "app-1", "User:app", "app", "127.0.0.1":
             finding = concerns(cluster[2].api, f"client/{name}")["access-denied"]
             assert finding["summary"] == "User:app was denied Write on Topic:orders." and finding["severity"] == "problem", finding
@@ -132,7 +132,7 @@ def test_the_command_without_the_http_port():
             severities = [finding["severity"] for finding in answer["findings"]]
             assert answer["subject"] == subject and severities == sorted(severities, key=["problem", "warning", "info"].index), answer
             assert result.returncode == (0 if set(severities) <= {"info"} else 10), answer
-        assert "nothing is wrong" in sh("mq explain topic orders --key k")
+        assert "raised no warning" in sh("mq explain topic orders --key k")
         for subject in "group absent", "topic absent", "partition orders:2", "broker 7":
             sh.refuses(f"mq explain {subject}", 5)
         for subject in "partition orders", "partition orders:-1", "broker one", "client ''", "topic orders --key k --offset 0":
@@ -140,7 +140,7 @@ def test_the_command_without_the_http_port():
         sh.refuses("mq explain topic orders --offset 0", 1, "has 2 partitions")
         assert eventually(lambda: sh("mq completion words -- explain partition or") == "orders\n", 30)
 
-        # The request reaches no route but the five.
+        # The request reaches no route but those of explanations.
         with Client(node.port) as client:
             for subject in b"../users.list", b"", b"status":
                 body = b"\0" + bytes([len(subject) + 1]) + subject + b"\2x" + bytes(4) + b"\xff" * 8 + b"\0\0"

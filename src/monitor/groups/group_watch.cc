@@ -140,6 +140,10 @@ Co<void> GroupWatch::sample(Scope scope) {
       watched.curve.add(LagPoint::of(lag.lags, reading.time), pointsMax);
       const std::vector<SkippedRecords> skips = addSample(watched.progress, lag.lags, reading);
       for (const SkippedRecords& skipped : skips) recordSkippedRecords(events_, lag.group, skipped);
+      // An alert must not fire for old records that the consumer has left out at its start.
+      for (auto& [partition, one] : lag.lags)
+        if (!one.committed && one.ms)
+          one.ms = std::clamp<int64_t>(reading.time.value() - watched.progress[partition].caughtUpMs, 0, *one.ms);
       watched.lag = std::move(lag);
       if (pace.isDue()) co_await pace.pause();
     }

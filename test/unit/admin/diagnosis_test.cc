@@ -71,11 +71,21 @@ TEST_CASE("diagnosis: a dead broker and what it takes with it") {
   CHECK(checks(facts) ==
         Names{"!voters-away", "!broker-fenced", "partitions-under-replicated", "leaders-not-preferred"});
   CHECK(has(findingsOf(facts)[2].items[0], "t-0: out of sync: 3 (down)"));
-  CHECK(has(findingsOf(facts)[3].todo, "mq leader balance -b 127.0.0.1:9091"));
+  CHECK(findingsOf(facts)[2].topic == "t");
+  CHECK_FALSE(has(findingsOf(facts)[3].todo, "leader balance"));
 
   facts.topics[0].minInSync = 3;
   CHECK(checks(facts) == Names{"!voters-away", "!broker-fenced", "!partitions-under-min-isr",
                                "partitions-under-replicated", "leaders-not-preferred", "min-isr-is-all"});
+}
+
+TEST_CASE("diagnosis: the advice fits brokers that run") {
+  Facts facts = healthy();
+  facts.topics[0].partitions[0].leader = 2;
+  CHECK(has(only(facts).todo, "mq leader balance -b 127.0.0.1:9091"));
+  facts = healthy();
+  facts.topics[0].partitions[0].inSync = {1, 2};
+  CHECK_FALSE(has(only(facts).todo, "down"));
 }
 
 TEST_CASE("diagnosis: of five voters one may be away, two are a problem") {
@@ -98,7 +108,8 @@ TEST_CASE("diagnosis: a quorum that is lost, alone or even") {
   CHECK(checks(facts) == Names{"voter-alone"});
   facts = healthy();
   facts.quorum->voters.resize(2);
-  CHECK(checks(facts) == Names{"voters-even"});
+  CHECK(checks(facts) == Names{"!voters-even"});
+  CHECK(has(only(facts).todo, "mq cluster join 3"));
   facts = healthy();
   facts.quorum->highWatermark = 1'000'000;
   facts.quorum->voters[0].logEnd = facts.quorum->voters[1].logEnd = 1'000'000;

@@ -1,0 +1,99 @@
+"""The errors of clients, the sweep of the cluster, and what `mq explain` says when it cannot know."""
+import json
+import os
+import re
+import shlex
+import struct
+
+from api import api_node
+from group_members import PATIENT, ClassicMember, Outsider, append
+from logins import flags
+from node import Node, free_port
+from quorum import Quorum
+from records import Client
+from traffic import place, send
+from transactional import text
+from wire import eventually
+
+
+def explain(node: Node, subject: str) -> list[dict]:
+    return json.loads(node.mq("explain", *subject.split(), "-J", check=False).stdout or '{"findings": []}')["findings"]
+
+
+def expect(node: Node, subject: str, cause: str, *words: str, meanwhile=lambda: None) -> dict:
+    """Waits for a problem or warning with these words, and runs its next command."""
+    def found():
+        meanwhile()
+        return next((one for one in explain(node, subject)
+                     if one["cause"] == cause and one["severity"] != "info" and all(word in json.dumps(one) for word in words)), None)
+    finding = eventually(found, 90, 0.2)
+    assert finding, (subject, cause, words, explain(node, subject))
+    result = node.mq(*shlex.split(finding["next"])[1:], check=False)
+    assert result.returncode in (0, 10), (finding, result)
+    return finding
+
+
+def test_every_view_shows_the_errors_of_clients():
+    with api_node(*flags(PATIENT)) as node, Client(node.port, timeout=60) as client:
+        node.mq("topic", "create", "small", "twin", "-c", "max.message.bytes=1000")
+        append(node, "twin", 0, 30, 0)
+        for subject in "topic small", "broker 1", "client 127.0.0.1", "":
+            expect(node, subject, "request-refused", "Topic:small", "MESSAGE_TOO_LARGE", meanwhile=lambda: send(node, "small", value=os.urandom(2000)))
+        assert "request-refused" in node.log() and "MESSAGE_TOO_LARGE" not in json.dumps(explain(node, "topic twin"))
+        assert node.api.request("POST", "/topics/twin/records", {"value": os.urandom(2000).hex()}).status >= 400
+        expect(node, "topic twin", "request-refused", "mq-api", "MESSAGE_TOO_LARGE")
+
+        # The responses of these two name neither the group nor the transactional id.
+        with ClassicMember(node, "unborn", "twin") as member:
+            expect(node, "group unborn", "request-refused", "JoinGroup", "INVALID_SESSION_TIMEOUT",
+                   meanwhile=lambda: (member.begin_join(session_ms=1), member.receive()))
+        expect(node, "", "request-refused", "TransactionalId:patient", "INVALID_TRANSACTION_TIMEOUT",
+               meanwhile=lambda: (client.ask(10, 1, text("patient") + b"\1"), client.ask(22, 1, text("patient") + struct.pack(">i", 2**30))))
+        expect(node, "", "request-refused", "Topic:mistyped", "UNKNOWN_TOPIC_OR_PARTITION", meanwhile=lambda: send(node, "mistyped"))
+
+        for group, offset in ("near", 25), ("far", 5):
+            with Outsider(node, group, "twin") as outsider:
+                outsider.commit({0: offset})
+        assert [one["subject"]["name"] for one in node.api.get("/explain")["findings"] if one["cause"] == "consumer-absent"] == ["far", "near"]
+        assert eventually(lambda: "group far" in node.mq("doctor", check=False).stdout, 60)
+        assert "consumer-absent" in [one["check"] for one in node.api.get("/doctor")["findings"]]
+        assert eventually(lambda: re.search(rb"(?m)^mq_findings_problems [1-9]", node.api.request("GET", "/metrics").body), 60)
+
+        node.mq("topic", "trim", "twin", "--before", "20", "--yes")
+        assert eventually(lambda: b'{group="far",topic="twin"} 10\n' in node.api.request("GET", "/metrics").body, 60)
+        node.mq("group", "seek", "far", "twin=end")
+        expect(node, "group far", "records-skipped", "15 records", "from 5 to 30", meanwhile=lambda: node.api.request("GET", "/metrics"))
+
+
+def test_a_closed_advertised_port():
+    with Node("--advertise", f"127.0.0.1:{free_port()}") as node:
+        for subject in "", "broker 1":
+            expect(node, subject, "broker-unreachable", "Connection refused")
+
+
+def test_replicas_that_cannot_copy_and_a_lost_quorum():
+    with Quorum(1, "--set", "shards=1") as cluster:
+        one, two = cluster[1], cluster.add(2)
+        place(one, "moved", [1])
+        place(one, "pair", [1, 2])
+        assert eventually(lambda: send(one, "moved", value=os.urandom(500_000)), 60)
+        one.mq("reassign", "move", "moved", "--to", "2", "--throttle", "2000")
+        expect(one, "topic moved", "reassignment-slow", "2.0 kB/s")
+        two.stop()
+        expect(one, "", "reassignment-stuck", "moved:0", "down")
+
+        plain = list(two.arguments)
+        two.arguments += flags({"disk.free.min.bytes": 2**50, "disk.free.min.percent": 99, "advertised.listeners": one.address})
+        two.start()
+        expect(one, "topic pair", "follower-cannot-write", "disk is full", meanwhile=lambda: send(one, "pair", acks=1))
+        expect(one, "", "address-shared", "brokers 1, 2")
+        assert "address-shared" in one.mq("cluster", "health", check=False).stdout
+
+        two.stop()
+        two.arguments = plain
+        two.start()
+        assert eventually(lambda: "broker-online" in json.dumps(explain(two, "broker 1")), 60)
+        one.kill()
+        expect(two, "topic pair", "metadata-stale")
+        expect(two, "broker 1", "broker-unknown")
+        assert not [one for one in explain(two, "topic pair") if one["cause"].startswith("leader-")]

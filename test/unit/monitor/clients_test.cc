@@ -1,0 +1,99 @@
+#include "monitor/rules/clients.h"
+
+#include <doctest/doctest.h>
+
+#include "monitor/rules/cluster.h"
+#include "monitor/rules/transactions.h"
+#include "security/refusal.h"
+
+using namespace mq;
+using namespace mq::monitor;
+
+namespace {
+
+// One error in each second, judged `laterMs` after the last.
+std::vector<Finding> afterErrors(std::string_view request, Error error, int64_t count, int64_t laterMs = 0) {
+  security::IncidentLog log;
+  log.listen([] {});
+  for (int64_t second = 1; second <= count; ++second)
+    recordRefusal(log, {.host = "10.0.0.7", .clientId = "app"}, request, "Topic:orders", error, WallMs(second * 1000));
+  const security::Incidents taken = log.take();
+  std::vector<BrokerIncident> incidents;
+  incidents.reserve(taken.tallies.size());
+  for (const auto& [incident, tally] : taken.tallies) incidents.push_back({NodeId(1), incident, tally, "mq doctor"});
+  return explainIncidents(incidents, WallMs(count * 1000 + laterMs));
+}
+
+}  // namespace
+
+TEST_CASE("errors: every code is explained with its client, resource and meaning") {
+  std::set<int16_t> recordedElsewhere, routine;
+  for (int16_t code = -1; code < 1000; ++code) {
+    if (code == 0 || !isKnownError(code)) continue;
+    CAPTURE(code);
+    const auto error = static_cast<Error>(code);
+    const std::vector<Finding> findings = afterErrors("TxnOffsetCommit", error, 30);
+    if (findings.empty()) {
+      recordedElsewhere.insert(code);
+      continue;
+    }
+    CHECK(findings.front().summary ==
+          fmt::format("TxnOffsetCommit of 'app' on Topic:orders failed with {}: {}.", error, meaningOf(error)));
+    CHECK(findings.front().weight == 30);
+    if (findings.front().severity != Severity::problem) routine.insert(code);
+    CHECK_FALSE(afterErrors("TxnOffsetCommit", error, 30, kRecentIncidentMs).front().isConcern());
+  }
+  CHECK(recordedElsewhere == std::set<int16_t>{29, 30, 31, 53, 58, 89});
+  CHECK(routine == std::set<int16_t>{27, 36, 46, 51, 55, 79, 84, 85, 88, 117});
+}
+
+TEST_CASE("errors: one lost batch is a problem, but a failover and a typing error are not") {
+  CHECK(afterErrors("Produce", Error::messageTooLarge, 1).front().severity == Severity::problem);
+  CHECK(afterErrors("Produce", Error::messageTooLarge, 1, 120'000).front().severity == Severity::warning);
+  CHECK_FALSE(afterErrors("Produce", Error::notLeaderOrFollower, 8).front().isConcern());
+  CHECK_FALSE(afterErrors("CreateTopics", Error::invalidPartitions, 2).front().isConcern());
+  CHECK_FALSE(afterErrors("DescribeGroups", Error::groupIdNotFound, 30).front().isConcern());
+}
+
+TEST_CASE("errors: a failover of many topics stays in bounds, and hides no refusal") {
+  security::IncidentLog log;
+  log.listen([] {});
+  for (int i = 0; i < 5000; ++i)
+    recordRefusal(log, {.host = std::to_string(i % 50)}, "Fetch", std::to_string(i), Error::notLeaderOrFollower,
+                  WallMs(1));
+  recordRefusal(log, {.host = "1"}, "Produce", "Topic:orders", Error::invalidRecord, WallMs(1));
+  const security::Incidents taken = log.take();
+  CHECK(taken.tallies.size() == 129);
+  CHECK(taken.tallies.begin()->first.error == Error::invalidRecord);
+  CHECK(taken.dropped == 0);
+}
+
+TEST_CASE("transactions: the silence of the producer decides, and not the age or the timestamps") {
+  const admin::TransactionView open{.id = "sink", .timeoutMs = 900'000, .startedMs = 1000};
+  const auto isStalled = [&](const ClientActivity& activity, int64_t lastRecordMs) {
+    return livenessOf(open, lastRecordMs, activity, 800'000).isStalled;
+  };
+  CHECK_FALSE(isStalled({.producerSilenceMs = {{"sink", 60'000}}}, 0));
+  CHECK(isStalled({.producerSilenceMs = {{"sink", 100'000}}}, 800'000));
+  CHECK(isStalled({}, 780'000));
+  CHECK(isStalled({}, INT64_MAX));
+  CHECK_FALSE(isStalled({.isComplete = false}, 780'000));
+}
+
+TEST_CASE("sweep: the worst comes first, and a frequent cause hides no other") {
+  std::vector<Finding> findings = {{.cause = "rare", .severity = Severity::warning}, {.severity = Severity::info}};
+  for (int64_t lag = 1; lag <= 500; ++lag)
+    findings.push_back({.cause = "lag", .subject = Subject{Subject::Kind::group, "g"}, .weight = lag});
+  findings.push_back({.cause = "quorum"});
+  CHECK(rankConcerns(findings, 10) == 492);
+  CHECK(findings[0].cause == "quorum");
+  CHECK(findings[1].weight == 500);
+  CHECK(findings[9].cause == "rare");
+}
+
+TEST_CASE("sweep: elections are a concern unless restarts explain them") {
+  std::vector<Event> events(8, {.kind = "controller-elected"});
+  CHECK(explainElections(events).size() == 1);
+  events.resize(13, {.kind = "broker-started"});
+  CHECK(explainElections(events).empty());
+}

@@ -1,0 +1,153 @@
+// Simulates a producer and a consumer second by second, samples them as the coordinator does, and applies the rules.
+#include <doctest/doctest.h>
+
+#include "monitor/rules/group_evidence.h"
+
+using namespace mq;
+using namespace mq::monitor;
+
+namespace {
+
+constexpr int64_t kNever = INT64_MAX;
+
+// All times are in seconds.
+struct Workload {
+  int64_t batch = 20, batchEvery = 1;
+  int64_t transactionEvery = 1;
+  int64_t oldRecords = 0;  // the consumer begins behind them
+  int64_t timestampAge = 0;
+  int64_t consumeRate = 1000;
+  int64_t commitEvery = 5;
+  int64_t hangsAt = kNever;
+  bool fetchesWhileHung = false;
+  bool isMember = true;
+};
+
+class SimulatedGroup {
+ public:
+  explicit SimulatedGroup(const Workload& workload)
+      : work_(workload),
+        position_(workload.oldRecords),
+        offsets_{0, position_, position_},
+        timesByEnd_{{position_, 0}} {
+    coordinator::GroupStatus& status = group_.view.status;
+    status.id = "g";
+    status.type = "classic";
+    status.state = work_.isMember ? "Stable" : "Empty";
+    status.loadedAt = now();
+    if (!work_.isMember) return;
+    status.protocolType = "consumer";
+    coordinator::MemberStatus& member = status.members.emplace_back();
+    member.clientId = "app";
+    member.rebalanceTimeout = 5min;
+    status.assigned = member.assigned = {{"t", {0}}};
+  }
+
+  // The causes of all concerns, each with the verb of its next command.
+  std::string run(int64_t seconds) {
+    std::set<std::string> concerns;
+    while (++second_ <= seconds) {
+      step();
+      measure();
+      const std::vector<Finding> findings = findingsOf(group_);
+      for (const Finding& finding : findings)
+        if (finding.isConcern()) concerns.insert(finding.cause + (finding.next.contains("kick") ? "+kick" : ""));
+    }
+    return fmt::to_string(fmt::join(concerns, " "));
+  }
+
+ private:
+  WallMs now() const { return WallMs((1'000'000 + second_) * 1000); }
+
+  void step() {
+    if (second_ % work_.batchEvery == 0) {
+      offsets_.highWatermark += work_.batch;
+      timesByEnd_[offsets_.highWatermark] = now().value() - work_.timestampAge * 1000;
+    }
+    if (second_ % work_.transactionEvery == 0) offsets_.lastStable = offsets_.highWatermark;
+    if (second_ >= work_.hangsAt) {
+      if (!work_.fetchesWhileHung) activity_.fetchers.clear();
+      return;
+    }
+    if (second_ % work_.commitEvery == 0 && std::exchange(hasConsumed_, false))
+      group_.view.status.offsets["t"] = {{0, Offset(position_), now(), now()}};
+    hasConsumed_ |= position_ < offsets_.lastStable;
+    position_ = std::min(position_ + work_.consumeRate, offsets_.lastStable);
+  }
+
+  void measure() {
+    group_.view.status.now = now();
+    LagReading& reading = group_.view.reading = {.groups = {committedOf(group_.status())}, .time = now()};
+    for (auto& [partition, lag] : reading.groups.front().lags) {
+      reading.offsets[partition] = offsets_;
+      lag.end = offsets_.highWatermark;
+      const std::optional<int64_t> from = admin::countUnread(lag, 0);
+      if (!from) continue;
+      lag.ms = now().value() - timesByEnd_.upper_bound(*from)->second;
+      reading.groups.front().firstUnread[partition].offset = *from;
+    }
+    if (second_ % 5 != 3) return;
+    group_.curve.add(LagPoint::of(group_.view.lags(), now()), 100);
+    addSample(group_.progress, group_.view.lags(), reading);
+  }
+
+  const Workload work_;
+  int64_t second_ = 0;
+  int64_t position_;
+  bool hasConsumed_ = false;
+  PartitionOffsets offsets_;
+  std::map<int64_t, int64_t> timesByEnd_;
+  ClientActivity activity_{.fetchers = {{"t", {"app"}}}};
+  GroupEvidence group_{.activity = activity_};
+};
+
+}  // namespace
+
+TEST_CASE("groups: thirty minutes of healthy clients raise no warning") {
+  const std::map<std::string, Workload> producers = {
+      {"steady", {}},
+      {"old timestamps", {.timestampAge = 86'400}},
+      {"long transactions", {.transactionEvery = 600}},
+      {"short transactions", {.transactionEvery = 30}},
+      {"bursts", {.batch = 50'000, .batchEvery = 233}},
+      {"rare records", {.batch = 1, .batchEvery = 419, .oldRecords = 1'000'000}},
+      {"idle", {.batchEvery = kNever, .oldRecords = 1'000'000}},
+  };
+  for (auto [name, workload] : producers) {
+    for (const int64_t commitEvery : {1, 5, 30, 60}) {
+      for (const bool isMember : {true, false}) {
+        workload.commitEvery = commitEvery;
+        workload.isMember = isMember;
+        const std::string what = fmt::format("{}, commits every {} s, member: {}", name, commitEvery, isMember);
+        CAPTURE(what);
+        CHECK(SimulatedGroup(workload).run(1800) == "");
+      }
+    }
+  }
+}
+
+TEST_CASE("groups: consumers in trouble are found, and kicked only beyond their poll interval") {
+  CHECK(SimulatedGroup({.consumeRate = 5}).run(60) == "consumer-slow");
+  CHECK(SimulatedGroup({.consumeRate = 5, .commitEvery = 60}).run(300) == "consumer-slow");
+  CHECK(SimulatedGroup({.hangsAt = 60}).run(80) == "consumer-hung");
+  CHECK(SimulatedGroup({.hangsAt = 60}).run(400) == "consumer-hung consumer-hung+kick");
+  CHECK(SimulatedGroup({.hangsAt = 60, .fetchesWhileHung = true}).run(90) == "commits-overdue");
+  CHECK(SimulatedGroup({.hangsAt = 0}).run(20) == "no-commits");
+  CHECK(SimulatedGroup({.commitEvery = kNever}).run(320) == "no-commits");
+  CHECK(SimulatedGroup({.hangsAt = 60, .isMember = false}).run(80) == "consumer-absent");
+}
+
+TEST_CASE("groups: records are skipped only if they were deleted before the commit") {
+  GroupProgress progress;
+  const TopicPartition partition{"t", 0};
+  const auto skipsAt = [&](int64_t committed, int64_t start) {
+    return addSample(progress, {{partition, {.committed = committed}}},
+                     {.offsets = {{partition, PartitionOffsets{start, 100, 100}}}})
+        .size();
+  };
+  CHECK(skipsAt(10, 0) == 0);
+  CHECK(skipsAt(30, 30) == 0);
+  CHECK(skipsAt(30, 90) == 0);
+  CHECK(skipsAt(100, 90) == 1);
+  CHECK(skipsAt(100, 90) == 0);
+}

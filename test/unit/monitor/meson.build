@@ -1,0 +1,3 @@
+test('unit monitor', executable('monitor_test',
+  custom_target(kwargs: joined, input: files('clients_test.cc', 'group_rules_test.cc')),
+  dependencies: [unit_dep, monitor_dep, wire_dep]), suite: 'unit')
