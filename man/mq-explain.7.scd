@@ -167,7 +167,7 @@ Topics, partitions and brokers have these causes. A stage is slow if at least fi
 	It is online and in sync.
 
 *broker-condition* (problem or warning)
-	It reports one of the conditions of *mq-health*(7).
+	It reports one of the conditions of *mq-health*(7). A topic shows those of its leaders that affect it.
 
 *disk-full* (problem)
 	It refuses writes for lack of space.

@@ -51,6 +51,12 @@ _partitions-under-min-isr_
 _broker-fenced_
 	a registered broker has no session with the controller
 
+_broker-unreachable_
+	the command cannot reach the advertised address of a broker. Check that the broker runs, its advertised.listeners, and the firewall. In the HTTP API, the answering broker cannot reach its peer port
+
+_address-shared_
+	two running brokers advertise the same address, so clients cannot reach the partitions of one of them. Correct advertised.listeners, then restart that broker
+
 _tier-unreadable_
 	a consumer has asked for records that only tiered storage has, and the store has failed or an object is missing or damaged. The consumer waits and retries. Run 'mq tier verify'
 

@@ -9,6 +9,7 @@
 #include "base/escape.h"
 #include "base/wording.h"
 #include "monitor/groups/group_watch.h"
+#include "security/refusal.h"
 
 namespace mq::api {
 namespace {
@@ -29,6 +30,12 @@ kj::Promise<std::string> textOffLoop(Shard& shard, Json value) {
 
 Co<void> deliver(kj::Promise<Result<Json>> reply, kj::Own<kj::PromiseFulfiller<Result<Json>>> to) {
   to->fulfill(co_await reply);
+}
+
+std::string resourceOfCall(const Call& call) {
+  const auto names = [&](std::string_view argument) { return call.has(argument) && call.at(argument).is_string(); };
+  if (names("group")) return "Group:" + call.text("group");
+  return names("topic") ? "Topic:" + call.text("topic") : "";
 }
 
 Failure noSuchRoute(NodeId broker, std::string_view name) {
@@ -150,6 +157,11 @@ Reply Service::handle(const Route& route, security::Principal principal, Json ar
             receiver.memory != nullptr ? *receiver.memory : ownMemory};
   kj::Promise<Result<Json>> pending = call.has("sort") ? sortedPage(route, call) : route.handle(call);
   Result<Json> result = co_await pending;
+  // A produce counts the errors of its partitions itself. Other messages may quote a secret argument.
+  if (!result && route.method != Method::get && !route.isInternal() && !call.has("acks") && !call.isDryRun()) {
+    security::recordRefusal(context_.audit().incidents(), call.principal, route.name, resourceOfCall(call),
+                            result.errorCode(), context_.shard().wallNow());
+  }
   if (!result || route.isInternal()) co_return std::move(result);
   // The client gets the result all the same. The tests fail on this line, which keeps /openapi.json true.
   if (auto checked = checkFields(route.result, *result); !checked)

@@ -198,7 +198,7 @@ def check_lag(node, hung):
     for name in PROTOCOLS:
         finding = expect(node, f"group/hung-{name}", "consumer-hung", hung[name].id, "lags by 45 records", "still runs")
         assert "consumer-slow" not in findings(node, f"group/hung-{name}")
-        assert finding["next"].startswith("mq explain client"), finding  # its max.poll.interval.ms has not passed
+        assert "kick" not in finding["next"] and hung[name].id in follow(node, finding)  # its max.poll.interval.ms has not passed
         node.mq("group", "kick", "--yes", "--", f"hung-{name}", hung[name].id)
         expect(node, f"group/hung-{name}", "consumer-absent", "mq group kick")
         follow(node, expect(node, f"group/slow-{name}", "consumer-slow", "records/s were produced", "never catches up"))

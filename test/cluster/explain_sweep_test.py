@@ -42,6 +42,7 @@ def test_every_view_shows_the_errors_of_clients():
         assert "request-refused" in node.log() and "MESSAGE_TOO_LARGE" not in json.dumps(explain(node, "topic twin"))
         assert node.api.request("POST", "/topics/twin/records", {"value": os.urandom(2000).hex()}).status >= 400
         expect(node, "topic twin", "request-refused", "mq-api", "MESSAGE_TOO_LARGE")
+        expect(node, "", "request-refused", "topics.create", "TOPIC", meanwhile=lambda: node.api.request("POST", "/topics", {"name": ".."}))
 
         # The responses of these two name neither the group nor the transactional id.
         with ClassicMember(node, "unborn", "twin") as member:
@@ -87,6 +88,7 @@ def test_replicas_that_cannot_copy_and_a_lost_quorum():
         two.start()
         expect(one, "topic pair", "follower-cannot-write", "disk is full", meanwhile=lambda: send(one, "pair", acks=1))
         expect(one, "", "address-shared", "brokers 1, 2")
+        expect(one, "topic pair", "broker-condition", "address-shared")
         assert "address-shared" in one.mq("cluster", "health", check=False).stdout
 
         two.stop()

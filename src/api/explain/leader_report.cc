@@ -4,10 +4,12 @@
 #include <set>
 
 #include "admin/context.h"
+#include "api/cluster_access.h"
 #include "api/routes/tables.h"
 #include "api/service.h"
 #include "base/wording.h"
 #include "monitor/history/reasons.h"
+#include "monitor/rules/brokers.h"
 #include "monitor/rules/slow_produce.h"
 
 namespace mq::api {
@@ -100,6 +102,26 @@ void addStalls(NodeId leader, const std::vector<ProduceStall>& stalls, std::vect
   }
 }
 
+// An item of a condition begins with its partition, as "orders-3", or with its topic.
+bool namesScope(std::string_view item, const TopicScope& scope) {
+  item = item.substr(0, item.find_first_of(": "));
+  if (scope.partition) return item == scope.topic || item == fmt::format("{}-{}", scope.topic, *scope.partition);
+  const size_t dash = item.find_last_not_of("0123456789");
+  return item == scope.topic || (dash != item.npos && item[dash] == '-' && item.substr(0, dash) == scope.topic);
+}
+
+// The leader's conditions that name the topic, or that affect all of its partitions.
+void addConditions(NodeId leader, const TopicScope& scope, std::vector<metrics::Condition> conditions,
+                   std::vector<Finding>& findings) {
+  for (metrics::Condition& condition : conditions) {
+    const std::string& name = condition.name;
+    if (name.starts_with("partitions-") || name == "high-watermark-stalled") continue;  // they have their own rules
+    if (name != "writes-refused" && name != "log-directory-failed" && name != "address-shared")
+      std::erase_if(condition.items, [&](const std::string& item) { return !namesScope(item, scope); });
+    if (!condition.items.empty()) findings.push_back(monitor::conditionFinding(leader, condition));
+  }
+}
+
 // Leaves the access check to its caller.
 Reply reportAsLeader(Call& call) {
   std::optional<TopicScope> scope;
@@ -123,6 +145,10 @@ Reply reportAsLeader(Call& call) {
   std::vector<Finding> findings = co_await explainOwnProduce(call.context, call.service.sampler(), scope);
   if (!all.stalls.empty()) std::erase_if(findings, [](const Finding& each) { return each.severity == Severity::info; });
   addStalls(call.context.node(), all.stalls, findings);
+  if (scope && isAllowedOnCluster(call, admin::Operation::describe)) {
+    std::vector<metrics::Condition> conditions = co_await call.context.conditions();
+    addConditions(call.context.node(), *scope, std::move(conditions), findings);
+  }
   Json result = {{"findings", monitor::jsonOf(findings)}};
   if (scope) result["followers"] = lagEvidence(scope->topic, call.context.node(), all.lags);
   co_return std::move(result);

@@ -23,10 +23,8 @@ struct PendingCopy {
   bool lacksLeader = false;
 };
 
-// `side` is "leader" or "follower". INT64_MAX: not throttled.
-int64_t copyRateLimit(const metadata::Image& image, const std::string& topic, NodeId broker, const std::string& side) {
-  int64_t rate = INT64_MAX;
-  if (!image.topicConfigs(topic)->contains(side + ".replication.throttled.replicas")) return rate;
+// `side` is "leader" or "follower". `rate` comes from this broker's file, which stands for those of the others.
+int64_t copyRateLimit(const metadata::Image& image, NodeId broker, const std::string& side, int64_t rate) {
   const std::string names[] = {"", fmt::to_string(broker)};  // the default of all brokers, and then its own value
   for (const std::string& name : names) {
     const metadata::ConfigsRef configs = image.configs({metadata::ResourceType::broker, name});
@@ -83,6 +81,7 @@ Co<void> explainReassignments(Call& call, std::optional<TopicScope> scope, Expla
   }
   auto faults = co_await findStorageFaults(call, std::move(targets));
   const GatheredOffsets offsets = co_await gatherOffsets(call.service, moving);
+  const config::BrokerSettings& file = call.context.startConfig().settings();
   const bool seesSizes = call.context.allows(call.principal, security::onCluster(admin::Operation::describe));
 
   std::map<std::pair<std::string, NodeId>, PendingCopy> copies;
@@ -96,8 +95,8 @@ Co<void> explainReassignments(Call& call, std::optional<TopicScope> scope, Expla
       copy.lacksLeader |= partition.leader == kNoNode;
       if (!seesSizes || !offsets.partitions[i]) continue;
       copy.bytes += offsets.partitions[i]->bytes;
-      copy.rate = std::min({copy.rate, copyRateLimit(*image, topic, partition.leader, "leader"),
-                            copyRateLimit(*image, topic, target, "follower")});
+      copy.rate = std::min({copy.rate, copyRateLimit(*image, partition.leader, "leader", file.leaderThrottledRate),
+                            copyRateLimit(*image, target, "follower", file.followerThrottledRate)});
     }
   }
   for (const auto& [key, copy] : copies) {

@@ -56,6 +56,8 @@ Finding leaderFinding(const metadata::Partition& partition, const Event* electio
     return with({.cause = "leader-unclean"}, Severity::warning, "an unclean election chose it, so records may be lost");
   if (partition.leader == partition.replicas.front())
     return with({.cause = "leader-preferred"}, Severity::info, "it is the preferred replica");
+  if (election == nullptr && !partition.adding.empty())
+    return with({.cause = "leader-preferred"}, Severity::info, "it led when the reassignment began");
   if (reason == "moved" || reason == "drained" || reason == "reassigned")
     return with({.cause = "leader-moved"}, Severity::info, "leadership was moved to it");
   return with({.cause = "leader-failover"}, Severity::info, "it took over while the preferred replica could not lead");

@@ -34,7 +34,9 @@ std::vector<SkippedRecords> addSample(GroupProgress& progress, const admin::Lags
     known.committed = lag.committed;
     known.start = offsets->start;
     const int64_t position = lag.committed.value_or(known.firstEnd);
-    if (position >= offsets->highWatermark || waitsForTransaction(position, *offsets)) known.caughtUpMs = nowMs;
+    const bool hasOnlyMarker = lag.records == 1 && lag.ms == 0;
+    if (position >= offsets->highWatermark || hasOnlyMarker || waitsForTransaction(position, *offsets))
+      known.caughtUpMs = nowMs;
   }
   return skipped;
 }

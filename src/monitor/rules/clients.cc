@@ -188,7 +188,9 @@ Severity severityOfRefusal(const Incident& incident, const security::IncidentTal
   if (weight == ErrorWeight::always && now - tally.last < kRecentIncidentMs)
     return isPresent ? Severity::problem : Severity::warning;
   if (weight == ErrorWeight::routine || !isPresent || tally.count < kErrorsForRepeated) return Severity::info;
-  if (tally.last - tally.first >= kErrorLastingMs) return Severity::problem;
+  // The user of a command or of the console has seen the error already.
+  const bool isOwnTool = incident.clientId == "mq" || incident.clientId == "mq-api";
+  if (tally.last - tally.first >= kErrorLastingMs) return isOwnTool ? Severity::warning : Severity::problem;
   return weight == ErrorWeight::ifLasting ? Severity::info : Severity::warning;
 }
 

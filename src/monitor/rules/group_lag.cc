@@ -131,7 +131,8 @@ class LagRules {
       const PartitionProgress progress =
           known != group_.progress.end() ? known->second : PartitionProgress{.firstEnd = offsets.highWatermark};
       // Without a commit, the consumer may have begun behind the records that are older than its assignment.
-      const int64_t ageMs = lag.ms.value_or(INT64_MAX);
+      const bool isFromFuture = first.time.ms > present_.timeMs + kPatienceMinMs;
+      const int64_t ageMs = isFromFuture ? INT64_MAX : lag.ms.value_or(INT64_MAX);
       const bool countsAll = lag.committed || ageMs < assignedMs_;
       const int64_t position = countsAll ? first.offset : std::max(first.offset, progress.firstEnd);
       if (position >= offsets.highWatermark) continue;
@@ -361,10 +362,7 @@ class LagRules {
         spanText(member.silentFor), spanText(member.sessionTimeout - member.silentFor));
   }
 
-  std::string clientCommand(const MemberStatus& member) const {
-    return member.clientId.empty() ? lagCommand(group_)
-                                   : Subject{Subject::Kind::client, member.clientId}.explainCommand();
-  }
+  std::string describeCommand() const { return "mq group describe " + operandWords({status_.id}); }
 
   void explainOverdue(const LaggingList& partitions) {
     const MemberStatus& member = *partitions.front()->owner;
@@ -380,13 +378,14 @@ class LagRules {
                                             shortNameOf(member), counted(partitions.size(), "partition"),
                                             spanText(partitions.front()->stalledMs)),
                      .evidence = std::move(evidence),
-                     .next = clientCommand(member)});
+                     .next = describeCommand()});
   }
 
   void explainHung(const LaggingList& partitions) {
     const MemberStatus& member = *partitions.front()->owner;
     std::vector<std::string> evidence = evidenceFor(partitions);
-    evidence.insert(evidence.begin(), {heartbeatText(member), "It does not fetch."});
+    evidence.insert(evidence.begin(),
+                    {heartbeatText(member), "It does not fetch. Its own log or a dump of its threads shows why."});
     const bool isCertain = partitions.front()->stalledMs >= member.rebalanceTimeout / 1ms;
     if (member.silentFor / 1ms < kPatienceMinMs && !isCertain)
       evidence.push_back(fmt::format(
@@ -398,7 +397,7 @@ class LagRules {
                                             shortNameOf(member), counted(partitions.size(), "partition"),
                                             spanText(partitions.front()->stalledMs)),
                      .evidence = std::move(evidence),
-                     .next = isCertain ? kickCommand(group_, member) : clientCommand(member)});
+                     .next = isCertain ? kickCommand(group_, member) : describeCommand()});
   }
 
   // A member may hang before its first commit.

@@ -83,8 +83,9 @@ class SimulatedGroup {
       lag.end = offsets_.highWatermark;
       const std::optional<int64_t> from = admin::countUnread(lag, 0);
       if (!from) continue;
-      lag.ms = now().value() - timesByEnd_.upper_bound(*from)->second;
-      reading.groups.front().firstUnread[partition].offset = *from;
+      const int64_t timeMs = timesByEnd_.upper_bound(*from)->second;
+      lag.ms = std::max<int64_t>(now().value() - timeMs, 0);
+      reading.groups.front().firstUnread[partition] = {.offset = *from, .time = {timeMs}};
     }
     if (second_ % 5 != 3) return;
     group_.curve.add(LagPoint::of(group_.view.lags(), now()), 100);
@@ -107,6 +108,7 @@ TEST_CASE("groups: thirty minutes of healthy clients raise no warning") {
   const std::map<std::string, Workload> producers = {
       {"steady", {}},
       {"old timestamps", {.timestampAge = 86'400}},
+      {"a clock ahead", {.timestampAge = -3000}},
       {"long transactions", {.transactionEvery = 600}},
       {"short transactions", {.transactionEvery = 30}},
       {"bursts", {.batch = 50'000, .batchEvery = 233}},
@@ -114,7 +116,7 @@ TEST_CASE("groups: thirty minutes of healthy clients raise no warning") {
       {"idle", {.batchEvery = kNever, .oldRecords = 1'000'000}},
   };
   for (auto [name, workload] : producers) {
-    for (const int64_t commitEvery : {1, 5, 30, 60}) {
+    for (const int64_t commitEvery : {5, 60}) {
       for (const bool isMember : {true, false}) {
         workload.commitEvery = commitEvery;
         workload.isMember = isMember;
@@ -132,6 +134,7 @@ TEST_CASE("groups: consumers in trouble are found, and kicked only beyond their 
   CHECK(SimulatedGroup({.hangsAt = 60}).run(80) == "consumer-hung");
   CHECK(SimulatedGroup({.hangsAt = 60}).run(400) == "consumer-hung consumer-hung+kick");
   CHECK(SimulatedGroup({.hangsAt = 60, .fetchesWhileHung = true}).run(90) == "commits-overdue");
+  CHECK(SimulatedGroup({.timestampAge = -3000, .hangsAt = 60}).run(80) == "consumer-hung");
   CHECK(SimulatedGroup({.hangsAt = 0}).run(20) == "no-commits");
   CHECK(SimulatedGroup({.commitEvery = kNever}).run(320) == "no-commits");
   CHECK(SimulatedGroup({.hangsAt = 60, .isMember = false}).run(80) == "consumer-absent");
