@@ -187,13 +187,15 @@ def test_a_cluster_that_grows_and_loses_a_broker():
 
         sh(f"mq topic alter strict -c min.insync.replicas=2 {at} && mq leader transfer single --to 2 {at}")
         second.stop()
-        todos = [advice(first, check) for check in ("partitions-under-min-isr", "partitions-under-replicated", "leaders-not-preferred")]
+        todos = [advice(first, check) for check in ("partitions-under-min-isr", "partitions-under-replicated")]
         advice(first, "broker-fenced")
         with Client(first.port) as client:  # UnregisterBroker, as other tools send it without a look at the replicas
             sh.paste(client.ask(64, 0, struct.pack(">xix", 2)).decode("latin-1"))
         second.start()
         for todo in todos:
             sh.paste(todo)
+        assert eventually(lambda: "leader balance" in advice(first, "leaders-not-preferred"), 60)
+        sh.paste(advice(first, "leaders-not-preferred"))
 
         sh(f"for p in $(seq 0 10); do for _ in 1 2 3; do head -c 700K /dev/urandom; done | mq produce many -p $p --chunk 700K {at}; done")
         sh.follow(f"mq reassign move many --to 2 --throttle 1K {at}", 0)
