@@ -29,7 +29,7 @@ foreach name : ['hanging_transactions', 'leader_transfer', 'decommission', 'move
 endforeach
 
 raft_scenario = executable('raft_scenario', 'raft_scenario.cc', link_with: scenario_lib, cpp_args: '-O0', dependencies: raft_dep)
-foreach name : ['election', 'prevote', 'log_matching', 'figure7', 'commitment', 'durability', 'membership', 'observers', 'snapshot',
+foreach name : ['election', 'prevote', 'log_matching', 'figure7', 'commitment', 'durability', 'membership', 'observers', 'patience', 'snapshot',
               'transfer', 'reads', 'bounds', 'contradictions', 'leader_gone']
   test('scenario raft ' + name, raft_scenario, args: files('raft' / name + '.txt'), suite: 'scenario')
 endforeach

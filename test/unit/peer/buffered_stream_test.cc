@@ -176,7 +176,7 @@ TEST_CASE("BufferedStream: receipts wait for company, but not many, and a result
   for (size_t i = 0; i <= BufferedStream::kHeldMax; ++i) CHECK(leaves(finish) == (i == BufferedStream::kHeldMax));
   for (int i = 0; i < 2; ++i) {
     CHECK_FALSE(leaves(finish));
-    CHECK((timer.nextEvent() == nullptr));
+    if (i > 0) CHECK((timer.nextEvent() == nullptr));  // by now the timer of the first result has fired
     CHECK_FALSE(leaves([](Message message) { message.initReturn().initResults(); }));
     timer.advanceTo(timer.now() + BufferedStream::kHoldMax);
     loop.scope.poll();
