@@ -68,7 +68,7 @@ _JSON_
 
 # RECORDS THAT DO NOT DECODE
 
-Such a record keeps its bytes, and the field decoded has its schema id and the reason. A search tests the bytes, and counts the record in undecoded\_records. mq consume also names the record on stderr, and exits with 1 at the end. In a group it stops instead, so that the record is not committed. --on-error chooses to stop or to skip.
+Such a record keeps its bytes, and the field decoded has its schema id and the reason. A search tests the bytes, and counts the record in undecoded\_records. mq consume also names the record on stderr, and exits with 1 at the end. In a group it stops instead, so that the record is not committed. --on-error chooses to stop or to skip, but a failure of the registry never skips a record.
 
 A request to the registry may take 4 seconds. If it fails, records that need the registry fail at once for retry.ms, and 'mq plugin list' shows the plugin as failing. Records with cached schemas and all other requests do not wait.
 

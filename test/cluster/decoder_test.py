@@ -40,7 +40,7 @@ def folder_with(files):
 def test_three_formats_decode_exactly_with_one_request_for_each_schema():
     with registry() as server, api_node(*decoder_settings(f"registry.url={server.url}")) as node:
         writers = Serializers(server.url)
-        values, key = [writers.avro(), writers.protobuf(), writers.json()] * 200, writers.any_avro("string", "k")
+        values, key = [writers.avro(), writers.protobuf(), writers.json()] * 200, writers.any_avro({"type": "string"}, "k")
         store(node, "t", values, key)
         assert values_of(consume(node, "t", f"registry.url={server.url}")) == list(SHOWN.values()) * 200
         assert list(server.requests.values()) == [1] * 5, server.requests
@@ -81,7 +81,7 @@ def test_avro_values_at_their_boundaries():
     ]
     with registry() as server, Node() as node:
         writers = Serializers(server.url)
-        store(node, "t", [writers.any_avro(avro_record("R", v=kind), {"v": value}) for kind, value, _ in cases] + [writers.any_avro("bytes", b"a")])
+        store(node, "t", [writers.any_avro(avro_record("R", v=kind), {"v": value}) for kind, value, _ in cases] + [writers.any_avro({"type": "bytes"}, b"a")])
         shown = values_of(consume(node, "t", f"registry.url={server.url}"))
         assert shown == [{"v": expected} for _, _, expected in cases] + ["YQ=="], shown
 
@@ -132,13 +132,16 @@ def test_bad_records_and_schemas_are_shown_as_bytes_with_the_reason():
 
 def test_a_registry_with_tls_and_a_password():
     authority = Authority(directory())
-    with registry(authority.issue(), "ann:s3cret") as server, Node() as node:
+    with registry(authority.issue(), "ann:s3cret") as server, Node("--set", "group.initial.rebalance.delay.ms=0") as node:
         server.documents["/schemas/ids/1"] = {"schema": '"int"'}
         store(node, "t", [framed(1, b"\2")])
         url, ca, login = f"registry.url={server.url}", f"ca.file={authority.path}", ["registry.user=ann", "registry.password=s3cret"]
         assert values_of(consume(node, "t", url, ca, *login)) == [1]
         for settings, advice in ([url, *login], "ca.file in [plugins.schema-decoder]"), ([url, ca], "registry.password"), ([], "registry.url"):
             assert advice in errors_of(consume(node, "t", *settings, code=1))[0]
+        command = "consume", "t", "-e", "-g", "g", "--on-error", "skip", "--decode", "schema", f"--set={url}", f"--set={ca}"
+        assert "cannot be decoded now" in node.mq(*command, check=False).stderr
+        assert node.mq(*command, *(f"--set={setting}" for setting in login)).stdout == "1\n"
         for setting in url.replace("//", "//ann:s3cret@"), "registry.ulr=x", "retry.ms=-1", "schema.dir=absent", login[1]:
             result = node.mq("consume", "t", "-e", "--decode", "schema", "--set", setting, check=False)
             assert result.returncode == 2 and setting.partition("=")[0] in result.stderr and "s3cret" not in result.stderr, result
@@ -154,11 +157,18 @@ def test_a_hung_registry_delays_only_the_records_that_need_it():
         server.responsive.clear()
         with concurrent.futures.ThreadPoolExecutor() as pool:
             command = pool.submit(consume, node, "many", f"registry.url={server.url}", "retry.ms=600000", code=1)
-            waiting = pool.submit(node.api.get, "/topics/new/search", decode="true", grep="")
-            assert eventually(lambda: server.requests["/schemas/ids/2"], 60)
-            assert node.api.get("/topics/known/search", decode="true", grep="1")["hits"] == 1
-            assert not waiting.done()
-            assert all(server.url in error for error in errors_of(waiting.result()["records"] + command.result()))
+
+            def overtakes():
+                before = server.requests["/schemas/ids/2"]
+                waiting = pool.submit(node.api.get, "/topics/new/search", decode="true", grep="")
+                assert eventually(lambda: server.requests["/schemas/ids/2"] > before, 60)
+                hits = [node.api.get("/topics/known/search", decode="true", grep="1")["hits"] for _ in range(3)]
+                is_first = not waiting.done()
+                assert hits == [1] * 3 and server.url in errors_of(waiting.result()["records"])[0]
+                return is_first
+
+            assert eventually(overtakes, 60)
+            assert all(server.url in error for error in errors_of(command.result()))
         assert len(server.requests) == 3, server.requests
         assert node.api.items("/plugins", contains="schema")[0]["state"] == "failing"
         server.responsive.set()

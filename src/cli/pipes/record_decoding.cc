@@ -3,6 +3,7 @@
 #include "cli/admin/plugin_files.h"
 #include "cli/client/admin.h"
 #include "cli/flag_values.h"
+#include "cli/formats/record_text.h"
 #include "cli/output.h"
 #include "formats/decode_note.h"
 #include "plugin/names.h"
@@ -80,6 +81,9 @@ void RecordDecoding::decodeWithPlugin(Part& part, Bytes& bytes) {
   } else {
     const std::string schema = result.schemaId < 0 ? "" : fmt::format(" with schema id {}", result.schemaId);
     problem_ = fmt::format("{}{}: {}", isKey ? "key" : "value", schema, result.message);
+    // Nothing is wrong with this record, so --on-error skip must not drop it.
+    if (result.status == plugin::Status::tryAgain && !showsUndecoded_)
+      fail(exitFailed, "{} cannot be decoded now: {}", whereIs(decoded_), problem_);
   }
 }
 
