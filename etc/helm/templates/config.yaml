@@ -1,0 +1,19 @@
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ .Release.Name }}
+  labels: {{- include "mq.labels" . | nindent 4 }}
+data:
+  mq.toml: | {{- include "mq.toml" . | trim | nindent 4 }}
+  # For commands that run in the pods.
+  profiles.toml: |
+    [cluster]
+    {{- /* The pod is for the time when no broker is ready. */}}
+    {{- $pod := include "mq.brokers" . | fromJson | values | sortAlpha | first }}
+    brokers = "{{ include "mq.bootstrapHost" . }}:9092,{{ $pod }}.{{ include "mq.podDomain" . }}:9092"
+    {{- if .Values.security.enabled }}
+    [cluster.properties]
+    "security.protocol" = "SASL_SSL"
+    "sasl.mechanism" = "SCRAM-SHA-512"
+    "ssl.ca.location" = "/etc/mq-security/server-ca.crt"
+    {{- end }}
