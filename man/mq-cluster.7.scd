@@ -64,11 +64,11 @@ until mq broker describe 4; do sleep 1; done
 mq cluster balance --throttle 50M --wait 600 --yes
 ```
 
-A broker that is not in the list of controllers may come back at another address.
+A broker that is not in the list of controllers may come back at another address. If the others reach it at another address than *peer.listen*, set *peer.advertise*.
 
 # RESTARTING A NODE
 
-On SIGTERM a node hands over its leaderships before it stops. Restart one node at a time, and wait for *mq cluster health* in between. For longer maintenance, drain the broker first and resume it afterwards:
+On SIGTERM a node hands over its leaderships before it stops. Restart one node at a time, and wait in between for *mq cluster health*, or for *mq ready --in-sync* (/readyz?in-sync) on that node. For longer maintenance, drain the broker first and resume it afterwards:
 
 ```
 mq broker drain 2

@@ -1,0 +1,124 @@
+"""`mq consume --share` and `mq share redrive`."""
+import contextlib
+import os
+import signal
+
+from manual_test import page_lines, run_session
+from node import Node
+from quorum import Quorum
+from shell import Shell
+from wire import eventually
+
+SETTINGS = ("--set", "offsets.topic.num.partitions=1", "--set", "group.share.min.record.lock.duration.ms=1000",
+            "--set", "group.share.assignment.interval.ms=0")
+# Notes its start, and runs until the file `go` exists.
+GATED = """--exec 'echo $MQ_OFFSET:$MQ_DELIVERY_COUNT >> started; until test -e go; do sleep 0.1; done; cat >> done'"""
+
+
+@contextlib.contextmanager
+def queue():
+    """A shell with the topic $T, the group $G, and the worker's command $W."""
+    with Node(*SETTINGS) as node, Shell(node.address) as sh:
+        sh.environment.update(T="jobs", G="workers", W="mq consume jobs --share workers")
+        sh("mq topic create $T -p 1")
+        yield sh
+
+
+def lines(sh, name):
+    return sorted((sh.home / name).read_text().split()) if (sh.home / name).exists() else []
+
+
+def test_the_guide():
+    run_session(page_lines("queues"))
+
+
+def test_the_exit_code_decides_about_each_record():
+    with queue() as sh:
+        sh("""mq config set --group $G share.delivery.count.limit=3
+              printf '%s\n' 'exit 0' 'exit 1' 'exit 75' 'test $MQ_DELIVERY_COUNT = 2 || kill -9 $$' 'exit 255' | mq produce $T""")
+        out, err = sh.run("""$W -e --jobs 3 --exec 'echo $MQ_OFFSET:$MQ_DELIVERY_COUNT; eval "$(cat)"'""")
+        assert sorted(out.split()) == ["0:1", "1:1", "2:1", "2:2", "2:3", "3:1", "3:2", "4:1"] and err.count("rejected") == 2, (out, err)
+        sh("seq 3 | mq produce $T")
+        assert "check --exec" in sh.run("$W -e --exec ./misspelt", 1)[1]
+        assert sorted(sh("$W -e").split()) == ["1", "2", "3"]
+
+
+def test_records_are_printed_whole_and_accepted_only_when_written():
+    with queue() as sh:
+        sh("seq 1200 | mq produce $T -z zstd -k key -H a=b; printf 'x\n\n' | mq produce $T -Z --txn $T")
+        sh.refuses("$W -n 2 > /dev/full", 1, "stdout")
+        first, rest = sh("$W -n 7 -J").splitlines(), sh("$W -e -J").splitlines()
+        assert len(first) == 7 and sorted(first + rest) == sorted(sh("mq consume $T -e -J").splitlines())
+        sh("head -c 900K /dev/zero | mq produce $T --chunk 900K")
+        assert sh("mq consume $T -g $G --protocol share -e --raw --exec 'wc -c' --jobs 2") == "921600\n"
+
+
+def test_a_worker_holds_only_what_it_runs_renews_it_and_finishes_it_after_a_signal():
+    with queue() as sh:
+        sh("mq config set --group $G share.record.lock.duration.ms=4000; seq 5 | mq produce $T")
+        worker = sh.start(f"exec $W --jobs 2 {GATED}")
+        assert eventually(lambda: lines(sh, "started") == ["0:1", "1:1"], 60)
+        assert sh("$W -n 3 --exec 'echo $MQ_OFFSET:$MQ_DELIVERY_COUNT'").split() == ["2:1", "3:1", "4:1"]
+        worker.terminate()
+        assert sh("$W --idle-timeout 5s") == ""
+        sh("touch go")
+        assert worker.wait(60) == 143 and lines(sh, "done") == ["1", "2"] and sh("$W -e") == ""
+
+
+def test_the_records_of_a_killed_or_frozen_worker_go_to_another():
+    with queue() as sh:
+        sh("mq config set --group $G share.record.lock.duration.ms=1000")
+        for fault in signal.SIGKILL, signal.SIGSTOP:
+            sh("rm -f started; echo job | mq produce $T")
+            worker = sh.start(f"exec $W -n 1 {GATED}")
+            assert eventually(lambda: lines(sh, "started"), 60)
+            os.killpg(worker.pid, fault)
+            assert set(sh("$W -e").split()) == {"job"}
+
+
+def test_redrive_takes_each_letter_once_from_its_copy_or_its_source():
+    with queue() as sh:
+        sh.refuses("mq share redrive $G", 5, "does not exist")
+        sh("$W -e")
+        sh.refuses("mq share redrive $G", 5, "--from")
+        sh("""set -e
+            mq topic create dlq.$T -p 1 -c errors.deadletterqueue.group.enable=true
+            mq config set --group $G errors.deadletterqueue.topic.name=dlq.$T
+            seq 3 | mq produce $T -k key -H a=b; $W -e --exec false
+            mq config set --group $G errors.deadletterqueue.copy.record.enable=true
+            echo 4 | mq produce $T -k key -H a=b; $W -e --exec false""")
+        originals = sorted(sh("mq consume $T -e -f '%k %v %h\n'").splitlines())
+        assert "would redrive 4" in sh("mq share redrive $G --dry-run")
+        assert "redrove 4" in sh("mq share redrive $G") and "redrove 0" in sh("mq share redrive $G")
+        assert sorted(sh("$W -e -f '%k %v %h\n'").splitlines()) == originals
+        sh("""mq topic empty $T --yes; H='-H __dlq.errors'
+              for g in $G other; do echo forged | mq produce dlq.$T $H.group=$g $H.topic=dlq.$T $H.partition=0 $H.offset=0; done""")
+        out, err = sh.run("mq share redrive $G -o start", 1)
+        assert "redrove 1" in out and err.count("has no copy") == 3 and err.count("names no partition") == 1, (out, err)
+        assert sh("$W -e") == "4\n"
+
+
+def test_mistakes_are_refused_before_a_record_is_taken():
+    with queue() as sh:
+        sh("seq 3 | mq produce $T; mq group seek other-$G $T=start")
+        for flags in "-o end", "--count", "--no-commit", "--jobs 2", "--jobs 0 --exec cat", "--exec ''", "--isolation committed":
+            sh.refuses(f"$W {flags}", 2, flags.split()[0])
+        sh.refuses("mq consume absent --share $G", 5, "absent")
+        sh.refuses("mq consume $T --share other-$G", 6, "not a share group")
+        assert sh("$W -e --exec 'echo $MQ_DELIVERY_COUNT'") == "1\n1\n1\n"
+        assert sh("mq config set --group late-$G share.auto.offset.reset=latest >&2; mq consume $T --share late-$G -e") == ""
+
+
+def test_workers_finish_every_job_although_the_coordinator_and_a_leader_are_killed():
+    with Quorum(3, *SETTINGS) as cluster, Shell(cluster.brokers) as sh:
+        cluster.create("t", partitions=3)
+        cluster.wait_in_sync("t")
+        sh("for p in 0 1 2; do seq -f $p-%g 20 | mq produce t -p $p; done")
+        workers = [sh.start(f"exec mq consume t --share g -e --jobs 2 {GATED}") for _ in range(4)]
+        assert eventually(lambda: len(lines(sh, "started")) >= 8, 60)
+        cluster.wait_in_sync("__consumer_offsets")
+        cluster.leader("__consumer_offsets").kill()
+        sh("touch go")
+        for worker in workers:
+            assert worker.wait(120) == 0, worker.stderr.read()
+        assert len(set(lines(sh, "done"))) == 60
