@@ -72,6 +72,8 @@ helm upgrade mq etc/helm --reset-then-reuse-values --set config.num.partitions=6
 kubectl rollout status statefulset/mq --timeout=30m
 ```
 
+A restarted pod has a new address. The other nodes find it within seconds, but clients in Kubernetes wait for the DNS cache, usually up to 30 seconds. A command that needs that broker may fail meanwhile.
+
 Each upgrade restarts only one StatefulSet. With separate brokers, repeat the upgrade for mq-broker when the first roll has ended. After a new version runs everywhere, finalize it as *mq-upgrading*(7) describes.
 
 The chart refuses to begin a roll while a pod is not ready, because Kubernetes would stop a second one. *helm rollback* and *kubectl rollout restart* skip these checks. So go back with another upgrade, and restart with a changed value in *podAnnotations*.
@@ -98,6 +100,7 @@ Further brokers have ids from 100. They get existing partitions when you move th
 
 ```
 helm upgrade mq etc/helm --reset-then-reuse-values --set brokers.replicas=1 --wait
+kubectl exec mq-0 -- mq cluster health --wait 120
 kubectl exec mq-0 -- mq cluster balance --throttle 50M --wait 1h --yes
 ```
 
@@ -106,6 +109,7 @@ kubectl exec mq-0 -- mq cluster balance --throttle 50M --wait 1h --yes
 The brokers with the highest ids go first. Decommission each before and after you lower the count.
 
 ```
+kubectl exec mq-0 -- mq cluster health --wait 120
 kubectl exec mq-0 -- mq broker decommission 100 --yes
 helm upgrade mq etc/helm --reset-then-reuse-values --set brokers.replicas=0
 kubectl wait --for=delete pod/mq-broker-100 --timeout=2m

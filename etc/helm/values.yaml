@@ -66,6 +66,7 @@ monitoring:  # for the Prometheus operator
   labels: {}
 
 upgrade:
+  minReadySeconds: 30  # between two pods; clients need the DNS cache time to learn a new address
   allowUnready: false  # restart pods although another one is not ready
   roll: ""  # the one StatefulSet that may restart pods; by default the first that is out of date
 

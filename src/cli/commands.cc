@@ -20,6 +20,7 @@ const std::vector<Command>& allCommands() {
           quotaCommands(),      userCommands(),  securityCommands(),    tierCommands(),      explainCommands(),
           quarantineCommands(), readyCommands(), clientCommands()})
       all.insert(all.end(), group.begin(), group.end());
+    all.push_back({.path = "share", .summary = "Work with the records of share groups"});
     std::sort(all.begin(), all.end(), [](const Command& a, const Command& b) { return a.path < b.path; });
     return all;
   }();

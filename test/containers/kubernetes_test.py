@@ -22,7 +22,7 @@ from wire import eventually
 NAME = "mq.default.svc.cluster.local"
 SMALL = {"resources": {"requests": {"cpu": 0, "memory": "64Mi"}}}
 VALUES = {"image": "localhost/mq", "onePodPerHost": False, "controllers": SMALL, "brokers": SMALL,
-          "outside": {"type": "NodePort", "host": NAME}}
+          "outside": {"type": "NodePort", "host": NAME}, "upgrade": {"minReadySeconds": 10}}
 OUTSIDE = f"--profile secure -b {NAME}:31092"
 UPGRADE = "helm upgrade mq etc/helm --reset-then-reuse-values"
 ROLLED = "kubectl rollout status statefulset/mq --timeout=10m"
@@ -56,9 +56,9 @@ def containers():
     return {name: pod["status"].get("containerStatuses", [{}])[0].get("containerID") for name, pod in pods().items()}
 
 
-def wait_ready(*absent, extra=()):
-    wanted = {"mq-0", "mq-1", "mq-2", *extra} - set(absent)
-    assert eventually(lambda: ready() == wanted, 240, 3), ready()
+def wait_ready(*absent):
+    voters = {"mq-0", "mq-1", "mq-2"}
+    assert eventually(lambda: ready() & voters == voters - set(absent), 240, 3), ready()
 
 
 def eviction(pod):

@@ -24,7 +24,7 @@ spec:
   ordinals: {start: {{ $set.firstId }}}
   # A new cluster forms only when all voters run.
   podManagementPolicy: Parallel
-  minReadySeconds: 10
+  minReadySeconds: {{ $.Values.upgrade.minReadySeconds }}
   updateStrategy:
     type: RollingUpdate
     rollingUpdate: {partition: {{ eq $set.name $rolling | ternary 0 10000 }}}
