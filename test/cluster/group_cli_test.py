@@ -91,7 +91,7 @@ def test_a_group_goes_on_where_it_stopped():
         node.mq("group", "import", "-g", "manual", input=done)
         assert committed(node, "manual") == 10
         for wrong, why in ((("-g", "g", "t", "-p", "0"), "-p cannot be combined with -g"), (("t", "--exec", "true"), "needs a group"),
-                           (("t", "--no-commit"), "needs a group"), (("-g", "g", "t", "--protocol", "share"), "classic"),
+                           (("t", "--no-commit"), "needs a group"), (("-g", "g", "t", "--protocol", "streams"), "classic"),
                            (("-g", "g", "t", "--batch", "5"), "--exec"), (("-g", "g", "t", "-o", "5:stored"), "stored"),
                            (("t", "-o", "stored"), "group"), (("-g", "g", "t", "--exec", "x", "--no-commit"), "cannot be combined")):
             result = node.mq("consume", *wrong, check=False)

@@ -270,7 +270,8 @@ def test_a_second_release_with_a_dedicated_controller_tls_secrets_a_store_and_a_
                    kubectl create secret generic {kind} --from-file tls.key,tls.crt,ca.crt={authority}""")
         sh("helm install two etc/helm -f - --wait", json.dumps(values))
         inside = "kubectl exec -i two-0 -- mq"
-        assert "own.so" in sh(f"{inside} plugin list") and "east" in sh(f"{inside} broker describe 100")
+        sh("helm test two")
+        assert len(sh(f"{inside} plugin list --no-headers").splitlines()) == 2 and "east" in sh(f"{inside} broker describe 100")
         sh(f"{inside} topic create t -c remote.storage.enable=true -c segment.ms=100; seq 5 | {inside} produce t")
         until(f"{inside} tier status t -J | grep '\"tieredEnd\":5'")
         sh("helm uninstall two --wait; kubectl get pvc data-two-0")

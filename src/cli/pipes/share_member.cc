@@ -169,7 +169,8 @@ void ShareMember::fetch(std::chrono::milliseconds wait) {
 
 void ShareMember::checkEnd() {
   ShareStarts starts;
-  const bool isKnown = attempt([&] { starts = shareStarts(client_, group_); });
+  std::map<TopicPartition, int64_t> lags;  // the start that Kafka shows is one acknowledgement behind
+  const bool isKnown = attempt([&] { starts = shareStarts(client_, group_, &lags); });
   endCheckDue_ = Clock::now() + 2 * kShortWait;
   // Kafka shows no start until a record is acknowledged, which never happens if the group begins at the end.
   const bool beginsAtEnd = !resetsToEarliest_ && !trouble_ && assignedAt_ &&
@@ -177,6 +178,7 @@ void ShareMember::checkEnd() {
                            std::ranges::none_of(sessions_, [](auto& entry) { return entry.second.holdsRecords(); });
   isDone_ = isKnown && std::ranges::all_of(spans_, [&](const auto& entry) {
               const auto& [at, bounds] = entry;
+              if (lags.contains(at) && lags[at] == 0) return true;
               const int64_t start = starts.try_emplace(at, -1).first->second;
               return std::max(start, bounds.from) >= bounds.to || (start < 0 && beginsAtEnd);
             });
