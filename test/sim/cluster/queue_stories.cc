@@ -22,6 +22,8 @@ namespace {
 
 using Line = std::source_location;
 
+constexpr const char* kFirstSegment = "/data/jobs-0/00000000000000000000.log";
+
 void same(const std::string& got, std::string_view wanted, Line line = Line::current()) {
   if (got != wanted) violated("line {}: got [{}], expected [{}]", line.line(), got, wanted);
 }
@@ -570,13 +572,19 @@ class QueueStory {
   }
 
   Co<void> storeIsDown() {
+    co_await admin_->reset(kJobTopic, 1, 3);  // otherwise the sampling of the lag brings the records into the cache
     co_await alter(kJobTopic, "segment.ms", "1000");
     co_await alter(kJobTopic, "remote.storage.enable", "true");
     co_await produce("ab");
     co_await alter(kJobTopic, "local.retention.ms", "1000");
     co_await produce("c");
-    co_await world_.sleep(15s);
+    const auto files = leader_->node.disk().mount(std::make_shared<bool>(false), 0);
+    for (const Instant limit = world_.now() + 10min; files->exists(kFirstSegment);) {
+      holds(world_.now() < limit);
+      co_await world_.sleep(1s);
+    }
     store_.faults.cutOffNodes = {1, 2, 3};
+    co_await admin_->reset(kJobTopic, 1, 0);
     co_await produce("x", 1);
     ShareSession a = session();
     a.partitions = {0, 1};
@@ -601,7 +609,7 @@ class QueueStory {
     co_await produce("c");
     co_await produce("x", 1);
     world_.network().cut(leader_->node.id(), follower_->node.id());
-    leader_->node.disk().flipBit("/data/jobs-0/00000000000000000000.log", random_.between(21, 75), 5);
+    leader_->node.disk().flipBit(kFirstSegment, random_.between(21, 75), 5);
     ShareSession a = session();
     a.partitions = {0, 1};
     co_await onlyPartitionOneGoesOn(a);

@@ -88,6 +88,8 @@ Co<ShareReply> WorkQueue::exchange(ShareSession& session, uint64_t number, NodeI
                                    bool fetches) {
   const Instant sent = w_.shard.now();
   const std::vector<LeaderEpoch> epochs = epochsOf(broker);
+  const Broker& leader = *fleet_.brokers.at(broker.value() - 1);
+  const uint64_t process = leader.starts;
   const bool mustHaveEnded = robbed_.contains(number);
   auto asking = fetches ? session.fetch(acks) : session.acknowledge(acks);
   const ShareReply reply = co_await asking;
@@ -101,7 +103,7 @@ Co<ShareReply> WorkQueue::exchange(ShareSession& session, uint64_t number, NodeI
     ++fleet_.marks[error == Error::none ? "share-confirmed" : "share-refused"];
     if (error == Error::none && ack.type == kAccept) jobs_[{ack.partition, ack.first}].confirmed = {now, broker};
   }
-  const bool hasOneLeader = !shardsMayHang_ && epochs == epochsOf(broker);
+  const bool hasOneLeader = !shardsMayHang_ && process == leader.starts && epochs == epochsOf(broker);
   for (const auto& [id, delivered] : reply.jobs) {
     noteValue(id, delivered.value);
     fleet_.marks["share-redelivered"] += delivered.deliveries > 1 ? 1 : 0;
@@ -110,11 +112,12 @@ Co<ShareReply> WorkQueue::exchange(ShareSession& session, uint64_t number, NodeI
     if (job.confirmed && job.confirmed->first < sent && (epoch != kNoLeaderEpoch || job.confirmed->second == broker))
       violated("share-final: node {} delivers {}, whose accept node {} confirmed", broker, id, job.confirmed->second);
     if (!hasOneLeader || epoch == kNoLeaderEpoch) continue;
-    const auto [delivery, isNew] = job.deliveries.emplace(epoch, delivered.deliveries);
+    const Tenure tenure(epoch, process);
+    const auto [delivery, isNew] = job.deliveries.emplace(tenure, delivered.deliveries);
     if (!isNew) violated("share-once: {} came twice as delivery {}", id, delivered.deliveries);
     if (std::next(delivery) != job.deliveries.end()) continue;  // a later delivery has overtaken this response
-    if (job.heldIn == epoch && now < job.heldUntil) robbed_.insert(job.holder);
-    std::tie(job.holder, job.heldIn, job.heldUntil) = std::tuple(number, epoch, sent + kJobLock);
+    if (job.heldIn == tenure && now < job.heldUntil) robbed_.insert(job.holder);
+    std::tie(job.holder, job.heldIn, job.heldUntil) = std::tuple(number, tenure, sent + kJobLock);
   }
   co_return reply;
 }

@@ -24,13 +24,15 @@ class WorkQueue {
   Co<void> check();  // when all is healed
 
  private:
+  // The leader epoch and the number of the process: a single node can keep its epoch over a restart.
+  using Tenure = std::pair<LeaderEpoch, uint64_t>;
   struct Job {
     std::optional<std::string> value;
     bool isAccepted = false;  // a worker has tried to
     std::optional<std::pair<Instant, NodeId>> confirmed;
-    std::set<std::pair<LeaderEpoch, int>> deliveries;
+    std::set<std::pair<Tenure, int>> deliveries;
     uint64_t holder = 0;
-    LeaderEpoch heldIn;
+    Tenure heldIn;
     Instant heldUntil;
   };
 
