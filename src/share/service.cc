@@ -151,6 +151,7 @@ Co<void> Service::forgetIdleGroups() {
 void Service::subscribe(FetchId fetch, const std::vector<TopicIdPartition>& sorted) {
   Member* member = memberOf(fetch);
   if (member == nullptr) return;
+  passWakeOn(*member);
   for (auto& [id, subscription] : member->subscriptions)
     if (!std::ranges::binary_search(sorted, id)) subscription.partition.forget(subscription);
   for (const TopicIdPartition& id : sorted) partitionOf(member->client->group, id).subscribe(*member);

@@ -147,6 +147,7 @@ bool SharePartition::hasNewsFor(const Subscription& subscription) const {
 void SharePartition::wakeLongestWaiter() {
   Subscription* longest = nullptr;
   for (Subscription* each : subscriptions_) {
+    if (each->isFetched && each->member.wokenFor == id_) return;  // that one has the first turn
     if (!each->member.isWaiting() || each->news == News::none || confirmedCall_ < each->neededCall) continue;
     if (longest == nullptr || each->member.waitingSince < longest->member.waitingSince) longest = each;
   }
