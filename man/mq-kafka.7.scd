@@ -6,13 +6,12 @@ mq-kafka - differences from Apache Kafka, and moving data between the two
 
 # DESCRIPTION
 
-Kafka's clients and tools work with mq unchanged. mq has idempotent producers, transactions, compaction, and consumer groups with the classic and the KIP-848 protocol. *mq cluster api-versions* lists the requests that it serves.
+Kafka's clients and tools work with mq unchanged. mq has idempotent producers, transactions, compaction, consumer groups with the classic and the KIP-848 protocol, share groups (*mq-queues*(7)) and streams groups. *mq cluster api-versions* lists the requests that it serves.
 
 mq nodes and Kafka brokers cannot be in one cluster, and mq does not start on a Kafka data directory. The segment files have the same format, so *mq log* reads Kafka's files and Kafka's DumpLogSegments reads mq's.
 
 # WHAT MQ LACKS
 
-- Share groups and streams groups. Kafka Streams works with group.protocol=classic.
 - Kerberos (GSSAPI), delegation tokens, and keystores in other formats than PEM. See *mq-security*(7).
 - Several log directories on one node.
 - Kafka's Java plugins for tiered storage, and the objects that they have written. See *mq-tiering*(7).
@@ -39,6 +38,14 @@ mq nodes and Kafka brokers cannot be in one cluster, and mq does not start on a 
 	They are 5 and 10 seconds, so mq reacts sooner to a failed broker.
 
 A data directory needs no formatting step.
+
+# KAFKA STREAMS
+
+An application works with group.protocol=classic and with group.protocol=streams (KIP-1071). To switch, stop all its instances; the group keeps its offsets. *mq group* shows a streams group like a consumer group, with the source partitions of each member's active tasks.
+
+A streams group is NotReady and assigns nothing while a topic is missing or has the wrong number of partitions. The application logs the reason. The broker creates the internal topics as the member, which needs Create on them, Describe on all topics of the topology, and Read on the group.
+
+As in Kafka 4.4, a streams group cannot read a source pattern or change its topology. To change the topology, start the application once with group.protocol=classic. mq assigns no warm-up tasks and stores no topology descriptions. A topology may name 20,000 topics and read 100,000 partitions.
 
 # SETTINGS AND TOOLS
 

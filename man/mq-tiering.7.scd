@@ -98,6 +98,7 @@ mq tier restore --cluster --adopt
 *mq tier restore TOPIC* restores one topic, with its settings and ACLs. No record is copied, so either takes seconds. Know what does not come back:
 
 - Records that were not uploaded are lost, and new records get their offsets. Committed offsets beyond the restored end are lowered to it.
+- A share group gets back only its start offsets. Records that it had finished above a start are delivered again.
 - A committed transaction may have lost its last records, or its records in other partitions. Aborted records stay hidden.
 - Topics that were not tiered come back empty. Topics get new ids, and the cluster has a new id, so restart the clients.
 - SCRAM users and secret settings must be created again.

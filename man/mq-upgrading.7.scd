@@ -45,13 +45,20 @@ Level 2 adds users, ACLs, quotas, tiered topics and *retention.policy*.
 
 An upgraded cluster has none of these until you raise the level.
 
+Share groups and streams groups have features of their own, which are raised in the same way. *share.version* 1 turns on
+share groups, and 2 adds their dead letters. Neither feature can be lowered to 0 while a group of its type exists.
+
+```
+mq cluster finalize share.version=2 streams.version=1
+```
+
 # GOING BACK
 
 If you have raised the level, lower it first, while all nodes still run the new release. The command is refused while
 the cluster uses a feature of a higher level, and says what to remove.
 
 ```
-mq cluster finalize cluster.version=0 --downgrade --yes
+mq cluster finalize cluster.version=0 share.version=0 streams.version=0 --downgrade --yes
 ```
 
 Then install the old release node by node, as in the rolling upgrade.

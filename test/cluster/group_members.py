@@ -112,3 +112,43 @@ class ConsumerMember(Outsider):
 
     def leave(self):
         assert self.beat(-1) == 0
+
+
+def only_topic(topic, *partitions):
+    """A list of one topic, whose partitions are already encoded."""
+    return b"\2" + compact(topic) + bytes([len(partitions) + 1]) + b"".join(partitions) + b"\0"
+
+
+class ShareAdmin(Outsider):
+    """Each call returns the first error of the response, which is 0 on success."""
+
+    def reset(self, start, partition=0):
+        topics = only_topic(self.topic, struct.pack(">iqb", partition, start, 0))
+        answer = self.ask_flexible(91, 0, compact(self.group) + topics)
+        return struct.unpack_from(">h", answer)[0] or struct.unpack_from(">h", answer, 26 + len(self.topic))[0]
+
+    def forget(self):
+        answer = self.ask_flexible(92, 0, compact(self.group) + b"\2" + compact(self.topic) + b"\0")
+        return struct.unpack_from(">h", answer)[0] or struct.unpack_from(">h", answer, 21 + len(self.topic))[0]
+
+    def join(self):
+        body = compact(self.group) + compact("member") + bytes(5) + b"\2" + compact(self.topic)
+        return struct.unpack_from(">h", self.ask_flexible(76, 1, body))[0]
+
+    def describe(self):
+        return struct.unpack_from(">h", self.ask_flexible(77, 1, b"\2" + compact(self.group) + b"\0"), 1)[0]
+
+    def progress(self):
+        """Not an error, but (start, lag) of each partition of the group's only topic. Empty if none is shown."""
+        answer = self.ask_flexible(90, 1, b"\2" + compact(self.group) + b"\0\0")[2 + len(self.group):]
+        at = 18 + len(self.topic)
+        return [struct.unpack_from(">4xq4xq", answer, at + 1 + 28 * i) for i in range(answer[at] - 1)] if answer[0] > 1 else []
+
+
+class StreamsMember(Outsider):
+    def join(self, changelog):
+        """Joins, or joins again, with one stateful subtopology. Returns the error and the whole response."""
+        part = compact("0") + b"\2" + compact(self.topic) + b"\1\2" + compact(changelog) + bytes(6) + b"\1\0" + b"\1\1\1\0"
+        body = compact(self.group) + compact("member") + bytes(10) + struct.pack(">ibi", LONG_MS, 1, 0) + b"\2" + part + b"\0"
+        answer = self.ask_flexible(88, 1, body + b"\1\1\1" + compact("process") + b"\xff\0\0\0\0")
+        return struct.unpack_from(">h", answer)[0], answer

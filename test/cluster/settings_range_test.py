@@ -13,6 +13,7 @@ import struct
 import sys
 import time
 
+from group_members import ShareAdmin, StreamsMember
 from node import MQ, Node
 from quorum import Quorum
 from records import Client, keyed, keyed_records, produce, produced, string
@@ -366,11 +367,12 @@ def consistent(settings):
     result = dict(settings)
     if "broker.heartbeat.interval.ms" in result:
         result["broker.heartbeat.interval.ms"] = min(result["broker.heartbeat.interval.ms"], result["broker.session.timeout.ms"] // 2)
-    if "group.consumer.session.timeout.ms" in result:
-        session = max(result["group.consumer.session.timeout.ms"], 2)
-        for name in ("", "min.", "max."):
-            result[f"group.consumer.{name}session.timeout.ms"] = session
-            result[f"group.consumer.{name}heartbeat.interval.ms"] = session - 1
+    for prefix in ("group.consumer.", "group.share.", "group.streams."):
+        if f"{prefix}session.timeout.ms" in result:
+            session = max(result[f"{prefix}session.timeout.ms"], 2)
+            for name in ("", "min.", "max."):
+                result[f"{prefix}{name}session.timeout.ms"] = session
+                result[f"{prefix}{name}heartbeat.interval.ms"] = session - 1
     return result
 
 
@@ -433,7 +435,7 @@ def test_group_settings():
     with running(widest) as node, Client(node.port, PATIENCE) as client:
         assert client.create_topic("t", 1) == 0
         for name, values in ranges(GROUP).items():
-            for value in values:
+            for value in values if name.startswith("consumer.") else ():
                 settings = {"consumer.session.timeout.ms": INT_MAX, "consumer.heartbeat.interval.ms": 1, name: value}
                 session = settings["consumer.session.timeout.ms"] = max(settings["consumer.session.timeout.ms"], 2)
                 interval = min(settings["consumer.heartbeat.interval.ms"], session - 1)
@@ -444,3 +446,19 @@ def test_group_settings():
                 assert_idle(node)
                 if session == INT_MAX:
                     assert consumer_heartbeat(client, group, epoch)[0] == 0, f"{group}: the member expired"
+
+
+def test_settings_of_share_and_streams_groups():
+    widest = {name: values[0 if ".min." in name else -1] for name, values in ranges(BROKER).items()
+              if re.match(r"group\.(share|streams)\.(min|max)\.", name)}
+    values = {name: found for name, found in ranges(GROUP).items() if not name.startswith("consumer.")}
+    with running(widest) as node:
+        node.mq("topic", "create", "t")
+        for number, settings in enumerate(columns(values)):
+            for kind in ("share", "streams"):
+                session = max(settings[f"{kind}.session.timeout.ms"], 2)
+                settings.update({f"{kind}.session.timeout.ms": session, f"{kind}.heartbeat.interval.ms": session - 1})
+            with ShareAdmin(node, f"share{number}", "t") as share, StreamsMember(node, f"streams{number}", "t") as streams:
+                assert alter(share, GROUP, share.group, settings) == alter(share, GROUP, streams.group, settings) == ""
+                assert settled(share.join) == 0 and streams.join("store")[0] == 0
+            assert_idle(node)

@@ -61,6 +61,8 @@ enum Kind : uint8_t {
   kReports,
   kMarker,
   kEntry,
+  kShareCall,
+  kShareResult,
   kKinds
 };
 
@@ -109,6 +111,8 @@ void fuzzOne(Bytes input) {
             for (uint8_t& byte : followed.bytes) byte = 0;
         });
         break;
+      case kShareCall: message<schema::ShareStateCall>(rest, [](auto root) { peer::read(root); }); break;
+      case kShareResult: message<schema::ShareStateResult>(rest, [](auto root) { peer::read(root); }); break;
       case kMarker: message<schema::MarkerRequest>(rest, [](auto root) { peer::read(root); }); break;
       case kEntry: message<schema::EntryRequest>(rest, [](auto root) { peer::read(root); }); break;
       default:
@@ -205,6 +209,13 @@ std::vector<Buffer> fuzzSeeds() {
   addMessage(kReports, [&](auto& builder) {
     peer::write(builder.template initRoot<schema::Replication::ReportParams>().initReports(1),
                 {{partition, LeaderEpoch(4), Offset(5)}});
+  });
+  addMessage(kShareCall, [&](auto& builder) {
+    peer::write(builder.template initRoot<schema::ShareStateCall>(),
+                {.group = "g", .partition = partition, .state = {.runs = "runs"}});
+  });
+  addMessage(kShareResult, [&](auto& builder) {
+    peer::write(builder.template initRoot<schema::ShareStateResult>(), {.state = {.runs = "runs"}});
   });
   addMessage(kMarker, [&](auto& builder) {
     peer::write(builder.template initRoot<schema::MarkerRequest>(),

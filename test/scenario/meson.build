@@ -16,6 +16,12 @@ foreach name : ['joining', 'rebalancing', 'time', 'static', 'offsets', 'expiry',
   test('scenario groups ' + name, groups_scenario, args: files('groups' / name + '.txt'), suite: 'scenario')
 endforeach
 
+group_types_scenario = executable('group_types_scenario', 'group_types_scenario.cc', link_with: scenario_lib, cpp_args: '-O0',
+  dependencies: [coordinator_dep, wire_dep, metadata_dep])
+foreach name : ['share_members', 'share_states', 'streams_topology', 'streams_members']
+  test('scenario group types ' + name, group_types_scenario, args: files('group_types' / name + '.txt'), suite: 'scenario')
+endforeach
+
 transactions_scenario = executable('transactions_scenario', 'transactions_scenario.cc', link_with: scenario_lib, cpp_args: '-O0',
   dependencies: [coordinator_dep, wire_dep, metadata_dep])
 foreach name : ['producer-ids', 'classic', 'epochs', 'waiting', 'time', 'restart', 'administration', 'last_epoch',

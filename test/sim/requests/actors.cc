@@ -8,6 +8,8 @@
 #include "wire/add_offsets_to_txn_response.h"
 #include "wire/add_partitions_to_txn_request.h"
 #include "wire/add_partitions_to_txn_response.h"
+#include "wire/alter_share_group_offsets_request.h"
+#include "wire/alter_share_group_offsets_response.h"
 #include "wire/consumer_group_describe_request.h"
 #include "wire/consumer_group_describe_response.h"
 #include "wire/consumer_group_heartbeat_request.h"
@@ -22,12 +24,16 @@
 #include "wire/delete_groups_response.h"
 #include "wire/delete_records_request.h"
 #include "wire/delete_records_response.h"
+#include "wire/delete_share_group_offsets_request.h"
+#include "wire/delete_share_group_offsets_response.h"
 #include "wire/delete_topics_request.h"
 #include "wire/delete_topics_response.h"
 #include "wire/describe_configs_request.h"
 #include "wire/describe_configs_response.h"
 #include "wire/describe_groups_request.h"
 #include "wire/describe_groups_response.h"
+#include "wire/describe_share_group_offsets_request.h"
+#include "wire/describe_share_group_offsets_response.h"
 #include "wire/describe_transactions_request.h"
 #include "wire/describe_transactions_response.h"
 #include "wire/end_txn_request.h"
@@ -61,6 +67,14 @@
 #include "wire/offset_fetch_response.h"
 #include "wire/produce_request.h"
 #include "wire/produce_response.h"
+#include "wire/share_group_describe_request.h"
+#include "wire/share_group_describe_response.h"
+#include "wire/share_group_heartbeat_request.h"
+#include "wire/share_group_heartbeat_response.h"
+#include "wire/streams_group_describe_request.h"
+#include "wire/streams_group_describe_response.h"
+#include "wire/streams_group_heartbeat_request.h"
+#include "wire/streams_group_heartbeat_response.h"
 #include "wire/sync_group_request.h"
 #include "wire/sync_group_response.h"
 #include "wire/txn_offset_commit_request.h"
@@ -279,6 +293,45 @@ kj::Promise<bool> administerGroups(BoundaryClient& client, Names& names) {
   return client.send(std::move(request));
 }
 
+// Share groups have names of their own, because they would keep the other members out for good.
+std::string anyShareGroup(BoundaryClient& client) {
+  return client.random().chance(1, 3) ? longestString('q') : "queue";
+}
+std::string anyStreamsGroup(BoundaryClient& client, const Names& names) {
+  return client.random().chance(1, 4) ? anyOf(client, names.groups) : "application";
+}
+
+kj::Promise<bool> administerGroupTypes(BoundaryClient& client, const Names& names) {
+  const std::string share = anyShareGroup(client), streams = anyStreamsGroup(client, names);
+  const std::string& topic = anyOf(client, names.topics);
+  switch (client.random().below(9)) {
+    case 0: return client.send(wire::ShareGroupDescribeRequest{.groupIds = {share, streams}, .includeHistory = true});
+    case 1: return client.send(wire::StreamsGroupDescribeRequest{.groupIds = {share, streams}, .includeHistory = true});
+    case 2: return client.send(wire::DescribeShareGroupOffsetsRequest{.groups = {{share, std::nullopt}}});
+    case 3: return client.send(wire::DescribeShareGroupOffsetsRequest{.groups = {{share, {{{topic, {0, 9}}}}}}});
+    case 4: return client.send(wire::AlterShareGroupOffsetsRequest{share, {{topic, {{anyPartition(client), 1}}}}});
+    case 5: return client.send(wire::DeleteShareGroupOffsetsRequest{share, {{.topicName = topic}}});
+    case 6: return leaveGroup(client, {.group = streams, .instance = anyOf(client, names.instances)});
+    default: return client.send(wire::DeleteGroupsRequest{.groupsNames = {share, streams}});
+  }
+}
+
+wire::StreamsGroupHeartbeatRequest streamsJoin(BoundaryClient& client, const Names& names) {
+  wire::StreamsGroupHeartbeatRequest request{.rebalanceTimeoutMs = anyTimeoutMs(client),
+                                             .processId = anyOf(client, names.instances),
+                                             .userEndpoint = {{"host", 80}},
+                                             .clientTags = {{{.key = "zone", .value = "a"}}},
+                                             .taskOffsets = {{{"1", 0, 5}}}};
+  request.topology.emplace().subtopologies = {
+      {.subtopologyId = "0",
+       .sourceTopics = {names.topics[0]},
+       .repartitionSinkTopics = {"shuffle"},
+       .copartitionGroups = {{.sourceTopics = {0}}}},
+      {.subtopologyId = "1", .stateChangelogTopics = {{.name = "store"}}, .repartitionSourceTopics = {{"shuffle", 2}}}};
+  request.activeTasks = request.standbyTasks = request.warmupTasks.emplace();
+  return request;
+}
+
 kj::Promise<bool> administerCluster(BoundaryClient& client, const Names& names) {
   const std::string& topic = anyOf(client, names.topics);
   const int32_t timeoutMs = anyTimeoutMs(client);
@@ -371,6 +424,52 @@ Co<void> runConsumerMember(BoundaryClient& client, Names& names) {
   }
 }
 
+Co<void> runShareHeartbeats(BoundaryClient& client, Names& names) {
+  for (;;) {
+    wire::ShareGroupHeartbeatRequest request{anyShareGroup(client), client.random().uuid().toString()};
+    for (uint64_t steps = client.random().between(1, 30); steps > 0; --steps) {
+      co_await client.pause(kPause);
+      request.subscribedTopicNames.reset();
+      if (request.memberEpoch == 0 || client.random().chance(1, 8))
+        request.subscribedTopicNames = newMembership(client, names).topics;
+      if (steps == 1 && client.random().chance(2, 3)) request.memberEpoch = -1;
+      wire::ShareGroupHeartbeatResponse response;
+      if (co_await client.call(request, response)) request.memberEpoch = std::max(response.memberEpoch, 0);
+    }
+    co_await client.pause(6s);
+  }
+}
+
+Co<void> runStreamsMember(BoundaryClient& client, Names& names) {
+  auto own = [](const auto& assigned, auto& owned) {
+    if (!assigned) return;
+    owned.emplace();
+    for (const auto& tasks : *assigned) owned->push_back({tasks.subtopologyId, tasks.partitions});
+  };
+  for (;;) {
+    Membership member = newMembership(client, names);
+    member.group = anyStreamsGroup(client, names);
+    member.id = client.random().chance(1, 4) ? longestString('m') : client.random().uuid().toString();
+    wire::StreamsGroupHeartbeatRequest request;
+    for (uint64_t steps = client.random().between(1, 30); steps > 0; --steps) {
+      co_await client.pause(kPause);
+      request.topology.reset();
+      if (member.epoch == 0) request = streamsJoin(client, names);
+      request.groupId = member.group;
+      request.memberId = member.id;
+      request.instanceId = member.instance;
+      request.memberEpoch = steps > 1 || client.random().chance(1, 3) ? member.epoch : member.instance ? -2 : -1;
+      wire::StreamsGroupHeartbeatResponse response;
+      if (!co_await client.call(request, response)) continue;
+      member.epoch = std::max(response.memberEpoch, 0);
+      own(response.activeTasks, request.activeTasks);
+      own(response.standbyTasks, request.standbyTasks);
+      if (member.epoch > 0) co_await commitOffset(client, names, member);
+    }
+    co_await client.pause(6s);
+  }
+}
+
 Co<void> runProducer(BoundaryClient& client, Names& names) {
   for (;;) {
     ProducerProcess process{.id = anyOf(client, names.transactions), .bumpsEpoch = client.random().chance(1, 2)};
@@ -403,6 +502,7 @@ Co<void> runAdministrator(BoundaryClient& client, Names& names) {
   for (;;) {
     co_await client.pause(kPause);
     co_await administerGroups(client, names);
+    co_await administerGroupTypes(client, names);
     co_await administerCluster(client, names);
     if (!client.random().chance(1, 20)) continue;
     const std::string topic = anyOf(client, names.topics);

@@ -23,6 +23,8 @@ struct Names {
 Co<void> createTopic(BoundaryClient& client, Names& names, std::string name);
 
 Co<void> runClassicMember(BoundaryClient& client, Names& names);
+Co<void> runShareHeartbeats(BoundaryClient& client, Names& names);
+Co<void> runStreamsMember(BoundaryClient& client, Names& names);
 Co<void> runConsumerMember(BoundaryClient& client, Names& names);
 Co<void> runProducer(BoundaryClient& client, Names& names);
 Co<void> runAdministrator(BoundaryClient& client, Names& names);

@@ -72,7 +72,7 @@ class RequestRun {
 
  private:
   void chooseSettings() {
-    auto choose = [this](const char* name, const std::vector<std::string>& values) {
+    auto choose = [this](const std::string& name, const std::vector<std::string>& values) {
       input_.flags.push_back({name, values[random_.below(values.size())], "test"});
     };
     choose("listeners", {target_.address.toString()});
@@ -98,6 +98,14 @@ class RequestRun {
     choose("group.consumer.max.session.timeout.ms", {"10000"});
     choose("group.consumer.min.heartbeat.interval.ms", {"1"});
     choose("group.consumer.heartbeat.interval.ms", {"500"});
+    for (const std::string type : {"group.share.", "group.streams."}) {
+      choose(type + "min.session.timeout.ms", {"1"});
+      choose(type + "session.timeout.ms", {"3000"});
+      choose(type + "min.heartbeat.interval.ms", {"1"});
+      choose(type + "heartbeat.interval.ms", {"500"});
+    }
+    choose("group.streams.initial.rebalance.delay.ms", {"0", "300"});
+    choose("group.streams.num.standby.replicas", {"0", "2"});
     choose("transaction.state.log.num.partitions", {"1", "2"});
     choose("transaction.state.log.segment.bytes", {"1048576"});
     choose("transaction.max.timeout.ms", {"10000"});
@@ -158,8 +166,8 @@ class RequestRun {
       std::deque<BoundaryClient> clients;
       kj::Promise<void> all = shard.after(kBusyFor).exclusiveJoin(runAuditor(auditor, "audited"));
       for (auto* actor : {runClassicMember, runClassicMember, runClassicMember, runClassicMember, runConsumerMember,
-                          runConsumerMember, runConsumerMember, runProducer, runProducer, runShareWorker,
-                          runShareWorker, runAdministrator}) {
+                          runConsumerMember, runConsumerMember, runShareHeartbeats, runStreamsMember, runStreamsMember,
+                          runProducer, runProducer, runShareWorker, runShareWorker, runAdministrator}) {
         clients.emplace_back(shard, target_, random_.fork(), BoundaryClient::Mutation::sometimes);
         all = all.exclusiveJoin(actor(clients.back(), names_));
       }

@@ -90,3 +90,42 @@ TEST_CASE("group settings: a broker whose own values are out of its limits does 
     CHECK(loaded.error().front().text.find("group.consumer.m") != std::string::npos);
   }
 }
+
+TEST_CASE("group settings: a share or streams value that is refused today counts as unset if it is stored") {
+  const std::pair<std::string, std::string> wrong[] = {{"share.auto.offset.reset", "none"},
+                                                       {"share.auto.offset.reset", "by_duration:P"},
+                                                       {"share.auto.offset.reset", "by_duration:P1DT"},
+                                                       {"share.auto.offset.reset", "by_duration:PT1M1H"},
+                                                       {"share.auto.offset.reset", "by_duration:PT-1S"},
+                                                       {"share.isolation.level", "snapshot"},
+                                                       {"share.delivery.count.limit", "11"},
+                                                       {"share.record.lock.duration.ms", "14999"},
+                                                       {"share.retry.backoff.ms", "-1"},
+                                                       {"errors.deadletterqueue.topic.name", "__letters"},
+                                                       {"streams.num.standby.replicas", "3"},
+                                                       {"streams.task.offset.interval.ms", "1"}};
+  for (const auto& setting : wrong) {
+    CAPTURE(setting.second);
+    const Overrides stored{setting};
+    CHECK(alterGroup({}, stored, std::vector{set(setting.first, setting.second)}).errorCode() == Error::invalidConfig);
+    CHECK(resolveShareGroup({}, stored) == ShareGroupSettings());
+    CHECK(resolveStreamsGroup({}, stored) == StreamsGroupSettings());
+    CHECK(alterGroup({}, stored, std::vector{set("share.retry.backoff.ms", "5")}).has_value());
+    for (const Entry& entry : describeGroup({}, stored)) CHECK(entry.source == Source::defaultValue);
+  }
+}
+
+TEST_CASE("group settings: the broker gives the defaults and the bounds of share groups") {
+  CHECK_FALSE(BrokerConfig::load({.flags = {{"group.share.delivery.count.limit", "20", "--set"}}}).has_value());
+  const auto broker = BrokerConfig::load({.flags = {{"group.share.delivery.count.limit", "20", "--set"},
+                                                    {"group.share.max.delivery.count.limit", "25", "--set"},
+                                                    {"group.share.min.session.timeout.ms", "1", "--set"}}});
+  REQUIRE(broker.has_value());
+  const GroupLimits limits = GroupLimits::of(broker->settings());
+  const ShareGroupSettings settings = resolveShareGroup(
+      limits, {{"share.auto.offset.reset", "by_duration:P1DT2H3M4.5S"}, {"share.session.timeout.ms", "5000"}});
+  CHECK(settings.deliveryLimit == 20);
+  CHECK(settings.offsetReset.durationMs == 93'784'500);
+  CHECK(settings.sessionMs == 45000);  // 5000 is not above the heartbeat interval
+  CHECK(checkGroup(limits, {{"share.session.timeout.ms", "5001"}}).has_value());
+}

@@ -48,6 +48,8 @@ TEST_CASE("records: what Kafka wrote is read and written again byte for byte") {
       CHECK(again.key == written.key);
       CHECK(again.value == written.value);
       ++groups;
+    } else if (auto* other = std::get_if<ConsumerKey>(&*key)) {
+      CHECK(writeKey(*other) == written.key);
     }
   }
   CHECK(offsets > 10);
