@@ -64,7 +64,7 @@ constexpr Setting kUnusedGroupRows[] = {
     unusedGroupRow<bool, 1>("share.assignor.offload.enable", kAnyValue, kNoOffload),
     unusedGroupRow<std::string>("streams.assignor.name", kAnyValue, "No effect: the only assignor is sticky."),
     unusedGroupRow<bool, 1>("streams.assignor.offload.enable", kAnyValue, kNoOffload),
-    unusedGroupRow<int32_t, 2>("streams.num.warmup.replicas", 0, "No effect: mq assigns no warm-up tasks."),
+    unusedGroupRow<int32_t, 2>("streams.num.warmup.replicas", 0, "No effect: streams groups get no warm-up tasks."),
 };
 
 }  // namespace

@@ -26,6 +26,7 @@ class TaskAssignor {
     std::vector<StreamsTask> stateful = input_.tasks;
     std::erase_if(stateful, [&](const StreamsTask& task) { return !input_.stateful.contains(task.subtopology); });
     place(stateful, std::min(input_.standbys + 1, processes_.size()), wasStandby_);
+    for (const auto& [process, members] : processes_) spreadStandbys(members);
     return std::move(result_);
   }
 
@@ -63,6 +64,17 @@ class TaskAssignor {
     for (const StreamsTask& task : tasks) {
       while (holders_[task].size() < copies) {
         for (auto least = byLoad_.begin(); !give(task, std::get<2>(*least));) ++least;
+      }
+    }
+  }
+
+  // The members of a process share its state, so a standby moves between them at little cost.
+  void spreadStandbys(const std::vector<size_t>& members) {
+    for (const size_t from : members) {
+      for (std::set<StreamsTask>& tasks = result_[from].standby; !tasks.empty();) {
+        const size_t to = std::ranges::min(members, {}, [this](size_t member) { return loadOf(member); });
+        if (loadOf(from) < loadOf(to) + 2) break;
+        result_[to].standby.insert(tasks.extract(tasks.begin()));
       }
     }
   }
