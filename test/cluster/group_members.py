@@ -58,6 +58,9 @@ class Outsider(Client):
         self.send(frame(api, version, body + b"\0", flexible=True))
         return self.receive()[5:]
 
+    def ask_past_throttle(self, api, version, body):
+        return self.ask_flexible(api, version, body)[4:]
+
 
 class ClassicMember(Outsider):
     def begin_join(self, poll_ms=LONG_MS, session_ms=LONG_MS):
@@ -124,23 +127,23 @@ class ShareAdmin(Outsider):
 
     def reset(self, start, partition=0):
         topics = only_topic(self.topic, struct.pack(">iqb", partition, start, 0))
-        answer = self.ask_flexible(91, 0, compact(self.group) + topics)
+        answer = self.ask_past_throttle(91, 0, compact(self.group) + topics)
         return struct.unpack_from(">h", answer)[0] or struct.unpack_from(">h", answer, 26 + len(self.topic))[0]
 
     def forget(self):
-        answer = self.ask_flexible(92, 0, compact(self.group) + b"\2" + compact(self.topic) + b"\0")
+        answer = self.ask_past_throttle(92, 0, compact(self.group) + b"\2" + compact(self.topic) + b"\0")
         return struct.unpack_from(">h", answer)[0] or struct.unpack_from(">h", answer, 21 + len(self.topic))[0]
 
     def join(self):
         body = compact(self.group) + compact("member") + bytes(5) + b"\2" + compact(self.topic)
-        return struct.unpack_from(">h", self.ask_flexible(76, 1, body))[0]
+        return struct.unpack_from(">h", self.ask_past_throttle(76, 1, body))[0]
 
     def describe(self):
-        return struct.unpack_from(">h", self.ask_flexible(77, 1, b"\2" + compact(self.group) + b"\0"), 1)[0]
+        return struct.unpack_from(">h", self.ask_past_throttle(77, 1, b"\2" + compact(self.group) + b"\0"), 1)[0]
 
     def progress(self):
         """Not an error, but (start, lag) of each partition of the group's only topic. Empty if none is shown."""
-        answer = self.ask_flexible(90, 1, b"\2" + compact(self.group) + b"\0\0")[2 + len(self.group):]
+        answer = self.ask_past_throttle(90, 1, b"\2" + compact(self.group) + b"\0\0")[2 + len(self.group):]
         at = 18 + len(self.topic)
         return [struct.unpack_from(">4xq4xq", answer, at + 1 + 28 * i) for i in range(answer[at] - 1)] if answer[0] > 1 else []
 
@@ -150,5 +153,5 @@ class StreamsMember(Outsider):
         """Joins, or joins again, with one stateful subtopology. Returns the error and the whole response."""
         part = compact("0") + b"\2" + compact(self.topic) + b"\1\2" + compact(changelog) + bytes(6) + b"\1\0" + b"\1\1\1\0"
         body = compact(self.group) + compact("member") + bytes(10) + struct.pack(">ibi", LONG_MS, 1, 0) + b"\2" + part + b"\0"
-        answer = self.ask_flexible(88, 1, body + b"\1\1\1" + compact("process") + b"\xff\0\0\0\0")
+        answer = self.ask_past_throttle(88, 1, body + b"\1\1\1" + compact("process") + b"\xff\0\0\0\0")
         return struct.unpack_from(">h", answer)[0], answer

@@ -46,7 +46,9 @@ def test_a_streams_group_shows_like_a_consumer_group():
         outsider.commit({0: 40, 1: 100})
         assert eventually(lambda: member.join("store")[0] == 0 and "Stable" in node.mq("group", "list").stdout, 60)
         assert len(node.mq("topic", "offsets", "store", "-J").stdout.splitlines()) == 2
-        print(node.mq("group", "describe", "app").stdout, node.mq("group", "lag", "app", "-J").stdout, Api(node).get("/groups/app"), node.mq("explain","group","app",check=False).stdout)
+        assert '"lag":60' in (lag := node.mq("group", "lag", "app", "-J").stdout) and '"member":"member"' in lag, lag
+        group = Api(node).get("/groups/app")
+        assert (group["type"], group["members"][0]["assigned"]) == ("streams", [{"topic": "t", "partitions": [0, 1]}]), group
         assert "member member joined" in node.mq("group", "history", "app").stdout
         assert node.mq("group", "seek", "app", "t=0", check=False).returncode == 6
         assert "A streams group exists" in finalize(node, "streams.version=0", "--downgrade").stderr

@@ -120,7 +120,7 @@ Reply listAllGroups(Call& call) { return joinedPage(call, kCoordinatedGroupsRout
 
 constexpr Field kListGroupsArguments[] = {
     kContainsArgument,
-    optional("state", oneOf("Empty|PreparingRebalance|CompletingRebalance|Assigning|Reconciling|Stable"),
+    optional("state", oneOf("Empty|PreparingRebalance|CompletingRebalance|Assigning|Reconciling|NotReady|Stable"),
              "List only the groups in this state."),
     optional("topic", text(1, 249), "List only the groups that have offsets for this topic."),
     sortArgument("group|state|coordinator|member_count|lag|lag_seconds"),
