@@ -28,8 +28,8 @@ Json secondsOrNull(std::optional<int64_t> ms) { return ms ? Json(static_cast<dou
 // --- a group in a list
 
 constexpr Field kGroupId = field("group", text(), "The id of the group.");
-constexpr Field kGroupState =
-    field("state", text(), "Empty, PreparingRebalance, CompletingRebalance, Assigning, Reconciling or Stable.");
+constexpr Field kGroupState = field(
+    "state", text(), "Empty, PreparingRebalance, CompletingRebalance, Assigning, Reconciling, NotReady or Stable.");
 constexpr Field kGroupType = field("type", oneOf("classic|consumer|streams|share"), "The group protocol.");
 constexpr Field kGroupProtocolType =
     field("protocol_type", text(), "Such as consumer or connect. It is empty if the group only has offsets.");
