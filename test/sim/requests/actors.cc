@@ -305,8 +305,8 @@ kj::Promise<bool> administerGroupTypes(BoundaryClient& client, const Names& name
   const std::string share = anyShareGroup(client), streams = anyStreamsGroup(client, names);
   const std::string& topic = anyOf(client, names.topics);
   switch (client.random().below(9)) {
-    case 0: return client.send(wire::ShareGroupDescribeRequest{.groupIds = {share, streams}, .includeHistory = true});
-    case 1: return client.send(wire::StreamsGroupDescribeRequest{.groupIds = {share, streams}, .includeHistory = true});
+    case 0: return client.send(wire::ShareGroupDescribeRequest{.groupIds = {share}, .includeHistory = true});
+    case 1: return client.send(wire::StreamsGroupDescribeRequest{.groupIds = {streams}, .includeHistory = true});
     case 2: return client.send(wire::DescribeShareGroupOffsetsRequest{.groups = {{share, std::nullopt}}});
     case 3: return client.send(wire::DescribeShareGroupOffsetsRequest{.groups = {{share, {{{topic, {0, 9}}}}}}});
     case 4: return client.send(wire::AlterShareGroupOffsetsRequest{share, {{topic, {{anyPartition(client), 1}}}}});
