@@ -44,7 +44,7 @@ def test_the_host_and_other_containers_reach_three_nodes_that_keep_their_data():
     up()
     sh("mq topic create t -p 3 -r 3; for p in 0 1 2; do seq 10 | mq produce t -p $p; done")
     assert sh("podman run --rm --network mq mq consume t --count -b mq1:9092") == "30"
-    sh("curl -f http://localhost:9644/console/ http://localhost:9644/api/v1/topics/t")
+    sh("curl -fsS --fail-early http://localhost:9644/console/ http://localhost:9644/topics/t")
     assert "0.0.0.0" not in sh("podman port --all")
     sh("podman stop -t 45 mq_mq1_1; echo more | podman exec -i mq_mq2_1 mq produce t")
     sh(f"{COMPOSE} down")
