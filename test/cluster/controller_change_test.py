@@ -22,7 +22,7 @@ def create(broker, *names):
 
 
 def is_in_metadata_log(node, text):
-    return any(text.encode() in path.read_bytes() for path in (node.data / "metadata").iterdir() if path.is_file())
+    return any(text.encode() in path.read_bytes() for path in (node.data / "metadata").glob("*.log"))
 
 
 def test_the_response_of_a_killed_controller_is_recovered_from_the_log():

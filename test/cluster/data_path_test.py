@@ -16,6 +16,21 @@ def text_batch(size=10):
     return batch([b"a" * size], int(time.time() * 1000))
 
 
+def test_fetch_lz4_clients_names_the_consumers_that_get_compressed_batches():
+    plain, lz4 = 0, 3
+    with Node() as node, Client(node.port) as client:  # its client id is "raw"
+        assert client.create_topic("t", 1) == 0
+        node.mq("produce", "t", input="a" * 5000 + "\n")
+
+        def codec():
+            return client.fetch("t", 0, 0)[2][22] & 7
+
+        assert codec() == plain
+        for names, expected in ("other, ra", lz4), ("rawer,aw,", plain), ("*", lz4), ("", plain):
+            node.mq("config", "set", "--all-brokers", f"fetch.lz4.clients={names}")
+            assert eventually(lambda expected=expected: codec() == expected), names
+
+
 def test_a_follower_lists_its_own_offsets_only_for_the_debugging_replica_id():
     with Quorum(2) as cluster:
         cluster.create("t", replicas=2)
