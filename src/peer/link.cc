@@ -235,6 +235,7 @@ class Link::Impl {
   struct Traffic {
     bool isAwaited = false;   // a call was sent after the last response
     bool isAnswered = false;  // since the last tick of watch()
+    size_t calls = 0;         // that wait for their response
     void answered() {
       isAwaited = false;
       isAnswered = true;
@@ -255,6 +256,8 @@ class Link::Impl {
   kj::Promise<capnp::Response<Results>> answerOf(Duration limit, capnp::RemotePromise<Results> call) {
     kj::Promise<capnp::Response<Results>> answer = kj::mv(call);
     traffic_->isAwaited = true;
+    ++traffic_->calls;
+    answer = answer.attach(kj::defer([traffic = traffic_] { --traffic->calls; }));
     return shard_.within(limit, answer.then([traffic = traffic_](capnp::Response<Results>&& response) {
       traffic->answered();
       return kj::mv(response);
@@ -362,7 +365,7 @@ class Link::Impl {
   // A ping may wait behind megabytes that a slow network is taking: any answer is a sign of life.
   // Time is counted in ticks, so a pause of this process does not count against the other node.
   Co<void> watch() {
-    *traffic_ = {};
+    traffic_->isAwaited = traffic_->isAnswered = false;
     bool isPinging = false;
     uint64_t largeBytes = 0;
     Duration idle = 0s, overdue = 0s;
@@ -378,7 +381,8 @@ class Link::Impl {
       if (isPinging) {
         overdue += options_.pingInterval;
         if (overdue >= options_.pingTimeout) throw disconnected(fmt::format("no answer for {} ms", overdue / 1ms));
-      } else if (options_.upkeep == Upkeep::watched || traffic_->isAwaited || idle >= options_.quietPingInterval) {
+      } else if (options_.upkeep == Upkeep::watched || traffic_->isAwaited || traffic_->calls > 0 ||
+                 idle >= options_.quietPingInterval) {
         isPinging = true;
         ping = up_->services.pingRequest()
                    .send()

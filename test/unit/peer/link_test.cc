@@ -265,6 +265,22 @@ TEST_CASE("Link: a quiet link notices a cut soon after it is used, and opening i
   });
 }
 
+TEST_CASE("Link: a quiet link stays up after a slow call") {
+  Site site;
+  site.handlers.callApi = [&](const ApiCall&) -> kj::Promise<Result<std::string>> {
+    return site.world.sleep(9s).then([] { return Result<std::string>(std::string("late")); });
+  };
+  site.run([&](Shard& shard) -> Co<void> {
+    Link link(shard, site.calling, site.target(), {.upkeep = Upkeep::onDemand});
+    co_await link.open(1s);
+    const ApiCall call{};
+    const auto answer = co_await link.callApi(call, 20s);
+    CHECK(answer.has_value());
+    co_await site.world.sleep(30s);
+    CHECK(link.figures().failed == 0);
+  });
+}
+
 TEST_CASE("RaftLinks: what keeps a leader in office is not behind entries") {
   Site site;
   site.run([&](Shard& shard) -> Co<void> {
