@@ -6,6 +6,16 @@
 #include "runtime/certificates.h"
 
 namespace mq::broker {
+namespace {
+
+bool registersNewAddress(const controller::Request& request, const controller::Controller* controller) {
+  const auto* registration = std::get_if<controller::BrokerRegistration>(&request);
+  if (registration == nullptr || controller == nullptr) return false;
+  const metadata::Broker* before = controller->image()->broker(registration->id);
+  return before != nullptr && before->peer != registration->peer;
+}
+
+}  // namespace
 
 Neighbours::Neighbours(Shard& first, peer::Identity self)
     : first_(first), self_(std::move(self)), links_(first, self_, {}), tasks_(first.log(), "neighbours") {
@@ -108,6 +118,11 @@ kj::Promise<Result<controller::Answered>> Neighbours::ask(NodeId node, const con
   peer::Link* link = links_.control(node);
   if (link == nullptr)
     return Result<controller::Answered>(failure(Error::notController, "the address of node {} is unknown", node));
+  // A broker of an older release keeps the address of the last greeting, whatever the registration says.
+  if (registersNewAddress(request, controller_)) {
+    for (const auto& [id, broker] : controller_->image()->brokers())
+      if (peer::Link* other = links_.control(id)) tasks_.add(other->open(0s));
+  }
   return link->ask(request, limit, ticket);
 }
 

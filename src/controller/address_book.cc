@@ -24,10 +24,28 @@ void AddressBook::note(NodeId node, const Address& address, Source source) {
   isChanged_ |= std::exchange(addresses_[node], address) != address;
 }
 
+bool AddressBook::staysConnected(NodeId node) const {
+  return voters_.empty() || voters_.contains(self_) || voters_.contains(node);
+}
+
+void AddressBook::greeted(NodeId node, const Address& address) {
+  deferred_.erase(node);
+  if (staysConnected(node) || !addresses_.contains(node)) return said(node, address);
+  deferred_[node] = address;
+}
+
+void AddressBook::setVoters(const std::set<NodeId>& voters) {
+  if (voters_ == voters) return;
+  voters_ = voters;
+  isChanged_ = true;
+  const auto greetings = std::exchange(deferred_, {});
+  for (const auto& [node, address] : greetings) greeted(node, address);
+}
+
 void AddressBook::follow(const metadata::Image& before, const metadata::Image& after, const metadata::Delta& delta) {
   for (NodeId node : delta.brokers) {
-    const bool alwaysGreets = voters_.empty() || voters_.contains(self_) || voters_.contains(node);
-    if (auto known = sources_.find(node); !alwaysGreets && known != sources_.end() && known->second == Source::said)
+    if (auto known = sources_.find(node);
+        !staysConnected(node) && known != sources_.end() && known->second == Source::said)
       known->second = Source::heard;
     if (const metadata::Broker* broker = after.broker(node)) heard(node, broker->peer);
   }
@@ -36,6 +54,7 @@ void AddressBook::follow(const metadata::Image& before, const metadata::Image& a
     const auto [node, source] = entry;
     if (source == Source::listed || !isMember(before, node) || isMember(after, node)) return false;
     addresses_.erase(node);
+    deferred_.erase(node);
     isChanged_ = true;
     return true;
   });

@@ -25,7 +25,10 @@ class AddressBook {
   void said(NodeId node, const Address& address) { note(node, address, Source::said); }
   void heard(NodeId node, const Address& address) { note(node, address, Source::heard); }
   // Two nodes of which neither votes connect only on demand. A broker's registration then replaces what it has said.
-  void setVoters(const std::set<NodeId>& voters) { isChanged_ |= std::exchange(voters_, voters) != voters; }
+  void setVoters(const std::set<NodeId>& voters);
+  // As said(), but a known address stays until one of the two nodes votes. Without a lasting connection to the
+  // original, this node cannot tell it from a copy.
+  void greeted(NodeId node, const Address& address);
   // Takes the addresses of the brokers that `delta` names, and forgets the nodes that have left the quorum.
   void follow(const metadata::Image& before, const metadata::Image& after, const metadata::Delta& delta);
 
@@ -35,11 +38,13 @@ class AddressBook {
  private:
   enum class Source : uint8_t { heard, said, listed };
   void note(NodeId node, const Address& address, Source source);
+  bool staysConnected(NodeId node) const;
 
   const NodeId self_;
   std::map<NodeId, Address> addresses_;
-  std::map<NodeId, Source> sources_;  // of these
-  std::set<NodeId> voters_;           // empty: not known
+  std::map<NodeId, Source> sources_;    // of these
+  std::set<NodeId> voters_;             // empty: not known
+  std::map<NodeId, Address> deferred_;  // by greeted()
   bool isChanged_ = false;
 };
 

@@ -164,13 +164,14 @@ class Controller::Impl final : public StateMachine {
   }
 
   void greeted(NodeId node, const Address& address) {
-    addresses_.said(node, address);
+    addresses_.greeted(node, address);
     if (local_.driver()) local_.driver()->reconnected(node);
     tellPeers();
   }
 
   NodeStatus join(const JoinRequest& request) {
     if (peers_ && request.replica.id != options_.node && !request.address.host.empty()) {
+      addresses_.said(request.replica.id, request.address);
       greeted(request.replica.id, request.address);
       active_.admit(request.replica);
     }

@@ -4,6 +4,7 @@ import sys
 import unittest
 
 from node import ROOT
+from peer_addresses_test import move_a_broker
 from released_test import RELEASES
 
 
@@ -24,5 +25,6 @@ def test_a_cluster_of_each_release_upgrades():
         raise unittest.SkipTest("d99c0ba and 4f2b760 build only with the Cap'n Proto of Debian 12")
     for folder in RELEASES:
         old = built(folder.name)
+        move_a_broker(str(old))
         for flags in [], ["--kill"]:
             subprocess.run([sys.executable, ROOT / "test/cluster/upgrade.py", old, *flags], check=True, timeout=1800)

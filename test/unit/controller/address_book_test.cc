@@ -57,6 +57,19 @@ TEST_CASE("AddressBook: a broker that moves without a greeting is found by its r
   }
 }
 
+TEST_CASE("AddressBook: a greeting replaces a known address only once one of the two nodes votes") {
+  for (const int32_t voter : {1, 3}) {
+    AddressBook book(NodeId(1), {{2, kListed}});
+    book.setVoters({NodeId(2)});
+    book.heard(NodeId(3), kMoved);
+    book.greeted(NodeId(3), kSaid);
+    book.setVoters({NodeId(2), NodeId(4)});
+    CHECK(book.all().at(NodeId(3)) == kMoved);
+    book.setVoters({NodeId(2), NodeId(voter)});
+    CHECK(book.all().at(NodeId(3)) == kSaid);
+  }
+}
+
 TEST_CASE("AddressBook: who leaves the quorum is forgotten, unless listed; who is about to join is not") {
   AddressBook book(NodeId(1), {{2, kListed}});
   metadata::ImageRef image = metadata::emptyImage();
