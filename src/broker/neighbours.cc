@@ -8,11 +8,13 @@
 namespace mq::broker {
 namespace {
 
-bool registersNewAddress(const controller::Request& request, const controller::Controller* controller) {
+// The name of this broker may still resolve to its former host (noteOrigin), and an older release keeps the address of
+// the last greeting. The greetings wait for the registration, because a copy that the voters refuse never gets so far.
+bool needsGreetings(const controller::Request& request, const controller::Controller* controller) {
   const auto* registration = std::get_if<controller::BrokerRegistration>(&request);
   if (registration == nullptr || controller == nullptr) return false;
   const metadata::Broker* before = controller->image()->broker(registration->id);
-  return before != nullptr && before->peer != registration->peer;
+  return before != nullptr && (before->peer != registration->peer || !isIpAddress(before->peer.host));
 }
 
 }  // namespace
@@ -76,12 +78,7 @@ void Neighbours::tellShards() {
 }
 
 void Neighbours::setPeers(const std::map<NodeId, Address>& peers) {
-  // The name of this node may still resolve to its former host. One greeting shows every node the new one (noteOrigin).
-  std::vector<NodeId> toGreet;
-  for (const auto& [node, address] : peers)
-    if (links_.control(node) == nullptr && !isIpAddress(self_.address.host)) toGreet.push_back(node);
   links_.setPeers(peers);
-  for (const NodeId node : toGreet) tasks_.add(reach(node).open(0s));
   for (uint32_t i = 0; i < shards_.size(); ++i)
     first_.post(i, [links = shards_[i], peers]() mutable { links->setPeers(std::move(peers)); });
 }
@@ -118,8 +115,7 @@ kj::Promise<Result<controller::Answered>> Neighbours::ask(NodeId node, const con
   peer::Link* link = links_.control(node);
   if (link == nullptr)
     return Result<controller::Answered>(failure(Error::notController, "the address of node {} is unknown", node));
-  // A broker of an older release keeps the address of the last greeting, whatever the registration says.
-  if (registersNewAddress(request, controller_)) {
+  if (needsGreetings(request, controller_)) {
     for (const auto& [id, broker] : controller_->image()->brokers())
       if (peer::Link* other = links_.control(id)) tasks_.add(other->open(0s));
   }

@@ -22,7 +22,7 @@ def test_a_copy_of_a_broker_does_not_take_over_its_address():
             with frozen(cluster[2]):
                 shutil.copytree(cluster[2].data, copy.data)
             cluster[2].mq("topic", "create", "sign-of-life", "-r", "1")
-            copy.peer_host = "localhost"  # a node with a host name greets all others
+            copy.peer_host = "localhost"  # a broker with a host name has a reason to greet the others
             copy.spawn()
             assert eventually(lambda: "quorum-awaited" in copy.log(), 30), copy.log()
         check_replication(cluster)
