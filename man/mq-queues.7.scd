@@ -47,13 +47,13 @@ _any other_
 
 Without *--exec*, a record is accepted once it is written to stdout. A record that a filter such as *--grep* leaves out is accepted too, so no other worker gets it. One that *--on-error skip* skips is rejected.
 
-*-e* stops when the group has finished all records that existed at the start, also those of other workers. After SIGTERM or Ctrl-C, the worker takes no more records and waits for its commands. Those that fail then are released.
+*-e* stops when the group has finished all records that existed at the start, also those of other workers. A record whose dead letter cannot be written is not finished. After SIGTERM or Ctrl-C, the worker takes no more records and waits for its commands. Those that fail then are released.
 
-A group that *mq consume* creates starts at the earliest records, unless it has its own *share.auto.offset.reset*. Other clients, and topics that the group reads only later, start by that setting, whose default is _latest_. A worker needs Read on the group and the topic.
+A group that *mq consume* creates starts at the earliest records, unless it has its own *share.auto.offset.reset*. Other clients, and topics that the group reads only later, start by that setting, whose default is _latest_. So set it to _earliest_ before a group reads a second topic, or one that was deleted and created again. A worker needs Read on the group and the topic.
 
 # RETRIES AND DEAD LETTERS
 
-A record that is rejected or reaches the delivery limit is only counted, unless the group has a dead-letter topic. That topic's name must begin with _dlq._, and the topic must allow it.
+A record that is rejected or reaches the delivery limit is only counted, unless the group has a dead-letter topic. That topic's name must begin with _dlq._, and the topic must allow it. Give every important queue one: a broken worker that is restarted again and again uses up the attempts of good records. Turn on the copy too, because retention may delete the original.
 
 ```
 mq topic create dlq.jobs -c errors.deadletterqueue.group.enable=true

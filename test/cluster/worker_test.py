@@ -98,6 +98,23 @@ def test_redrive_takes_each_letter_once_from_its_copy_or_its_source():
         assert sh("$W -e") == "4\n"
 
 
+def test_redrive_tells_apart_records_that_had_the_same_offset():
+    with queue() as sh:
+        sh("""set -e; echo later | mq produce $T; $W -e; mq topic create dlq.$T -p 1 -c retention.ms=-1
+              H='-H __dlq.errors'; P="mq produce dlq.$T $H.group=$G $H.topic=$T $H.partition=0 $H.offset=0"
+              echo '{"value": null, "timestamp": 1000}' | $P -J
+              printf '%s\n' first first second | $P""")
+        out, err = sh.run("mq share redrive $G --from dlq.$T", 1)
+        assert "redrove 2" in out and "newer than the letter" in err, (out, err)
+        assert sh("$W -e").split() == ["first", "second"]
+
+
+def test_a_run_on_an_empty_topic_fixes_the_start_for_the_next_run():
+    with queue() as sh:
+        sh("$W -e; mq topic create more -p 1; mq consume more --share $G -e")
+        assert sh("echo job | mq produce more; mq consume more --share $G -e") == "job\n"
+
+
 def test_mistakes_are_refused_before_a_record_is_taken():
     with queue() as sh:
         sh("seq 3 | mq produce $T; mq group seek other-$G $T=start")

@@ -43,19 +43,19 @@ ShareMember::ShareMember(const Arguments& arguments, const std::set<std::string>
 void ShareMember::prepareGroup() {
   const auto reset = ownGroupSetting(client_, group_, "share.auto.offset.reset");
   resetsToEarliest_ = reset == "earliest";
-  const bool isNew = retryDuringFailover(client_, [&] {
+  ShareStarts starts;
+  for (const auto& [at, bounds] : spans_) starts[at] = bounds.from;
+  // Each attempt looks again, because setting the starts would undo the work of a worker that has run meanwhile.
+  const bool isCreated = retryDuringFailover(client_, [&] {
     const wire::ShareGroupDescribeRequest request{.groupIds = {group_}};
     const auto found =
         client_.callCoordinator(group_, request, [](auto& all) { return all.groups.at(0).errorCode; }).groups[0];
-    if (found.errorCode == Error::groupIdNotFound) return true;
+    if (found.errorCode == Error::groupIdNotFound) return !reset && setShareStarts(client_, group_, starts);
     failOnShareError(group_, found.errorCode, found.errorMessage);
     return false;
   });
-  if (reset) return;
-  ShareStarts starts;
-  for (const auto& [at, bounds] : spans_) starts[at] = bounds.from;
-  if (isNew && retryDuringFailover(client_, [&] { return setShareStarts(client_, group_, starts); })) return;
-  if (!attempt([&] { starts = shareStarts(client_, group_); })) return;
+  if (reset || isCreated || !attempt([&] { starts = shareStarts(client_, group_); })) return;
+  std::erase_if(starts, [](const auto& entry) { return entry.second < 0; });
   for (const auto& [at, bounds] : spans_) {
     const auto known = starts.lower_bound({at.topic, 0});
     if (bounds.from == bounds.to || (known != starts.end() && known->first.topic == at.topic)) continue;
@@ -69,8 +69,12 @@ void ShareMember::prepareGroup() {
 const Record* ShareMember::next(std::chrono::milliseconds wait) {
   if (acquired_.empty() && wait != kNoWait) {
     serve();
+    // Each step can wait for a silent broker, so the locks on the other brokers are renewed in between.
+    inEachSession(&ShareSession::acknowledge);
     if (Clock::now() >= leadersDue_) findLeaders();
+    inEachSession(&ShareSession::acknowledge);
     if (isBounded_ && Clock::now() >= endCheckDue_) checkEnd();
+    inEachSession(&ShareSession::acknowledge);
     if (!isDone_ && !Interrupts::any()) fetch(std::min(wait, options_.timeout / 2));
     if (trouble_ && Clock::now() - trouble_->latest > options_.timeout + kSettlingTime) trouble_.reset();
     if (trouble_ && isBounded_ && !wasBusy_ && trouble_->latest - trouble_->since >= 3 * options_.timeout)
@@ -180,7 +184,9 @@ void ShareMember::checkEnd() {
               const auto& [at, bounds] = entry;
               if (lags.contains(at) && lags[at] == 0) return true;
               const int64_t start = starts.try_emplace(at, -1).first->second;
-              return std::max(start, bounds.from) >= bounds.to || (start < 0 && beginsAtEnd);
+              // Only a fetch fixes the start. Without one, the next run would skip what is produced until then.
+              if (start < 0 && !resetsToEarliest_) return beginsAtEnd;
+              return std::max(start, bounds.from) >= bounds.to;
             });
 }
 

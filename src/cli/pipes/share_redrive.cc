@@ -28,6 +28,29 @@ std::string letterHeader(const Record& letter, std::string_view name) {
   return found;
 }
 
+// An offset belongs to another record after an unclean election, or when the topic is deleted and created again.
+bool isOriginalOf(const Record& letter, const Record& record) {
+  constexpr int64_t kClockSkewMsMax = 60'000;
+  if (!letter.key && !letter.value)
+    return std::max<int64_t>(record.timestamp.value_or(0), 0) - kClockSkewMsMax <= letter.timestamp.value_or(INT64_MAX);
+  return std::ranges::equal(record.key.value_or(Bytes()), letter.key.value_or(Bytes())) &&
+         std::ranges::equal(record.value.value_or(Bytes()), letter.value.value_or(Bytes()));
+}
+
+size_t contentHashOf(const Record& record) {
+  std::string content;
+  const auto add = [&](std::optional<Bytes> bytes) {
+    content += bytes ? fmt::format("{}:{}", bytes->size(), asText(*bytes)) : "-";
+  };
+  add(record.key);
+  add(record.value);
+  for (const auto& [name, value] : record.headers) {
+    add(name);
+    add(value);
+  }
+  return std::hash<std::string>()(content);
+}
+
 // Reads single records. A record shortly after the previous one needs no new fetch.
 class SourceRecords {
  public:
@@ -82,7 +105,9 @@ class Redrive {
     checkpoint();
     printLine(fmt::format("{} {} of group {}", isDryRun_ ? "would redrive" : "redrove",
                           counted(redriven_, "dead letter"), group_));
-    if (skipped_ > 0) fail(exitFailed, "{} could not be redriven", counted(skipped_, "dead letter"));
+    if (skipped_ > 0)
+      fail(exitFailed, "{} could not be redriven; only --offset tries a skipped letter again",
+           counted(skipped_, "dead letter"));
     return exitDone;
   }
 
@@ -122,19 +147,21 @@ class Redrive {
     // Any producer of the dead-letter topic can write such headers.
     if (offset < 0 || source.partition != partition || !sources_.contains(source))
       return skip(letter, "it names no partition that the group reads");
-    if (!seen_.emplace(source, offset).second) return;  // a leader that crashes may write a letter twice
 
     Record record = letter;
     std::erase_if(record.headers, [](auto& header) { return asText(header.first).starts_with(kLetterPrefix); });
     const bool isCopy = letter.key || letter.value;
     // Kafka's copies lack the record's own headers.
     const Record* original = isCopy && !record.headers.empty() ? nullptr : originals_.find(source, offset);
-    if (original != nullptr &&
-        (!isCopy || std::ranges::equal(original->value.value_or(Bytes()), letter.value.value_or(Bytes()))))
+    if (original != nullptr && isOriginalOf(letter, *original)) {
       record = *original;
-    else if (!isCopy)
+    } else if (!isCopy) {
       return skip(letter,
-                  fmt::format("it has no copy, and {} no longer has offset {}", fmt::to_string(source), offset));
+                  fmt::format("it has no copy, and {} {} offset {}", fmt::to_string(source),
+                              original == nullptr ? "no longer has" : "has a record newer than the letter at", offset));
+    }
+    // A leader that crashes may write a letter twice.
+    if (!seen_.emplace(source, offset, contentHashOf(record)).second) return;
     record.topic = source.topic;
     record.partition = source.partition;
     record.timestamp.reset();  // retention counts from now
@@ -177,7 +204,7 @@ class Redrive {
   Client client_;
   SourceRecords originals_;
   ShareStarts sources_, progress_;
-  std::set<std::pair<TopicPartition, int64_t>> seen_;  // since the last checkpoint
+  std::set<std::tuple<TopicPartition, int64_t, size_t>> seen_;  // since the last checkpoint
   size_t redriven_ = 0, skipped_ = 0;
   std::optional<CommandError> problem_;
   std::map<std::string, Producer> producers_;
@@ -186,26 +213,27 @@ class Redrive {
 }  // namespace
 
 Command shareRedriveCommand() {
-  return {.path = "share redrive",
-          .summary = "Produce the dead letters of a share group to their source again",
-          .details =
-              "Appends each dead letter of the group to the partition that it came from, as a new record with the same "
-              "key, value and headers. Every other reader of that topic sees the new record too. If the letter has no "
-              "copy of the record, the command reads the original. If that is deleted as well, the command names the "
-              "letter, goes on, and exits with 1.\n\n"
-              "The letters stay in their topic. The share group GROUP.redrive remembers which ones are done, so the "
-              "next run takes only new ones. A run that is killed, or two runs at once, may produce a record twice.",
-          .positionals = {{.name = "GROUP", .help = "the share group whose records failed"}},
-          .flags = withKafkaFlags(
-              {{.name = "from",
-                .value = "TOPIC",
-                .help = "the dead-letter topic (default: the group's errors.deadletterqueue.topic.name)"},
-               {.name = "offset",
-                .shortNames = "o",
-                .value = "RANGE",
-                .help = "take this range of that topic, done or not, and remember nothing (mq help offsets)"},
-               kDryRun}),
-          .run = [](const Arguments& arguments) { return Redrive(arguments).run(); }};
+  return {
+      .path = "share redrive",
+      .summary = "Produce the dead letters of a share group to their source again",
+      .details =
+          "Appends each dead letter of the group to the partition that it came from, as a new record with the same "
+          "key, value and headers. Every other reader of that topic sees the new record too. If the letter has no "
+          "copy of the record, the command reads the original. If that is deleted as well, or the record at its "
+          "offset is over a minute newer than the letter, the command names the letter, goes on, and exits with 1.\n\n"
+          "The letters stay in their topic. The share group GROUP.redrive remembers which ones are done, so the "
+          "next run takes only new ones. A run that is killed, or two runs at once, may produce a record twice.",
+      .positionals = {{.name = "GROUP", .help = "the share group whose records failed"}},
+      .flags = withKafkaFlags(
+          {{.name = "from",
+            .value = "TOPIC",
+            .help = "the dead-letter topic (default: the group's errors.deadletterqueue.topic.name)"},
+           {.name = "offset",
+            .shortNames = "o",
+            .value = "RANGE",
+            .help = "take this range of that topic, done or not, and remember nothing (mq help offsets)"},
+           kDryRun}),
+      .run = [](const Arguments& arguments) { return Redrive(arguments).run(); }};
 }
 
 }  // namespace mq::cli
