@@ -24,6 +24,7 @@ foreach name, args : {
   'power losses': [files('crash.py'), '--rounds', '200', '--power', powerloss_dir],
   'journal power losses': [files('crash.py'), '--rounds', '200', '--power', powerloss_dir, '--partitions', '100'],
   'exactly once': [files('eos_loop.py'), '--seconds', '600', '--worker', eos_worker.full_path()],
+  'a million jobs': files('../queue/million_jobs.py'),
   'java reads a restored cluster': [files('run.py', 'tier_s3_test.py'), 'java_reads_a_restored_cluster'],
   'seaweedfs restores': files('run.py', 'seaweed_restore.py'),
   'apicurio': files('run.py', 'apicurio_registry.py'),
