@@ -22,6 +22,14 @@ Result<void> authorizeUsedTopic(Context& context, const Principal& principal, co
                  "The group uses a topic on which the permission Describe is missing.");
 }
 
+// A partition that was added to one of the group's topics starts at 0, but has no state until the next assignment.
+void addNewPartitions(const metadata::Image& image, coordinator::ShareProgress& progress) {
+  for (const auto& [id, state] : progress) {  // also visits the entries that it adds
+    if (const TopicIdPartition next{id.topic, id.partition + 1}; image.partition(next) != nullptr)
+      progress.try_emplace(next, coordinator::ShareState{.start = Offset(0)});
+  }
+}
+
 // The partitions that a query names, or else all that have a state.
 void listSharePartitions(Context& context, const Principal& principal, const ShareOffsetsQuery& query,
                          const coordinator::ShareProgress& progress, ShareOffsets& into) {
@@ -95,11 +103,12 @@ Co<ShareOffsets> describeShareOffsets(Context& context, const Principal& princip
   const Result<void> allowed =
       checkGroupAccess(context, principal, Operation::describe, query.groupId, metadata::kShareVersion);
   if (!allowed && allowed.errorCode() != Error::invalidGroupId) co_return withError(response, allowed.failure());
-  const auto progress = co_await atCoordinator<coordinator::ShareProgress>(
+  auto progress = co_await atCoordinator<coordinator::ShareProgress>(
       context, query.groupId, [id = query.groupId](auto& groups, const auto&, auto answer, auto& effects) {
         groups.shareProgress(id, std::move(answer), effects);
       });
   if (!progress) co_return withError(response, progress.failure());
+  addNewPartitions(context.image(), *progress);
   listSharePartitions(context, principal, query, *progress, response);
 
   using Row = wire::DescribeShareGroupOffsetsResponse::DescribeShareGroupOffsetsResponsePartition;

@@ -165,8 +165,13 @@ std::map<std::string, std::vector<GroupPosition>> ShareGroup::positions(const me
   std::map<std::string, std::vector<GroupPosition>> all;
   for (const auto& [id, one] : states_) {
     const metadata::TopicRef topic = image.topic(id.topic);
-    if (topic == nullptr || one.state.start.value() < 0) continue;
-    all[topic->name].push_back({id.partition, one.state.start, one.stored, one.moved, one.state.finishedCount});
+    if (topic == nullptr) continue;
+    if (one.state.start.value() >= 0)
+      all[topic->name].push_back({id.partition, one.state.start, one.stored, one.moved, one.state.finishedCount});
+    // Added partitions get their states at the next assignment. The lag and a restore need their starts before that.
+    for (int32_t added = id.partition + 1; added < topic->partitionCount() && !states_.contains({id.topic, added});
+         ++added)
+      all[topic->name].push_back({added, Offset(0), one.stored, one.moved, 0});
   }
   return all;
 }

@@ -118,3 +118,16 @@ def test_a_restore_brings_back_the_starts():
             reset(node, "behind", 50)
             restore(node, "--cluster")
             assert progress(node, "behind") == [(50, end - 50)]
+
+
+def test_a_partition_that_is_added_while_the_group_is_empty_starts_at_zero():
+    """Otherwise its records are missing from the lag, and a restored group skips them."""
+    with DirectoryStore() as store:
+        with lost_cluster(store, *SETTINGS) as old:
+            reset(old, "g", 300)
+            old.mq("topic", "alter", "t", "-p", "2")
+            old.mq("produce", "t", "-p", "1", input="job\n")
+            assert eventually(lambda: progress(old, "g") == [(300, 0), (0, 1)], 30), progress(old, "g")
+        with Node(*store.arguments, *SETTINGS) as node:
+            assert "restored 2 start offsets of 1 share group" in restore(node, "--cluster")
+            assert progress(node, "g")[1][0] == 0
