@@ -13,7 +13,7 @@ Every screen shows the setting *cluster.name* of that broker, or else the cluste
 # SCREENS
 
 *Overview*
-	The findings of *mq explain* for the whole cluster, the worst first, and what it checked. Each finding links to its subject.
+	The findings of *mq explain* for the whole cluster, the worst first, and what it checked. A finding links to its broker, topic, group or client.
 
 *Topics, Groups*
 	A click on a heading sorts the whole list, not only its page. The lag of a topic is that of the group which is furthest behind on it. Records that are both on disk and in tiered storage count in both sizes.

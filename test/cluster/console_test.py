@@ -11,6 +11,7 @@ from browser import chromium, expect, open_console
 from logins import password_flags
 from reporter import Reporter, metric
 from schemas import ID, Serializers, decoder_settings, framed, registry, store as store_records
+from share_test import ACCEPT, Worker
 from shell import Shell
 from tier_test import Store, create, fill, wait_local_base
 from transactional import Producer
@@ -461,6 +462,18 @@ def check_paging(console, node):
     node.api.get("/topics", sort="records", after="many-10", status=400)
 
 
+def check_share_group(console, node):
+    node.api.post("/topics", {"name": "jobs", "partitions": 1})
+    produce(node.api, "jobs", ["job"] * 5)
+    with Worker(node) as worker:
+        assert worker.records() == [(0, 4, 1)] and worker.fetch((0, ACCEPT), (3, ACCEPT), records=0) == []
+    console.go("groups", "workers")
+    expect(console.main.locator(".titles")).to_contain_text("share")
+    expect(console.figure("Lag")).to_have_text("3")
+    expect(console.card("Partitions")).to_contain_text("First unfinished")
+    console.photograph("share-group")
+
+
 def check_tiered_size_and_name(console, node):
     create(node)
     fill(node, 0, 100)
@@ -579,6 +592,7 @@ def test_odd_data_on_one_node():
             check_keyboard_and_theme(console)
             check_filter_export_and_resend(console, node)
             check_tiered_size_and_name(console, node)
+            check_share_group(console, node)
             check_paging(console, node)
             node.stop()
             expect(console.main.get_by_role("alert")).to_contain_text("does not answer")

@@ -14,7 +14,7 @@ import { Loaded } from "../ui/states.js";
 import { column, figure, List, minor, sortable, Table, tools } from "../ui/table.js";
 import { DeleteGroup, RemoveMember, ResetGroup } from "./group_actions.js";
 import { GroupHistory } from "./group_history.js";
-import { GroupState, isLate, LAG_COLUMNS } from "./groups.js";
+import { GroupState, GroupType, isLate, LAG_COLUMNS } from "./groups.js";
 import { partitionColumn } from "./partition.js";
 
 /** @typedef {{group: import("../lib/api.js").Fields}} Props */
@@ -40,6 +40,11 @@ const PARTITION_COLUMNS = [
   minor(sortable(figure("End", "end"))),
   ...LAG_COLUMNS,
 ];
+
+// A partition of a share group has several members. Its position is the first unfinished offset.
+const SHARE_COLUMNS = PARTITION_COLUMNS.filter(({ title }) => !["Member", "Last commit"].includes(title)).map((each) =>
+  each.sort === "committed" ? { ...each, title: "First unfinished" } : each,
+);
 
 /** @param {{group: string}} props */
 function Curves({ group }) {
@@ -75,7 +80,8 @@ function Lag({ group }) {
     <${Curves} ...${fields} />
     <${Findings} route="GET /explain/group/{group}" fields=${fields} command=${mq("explain group", [group.group])} />
     <${Card} title="Partitions">
-      <${List} route="GET /groups/{group}/lag" fields=${fields} columns=${PARTITION_COLUMNS} empty="No offset is committed" />
+      <${List} route="GET /groups/{group}/lag" fields=${fields} columns=${group.type === "share" ? SHARE_COLUMNS : PARTITION_COLUMNS}
+        empty="No offset is committed" />
     <//>
   `;
 }
@@ -128,7 +134,8 @@ export function Group({ path: [id, tab] }) {
     <${DialogButton} icon=${RotateCcw} dialog=${html`<${ResetGroup} group=${group} />`}>Reset offsets<//>
   `;
   return html`<${Page} title=${id} parents=${[["Groups", ["groups"]]]} command=${mq(TABS[current].command, [id])}
-    badges=${group && html`<${GroupState} state=${group.state} /><${Badge}>${counted(group.member_count, "member")}<//>`}
+    badges=${group && html`<${GroupState} state=${group.state} /><${GroupType} type=${group.type} />
+      <${Badge}>${counted(group.member_count, "member")}<//>`}
     actions=${group && actions}>
     <${Tabs} base=${["groups", id]} tabs=${TABS} current=${current} />
     <${Loaded} query=${query}>${() => html`<${TABS[current].view} group=${group} />`}<//>

@@ -4,7 +4,7 @@ import { mq } from "../lib/command.js";
 import { count, seconds } from "../lib/format.js";
 import { html } from "../lib/html.js";
 import { link } from "../lib/router.js";
-import { Broker, Muted, Name, Status } from "../ui/basics.js";
+import { Badge, Broker, Muted, Name, Status } from "../ui/basics.js";
 import { Card, Page } from "../ui/layout.js";
 import { Empty } from "../ui/states.js";
 import { column, figure, FilterBox, List, minor, sortable, useFilter } from "../ui/table.js";
@@ -16,6 +16,9 @@ const LATE_SECONDS = 60;
 
 /** @param {{state: string}} props */
 export const GroupState = ({ state }) => html`<${Status} tone=${{ Stable: "good", Empty: "plain" }[state] ?? "warn"}>${state}<//>`;
+
+/** @param {{type: string}} props Ordinary consumer groups have no badge. */
+export const GroupType = ({ type }) => ["share", "streams"].includes(type) && html`<${Badge} tone="info">${type}<//>`;
 
 /** @param {Fields} row A group or one of its partitions. */
 export const isLate = (row) => row.lag_seconds >= LATE_SECONDS;
@@ -36,8 +39,11 @@ const topicsOf = ({ topics }) =>
     ${topics.length > TOPICS_SHOWN && html`<${Muted}>and ${topics.length - TOPICS_SHOWN} more<//>`}
   </div>`;
 
+/** @param {Fields} row */
+const nameOf = ({ group, type }) => html`<div class="row"><${Name} to=${["groups", group]} /><${GroupType} type=${type} /></div>`;
+
 const COLUMNS = [
-  sortable(column("Group", ({ group }) => html`<${Name} to=${["groups", group]} />`, "wide"), "group"),
+  sortable(column("Group", nameOf, "wide"), "group"),
   minor(sortable(column("State", ({ state }) => html`<${GroupState} state=${state} />`), "state")),
   minor(column("Topics", topicsOf, "wide")),
   minor(sortable(column("Coordinator", ({ coordinator }) => html`<${Broker} id=${coordinator} />`), "coordinator")),
