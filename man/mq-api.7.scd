@@ -231,6 +231,8 @@ This part is generated from the table that also gives /openapi.json.
 	List the brokers with their state, replicas and disks. Needs: Describe on each counted topic.
 
 	Arguments:
+	- *sort* (id|leads|replicas|replicas\_out\_of\_sync, optional): Sort the whole list by this field. Items where it is null come last.
+	- *descending* (boolean, optional): With \`sort\`: the largest value first.
 	- *limit* (1 to 1000, default 100): The most items on a page.
 	- *after* (string, optional): The value of \`next\` from the previous page.
 
@@ -249,6 +251,7 @@ This part is generated from the table that also gives /openapi.json.
 	Result:
 	- *id* (integer): The node id.
 	- *state* (online|stopping|down): A broker that is down is fenced: it leads nothing.
+	- *answered* (boolean): Whether the broker answered just now. If not, \`state\` may be out of date.
 	- *rack* (string or null): The setting broker.rack.
 	- *leads* (integer): The partitions that the broker leads.
 	- *preferred\_leads* (integer): The partitions whose preferred leader it is.
@@ -425,6 +428,8 @@ This part is generated from the table that also gives /openapi.json.
 
 	Arguments:
 	- *topic* (string, optional): List only the partitions of this topic.
+	- *sort* (topic|leader|state|tiered\_bytes|local\_bytes|lag\_bytes, optional): Sort the whole list by this field. Items where it is null come last.
+	- *descending* (boolean, optional): With \`sort\`: the largest value first.
 	- *limit* (1 to 1000, default 100): The most items on a page.
 	- *after* (string, optional): The value of \`next\` from the previous page.
 
@@ -497,6 +502,17 @@ This part is generated from the table that also gives /openapi.json.
 	- *notes* (list of string): What was found and left alone, such as the objects of other clusters.
 	- *dry\_run* (boolean): Whether nothing was changed.
 
+*POST /tiers/claim*
+	Make this cluster the only owner of its objects, so that it may delete those that another cluster needs. Needs: Alter on the cluster.
+
+	Arguments:
+	- *dry\_run* (boolean, default false): Check the request and show its effect, but change nothing.
+
+	Result:
+	- *url* (string): The URL of the store.
+	- *notes* (list of string): What the claim overrules; empty if this cluster already owns its objects.
+	- *dry\_run* (boolean): Whether nothing was changed.
+
 ## plugins
 
 *GET /plugins*
@@ -521,6 +537,9 @@ This part is generated from the table that also gives /openapi.json.
 	Arguments:
 	- *contains* (string, optional): List only the items whose name contains this text.
 	- *internal* (boolean, default false): Also list the internal topics, after all others.
+	- *lag* (boolean, default false): Also measure the lag of the groups.
+	- *sort* (name|partitions|replication\_factor|records|bytes|tiered\_bytes|lag, optional): Sort the whole list by this field. Items where it is null come last.
+	- *descending* (boolean, optional): With \`sort\`: the largest value first.
 	- *limit* (1 to 1000, default 100): The most items on a page.
 	- *after* (string, optional): The value of \`next\` from the previous page.
 
@@ -555,6 +574,7 @@ This part is generated from the table that also gives /openapi.json.
 
 	Arguments:
 	- *topic* (string): The name of the topic.
+	- *lag* (boolean, default false): Also measure the lag of the groups.
 
 	Result:
 	- *name* (string): The name of the topic.
@@ -567,6 +587,9 @@ This part is generated from the table that also gives /openapi.json.
 	- *under\_min\_isr\_partitions* (integer): Those of them that reject acks=all.
 	- *records* (integer or null): The end offsets minus the start offsets, so compacted records and transaction markers count. Null if a leader did not report its offsets.
 	- *bytes* (integer or null): The size of the leaders' local logs. Needs Describe on the cluster.
+	- *tiered\_bytes* (integer or null): The size in tiered storage. Needs Describe on the cluster.
+	- *lag* (integer or null, optional): On request: the largest lag of a group on this topic, in records. Null if the lag of any group is unknown.
+	- *lag\_group* (string or null, optional): The group with that lag. Only groups with Describe count.
 	- *cleanup\_policy* (string or null): The setting cleanup.policy. It and the next three need DescribeConfigs.
 	- *retention\_ms* (integer or null): The setting retention.ms; -1 is forever.
 	- *min\_insync\_replicas* (integer or null): How many replicas must be in sync for acks=all.
@@ -602,6 +625,8 @@ This part is generated from the table that also gives /openapi.json.
 
 	Arguments:
 	- *topic* (string): The name of the topic.
+	- *sort* (partition|leader|start|end|records|bytes, optional): Sort the whole list by this field. Items where it is null come last.
+	- *descending* (boolean, optional): With \`sort\`: the largest value first.
 	- *limit* (1 to 1000, default 100): The most items on a page.
 	- *after* (string, optional): The value of \`next\` from the previous page.
 
@@ -666,7 +691,7 @@ This part is generated from the table that also gives /openapi.json.
 	Result:
 	- *partitions* (list of object): The partitions, by number.
 	- *partitions.partition* (integer): The number of the partition.
-	- *partitions.old\_start* (integer): The first offset before the request.
+	- *partitions.old\_start* (integer): The first offset before; -1 for a damaged log.
 	- *partitions.new\_start* (integer): The first offset afterwards.
 	- *records* (integer): How many offsets were deleted in all.
 	- *dry\_run* (boolean): Whether nothing was changed.
@@ -832,21 +857,29 @@ This part is generated from the table that also gives /openapi.json.
 	- *last* (1 to 1000, optional): Read this many of the newest records, or of those before the given start.
 	- *cursor* (string, optional): Continue at the cursor of an earlier result. It takes precedence over other starts.
 	- *before* (string, optional): With last: the value of \`previous\` from an earlier result.
-	- *limit* (1 to 1000, default 100): The most records on a page. Large records make a page shorter.
+	- *limit* (1 to 1000, default 100): The most records on a page. Large records make a page shorter, and so does a filter after 8 s or 1 GiB.
+	- *key* (string, optional): The whole key matches this glob, or a part of it matches re:RE2.
+	- *header* (list of string, optional): The record has each of these headers: NAME, NAME=GLOB or NAME=re:RE2.
+	- *grep* (string, optional): The value contains a match of this RE2 expression.
+	- *field* (list of string, optional): The value is JSON and has each of these fields: PATH=VALUE, as .items\[0].id=7.
+	- *not* (boolean, default false): Find the records that do not pass all of key, header, grep and field.
 	- *isolation* (read\_committed|read\_uncommitted, default "read\_committed"): With read\_uncommitted, the records of open and aborted transactions are read too.
 	- *cut\_bytes* (integer, optional): For display: cut keys and values to this size, and show 100 headers of 256 bytes at most.
+	- *decode* (boolean, default false): Show and filter keys and values as the brokers' decoders write them: mq-schemas(7).
 
 	Result:
 	- *records* (list of Record): Merged by timestamp, oldest first. Each partition keeps its order.
 	- *cursor* (string): Pass it as \`cursor\` for the records that follow.
 	- *previous* (string or null): Pass it as \`before\` for the records that precede the page, if any.
 	- *at\_end* (boolean): Whether no record follows at present.
+	- *undecoded\_records* (integer): With decode: the scanned records that failed to decode. Filters saw their bytes.
 	- *errors* (list of PartitionError): The partitions that could not be read. Their part is missing.
 
 	Events:
 	- *record* (Record): A record. Without a start, the stream begins at the end of each partition.
 	- *position* (object): Sent at the beginning and after each group of records.
 	- *position.cursor* (string): Pass it as \`cursor\` for the records that follow.
+	- *position.undecoded\_records* (integer): With decode: the scanned records that failed to decode. Filters saw their bytes.
 	- *position.errors* (list of PartitionError): The partitions that could not be read. Their part is missing.
 
 *GET /topics/{topic}/search*
@@ -857,7 +890,8 @@ This part is generated from the table that also gives /openapi.json.
 	- *key* (string, optional): The whole key matches this glob, or a part of it matches re:RE2.
 	- *header* (list of string, optional): The record has each of these headers: NAME, NAME=GLOB or NAME=re:RE2.
 	- *grep* (string, optional): The value contains a match of this RE2 expression.
-	- *not* (boolean, default false): Find the records that do not pass all of key, header and grep.
+	- *field* (list of string, optional): The value is JSON and has each of these fields: PATH=VALUE, as .items\[0].id=7.
+	- *not* (boolean, default false): Find the records that do not pass all of key, header, grep and field.
 	- *time\_ms* (integer, optional): The timestamp is not before this time. The search begins there.
 	- *until\_ms* (integer, optional): The timestamp is before this time.
 	- *partition* (integer, optional): Read only this partition.
@@ -868,11 +902,13 @@ This part is generated from the table that also gives /openapi.json.
 	- *timeout\_ms* (1 to 600000, default 10000): Stop after this time. Without a stream, 20 s is the most.
 	- *isolation* (read\_committed|read\_uncommitted, default "read\_committed"): With read\_uncommitted, the records of open and aborted transactions are read too.
 	- *cut\_bytes* (integer, optional): For display: cut keys and values to this size, and show 100 headers of 256 bytes at most.
+	- *decode* (boolean, default false): Show and filter keys and values as the brokers' decoders write them: mq-schemas(7).
 
 	Result:
 	- *hits* (integer): The number of records found.
 	- *scanned\_bytes* (integer): The bytes read, as stored.
 	- *scanned\_records* (integer): The records tested.
+	- *undecoded\_records* (integer): With decode: the scanned records that failed to decode. Filters saw their bytes.
 	- *remaining\_offsets* (integer): The offsets left until the end that the topic had at the beginning.
 	- *elapsed\_ms* (integer): The time spent.
 	- *cursor* (string): Pass it as \`cursor\`, with the same filters, to continue the search.
@@ -886,6 +922,7 @@ This part is generated from the table that also gives /openapi.json.
 	- *progress.hits* (integer): The number of records found.
 	- *progress.scanned\_bytes* (integer): The bytes read, as stored.
 	- *progress.scanned\_records* (integer): The records tested.
+	- *progress.undecoded\_records* (integer): With decode: the scanned records that failed to decode. Filters saw their bytes.
 	- *progress.remaining\_offsets* (integer): The offsets left until the end that the topic had at the beginning.
 	- *progress.elapsed\_ms* (integer): The time spent.
 	- *progress.cursor* (string): Pass it as \`cursor\`, with the same filters, to continue the search.
@@ -935,6 +972,8 @@ This part is generated from the table that also gives /openapi.json.
 	- *contains* (string, optional): List only the items whose name contains this text.
 	- *state* (Empty|PreparingRebalance|CompletingRebalance|Assigning|Reconciling|Stable, optional): List only the groups in this state.
 	- *topic* (string, optional): List only the groups that have offsets for this topic.
+	- *sort* (group|state|coordinator|member\_count|lag|lag\_seconds, optional): Sort the whole list by this field. Items where it is null come last.
+	- *descending* (boolean, optional): With \`sort\`: the largest value first.
 	- *limit* (1 to 1000, default 100): The most items on a page.
 	- *after* (string, optional): The value of \`next\` from the previous page.
 
@@ -953,7 +992,7 @@ This part is generated from the table that also gives /openapi.json.
 	Result:
 	- *group* (string): The id of the group.
 	- *state* (string): Empty, PreparingRebalance, CompletingRebalance, Assigning, Reconciling or Stable.
-	- *type* (classic|consumer): The group protocol.
+	- *type* (classic|consumer|streams|share): The group protocol.
 	- *protocol\_type* (string): Such as consumer or connect. It is empty if the group only has offsets.
 	- *protocol* (string or null): The assignor in use.
 	- *generation* (integer): The generation, or the group epoch.
@@ -975,6 +1014,8 @@ This part is generated from the table that also gives /openapi.json.
 	Arguments:
 	- *group* (string): The id of the group.
 	- *topic* (string, optional): List only the partitions of this topic.
+	- *sort* (committed|end|lag|lag\_seconds|member, optional): Sort the whole list by this field. Items where it is null come last.
+	- *descending* (boolean, optional): With \`sort\`: the largest value first.
 	- *limit* (1 to 1000, default 100): The most items on a page.
 	- *after* (string, optional): The value of \`next\` from the previous page.
 
@@ -1100,6 +1141,8 @@ This part is generated from the table that also gives /openapi.json.
 	- *contains* (string, optional): List only the items whose name contains this text.
 	- *state* (Empty|Ongoing|PrepareCommit|PrepareAbort|CompleteCommit|CompleteAbort, optional): List only the ids in this state.
 	- *older\_than\_ms* (integer, optional): List only the ids whose latest transaction began more than this long ago.
+	- *sort* (id|state|timeout\_ms|started\_ms|coordinator, optional): Sort the whole list by this field. Items where it is null come last.
+	- *descending* (boolean, optional): With \`sort\`: the largest value first.
 	- *limit* (1 to 1000, default 100): The most items on a page.
 	- *after* (string, optional): The value of \`next\` from the previous page.
 
@@ -1196,6 +1239,10 @@ This part is generated from the table that also gives /openapi.json.
 	- *listener.address* (string): HOST:PORT. The host is empty if clients use the address by which they know the broker.
 	- *listener.security\_protocol* (PLAINTEXT|SSL|SASL\_PLAINTEXT|SASL\_SSL): Its security protocol.
 	- *listener.sasl\_mechanisms* (list of string): Its SASL mechanisms, if it uses SASL.
+	- *cluster* (object or null): The cluster of that broker. Null without a principal.
+	- *cluster.id* (string): The cluster id.
+	- *cluster.name* (string or null): The setting cluster.name of the broker.
+	- *cluster.metadata\_current* (boolean): False while the broker reaches no controller quorum. The states of brokers, leaders and ISRs in all its results may then be out of date.
 
 ## users
 
@@ -1414,6 +1461,8 @@ This part is generated from the table that also gives /openapi.json.
 	Arguments:
 	- *contains* (string, optional): List only the items whose name contains this text.
 	- *principal* (string, optional): List only the clients of this principal: app or User:app.
+	- *sort* (client\_id|principal|connections|connected\_ms, optional): Sort the whole list by this field. Items where it is null come last.
+	- *descending* (boolean, optional): With \`sort\`: the largest value first.
 	- *limit* (1 to 1000, default 100): The most items on a page.
 	- *after* (string, optional): The value of \`next\` from the previous page.
 
@@ -1423,7 +1472,64 @@ This part is generated from the table that also gives /openapi.json.
 	- *next* (string or null): Pass it as \`after\` for the next page, if any.
 	- *unavailable\_brokers* (list of integer): The brokers that did not answer. Their part is missing.
 
+## telemetry
+
+*GET /telemetry/clients/{client}*
+	Show the latest metrics that the instances of a client have pushed. Needs: Describe on the cluster; without it, only the principal's own clients are shown.
+
+	Arguments:
+	- *client* (string): A client id, a client instance id, a user or an IP address.
+
+	Result:
+	- *instances* (list of ClientInstance): The ten that pushed last, newest first.
+	- *more* (boolean): Whether the brokers have further reports of this client.
+	- *unavailable\_brokers* (list of integer): The brokers that did not answer. Their part is missing.
+
+*GET /telemetry/subscriptions*
+	List the subscriptions to client metrics. Needs: DescribeConfigs on the cluster.
+
+	Arguments:
+	- *limit* (1 to 1000, default 100): The most items on a page.
+	- *after* (string, optional): The value of \`next\` from the previous page.
+
+	Result:
+	- *items* (list of Subscription): The subscriptions, by name.
+	- *total* (integer): The number of items on all pages.
+	- *next* (string or null): Pass it as \`after\` for the next page, if any.
+
+*PUT /telemetry/subscriptions/{subscription}*
+	Create a subscription to client metrics, or replace all its settings. Needs: AlterConfigs on the cluster.
+
+	Arguments:
+	- *subscription* (string): The name of the subscription.
+	- *settings* (map of string): The settings metrics, interval.ms and match of mq-telemetry(7).
+	- *dry\_run* (boolean, default false): Check the request and show its effect, but change nothing.
+
+	Result:
+	- *dry\_run* (boolean): Whether nothing was changed.
+
+*DELETE /telemetry/subscriptions/{subscription}*
+	Delete a subscription to client metrics, if it exists. Needs: AlterConfigs on the cluster.
+
+	Arguments:
+	- *subscription* (string): The name of the subscription.
+	- *dry\_run* (boolean, default false): Check the request and show its effect, but change nothing.
+
+	Result:
+	- *dry\_run* (boolean): Whether nothing was changed.
+
 ## explain
+
+*GET /explain*
+	Sweep the whole cluster, and rank its problems and warnings. Needs: Describe on each checked topic and group; Describe on the cluster for brokers and other users' clients.
+
+	Result:
+	- *subject* (string): What was explained, such as partition orders:3.
+	- *findings* (list of Finding): The most severe first. The sweep of the cluster leaves out those with the severity info.
+	- *omitted* (integer): How many further problems and warnings there are.
+	- *checked* (list of string): What the brokers have checked.
+	- *unknown* (list of string): What they could not see.
+	- *unavailable\_brokers* (list of integer): The brokers that did not answer. Their part is missing.
 
 *GET /explain/group/{group}*
 	Explain why a group lags, rebalances or is stuck. Needs: Describe on the group.
@@ -1433,7 +1539,10 @@ This part is generated from the table that also gives /openapi.json.
 
 	Result:
 	- *subject* (string): What was explained, such as partition orders:3.
-	- *findings* (list of Finding): The most severe first. Nothing is wrong if all have the severity info.
+	- *findings* (list of Finding): The most severe first. The sweep of the cluster leaves out those with the severity info.
+	- *omitted* (integer): How many further problems and warnings there are.
+	- *checked* (list of string): What the brokers have checked.
+	- *unknown* (list of string): What they could not see.
 	- *unavailable\_brokers* (list of integer): The brokers that did not answer. Their part is missing.
 
 *GET /explain/topic/{topic}*
@@ -1446,7 +1555,10 @@ This part is generated from the table that also gives /openapi.json.
 
 	Result:
 	- *subject* (string): What was explained, such as partition orders:3.
-	- *findings* (list of Finding): The most severe first. Nothing is wrong if all have the severity info.
+	- *findings* (list of Finding): The most severe first. The sweep of the cluster leaves out those with the severity info.
+	- *omitted* (integer): How many further problems and warnings there are.
+	- *checked* (list of string): What the brokers have checked.
+	- *unknown* (list of string): What they could not see.
 	- *unavailable\_brokers* (list of integer): The brokers that did not answer. Their part is missing.
 
 *GET /explain/partition/{topic}/{partition}*
@@ -1460,7 +1572,10 @@ This part is generated from the table that also gives /openapi.json.
 
 	Result:
 	- *subject* (string): What was explained, such as partition orders:3.
-	- *findings* (list of Finding): The most severe first. Nothing is wrong if all have the severity info.
+	- *findings* (list of Finding): The most severe first. The sweep of the cluster leaves out those with the severity info.
+	- *omitted* (integer): How many further problems and warnings there are.
+	- *checked* (list of string): What the brokers have checked.
+	- *unknown* (list of string): What they could not see.
 	- *unavailable\_brokers* (list of integer): The brokers that did not answer. Their part is missing.
 
 *GET /explain/broker/{broker}*
@@ -1471,18 +1586,24 @@ This part is generated from the table that also gives /openapi.json.
 
 	Result:
 	- *subject* (string): What was explained, such as partition orders:3.
-	- *findings* (list of Finding): The most severe first. Nothing is wrong if all have the severity info.
+	- *findings* (list of Finding): The most severe first. The sweep of the cluster leaves out those with the severity info.
+	- *omitted* (integer): How many further problems and warnings there are.
+	- *checked* (list of string): What the brokers have checked.
+	- *unknown* (list of string): What they could not see.
 	- *unavailable\_brokers* (list of integer): The brokers that did not answer. Their part is missing.
 
 *GET /explain/client/{client}*
-	Explain why a client was denied or throttled. Needs: Describe on the cluster, unless the client is the principal's own.
+	Explain why a client was refused, denied or throttled. Needs: Describe on the cluster, unless the client is the principal's own.
 
 	Arguments:
 	- *client* (string): A client id, a user as app or User:app, or an IP address.
 
 	Result:
 	- *subject* (string): What was explained, such as partition orders:3.
-	- *findings* (list of Finding): The most severe first. Nothing is wrong if all have the severity info.
+	- *findings* (list of Finding): The most severe first. The sweep of the cluster leaves out those with the severity info.
+	- *omitted* (integer): How many further problems and warnings there are.
+	- *checked* (list of string): What the brokers have checked.
+	- *unknown* (list of string): What they could not see.
 	- *unavailable\_brokers* (list of integer): The brokers that did not answer. Their part is missing.
 
 ## monitoring
@@ -1573,6 +1694,7 @@ This part is generated from the table that also gives /openapi.json.
 *Broker*
 	- *id* (integer): The node id.
 	- *state* (online|stopping|down): A broker that is down is fenced: it leads nothing.
+	- *answered* (boolean): Whether the broker answered just now. If not, \`state\` may be out of date.
 	- *rack* (string or null): The setting broker.rack.
 	- *leads* (integer): The partitions that the broker leads.
 	- *preferred\_leads* (integer): The partitions whose preferred leader it is.
@@ -1596,6 +1718,18 @@ This part is generated from the table that also gives /openapi.json.
 	- *hosts* (list of string): Its addresses; ten at most.
 	- *listeners* (list of string): The listeners that it uses.
 	- *software* (list of string): The names and versions of its libraries, if it tells them; ten at most.
+
+*ClientInstance*
+	- *instance* (string): The client instance id.
+	- *client\_id* (string): The first 255 bytes of the client id.
+	- *principal* (string): The principal of its connection.
+	- *host* (string): Its address.
+	- *software* (string): The name and version of its library, if it tells them.
+	- *broker* (integer): The broker that received the latest push.
+	- *pushed\_ms* (integer): The time of that push.
+	- *state* (pushing|silent|closed): A silent instance has not pushed for three intervals and a minute.
+	- *metrics* (list of PushedMetric): Its gauges and sums.
+	- *omitted\_metrics* (integer): The values of that push that exceeded the limits of mq-telemetry(7).
 
 *CommittedOffset*
 	- *topic* (string): The name of the topic.
@@ -1622,6 +1756,11 @@ This part is generated from the table that also gives /openapi.json.
 	- *reason* (string): What decides.
 	- *acl* (Acl or null): The ACL that decides, if one does.
 	- *commands* (list of string): The commands that would allow a denied operation.
+
+*DecodeNote*
+	- *decoder* (string): The name of the decoder.
+	- *schema\_id* (integer or null): The schema that the bytes name.
+	- *error* (string or null): Why the stored bytes are shown. Null: they are replaced by JSON text.
 
 *Deletion*
 	- *state* (due|held|scheduled|never): Due at the next check, due but held back, still within the limits, or without anything to delete.
@@ -1706,6 +1845,8 @@ This part is generated from the table that also gives /openapi.json.
 	- *summary* (string): The finding in one sentence.
 	- *evidence* (list of string): What was observed.
 	- *next* (string): The command to run next.
+	- *subject* (Subject): What the finding is about.
+	- *weight* (integer): The number of affected records or requests, or 0. It ranks similar findings.
 
 *GroupMember*
 	- *id* (string): The member id.
@@ -1766,7 +1907,7 @@ This part is generated from the table that also gives /openapi.json.
 *ListedGroup*
 	- *group* (string): The id of the group.
 	- *state* (string): Empty, PreparingRebalance, CompletingRebalance, Assigning, Reconciling or Stable.
-	- *type* (classic|consumer): The group protocol.
+	- *type* (classic|consumer|streams|share): The group protocol.
 	- *protocol\_type* (string): Such as consumer or connect. It is empty if the group only has offsets.
 	- *coordinator* (integer): The broker that coordinates the group.
 	- *member\_count* (integer or null): The number of members; null without Describe on the group.
@@ -1879,6 +2020,12 @@ This part is generated from the table that also gives /openapi.json.
 	- *offset* (integer or null): Its offset; null in a dry run.
 	- *timestamp* (integer): Its timestamp in milliseconds since the epoch.
 
+*PushedMetric*
+	- *name* (string): The name of the metric.
+	- *attributes* (string): What it is about, as partition=0,topic=orders. Empty for the whole client.
+	- *kind* (gauge|counter): A counter is a total, which may start again when the client reconnects.
+	- *value* (number): The latest value.
+
 *QuorumMember*
 	- *node* (integer): The node id.
 	- *role* (leader|voter|observer): An observer copies the metadata log, but does not vote.
@@ -1923,6 +2070,7 @@ This part is generated from the table that also gives /openapi.json.
 	- *headers* (list of any value, optional): Pairs of \[name, value] in order, each in the form of a key.
 	- *key* (any value): A string, null, or {"base64": "..."} for bytes that are not UTF-8.
 	- *value* (any value): As the key. Null is a tombstone.
+	- *decoded* (RecordDecoded, optional): With decode: what the decoders did.
 	- *cut* (RecordCut, optional): Present only if cut\_bytes has shortened the record.
 
 *RecordCut*
@@ -1930,6 +2078,10 @@ This part is generated from the table that also gives /openapi.json.
 	- *value\_bytes* (integer or null): The size of the whole value, if it is cut.
 	- *header\_count* (integer or null): The number of all headers, if any is cut or left out.
 	- *header\_bytes* (integer or null): The size of all headers, if any is cut or left out.
+
+*RecordDecoded*
+	- *key* (DecodeNote, optional): Present if the key has a decoder's format.
+	- *value* (DecodeNote, optional): Present if the value has a decoder's format.
 
 *SamplePoint*
 	- *time\_ms* (integer): The start of the step.
@@ -1977,6 +2129,14 @@ This part is generated from the table that also gives /openapi.json.
 	- *source* (dynamic topic|dynamic group|dynamic broker|dynamic default broker|static broker|default): Where the value comes from.
 	- *where* (string or null): The file and line, variable or flag of a static value. Needs DescribeConfigs on the cluster.
 
+*Subject*
+	- *kind* (cluster|broker|topic|group|client): The kind of the subject.
+	- *name* (string): Its name or id; empty for the cluster.
+
+*Subscription*
+	- *subscription* (string): The name of the subscription.
+	- *settings* (map of string): The settings metrics, interval.ms and match of mq-telemetry(7).
+
 *TierObject*
 	- *key* (string): The key, relative to the URL of the store.
 	- *start* (integer or null): The first offset in the object.
@@ -2019,6 +2179,9 @@ This part is generated from the table that also gives /openapi.json.
 	- *under\_min\_isr\_partitions* (integer): Those of them that reject acks=all.
 	- *records* (integer or null): The end offsets minus the start offsets, so compacted records and transaction markers count. Null if a leader did not report its offsets.
 	- *bytes* (integer or null): The size of the leaders' local logs. Needs Describe on the cluster.
+	- *tiered\_bytes* (integer or null): The size in tiered storage. Needs Describe on the cluster.
+	- *lag* (integer or null, optional): On request: the largest lag of a group on this topic, in records. Null if the lag of any group is unknown.
+	- *lag\_group* (string or null, optional): The group with that lag. Only groups with Describe count.
 	- *cleanup\_policy* (string or null): The setting cleanup.policy. It and the next three need DescribeConfigs.
 	- *retention\_ms* (integer or null): The setting retention.ms; -1 is forever.
 	- *min\_insync\_replicas* (integer or null): How many replicas must be in sync for acks=all.

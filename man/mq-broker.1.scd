@@ -6,6 +6,9 @@ mq-broker - list, drain and decommission brokers
 
 # COMMANDS
 
+*mq-broker-check-empty*(1)
+	Check that brokers hold no replicas.
+
 *mq-broker-decommission*(1)
 	Move all replicas off a broker and remove it from the cluster.
 
@@ -20,6 +23,9 @@ mq-broker - list, drain and decommission brokers
 
 *mq-broker-list*(1)
 	List brokers with their leader and replica counts.
+
+*mq-broker-log-level*(1)
+	Show or change the log level of a running broker.
 
 *mq-broker-resume*(1)
 	Let a drained broker lead partitions again.

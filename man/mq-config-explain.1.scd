@@ -24,6 +24,12 @@ _KEY_
 *--all-brokers*
 	use the cluster-wide defaults for all brokers
 
+*-g*, *--group* GROUP
+	use the settings of this group
+
+*--client-metrics* NAME
+	use the settings of this subscription to client metrics
+
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
 	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
 

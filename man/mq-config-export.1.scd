@@ -22,6 +22,12 @@ mq-config-export - print the overridden settings as a properties file
 *--all-brokers*
 	use the cluster-wide defaults for all brokers
 
+*-g*, *--group* GROUP
+	use the settings of this group
+
+*--client-metrics* NAME
+	use the settings of this subscription to client metrics
+
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
 	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
 

@@ -31,6 +31,12 @@ mq-config-list - list settings with their values and sources
 *--all-brokers*
 	use the cluster-wide defaults for all brokers
 
+*-g*, *--group* GROUP
+	use the settings of this group
+
+*--client-metrics* NAME
+	use the settings of this subscription to client metrics
+
 *-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
 	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
 

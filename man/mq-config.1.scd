@@ -2,7 +2,7 @@ mq-config(1)
 
 # NAME
 
-mq-config - show, explain and change topic and broker settings
+mq-config - show, explain and change the settings of topics, brokers, groups and client metrics
 
 # COMMANDS
 
@@ -29,6 +29,9 @@ mq-config - show, explain and change topic and broker settings
 
 *mq-config-set*(1)
 	Change settings.
+
+*mq-config-subscriptions*(1)
+	List the subscriptions to client metrics.
 
 *mq-config-unset*(1)
 	Reset settings to their defaults.

@@ -14,11 +14,13 @@ Reads all partitions, or those given with -p, from the beginning and then waits 
 
 \--offset takes FROM or FROM:TO, where TO is exclusive. Each is earliest (or start), latest (or end), an offset N, -N (before the end), +N (after the start) or @TIME. TIME is epoch seconds or milliseconds, a date, RFC 3339, or a duration before now such as -1h or -30m.
 
-Each record is decoded (--decode), then must pass all filters, then --uniq-keys and --sample. -n counts the records that remain. If the filters match nothing, the exit code is 3. In a group, filtered records are committed too.
+Each record is decoded (--decode), then must pass all filters, then --uniq-keys and --sample. -n counts the records that remain. If the filters match nothing, the exit code is 3. In a group, filtered records are committed too. --decode schema shows Avro, Protobuf and JSON records as JSON; see mq help schemas.
 
 With -g, the members of the group share the partitions. They start at the group's committed offsets (stored), or at the beginning if there are none. Fully written records are committed every second and on exit, also after a closed pipe, Ctrl-C or SIGTERM. A commit only shows that the record was written to stdout, not that the next program processed it. If that matters, use --exec, or --no-commit and mq group import.
 
 \--exec runs a shell command for each batch. The command gets the records on stdin, formatted as they would be on stdout. MQ\_TOPIC, MQ\_PARTITION, MQ\_OFFSET and MQ\_KEY describe the first record; MQ\_KEY is unset if the key is null, contains a NUL byte or exceeds 100 kB. A batch holds the available records of one partition and does not wait to fill up. Exit code 0 commits the batch. Exit code 75 retries it with a growing delay. Any other code stops the consumer with exit code 1 and commits nothing. A record may be delivered again after a crash or a rebalance, so the command should be idempotent.
+
+With --share, the topic is a work queue: any number of workers read the same partitions, and each record goes to one of them. A record is accepted once it is written to stdout. --exec runs one command for each record, and also sets MQ\_DELIVERY\_COUNT. Exit code 0 accepts the record, 75 or a signal releases it for another attempt, and any other code rejects it. If the shell cannot run the command (126, 127), the worker releases the record and stops. -e stops when the group has finished all records that existed at the start. See mq-queues(7).
 
 # ARGUMENTS
 
@@ -67,7 +69,7 @@ _TOPIC_
 	exit with code 3 if no record is printed for this long: 500ms, 5s (a bare number is ms)
 
 *--idle-timeout* TIME
-	stop normally if no record arrives for this long (a bare number is ms)
+	stop normally if no record arrives for this long (a bare number is ms); warns if -e has not reached the end
 
 *--isolation* committed|uncommitted
 	uncommitted also reads open and aborted transactions (default committed)
@@ -91,7 +93,16 @@ _TOPIC_
 	print only the first of every N records
 
 *--decode* k=TYPE,v=TYPE
-	decode keys or values as string, hex, base64, json, int32be (uint16le, ...) or pack:LAYOUT (may be repeated)
+	decode keys or values as string, hex, base64, json, int32be (uint16le, ...), pack:LAYOUT, or with a plugin such as schema (may be repeated)
+
+*--set* KEY=VALUE
+	a setting of the decoder plugin, such as registry.url=URL (may be repeated)
+
+*--config* FILE
+	take the settings of the decoder plugin from this mq.toml
+
+*--plugin-dir* DIR
+	the directory of the decoder plugin
 
 *--dump* DIR
 	write each record to DIR/TOPIC-PARTITION-OFFSET; - writes them to stdout, ended by NUL bytes
@@ -111,8 +122,14 @@ _TOPIC_
 *-g*, *--group* GROUP
 	read as a member of this consumer group
 
-*--protocol* classic|consumer
-	the group protocol; consumer is KIP-848 (default classic)
+*--protocol* classic|consumer|share
+	the group protocol; consumer is KIP-848, share is KIP-932 (default classic)
+
+*--share* GROUP
+	read as a worker of this share group; same as -g GROUP --protocol share
+
+*--jobs* N
+	in a share group, run up to N commands of --exec at once (default 1)
 
 *--instance* ID
 	static member id: the member keeps its partitions if it restarts within the session timeout

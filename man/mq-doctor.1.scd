@@ -10,7 +10,7 @@ mq-doctor - diagnose a cluster and suggest fixes
 
 # DESCRIPTION
 
-Lists the advertised address of each broker and whether it is reachable from this machine. Then checks controllers, brokers, disks, coordinators, partitions, topics, settings, clocks and versions. A PROBLEM means that something does not work, or would stop working with one more failure. A warning is a risk or an unusual state. 'mq help health' explains the conditions that brokers report.
+Lists the advertised address of each broker and whether it is reachable from this machine. Then checks controllers, brokers, disks, coordinators, partitions, topics, settings, clocks and versions. A PROBLEM means that something does not work, or would stop working with one more failure. A warning is a risk or an unusual state. The problems that 'mq explain' finds in groups, transactions and clients are warnings here. 'mq help health' explains the conditions that brokers report.
 
 The command changes nothing. It exits with 10 if there is a problem, and with 0 if there are only warnings.
 

@@ -15,6 +15,9 @@ _MQ\_PROFILE_
 _MQ\_PASSWORD_
 	the SASL password, if sasl.password is not set
 
+_MQ\_LOGIN\_FILE_
+	a file with the line USER:PASSWORD, for a SASL login without sasl.username
+
 _XDG\_CONFIG\_HOME_
 	the directory that contains mq/profiles.toml (default ~/.config)
 
@@ -26,6 +29,12 @@ _NO\_COLOR_
 
 _KAFKA\_NAME_
 	a setting for 'mq serve --kafka-env'; see mq.toml(5)
+
+_MQ\_DEFAULT\_CONFIG_
+	the file that 'mq serve' reads without --config, if it exists
+
+_MQ\_DEFAULT\_LISTENERS, MQ\_DEFAULT\_ADVERTISED\_LISTENERS_
+	the defaults of those two settings, unless the file or --kafka-env sets listeners
 
 _MQ\_CFG\_NAME_
 	a setting for 'mq serve', such as MQ\_CFG\_NUM\_PARTITIONS=3

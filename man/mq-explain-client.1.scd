@@ -2,7 +2,7 @@ mq-explain-client(1)
 
 # NAME
 
-mq-explain-client - explain why a client was denied or throttled
+mq-explain-client - explain why a client was refused, denied or throttled
 
 # SYNOPSIS
 

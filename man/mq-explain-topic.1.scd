@@ -10,7 +10,7 @@ mq-explain-topic - explain a topic's replication, speed, hot keys and retention
 
 # DESCRIPTION
 
-The findings also say what holds back read\_committed consumers, and whether producers are throttled.
+The findings also say what holds back read\_committed consumers, and which clients are refused or throttled.
 
 # ARGUMENTS
 

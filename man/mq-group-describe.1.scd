@@ -10,9 +10,11 @@ mq-group-describe - show the state, members, offsets and lag of groups
 
 # DESCRIPTION
 
-LAG is the end offset minus the committed offset. It includes transaction markers and the records of open and aborted transactions.
+LAG is the end offset minus the committed offset. An assigned partition without a commit counts from its start. LAG includes transaction markers and the records of open and aborted transactions.
 
 SECONDS is the age of the first record that the group has not committed: 0 if there is none, and - if it is unknown. With message.timestamp.type=LogAppendTime the age comes from the broker's clock. Otherwise it comes from the largest producer timestamp in that record's batch.
+
+For a share group, COMMITTED is the start offset, LAG leaves out the finished records after it, and MEMBER is one of the partition's members.
 
 # ARGUMENTS
 

@@ -6,13 +6,15 @@ mq-group-lag - show the lag of a group in records and in seconds
 
 # SYNOPSIS
 
-*mq group lag* \[options] _GROUP_ \[_TOPIC_...]
+*mq group lag* \[options] \[_GROUP_] \[_TOPIC_...]
 
 # DESCRIPTION
 
-LAG is the end offset minus the committed offset. It includes transaction markers and the records of open and aborted transactions.
+LAG is the end offset minus the committed offset. An assigned partition without a commit counts from its start. LAG includes transaction markers and the records of open and aborted transactions.
 
 SECONDS is the age of the first record that the group has not committed: 0 if there is none, and - if it is unknown. With message.timestamp.type=LogAppendTime the age comes from the broker's clock. Otherwise it comes from the largest producer timestamp in that record's batch.
+
+For a share group, COMMITTED is the start offset, LAG leaves out the finished records after it, and MEMBER is one of the partition's members.
 
 # ARGUMENTS
 
@@ -23,6 +25,9 @@ _TOPIC_
 	show only these topics (default: all topics of the group)
 
 # OPTIONS
+
+*--all*
+	show one line for each group; UNKNOWN counts the partitions that LAG lacks
 
 *--format* text|json|yaml|csv
 	output format (default text)
@@ -55,6 +60,9 @@ _TOPIC_
 
 *mq group lag billing -J | jq 'select(.lagSeconds > 60)'*
 	list the partitions that lag by more than a minute
+
+*mq group lag --all*
+	compare all groups
 
 # SEE ALSO
 

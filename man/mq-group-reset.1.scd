@@ -14,7 +14,7 @@ Prints the current and the new offset of each partition, then asks for confirmat
 
 POINT is start (earliest), end (latest), an offset N, -N (N before the end), +N (N after the start), or @TIME (the first record at or after TIME). TIME is Unix time in seconds or milliseconds, a date, an RFC 3339 timestamp, or a relative time such as -1h.
 
-The group must have no active members, because they would overwrite the new offsets.
+The group must have no active members, because they would overwrite the new offsets. A share group gets new start offsets, and forgets its acknowledgements and delivery counts.
 
 # ARGUMENTS
 

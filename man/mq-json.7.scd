@@ -8,7 +8,7 @@ mq-json - records as JSON lines
 
 With -J, each record is one JSON object on one line. The format is lossless in both directions. Bytes are written as a string, as null, or as {"base64":"..."} if they are not valid UTF-8.
 
-Input may also be the JSON of kcat -J (payload, flat headers) or of rpk (timestamp, header objects). Unknown input fields are ignored.
+Input may also be the JSON of kcat -J (payload, flat headers) or of rpk (timestamp, header objects). Unknown input fields are ignored. A key or value that is a JSON object or array is produced as its text, without blanks.
 
 # TERMS
 
@@ -20,6 +20,9 @@ _partition_
 
 _offset, leaderEpoch_
 	output only
+
+_decoded_
+	output only: what a decoder plugin did with the key and the value
 
 _ts, tstype_
 	the timestamp in Unix milliseconds, and whether the producer or the broker set it

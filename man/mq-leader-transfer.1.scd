@@ -10,7 +10,7 @@ mq-leader-transfer - move the leadership of partitions to a given broker
 
 # DESCRIPTION
 
-The broker must hold an in-sync replica. It becomes the preferred replica, so leader balancing does not undo the change. No data is copied.
+The broker must hold an in-sync replica and must not be drained. It becomes the preferred replica, so leader balancing does not undo the change. No data is copied.
 
 # ARGUMENTS
 

@@ -27,6 +27,9 @@ _PLUGIN_
 *--argument* TEXT
 	the argument for a retention policy, as in retention.policy=NAME:TEXT
 
+*--sample* FILE
+	the value of a record that a record decoder must decode (may be repeated)
+
 *--set* KEY=VALUE
 	a setting of the plugin, as in \[plugins.NAME] (may be repeated)
 

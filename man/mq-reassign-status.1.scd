@@ -8,6 +8,10 @@ mq-reassign-status - show the reassignments in progress
 
 *mq reassign status* \[options]
 
+# DESCRIPTION
+
+COPIED is the size of the smallest new replica, and SIZE is that of the leader's local log.
+
 # OPTIONS
 
 *--format* text|json|yaml|csv

@@ -30,6 +30,9 @@ _HOST_
 *--install-dir* PATH
 	where you will copy a node's files on its host, such as /etc/mq; the settings then refer to that path, and data.dir is /var/lib/mq
 
+*--alt-name* NAME
+	a further host name, \*.DOMAIN or IP address for the certificates of the nodes (may be repeated)
+
 *--admin* NAME
 	the name of the first admin (default admin)
 

@@ -19,6 +19,9 @@ mq - a distributed log that speaks Kafka's protocol
 *mq-broker*(1)
 	List, drain and decommission brokers.
 
+*mq-client*(1)
+	Inspect the connected clients.
+
 *mq-cluster*(1)
 	Inspect the cluster and manage its controller quorum.
 
@@ -26,7 +29,7 @@ mq - a distributed log that speaks Kafka's protocol
 	Print the completion script for a shell.
 
 *mq-config*(1)
-	Show, explain and change topic and broker settings.
+	Show, explain and change the settings of topics, brokers, groups and client metrics.
 
 *mq-consume*(1)
 	Print the records of a topic, alone or as a member of a group.
@@ -73,6 +76,9 @@ mq - a distributed log that speaks Kafka's protocol
 *mq-quota*(1)
 	Limit the throughput, requests and connections of clients.
 
+*mq-ready*(1)
+	Check whether one node is ready, as a health check of a container.
+
 *mq-reassign*(1)
 	Move partition replicas between brokers.
 
@@ -81,6 +87,9 @@ mq - a distributed log that speaks Kafka's protocol
 
 *mq-serve*(1)
 	Run a node.
+
+*mq-share*(1)
+	Work with the records of share groups.
 
 *mq-tier*(1)
 	Inspect tiered storage, and restore from it.
@@ -108,6 +117,9 @@ mq - a distributed log that speaks Kafka's protocol
 *mq-concepts*(7)
 	How mq stores and replicates records, with a glossary.
 
+*mq-console*(7)
+	The web console.
+
 *mq-delivery*(7)
 	At-most-once, at-least-once and exactly-once delivery.
 
@@ -120,11 +132,17 @@ mq - a distributed log that speaks Kafka's protocol
 *mq-kafka*(7)
 	Differences from Apache Kafka, and moving data between the two.
 
+*mq-kubernetes*(7)
+	Run a cluster on Kubernetes or under Compose.
+
 *mq-monitoring*(7)
 	Metrics, alerts, the Grafana dashboard, and the history that brokers keep.
 
 *mq-plugin*(7)
 	Writing, installing and configuring plugins.
+
+*mq-queues*(7)
+	Use a topic as a work queue, with retries and dead letters.
 
 *mq-recovery*(7)
 	Restore a node, rebuild the quorum, and get records back.
@@ -132,8 +150,14 @@ mq - a distributed log that speaks Kafka's protocol
 *mq-s3*(7)
 	Connect tiered storage to S3 or to a directory.
 
+*mq-schemas*(7)
+	Read Avro, Protobuf and JSON records as JSON.
+
 *mq-security*(7)
 	Secure a cluster with TLS, logins, ACLs and quotas.
+
+*mq-telemetry*(7)
+	Collect the metrics of producers and consumers.
 
 *mq-tiering*(7)
 	Keep old records in S3 or in a directory.
@@ -213,6 +237,9 @@ _MQ\_PROFILE_
 _MQ\_PASSWORD_
 	the SASL password, if sasl.password is not set
 
+_MQ\_LOGIN\_FILE_
+	a file with the line USER:PASSWORD, for a SASL login without sasl.username
+
 _XDG\_CONFIG\_HOME_
 	the directory that contains mq/profiles.toml (default ~/.config)
 
@@ -224,6 +251,12 @@ _NO\_COLOR_
 
 _KAFKA\_NAME_
 	a setting for 'mq serve --kafka-env'; see mq.toml(5)
+
+_MQ\_DEFAULT\_CONFIG_
+	the file that 'mq serve' reads without --config, if it exists
+
+_MQ\_DEFAULT\_LISTENERS, MQ\_DEFAULT\_ADVERTISED\_LISTENERS_
+	the defaults of those two settings, unless the file or --kafka-env sets listeners
 
 _MQ\_CFG\_NAME_
 	a setting for 'mq serve', such as MQ\_CFG\_NUM\_PARTITIONS=3

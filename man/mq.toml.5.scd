@@ -64,6 +64,12 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 
 	Allowed: a whole number, at least 0. Default: 1.
 
+*cluster.name*
+	Name that this node's console shows on every screen, such as production. Without it, the console
+	shows the cluster ID.
+
+	Allowed: text, at most 100 bytes. Default: empty.
+
 *broker.rack*
 	Rack or zone of this broker. Replicas are spread over racks, and consumers can fetch from a replica
 	in their own rack.
@@ -116,6 +122,12 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 	Address on which this node accepts the other nodes of the cluster.
 
 	Allowed: a list of \[NAME=]HOST:PORT, an IPv6 host in brackets. Default: 127.0.0.1:9093.
+
+*peer.advertise*
+	Address at which the other nodes reach this one. Empty: its address in controllers, or else
+	peer.listen.
+
+	Allowed: a list of \[NAME=]HOST:PORT, an IPv6 host in brackets. Default: empty.
 
 *http.listen*
 	Address that serves /livez, /readyz and /metrics. Empty: HTTP is off. Use an internal address, or
@@ -172,6 +184,13 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 	is returned even if it is larger.
 
 	Allowed: a number of bytes, at least 1024. Default: 57671680.
+
+*fetch.lz4.clients*
+	Further consumers that can decode lz4, as prefixes of their client id or software name, or \* for
+	all. The broker knows that Java, librdkafka, franz-go and sarama can. For other clients it
+	decompresses lz4 batches, which costs CPU time and network traffic.
+
+	Allowed: a list. Default: empty. Live.
 
 *max.incremental.fetch.session.cache.slots*
 	Maximum number of incremental fetch sessions. A consumer without a session lists all its partitions
@@ -640,8 +659,8 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 	Allowed: a number of milliseconds, at least 100. Default: 10000.
 
 *replica.fetch.wait.max.ms*
-	Maximum time that a leader holds a follower's fetch while it has no new records. Values outside the
-	range count as the nearest bound.
+	Maximum time that a leader waits for new records before it sends a follower a new high watermark.
+	Values outside the range count as the nearest bound.
 
 	Allowed: a number of milliseconds from 1 to 30000. Default: 500.
 
@@ -855,6 +874,204 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 
 	Allowed: a whole number, at least 1. Default: 2147483647.
 
+# SHARE GROUPS AND STREAMS GROUPS
+
+*group.share.max.size*
+	Maximum number of members of a share group.
+
+	Allowed: a whole number from 1 to 1000. Default: 200.
+
+*group.share.max.share.sessions*
+	Maximum number of share sessions on this broker. A member has one on each broker that it reads from.
+
+	Allowed: a whole number, at least 1. Default: 2000.
+
+*group.streams.max.size*
+	Maximum number of members of a streams group.
+
+	Allowed: a whole number, at least 1. Default: 2147483647.
+
+*errors.deadletterqueue.topic.name.prefix*
+	Share groups write dead letters only to topics whose names begin with this text.
+
+	Allowed: text. Default: dlq..
+
+*errors.deadletterqueue.auto.create.topics.enable*
+	Whether the broker creates a missing dead-letter topic.
+
+	Allowed: true or false. Default: false.
+
+*group.share.session.timeout.ms*
+	A member of a share group that sends no heartbeat for this long is removed.
+
+	Allowed: a number of milliseconds, at least 1. Default: 45000.
+
+*group.share.min.session.timeout.ms*
+	Lowest value that a group can have.
+
+	Allowed: a number of milliseconds, at least 1. Default: 45000.
+
+*group.share.max.session.timeout.ms*
+	Highest value that a group can have.
+
+	Allowed: a number of milliseconds, at least 1. Default: 60000.
+
+*group.share.heartbeat.interval.ms*
+	Heartbeat interval of the members of a share group.
+
+	Allowed: a number of milliseconds, at least 1. Default: 5000.
+
+*group.share.min.heartbeat.interval.ms*
+	Lowest value that a group can have.
+
+	Allowed: a number of milliseconds, at least 1. Default: 5000.
+
+*group.share.max.heartbeat.interval.ms*
+	Highest value that a group can have.
+
+	Allowed: a number of milliseconds, at least 1. Default: 15000.
+
+*group.share.assignment.interval.ms*
+	Shortest time between two assignments of a share group.
+
+	Allowed: a number of milliseconds, at least 0. Default: 1000.
+
+*group.share.min.assignment.interval.ms*
+	Lowest value that a group can have.
+
+	Allowed: a number of milliseconds, at least 0. Default: 0.
+
+*group.share.max.assignment.interval.ms*
+	Highest value that a group can have.
+
+	Allowed: a number of milliseconds, at least 0. Default: 15000.
+
+*group.share.record.lock.duration.ms*
+	A record that its member neither acknowledges nor renews for this long is delivered again.
+
+	Allowed: a number of milliseconds from 1000 to 3600000. Default: 30000.
+
+*group.share.min.record.lock.duration.ms*
+	Lowest value that a group can have.
+
+	Allowed: a number of milliseconds from 1000 to 3600000. Default: 15000.
+
+*group.share.max.record.lock.duration.ms*
+	Highest value that a group can have.
+
+	Allowed: a number of milliseconds from 1000 to 3600000. Default: 60000.
+
+*group.share.delivery.count.limit*
+	After this many failed deliveries, a record is archived or becomes a dead letter.
+
+	Allowed: a whole number from 2 to 25. Default: 5.
+
+*group.share.min.delivery.count.limit*
+	Lowest value that a group can have.
+
+	Allowed: a whole number from 2 to 25. Default: 2.
+
+*group.share.max.delivery.count.limit*
+	Highest value that a group can have.
+
+	Allowed: a whole number from 2 to 25. Default: 10.
+
+*group.share.partition.max.record.locks*
+	A partition delivers no new records to a share group while this many are delivered and unfinished.
+
+	Allowed: a whole number from 100 to 10000. Default: 2000.
+
+*group.share.min.partition.max.record.locks*
+	Lowest value that a group can have.
+
+	Allowed: a whole number from 100 to 10000. Default: 100.
+
+*group.share.max.partition.max.record.locks*
+	Highest value that a group can have.
+
+	Allowed: a whole number from 100 to 10000. Default: 4000.
+
+*group.streams.session.timeout.ms*
+	A member of a streams group that sends no heartbeat for this long is removed.
+
+	Allowed: a number of milliseconds, at least 1. Default: 45000.
+
+*group.streams.min.session.timeout.ms*
+	Lowest value that a group can have.
+
+	Allowed: a number of milliseconds, at least 1. Default: 45000.
+
+*group.streams.max.session.timeout.ms*
+	Highest value that a group can have.
+
+	Allowed: a number of milliseconds, at least 1. Default: 60000.
+
+*group.streams.heartbeat.interval.ms*
+	Heartbeat interval of the members of a streams group.
+
+	Allowed: a number of milliseconds, at least 1. Default: 5000.
+
+*group.streams.min.heartbeat.interval.ms*
+	Lowest value that a group can have.
+
+	Allowed: a number of milliseconds, at least 1. Default: 5000.
+
+*group.streams.max.heartbeat.interval.ms*
+	Highest value that a group can have.
+
+	Allowed: a number of milliseconds, at least 1. Default: 15000.
+
+*group.streams.assignment.interval.ms*
+	Shortest time between two assignments of a streams group.
+
+	Allowed: a number of milliseconds, at least 0. Default: 1000.
+
+*group.streams.min.assignment.interval.ms*
+	Lowest value that a group can have.
+
+	Allowed: a number of milliseconds, at least 0. Default: 0.
+
+*group.streams.max.assignment.interval.ms*
+	Highest value that a group can have.
+
+	Allowed: a number of milliseconds, at least 0. Default: 15000.
+
+*group.streams.num.standby.replicas*
+	Number of standby copies of each stateful task.
+
+	Allowed: a whole number, at least 0. Default: 0.
+
+*group.streams.max.standby.replicas*
+	Highest value that a group can have.
+
+	Allowed: a whole number, at least 0. Default: 2.
+
+*group.streams.task.offset.interval.ms*
+	Interval at which members report the offsets of their tasks.
+
+	Allowed: a number of milliseconds, at least 1. Default: 60000.
+
+*group.streams.min.task.offset.interval.ms*
+	Lowest value that a group can have.
+
+	Allowed: a number of milliseconds, at least 1. Default: 15000.
+
+*group.streams.initial.rebalance.delay.ms*
+	Time that an empty streams group waits for more members before it assigns tasks.
+
+	Allowed: a number of milliseconds, at least 0. Default: 3000.
+
+*group.streams.acceptable.recovery.lag*
+	The lag in records up to which members consider the state of a task caught up.
+
+	Allowed: a whole number, at least 0. Default: 10000.
+
+*group.streams.rack.aware.assignment.tags*
+	The client tags that each member should have, separated by commas. A member that lacks one is told
+	so. The assignor does not use the tags.
+
+	Allowed: text. Default: empty.
+
 # TRANSACTIONS
 
 *transaction.state.log.num.partitions*
@@ -900,10 +1117,18 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 # THE CLUSTER
 
 *controller.quorum.election.timeout.ms*
-	A controller that hears nothing from the active controller starts an election after a random time
-	between this value and twice this value. Use the same value on all nodes.
+	An election of the active controller is repeated after a random time between this value and twice
+	this value. The time doubles with each failed election, up to controller.quorum.fetch.timeout.ms.
+	Use the same value on all nodes.
 
 	Allowed: a number of milliseconds from 50 to 60000. Default: 400.
+
+*controller.quorum.fetch.timeout.ms*
+	The voters replace an active controller that is silent for this long, and at least for
+	controller.quorum.election.timeout.ms. A controller whose process has exited is replaced
+	immediately.
+
+	Allowed: a number of milliseconds, at least 0. Default: 2000.
 
 *broker.session.timeout.ms*
 	The controller fences a broker that sends no heartbeat for this long and moves its leaderships. A
@@ -961,6 +1186,11 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 	Allowed: a number of milliseconds from 100 to 3600000. Default: 10000.
 
 # METRICS
+
+*telemetry.max.bytes*
+	Maximum size of the metrics in one push of a client, both compressed and decompressed.
+
+	Allowed: a number of bytes, at least 1. Default: 1048576.
 
 *metrics.series.max*
 	Maximum number of label sets in one /metrics response. The response counts those that it omits, and
@@ -1502,13 +1732,13 @@ Set these with *mq topic create -c* or *mq topic alter -c*. Changes take effect 
 	log.remote.copy.lag.bytes.
 
 *errors.deadletterqueue.group.enable*
-	No effect: mq has no share groups.
+	Whether share groups may write their dead letters to this topic.
 
 	Allowed: true or false. Default: false.
 
 # GROUP SETTINGS
 
-Set these for a group in the consumer protocol with *kafka-configs --entity-type groups*. Changes take effect immediately. Kafka's other group settings, such as those of share and streams groups, are accepted and have no effect.
+Set these for one group with *kafka-configs --entity-type groups*. Changes take effect immediately. A stored setting of a share or streams group counts as unset if the broker does not allow its value. Kafka's other group settings are accepted and have no effect.
 
 *consumer.heartbeat.interval.ms*
 	Heartbeat interval of the group's members. It must be between
@@ -1523,6 +1753,124 @@ Set these for a group in the consumer protocol with *kafka-configs --entity-type
 
 	Allowed: a number of milliseconds, at least 1. Default: 45000. Broker setting for the default:
 	group.consumer.session.timeout.ms.
+
+*share.session.timeout.ms*
+	A member of a share group that sends no heartbeat for this long is removed.
+
+	Allowed: a number of milliseconds, at least 1. Default: 45000. Broker setting for the default:
+	group.share.session.timeout.ms.
+
+*share.heartbeat.interval.ms*
+	Heartbeat interval of the members of a share group.
+
+	Allowed: a number of milliseconds, at least 1. Default: 5000. Broker setting for the default:
+	group.share.heartbeat.interval.ms.
+
+*share.assignment.interval.ms*
+	Shortest time between two assignments of a share group.
+
+	Allowed: a number of milliseconds, at least 0. Default: 1000. Broker setting for the default:
+	group.share.assignment.interval.ms.
+
+*share.record.lock.duration.ms*
+	A record that its member neither acknowledges nor renews for this long is delivered again.
+
+	Allowed: a number of milliseconds from 1000 to 3600000. Default: 30000. Broker setting for the
+	default: group.share.record.lock.duration.ms.
+
+*share.delivery.count.limit*
+	After this many failed deliveries, a record is archived or becomes a dead letter.
+
+	Allowed: a whole number from 2 to 25. Default: 5. Broker setting for the default:
+	group.share.delivery.count.limit.
+
+*share.partition.max.record.locks*
+	A partition delivers no new records to a share group while this many are delivered and unfinished.
+
+	Allowed: a whole number from 100 to 10000. Default: 2000. Broker setting for the default:
+	group.share.partition.max.record.locks.
+
+*share.retry.backoff.ms*
+	Delay before a failed record is delivered again. It doubles with each attempt, up to 15 minutes.
+	Kafka does not have this setting.
+
+	Allowed: a number of milliseconds from 0 to 900000. Default: 0.
+
+*share.auto.offset.reset*
+	Where a share group starts in a topic that it has not read yet.
+
+	Allowed: latest, earliest, or an ISO 8601 duration as in by\_duration:PT1H. Default: latest.
+
+*share.isolation.level*
+	With read\_committed, a share group gets no records of open or aborted transactions.
+
+	Allowed: one of read\_uncommitted, read\_committed. Default: read\_uncommitted.
+
+*share.renew.acknowledge.enable*
+	Whether the members of a share group may renew their locks.
+
+	Allowed: true or false. Default: true.
+
+*errors.deadletterqueue.topic.name*
+	The topic that gets a dead letter for each record that is rejected or reaches the delivery limit;
+	empty: none. Setting it needs the permission Write on that topic. The topic needs
+	errors.deadletterqueue.group.enable=true.
+
+	Allowed: text, at most 249 bytes. Default: empty.
+
+*errors.deadletterqueue.copy.record.enable*
+	Whether a dead letter has the key, value and headers of its record.
+
+	Allowed: true or false. Default: false.
+
+*streams.session.timeout.ms*
+	A member of a streams group that sends no heartbeat for this long is removed.
+
+	Allowed: a number of milliseconds, at least 1. Default: 45000. Broker setting for the default:
+	group.streams.session.timeout.ms.
+
+*streams.heartbeat.interval.ms*
+	Heartbeat interval of the members of a streams group.
+
+	Allowed: a number of milliseconds, at least 1. Default: 5000. Broker setting for the default:
+	group.streams.heartbeat.interval.ms.
+
+*streams.assignment.interval.ms*
+	Shortest time between two assignments of a streams group.
+
+	Allowed: a number of milliseconds, at least 0. Default: 1000. Broker setting for the default:
+	group.streams.assignment.interval.ms.
+
+*streams.num.standby.replicas*
+	Number of standby copies of each stateful task.
+
+	Allowed: a whole number, at least 0. Default: 0. Broker setting for the default:
+	group.streams.num.standby.replicas.
+
+*streams.task.offset.interval.ms*
+	Interval at which members report the offsets of their tasks.
+
+	Allowed: a number of milliseconds, at least 1. Default: 60000. Broker setting for the default:
+	group.streams.task.offset.interval.ms.
+
+*streams.initial.rebalance.delay.ms*
+	Time that an empty streams group waits for more members before it assigns tasks.
+
+	Allowed: a number of milliseconds, at least 0. Default: 3000. Broker setting for the default:
+	group.streams.initial.rebalance.delay.ms.
+
+*streams.acceptable.recovery.lag*
+	The lag in records up to which members consider the state of a task caught up.
+
+	Allowed: a whole number, at least 0. Default: 10000. Broker setting for the default:
+	group.streams.acceptable.recovery.lag.
+
+*streams.rack.aware.assignment.tags*
+	The client tags that each member should have, separated by commas. A member that lacks one is told
+	so. The assignor does not use the tags.
+
+	Allowed: text. Default: empty. Broker setting for the default:
+	group.streams.rack.aware.assignment.tags.
 
 # SEE ALSO
 

@@ -1,0 +1,15 @@
+mq-share(1)
+
+# NAME
+
+mq-share - work with the records of share groups
+
+# COMMANDS
+
+*mq-share-redrive*(1)
+	Produce the dead letters of a share group to their source again.
+
+
+# SEE ALSO
+
+*mq*(1)
