@@ -66,7 +66,7 @@ A broker remembers 500 different incidents of clients, and 500 errors that clien
 	The sweep found at least five controller elections in 10 minutes that no restart explains.
 
 *request-refused* (problem, warning or info)
-	A broker returned an error to a client, or closed or refused its connection. An error that stops a producer or consumer, such as MESSAGE\_TOO\_LARGE, is a problem for a minute and a warning for 15. Other errors are a warning from the fifth time, and a problem after 10 seconds. The errors of a failover count only after 10 seconds. Steps of the protocol, such as REBALANCE\_IN\_PROGRESS, are info.
+	A broker returned an error to a client, or closed or refused its connection. An error that stops a producer or consumer, such as MESSAGE\_TOO\_LARGE, is a problem for a minute and a warning for 15. Other errors are a warning from the fifth time, and a problem after 10 seconds. Otherwise their topic, group and broker show the newest five as info for 15 minutes. The errors of a failover count only after 10 seconds. Steps of the protocol, such as REBALANCE\_IN\_PROGRESS, are info.
 
 # CAUSES OF LEADERS AND REPLICAS
 

@@ -6,14 +6,14 @@ import shlex
 import struct
 
 from api import api_node
-from group_members import PATIENT, ClassicMember, Outsider, append
+from group_members import LONG_MS, PATIENT, ClassicMember, Outsider, append, until_ready
 from logins import flags
 from node import Node, free_port
 from quorum import Quorum
 from records import Client
 from traffic import place, send
-from transactional import text
-from wire import eventually
+from transactional import Producer, text
+from wire import eventually, fetch_request
 
 
 def explain(node: Node, subject: str) -> list[dict]:
@@ -64,6 +64,34 @@ def test_every_view_shows_the_errors_of_clients():
         assert eventually(lambda: b'{group="far",topic="twin"} 10\n' in node.api.request("GET", "/metrics").body, 60)
         node.mq("group", "seek", "far", "twin=end")
         expect(node, "group far", "records-skipped", "15 records", "from 5 to 30", meanwhile=lambda: node.api.request("GET", "/metrics"))
+
+
+def test_a_single_error_is_shown_without_a_warning():
+    with api_node(*flags(PATIENT)) as node, Client(node.port, timeout=60) as client:
+        node.mq("topic", "create", "short")
+        append(node, "short", 0, 3, 0)
+        client.send(fetch_request(b"short", offset=99))
+        client.receive()
+        finding = node.api.causes("topic/short")["request-refused"]
+        assert finding["severity"] == "info" and "OFFSET_OUT_OF_RANGE" in finding["summary"], finding
+
+        with ClassicMember(node, "absent", "short") as stranger:
+            stranger.id = "stranger"
+            assert until_ready(lambda: struct.unpack(">h", stranger.ask(12, 1, stranger.identity())[-2:])[0]) != 0
+        node.api.get("/explain/group/absent", status=404)
+
+
+def test_transactions_of_producers_that_are_gone():
+    with api_node(*flags(PATIENT)) as node:
+        node.mq("topic", "create", "held", "--partitions", "12")
+        for partition in range(12):
+            producer = Producer(node, f"gone-{partition}", LONG_MS)
+            producer.init()
+            producer.add("held", [partition])
+            producer.write("held", partition, [b"x"])
+            producer.lost()
+        assert eventually(lambda: node.api.get("/explain")["omitted"] == 2, 60, 0.5), node.api.get("/explain")
+        assert eventually(lambda: "transaction-open" in node.mq("doctor", check=False).stdout, 60)
 
 
 def test_a_closed_advertised_port():

@@ -10,12 +10,25 @@
 #include "api/explain/rules.h"
 #include "base/escape.h"
 #include "base/wording.h"
+#include "security/refusal.h"
 
 namespace mq::api {
 namespace {
 
+constexpr size_t kRareErrorsShown = 5;
+
+// Too rare for a warning, but it may be the one error that the user asks about. Failovers and new topics are left out.
+bool isRareError(const monitor::BrokerIncident& one, WallMs now) {
+  const Error error = one.incident.error;
+  return one.incident.kind == security::Incident::Kind::retried && error != Error::unknownTopicOrPartition &&
+         security::weightOf(one.incident.action, error) == security::ErrorWeight::ifRepeated &&
+         now - one.tally.last < monitor::kRecentIncidentMs &&
+         monitor::severityOfRefusal(one.incident, one.tally, now) == Severity::info;
+}
+
 struct ClientEvidence {
   std::vector<Finding> findings;
+  std::vector<Finding> rareErrors;  // the newest first
   uint64_t connections = 0;
   std::set<std::string> floodedBrokers;
 };
@@ -43,7 +56,10 @@ Co<ClientEvidence> gatherIncidents(Call& call, monitor::IncidentFilter filter, E
       if (!json.at("cure").is_null()) incidents.back().cure = json.at("cure").get<std::string>();
     }
   }
-  evidence.findings = monitor::explainIncidents(std::move(incidents), now);
+  evidence.findings = monitor::explainIncidents(incidents, now);
+  std::erase_if(incidents, [now](const monitor::BrokerIncident& one) { return !isRareError(one, now); });
+  evidence.rareErrors = monitor::explainIncidents(std::move(incidents), now);
+  evidence.rareErrors.resize(std::min(evidence.rareErrors.size(), kRareErrorsShown));
   co_return std::move(evidence);
 }
 
@@ -53,6 +69,7 @@ Finding findingOfPresence(Call& call, const ClientEvidence& evidence, const std:
             .severity = Severity::info,
             .summary = fmt::format("The brokers have no connection and no incident of {}.", quoteShort(client)),
             .evidence = {"A client that has left without an incident leaves no trace.",
+                         "A client whose first request was unreadable is known only by its IP address.",
                          "The name must be a whole client id, user or IP address."},
             .next = "mq help explain client"};
   Finding finding{.cause = "client-seen",
@@ -94,6 +111,7 @@ Co<void> explainClientErrors(Call& call, monitor::IncidentFilter filter, Explana
   ClientEvidence evidence = co_await gatherIncidents(call, std::move(filter), into);
   into.omitted += monitor::rankConcerns(evidence.findings, kFindingsMax);
   into.add(std::move(evidence.findings));
+  into.add(std::move(evidence.rareErrors));
 }
 
 }  // namespace mq::api

@@ -160,7 +160,8 @@ Co<std::set<TopicPartition>> explainTransactions(Call& call, std::vector<TopicPa
     for (const BlockedPartition* partition : blocker.partitions) stalled.insert(partition->partition);
   }
   std::ranges::stable_sort(findings, {}, &Finding::severity);
-  findings.resize(std::min(findings.size(), kBlockersShown));
+  for (; findings.size() > kBlockersShown; findings.pop_back())
+    if (findings.back().isConcern()) ++into.omitted;
   into.add(std::move(findings));
   co_return stalled;
 }

@@ -151,7 +151,9 @@ Reply answerAboutGroup(Call& call) {
   const Result<Json> status = co_await call.ask("groups.status", call.arguments);
   Result<Json> result = co_await inquiry.finish({Subject::Kind::group, group});
   // A group does not exist while all of its joins are refused.
-  const auto isOfClient = [](const Finding& finding) { return finding.subject->kind == Subject::Kind::client; };
+  const auto isOfClient = [](const Finding& finding) {
+    return finding.isConcern() && finding.subject->kind == Subject::Kind::client;
+  };
   if (status.errorCode() == Error::groupIdNotFound && std::ranges::none_of(monitor::findingsIn(*result), isOfClient))
     co_return status.failure();
   co_return std::move(result);

@@ -70,10 +70,12 @@ int runDoctor(const Arguments& arguments) {
                                   : ": responds");
   }
   for (const Finding& finding : findings) isJson ? printFindingJson(out, finding) : printFinding(out, finding);
+  const bool isSwept = sweep && std::ranges::count(*sweep, "evidence-missing", &monitor::Finding::cause) == 0;
   if (!isJson && findings.empty())
     out.line("no problems found in the quorum, brokers, disks, partitions and settings{}",
-             sweep ? ", or in groups, transactions and the errors of clients" : "");
-  if (!isJson && !sweep) out.write("not checked: groups, transactions and the errors of clients\n");
+             isSwept ? ", or in groups, transactions and the errors of clients" : "");
+  if (!isJson && !isSwept)
+    out.line("{}: groups, transactions and the errors of clients", sweep ? "checked only in part" : "not checked");
   out.flush();
   return std::ranges::any_of(findings, &Finding::isProblem) ? exitUnhealthy : exitDone;
 }

@@ -19,6 +19,7 @@ std::string asSentence(std::string text) {
 
 bool isNewToDoctor(const Finding& finding) {
   if (finding.cause == "controller-unstable" || finding.cause == "reassignment-slow") return true;
+  if (finding.cause == "transaction-open") return true;  // the sweep lists it in place of the groups that it blocks
   return finding.severity == Severity::problem && finding.subject && finding.subject->kind >= Subject::Kind::topic;
 }
 
