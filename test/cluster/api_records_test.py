@@ -226,7 +226,7 @@ def check_a_leader_change_does_not_repeat_an_append(cluster):
             os.waitid(os.P_PID, cluster[follower].process.pid, os.WSTOPPED)  # its threads run on until each has seen the signal
             answer = pool.submit(api.post, path, {"value": "v"}, status=504)
             assert eventually(lambda: api.get(segments)["end_offset"] == 1, WITHIN)
-            moved = pool.submit(cluster[controller].mq, "leader", "transfer", "once:0", "--to", str(follower))
+            moved = pool.submit(cluster[controller].api.post, "/leaders/transfer", {"partitions": [{"topic": "once"}], "to": follower})
             detail = answer.result()["detail"]
             assert "leader changed" in detail or "not replicated" in detail, detail  # the second if the move took 20 s
         finally:
