@@ -224,7 +224,8 @@ int runCancel(const Arguments& arguments) {
     fail(exitUsage, "pass either partitions as TOPIC[:N,...] or --all");
   const auto chosen = partitionsOf(client, arguments.positionals());
   const Assignment moves = planOrFail(client, admin::planCancel(viewCluster(client), chosen));
-  if (moves.empty()) fail(chosen.empty() ? exitNothing : exitFailed, "no reassignment is in progress");
+  if (moves.empty() && chosen.empty()) fail(exitNothing, "no reassignment is in progress");
+  if (moves.empty()) failOnError(fmt::to_string(chosen.front()), Error::noReassignmentInProgress);
   if (arguments.has("dry-run")) {
     printNote("would cancel the reassignment of {}", fmt::join(std::views::keys(moves), ", "));
     return exitDone;
