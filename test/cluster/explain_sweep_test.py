@@ -126,4 +126,5 @@ def test_replicas_that_cannot_copy_and_a_lost_quorum():
         one.kill()
         expect(two, "topic pair", "metadata-stale")
         expect(two, "broker 1", "broker-unknown")
+        expect(two, "", "broker-unreachable", "Broker 1 does not answer broker 2")
         assert not [one for one in explain(two, "topic pair") if one["cause"].startswith("leader-")]

@@ -42,9 +42,21 @@ Co<monitor::GroupSweep> ownConcerns(Call& call, const security::Principal* princ
 Co<void> sweepDiagnosis(Call& call, Explanation& into) {
   ClusterFacts gathered = co_await gatherClusterFacts(call, kAllSurveyParts);
   into.unavailableBrokers = std::move(gathered.unavailableBrokers);
+  // This broker has tried the peer port, so the diagnosis must not blame the advertised address.
+  std::vector<Finding> silent;
+  for (const admin::NodeFacts& node : gathered.facts.nodes) {
+    if (!node.unreachable || node.isFenced) continue;
+    Finding& finding = silent.emplace_back();
+    finding.cause = "broker-unreachable";
+    finding.summary = fmt::format("Broker {} does not answer broker {}.", node.id, call.context.node());
+    finding.evidence.push_back(*node.unreachable);
+    finding.next = Subject::broker(NodeId(node.id)).explainCommand();
+  }
   auto judge = [facts = std::move(gathered.facts)] { return admin::findingsOf(facts); };
   std::vector<admin::Finding> diagnosed = co_await call.context.shard().run(Pool::compute, std::move(judge));
-  for (admin::Finding& finding : diagnosed) into.findings.push_back(monitor::findingOf(std::move(finding)));
+  for (admin::Finding& finding : diagnosed)
+    if (finding.check != "broker-unreachable") into.findings.push_back(monitor::findingOf(std::move(finding)));
+  into.add(std::move(silent));
   if (isAllowedOnCluster(call, admin::Operation::describe))
     into.add(explainElections(call.service.events().find(monitor::electionsQuery(call.context.shard().wallNow()))));
 }
