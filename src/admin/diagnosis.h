@@ -1,8 +1,4 @@
-// Diagnosis: what is wrong with a cluster, out of what can be seen of it from outside. Pure: `mq doctor` gathers Facts
-// and prints the Findings.
-//
-// A problem means that something does not work, or would not survive what it should; a warning that it is not as it
-// should be. Each names what and where, and a command to paste, where there is one.
+// The facts about a cluster that any Kafka client can gather. health.h and monitor/rules/cluster.h judge them.
 #pragma once
 #include <cstdint>
 #include <map>
@@ -84,28 +80,7 @@ struct Facts {
   std::vector<TopicFacts> topics;
 };
 
-struct Finding {
-  bool isProblem = false;
-  std::string check;               // "partitions-offline": for machines
-  std::string what;                // one line
-  std::vector<std::string> items;  // of it
-  std::string todo;                // what to do; with a command that works when pasted
-  // Where `mq explain` has more, if anywhere.
-  int32_t broker = -1;
-  std::string topic = {};
-};
-
 inline constexpr std::string_view kNoQuorumCondition = "no-quorum";
 inline constexpr std::string_view kVoterCondition = "voter-unavailable";
-
-// Takes the place of a broker's conditions for a user who may not see them.
-metrics::Condition deniedConditions();
-// The brokers' conditions, each once with the items of all brokers. Leaves out those that repeat what Metadata shows.
-std::vector<metrics::Condition> mergedConditions(const Facts& facts);
-// By partition ("orders-3"): why it has no leader, where a broker says so.
-std::map<std::string, std::string> leaderlessReasons(const Facts& facts);
-
-// Problems first.
-std::vector<Finding> findingsOf(const Facts& facts);
 
 }  // namespace mq::admin

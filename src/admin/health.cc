@@ -1,4 +1,5 @@
 #include "admin/health.h"
+#include "admin/topic_order.h"
 
 #include <fmt/ranges.h>
 
@@ -48,6 +49,45 @@ ClusterHealth healthOf(const Facts& facts) {
   if (facts.quorum) addSilentVoters(*facts.quorum, health);
   addPartitionHealth(facts, health);
   return health;
+}
+
+metrics::Condition deniedConditions() {
+  return {.name = "conditions-denied",
+          .isProblem = false,
+          .summary = "the brokers' own findings are not shown, because this user lacks Describe on the cluster"};
+}
+
+std::vector<metrics::Condition> mergedConditions(const Facts& facts) {
+  std::vector<metrics::Condition> merged;
+  std::set<std::pair<std::string_view, std::string_view>> seen;  // every broker repeats the cluster-wide items
+  for (const NodeFacts& node : facts.nodes) {
+    for (const metrics::Condition& condition : node.conditions) {
+      const std::string& name = condition.name;
+      if (name == "partitions-offline" || name == "partitions-under-min-isr" || name == "broker-fenced") continue;
+      auto into = std::ranges::find(merged, name, &metrics::Condition::name);
+      if (into == merged.end()) into = merged.insert(into, {name, condition.isProblem, condition.summary});
+      for (const std::string& item : condition.items)
+        if (seen.emplace(name, item).second) into->items.push_back(item);
+    }
+  }
+  if (facts.noQuorum && std::ranges::count(merged, kNoQuorumCondition, &metrics::Condition::name) == 0)
+    merged.insert(merged.begin(),
+                  {std::string(kNoQuorumCondition), true, "no controller quorum is available", {*facts.noQuorum}});
+  for (metrics::Condition& condition : merged)
+    moveInternalLast(condition.items, [](const std::string& item) { return item.starts_with("__"); });
+  return merged;
+}
+
+std::map<std::string, std::string> leaderlessReasons(const Facts& facts) {
+  std::map<std::string, std::string> reasons;
+  for (const NodeFacts& node : facts.nodes) {
+    auto offline = std::ranges::find(node.conditions, "partitions-offline", &metrics::Condition::name);
+    if (offline == node.conditions.end()) continue;
+    for (const std::string& item : offline->items)
+      if (size_t colon = item.find(": "); colon != item.npos)
+        reasons.emplace(item.substr(0, colon), item.substr(colon + 2));
+  }
+  return reasons;
 }
 
 }  // namespace mq::admin

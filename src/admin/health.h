@@ -28,4 +28,11 @@ struct ClusterHealth {
 // A fenced broker counts as down, like one that `facts.nodes` lacks.
 ClusterHealth healthOf(const Facts& facts);
 
+// Takes the place of a broker's conditions for a user who may not see them.
+metrics::Condition deniedConditions();
+// The brokers' conditions, each once with the items of all brokers. Leaves out those that repeat what Metadata shows.
+std::vector<metrics::Condition> mergedConditions(const Facts& facts);
+// By partition ("orders-3"): why it has no leader, where a broker says so.
+std::map<std::string, std::string> leaderlessReasons(const Facts& facts);
+
 }  // namespace mq::admin

@@ -1,5 +1,6 @@
 #include "api/broker_survey.h"
 
+#include "admin/health.h"
 #include "admin/metadata_version.h"
 #include "admin/settings.h"
 #include "api/cluster_access.h"

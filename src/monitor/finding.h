@@ -1,4 +1,4 @@
-// Finding: one answer of `mq explain`.
+// Finding: one answer of `mq explain` or `mq doctor`.
 #pragma once
 #include <array>
 #include <cstdint>
@@ -38,7 +38,10 @@ struct Finding {
   std::string next;                               // a command for a shell; names go through shellWord()
   std::optional<Subject> subject = std::nullopt;  // nullopt: that of the question
   int64_t weight = 0;  // the records or requests that are affected; ranks findings that are otherwise equal
+  // What to do, in words. The findings of `mq doctor` have it; their summary is a clause, and their evidence is uncut.
+  std::string advice = {};
 
+  bool isProblem() const { return severity == Severity::problem; }
   bool isConcern() const { return severity != Severity::info; }
 };
 

@@ -1,11 +1,13 @@
 #include "monitor/finding_json.h"
 
 #include <algorithm>
+#include <cctype>
 #include <span>
 
 namespace mq::monitor {
 namespace {
 
+constexpr size_t kDiagnosedItemsShown = 5;
 constexpr std::array<std::string_view, 3> kSeverityNames = {"problem", "warning", "info"};
 
 template <class Enum>
@@ -18,7 +20,13 @@ Enum enumNamed(std::span<const std::string_view> names, const formats::Json& nam
 
 formats::Json jsonOf(const std::vector<Finding>& findings) {
   auto list = formats::Json::array();
-  for (const Finding& finding : findings) {
+  for (Finding finding : findings) {
+    if (!finding.advice.empty()) {
+      finding.summary += '.';
+      finding.summary[0] = static_cast<char>(std::toupper(static_cast<unsigned char>(finding.summary[0])));
+      cutEvidence(finding.evidence, kDiagnosedItemsShown);
+      finding.evidence.push_back("What to do: " + finding.advice);
+    }
     list.push_back({{"cause", finding.cause},
                     {"severity", kSeverityNames.at(static_cast<size_t>(finding.severity))},
                     {"summary", finding.summary},

@@ -19,6 +19,7 @@ monitor_sources = files(
   'rules/brokers.cc',
   'rules/clients.cc',
   'rules/cluster.cc',
+  'rules/diagnosis.cc',
   'rules/group_evidence.cc',
   'rules/group_lag.cc',
   'rules/group_rebalances.cc',

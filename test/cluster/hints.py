@@ -54,6 +54,8 @@ def hints(source):
 
 def is_in_findings(path):
     """The tests of `mq explain` stage its findings and run their commands."""
+    if path.name == "diagnosis.cc":  # `mq doctor` prints these commands with the address
+        return False
     return "api/explain/" in str(path) or "src/monitor/" in str(path) or path.match("api/routes/explain.cc")
 
 

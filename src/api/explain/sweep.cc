@@ -52,10 +52,10 @@ Co<void> sweepDiagnosis(Call& call, Explanation& into) {
     finding.evidence.push_back(*node.unreachable);
     finding.next = Subject::broker(NodeId(node.id)).explainCommand();
   }
-  auto judge = [facts = std::move(gathered.facts)] { return admin::findingsOf(facts); };
-  std::vector<admin::Finding> diagnosed = co_await call.context.shard().run(Pool::compute, std::move(judge));
-  for (admin::Finding& finding : diagnosed)
-    if (finding.check != "broker-unreachable") into.findings.push_back(monitor::findingOf(std::move(finding)));
+  auto judge = [facts = std::move(gathered.facts)] { return monitor::findingsOf(facts); };
+  std::vector<Finding> diagnosed = co_await call.context.shard().run(Pool::compute, std::move(judge));
+  for (Finding& finding : diagnosed)
+    if (finding.cause != "broker-unreachable") into.findings.push_back(std::move(finding));
   into.add(std::move(silent));
   if (isAllowedOnCluster(call, admin::Operation::describe))
     into.add(explainElections(call.service.events().find(monitor::electionsQuery(call.context.shard().wallNow()))));

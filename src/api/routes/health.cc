@@ -52,17 +52,17 @@ Json healthVerdict(const admin::Facts& facts) {
 }
 
 Json doctorFindings(const admin::Facts& facts, const std::vector<Finding>& sweep) {
-  std::vector<admin::Finding> findings = admin::findingsOf(facts);
+  std::vector<Finding> findings = monitor::findingsOf(facts);
   monitor::addSweep(sweep, "", findings);
   Json result = Json::object();
   Json& rows = result["findings"] = Json::array();
-  for (const admin::Finding& finding : findings) {
+  for (const Finding& finding : findings) {
     Json& row = rows.emplace_back(Json::object());
-    row["level"] = finding.isProblem ? "problem" : "warning";
-    row["check"] = finding.check;
-    row["what"] = finding.what;
-    row["todo"] = finding.todo;
-    addShortList(finding.items, row);
+    row["level"] = finding.isProblem() ? "problem" : "warning";
+    row["check"] = finding.cause;
+    row["what"] = finding.summary;
+    row["todo"] = finding.advice;
+    addShortList(finding.evidence, row);
   }
   return result;
 }

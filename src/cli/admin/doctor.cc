@@ -15,22 +15,24 @@
 namespace mq::cli {
 namespace {
 
+using monitor::Finding;
+
 void printFinding(Output& out, const Finding& finding) {
-  out.line("{}  {}", finding.isProblem ? "PROBLEM" : "warning", finding.what);
-  out.write(shortList(finding.items, 9));
-  out.line("         -> {}", finding.todo);
+  out.line("{}  {}", finding.isProblem() ? "PROBLEM" : "warning", finding.summary);
+  out.write(shortList(finding.evidence, 9));
+  out.line("         -> {}", finding.advice);
 }
 
 void printFindingJson(Output& out, const Finding& finding) {
-  out.write(jsonLine({{"level", finding.isProblem ? "problem" : "warning"},
-                      {"check", finding.check},
-                      {"what", finding.what},
-                      {"items", finding.items},
-                      {"todo", finding.todo}}));
+  out.write(jsonLine({{"level", finding.isProblem() ? "problem" : "warning"},
+                      {"check", finding.cause},
+                      {"what", finding.summary},
+                      {"items", finding.evidence},
+                      {"todo", finding.advice}}));
 }
 
 // Nullopt: the broker is Apache Kafka or an older mq, or did not answer.
-std::optional<std::vector<monitor::Finding>> requestSweep(Client& client) try {
+std::optional<std::vector<Finding>> requestSweep(Client& client) try {
   const wire::ExplainResponse response = client.call(wire::ExplainRequest{.subject = "cluster"});
   if (response.errorCode != Error::none) return std::nullopt;
   return monitor::findingsIn(nlohmann::json::parse(asText(response.json.view())));
@@ -57,7 +59,7 @@ int runDoctor(const Arguments& arguments) {
   surveyTopicDetails(client, facts);
 
   Output out;
-  std::vector<Finding> findings = findingsOf(facts);
+  std::vector<Finding> findings = monitor::findingsOf(facts);
   const auto sweep = monitor::canSweep(facts) ? requestSweep(client) : std::nullopt;
   if (sweep) monitor::addSweep(*sweep, facts.flags, findings);
   const bool isJson = arguments.has("json");

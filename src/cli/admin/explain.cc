@@ -99,9 +99,7 @@ void tryAdvertisedAddresses(const ClientOptions& options, const wire::ExplainReq
   Facts facts = advertisedBrokers(options, question, answer);
   surveyBrokers(options, SurveyDepth::address, facts);
   std::erase_if(facts.nodes, [](const NodeFacts& node) { return !node.unreachable; });
-  std::vector<monitor::Finding> findings;
-  std::ranges::transform(findingsOf(facts), std::back_inserter(findings), monitor::findingOf);
-  const nlohmann::json added = monitor::jsonOf(findings);
+  const nlohmann::json added = monitor::jsonOf(monitor::findingsOf(facts));
   answer["findings"].insert(answer["findings"].begin(), added.begin(), added.end());
   answer["unknown"] = unknown;
   answer["checked"].push_back("the advertised addresses, from this machine");

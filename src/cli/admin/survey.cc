@@ -4,6 +4,7 @@
 #include <chrono>
 #include <future>
 
+#include "admin/health.h"
 #include "admin/quorum_loss.h"
 #include "admin/topic_order.h"
 #include "cli/client/cluster_admin.h"

@@ -7,7 +7,6 @@
 namespace mq::cli {
 
 using admin::Facts;
-using admin::Finding;
 using admin::NodeFacts;
 using admin::PartitionFacts;
 using admin::QuorumFacts;

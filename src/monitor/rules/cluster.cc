@@ -1,21 +1,14 @@
 #include "monitor/rules/cluster.h"
 
 #include <algorithm>
-#include <cctype>
 
 #include "base/wording.h"
 
 namespace mq::monitor {
 namespace {
 
-constexpr size_t kDiagnosedItemsShown = 5;
 constexpr int64_t kElectionsWithinMs = 600'000;
 constexpr int64_t kSpareElectionsMax = 4;
-
-std::string asSentence(std::string text) {
-  if (!text.empty()) text.front() = static_cast<char>(std::toupper(static_cast<unsigned char>(text.front())));
-  return text + ".";
-}
 
 bool isNewToDoctor(const Finding& finding) {
   if (finding.cause == "controller-unstable" || finding.cause == "reassignment-slow") return true;
@@ -25,27 +18,13 @@ bool isNewToDoctor(const Finding& finding) {
 
 }  // namespace
 
-Finding findingOf(admin::Finding diagnosed) {
-  Finding finding{.cause = std::move(diagnosed.check),
-                  .severity = diagnosed.isProblem ? Severity::problem : Severity::warning,
-                  .summary = asSentence(std::move(diagnosed.what)),
-                  .evidence = std::move(diagnosed.items),
-                  .next = "mq doctor",
-                  .subject = Subject()};
-  cutEvidence(finding.evidence, kDiagnosedItemsShown);
-  finding.evidence.push_back("What to do: " + diagnosed.todo);
-  if (diagnosed.broker >= 0) finding.next = Subject::broker(NodeId(diagnosed.broker)).explainCommand();
-  if (!diagnosed.topic.empty()) finding.next = Subject{Subject::Kind::topic, diagnosed.topic}.explainCommand();
-  return finding;
-}
-
 bool canSweep(const admin::Facts& facts) {
   return !facts.noQuorum && std::ranges::none_of(facts.nodes, [](const admin::NodeFacts& node) {
     return node.unreachable && !node.isFenced;
   });
 }
 
-void addSweep(const std::vector<Finding>& sweep, std::string_view flags, std::vector<admin::Finding>& into) {
+void addSweep(const std::vector<Finding>& sweep, std::string_view flags, std::vector<Finding>& into) {
   std::map<std::string, std::vector<std::string>> byCause;
   for (const Finding& finding : sweep)
     if (isNewToDoctor(finding))
@@ -53,10 +32,11 @@ void addSweep(const std::vector<Finding>& sweep, std::string_view flags, std::ve
           fmt::format("{}: {}", finding.subject.value_or(Subject()).toString(), finding.summary));
   for (auto& [cause, items] : byCause) {
     std::string what = fmt::format("{} the cause {}", counted(items.size(), "finding has", "findings have"), cause);
-    into.push_back({.check = cause,
-                    .what = std::move(what),
-                    .items = std::move(items),
-                    .todo = fmt::format("read the evidence: mq explain{}{}", flags.empty() ? "" : " ", flags)});
+    into.push_back({.cause = cause,
+                    .severity = Severity::warning,
+                    .summary = std::move(what),
+                    .evidence = std::move(items),
+                    .advice = fmt::format("read the evidence: mq explain{}{}", flags.empty() ? "" : " ", flags)});
   }
 }
 

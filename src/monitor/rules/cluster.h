@@ -1,5 +1,5 @@
-// Joins the two halves of the findings. admin/diagnosis.h judges what any Kafka client can see, and the other rules
-// need the brokers' history. `mq explain` and `mq doctor` each show both. Pure.
+// The findings about a whole cluster. findingsOf() judges what any Kafka client can see, and the other rules need the
+// brokers' history. `mq explain` and `mq doctor` each show both. Pure.
 #pragma once
 #include "admin/diagnosis.h"
 #include "monitor/finding.h"
@@ -10,13 +10,13 @@ namespace mq::monitor {
 // A broker cannot know this. The command tries the addresses, and then removes the sentence from `unknown`.
 inline constexpr std::string_view kAddressesUntried = "Whether clients can reach the advertised addresses.";
 
-Finding findingOf(admin::Finding diagnosed);
+std::vector<Finding> findingsOf(const admin::Facts& facts);  // diagnosis.cc; problems first
 
 // Whether the brokers can sweep the cluster without waiting for one that is silent.
 bool canSweep(const admin::Facts& facts);
 // Adds a warning for each cause that the diagnosis cannot see. Only the cluster itself decides the exit code of
 // `mq doctor`, so that one broken client does not stop an upgrade.
-void addSweep(const std::vector<Finding>& sweep, std::string_view flags, std::vector<admin::Finding>& into);
+void addSweep(const std::vector<Finding>& sweep, std::string_view flags, std::vector<Finding>& into);
 
 EventQuery electionsQuery(WallMs now);
 std::vector<Finding> explainElections(const std::vector<Event>& events);  // the result of that query

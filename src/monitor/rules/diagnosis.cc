@@ -1,5 +1,4 @@
-#include "admin/diagnosis.h"
-
+// The rules of `mq doctor`. A problem does not work, or would not survive a failure that it should survive.
 #include <algorithm>
 #include <ranges>
 #include <set>
@@ -7,13 +6,17 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "admin/topic_order.h"
+#include "admin/health.h"
 #include "base/escape.h"
 #include "base/text_file.h"
 #include "base/wording.h"
+#include "monitor/rules/cluster.h"
 
-namespace mq::admin {
+namespace mq::monitor {
 namespace {
+
+using admin::Facts, admin::NodeFacts, admin::PartitionFacts, admin::QuorumFacts, admin::TopicFacts;
+using admin::kNoQuorumCondition, admin::kSettingsToCompare, admin::kVoterCondition;
 
 constexpr int64_t kClockApartMs = 5000;  // beyond what asking took
 constexpr int64_t kLagEntries = 10'000;  // of a voter
@@ -78,19 +81,24 @@ class Doctor {
     topics();
     std::ranges::move(warnings_, std::back_inserter(problems_));
     for (Finding& finding : problems_) {
-      if (!finding.check.starts_with("partitions-") || finding.items.empty()) continue;
-      const std::string& first = finding.items.front();  // "orders-3: ..."
-      finding.topic = first.substr(0, first.rfind('-', first.find(':')));
+      if (!finding.cause.starts_with("partitions-") || finding.evidence.empty()) continue;
+      const std::string& first = finding.evidence.front();  // "orders-3: ..."
+      finding.next = Subject{Subject::Kind::topic, first.substr(0, first.rfind('-', first.find(':')))}.explainCommand();
     }
     return std::move(problems_);
   }
 
  private:
+  void add(Severity severity, std::string check, std::string what, std::vector<std::string> items, std::string todo) {
+    auto& into = severity == Severity::problem ? problems_ : warnings_;
+    into.push_back({std::move(check), severity, std::move(what), std::move(items), "mq doctor", Subject()});
+    into.back().advice = std::move(todo);
+  }
   void problem(std::string check, std::string what, std::vector<std::string> items, std::string todo) {
-    problems_.push_back({true, std::move(check), std::move(what), std::move(items), std::move(todo)});
+    add(Severity::problem, std::move(check), std::move(what), std::move(items), std::move(todo));
   }
   void warning(std::string check, std::string what, std::vector<std::string> items, std::string todo) {
-    warnings_.push_back({false, std::move(check), std::move(what), std::move(items), std::move(todo)});
+    add(Severity::warning, std::move(check), std::move(what), std::move(items), std::move(todo));
   }
   std::string suggest(std::string_view words) const {
     return facts_.flags.empty() ? fmt::format("mq {}", words) : fmt::format("mq {} {}", words, facts_.flags);
@@ -173,13 +181,13 @@ class Doctor {
   void conditions() {
     for (metrics::Condition& condition : mergedConditions(facts_)) {
       if (condition.name == kNoQuorumCondition && facts_.noQuorum) continue;  // reported as quorum-lost
-      const auto away = std::ranges::find(problems_, "voters-away", &Finding::check);
-      if (condition.name == kVoterCondition && away != problems_.end() && away->items.size() >= condition.items.size())
+      const auto away = std::ranges::find(problems_, "voters-away", &Finding::cause);
+      if (condition.name == kVoterCondition && away != problems_.end() &&
+          away->evidence.size() >= condition.items.size())
         continue;
       std::string todo = fmt::format("{}; see: mq help health", adviceFor(condition.name));
-      (condition.isProblem ? problems_ : warnings_)
-          .push_back({condition.isProblem, std::move(condition.name), std::move(condition.summary),
-                      std::move(condition.items), std::move(todo)});
+      add(condition.isProblem ? Severity::problem : Severity::warning, std::move(condition.name),
+          std::move(condition.summary), std::move(condition.items), std::move(todo));
     }
   }
 
@@ -196,7 +204,7 @@ class Doctor {
                 {},
                 node.unreachable ? "start the broker, or check its log"
                                  : "check its log for the events peer-unreachable and not-registered-yet");
-        problems_.back().broker = node.id;
+        problems_.back().next = Subject::broker(NodeId(node.id)).explainCommand();
       } else if (node.unreachable) {
         problem("broker-unreachable",
                 fmt::format("the advertised address {} of broker {} cannot be reached from here: {}", node.address,
@@ -433,45 +441,6 @@ class Doctor {
 
 }  // namespace
 
-metrics::Condition deniedConditions() {
-  return {.name = "conditions-denied",
-          .isProblem = false,
-          .summary = "the brokers' own findings are not shown, because this user lacks Describe on the cluster"};
-}
-
-std::vector<metrics::Condition> mergedConditions(const Facts& facts) {
-  std::vector<metrics::Condition> merged;
-  std::set<std::pair<std::string_view, std::string_view>> seen;  // every broker repeats the cluster-wide items
-  for (const NodeFacts& node : facts.nodes) {
-    for (const metrics::Condition& condition : node.conditions) {
-      const std::string& name = condition.name;
-      if (name == "partitions-offline" || name == "partitions-under-min-isr" || name == "broker-fenced") continue;
-      auto into = std::ranges::find(merged, name, &metrics::Condition::name);
-      if (into == merged.end()) into = merged.insert(into, {name, condition.isProblem, condition.summary});
-      for (const std::string& item : condition.items)
-        if (seen.emplace(name, item).second) into->items.push_back(item);
-    }
-  }
-  if (facts.noQuorum && std::ranges::count(merged, kNoQuorumCondition, &metrics::Condition::name) == 0)
-    merged.insert(merged.begin(),
-                  {std::string(kNoQuorumCondition), true, "no controller quorum is available", {*facts.noQuorum}});
-  for (metrics::Condition& condition : merged)
-    moveInternalLast(condition.items, [](const std::string& item) { return item.starts_with("__"); });
-  return merged;
-}
-
-std::map<std::string, std::string> leaderlessReasons(const Facts& facts) {
-  std::map<std::string, std::string> reasons;
-  for (const NodeFacts& node : facts.nodes) {
-    auto offline = std::ranges::find(node.conditions, "partitions-offline", &metrics::Condition::name);
-    if (offline == node.conditions.end()) continue;
-    for (const std::string& item : offline->items)
-      if (size_t colon = item.find(": "); colon != item.npos)
-        reasons.emplace(item.substr(0, colon), item.substr(colon + 2));
-  }
-  return reasons;
-}
-
 std::vector<Finding> findingsOf(const Facts& facts) { return Doctor(facts).examine(); }
 
-}  // namespace mq::admin
+}  // namespace mq::monitor

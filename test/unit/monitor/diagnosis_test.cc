@@ -1,11 +1,12 @@
-#include "admin/diagnosis.h"
-
 #include <algorithm>
 
 #include <doctest/doctest.h>
 
+#include "monitor/rules/cluster.h"
+
 using namespace mq;
 using namespace mq::admin;
+using monitor::Finding, monitor::findingsOf;
 
 namespace {
 
@@ -35,10 +36,10 @@ Facts healthy() {
 std::vector<std::string> checks(const Facts& facts) {
   std::vector<std::string> names;
   for (const Finding& finding : findingsOf(facts)) {
-    CHECK_FALSE(finding.what.empty());
-    CHECK_FALSE(finding.todo.empty());
-    CHECK(finding.what.find('\n') == std::string::npos);
-    names.push_back((finding.isProblem ? "!" : "") + finding.check);
+    CHECK_FALSE(finding.summary.empty());
+    CHECK_FALSE(finding.advice.empty());
+    CHECK(finding.summary.find('\n') == std::string::npos);
+    names.push_back((finding.isProblem() ? "!" : "") + finding.cause);
   }
   return names;
 }
@@ -70,9 +71,9 @@ TEST_CASE("diagnosis: a dead broker and what it takes with it") {
   facts.topics[1].partitions[0] = {.leader = 1, .replicas = {3, 1, 2}, .inSync = {1, 2}};
   CHECK(checks(facts) ==
         Names{"!voters-away", "!broker-fenced", "partitions-under-replicated", "leaders-not-preferred"});
-  CHECK(has(findingsOf(facts)[2].items[0], "t-0: out of sync: 3 (down)"));
-  CHECK(findingsOf(facts)[2].topic == "t");
-  CHECK_FALSE(has(findingsOf(facts)[3].todo, "leader balance"));
+  CHECK(has(findingsOf(facts)[2].evidence[0], "t-0: out of sync: 3 (down)"));
+  CHECK(findingsOf(facts)[2].next == "mq explain topic t");
+  CHECK_FALSE(has(findingsOf(facts)[3].advice, "leader balance"));
 
   facts.topics[0].minInSync = 3;
   CHECK(checks(facts) == Names{"!voters-away", "!broker-fenced", "!partitions-under-min-isr",
@@ -82,10 +83,10 @@ TEST_CASE("diagnosis: a dead broker and what it takes with it") {
 TEST_CASE("diagnosis: the advice fits brokers that run") {
   Facts facts = healthy();
   facts.topics[0].partitions[0].leader = 2;
-  CHECK(has(only(facts).todo, "mq leader balance -b 127.0.0.1:9091"));
+  CHECK(has(only(facts).advice, "mq leader balance -b 127.0.0.1:9091"));
   facts = healthy();
   facts.topics[0].partitions[0].inSync = {1, 2};
-  CHECK_FALSE(has(only(facts).todo, "down"));
+  CHECK_FALSE(has(only(facts).advice, "down"));
 }
 
 TEST_CASE("diagnosis: of five voters one may be away, two are a problem") {
@@ -93,7 +94,7 @@ TEST_CASE("diagnosis: of five voters one may be away, two are a problem") {
   for (int32_t id : {4, 5}) facts.quorum->voters.push_back({id, 100, 49'900});
   facts.quorum->voters[4].heardAt = -1;
   CHECK(checks(facts) == Names{"voters-away"});
-  CHECK(has(only(facts).items[0], "node 5: has never contacted"));
+  CHECK(has(only(facts).evidence[0], "node 5: has never contacted"));
   facts.quorum->voters[3].heardAt = 1;
   CHECK(checks(facts) == Names{"!voters-away"});
 }
@@ -109,7 +110,7 @@ TEST_CASE("diagnosis: a quorum that is lost, alone or even") {
   facts = healthy();
   facts.quorum->voters.resize(2);
   CHECK(checks(facts) == Names{"!voters-even"});
-  CHECK(has(only(facts).todo, "mq cluster join 3"));
+  CHECK(has(only(facts).advice, "mq cluster join 3"));
   facts = healthy();
   facts.quorum->highWatermark = 1'000'000;
   facts.quorum->voters[0].logEnd = facts.quorum->voters[1].logEnd = 1'000'000;
@@ -122,9 +123,9 @@ TEST_CASE("diagnosis: clocks are compared beyond what asking took") {
   CHECK(checks(facts).empty());
   facts.quorum->answered = 21'000;
   CHECK(checks(facts) == Names{"clocks-apart"});
-  CHECK(has(only(facts).what, "ahead of"));
+  CHECK(has(only(facts).summary, "ahead of"));
   facts.quorum->asked = facts.quorum->answered = 3'600'000;
-  CHECK(has(only(facts).what, "behind"));
+  CHECK(has(only(facts).summary, "behind"));
 }
 
 TEST_CASE("diagnosis: where offline partitions have their records") {
@@ -132,21 +133,21 @@ TEST_CASE("diagnosis: where offline partitions have their records") {
   facts.nodes[2].isFenced = true;
   facts.topics[0].partitions[0] = {.leader = -1, .replicas = {1, 2, 3}, .inSync = {3}};
   Finding found = findingsOf(facts)[1];
-  CHECK(found.check == "partitions-offline");
-  CHECK(has(found.items[0], "t-0: all acknowledged records are on broker 3 only"));
-  CHECK(has(found.todo, "start broker 3;"));
-  CHECK(has(found.todo, "mq leader elect t:0 --unclean -b 127.0.0.1:9091"));
+  CHECK(found.cause == "partitions-offline");
+  CHECK(has(found.evidence[0], "t-0: all acknowledged records are on broker 3 only"));
+  CHECK(has(found.advice, "start broker 3;"));
+  CHECK(has(found.advice, "mq leader elect t:0 --unclean -b 127.0.0.1:9091"));
   facts.topics[0].partitions[0].inSync = {};
   found = findingsOf(facts)[1];
-  CHECK(has(found.items[0], "no replica is known to hold"));
-  CHECK_FALSE(has(found.todo, "start broker"));
+  CHECK(has(found.evidence[0], "no replica is known to hold"));
+  CHECK_FALSE(has(found.advice, "start broker"));
 }
 
 TEST_CASE("diagnosis: nodes that clients cannot follow, drained ones, other versions, disks") {
   Facts facts = healthy();
   facts.nodes[1].unreachable = "Connection refused";
   CHECK(checks(facts) == Names{"!broker-unreachable"});
-  CHECK(has(only(facts).todo, "advertised.listeners"));
+  CHECK(has(only(facts).advice, "advertised.listeners"));
   facts = healthy();
   facts.nodes[1].isDrained = true;
   CHECK(checks(facts) == Names{"broker-drained"});
