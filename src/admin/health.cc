@@ -1,7 +1,10 @@
 #include "admin/health.h"
-#include "admin/topic_order.h"
+
+#include <algorithm>
 
 #include <fmt/ranges.h>
+
+#include "admin/topic_order.h"
 
 namespace mq::admin {
 namespace {

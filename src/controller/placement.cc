@@ -151,17 +151,17 @@ Failure Placement::overBudget(int64_t asked) const {
   int64_t held = 0;
   for (const auto& [id, broker] : brokers_) held += broker.holds;
   return failure(Error::policyViolation,
-                 "{} not fit on {} broker(s), which hold {} and may hold {} each: delete topics, add brokers or raise "
+                 "{} not fit on {} ({} in use, at most {} per broker): delete topics, add brokers or raise "
                  "max.partitions",
-                 counted(asked, "more replica does", "more replicas do"), brokers_.size(), held, replicasMax_);
+                 counted(asked, "more replica does", "more replicas do"), counted(brokers_.size(), "broker"), held,
+                 replicasMax_);
 }
 
 Result<std::vector<std::vector<NodeId>>> Placement::place(int32_t count, int32_t replicationFactor,
                                                           const metadata::Topic* topic) {
   if (replicationFactor > static_cast<int64_t>(brokers_.size()))
-    return failure(Error::invalidReplicationFactor,
-                   "Unable to replicate the partition {} time(s): only {} broker(s) are registered", replicationFactor,
-                   brokers_.size());
+    return failure(Error::invalidReplicationFactor, "Unable to replicate the partition {}: only {} registered",
+                   counted(replicationFactor, "time"), counted(brokers_.size(), "broker is", "brokers are"));
   if (std::ranges::all_of(brokers_, [](const auto& row) { return row.second.isDown; }))
     return failure(Error::invalidReplicationFactor,
                    "Unable to place the partition: all brokers are fenced or stopping");

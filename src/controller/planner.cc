@@ -354,25 +354,24 @@ Plan<CreatePartitionsResponse> Planner::createPartitions(Now now, const CreatePa
       if (!topic) return failure(Error::unknownTopicOrPartition, "This server does not host this topic-partition.");
       int32_t present = topic->partitionCount();
       if (asked.count == present)
-        return failure(Error::invalidPartitions, "Topic already has {} partition(s).", present);
+        return failure(Error::invalidPartitions, "Topic already has {}.", counted(present, "partition"));
       if (asked.count < present)
-        return failure(Error::invalidPartitions,
-                       "The topic {} currently has {} partition(s); {} would not be an increase.", asked.topic, present,
-                       asked.count);
+        return failure(Error::invalidPartitions, "The topic {} currently has {}; {} would not be an increase.",
+                       asked.topic, counted(present, "partition"), asked.count);
       int32_t added = asked.count - present;
       size_t replicationFactor = present > 0 ? topic->partitions.front()->replicationFactor() : 1;
       std::vector<std::vector<NodeId>> placed;
       if (asked.assignments) {
         if (static_cast<int64_t>(asked.assignments->size()) != added)
-          return failure(Error::invalidReplicaAssignment,
-                         "Attempted to add {} additional partition(s), but only {} assignment(s) were specified.",
-                         added, asked.assignments->size());
+          return failure(Error::invalidReplicaAssignment, "Attempted to add {}, but {} specified.",
+                         counted(added, "additional partition"),
+                         counted(asked.assignments->size(), "assignment was", "assignments were"));
         for (auto& replicas : *asked.assignments) {
           if (auto ok = checkReplicas(placement, replicas); !ok) return ok.failure();
           if (replicas.size() != replicationFactor)
             return failure(Error::invalidReplicaAssignment,
-                           "The manual partition assignment has {} replica(s), but the topic's partitions have {}.",
-                           replicas.size(), replicationFactor);
+                           "The manual partition assignment has {}, but the topic's partitions have {}.",
+                           counted(replicas.size(), "replica"), replicationFactor);
         }
         placed = *asked.assignments;
         if (auto ok = placement.take(placed); !ok) return ok.failure();

@@ -123,7 +123,9 @@ int runDelete(const Arguments& arguments) {
     auto response = client.callCoordinator(name, wire::DeleteGroupsRequest{.groupsNames = {name}}, [](auto& answer) {
       return answer.results.empty() ? Error::none : answer.results[0].errorCode;
     });
-    for (const auto& result : response.results) {
+    for (auto& result : response.results) {
+      // The group existed above. A request whose response was lost can have deleted it.
+      if (result.errorCode == Error::groupIdNotFound && !findGroup(client, name)) result.errorCode = Error::none;
       outcome.add(fmt::format("group {}", quoteShort(name)), result.errorCode, result.errorMessage);
       if (result.errorCode == Error::none) out.line("deleted {}", name);
     }
@@ -168,7 +170,12 @@ int runDeleteOffsets(const Arguments& arguments) {
   }
   auto response = client.callCoordinator(words[0], request, [](const auto& answer) { return answer.errorCode; });
   Outcome outcome;
-  outcome.add(fmt::format("group {}", quoteShort(words[0])), response.errorCode, std::nullopt);
+  if (response.errorCode == Error::groupIdNotFound && storedOffsets(client, words[0]).empty()) {
+    // A request whose response was lost can have deleted the last offsets, and the group with them.
+    for (const auto& [at, offset] : wanted) print("deleted", at, offset);
+  } else {
+    outcome.add(fmt::format("group {}", quoteShort(words[0])), response.errorCode, std::nullopt);
+  }
   for (const auto& topic : response.topics) {
     for (const auto& partition : topic.partitions) {
       TopicPartition at{topic.name, partition.partitionIndex};
@@ -267,7 +274,13 @@ int runKick(const Arguments& arguments) {
           {.memberId = member->id, .groupInstanceId = member->instance, .reason = std::string(admin::kKickReason)}}};
   auto response = client.callCoordinator(name, request, [](const auto& answer) { return answer.errorCode; });
   Outcome outcome;
-  outcome.add(what, response.members.empty() ? response.errorCode : response.members[0].errorCode, std::nullopt);
+  const Error error = response.members.empty() ? response.errorCode : response.members[0].errorCode;
+  if (error == Error::unknownMemberId || error == Error::groupIdNotFound || error == Error::fencedInstanceId) {
+    // A request whose response was lost can have removed the member.
+    const auto now = findGroup(client, name);
+    if (!now || admin::findMember(now->members, member->id) == nullptr) return printLine("removed " + what);
+  }
+  outcome.add(what, error, std::nullopt);
   return outcome.exitCode() == exitDone ? printLine("removed " + what) : outcome.exitCode();
 }
 

@@ -139,6 +139,8 @@ ClusterView viewCluster(Client& client, const std::function<bool(int32_t)>& asks
 
 int startMoves(Client& client, const Assignment& moves) {
   Outcome outcome;
+  const bool cancels = std::ranges::any_of(moves, [](const auto& move) { return move.second.empty(); });
+  Assignment targets = cancels ? viewCluster(client).assigned : Assignment();
   for (auto move = moves.begin(); move != moves.end();) {
     wire::AlterPartitionReassignmentsRequest request;
     request.timeoutMs = client.brokerTimeoutMs();
@@ -151,10 +153,18 @@ int startMoves(Client& client, const Assignment& moves) {
     }
     auto answer = callDuringFailover(client, request);
     if (answer.errorCode != Error::none) outcome.add("reassignment", answer.errorCode, answer.errorMessage);
-    for (const auto& topic : answer.responses)
-      for (const auto& partition : topic.partitions)
-        outcome.add(fmt::format("{}-{}", topic.name, partition.partitionIndex), partition.errorCode,
-                    partition.errorMessage);
+    Assignment now;
+    for (const auto& topic : answer.responses) {
+      for (const auto& partition : topic.partitions) {
+        const TopicPartition name{topic.name, partition.partitionIndex};
+        if (partition.errorCode == Error::noReassignmentInProgress) {
+          // Either the move has reached its target, or a request whose response was lost has cancelled it.
+          if (now.empty()) now = viewCluster(client).assigned;
+          if (!std::ranges::is_permutation(now[name], targets[name])) continue;
+        }
+        outcome.add(fmt::to_string(name), partition.errorCode, partition.errorMessage);
+      }
+    }
   }
   return outcome.exitCode();
 }

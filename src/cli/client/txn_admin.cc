@@ -5,6 +5,8 @@
 
 #include "cli/client/failover.h"
 #include "cli/output.h"
+#include "wire/describe_acls_request.h"
+#include "wire/describe_acls_response.h"
 #include "wire/describe_producers_request.h"
 #include "wire/describe_transactions_request.h"
 #include "wire/describe_transactions_response.h"
@@ -128,6 +130,28 @@ admin::TransactionFacts::Coordinators transactionCoordinators(Client& client) {
   return leaders;
 }
 
+// ListTransactions silently leaves out the ids that the user may not describe. An ACL that hides an id also hides the
+// ACL's own name, and "*" stands for the ids that no other ACL matches. So it is enough to try these names.
+bool seesAllTransactionalIds(Client& client) {
+  constexpr int8_t kAnyValue = 1, kTransactionalIdType = 5;
+  const wire::DescribeAclsRequest filter{.resourceTypeFilter = kTransactionalIdType,
+                                         .resourceNameFilter = std::nullopt,
+                                         .patternTypeFilter = kAnyValue,
+                                         .principalFilter = std::nullopt,
+                                         .hostFilter = std::nullopt,
+                                         .operation = kAnyValue,
+                                         .permissionType = kAnyValue};
+  for (const auto brokers = client.brokers().brokers; const auto& broker : brokers) {
+    const auto acls = client.call(filter, broker.nodeId);
+    if (acls.errorCode != Error::none && acls.errorCode != Error::securityDisabled) return false;
+    wire::DescribeTransactionsRequest probe{.transactionalIds = {"*"}};
+    for (const auto& resource : acls.resources) probe.transactionalIds.push_back(resource.resourceName);
+    for (const auto described = client.call(probe, broker.nodeId); const auto& row : described.transactionStates)
+      if (row.errorCode == Error::transactionalIdAuthorizationFailed) return false;
+  }
+  return true;
+}
+
 admin::TransactionFacts gatherTransactionFacts(Client& client, const std::vector<ProducerView>& open) {
   wire::ListTransactionsRequest filter;
   std::vector<TopicSelection> selections;
@@ -140,9 +164,7 @@ admin::TransactionFacts gatherTransactionFacts(Client& client, const std::vector
   admin::TransactionFacts facts{.before = transactionCoordinators(client)};
   for (const ListedTransaction& listed : listTransactionsOnce(client, filter))
     if (auto view = findTransaction(client, listed.id)) facts.known[view->producerId] = *view;
-  // ListTransactions silently leaves out the ids that the user may not describe. Only a wildcard ACL matches "*".
-  for (const auto& row : client.call(wire::DescribeTransactionsRequest{.transactionalIds = {"*"}}).transactionStates)
-    facts.seesAllIds = row.errorCode != Error::transactionalIdAuthorizationFailed;
+  facts.seesAllIds = seesAllTransactionalIds(client);
   facts.after = transactionCoordinators(client);
   ProducerFailures failures;
   for (const ProducerView& again : listProducersOnce(client, selections, failures))

@@ -46,7 +46,7 @@ struct JudgedTransaction {
 // Asks the coordinators about these open transactions.
 std::vector<JudgedTransaction> judgeTransactions(Client& client, const std::vector<ProducerView>& open);
 inline constexpr std::string_view kJudgingNeeds =
-    "Every partition of __transaction_state needs a leader, and this user needs Describe on that topic and on all "
-    "transactional ids";
+    "Every partition of __transaction_state needs a leader, and this user needs Describe on that topic, on the "
+    "cluster and on all transactional ids";
 
 }  // namespace mq::cli

@@ -3,6 +3,7 @@
 #include <kj/encoding.h>
 
 #include "base/escape.h"
+#include "base/wording.h"
 #include "cli/formats/json_value.h"
 #include "formats/base64.h"
 
@@ -24,7 +25,8 @@ Result<void> unpack(std::string& into, std::string_view layout, Bytes bytes) {
       case 's': into += asText(reader.rest()); break;
       case '$':
         if (!reader.atEnd())
-          return failure(Error::invalidRecord, "{} bytes are too many for the layout '{}'", bytes.size(), layout);
+          return failure(Error::invalidRecord, "{} too many for the layout '{}'",
+                         counted(bytes.size(), "byte is", "bytes are"), layout);
         break;
       default: {
         size_t index = kIntegers.find(letter), size = size_t{1} << index / 2, unused = 64 - 8 * size;
@@ -34,7 +36,8 @@ Result<void> unpack(std::string& into, std::string_view layout, Bytes bytes) {
       }
     }
     if (!reader.ok())
-      return failure(Error::invalidRecord, "{} bytes are too few for the layout '{}'", bytes.size(), layout);
+      return failure(Error::invalidRecord, "{} too few for the layout '{}'",
+                     counted(bytes.size(), "byte is", "bytes are"), layout);
   }
   return {};
 }
