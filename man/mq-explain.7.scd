@@ -317,6 +317,34 @@ These findings need DescribeConfigs on the topic.
 *group-unavailable* (problem or warning)
 	The coordinator did not answer, or refused.
 
+# CAUSES OF A SHARE GROUP
+
+The leaders keep this evidence in memory, until an hour after the group's last session. A finding shows at most six examples.
+
+*share-poison-record* (warning or info)
+	A record has failed half of its attempts, or has reached the delivery limit in the last 5 minutes. Older and rejected records are info. The next command prints the record.
+
+*share-locks-expire* (warning)
+	In the last 5 minutes, a member held a record for longer than share.record.lock.duration.ms.
+
+*share-locks-exhausted* (problem or info)
+	A partition has share.partition.max.record.locks open records, and more wait. It is a problem after 10 seconds without a delivery.
+
+*share-members-idle* (warning or info)
+	A member has held several records for 10 seconds, while others got none from that leader. It is a warning from 50 records on.
+
+*share-dead-letters-failing* (problem)
+	The dead-letter topic is missing, does not allow dead letters, or cannot be written. The leader keeps trying.
+
+*share-state-unavailable* (problem)
+	A leader cannot load or store the group's state at the coordinator.
+
+*share-records-lost* (warning or info)
+	Records were deleted before the group had finished them. It is a warning for an hour.
+
+*share-started-late* (warning or info)
+	The group started after existing records. It is a warning while its members have received nothing from that leader, unless the group has its own share.auto.offset.reset.
+
 # CAUSES OF A CLIENT
 
 *access-denied* (problem or warning)

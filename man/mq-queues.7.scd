@@ -71,6 +71,15 @@ mq share redrive workers
 mq consume jobs --share workers -e  #=> broken
 ```
 
+# WHEN A QUEUE IS STUCK
+
+*mq share locks* shows who holds which records, for how long and at which attempt. *mq explain group* finds records that keep failing, locks that expire or are all taken, idle workers, dead letters that cannot be written, and records that the group has missed. *mq-explain*(7) lists the causes.
+
+```
+mq share locks workers
+(mq explain group workers || true) | grep -o share-poison-record  #=> share-poison-record
+```
+
 # SETTINGS OF A GROUP
 
 *mq config set --group* changes them. The broker's *group.share.* settings in *mq.toml*(5) have the defaults and bounds.

@@ -18,6 +18,7 @@ api_sources = files(
   'explain/record.cc',
   'explain/replication.cc',
   'explain/retention.cc',
+  'explain/shares.cc',
   'explain/stable_offset.cc',
   'explain/sweep.cc',
   'group_survey.cc',
@@ -81,5 +82,5 @@ api_uses = [monitor_dep, json_dep]
 api_flags = cpp.get_supported_arguments('-Wno-deprecated-declarations')
 api_lib = static_library('api', custom_target(kwargs: joined_many, input: api_sources),
   cpp_pch: 'pch/precompiled.h', cpp_args: api_flags, override_options: cold_options,
-  include_directories: src_inc, dependencies: [api_uses, formats_dep, rdkafka_dep, record_dep, re2_dep, wire_dep])
+  include_directories: src_inc, dependencies: [api_uses, formats_dep, rdkafka_dep, record_dep, re2_dep, share_dep, wire_dep])
 api_dep = declare_dependency(link_with: api_lib, include_directories: src_inc, dependencies: api_uses)

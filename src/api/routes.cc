@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "api/explain/shares.h"
 #include "api/route.h"
 #include "api/routes/tables.h"
 
@@ -38,6 +39,7 @@ std::span<const Route* const> routes() {
         // Groups and transactions.
         groupRoutes(),
         groupChangeRoutes(),
+        shareRoutes(),
         transactionRoutes(),
         openTransactionRoutes(),
         recordTimeRoutes(),

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "cli/admin/share_locks.h"
+
 namespace mq::cli {
 
 const std::vector<Command>& allCommands() {
@@ -21,6 +23,7 @@ const std::vector<Command>& allCommands() {
           quarantineCommands(), readyCommands(), clientCommands()})
       all.insert(all.end(), group.begin(), group.end());
     all.push_back({.path = "share", .summary = "Work with the records of share groups"});
+    all.push_back(shareLocksCommand());
     std::sort(all.begin(), all.end(), [](const Command& a, const Command& b) { return a.path < b.path; });
     return all;
   }();

@@ -23,6 +23,7 @@ monitor_sources = files(
   'rules/group_evidence.cc',
   'rules/group_lag.cc',
   'rules/group_rebalances.cc',
+  'rules/shares.cc',
   'rules/slow_produce.cc',
 )
 monitor_uses = [admin_dep, formats_dep, json_dep]

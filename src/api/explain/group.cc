@@ -3,6 +3,7 @@
 #include "api/event_search.h"
 #include "api/explain/client_activity.h"
 #include "api/explain/rules.h"
+#include "api/explain/shares.h"
 #include "api/routes/tables.h"
 #include "api/service.h"
 #include "base/escape.h"
@@ -39,6 +40,7 @@ Reply explainAtCoordinator(Call& call) {
   std::ranges::copy(group.view.reading.unavailableBrokers, std::back_inserter(unavailable));
   Json result = {{"findings", monitor::jsonOf(findingsOf(group))},
                  {"unavailable_brokers", nodeList(unavailable)},
+                 {"type", group.status().type},
                  {"member_clients", clients},
                  {"member_topics", topics}};
   co_return std::move(result);
@@ -74,6 +76,7 @@ Co<void> explainGroup(Call& call, std::string group, Explanation& into) {
   into.add(monitor::findingsIn(*answer));
   for (const Json& broker : answer->at("unavailable_brokers"))
     into.unavailableBrokers.emplace_back(broker.get<int32_t>());
+  if (answer->value("type", "") == "share") co_await explainShares(call, group, into);
 }
 
 std::span<const Route> explainGroupRoutes() { return kExplainGroupRoutes; }

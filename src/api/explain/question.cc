@@ -6,8 +6,12 @@ namespace mq::api {
 
 Co<Result<std::string>> answerQuestion(Service& service, security::Principal principal, wire::ExplainRequest question) {
   const bool isClientList = question.subject == "clients";  // `name` is the cursor
-  const Route* route = findRoute(isClientList ? "clients.list" : "explain." + question.subject);
-  if (route == nullptr || (!isClientList && !route->path.starts_with("/explain")))
+  const bool isLockList = question.subject == "locks";
+  if (isLockList) question.subject = "group";
+  const Route* route = findRoute(isClientList ? "clients.list"
+                                 : isLockList ? "groups.locks"
+                                              : "explain." + question.subject);
+  if (route == nullptr || (!isClientList && !isLockList && !route->path.starts_with("/explain")))
     co_return failure(Error::invalidRequest, "This broker cannot explain a {}.", quoteShort(question.subject));
   Budget::Share slot(service.budgets().calls, principal);
   if (const Result<void> taken = slot.take(1); !taken) co_return taken.failure();

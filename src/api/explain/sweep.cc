@@ -3,6 +3,7 @@
 #include "api/cluster_access.h"
 #include "api/cluster_facts.h"
 #include "api/explain/client_activity.h"
+#include "api/explain/shares.h"
 #include "api/service.h"
 #include "api/topic_lookup.h"
 #include "monitor/groups/group_sweep.h"
@@ -10,6 +11,7 @@
 #include "monitor/history/event_store.h"
 #include "monitor/rules/brokers.h"
 #include "monitor/rules/cluster.h"
+#include "monitor/rules/shares.h"
 #include "monitor/rules/slow_produce.h"
 
 namespace mq::api {
@@ -25,6 +27,8 @@ Co<monitor::GroupSweep> ownConcerns(Call& call, const security::Principal* princ
   if (principal != nullptr || service.groups().hasLag()) activity = co_await gatherClientActivity(call);
   monitor::GroupSweep sweep =
       co_await sweepGroups(call.context, service.groups(), service.events(), activity, principal);
+  std::vector<Finding> ofShares = co_await ownShareConcerns(call, principal);
+  std::ranges::move(ofShares, std::back_inserter(sweep.concerns));
   if (principal != nullptr && !isAllowedOnCluster(call, admin::Operation::describe)) co_return std::move(sweep);
 
   std::vector<Finding> findings = co_await explainOwnProduce(call.context, service.sampler(), std::nullopt);
@@ -75,6 +79,7 @@ Co<void> sweepBrokers(Call& call, Explanation& into) {
         into.gaps.push_back(fmt::format("Broker {} has not loaded all of its groups.", broker));
     }
   }
+  monitor::mergeShareFindings(into.findings);
 }
 
 Co<void> sweepTransactions(Call& call, Explanation& into) {

@@ -216,7 +216,7 @@ Reply checkGroupExists(Call& call) {
     co_return allowed.failure();
   const auto status = co_await admin::uncheckedGroupStatus(call.context, call.text("group"));
   if (!status) co_return status.failure();
-  co_return Json::object();
+  co_return Json{{"type", status->type}};
 }
 
 constexpr Field kOneGroupArguments[] = {kGroupArgument};

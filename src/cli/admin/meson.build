@@ -34,6 +34,7 @@ cli_admin_sources = custom_target(kwargs: joined_many, input: files(
   'reassign.cc',
   'security.cc',
   'security_files.cc',
+  'share_locks.cc',
   'survey.cc',
   'tier.cc',
   'tier_client.cc',

@@ -13,7 +13,7 @@ Result<void> authorizeQuestion(Request& request, const wire::ExplainRequest& ask
   if (asked.subject == "cluster" || asked.subject == "client" || asked.subject == "clients")
     return {};  // they show what the principal may see
   security::Access access = security::onCluster(needs.cluster);
-  if (asked.subject == "group") access = security::onGroup(needs.group, asked.name);
+  if (asked.subject == "group" || asked.subject == "locks") access = security::onGroup(needs.group, asked.name);
   if (asked.subject == "topic" || asked.subject == "partition") access = security::onTopic(needs.topic, asked.name);
   return request.server.authorize(request.session.principal, access);
 }

@@ -63,12 +63,12 @@ class LagRules {
   void apply() {
     const size_t before = into_.size();
     explainUnreadable();
-    explainSkips();
+    if (!isShare()) explainSkips();  // the leaders of a share group know exactly what it has lost
     explainEmptyAssignment();
     if (status_.members.empty() && !lagging_.empty() && !commitsWithoutMembers()) return explainAbsent();
     explainBlocked();
-    status_.type == "share" ? explainStalledShares() : explainStalled();
-    explainUncommitted();
+    isShare() ? explainStalledShares() : explainStalled();
+    if (!isShare()) explainUncommitted();
     const bool isExplained = std::ranges::any_of(into_ | std::views::drop(before), [](const Finding& one) {
       return one.severity == Severity::problem || (one.isConcern() && one.cause == "no-commits");
     });
@@ -76,6 +76,8 @@ class LagRules {
   }
 
  private:
+  bool isShare() const { return status_.type == "share"; }
+
   // A rebalance or a new coordinator gives the members a new start. A classic rebalance stops all of them.
   int64_t assignedForMs() const {
     if (status_.type == "classic" && status_.state != "Stable" && status_.state != "Empty") return 0;
@@ -116,7 +118,7 @@ class LagRules {
   // For how long a record may stay uncommitted.
   int64_t patienceMsOf(const MemberStatus* owner) const {
     const Reader& reader = readers_.at(owner);
-    if (status_.type == "share") return kBurstMs;  // one locked record holds the offset
+    if (isShare()) return kBurstMs;  // one locked record holds the offset
     if (!reader.isFetching) return patienceMs_;
     if (!reader.commitIntervalMs) return kPatienceMaxMs;
     return kPatienceMinMs + 2 * std::min(*reader.commitIntervalMs, kCommitIntervalMaxMs);
@@ -235,13 +237,13 @@ class LagRules {
                                                 laggingName(*unavailable.front()))},
                        .next = partitionCommand(*unavailable.front())});
     if (!outOfRange.empty())
-      into_.push_back(
-          {.cause = "offset-out-of-range",
-           .severity = Severity::warning,
-           .summary =
-               "A committed offset is outside its partition, so auto.offset.reset decides where the group goes on.",
-           .evidence = std::move(outOfRange),
-           .next = lagCommand(group_)});
+      into_.push_back({.cause = "offset-out-of-range",
+                       .severity = Severity::warning,
+                       .summary = isShare() ? "A start offset is outside its partition, so the group misses records."
+                                            : "A committed offset is outside its partition, so auto.offset.reset "
+                                              "decides where the group goes on.",
+                       .evidence = std::move(outOfRange),
+                       .next = lagCommand(group_)});
   }
 
   void explainAbsent() {
@@ -471,7 +473,9 @@ class LagRules {
   void explainSlow() {
     std::vector<std::string> evidence = paceEvidence();
     addPartitions(allLagging(), evidence);
-    if (const MemberStatus* owner = lagging_.front().owner) {
+    if (isShare()) {
+      evidence.emplace_back("More members share the work, as long as the partitions have free locks.");
+    } else if (const MemberStatus* owner = lagging_.front().owner) {
       evidence.push_back(fmt::format("Member {} owns the partition with the most lag.", shortNameOf(*owner)));
       const size_t partitions = owners_.size();
       evidence.push_back(fmt::format(

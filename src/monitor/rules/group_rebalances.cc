@@ -233,6 +233,11 @@ void explainRebalances(const GroupEvidence& group, std::vector<Finding>& into) {
   explainRunningRebalance(group, into);
   const size_t before = into.size();
   const RecentDepartures left = recentDepartures(group);
+  // The members of a share group have no poll interval, and come and go without stopping the others.
+  if (group.status().type == "share") {
+    if (!left.sessionTimeouts.empty()) into.push_back(sessionTimeoutFinding(group, left.sessionTimeouts));
+    return;
+  }
   if (!left.pollTimeouts.empty()) into.push_back(pollIntervalFinding(group, left.pollTimeouts));
   if (!left.sessionTimeouts.empty()) into.push_back(sessionTimeoutFinding(group, left.sessionTimeouts));
   if (!left.others.empty() && hasTurnover(left.others)) into.push_back(churnFinding(group, left.others));
