@@ -16,7 +16,7 @@ Every screen shows the setting *cluster.name* of that broker, or else the cluste
 	The findings of *mq explain* for the whole cluster, the worst first, and what it checked. A finding links to its broker, topic, group or client.
 
 *Topics, Groups*
-	A click on a heading sorts the whole list, not only its page. The lag of a topic is that of the group which is furthest behind on it. Records that are both on disk and in tiered storage count in both sizes.
+	A click on a heading sorts the whole list, not only its page. The lag of a topic is that of the group which is furthest behind on it. Records that are both on disk and in tiered storage count in both sizes. The screen of a share group lists its oldest locks.
 
 *Messages*
 	This tab of a topic filters by key, header, value and JSON field. A field is written as for *mq consume --jq-lite*: .user.id=7. The filters apply to pages, searches and the live tail. A field filter stops with an error at a value of over 4 MiB.

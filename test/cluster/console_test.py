@@ -467,7 +467,12 @@ def check_share_group(console, node):
     produce(node.api, "jobs", ["job"] * 5)
     with Worker(node) as worker:
         assert worker.records() == [(0, 4, 1)] and worker.fetch((0, ACCEPT), (3, ACCEPT), records=0) == []
-    console.go("groups", "workers")
+        console.go("groups", "workers")
+        # The locks may expire meanwhile, but their records stay unfinished.
+        expect(console.card("Locks").get_by_title("Show these records")).to_have_count(2)
+        expect(console.card("Locks")).to_contain_text("1–2")
+        console.card("Locks").scroll_into_view_if_needed()
+        console.photograph("locks")
     expect(console.main.locator(".titles")).to_contain_text("share")
     expect(console.figure("Lag")).to_have_text("3")
     expect(console.card("Partitions")).to_contain_text("First unfinished")

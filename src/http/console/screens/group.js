@@ -14,6 +14,7 @@ import { Loaded } from "../ui/states.js";
 import { column, figure, List, minor, sortable, Table, tools } from "../ui/table.js";
 import { DeleteGroup, RemoveMember, ResetGroup } from "./group_actions.js";
 import { GroupHistory } from "./group_history.js";
+import { GroupLocks } from "./group_locks.js";
 import { GroupState, GroupType, isLate, LAG_COLUMNS } from "./groups.js";
 import { partitionColumn } from "./partition.js";
 
@@ -79,6 +80,7 @@ function Lag({ group }) {
     <//>
     <${Curves} ...${fields} />
     <${Findings} route="GET /explain/group/{group}" fields=${fields} command=${mq("explain group", [group.group])} />
+    ${group.type === "share" && html`<${GroupLocks} ...${fields} />`}
     <${Card} title="Partitions">
       <${List} route="GET /groups/{group}/lag" fields=${fields} columns=${group.type === "share" ? SHARE_COLUMNS : PARTITION_COLUMNS}
         empty="No offset is committed" />
