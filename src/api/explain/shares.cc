@@ -2,7 +2,6 @@
 
 #include <set>
 
-#include ""
 #include "admin/context.h"
 #include "api/common_fields.h"
 #include "base/escape.h"
@@ -60,6 +59,13 @@ Co<std::vector<BrokerReply>> askShareLeaders(Call& call, std::string_view route,
   co_return std::move(replies);
 }
 
+kj::Promise<Result<Json>> askGroupType(Call& call, const std::string& group, Duration limit) {
+  const Json arguments = {{"group", group}};
+  kj::Promise<Result<Json>> asked = call.ask("groups.status", arguments);
+  kj::Promise<void> timer = call.context.shard().after(limit);
+  return asked.exclusiveJoin(timer.then([]() -> Result<Json> { return Error::requestTimedOut; }));
+}
+
 Reply judgeOwnShares(Call& call) {
   const auto evidence = co_await gatherShareEvidence(call.context, &call.principal, call.text("group"), kRunsJudgedMax);
   co_return Json{{"findings", monitor::jsonOf(shareFindingsOf(evidence))}};
@@ -106,8 +112,7 @@ Reply listLocks(Call& call) {
   const auto allowed = call.context.authorize(call.principal, security::onGroup(admin::Operation::describe, group));
   if (!allowed) co_return allowed.failure();
   // The leaders can answer while the coordinator is down.
-  const Result<Json> status =
-      co_await resultWithin(call.context.shard(), kBrokerTimeout, call.ask("groups.status", call.arguments));
+  const Result<Json> status = co_await askGroupType(call, group, kBrokerTimeout);
   if (status.errorCode() == Error::groupIdNotFound) co_return status.failure();
   if (status && status->value("type", "") != "share")
     co_return failure(Error::groupIdNotFound, "The group {} is not a share group.", quoteShort(group));
@@ -190,9 +195,7 @@ Co<std::vector<Finding>> ownShareConcerns(Call& call, const security::Principal*
     std::erase_if(findings, [](const Finding& one) { return !one.isConcern(); });
     // A leader's history outlives a deleted group.
     if (principal && !findings.empty() && context.shard().now() < askUntil) {
-      const Json arguments = {{"group", group}};
-      const Result<Json> status = co_await resultWithin(context.shard(), askUntil - context.shard().now(),
-                                                        call.ask("groups.status", arguments));
+      const Result<Json> status = co_await askGroupType(call, group, askUntil - context.shard().now());
       if (status.errorCode() == Error::groupIdNotFound) continue;
     }
     std::ranges::move(findings, std::back_inserter(concerns));
