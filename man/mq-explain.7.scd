@@ -23,7 +23,7 @@ A record is wanted
 A broker is down or slow, or its disk fills up
 	mq explain broker ID
 
-Each answer says what was *checked*, and what is *unknown*. The sweep includes the findings of *mq doctor* and the conditions of *mq-health*(7), with their ids as causes. Only the command, and not the HTTP API, tries the advertised addresses (broker-unreachable).
+Each answer says what was *checked*, and what is *unknown*. The sweep includes the findings of *mq doctor* and the conditions of *mq-health*(7), with their ids as causes. Only the command, and not the HTTP API, tries the advertised addresses.
 
 Any broker answers for the whole cluster. The commands use the Kafka port with the usual profile and login, so they work without *http.listen*. They do not work with Apache Kafka. The HTTP API has the same answers under /explain, and so has the console.
 
@@ -61,6 +61,9 @@ A broker remembers 500 different incidents of clients, and 500 errors that clien
 
 *metadata-stale* (problem)
 	The answering broker has no controller quorum. Leaders, ISRs and the state of brokers are unknown.
+
+*broker-unreachable* (problem)
+	A broker that is not fenced does not answer the sweep, or the command cannot reach its advertised address.
 
 *controller-unstable* (warning)
 	The sweep found at least five controller elections in 10 minutes that no restart explains.
