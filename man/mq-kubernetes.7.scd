@@ -78,7 +78,7 @@ Each upgrade restarts only one StatefulSet. With separate brokers, repeat the up
 
 The chart refuses to begin a roll while a pod is not ready, because Kubernetes would stop a second one. *helm rollback* and *kubectl rollout restart* skip these checks. So go back with another upgrade, and restart with a changed value in *podAnnotations*.
 
-A setting that stops the start takes down the first pod, and the roll stops there. Read *kubectl logs*, upgrade with the corrected value, and delete that pod. Do so soon, because any other pod that restarts reads the same file.
+A setting that stops the start takes down the first pod, and the roll stops there. Read *kubectl logs*, upgrade with the corrected value, and delete that pod. Do so soon, because any other pod that restarts reads the same file. If the pod belongs to mq-broker, add *--set upgrade.roll=mq-broker* to that upgrade, and *--set upgrade.roll=* to the next one.
 
 Tools that use *helm template*, such as Argo CD, give the chart no view of the cluster. Then name the set that may restart in *upgrade.roll*, check that all pods are ready, and run *mq broker check-empty* before you remove brokers.
 

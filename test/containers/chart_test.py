@@ -23,6 +23,7 @@ def test_wrong_values_are_refused_by_name():
     for value, name in {"broker.replicas=1": "broker", "controllers.storage.sise=1Gi": "sise", "controllers.replicas=2": "replicas",
                         "image=": "image is not set", "config.node.id=7": "config.node.id", "outside.type=LoadBalancer": "outside.host",
                         "controllers.broker=false": "brokers.replicas", "upgrade.roll=other": "upgrade.roll",
+                        "security.peer.secret=a,security.server.secret=a": "must differ",
                         "security.peer.issuerRef.name=a,security.server.issuerRef.name=a": "must differ"}.items():
         refused(f"{RENDER} --set {value}", name)
 
@@ -33,6 +34,11 @@ def test_a_node_takes_the_settings_without_security():
     words = " ".join(arguments(objects, "mq")).replace("(", "{").replace(")", "}").replace("/etc/mq/mq.toml", "plain.toml")
     printed = sh(f"NODE_ID=2 POD_NAME=mq-2 CPUS=1 ZONE= HOST_IP=127.0.0.1; mq {words} --print-config")
     assert "50000000000" in printed and "OUTSIDE=127.0.0.1:31002" in printed
+
+
+def test_hooks_run_where_the_controllers_may_run():
+    pod = rendered("--set 'controllers.nodeSelector.pool=mq,controllers.tolerations[0].key=mq'")["Pod", "mq-test"]["spec"]
+    assert (pod["nodeSelector"], pod["tolerations"], pod["restartPolicy"]) == ({"pool": "mq"}, [{"key": "mq"}], "Never")
 
 
 def test_only_one_set_rolls():

@@ -34,6 +34,14 @@ volumes:
   {{- end }}
 {{- end }}
 
+{{/* What the pods of hooks have. They run on the controllers' hosts, because others may be tainted or unable to run the image. */}}
+{{- define "mq.commandPod" -}}
+restartPolicy: Never
+nodeSelector: {{ toJson .Values.controllers.nodeSelector }}
+tolerations: {{ toJson .Values.controllers.tolerations }}
+{{ include "mq.podBasics" . }}
+{{- end }}
+
 {{/* What all containers have. It ends within the list `volumeMounts`. */}}
 {{- define "mq.containerBasics" -}}
 image: {{ required "image is not set; build one from etc/Containerfile, and pass --set image=NAME:TAG" .Values.image | quote }}

@@ -1,6 +1,9 @@
 {{- if and .Values.security.peer.issuerRef (deepEqual .Values.security.peer.issuerRef .Values.security.server.issuerRef) }}
   {{- fail "security.peer.issuerRef must differ from security.server.issuerRef, or a client could join as a node" }}
 {{- end }}
+{{- if and .Values.security.peer.secret (eq .Values.security.peer.secret .Values.security.server.secret) }}
+  {{- fail "security.peer.secret must differ from security.server.secret, or a client could join as a node" }}
+{{- end }}
 {{- range $kind := list "server" "peer" }}
 {{- $given := get $.Values.security $kind }}
 {{- if and $.Values.security.enabled $given.issuerRef }}

@@ -19,8 +19,7 @@ spec:
   activeDeadlineSeconds: 240
   template:
     spec:
-      restartPolicy: Never
-      {{- include "mq.podBasics" . | nindent 6 }}
+      {{- include "mq.commandPod" . | nindent 6 }}
       containers: {{- include "mq.command" (list . "check" (print "broker check-empty " (join " " $departing))) | nindent 8 }}
 {{- end }}
 ---
@@ -33,8 +32,7 @@ metadata:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 spec:
-  restartPolicy: Never
-  {{- include "mq.podBasics" . | nindent 2 }}
+  {{- include "mq.commandPod" . | nindent 2 }}
   initContainers:
     {{- include "mq.command" (list . "health" "cluster health --wait 120") | nindent 4 }}
     {{- include "mq.command" (list . "produce" "produce helm-test-$(POD_UID) --create --file /etc/mq/profiles.toml") | nindent 4 }}
