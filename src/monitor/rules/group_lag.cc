@@ -436,7 +436,9 @@ class LagRules {
     int64_t records = 0, waitingMs = 0, patienceMs = 0;
     for (const Lagging& one : lagging_) {
       records += one.records;
-      waitingMs = std::max(waitingMs, one.waitingMs);
+      // A consumer that was up to date at its last commit has paused, and is not slow.
+      const bool hasPaused = one.waitingMs - one.stalledMs < kPatienceMinMs;
+      waitingMs = std::max(waitingMs, hasPaused ? one.stalledMs : one.waitingMs);
       patienceMs = std::max(patienceMs, patienceMsOf(one.owner));
     }
     const auto keepsUp = [&](std::string summary) {
