@@ -15,6 +15,11 @@ namespace mq::kafka {
 namespace {
 
 constexpr Duration kSweepEvery = 1s;
+
+// Each API adds 4 kB to /metrics, and most clusters use neither telemetry, share groups nor streams groups.
+bool isShownOnceUsed(const Api& api) {
+  return api.name.contains("Telemetry") || api.name.contains("Share") || api.name.contains("Streams");
+}
 constexpr Duration kDrainAtMost = 2s;
 constexpr size_t kShardMemoryMin = 256 << 10;  // below this a shard could not hold a few ordinary requests
 
@@ -51,6 +56,7 @@ Server::Server(Shard& shard, ServerOptions options, controller::MetadataFeed& fe
       tasks_(shard.log(), "kafka-task") {
   if (options_.plainBatches == nullptr) options_.plainBatches = std::make_shared<PlainBatches>();
   for (const Api& api : apis()) {
+    if (isShownOnceUsed(api)) continue;
     apiRegistrations_.push_back(metrics.add(apiMetrics_[indexOf(api)], {.value = std::string(api.name)}));
   }
   metrics_.requestMemoryLimit.set(static_cast<int64_t>(requestMemoryOfShard(settings(), shard.count())));
@@ -133,8 +139,16 @@ void Server::requireCurrentMetadata() const {
 }
 
 Co<void> Server::sweep() {
+  std::vector<const Api*> unused;
+  for (const Api& api : apis())
+    if (isShownOnceUsed(api)) unused.push_back(&api);
   for (;;) {
     co_await shard().after(kSweepEvery);
+    std::erase_if(unused, [this](const Api* api) {
+      if (metrics(*api).requests.value == 0) return false;
+      apiRegistrations_.push_back(registry_.add(metrics(*api), {.value = std::string(api->name)}));
+      return true;
+    });
     pool_.trim();
     if (shard().index() == 0) options_.plainBatches->trim();
     Instant now = shard().now();
