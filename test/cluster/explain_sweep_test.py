@@ -58,7 +58,7 @@ def test_every_view_shows_the_errors_of_clients():
         assert [one["subject"]["name"] for one in node.api.get("/explain")["findings"] if one["cause"] == "consumer-absent"] == ["far", "near"]
         assert eventually(lambda: "group far" in node.mq("doctor", check=False).stdout, 60)
         assert "consumer-absent" in [one["check"] for one in node.api.get("/doctor")["findings"]]
-        assert eventually(lambda: re.search(rb"(?m)^mq_findings_problems [1-9]", node.api.request("GET", "/metrics").body), 60)
+        assert eventually(lambda: re.search(rb"(?ms)^mq_findings_problems [1-9].*^mq_findings_warnings [1-9]", node.api.request("GET", "/metrics").body), 60)
 
         node.mq("topic", "trim", "twin", "--before", "20", "--yes")
         assert eventually(lambda: b'{group="far",topic="twin"} 10\n' in node.api.request("GET", "/metrics").body, 60)

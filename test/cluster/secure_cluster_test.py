@@ -129,6 +129,7 @@ def migrate(old):
         sh("mq topic create moved -p 6 -r 3")
         secure.add_user("app", "--producer --topic moved")
         moved = Load(secure, "moved", flags=secure.login_flags("app").split())
+        sh("mq consume moved -n 1")  # the restarts must meet a producer that has started
         counts = {"t": load.end()}
         assert step() == set()
         counts["moved"] = moved.end()

@@ -168,6 +168,8 @@ QUIET = {
     "mq_connections_idle_closed": "minutes of silence: kafka/connection_test",
     "mq_fetch_decompressed_batches": "a client that cannot lz4: kafka/fetch_test",
     "mq_fetch_decompressed_bytes": "the same",
+    "mq_findings_problems": "a staged incident: explain_sweep_test",
+    "mq_findings_warnings": "the same",
     "mq_fetch_sessions": "librdkafka has none: kafka/fetch_sessions_test",
     "mq_fetch_stalled_reads": "a disk that stands still: the simulation",
     "mq_fetches_waiting": "asked for while a consumer waits, below",

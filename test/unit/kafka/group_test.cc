@@ -516,7 +516,7 @@ TEST_CASE("FindCoordinator: one, many, and kinds that are not served") {
   CHECK(transaction.coordinators.at(0).nodeId == 1);
   auto share = client.call(wire::FindCoordinatorRequest{.keyType = 2, .coordinatorKeys = {"s"}}, 6);
   CHECK(share.coordinators.at(0).errorCode == Error::coordinatorNotAvailable);
-  CHECK(share.coordinators.at(0).errorMessage->find("not supported") != std::string::npos);
+  CHECK(share.coordinators.at(0).errorMessage->find("no share coordinator") != std::string::npos);
   CHECK(client.call(wire::FindCoordinatorRequest{.keyType = 9, .coordinatorKeys = {"g"}}, 4)
             .coordinators.at(0)
             .errorCode == Error::invalidRequest);

@@ -63,7 +63,7 @@ TEST_CASE("ApiVersions: ranges are the table's, Produce listed from 0, unstable 
     CHECK(entry->maxVersion == api.versions.last);
   }
   CHECK(entryOf(response, 22)->maxVersion == 5);
-  CHECK(entryOf(response, 71) == nullptr);
+  CHECK(entryOf(response, 83) == nullptr);
   // librdkafka 2.0.2 looks for these.
   CHECK(entryOf(response, 10)->minVersion == 0);
   CHECK(entryOf(response, 2)->minVersion <= 1);
