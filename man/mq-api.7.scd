@@ -970,7 +970,7 @@ This part is generated from the table that also gives /openapi.json.
 
 	Arguments:
 	- *contains* (string, optional): List only the items whose name contains this text.
-	- *state* (Empty|PreparingRebalance|CompletingRebalance|Assigning|Reconciling|Stable, optional): List only the groups in this state.
+	- *state* (Empty|PreparingRebalance|CompletingRebalance|Assigning|Reconciling|NotReady|Stable, optional): List only the groups in this state.
 	- *topic* (string, optional): List only the groups that have offsets for this topic.
 	- *sort* (group|state|coordinator|member\_count|lag|lag\_seconds, optional): Sort the whole list by this field. Items where it is null come last.
 	- *descending* (boolean, optional): With \`sort\`: the largest value first.
@@ -991,7 +991,7 @@ This part is generated from the table that also gives /openapi.json.
 
 	Result:
 	- *group* (string): The id of the group.
-	- *state* (string): Empty, PreparingRebalance, CompletingRebalance, Assigning, Reconciling or Stable.
+	- *state* (string): Empty, PreparingRebalance, CompletingRebalance, Assigning, Reconciling, NotReady or Stable.
 	- *type* (classic|consumer|streams|share): The group protocol.
 	- *protocol\_type* (string): Such as consumer or connect. It is empty if the group only has offsets.
 	- *protocol* (string or null): The assignor in use.
@@ -1131,6 +1131,17 @@ This part is generated from the table that also gives /openapi.json.
 	- *group* (string): The id of the group.
 	- *member* (string): The member id.
 	- *dry\_run* (boolean): Whether nothing was changed.
+
+*GET /groups/{group}/locks*
+	List the records that the members of a share group have received and not finished. Needs: Describe on the group; topics without Describe are left out.
+
+	Arguments:
+	- *group* (string): The id of the group.
+
+	Result:
+	- *locks* (list of ShareLock): At most 1,000 ranges, the oldest first.
+	- *omitted* (integer): How many further ranges there are.
+	- *unavailable\_brokers* (list of integer): The brokers that did not answer. Their part is missing.
 
 ## transactions
 
@@ -1906,7 +1917,7 @@ This part is generated from the table that also gives /openapi.json.
 
 *ListedGroup*
 	- *group* (string): The id of the group.
-	- *state* (string): Empty, PreparingRebalance, CompletingRebalance, Assigning, Reconciling or Stable.
+	- *state* (string): Empty, PreparingRebalance, CompletingRebalance, Assigning, Reconciling, NotReady or Stable.
 	- *type* (classic|consumer|streams|share): The group protocol.
 	- *protocol\_type* (string): Such as consumer or connect. It is empty if the group only has offsets.
 	- *coordinator* (integer): The broker that coordinates the group.
@@ -2128,6 +2139,20 @@ This part is generated from the table that also gives /openapi.json.
 	- *value* (string or null): The value; null if it is secret.
 	- *source* (dynamic topic|dynamic group|dynamic broker|dynamic default broker|static broker|default): Where the value comes from.
 	- *where* (string or null): The file and line, variable or flag of a static value. Needs DescribeConfigs on the cluster.
+
+*ShareLock*
+	- *topic* (string): The topic.
+	- *partition* (integer): The partition.
+	- *first\_offset* (integer): The first record of the range.
+	- *last\_offset* (integer): Its last record.
+	- *state* (acquired|available|archiving): Held by a member, waiting for the next attempt, or waiting for its dead letter.
+	- *delivery\_count* (integer): The attempts so far, with the running one.
+	- *member* (string): The member that holds the lock, or empty.
+	- *client\_id* (string): Its client id.
+	- *host* (string): Its address.
+	- *held\_ms* (integer): For how long it has held the lock, with renewals.
+	- *open\_ms* (integer): The time since this leader first delivered or loaded the records.
+	- *due\_ms* (integer or null): The time until the lock or the back-off ends.
 
 *Subject*
 	- *kind* (cluster|broker|topic|group|client): The kind of the subject.
