@@ -276,7 +276,7 @@ def test_rights():
 
         assert eve.items("/groups") == eve.items("/transactions") == eve.items("/hanging-transactions") == []
         for path in ("/groups/g", "/groups/none", "/groups/g/lag", "/groups/g/curve", "/groups/g/history", "/groups/g/offsets", "/explain/group/g",
-                     "/transactions/tx", "/topics/open/partitions/0/producers", "/hanging-transactions?topic=open"):
+                     "/groups/g/locks", "/transactions/tx", "/topics/open/partitions/0/producers", "/hanging-transactions?topic=open"):
             eve.get(path, status=403)
         assert eventually(lambda: viewer.items("/transactions"), WITHIN)
         for user in (eve, viewer):

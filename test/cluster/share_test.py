@@ -44,10 +44,11 @@ class Reply(io.BytesIO):
 
 
 class Worker(Raw):
-    """Resets the group to offset 0 of the topic `jobs`, and then keeps one share session."""
+    """Resets the group to `start` in the topic `jobs`, and then keeps one share session."""
 
-    def __init__(self, node, group="workers", partitions=1):
+    def __init__(self, node, group="workers", partitions=1, member="member", start=0):
         super().__init__(node.port, timeout=60)
+        self.member, self.start = member, start
         self.group, self.partitions, self.epoch, self.throttle_ms = group, partitions, 0, 0
         self.topic = eventually(self.reset, within=60)
         assert self.topic
@@ -61,7 +62,7 @@ class Worker(Raw):
 
     def reset(self):
         self.call(10, 3, b"\0")
-        error, reply = self.call(91, 0, structs([text("jobs") + structs([struct.pack(">iq", p, 0) for p in range(self.partitions)])]))
+        error, reply = self.call(91, 0, structs([text("jobs") + structs([struct.pack(">iq", p, self.start) for p in range(self.partitions)])]))
         if error:
             return None
         reply.length()
@@ -73,7 +74,7 @@ class Worker(Raw):
         batches = structs([struct.pack(">qqbb", offset, offset, 2, kind) for offset, kind in acks])
         named = [struct.pack(">i", p) + batches for p in range(self.partitions) if acks or self.epoch == 0]
         limits = struct.pack(">6ib?", self.epoch, 0, 0, records << 12, records, 0, 1, records == 0)
-        error, reply = self.call(78, 2, text("member") + limits + structs([self.topic + structs(named)]) + structs([]))
+        error, reply = self.call(78, 2, text(self.member) + limits + structs([self.topic + structs(named)]) + structs([]))
         if error:
             return [error]
         self.epoch += 1
