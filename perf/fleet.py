@@ -6,6 +6,7 @@ size needs about 5 GB of memory. The exit status is 1 if a request fails or the 
 """
 import argparse
 import collections
+import concurrent.futures
 import contextlib
 import functools
 import json
@@ -27,6 +28,7 @@ from wire import eventually, read_metadata  # noqa: E402
 PATIENCE_SECONDS = 600
 TOPICS_PER_REQUEST = 10
 OFFSETS_PER_GROUP = 10_000
+COMMITS_AT_ONCE = 6
 OFFSET_COMMIT, FIND_COORDINATOR, CREATE_TOPICS = 8, 10, 19
 COORDINATOR_NOT_READY = {14, 15, 16}
 
@@ -139,9 +141,9 @@ class Fleet:
         groups = max(count // (len(topics) * self.partitions), 1)
         count = groups * len(topics) * self.partitions
         before = sum(self.memory())
-        with self.stage(f"commit {count:,} offsets"):
-            for number in range(groups):
-                wait_for("a coordinator", functools.partial(self.commit, f"group-{number}", offsets), 0.1)
+        commits = [functools.partial(self.commit, f"group-{number}", offsets) for number in range(groups)]
+        with self.stage(f"commit {count:,} offsets"), concurrent.futures.ThreadPoolExecutor(COMMITS_AT_ONCE) as pool:
+            list(pool.map(lambda commit: wait_for("a coordinator", commit, 0.1), commits))
         self.idle("idle with offsets", 20)
         print(f"  {(sum(self.memory()) - before) / count:.0f} bytes of memory for each offset")
 

@@ -11,7 +11,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "test" / "c
 from fleet import cpu_seconds, pid_of  # noqa: E402
 from quorum import Quorum  # noqa: E402
 
-RECORDS, RECORD_BYTES = 300_000, 1000
+RECORDS, RECORD_BYTES = 200_000, 1000
 GIGABYTES = RECORDS * RECORD_BYTES / 1e9
 
 
