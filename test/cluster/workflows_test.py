@@ -246,6 +246,9 @@ def test_what_acls_hide_is_not_taken_for_absent():
         run(node, "acl add --allow ops --op read -t t -t __transaction_state")
         api_of(node, "ops").post(path, status=409)
         refuses(line, 6, "may still commit")
+        run(node, "acl add --allow ops --op describe --transactional-id *")
+        run(node, "acl add --deny ops --op describe --transactional-id x")
+        refuses(line, 6, "may still commit")
 
 
 class Dying(Session):
@@ -272,3 +275,21 @@ def test_commands_repeat_a_request_whose_broker_dies():
             node.mq(*line.split(), "-b", proxy.address)
             assert not keys, (line, keys)
         assert not rows(run(node, "txn producers --open -J"))
+
+
+def lose_response(node, proxy, line, key):
+    Dying.doomed = {key}
+    result = node.mq(*line.split(), "-b", proxy.address)
+    assert not Dying.doomed, line
+    return result.stdout
+
+
+def test_a_repeated_removal_reports_its_success():
+    with Node(*SMALL, *flags(PATIENT), start=False) as node, Proxy(node, Dying) as proxy:
+        run(node.start(), "topic create t -p 1")
+        for group in "gh":
+            run(node, f"group seek {group} t=end")
+        member = ClassicMember(node, "g", "t").join()
+        assert "removed" in lose_response(node, proxy, f"group kick g {member.id} --yes", 13)
+        assert lose_response(node, proxy, "group delete g --yes", 42) == "deleted g\n"
+        assert lose_response(node, proxy, "group delete-offsets h t --yes", 47) == "deleted t 0 0\n"
