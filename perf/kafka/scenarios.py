@@ -109,7 +109,8 @@ def fan_out(run: Run) -> Figures:
         for _ in range(2):
             reader = stack.enter_context(subprocess.Popen(["kcat", "-Cq", "-b", run.cluster.brokers, "-t", topic, "-f", ""]))
             stack.callback(reader.kill)
-        return load.measure(run.cluster, topic, f"latency --rate 50000 --linger-ms 5 --warmup 0 --seconds {run.sizes.latency_seconds}")
+        figures = load.measure(run.cluster, topic, f"latency --rate 50000 --linger-ms 5 --warmup 0 --seconds {run.sizes.latency_seconds}")
+    return figures
 
 
 def restart_seconds(cluster: Cluster, topic: str) -> float:

@@ -23,6 +23,7 @@ class AvroNumber {
 
   Number read(std::string_view bytes) {
     Number number = 0;
+    // NOLINTNEXTLINE(bugprone-suspicious-stringview-data-usage): the size follows
     avro_reader_memory_set_source(reader_.get(), bytes.data(), std::ssize(bytes));
     if (avro_value_read(reader_.get(), &value_) != 0 || (value_.iface->*get)(value_.iface, value_.self, &number) != 0)
       fail(MQ_REFUSED, "a number is not valid");

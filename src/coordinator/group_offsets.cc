@@ -77,6 +77,7 @@ kj::Promise<Result<ShareStateResults>> shareStates(Shard& from, const Coordinato
                                                    const metadata::Image& image, ShareStateCalls calls,
                                                    Duration limit) {
   const std::optional<int32_t> index = coordinatorPartitionOf(image, calls.front().group);
+  // NOLINTNEXTLINE(clang-analyzer-core.NonNullParamChecker): there is an index only if the topic exists
   const NodeId leader = index ? image.topic(kOffsetsTopic)->partition(*index)->leader : kNoNode;
   if (leader == kNoNode) return Result<ShareStateResults>(Error::coordinatorNotAvailable);
   if (leader == node.id || node.others == nullptr) return shareStatesHere(from, node.shards, image, std::move(calls));

@@ -139,7 +139,7 @@ Co<Result<replica::Fetched>> readOriginals(Shard& shard, replica::Partition& sou
       const Error error = slice.error == Error::none ? Error::offsetNotAvailable : slice.error;
       co_return failure(error, "offset {} of {} cannot be read for the copy ({})", from, source.name(), error);
     }
-    std::vector<storage::ColdRange> cold(1, std::move(slice.cold));
+    std::vector<storage::ColdRange> cold(1, slice.cold);
     co_await storage::load(shard, std::move(cold));
   }
 }

@@ -256,7 +256,7 @@ Error SharePartition::acquire(replica::Partition& replica, Offset from, Subscrip
 Co<void> SharePartition::readFromDisk(storage::ColdRange cold) {
   const auto self = shared_from_this();
   isReadingDisk_ = true;
-  std::vector<storage::ColdRange> ranges(1, std::move(cold));
+  std::vector<storage::ColdRange> ranges(1, cold);
   const bool isLoaded = co_await storage::load(environment_.shard, std::move(ranges));
   diskReads_ += isLoaded ? 1 : storage::kLoadsMax;
   isReadingDisk_ = false;

@@ -6,7 +6,7 @@ import shlex
 import struct
 
 from api import api_node
-from group_members import LONG_MS, PATIENT, ClassicMember, Outsider, append, until_ready
+from group_members import LONG_MS, PATIENT, ClassicMember, Outsider, append
 from logins import flags
 from node import Node, free_port
 from quorum import Quorum

@@ -60,6 +60,7 @@ std::vector<Buffer> fuzzSeeds() {
   const std::string avro = "\4hi\0\0\x80?\4\xff\1\x81\1\2\2k\6\0\0"s;
   std::vector<Buffer> seeds;
   for (const std::string& record :
+       // NOLINTNEXTLINE(performance-inefficient-string-concatenation): it runs once
        {"\0"s + avro + "\2" + avro + "\x0a\5", "\1\0\x0a\2hi\x12\2\x38\0\x1a\2\1\2\x22\4\x08\1\x12\0\x53\x54"s,
         "\1\2\0\x2a\4\x08\1\x10\1\x42\4\x32\2\x0a\0\x4a\5\x0a\1\xff\x18\2"s, "\2{\"a\": [1.50, \"\\n\"]}"s}) {
     for (const std::string& seed :

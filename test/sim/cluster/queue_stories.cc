@@ -404,7 +404,8 @@ class QueueStory {
     for (ShareSession& each : all) {
       each.partitions = {0, 1};
       each.next.maxWaitMs = 10'000;
-      each.next.maxRecords = each.next.shareAcquireMode = 1;
+      each.next.maxRecords = 1;
+      each.next.shareAcquireMode = 1;
       waiting.push_back(each.fetch());
       co_await world_.sleep(100ms);
     }
