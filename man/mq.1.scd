@@ -156,6 +156,9 @@ mq - a distributed log that speaks Kafka's protocol
 *mq-security*(7)
 	Secure a cluster with TLS, logins, ACLs and quotas.
 
+*mq-sizing*(7)
+	Estimate the cores, memory, disk and network of a cluster.
+
 *mq-telemetry*(7)
 	Collect the metrics of producers and consumers.
 
