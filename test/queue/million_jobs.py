@@ -90,9 +90,13 @@ def run(cluster, workers, options):
             return sum(row["committed"] or 0 for row in describe(cluster).get("partitions", [])) >= count
         assert eventually(is_reached, 300, 0.3), f"the starts stay below {count}: {describe(cluster).get('partitions')}\n{cluster.logs()}"
 
+    def members():
+        workers.assert_alive()
+        return [member["clientId"] for member in describe(cluster).get("members", [])]
+
     for slot in range(options.workers):
         workers.start(slot)
-    assert eventually(lambda: len(describe(cluster).get("members", [])) >= options.workers, 300, 1), workers.assert_alive()
+    assert eventually(lambda: len(members()) >= options.workers, 300, 1), f"only {members()} have joined\n{cluster.logs()}"
     began = time.monotonic()
     # Each round has jobs of its own, so that every kill hits busy workers on a machine of any speed.
     for number in range(options.kills):
