@@ -433,12 +433,12 @@ class LagRules {
   }
 
   void explainPace() {
-    int64_t records = 0, waitingMs = 0, patienceMs = 0;
+    int64_t records = 0, waitingMs = 0, patienceMs = 0, pausedMs = kPatienceMaxMs;
     for (const Lagging& one : lagging_) {
       records += one.records;
-      // A consumer that was up to date at its last commit has paused, and is not slow.
-      const bool hasPaused = one.waitingMs - one.stalledMs < kPatienceMinMs;
-      waitingMs = std::max(waitingMs, hasPaused ? one.stalledMs : one.waitingMs);
+      waitingMs = std::max(waitingMs, one.waitingMs);
+      // The lag that builds up while nobody fetches says nothing about the consumer's speed.
+      pausedMs = std::min(pausedMs, readers_.at(one.owner).isFetching || isShare() ? 0 : one.stalledMs);
       patienceMs = std::max(patienceMs, patienceMsOf(one.owner));
     }
     const auto keepsUp = [&](std::string summary) {
@@ -463,7 +463,7 @@ class LagRules {
     }
     // The second test keeps old timestamps alone from making a group slow.
     if (waitingMs < patienceMs ||
-        1000.0 * static_cast<double>(records) / rates_->consumed < static_cast<double>(patienceMs))
+        1000.0 * static_cast<double>(records) / rates_->consumed < static_cast<double>(patienceMs + pausedMs))
       return keepsUp(fmt::format("The group is less than {} behind.", spanText(patienceMs)));
     LagRates latest = group_.curve.rates(present_, kLatestRatesMs).value_or(*rates_);
     latest.consumed = std::max(latest.consumed, rates_->consumed);
