@@ -14,7 +14,7 @@ bool needsGreetings(const controller::Request& request, const controller::Contro
   const auto* registration = std::get_if<controller::BrokerRegistration>(&request);
   if (registration == nullptr || controller == nullptr) return false;
   const metadata::Broker* before = controller->image()->broker(registration->id);
-  return before != nullptr && (before->peer != registration->peer || !isIpAddress(before->peer.host));
+  return !isIpAddress(registration->peer.host) || (before != nullptr && before->peer != registration->peer);
 }
 
 }  // namespace

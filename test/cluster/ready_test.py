@@ -86,6 +86,9 @@ def test_nodes_join_although_their_names_are_stale_or_unknown():
             node.prefix = ["env", f"LD_PRELOAD={library}", "ASAN_OPTIONS=verify_asan_link_order=0"]
         cluster.start(60)
         assert "moved.invalid" in cluster[1].log_path.read_text()
+        cluster.mq("topic", "create", "t", "-p", "3", "-r", "3", "-c", "min.insync.replicas=3")
+        for partition in "012":
+            cluster.mq("produce", "t", "-p", partition, input="replicated\n")
 
 
 def test_a_file_overrides_the_addresses_of_the_image_and_variables_override_the_file():
