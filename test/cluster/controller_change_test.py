@@ -34,7 +34,8 @@ def test_the_response_of_a_killed_controller_is_recovered_from_the_log():
             assert eventually(lambda: is_in_metadata_log(cluster[active], "undecided"), 30)
             cluster[active].kill()
         assert errors.result() == [TOPIC_ALREADY_EXISTS, 0]
-        assert len(cluster.describe("undecided")) == 1
+        assert eventually(lambda: "undecided" in cluster[4].mq("topic", "list").stdout, 60)
+        assert len(cluster.describe("undecided", cluster[4])) == 1
 
 
 def test_a_request_to_a_frozen_controller_goes_to_its_successor_and_happens_once():

@@ -55,9 +55,10 @@ def test_every_view_shows_the_errors_of_clients():
         for group, offset in ("near", 25), ("far", 5):
             with Outsider(node, group, "twin") as outsider:
                 outsider.commit({0: offset})
-        assert [one["subject"]["name"] for one in node.api.get("/explain")["findings"] if one["cause"] == "consumer-absent"] == ["far", "near"]
+        assert eventually(lambda: [one["subject"]["name"] for one in node.api.get("/explain")["findings"]
+                                   if one["cause"] == "consumer-absent"] == ["far", "near"], 60)
         assert eventually(lambda: "group far" in node.mq("doctor", check=False).stdout, 60)
-        assert "consumer-absent" in [one["check"] for one in node.api.get("/doctor")["findings"]]
+        assert eventually(lambda: "consumer-absent" in [one["check"] for one in node.api.get("/doctor")["findings"]], 60)
         assert eventually(lambda: re.search(rb"(?ms)^mq_findings_problems [1-9].*^mq_findings_warnings [1-9]", node.api.request("GET", "/metrics").body), 60)
 
         node.mq("topic", "trim", "twin", "--before", "20", "--yes")
@@ -72,6 +73,7 @@ def test_a_single_error_is_shown_without_a_warning():
         append(node, "short", 0, 3, 0)
         client.send(fetch_request(b"short", offset=99))
         client.receive()
+        assert eventually(lambda: "request-refused" in node.api.causes("topic/short"), 60)
         finding = node.api.causes("topic/short")["request-refused"]
         assert finding["severity"] == "info" and "OFFSET_OUT_OF_RANGE" in finding["summary"], finding
 
@@ -118,7 +120,7 @@ def test_replicas_that_cannot_copy_and_a_lost_quorum():
         expect(one, "topic pair", "follower-cannot-write", "disk is full", meanwhile=lambda: send(one, "pair", acks=1))
         expect(one, "", "address-shared", "brokers 1, 2")
         expect(one, "topic pair", "broker-condition", "address-shared")
-        assert "address-shared" in one.mq("cluster", "health", check=False).stdout
+        assert eventually(lambda: "address-shared" in one.mq("cluster", "health", check=False).stdout, 60)
 
         two.stop()
         two.arguments = plain

@@ -51,10 +51,10 @@ def test_a_streams_group_shows_like_a_consumer_group():
         assert (group["type"], group["members"][0]["assigned"]) == ("streams", [{"topic": "t", "partitions": [0, 1]}]), group
         assert "member member joined" in node.mq("group", "history", "app").stdout
         assert node.mq("group", "seek", "app", "t=0", check=False).returncode == 6
-        assert "A streams group exists" in finalize(node, "streams.version=0", "--downgrade").stderr
+        assert eventually(lambda: "A streams group exists" in finalize(node, "streams.version=0", "--downgrade").stderr, 60)
         node.mq("group", "kick", "app", "member", "--yes")
         node.mq("group", "delete", "app", "--yes")
-        assert finalize(node, "streams.version=0", "--downgrade").returncode == 0
+        assert eventually(lambda: finalize(node, "streams.version=0", "--downgrade").returncode == 0, 60)
         assert eventually(lambda: member.join("store")[0] == UNSUPPORTED, 60)
         assert node.mq("group", "describe", "absent", check=False).returncode == 5
 

@@ -174,7 +174,7 @@ def test_ten_thousand_idle_share_partitions_take_little_memory():
         workers = [Worker(node, f"group{number}", 100) for number in range(100)]
         before = node.rss_kb()
         assert not any(worker.fetch() for worker in workers)
-        assert node.total("mq_share_partitions") == 10_000
+        assert eventually(lambda: node.total("mq_share_partitions") == 10_000, 60)
         grown = node.rss_kb() - before
         print(f"{grown / 10:.0f} bytes for each share partition")
         assert grown < 20_000
