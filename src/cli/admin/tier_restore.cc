@@ -206,6 +206,18 @@ class Restore {
     return groups;
   }
 
+  // Adding a partition causes no new copy of the starts. Without a start, the group would skip its records.
+  void startAddedPartitions(StoredOffsets& starts) const {
+    for (const RestoredTopic& topic : topics_) {
+      for (const auto& partition : topic.result.partitions) {
+        const auto next = starts.lower_bound({partition.topic, partition.partition});
+        const bool isBeyond = next == starts.end() || next->first.topic != partition.topic;
+        if (isBeyond && next != starts.begin() && std::prev(next)->first.topic == partition.topic)
+          starts[{partition.topic, partition.partition}].offset = 0;
+      }
+    }
+  }
+
   void restoreGroupOffsets() {
     const auto copied = tiers_.require(tier::Action::groupOffsets, requestOf(false), "cannot read the group offsets");
     for (const std::string& note : copied.notes) complain(note);
@@ -224,6 +236,7 @@ class Restore {
     groups = cappedOffsets(copied.shareStarts);
     stored = 0;
     for (auto& [group, starts] : groups) {
+      startAddedPartitions(starts);
       awaitTopics(group, starts);
       const GroupView view{.name = group, .type = "share"};
       for (const auto& present : positionsOf(tiers_.client(), view)) starts.erase(present.first);
