@@ -75,20 +75,36 @@ def test_a_single_node_is_in_sync_and_is_asked_without_a_proxy():
         wait_in_sync(node.spawn())
 
 
+def stale_resolver(cluster):
+    library = cluster[1].base / "stale.so"
+    subprocess.run(["cc", "-shared", "-fPIC", "-xc", "-", "-o", library, "-ldl"], input=STALE_RESOLVER, text=True, check=True)
+    return ["env", f"LD_PRELOAD={library}", "ASAN_OPTIONS=verify_asan_link_order=0"]
+
+
+def test_brokers_replicate_from_a_new_one_whose_name_is_unknown():
+    with Quorum(1, brokers=1, start=False) as cluster:
+        cluster[1].prefix = cluster[2].prefix = stale_resolver(cluster)
+        cluster.start(60)
+        new = cluster.add(3, start=False)
+        new.arguments += ["--set", f"peer.advertise=new.invalid:{new.peer_port}"]
+        new.prefix = cluster[1].prefix
+        cluster.start(60)
+        cluster.create("t", partitions=3, min_insync_replicas=3)
+        cluster.wait_in_sync("t")
+        for partition in "012":
+            cluster.mq("produce", "t", "-p", partition, input="replicated\n")
+
+
 def test_nodes_join_although_their_names_are_stale_or_unknown():
     with Quorum(1, start=False) as cluster:
-        library = cluster[1].base / "stale.so"
-        subprocess.run(["cc", "-shared", "-fPIC", "-xc", "-", "-o", library, "-ldl"], input=STALE_RESOLVER, text=True, check=True)
+        prefix = stale_resolver(cluster)
         for number, name in (2, "moved.invalid"), (3, "new.invalid"):
             node = cluster.add(number, start=False)
             node.arguments += ["--set", f"peer.advertise={name}:{node.peer_port}"]
         for node in cluster.nodes.values():
-            node.prefix = ["env", f"LD_PRELOAD={library}", "ASAN_OPTIONS=verify_asan_link_order=0"]
+            node.prefix = prefix
         cluster.start(60)
         assert "moved.invalid" in cluster[1].log_path.read_text()
-        cluster.mq("topic", "create", "t", "-p", "3", "-r", "3", "-c", "min.insync.replicas=3")
-        for partition in "012":
-            cluster.mq("produce", "t", "-p", partition, input="replicated\n")
 
 
 def test_a_file_overrides_the_addresses_of_the_image_and_variables_override_the_file():
