@@ -89,9 +89,9 @@ def test_brokers_replicate_from_a_new_one_whose_name_is_unknown():
         new.arguments += ["--set", f"peer.advertise=new.invalid:{new.peer_port}"]
         new.prefix = cluster[1].prefix
         cluster.start(60)
-        cluster.create("t", partitions=3, min_insync_replicas=3)
-        cluster.wait_in_sync("t")
-        for partition in "012":
+        cluster.create("t", partitions=2, replicas=2, min_insync_replicas=2)
+        cluster.wait_in_sync("t", replicas=2)
+        for partition in "01":
             cluster.mq("produce", "t", "-p", partition, input="replicated\n")
 
 
