@@ -95,6 +95,7 @@ def under_load(topic, stays_writable=True):
     with logs_on_failure():
         install()
         wait_ready()
+        until(f"mq topic list {OUTSIDE}")  # kube-proxy opens the node port a moment after the pods are ready
         mq(f"topic create {topic} -p 3 -r 3")
         line = f"""exec mq produce {topic} {OUTSIDE} --timeout 10m -o '%p %o %v\\n' -v -X debug=msg \
                    -X sticky.partitioning.linger.ms=0 > acknowledged 2> producer.log"""
