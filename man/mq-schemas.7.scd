@@ -61,7 +61,7 @@ _Avro_
 	A long is a number. A union of null and one type is just its value. Any other union names its branch, as in {"string":"7"}.
 
 _Protobuf_
-	Fields have their names from the schema, and 64-bit integers are strings. A field that is not set is left out, unless it cannot be told from its default. Timestamp, Duration, Struct, the wrappers and Confluent's Decimal have their short forms; Any is not unpacked. Extensions and unknown fields are bytes in the field @unknown.
+	Fields have their names from the schema, and 64-bit integers are strings. A field that is not set is left out, unless it cannot be told from its default. A map has the last value of each key, in the order of the keys as text. Timestamp, Duration, Struct, the wrappers and Confluent's Decimal have their short forms; Any is not unpacked. Extensions and unknown fields are bytes in the field @unknown.
 
 _JSON_
 	The text loses only its white space. It is not validated against its schema.

@@ -4,6 +4,8 @@
 #include <google/protobuf/unknown_field_set.h>
 #include <google/protobuf/wire_format_lite.h>
 
+#include <map>
+
 #include "protobuf_files.h"
 #include "text.h"
 
@@ -76,19 +78,25 @@ class ProtoPrinter {
 
   void writeField(const ProtoField* field) {
     if (!field->is_repeated()) return writeValue(field, kSingular);
-    out_.raw(field->is_map() ? "{" : "[");
-    for (int i = 0, count = reflection_.FieldSize(message_, field); i < count; ++i) {
-      if (field->is_map())
-        ProtoPrinter(reflection_.GetRepeatedMessage(message_, field, i), out_).writeMapEntry();
-      else
-        writeValue(field, i);
-    }
-    out_.close(field->is_map() ? '}' : ']');
+    if (field->is_map()) return writeMap(field);
+    out_.raw("[");
+    for (int i = 0, count = reflection_.FieldSize(message_, field); i < count; ++i) writeValue(field, i);
+    out_.close(']');
   }
 
-  void writeMapEntry() {
-    out_.key(scalarText(type_.map_key(), kSingular));
-    writeValue(type_.map_value(), kSingular);
+  // A dynamic message keeps all entries with the same key. The last one counts.
+  void writeMap(const ProtoField* field) {
+    const pb::Descriptor& entryType = *field->message_type();
+    const auto entry = [&](int i) { return ProtoPrinter(reflection_.GetRepeatedMessage(message_, field, i), out_); };
+    std::map<std::string, int> lastEntries;
+    for (int i = 0, count = reflection_.FieldSize(message_, field); i < count; ++i)
+      lastEntries[entry(i).scalarText(entryType.map_key(), kSingular)] = i;
+    out_.raw("{");
+    for (const auto& [key, i] : lastEntries) {
+      out_.key(key);
+      entry(i).writeValue(entryType.map_value(), kSingular);
+    }
+    out_.close('}');
   }
 
 #define MQ_PROTO_GET(Type) \

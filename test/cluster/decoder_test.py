@@ -97,6 +97,14 @@ def test_protobuf_types_with_a_form_of_their_own():
         assert shown == [{"d": "-0.01", "u": "2.000000001s", "v": [None], "b": False, "@unknown": "SAE="}], shown
 
 
+def test_a_protobuf_map_keeps_the_last_value_of_a_key():
+    files = folder_with({"1.proto": 'syntax = "proto3"; message M { map<string, int32> s = 1; map<int32, int32> n = 2; }'})
+    with Node() as node:
+        store(node, "t", [framed(1, bytes.fromhex("00 0a050a01611001 0a050a01621002 0a050a01611003 120408001004 12021005"))])
+        [record] = consume(node, "t", f"schema.dir={files}")
+        assert record["value"] == '{"s":{"a":3,"b":2},"n":{"0":5}}', record
+
+
 def test_bad_records_and_schemas_are_shown_as_bytes_with_the_reason():
     wide = "".join(f"optional int64 f{number} = {number};" for number in range(2, 2000))
     chain = "".join(f"message M{number} {{ optional M{number + 1} m = 1; }}" for number in range(3000))
