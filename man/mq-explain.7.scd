@@ -273,7 +273,7 @@ These findings need DescribeConfigs on the topic.
 	Assigned partitions have records but no committed offset. Their lag counts from the start of the log. The verdicts and mq\_group\_lag\_seconds leave out older records, because a consumer may have begun at the end.
 
 *nothing-assigned* (warning)
-	The members subscribe to topics, but none has a partition.
+	The members subscribe to topics, but none has a partition. For a streams group, the finding names the topics that are missing or have the wrong number of partitions.
 
 *records-skipped* (warning or info)
 	Records were deleted before the group had committed them, and it went on behind them. It is a warning for an hour.

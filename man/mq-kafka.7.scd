@@ -43,9 +43,9 @@ A data directory needs no formatting step.
 
 An application works with group.protocol=classic and with group.protocol=streams (KIP-1071). To switch, stop all its instances; the group keeps its offsets. *mq group* shows a streams group like a consumer group, with the source partitions of each member's active tasks.
 
-A streams group is NotReady and assigns nothing while a topic is missing or has the wrong number of partitions. The application logs the reason. The broker creates the internal topics as the member, which needs Create on them, Describe on all topics of the topology, and Read on the group.
+A streams group is NotReady and assigns nothing while a topic is missing or has the wrong number of partitions. *mq explain group* shows the reason, and the application logs it. The broker creates the internal topics as the member, which needs Create on them, Describe on all topics of the topology, and Read on the group.
 
-As in Kafka 4.4, a streams group cannot read a source pattern or change its topology. To change the topology, start the application once with group.protocol=classic. mq assigns no warm-up tasks and stores no topology descriptions. A topology may name 20,000 topics and read 100,000 partitions.
+As in Kafka 4.4, a streams group cannot read a source pattern or change its topology. To change the topology, start the application once with group.protocol=classic. mq assigns no warm-up tasks, places standby tasks without regard to racks or client tags, and stores no topology descriptions. A topology may have 4 MiB, name 20,000 topics and read 100,000 partitions.
 
 # SETTINGS AND TOOLS
 

@@ -69,6 +69,8 @@ Co<Result<GroupStatus>> groupStatus(Context& context, const Principal& principal
   const auto isDenied = [&](const std::string& topic) {
     return !context.allows(principal, security::onTopic(Operation::describe, topic));
   };
+  if (std::ranges::any_of(status->notReady.topics, isDenied))
+    status->notReady = {.reason = "The group uses a topic on which the permission Describe is missing."};
   for (coordinator::MemberStatus& member : status->members) {
     std::erase_if(member.subscribed, isDenied);
     const size_t hidden = std::erase_if(member.assigned, [&](const auto& topic) { return isDenied(topic.first); });

@@ -391,6 +391,10 @@ bool ConsumerGroup::isFree(const TopicId& topic, int32_t partition, const std::s
   return owner == owners_.end() || owner->second == forWhom;
 }
 
+Assignment ConsumerGroup::toRevoke(const std::string& id) const {
+  return without(members_.at(id).assigned, target_.at(id));
+}
+
 void ConsumerGroup::reconcile(const std::string& id, const std::optional<Assignment>& owned, const Now& now,
                               const Write& write) {
   Member& member = members_.at(id);
@@ -402,7 +406,7 @@ void ConsumerGroup::reconcile(const std::string& id, const std::optional<Assignm
   const Assignment& target = target_[id];
   CurrentAssignment next{
       .epoch = targetEpoch_, .previousEpoch = member.epoch, .state = 0, .assigned = {}, .pending = {}};
-  Assignment tooMuch = without(member.assigned, target);
+  Assignment tooMuch = toRevoke(id);
   Assignment missing = without(target, member.assigned);
   bool hasUnreleased = false;
   for (auto topic = missing.begin(); topic != missing.end();) {
@@ -421,6 +425,7 @@ void ConsumerGroup::reconcile(const std::string& id, const std::optional<Assignm
     if (hasUnreleased) next.state = static_cast<int8_t>(MemberState::unreleased);
     if (member.epoch == targetEpoch_) next.previousEpoch = member.previousEpoch;
   }
+  changeRoles(id, next.assigned);
   bool isSame = next.epoch == member.epoch && next.state == static_cast<int8_t>(member.state) &&
                 next.assigned == member.assigned && next.pending == member.pendingRevocation;
   if (!isSame) writeCurrent(id, next, write);

@@ -123,6 +123,10 @@ class ConsumerGroup {
   virtual config::ConsumerGroupSettings resolveSettings(const config::Overrides& overrides);
   // What a member must be assigned in order to read the topic.
   virtual TopicId assignedAs(const TopicId& topic) const { return topic; }
+  // What the member must give up before it gets more.
+  virtual Assignment toRevoke(const std::string& id) const;
+  // Amends the member's next assignment.
+  virtual void changeRoles(const std::string& /*id*/, Assignment& /*next*/) const {}
 
   // Records, one per kind; none: the key is deleted.
   void applyGroup(const wire::ConsumerGroupMetadataValue& value);

@@ -56,6 +56,11 @@ struct GroupStatus : GroupSummary {
   std::vector<Rebalance> history;
   WallMs loadedAt;  // by this coordinator
   WallMs now;       // on the coordinator's clock, as all times here
+  // Of a streams group in that state.
+  struct NotReady {
+    std::string reason;
+    std::vector<std::string> topics;  // that the reason may name
+  } notReady = {};
 };
 
 }  // namespace mq::coordinator

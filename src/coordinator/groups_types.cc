@@ -68,6 +68,12 @@ void Groups::streamsHeartbeat(const Caller& caller, const wire::StreamsGroupHear
                               Answer<StreamsHeartbeat> answer, Effects& effects) {
   const Result<std::optional<Topology>> topology = StreamsGroup::check(request);
   if (!topology) return effects.answer(std::move(answer), topology.failure());
+  // The group was deleted, or restored with only its offsets. GROUP_ID_NOT_FOUND would end the application.
+  if (const Group* group = find(request.groupId);
+      request.memberEpoch > 0 && (group == nullptr || (!group->consumer && group->isEmpty()))) {
+    return effects.answer(std::move(answer), failure(Error::unknownMemberId, "Member {} is not a member of group {}.",
+                                                     request.memberId, request.groupId));
+  }
   withGroup<StreamsGroup>(request.groupId, request.memberEpoch == 0 ? IfMissing::create : IfMissing::refuse,
                           std::move(answer), effects, [&](StreamsGroup& group) {
                             return group.streamsHeartbeat(caller, request, *topology, now, writer(effects), effects);

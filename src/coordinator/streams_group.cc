@@ -11,6 +11,14 @@
 namespace mq::coordinator {
 namespace {
 
+constexpr size_t kStreamsRecordBytesMax = 4 << 20;  // of a topology, and of a member with its tags
+constexpr int64_t kNoTasksHash = -1;
+
+bool hasTask(const Assignment& tasks, const TopicId& id, int32_t partition) {
+  const auto found = tasks.find(id);
+  return found != tasks.end() && found->second.contains(partition);
+}
+
 // The fields that a consumer's heartbeat has too.
 wire::ConsumerGroupHeartbeatRequest commonFieldsOf(const StreamsGroup::Request& request) {
   wire::ConsumerGroupHeartbeatRequest common{.groupId = request.groupId,
@@ -54,16 +62,10 @@ Result<StreamsHeartbeat> StreamsGroup::streamsHeartbeat(const Caller& caller, co
                    "the application once with group.protocol=classic, which keeps its offsets.");
   }
   resolve(now.image);
-  hashedAt_ = -1;  // the end of the initial delay changes the hash too
+  // A static member stays in the group after it has left, with a negative epoch.
+  if (std::ranges::all_of(members_, [](const auto& member) { return member.second.epoch < 0; })) shutdownBy_.reset();
   wire::ConsumerGroupHeartbeatRequest common = commonFieldsOf(request);
-  if (request.activeTasks) {
-    for (const Role role : {Role::active, Role::standby}) {
-      for (const auto& tasks : role == Role::active ? *request.activeTasks : *request.standbyTasks) {
-        if (const auto number = numbers_.find(tasks.subtopologyId); number != numbers_.end())
-          common.topicPartitions->push_back({idOf(number->second, role), tasks.partitions});
-      }
-    }
-  }
+  if (request.activeTasks) toTopicList(ownedTasks(request), *common.topicPartitions);
   const auto result = heartbeat(caller, common, now, write, effects,
                                 [&] { return updateClient(caller, request, topology, now, write, effects); });
   if (!result) return result.failure();
@@ -90,6 +92,20 @@ Result<StreamsHeartbeat> StreamsGroup::streamsHeartbeat(const Caller& caller, co
   return StreamsHeartbeat{std::move(response), resolved_.missingTopics, own_.heartbeatMs};
 }
 
+// A member that has missed a promotion still reports the standby task, and must not be fenced for it.
+Assignment StreamsGroup::ownedTasks(const Request& request) const {
+  const auto member = members_.find(request.memberId);
+  if (member == members_.end()) return {};
+  Assignment owned;
+  for (const Role role : {Role::active, Role::standby}) {
+    for (const auto& tasks : role == Role::active ? *request.activeTasks : *request.standbyTasks) {
+      if (const auto number = numbers_.find(tasks.subtopologyId); number != numbers_.end())
+        owned[idOf(number->second, role)].insert(tasks.partitions.begin(), tasks.partitions.end());
+    }
+  }
+  return withoutPromoted(std::move(owned), member->second.assigned);
+}
+
 // A member may still hold a task that the topics no longer give.
 Result<void> StreamsGroup::checkOwnedTasks(const Request& request) const {
   if (!request.activeTasks) return {};
@@ -113,7 +129,7 @@ Result<void> StreamsGroup::checkOwnedTasks(const Request& request) const {
 // Returns whether the target may have to change.
 Result<bool> StreamsGroup::updateClient(const Caller& caller, const Request& request,
                                         const std::optional<Topology>& topology, const Now& now, const Write& write,
-                                        const Effects& effects) {
+                                        Effects& effects) {
   if (auto valid = checkOwnedTasks(request); !valid) return valid.failure();
   const auto known = clients_.find(request.memberId);
   const bool isNew = known == clients_.end();
@@ -139,17 +155,20 @@ Result<bool> StreamsGroup::updateClient(const Caller& caller, const Request& req
   if (topology && !topology_) records.push_back(recordOf(Kind::topology, {}, writeValue(*topology)));
   if (isNew || profile != known->second.profile)
     records.push_back(recordOf(Kind::member, request.memberId, writeValue(profile)));
+  const size_t bytesMax = std::min(effects.batchBytesMax, kStreamsRecordBytesMax);
   for (const LogRecord& one : records) {
-    if (one.sizeBytes() <= effects.batchBytesMax) continue;
+    if (one.sizeBytes() <= bytesMax) continue;
     return failure(Error::invalidRequest, "The topology or the client tags need {} bytes; the limit is {}.",
-                   one.sizeBytes(), effects.batchBytesMax);
+                   one.sizeBytes(), bytesMax);
   }
-  if (isEmpty()) {
-    delayedUntil_ = now.instant + std::chrono::milliseconds(own_.initialDelayMs);
-    shutdownBy_.reset();
-  }
+  if (isEmpty()) delayedUntil_ = now.instant + std::chrono::milliseconds(own_.initialDelayMs);
   for (LogRecord& one : records) write(std::move(one));
-  resolve(now.image);
+  if (const int64_t hash = metadataHash(now); hash != hash_ && !changesTarget) {
+    bump(hash == kNoTasksHash    ? "the topics no longer fit the topology"
+         : hash_ == kNoTasksHash ? "the group became ready to assign tasks"
+                                 : "the source topics or the number of standbys changed",
+         hash, now, write, effects);
+  }
 
   auto takeOffsets = [&](const auto& reported, TaskOffsets& into) {
     if (!reported) return;
@@ -191,21 +210,17 @@ void StreamsGroup::addStatuses(const Profile& profile, int16_t version, const No
 
 // The threads of a process are members with one endpoint, which is listed once.
 void StreamsGroup::addEndpoints(wire::StreamsGroupHeartbeatResponse& response) const {
-  struct Served {
-    std::map<std::string, std::vector<int32_t>> active, standby;
-  };
-  std::map<std::pair<std::string, uint16_t>, Served> endpoints;
+  std::map<std::pair<std::string, uint16_t>, Assignments> endpoints;
   for (const auto& [id, client] : clients_) {
-    if (!client.profile.userEndpoint) continue;
-    Served& served = endpoints[{client.profile.userEndpoint->host, client.profile.userEndpoint->port}];
-    addPartitions(members_.at(id).assigned, Role::active, served.active);
-    addPartitions(members_.at(id).assigned, Role::standby, served.standby);
+    if (const auto& endpoint = client.profile.userEndpoint)
+      endpoints[{endpoint->host, endpoint->port}].push_back(&members_.at(id).assigned);
   }
   auto& list = response.partitionsByUserEndpoint.emplace();
-  for (const auto& [endpoint, served] : endpoints) {
+  for (const auto& [endpoint, tasks] : endpoints) {
     list.push_back({.userEndpoint = {endpoint.first, endpoint.second}});
-    for (const auto& [topic, partitions] : served.active) list.back().activePartitions.push_back({topic, partitions});
-    for (const auto& [topic, partitions] : served.standby) list.back().standbyPartitions.push_back({topic, partitions});
+    const auto active = partitionsOf(tasks, Role::active), standby = partitionsOf(tasks, Role::standby);
+    for (const auto& [topic, partitions] : active) list.back().activePartitions.push_back({topic, partitions});
+    for (const auto& [topic, partitions] : standby) list.back().standbyPartitions.push_back({topic, partitions});
   }
 }
 
@@ -245,7 +260,7 @@ void StreamsGroup::resolve(const metadata::Image& image) {
 
 int64_t StreamsGroup::metadataHash(const Now& now) {
   resolve(now.image);
-  return resolved_.problem || isDelayed(now) ? -1 : int64_t{resolvedHash_};
+  return resolved_.problem || isDelayed(now) ? kNoTasksHash : int64_t{resolvedHash_};
 }
 
 Duration StreamsGroup::assignmentInterval(const metadata::Image&) {
@@ -262,7 +277,7 @@ ConsumerGroup::Targets StreamsGroup::computeTarget(const Now& now, const Write&)
   for (const auto& [id, client] : clients_) {
     TaskAssignorInput::Member& member = input.members.emplace_back();
     member.process = client.profile.processId;
-    for (const auto& [task, offset] : client.offsets) member.onDisk.insert(task);
+    member.onDisk = client.offsets;
     for (const auto& [tasks, partitions] : target_[id]) {
       auto& before = roleOf(tasks) == Role::active ? member.before.active : member.before.standby;
       for (const int32_t partition : partitions) before.insert({subtopologyOf(tasks), partition});
@@ -290,6 +305,29 @@ bool StreamsGroup::isFree(const TopicId& id, int32_t partition, const std::strin
   return std::ranges::none_of(processes_.at(clients_.at(forWhom).profile.processId), [&](const std::string& member) {
     return member != forWhom && holds(member, subtopologyOf(id), partition);
   });
+}
+
+Assignment StreamsGroup::withoutPromoted(Assignment tasks, const Assignment& later) {
+  for (auto& [id, partitions] : tasks) {
+    if (roleOf(id) == Role::standby)
+      std::erase_if(partitions, [&](int32_t partition) { return hasTask(later, inOtherRole(id), partition); });
+  }
+  std::erase_if(tasks, [](const auto& entry) { return entry.second.empty(); });
+  return tasks;
+}
+
+Assignment StreamsGroup::toRevoke(const std::string& id) const {
+  return withoutPromoted(ConsumerGroup::toRevoke(id), target_.at(id));
+}
+
+// A task changes its role within one response. Otherwise the member closes it, and loses the stores in its memory.
+void StreamsGroup::changeRoles(const std::string& id, Assignment& next) const {
+  for (const auto& [tasks, partitions] : members_.at(id).assigned) {
+    if (roleOf(tasks) != Role::active) continue;
+    for (const int32_t partition : partitions)
+      if (hasTask(target_.at(id), inOtherRole(tasks), partition)) next[inOtherRole(tasks)].insert(partition);
+  }
+  next = withoutPromoted(next, next);
 }
 
 TopicId StreamsGroup::assignedAs(const TopicId& topic) const {

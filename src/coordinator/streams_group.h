@@ -42,7 +42,6 @@ class StreamsGroup final : public ConsumerGroup {
  private:
   enum class Role : uint8_t { active = 1, standby = 2 };
   using Profile = wire::StreamsGroupMemberMetadataValue;
-  using TaskOffsets = std::map<StreamsTask, int64_t>;
   struct Client {
     Profile profile;
     TaskOffsets offsets, endOffsets;  // as last reported; not stored
@@ -59,6 +58,11 @@ class StreamsGroup final : public ConsumerGroup {
   }
   static size_t subtopologyOf(const TopicId& id) { return loadBigEndian<uint64_t>(id.bytes.data() + 8); }
   static Role roleOf(const TopicId& id) { return static_cast<Role>(id.bytes[7]); }
+  static TopicId inOtherRole(const TopicId& id) {
+    return idOf(subtopologyOf(id), roleOf(id) == Role::active ? Role::standby : Role::active);
+  }
+  // Removes the standby tasks that are active in `later`.
+  static Assignment withoutPromoted(Assignment tasks, const Assignment& later);
   // Numbers a subtopology when it is first seen. In a compacted log, assignments may precede the topology.
   size_t numberOf(const std::string& subtopology);
   // Appends to the lists of active and standby tasks of a message.
@@ -68,8 +72,9 @@ class StreamsGroup final : public ConsumerGroup {
       (roleOf(id) == Role::active ? active : standby)
           .push_back({subtopologies_[subtopologyOf(id)].id, {partitions.begin(), partitions.end()}});
   }
-  // Adds the source partitions of the tasks in that role.
-  void addPartitions(const Assignment& assignment, Role role, std::map<std::string, std::vector<int32_t>>& into) const;
+  // The source partitions of the tasks in that role.
+  using Assignments = std::vector<const Assignment*>;
+  std::map<std::string, std::vector<int32_t>> partitionsOf(const Assignments& assignments, Role role) const;
 
   Buffer groupValue(int32_t epoch, int64_t hash) const override;
   Buffer memberValue(const std::string& id, const wire::ConsumerGroupMemberMetadataValue& wants) const override;
@@ -85,13 +90,16 @@ class StreamsGroup final : public ConsumerGroup {
   TopicId assignedAs(const TopicId& topic) const override;
   std::string preferredAssignor() const override { return "sticky"; }
   bool isFree(const TopicId& id, int32_t partition, const std::string& forWhom) const override;
+  Assignment toRevoke(const std::string& id) const override;
+  void changeRoles(const std::string& id, Assignment& next) const override;
 
   void resolve(const metadata::Image& image);  // the settings and the topology
   bool isDelayed(const Now& now) const { return now.instant < delayedUntil_; }
   bool holds(const std::string& member, size_t subtopology, int32_t partition) const;
+  Assignment ownedTasks(const Request& request) const;
   Result<void> checkOwnedTasks(const Request& request) const;
   Result<bool> updateClient(const Caller& caller, const Request& request, const std::optional<Topology>& topology,
-                            const Now& now, const Write& write, const Effects& effects);
+                            const Now& now, const Write& write, Effects& effects);
   void addStatuses(const Profile& profile, int16_t version, const Now& now,
                    wire::StreamsGroupHeartbeatResponse& response) const;
   void addEndpoints(wire::StreamsGroupHeartbeatResponse& response) const;

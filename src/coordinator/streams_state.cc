@@ -126,29 +126,37 @@ bool StreamsGroup::subscribes(const std::string& topic, const metadata::Image&) 
          std::ranges::any_of(subtopologies_, [&](const Subtopology& part) { return part.sources.contains(topic); });
 }
 
-void StreamsGroup::addPartitions(const Assignment& assignment, Role role,
-                                 std::map<std::string, std::vector<int32_t>>& into) const {
-  for (const auto& [id, partitions] : assignment) {
-    if (roleOf(id) != role) continue;
-    for (const auto& [topic, count] : subtopologies_[subtopologyOf(id)].sources) {
-      if (*partitions.begin() >= count) continue;
-      std::vector<int32_t>& list = into[topic];
-      list.insert(list.end(), partitions.begin(), partitions.lower_bound(count));
-      std::ranges::sort(list);
+std::map<std::string, std::vector<int32_t>> StreamsGroup::partitionsOf(const Assignments& assignments,
+                                                                       Role role) const {
+  std::map<std::string, std::vector<int32_t>> lists;
+  for (const Assignment* assignment : assignments) {
+    for (const auto& [id, partitions] : *assignment) {
+      if (roleOf(id) != role) continue;
+      for (const auto& [topic, count] : subtopologies_[subtopologyOf(id)].sources)
+        if (*partitions.begin() < count)
+          std::copy(partitions.begin(), partitions.lower_bound(count), std::back_inserter(lists[topic]));
     }
   }
+  for (auto& [topic, list] : lists) {
+    std::ranges::sort(list);
+    list.erase(std::ranges::unique(list).begin(), list.end());  // several subtopologies may read a topic
+  }
+  return lists;
 }
 
 void StreamsGroup::fillStatus(const Now& now, GroupStatus& status) {
   ConsumerGroup::fillStatus(now, status);
-  if (!topology_) return;
+  if (!topology_ || isEmpty()) return;
+  if (resolved_.problem) status.notReady.reason = resolved_.problem->detail;
   std::set<std::string> sources;
-  for (const auto& part : topology_->subtopologies)
+  for (const auto& part : topology_->subtopologies) {
     for (std::string& name : sourcesOf(part)) sources.insert(std::move(name));
-  for (MemberStatus& member : status.members) {
-    member.subscribed = sources;
-    addPartitions(members_.at(member.id).assigned, Role::active, member.assigned);
-    addPartitions(members_.at(member.id).pendingRevocation, Role::active, member.assigned);
+    if (resolved_.problem) std::ranges::move(allTopicsOf(part), std::back_inserter(status.notReady.topics));
+  }
+  for (MemberStatus& shown : status.members) {
+    const Member& member = members_.at(shown.id);
+    shown.subscribed = sources;
+    shown.assigned = partitionsOf({&member.assigned, &member.pendingRevocation}, Role::active);
   }
 }
 

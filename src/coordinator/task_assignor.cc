@@ -17,8 +17,11 @@ class TaskAssignor {
       byLoad_.insert(placeOf(i));
       for (const StreamsTask& task : member.before.active) wasActive_[task].push_back(i);
       for (const StreamsTask& task : member.before.standby) wasStandby_[task].push_back(i);
-      for (const StreamsTask& task : member.onDisk) onDisk_[task].push_back(i);
+      for (const auto& [task, offset] : member.onDisk) onDisk_[task].push_back(i);
     }
+    for (auto& [task, members] : onDisk_)
+      std::ranges::sort(members, std::greater(),
+                        [&](size_t i) { return std::pair(input.members[i].onDisk.at(task), i); });
   }
 
   std::vector<MemberTasks> run() && {
@@ -44,7 +47,7 @@ class TaskAssignor {
     size_t spare = total_ % result_.size();  // so many members get one more
     auto offer = [&](const StreamsTask& task, size_t member) {
       const size_t load = loadOf(member);
-      if (holders_[task].size() == copies || load > quota || (load == quota && spare == 0)) return;
+      if (load > quota || (load == quota && spare == 0) || holders_[task].size() == copies) return;
       if (give(task, member) && load == quota) --spare;
     };
     // In this order, a member with too many tasks loses some of each subtopology.

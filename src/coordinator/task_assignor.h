@@ -1,9 +1,10 @@
 // The assignor `sticky` of streams groups. Pure.
 //
 // The members' numbers of active tasks differ by at most one. Within that, a task stays with its member, or goes to a
-// process that has its state. No process gets two copies of a task.
+// process that has its state, the newest first. No process gets two copies of a task.
 #pragma once
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -16,6 +17,8 @@ struct StreamsTask {
   friend auto operator<=>(const StreamsTask&, const StreamsTask&) = default;
 };
 
+using TaskOffsets = std::map<StreamsTask, int64_t>;  // the sum over the changelogs of each task
+
 struct MemberTasks {
   std::set<StreamsTask> active, standby;
   friend bool operator==(const MemberTasks&, const MemberTasks&) = default;
@@ -24,8 +27,8 @@ struct MemberTasks {
 struct TaskAssignorInput {
   struct Member {
     std::string process;
-    MemberTasks before;            // its last target
-    std::set<StreamsTask> onDisk;  // the tasks for which it has reported offsets
+    MemberTasks before;  // its last target
+    TaskOffsets onDisk;  // as it has reported them
   };
   std::vector<Member> members;
   std::vector<StreamsTask> tasks;  // subtopology by subtopology

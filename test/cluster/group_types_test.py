@@ -15,6 +15,8 @@ from wire import eventually
 
 SETTINGS = flags(PATIENT | {"group.streams.initial.rebalance.delay.ms": 0} |
                  {f"group.{kind}.{bound}session.timeout.ms": LONG_MS for kind in ("share", "streams") for bound in ("", "max.")})
+ACLS = flags({"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+              "allow.everyone.if.no.acl.found": "true", "shards": 1})
 TOPIC_DENIED, UNSUPPORTED = 29, 35
 
 
@@ -59,10 +61,21 @@ def test_a_streams_group_shows_like_a_consumer_group():
         assert node.mq("group", "describe", "absent", check=False).returncode == 5
 
 
+def test_explain_says_why_a_streams_group_is_not_ready():
+    def explained():
+        return node.mq("explain", "group", "app", check=False).stdout
+
+    with Node(*SETTINGS, *ACLS) as node, StreamsMember(node, "app", "absent") as member:
+        assert until_ready(lambda: member.join("store")[0]) == 0
+        assert eventually(lambda: "Source topics are missing: absent." in explained(), 60), explained()
+        with denied(node, "describe", "absent"):
+            assert "nothing-assigned" in (shown := explained()) and "absent" not in shown, shown
+        node.mq("topic", "create", "absent")
+        assert eventually(lambda: member.join("store")[0] == 0 and "became ready" in node.mq("group", "history", "app").stdout, 60)
+
+
 def test_each_request_checks_its_topics():
-    acls = flags({"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-                  "allow.everyone.if.no.acl.found": "true", "shards": 1})
-    with Node(*SETTINGS, *acls) as node, ShareAdmin(node, "g", "t") as admin, StreamsMember(node, "app", "t") as member:
+    with Node(*SETTINGS, *ACLS) as node, ShareAdmin(node, "g", "t") as admin, StreamsMember(node, "app", "t") as member:
         fill(node, "t")
         node.mq("acl", "add", "--allow-principal", "User:ANONYMOUS", "--topic", "*", "--operation", "all")
         reset(node, "g", 5)

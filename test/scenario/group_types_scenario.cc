@@ -9,8 +9,8 @@
 //   reset GROUP TOPIC-PARTITION=START ... | unread GROUP TOPIC
 //   topology [epoch=N] | part ID [in=T,...] [via=T[:N],...] [out=T,...] [log=T[:N],...] [join=INDEX,...] [times=N]
 //                                            what joining members send; join= copartitions sources with all of via=
-//   streams GROUP MEMBER [epoch=N] [process=P] [instance=I] [port=N] [owns=ID-N] [shutdown=yes]
-//                                            the member reports the tasks of its last response
+//   streams GROUP MEMBER [epoch=N] [process=P] [instance=I] [port=N] [owns=ID-N] [shutdown=yes] [tags=N] [lost=yes]
+//                                            the member reports the tasks of its last response that was not lost
 //   consumer GROUP | classic GROUP           a member of that protocol joins
 //   commit GROUP MEMBER EPOCH TOPIC-PARTITION | status GROUP | delete GROUP
 //   pass MS | restart | log                  `restart` loads the compacted log backwards; `log` lists its record types
@@ -266,9 +266,13 @@ class World {
     if (auto owns = command.take("owns"))
       request.activeTasks->push_back({scenario::topicOf(*owns).topic, {scenario::topicOf(*owns).partition}});
     if (auto port = command.take("port")) request.userEndpoint = {"host", static_cast<uint16_t>(number(*port))};
+    if (auto tags = command.take("tags"))
+      request.clientTags.emplace(static_cast<size_t>(number(*tags)),
+                                 StreamsRequest::KeyValue{"k", std::string(30000, 'v')});
+    Client& receiver = command.take("lost") ? clients_["lost"] : client;
     request.shutdownApplication = command.take("shutdown").has_value();
     groups_->streamsHeartbeat(caller_, request, now(),
-                              shown<StreamsHeartbeat>(std::bind_front(receive, std::ref(client))), effects);
+                              shown<StreamsHeartbeat>(std::bind_front(receive, std::ref(receiver))), effects);
   }
 
   static std::string receive(Client& client, const StreamsHeartbeat& heartbeat) {

@@ -18,7 +18,7 @@ endforeach
 
 group_types_scenario = executable('group_types_scenario', 'group_types_scenario.cc', link_with: scenario_lib, cpp_args: '-O0',
   dependencies: [coordinator_dep, wire_dep, metadata_dep])
-foreach name : ['share_members', 'share_states', 'streams_topology', 'streams_members']
+foreach name : ['share_members', 'share_states', 'streams_topology', 'streams_members', 'streams_roles']
   test('scenario group types ' + name, group_types_scenario, args: files('group_types' / name + '.txt'), suite: 'scenario')
 endforeach
 

@@ -49,6 +49,14 @@ void addAwaitedEvidence(const MemberStatus& member, std::vector<std::string>& in
 void explainRunningRebalance(const GroupEvidence& group, std::vector<Finding>& into) {
   const coordinator::GroupStatus& status = group.status();
   if (status.state == "Stable" || status.state == "Empty") return;
+  if (status.state == "NotReady") {
+    into.push_back({.cause = "nothing-assigned",
+                    .severity = Severity::warning,
+                    .summary = "The group assigns no tasks, because its topics do not fit its topology.",
+                    .evidence = {status.notReady.reason, "The application logs the details."},
+                    .next = "mq topic list"});
+    return;
+  }
   std::vector<const MemberStatus*> awaited;
   for (const MemberStatus& member : status.members)
     if (member.awaited != Awaited::nothing) awaited.push_back(&member);

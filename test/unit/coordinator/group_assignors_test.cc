@@ -70,10 +70,10 @@ TEST_CASE("sticky: tasks are even, have their copies in different processes, and
   }
 }
 
-TEST_CASE("sticky: a task without a member goes where its state is") {
+TEST_CASE("sticky: a task without a member goes where its newest state is") {
   const StreamsTask first{0, 0}, second{0, 1};
-  const auto result = assignTasks({.members = {{.process = "empty"},
-                                               {.process = "disk", .onDisk = {second}},
+  const auto result = assignTasks({.members = {{.process = "stale", .onDisk = {{second, 5}}},
+                                               {.process = "disk", .onDisk = {{second, 900}}},
                                                {.process = "standby", .before = {.standby = {first}}}},
                                    .tasks = {first, second}});
   CHECK(result[1].active.contains(second));
