@@ -40,7 +40,7 @@ mq cluster events
 
 # WHEN THE CONTROLLER CHANGES
 
-The voters replace the active controller at once if its process exits. A controller that is only silent keeps its office for *controller.quorum.fetch.timeout.ms* (2 seconds), so load and short pauses cause no election.
+The voters replace the active controller at once if its process exits. A controller that is only silent stays active for *controller.quorum.fetch.timeout.ms* (2 seconds), so load and short pauses cause no election.
 
 A broker carries an admin request over to the next controller, within the request's timeout. The request takes effect once, and the client gets its usual response. After REQUEST_TIMED_OUT, the request may or may not have taken effect.
 
@@ -48,7 +48,7 @@ A broker carries an admin request over to the next controller, within the reques
 
 A node is stalled when its disk, one of its shards or its copy of the metadata has made no progress for *node.stall.timeout.ms* (15 seconds). Each node of a cluster tests its disk with a small write every few seconds, so this also works while it is idle.
 
-- A stalled active controller hands its office to another voter. So does one that has no space for the metadata log.
+- A stalled active controller hands its role to another voter. So does one that has no space for the metadata log.
 - A stalled broker leaves the ISRs and hands over each partition that another replica can take without a loss. If it leads nothing afterwards, it is fenced. While its metadata is out of date, it disconnects clients that ask for metadata.
 - /readyz fails on such a broker. /livez fails only for a stuck shard, because a restart does not repair a disk.
 

@@ -32,7 +32,7 @@ The controller and all leaders enforce the same *durability*, *min.insync.replic
 
 # GUARANTEES
 
-- mq deletes data only for a committed reason, such as retention or a deleted topic. A tail that recovery truncates is kept beside the log. A partition directory without such a reason is moved to _quarantine/_, and health reports it.
+- mq deletes data only for a committed reason, such as retention or a deleted topic. Without such a reason, it moves a partition directory to _quarantine/_, and health reports it. A tail that recovery truncates is kept beside the log.
 - A batch that is known to be damaged is not served, and is repaired from another replica. The batches around it are still served.
 - Damage is found by a background scan, or when a consumer fetches the same batch repeatedly. Until then only the consumer's own checksum test detects it (librdkafka: check.crcs=true).
 - Memory, file descriptors and waiting times have limits that clients cannot exceed.
@@ -52,7 +52,7 @@ consumer group
 	Consumers that divide the partitions of their topics among them. A *rebalance* changes the division.
 
 coordinator
-	The broker that manages a given consumer group or transactional id.
+	The broker that manages a given group or transactional id.
 
 drained
 	A broker that an operator has told to give up leadership. It keeps its replicas. Kafka has no such state.
@@ -69,14 +69,14 @@ fenced
 high watermark
 	The offset after the last committed record.
 
+journal
+	Files in a data directory that hold a synced copy of recent records until their segments are synced.
+
 lag
 	How far a group's committed offset is behind the end of the partition.
 
 last stable offset
 	The start of the oldest open transaction, or else the high watermark. Consumers with isolation.level=read\_committed read up to it.
-
-journal
-	Files in a data directory that hold a synced copy of recent records until their segments are synced.
 
 leader epoch
 	A number that grows with each new leader of a partition. Replicas use it to find where their logs diverge.
@@ -101,6 +101,12 @@ segment
 
 shard
 	One thread of a node, with its own partitions and connections. Shards take the place of Kafka's network and I/O threads.
+
+share group
+	Consumers that read the same partitions and acknowledge each record; see *mq-queues*(7).
+
+streams group
+	The members of a Kafka Streams application, to which the coordinator assigns tasks; see *mq-kafka*(7).
 
 tombstone
 	A record with a null value. In a compacted topic it deletes its key.

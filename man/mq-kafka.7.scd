@@ -12,7 +12,7 @@ mq nodes and Kafka brokers cannot be in one cluster, and mq does not start on a 
 
 # WHAT MQ LACKS
 
-- Kerberos (GSSAPI), delegation tokens, and keystores in other formats than PEM. See *mq-security*(7).
+- Kerberos (GSSAPI), delegation tokens, and JKS keystores. See *mq-security*(7).
 - Several log directories on one node.
 - Kafka's Java plugins for tiered storage, and the objects that they have written. See *mq-tiering*(7).
 - JMX. Metrics are served at /metrics, including those that clients push. See *mq-telemetry*(7).
@@ -55,8 +55,9 @@ Kafka's scripts correspond to these commands:
 
 - kafka-topics: *mq topic*
 - kafka-console-producer, kafka-console-consumer: *mq produce*, *mq consume*
-- kafka-consumer-groups: *mq group*
-- kafka-configs: *mq config*
+- kafka-consumer-groups, kafka-share-groups, kafka-streams-groups: *mq group*
+- kafka-configs, kafka-client-metrics: *mq config*
+- kafka-acls: *mq acl*
 - kafka-reassign-partitions: *mq reassign*
 - kafka-leader-election: *mq leader*
 - kafka-metadata-quorum, kafka-features: *mq cluster*

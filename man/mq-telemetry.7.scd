@@ -12,7 +12,7 @@ A client pushes only what a subscription asks for. It learns of a change at the 
 
 # SUBSCRIPTIONS
 
-Change a subscription with *mq config set --client-metrics* NAME, in the console, or with Kafka's kafka-client-metrics and kafka-configs. That needs AlterConfigs on the cluster. A subscription exists while it has a setting.
+Change a subscription with *mq config set --client-metrics* NAME, in the console, or with Kafka's kafka-client-metrics and kafka-configs. That needs AlterConfigs on the cluster. A subscription exists while it has a setting. During an upgrade, a controller of a release without telemetry refuses the change.
 
 *metrics*
 	Prefixes of metric names, separated by commas, or \* for all metrics.

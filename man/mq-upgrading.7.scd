@@ -54,8 +54,8 @@ mq cluster finalize share.version=2 streams.version=1
 
 # GOING BACK
 
-If you have raised the level, lower it first, while all nodes still run the new release. The command is refused while
-the cluster uses a feature of a higher level, and says what to remove.
+Lower each level that you have raised to its value before the upgrade, while all nodes still run the new release. The
+command is refused while the cluster uses a feature of a higher level, and says what to remove. This lowers all three to 0:
 
 ```
 mq cluster finalize cluster.version=0 share.version=0 streams.version=0 --downgrade --yes
