@@ -158,7 +158,8 @@ ShareProgress ShareGroup::progress() const {
 
 Offset ShareGroup::startOf(const TopicIdPartition& partition) const {
   const auto found = states_.find(partition);
-  return found == states_.end() ? Offset(-1) : found->second.state.start;
+  if (found != states_.end()) return found->second.state.start;
+  return Offset(states_.contains({partition.topic, 0}) ? 0 : -1);  // see addMissingStates()
 }
 
 std::map<std::string, std::vector<GroupPosition>> ShareGroup::positions(const metadata::Image& image) const {
@@ -192,7 +193,8 @@ LogRecord ShareGroup::stateRecord(const TopicIdPartition& partition, const Store
                                                                 .finishedCount = state.finishedCount,
                                                                 .storedMs = stored.stored.value(),
                                                                 .movedMs = stored.moved.value(),
-                                                                .runs = wire::Blob::copyOf(state.runs)})};
+                                                                .runs = wire::Blob::copyOf(state.runs),
+                                                                .lineage = wire::Blob::copyOf(state.lineage)})};
 }
 
 LogRecord ShareGroup::newStateRecord(const TopicIdPartition& partition, Offset start, const Now& now) const {
@@ -249,7 +251,8 @@ bool ShareGroup::apply(const ConsumerKey& key, std::optional<Bytes> value) {
                                    .start = Offset(read.start),
                                    .batchEpoch = LeaderEpoch(read.batchEpoch),
                                    .finishedCount = read.finishedCount,
-                                   .runs = std::string(asText(read.runs.view()))},
+                                   .runs = std::string(asText(read.runs.view())),
+                                   .lineage = std::string(asText(read.lineage.view()))},
                                   WallMs(read.storedMs),
                                   WallMs(read.movedMs)};
         storedAt_ = std::max(storedAt_, WallMs(read.storedMs));

@@ -18,6 +18,7 @@ struct ShareState {
   LeaderEpoch batchEpoch{-1};   // of the highest acquired batch; -1: unknown
   int64_t finishedCount = 0;    // offsets above the start, for the lag
   std::string runs = {};        // the records from the start on, as share/ encodes them; empty: none was delivered
+  std::string lineage = {};     // of the log that has these records; see share/lineage.h
   friend bool operator==(const ShareState&, const ShareState&) = default;
 };
 

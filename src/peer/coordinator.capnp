@@ -45,6 +45,7 @@ struct ShareState {
   batchEpoch @4 :Int32;
   finishedCount @5 :Int64;
   runs @6 :Data;
+  lineage @7 :Data;
 }
 
 struct ShareStateCall {

@@ -33,16 +33,18 @@ void writeShareState(schema::ShareState::Builder into, const coordinator::ShareS
   into.setBatchEpoch(state.batchEpoch.value());
   into.setFinishedCount(state.finishedCount);
   into.setRuns(asText(state.runs).asBytes());
+  into.setLineage(asText(state.lineage).asBytes());
 }
 coordinator::ShareState readShareState(schema::ShareState::Reader state) {
-  const auto runs = state.getRuns();
+  const auto runs = state.getRuns(), lineage = state.getLineage();
   return {.generation = state.getGeneration(),
           .leaderEpoch = LeaderEpoch(state.getLeaderEpoch()),
           .sequence = state.getSequence(),
           .start = Offset(state.getStart()),
           .batchEpoch = LeaderEpoch(state.getBatchEpoch()),
           .finishedCount = state.getFinishedCount(),
-          .runs = std::string(runs.begin(), runs.end())};
+          .runs = std::string(runs.begin(), runs.end()),
+          .lineage = std::string(lineage.begin(), lineage.end())};
 }
 
 }  // namespace

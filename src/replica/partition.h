@@ -184,6 +184,9 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   Offset logEnd() const;
   LeaderEpoch lastEpoch() const { return log_ ? log_->lastEpoch() : kNoLeaderEpoch; }  // of the last batch
   Offset lastEpochStart() const { return log_ ? log_->lastEpochStart() : Offset(-1); }
+  std::vector<storage::EpochStart> localEpochs() const {
+    return log_ ? log_->epochs() : std::vector<storage::EpochStart>();
+  }
   Offset highWatermark() const { return highWatermark_; }
   Offset lastStableOffset() const;
   uint64_t sizeBytes() const;

@@ -4,6 +4,7 @@ share_lib = static_library('share',
   custom_target(kwargs: joined, input: files(
     'dead_letters.cc',
     'group.cc',
+    'lineage.cc',
     'log_walk.cc',
     'record_states.cc',
     'service.cc',

@@ -91,7 +91,7 @@ class RecordStates {
   void finishArchiving(std::span<const Run> runs);
   // Finishes the records below the log start, except those that are archiving. `epoch` is the leader's.
   void followLogStart(Offset logStart, LeaderEpoch epoch);
-  // Forgets the offsets from `end` on, because the log has other records there. `epoch` ends at `end`.
+  // Forgets the offsets from `end` on, because the log has other records there. `epoch` is the leader's.
   void truncate(Offset end, LeaderEpoch epoch);
   std::vector<Event> takeEvents() { return std::exchange(events_, {}); }
 
@@ -105,7 +105,7 @@ class RecordStates {
   bool isStored() const { return stored_.sequence == sequence_; }
   void setStored(Version version) { stored_ = version; }
   void requireStore() { ++sequence_; }
-  coordinator::ShareState toStore() const;  // without the generation and the leader epoch
+  coordinator::ShareState toStore() const;  // without the generation, the leader epoch and the lineage
 
  private:
   friend class Acquisition;

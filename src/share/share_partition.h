@@ -87,6 +87,7 @@ class SharePartition : public std::enable_shared_from_this<SharePartition> {
 
   std::optional<RecordStates> states_;
   int64_t generation_ = 0;
+  std::string lineage_;                       // of the log at the load
   LeaderEpoch leaderEpoch_ = kNoLeaderEpoch;  // in which states_ is loaded
   uint64_t drops_ = 0;                        // work that began before the last drop() has no effect
   Error dropReason_ = Error::none;

@@ -3,6 +3,7 @@
 
 #include "base/escape.h"
 #include "share/dead_letters.h"
+#include "share/lineage.h"
 #include "share/share_partition.h"
 
 namespace mq::share {
@@ -10,6 +11,7 @@ namespace {
 
 // A store that was sent before the load can still arrive. Its sequence must be lower than those that follow the load.
 constexpr int64_t kSequenceGap = 1 << 24;
+constexpr Offset kOpenEnd(INT64_MAX);
 constexpr Duration kFitWithin = 30s, kFitPause = 200ms;
 constexpr Duration kLetterPauseMin = 50ms, kLetterPauseMax = 2s;
 
@@ -21,6 +23,36 @@ int64_t timestampOf(const config::ShareOffsetReset& reset, WallMs now) {
   if (reset.to == config::ShareOffsetReset::To::latest) return storage::kLatestTimestamp;
   const bool isEarliest = reset.to == config::ShareOffsetReset::To::earliest || reset.durationMs >= now.value();
   return isEarliest ? storage::kEarliestTimestamp : now.value() - reset.durationMs;
+}
+
+// It stays true for as long as the leader epoch lasts.
+Lineage lineageOf(const replica::Partition& leader) {
+  Lineage lineage = {{leader.leaderEpoch(), kOpenEnd}};
+  const auto add = [&](LeaderEpoch epoch, Offset end) {
+    if (epoch != kNoLeaderEpoch && epoch < lineage.back().epoch) lineage.push_back({epoch, end});
+  };
+  Offset end = leader.logEnd();
+  for (auto epochs = leader.localEpochs(); !epochs.empty(); epochs.pop_back())
+    add(epochs.back().epoch, std::exchange(end, epochs.back().start));
+  add(leader.tierHead()->lastEpoch, leader.tierHead()->end);
+  return lineage;
+}
+
+// The offset below which the leader's log has the records that the state describes. After an unclean election, the
+// later offsets belong to other records.
+Co<Result<Offset>> findCommonEnd(replica::Partition& leader, LeaderEpoch epoch, const coordinator::ShareState& stored) {
+  Lineage lineage = decodeLineage(stored.lineage);
+  lineage.insert(lineage.begin(), storage::EpochBoundary{stored.batchEpoch, kOpenEnd});
+  for (const storage::EpochBoundary& theirs : lineage) {
+    const auto ours = co_await leader.findEpochEnd(theirs.epoch, epoch);
+    if (!ours) co_return ours.failure();
+    if (leader.isStopped()) co_return Error::notLeaderOrFollower;
+    if (ours->end < Offset(0)) co_return leader.logEnd();  // the log is empty
+    // A node of an older version stores no lineage.
+    if (ours->epoch == theirs.epoch || stored.lineage.empty())
+      co_return std::max(std::min(ours->end, theirs.end), leader.logStart());
+  }
+  co_return leader.logStart();
 }
 
 // A timeout or an exception becomes a failure.
@@ -52,6 +84,7 @@ std::optional<coordinator::ShareStateCall> SharePartition::beginCall() {
     call.kind = coordinator::ShareStateCall::Kind::store;
     call.state = states_->toStore();
     call.state.generation = generation_;
+    call.state.lineage = lineage_;
   }
   call.state.leaderEpoch = leaderEpoch_;
   return call;
@@ -138,6 +171,8 @@ Co<Result<RecordStates>> SharePartition::fitToLog(coordinator::ShareState stored
   if (!found) co_return found.failure();
   const std::shared_ptr<replica::Partition> replica = (*found)->shared_from_this();
   const LeaderEpoch epoch = leaderEpoch_;
+  if (replica->leaderEpoch() != epoch) co_return Error::notLeaderOrFollower;
+  lineage_ = encodeLineage(lineageOf(*replica));
 
   if (stored.batchEpoch == kNoLeaderEpoch) group_->history.beforeStart.erase(id_);  // after a reset
   const bool isFirstStart = stored.start < Offset(0);
@@ -158,16 +193,13 @@ Co<Result<RecordStates>> SharePartition::fitToLog(coordinator::ShareState stored
   if (isFirstStart || isNewStart) {
     states->requireStore();
   } else if (stored.batchEpoch != kNoLeaderEpoch) {
-    // After an unclean election, the offsets beyond that epoch's end belong to other records.
-    const auto boundary = co_await replica->findEpochEnd(stored.batchEpoch, epoch);
-    if (!boundary) co_return boundary.failure();
-    if (replica->isStopped()) co_return Error::notLeaderOrFollower;
-    const Offset end = std::max(boundary->end < Offset(0) ? replica->logEnd() : boundary->end, replica->logStart());
-    if (end < states->end()) {
+    const Result<Offset> common = co_await findCommonEnd(*replica, epoch, stored);
+    if (!common) co_return common.failure();
+    if (*common < states->end()) {
       environment_.shard.log().warning("share-state-truncated",
                                        "{} has lost offsets {} to {}; share group {} will get the new records there",
-                                       replica->name(), end, states->end() - 1, quoteShort(group_->name));
-      states->truncate(end, boundary->end < Offset(0) ? epoch : boundary->epoch);
+                                       replica->name(), *common, states->end() - 1, quoteShort(group_->name));
+      states->truncate(*common, epoch);
     }
   }
   co_return states;

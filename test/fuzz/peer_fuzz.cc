@@ -63,6 +63,7 @@ enum Kind : uint8_t {
   kEntry,
   kShareCall,
   kShareResult,
+  kLetters,
   kKinds
 };
 
@@ -113,6 +114,7 @@ void fuzzOne(Bytes input) {
         break;
       case kShareCall: message<schema::ShareStateCall>(rest, [](auto root) { peer::read(root); }); break;
       case kShareResult: message<schema::ShareStateResult>(rest, [](auto root) { peer::read(root); }); break;
+      case kLetters: message<schema::LettersRequest>(rest, [](auto root) { peer::read(root); }); break;
       case kMarker: message<schema::MarkerRequest>(rest, [](auto root) { peer::read(root); }); break;
       case kEntry: message<schema::EntryRequest>(rest, [](auto root) { peer::read(root); }); break;
       default:
@@ -215,7 +217,10 @@ std::vector<Buffer> fuzzSeeds() {
                 {.group = "g", .partition = partition, .state = {.runs = "runs"}});
   });
   addMessage(kShareResult, [&](auto& builder) {
-    peer::write(builder.template initRoot<schema::ShareStateResult>(), {.state = {.runs = "runs"}});
+    peer::write(builder.template initRoot<schema::ShareStateResult>(), {.state = {.runs = "runs", .lineage = "ends"}});
+  });
+  addMessage(kLetters, [&](auto& builder) {
+    peer::write(builder.template initRoot<schema::LettersRequest>(), {.partition = partition, .batch = Buffer(70)});
   });
   addMessage(kMarker, [&](auto& builder) {
     peer::write(builder.template initRoot<schema::MarkerRequest>(),

@@ -1,12 +1,16 @@
 // The stored runs of a share partition, and acknowledgements for them. What loads can be used and stored again.
 #include "base/check.h"
 #include "fuzz.h"
+#include "share/lineage.h"
 #include "share/record_states.h"
 
 namespace mq::fuzz {
 
 void fuzzOne(Bytes input) {
   using namespace share;
+  const Lineage lineage = decodeLineage(asText(input)), kept = decodeLineage(encodeLineage(lineage));
+  MQ_CHECK(lineage.empty() || (kept.front() == lineage.front() && kept.back() == lineage.back() && kept.size() < 40));
+
   ByteReader reader(input);
   const Offset start(reader.int64() & INT64_MAX);
   const size_t runBytes = static_cast<uint8_t>(reader.int8());

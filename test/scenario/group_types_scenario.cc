@@ -6,7 +6,7 @@
 //   share GROUP MEMBER [epoch=N] [topics=T,...] [rack=R]       without epoch=, the member sends its last one
 //   load GROUP TOPIC-PARTITION LEADER-EPOCH
 //   store GROUP TOPIC-PARTITION LEADER-EPOCH SEQUENCE START RUNS      with the generation of the last load
-//   reset GROUP TOPIC-PARTITION=START ... | unread GROUP TOPIC
+//   reset GROUP TOPIC-PARTITION=START ... | unread GROUP TOPIC | position GROUP TOPIC-PARTITION
 //   topology [epoch=N] | part ID [in=T,...] [via=T[:N],...] [out=T,...] [log=T[:N],...] [join=INDEX,...] [times=N]
 //                                            what joining members send; join= copartitions sources with all of via=
 //   streams GROUP MEMBER [epoch=N] [process=P] [instance=I] [port=N] [owns=ID-N] [shutdown=yes] [tags=N] [lost=yes]
@@ -180,6 +180,13 @@ class World {
       request.topicPartitions.emplace();
       return groups_->consumerHeartbeat(caller_, request, now(), shown<wire::ConsumerGroupHeartbeatResponse>(),
                                         effects);
+    }
+    if (verb == "position") {
+      const auto [topic, index] = partitionOf(command.word(1));
+      Groups::FetchGroup query{.groupId = id};
+      query.topics.emplace().push_back({.name = image_->topic(topic)->name, .partitionIndexes = {index}});
+      auto text = [](const auto& group) { return std::to_string(group.topics.at(0).partitions.at(0).committedOffset); };
+      return groups_->fetchPositions(query, now(), shown<Groups::FetchedGroup>(text), effects);
     }
     if (verb == "classic") {
       return groups_->join(caller_,

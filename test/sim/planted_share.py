@@ -25,7 +25,8 @@ FAULTS = {
     "records that are not stored free their locks": (STATES, "if (run.deliveries > 0) closed_", "if (false) closed_"),
     "a new session does not check the generation": (PARTITION, "neededCall = call_.number + 1;", "neededCall = 1;"),
     "the first start is not stored": (STORE, "states->requireStore();", ";"),
-    "the state outlives an unclean election": (STORE, "if (end < states->end()) {", "if (false) {"),
+    "the state outlives an unclean election": (STORE, "if (*common < states->end()) {", "if (false) {"),
+    "the state outlives a return to the first log": (STORE, "call.state.lineage = lineage_;", ";"),
     "a damaged batch is sent": (WALK, "identity != verified &&", "false &&"),
     "aborted records are delivered": (WALK, "batch.isTransactional() &&", "false &&"),
     "a waiter that takes nothing wakes nobody": (SERVICE, "found->second.partition.wakeLongestWaiter();", "return;"),
@@ -38,7 +39,9 @@ TARGETS = ["test/sim/cluster/mq_sim"]
 def hunt(directory, seeds):
     name = next(name for name, fault in FAULTS.items() if not planting.is_there(fault))
     kind = ["--fault", "share"] if name.startswith("random:") else ["--queues"]
-    ran = planting.run([pathlib.Path(directory).resolve() / TARGETS[0], *kind, "--runs", str(seeds)], timeout=3600)
+    ran = planting.in_time([pathlib.Path(directory).resolve() / TARGETS[0], *kind, "--runs", str(seeds)], 3600)
+    if ran is None:
+        return ["a run that did not end"]
     return [(ran.stdout or ran.stderr).partition("\n")[0][:120]] if ran.returncode != 0 else []
 
 

@@ -107,7 +107,9 @@ class QueueStory {
                                      &S::batchIsDamaged,
                                      &S::manyMembers,
                                      &S::settingsChange,
-                                     &S::decompressionStops};
+                                     &S::decompressionStops,
+                                     &S::firstLogReturns,
+                                     &S::cleanElectionsRepeatNothing};
     ShareAdmin admin(shard, addresses_);
     shard_ = &shard;
     admin_ = &admin;
@@ -480,6 +482,49 @@ class QueueStory {
     co_await produce("xyz");
     ShareSession b = session();
     co_await gives(records(b), "0x1 2-4x1");
+  }
+
+  Co<void> firstLogReturns() {
+    co_await alter(kJobTopic, "unclean.leader.election.enable", "true");
+    const int64_t common = random_.chance(1, 3) ? 0 : 2;
+    if (common > 0) co_await produce("ab");
+    co_await fleet_.stop(*follower_);
+    co_await produce("cde");
+    fleet_.takeDown(*leader_, false);
+    fleet_.start(*follower_);
+    co_await produce("x");
+    if (random_.chance(1, 2)) {
+      co_await fleet_.stop(*follower_);
+      fleet_.start(*follower_);
+    }
+    co_await produce("y");
+    ShareSession a = session();
+    co_await gives(records(a), fmt::format("0-{}x1", common + 1));
+    co_await gives(a.acknowledge(0, common + 1, kAccept), "ack:NONE");
+    fleet_.takeDown(*follower_, false);
+    fleet_.start(*leader_);
+    co_await produce("f");
+    ShareSession b = session();
+    co_await gives(records(b), fmt::format("{}-{}x1", common, common + 3));
+  }
+
+  // A start can be stored in a leader epoch that leaves no record in the log.
+  Co<void> cleanElectionsRepeatNothing() {
+    co_await produce("ab");
+    co_await crashSoon();
+    co_await admin_->reset(kJobTopic, 1, 2);
+    for (int64_t round = 0, end = 2; round < 4; ++round) {
+      ShareSession a = session();
+      co_await gives(a.fetch(), "");
+      if (round == 3 || random_.chance(1, 3)) {
+        co_await produce("c");
+        co_await gives(records(a), fmt::format("{}x1", end));
+        co_await gives(a.acknowledge(end, end, kAccept), "ack:NONE");
+        ++end;
+      }
+      co_await fleet_.stop(round % 2 == 0 ? *follower_ : *leader_);
+      co_await fleet_.settle();
+    }
   }
 
   Co<void> transactions() {
