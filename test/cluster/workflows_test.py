@@ -192,6 +192,10 @@ def test_a_share_group():
         assert lag_is(1) and run(node, "consume t --share jobs -n 1").stdout == "3\n"
         assert "not exported" in run(node, "group export --all").stderr
         assert "with 1 offset" in run(node, "group delete jobs --dry-run").stdout
+        assert [(row["offset"], row["leader_epoch"]) for row in node.api.items("/groups/jobs/offsets")] == [(3, None)]
+        node.api.delete("/groups/jobs/offsets", topic="t", partition=0, status=400)
+        node.api.delete("/groups/jobs/offsets", topic="t")
+        assert node.api.items("/groups/jobs/offsets") == []
         run(node, "group delete jobs --yes")
         node.api.get("/groups/jobs", status=404)
 

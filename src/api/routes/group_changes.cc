@@ -113,9 +113,11 @@ Reply listGroupOffsets(Call& call) {
   query.groupId = group->id;
   query.memberId.reset();
   query.topics.reset();
-  const admin::GroupOffsets fetched =
+  admin::GroupOffsets fetched =
       co_await admin::fetchOffsets(call.context, call.principal, std::move(query), admin::TopicsBy::name, false);
   if (fetched.errorCode != Error::none) co_return fetched.errorCode;
+  const CommittedOffsets starts = group->type == "share" ? offsetsOf(*group) : CommittedOffsets();
+  for (const auto& [partition, start] : starts) appendPartition(fetched, partition).committedOffset = start;
   using Row = std::pair<const std::string*, const wire::OffsetFetchResponse::OffsetFetchResponsePartitions*>;
   std::vector<Row> rows;
   for (const auto& topic : fetched.topics)
@@ -282,6 +284,16 @@ bool isSubscribed(const GroupStatus& group, const std::string& topic) {
   });
 }
 
+Co<Result<void>> deleteShareState(Call& call) {
+  wire::DeleteShareGroupOffsetsRequest request{.groupId = call.text("group")};
+  request.topics.push_back({call.text("topic")});
+  const auto response = co_await admin::deleteShareOffsets(call.context, call.principal, std::move(request));
+  if (response.errorCode != Error::none) co_return Failure(response.errorCode, response.errorMessage.value_or(""));
+  for (const auto& topic : response.responses)
+    if (topic.errorCode != Error::none) co_return Failure(topic.errorCode, topic.errorMessage.value_or(""));
+  co_return Result<void>();
+}
+
 Reply deleteGroupOffsets(Call& call) {
   const auto group = co_await groupToChange(call, Operation::delete_);
   if (!group) co_return group.failure();
@@ -290,6 +302,8 @@ Reply deleteGroupOffsets(Call& call) {
   if (auto readable = checkReadable(call, {topic, std::max(only, 0)}); !readable) co_return readable.failure();
   if (auto idle = refuseLiveGroup(*group); !idle && group->protocolType != "consumer" && group->type != "streams")
     co_return idle.failure();
+  if (group->type == "share" && only >= 0)
+    co_return failure(Error::invalidRequest, "The offsets of a share group are deleted only for whole topics.");
   if (isSubscribed(*group, topic))
     co_return failure(Error::groupSubscribedToTopic, "A member of the group {} subscribes to the topic {}.",
                       quoteShort(group->id), quoteShort(topic));
@@ -305,7 +319,9 @@ Reply deleteGroupOffsets(Call& call) {
   if (moves.empty())
     co_return failure(Error::resourceNotFound, "The group {} has no such offset of the topic {}.",
                       quoteShort(group->id), quoteShort(topic));
-  if (!call.isDryRun()) {
+  if (!call.isDryRun() && group->type == "share") {
+    if (auto deleted = co_await deleteShareState(call); !deleted) co_return deleted.failure();
+  } else if (!call.isDryRun()) {
     const auto response = co_await admin::deleteOffsets(call.context, call.principal, std::move(request));
     if (response.errorCode != Error::none) co_return response.errorCode;
     if (auto deleted = firstRefusedPartition(response); !deleted) co_return deleted.failure();

@@ -138,9 +138,17 @@ int runDeleteOffsets(const Arguments& arguments) {
   const auto& words = arguments.positionals();
   Client client(clientOptions(arguments));
   StoredOffsets stored = storedOffsets(client, words[0]), wanted;
-  if (stored.empty() && !findGroup(client, words[0])) noSuchGroup(client, words[0]);
+  const auto group = stored.empty() ? findGroup(client, words[0]) : std::nullopt;
+  if (stored.empty() && !group) noSuchGroup(client, words[0]);
+  const bool isShared = group && group->type == "share";
+  if (isShared) {
+    refuseMembers(*group, "change");
+    stored = positionsOf(client, *group);
+  }
   for (size_t i = 1; i < words.size(); ++i) {
     TopicSelection selection = parseSelection(words[i], "delete-offsets");
+    if (isShared && !selection.partitions.empty())
+      fail(exitUsage, "the offsets of a share group are deleted only for whole topics; name no partitions");
     bool any = false;
     for (const auto& [at, offset] : stored) {
       bool isChosen = selection.partitions.empty() ||
@@ -162,6 +170,13 @@ int runDeleteOffsets(const Arguments& arguments) {
     return exitDone;
   }
   confirm(arguments, fmt::format("delete {} of group {}?", counted(wanted.size(), "offset"), quoteShort(words[0])));
+  Outcome outcome;
+  if (isShared) {
+    const StoredOffsets deleted = deleteShareStarts(client, words[0], wanted, outcome);
+    for (const auto& [at, offset] : deleted) print("deleted", at, offset);
+    out.flush();
+    return outcome.exitCode();
+  }
   wire::OffsetDeleteRequest request;
   request.groupId = words[0];
   for (const auto& [at, offset] : wanted) {
@@ -169,7 +184,6 @@ int runDeleteOffsets(const Arguments& arguments) {
     request.topics.back().partitions.emplace_back().partitionIndex = at.partition;
   }
   auto response = client.callCoordinator(words[0], request, [](const auto& answer) { return answer.errorCode; });
-  Outcome outcome;
   if (response.errorCode == Error::groupIdNotFound && storedOffsets(client, words[0]).empty()) {
     // A request whose response was lost can have deleted the last offsets, and the group with them.
     for (const auto& [at, offset] : wanted) print("deleted", at, offset);
@@ -226,15 +240,17 @@ int runImport(const Arguments& arguments) {
   const OffsetsByGroup groups = readOffsetsFile(arguments.positional(0).value_or("-"), arguments.text("group"));
   if (groups.empty()) complain("the input contains no offsets");
   Client client(clientOptions(arguments));
+  std::map<std::string, GroupView> views;
   for (const auto& [group, offsets] : groups) {
-    if (auto view = findGroup(client, group)) refuseMembers(*view, "import into");
+    views[group] = findGroup(client, group).value_or(GroupView{.name = group});
+    refuseMembers(views[group], "import into");
   }
   checkOffsets(client, groups);
   Outcome outcome;
   Output out;
   bool dry = arguments.has("dry-run");
   for (const auto& [group, offsets] : groups) {
-    size_t done = dry ? offsets.size() : storeOffsets(client, group, offsets, outcome).size();
+    size_t done = dry ? offsets.size() : storePositions(client, views[group], offsets, outcome).size();
     out.line("{} {} {}", dry ? "would import" : "imported", group, counted(done, "offset"));
   }
   out.flush();
@@ -245,14 +261,19 @@ int runClone(const Arguments& arguments) {
   const std::string from = *arguments.positional(0), to = *arguments.positional(1);
   Client client(clientOptions(arguments));
   StoredOffsets offsets = storedOffsets(client, from);
-  if (offsets.empty())
-    fail(exitNothing, "group {} has no committed offsets", quoteShort(describeGroup(client, from).name));
+  GroupView copy{.name = to};
+  if (offsets.empty()) {
+    const GroupView source = describeGroup(client, from);
+    offsets = positionsOf(client, source);
+    copy.type = source.type;
+  }
+  if (offsets.empty()) fail(exitNothing, "group {} has no committed offsets", quoteShort(from));
   if (findGroup(client, to))
     fail(exitConflict, "group {} already exists; see: {}", quoteShort(to),
          client.suggest("group describe " + shellWord(to)));
   checkOffsets(client, {{to, offsets}});
   Outcome outcome;
-  printMoves(arguments, to, {}, arguments.has("dry-run") ? offsets : storeOffsets(client, to, offsets, outcome));
+  printMoves(arguments, to, {}, arguments.has("dry-run") ? offsets : storePositions(client, copy, offsets, outcome));
   if (arguments.has("dry-run")) complain("nothing was changed (--dry-run)");
   return outcome.exitCode();
 }
@@ -336,7 +357,9 @@ std::vector<Command> groupChangeCommands() {
        .run = runDelete},
       {.path = "group delete-offsets",
        .summary = "Delete the committed offsets of a group for some topics",
-       .details = "Offsets cannot be deleted for a topic that an active member subscribes to.",
+       .details = "Offsets cannot be deleted for a topic that an active member subscribes to.\n\nA share group must "
+                  "have no members, and loses its state in whole topics. It then starts there by "
+                  "share.auto.offset.reset: by default after the present records.",
        .positionals = {kGroup, {.name = "TOPIC", .help = "TOPIC or TOPIC:0,3; one or more", .repeats = true}},
        .flags = withBrokerFlags({kYes, kDryRun}),
        .run = runDeleteOffsets},
@@ -356,7 +379,8 @@ std::vector<Command> groupChangeCommands() {
            "CSV columns are GROUP,TOPIC,PARTITION,OFFSET; without the GROUP column, pass --group. A header line may "
            "name the columns in another order.\n\nThe whole input is validated before any offset is committed: its "
            "topics, its partitions and the right to commit. If "
-           "several lines name one partition, the last one wins. If any group is active, nothing is imported.",
+           "several lines name one partition, the last one wins. If any group is active, nothing is imported. An "
+           "existing share group gets new start offsets, and forgets its acknowledgements and delivery counts.",
        .positionals = {{.name = "FILE", .help = "the file to read (default: stdin)", .required = false}},
        .flags = withBrokerFlags({{.name = "group",
                                   .shortNames = "g",
@@ -369,14 +393,16 @@ std::vector<Command> groupChangeCommands() {
        .run = runImport},
       {.path = "group clone",
        .summary = "Create a group with the offsets of another group",
+       .details = "The clone of a share group is a share group with the same start offsets. It gets every record from "
+                  "there on, also those that the first group has finished. Settings are not copied.",
        .positionals = {kGroup, {.name = "NAME", .help = "the id of the new group"}},
        .flags = withBrokerFlags(withTableFlags({kDryRun})),
        .examples = {{"mq group clone billing billing-trial", "test a new consumer from the same position"}},
        .run = runClone},
       {.path = "group kick",
        .summary = "Remove a member from a group without waiting for its session timeout",
-       .details =
-           "The member's partitions are assigned to the other members. A member that is still running will rejoin.",
+       .details = "The member's partitions are assigned to the other members. A member that is still running will "
+                  "rejoin. A member of a share group keeps its locks until they expire or its connections close.",
        .positionals = {kGroup, {.name = "MEMBER", .help = "a member id or a group instance id"}},
        .flags = withBrokerFlags({kYes, kDryRun}),
        .run = runKick},

@@ -4,6 +4,8 @@
 #include "cli/client/failover.h"
 #include "wire/alter_share_group_offsets_request.h"
 #include "wire/alter_share_group_offsets_response.h"
+#include "wire/delete_share_group_offsets_request.h"
+#include "wire/delete_share_group_offsets_response.h"
 #include "wire/describe_configs_request.h"
 #include "wire/describe_configs_response.h"
 #include "wire/describe_share_group_offsets_request.h"
@@ -80,6 +82,23 @@ StoredOffsets storePositions(Client& client, const GroupView& group, const Store
     }
   }
   return done;
+}
+
+StoredOffsets deleteShareStarts(Client& client, const std::string& group, StoredOffsets offsets, Outcome& outcome) {
+  wire::DeleteShareGroupOffsetsRequest request{.groupId = group};
+  for (const auto& [at, stored] : offsets)
+    if (request.topics.empty() || request.topics.back().topicName != at.topic) request.topics.push_back({at.topic});
+  const auto response = client.callCoordinator(group, request, [](auto& answer) { return answer.errorCode; });
+  outcome.add("group " + quoteShort(group), response.errorCode, response.errorMessage);
+  if (response.errorCode != Error::none) return {};
+  for (const auto& topic : response.responses) {
+    // A request whose response was lost can have deleted the state.
+    if (topic.errorCode == Error::none || topic.errorCode == Error::unknownTopicOrPartition) continue;
+    outcome.add(fmt::format("group {}, topic {}", quoteShort(group), quoteShort(topic.topicName)), topic.errorCode,
+                topic.errorMessage);
+    std::erase_if(offsets, [&](const auto& entry) { return entry.first.topic == topic.topicName; });
+  }
+  return offsets;
 }
 
 std::optional<std::string> ownGroupSetting(Client& client, const std::string& group, const std::string& key) {

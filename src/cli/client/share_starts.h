@@ -13,6 +13,8 @@ bool setShareStarts(Client& client, const std::string& group, const ShareStarts&
 // Like storedOffsets() and storeOffsets(), for a group of any type. The offsets of a share group are its starts.
 StoredOffsets positionsOf(Client& client, const GroupView& group, std::map<TopicPartition, int64_t>* lags = nullptr);
 StoredOffsets storePositions(Client& client, const GroupView& group, const StoredOffsets& offsets, Outcome& outcome);
+// Deletes the group's state in the topics of these offsets. Returns the offsets that are gone.
+StoredOffsets deleteShareStarts(Client& client, const std::string& group, StoredOffsets offsets, Outcome& outcome);
 // The value that is set on the group itself. None if there is none, or if the user may not read it.
 std::optional<std::string> ownGroupSetting(Client& client, const std::string& group, const std::string& key);
 
