@@ -47,7 +47,7 @@ _any other_
 
 Without *--exec*, a record is accepted once it is written to stdout. A record that a filter such as *--grep* leaves out is accepted too, so no other worker gets it. One that *--on-error skip* skips is rejected.
 
-*-e* stops when the group has finished all records that existed at the start, also those of other workers. A record whose dead letter cannot be written is not finished. After SIGTERM or Ctrl-C, the worker takes no more records and waits for its commands. Those that fail then are released.
+*-e* stops when the group has finished all records that existed at the start, also those of other workers. A record whose dead letter cannot be written is not finished: the worker prints the reason, and exits with 1 after three times *--request-timeout*. *--idle-timeout* and *--timeout* count from the first fetch of the assigned partitions, which fixes the group's start there. After SIGTERM or Ctrl-C, the worker takes no more records and waits for its commands. Those that fail then are released.
 
 A group that *mq consume* creates starts at the earliest records, unless it has its own *share.auto.offset.reset*. Other clients, and topics that the group reads only later, start by that setting, whose default is _latest_. So set it to _earliest_ before a group reads a second topic, or one that was deleted and created again. A worker needs Read on the group and the topic.
 

@@ -115,6 +115,52 @@ def test_a_run_on_an_empty_topic_fixes_the_start_for_the_next_run():
         assert sh("echo job | mq produce more; mq consume more --share $G -e") == "job\n"
 
 
+def test_a_timeout_waits_for_the_assignment_and_the_first_fetch():
+    with queue() as sh:
+        sh("mq topic create more -p 1; mq config set --group $G share.assignment.interval.ms=2000")
+        sh.start("echo job | mq produce $T; exec $W --exec 'cat > done'")
+        assert eventually(lambda: lines(sh, "done"), 60)
+        sh("mq consume more --share $G --idle-timeout 1ms")
+        assert sh("echo job | mq produce more; mq consume more --share $G -e") == "job\n"
+
+
+def test_a_run_to_the_end_fits_the_start_to_the_log():
+    with queue() as sh:
+        sh("set -e; $W -e; seq 3 | mq produce $T; mq topic empty $T --yes; $W -e")
+        assert eventually(lambda: sh("mq group lag $G").splitlines()[1].split()[2] == "3", 30)
+
+
+def test_a_run_to_the_end_reports_dead_letters_that_cannot_be_written():
+    with queue() as sh:
+        sh("mq config set --group $G errors.deadletterqueue.topic.name=dlq.$T; echo job | mq produce $T; $W -n 1 --exec false")
+        assert "dead-letter topic: the topic does not exist" in sh.run("$W -e --request-timeout 3s", 1)[1]
+        sh("mq topic create dlq.$T -c errors.deadletterqueue.group.enable=true; $W -e")
+
+
+def test_redrive_takes_a_record_that_was_stamped_ahead():
+    with queue() as sh:
+        sh("""set -e
+            mq topic create dlq.$T -p 1 -c errors.deadletterqueue.group.enable=true
+            mq config set --group $G errors.deadletterqueue.topic.name=dlq.$T
+            printf '{"value": "job", "timestamp": %s000}' $(date -d 30min +%s) | mq produce $T -J; $W -e --exec false""")
+        assert "later timestamp" in sh.run("mq share redrive $G")[1] and sh("$W -e") == "job\n"
+
+
+def test_the_group_commands_take_a_share_group():
+    with queue() as sh:
+        sh("set -e; seq 3 | mq produce $T; $W -n 1; mq group clone $G copy")
+        assert sh("mq consume $T --share copy -e").split() == ["2", "3"]
+        assert sh("echo $G,$T,0,2 | mq group import >&2; $W -e") == "3\n"
+        worker = sh.start(f"echo 4 | mq produce $T; exec $W {GATED}")
+        assert eventually(lambda: lines(sh, "started"), 60)
+        sh.refuses("mq group delete-offsets $G $T --dry-run", 6, "member")
+        os.killpg(worker.pid, signal.SIGKILL)
+        sh("mq group kick $G --yes -- $(mq group members $G | awk 'NR == 2 { print $1 }')")
+        sh.refuses("mq group delete-offsets $G $T:0 --yes", 2, "whole topics")
+        assert sh("mq group delete-offsets $G $T --yes") == "deleted jobs 0 3\n"
+        sh.refuses("mq group delete-offsets $G $T --yes", 3, "no committed offsets")
+
+
 def test_mistakes_are_refused_before_a_record_is_taken():
     with queue() as sh:
         sh("seq 3 | mq produce $T; mq group seek other-$G $T=start")

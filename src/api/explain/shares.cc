@@ -75,6 +75,7 @@ Json lockJson(const std::string& topic, const share::PartitionView& partition, c
   const auto holder = std::ranges::find_if(
       partition.sessions, [&](const share::SessionView& one) { return one.client.member == records.member; });
   const share::Client client = holder == partition.sessions.end() ? share::Client() : holder->client;
+  const bool isArchiving = share::Run{.state = records.state}.isArchiving();
   return {{"topic", topic},
           {"partition", partition.id.partition},
           {"first_offset", records.offsets.first.value()},
@@ -88,7 +89,8 @@ Json lockJson(const std::string& topic, const share::PartitionView& partition, c
           {"host", client.host},
           {"held_ms", records.heldFor / 1ms},
           {"open_ms", records.openFor / 1ms},
-          {"due_ms", records.dueIn ? Json(*records.dueIn / 1ms) : Json()}};
+          {"due_ms", records.dueIn ? Json(*records.dueIn / 1ms) : Json()},
+          {"dead_letter_problem", isArchiving ? distinctUtf8(partition.deadLetterProblem) : ""}};
 }
 
 Reply listOwnLocks(Call& call) {
@@ -145,6 +147,7 @@ constexpr Field kShareLock[] = {
     field("held_ms", integer(), "For how long it has held the lock, with renewals."),
     field("open_ms", integer(), "The time since this leader first delivered or loaded the records."),
     field("due_ms", integer().orNull(), "The time until the lock or the back-off ends."),
+    optional("dead_letter_problem", text(), "Why the last attempt to write the dead letters failed, or empty."),
 };
 constexpr Field kShareLocksArguments[] = {kGroupArgument};
 constexpr Field kShareLocksResult[] = {

@@ -25,6 +25,8 @@ class RecordSource {
   virtual const Record* next(std::chrono::milliseconds wait) = 0;
   // Every partition has an upper bound and was read up to it.
   virtual bool isDone() const = 0;
+  // False: the brokers have not been asked for records yet, so no timeout for records runs.
+  virtual bool hasBegun() const { return true; }
 };
 
 inline constexpr std::chrono::milliseconds kNoWait{0};

@@ -8,7 +8,10 @@
 #include "base/random.h"
 #include "cli/client/failover.h"
 #include "cli/client/share_starts.h"
+#include "cli/json_output.h"
 #include "cli/output.h"
+#include "wire/explain_request.h"
+#include "wire/explain_response.h"
 #include "wire/share_fetch_request.h"
 #include "wire/share_group_describe_request.h"
 #include "wire/share_group_describe_response.h"
@@ -18,7 +21,9 @@
 namespace mq::cli {
 namespace {
 using namespace std::chrono_literals;
-constexpr auto kSettlingTime = 3s;  // for an election, or for a change to reach every broker
+constexpr auto kSettlingTime = 3s;     // for an election, or for a change to reach every broker
+constexpr auto kAssignedWithin = 20s;  // above the default of group.share.max.assignment.interval.ms
+constexpr auto kLetterCheckEvery = 2s;
 }  // namespace
 
 ShareMember::ShareMember(const Arguments& arguments, const std::set<std::string>& topics, std::function<size_t()> room)
@@ -27,6 +32,7 @@ ShareMember::ShareMember(const Arguments& arguments, const std::set<std::string>
       rack_(arguments.text("rack")),
       room_(std::move(room)),
       isBounded_(arguments.has("exit")),
+      hasTimeout_(arguments.has("timeout") || arguments.has("idle-timeout")),
       options_(clientOptions(arguments)),
       client_(options_) {
   constexpr int16_t kWithRenewal = 2;
@@ -73,11 +79,11 @@ const Record* ShareMember::next(std::chrono::milliseconds wait) {
     inEachSession(&ShareSession::acknowledge);
     if (Clock::now() >= leadersDue_) findLeaders();
     inEachSession(&ShareSession::acknowledge);
-    if (isBounded_ && Clock::now() >= endCheckDue_) checkEnd();
+    if (isBounded_ && hasBegun_ && Clock::now() >= endCheckDue_) checkEnd();
     inEachSession(&ShareSession::acknowledge);
     if (!isDone_ && !Interrupts::any()) fetch(std::min(wait, options_.timeout / 2));
     if (trouble_ && Clock::now() - trouble_->latest > options_.timeout + kSettlingTime) trouble_.reset();
-    if (trouble_ && isBounded_ && !wasBusy_ && trouble_->latest - trouble_->since >= 3 * options_.timeout)
+    if (trouble_ && mayGiveUp() && !wasBusy_ && trouble_->latest - trouble_->since >= 3 * options_.timeout)
       fail(exitFailed, "{}", trouble_->message);
   }
   while (!acquired_.empty()) {
@@ -114,7 +120,11 @@ void ShareMember::heartbeat() {
     for (const auto& topic : response.assignment->topicPartitions)
       for (int32_t partition : topic.partitions) assigned_.insert({topic.topicId, partition});
   }
-  if (assigned_.empty()) return;
+  if (assigned_.empty()) {
+    if (!hasBegun_ && Clock::now() - createdAt_ > kAssignedWithin)
+      noteTrouble(fmt::format("group {} has assigned no partition to this worker", quoteShort(group_)));
+    return;
+  }
   if (!assignedAt_) assignedAt_ = Clock::now();
   heartbeatDue_ = Clock::now() + std::chrono::milliseconds(std::clamp(response.heartbeatIntervalMs, 10, 1000));
 }
@@ -164,11 +174,18 @@ void ShareMember::fetch(std::chrono::milliseconds wait) {
       if (auto trouble =
               session.fetch(turn->second, count, wasBusy_ ? kNoWait : wait / std::ssize(byLeader), acquired_))
         noteTrouble(std::move(*trouble));
+      else if (!hasBegun_)
+        fetched_.insert(turn->second.begin(), turn->second.end());
     });
   }
+  hasBegun_ = hasBegun_ || (!assigned_.empty() && std::ranges::includes(fetched_, assigned_));
   const bool wasHurried = std::exchange(wasBusy_, !acquired_.empty());
-  if (wasBusy_ && trouble_ && isBounded_) trouble_->since = Clock::now();
+  if (wasBusy_ && trouble_ && mayGiveUp()) trouble_->since = Clock::now();
   if (!wasBusy_ && !wasHurried) std::this_thread::sleep_until(deadline);  // errors return at once
+}
+
+bool ShareMember::isIdle() const {
+  return !wasBusy_ && std::ranges::none_of(sessions_, [](auto& entry) { return entry.second.holdsRecords(); });
 }
 
 void ShareMember::checkEnd() {
@@ -177,9 +194,8 @@ void ShareMember::checkEnd() {
   const bool isKnown = attempt([&] { starts = shareStarts(client_, group_, &lags); });
   endCheckDue_ = Clock::now() + 2 * kShortWait;
   // Kafka shows no start until a record is acknowledged, which never happens if the group begins at the end.
-  const bool beginsAtEnd = !resetsToEarliest_ && !trouble_ && assignedAt_ &&
-                           Clock::now() - *assignedAt_ > kSettlingTime && !wasBusy_ &&
-                           std::ranges::none_of(sessions_, [](auto& entry) { return entry.second.holdsRecords(); });
+  const bool beginsAtEnd =
+      !resetsToEarliest_ && !trouble_ && assignedAt_ && Clock::now() - *assignedAt_ > kSettlingTime && isIdle();
   isDone_ = isKnown && std::ranges::all_of(spans_, [&](const auto& entry) {
               const auto& [at, bounds] = entry;
               if (lags.contains(at) && lags[at] == 0) return true;
@@ -188,6 +204,29 @@ void ShareMember::checkEnd() {
               if (start < 0 && !resetsToEarliest_) return beginsAtEnd;
               return std::max(start, bounds.from) >= bounds.to;
             });
+  if (isDone_ || !isKnown || !isIdle() || Clock::now() - lettersCheckedAt_ < kLetterCheckEvery) return;
+  attempt([&] { checkDeadLetters(); });
+  lettersCheckedAt_ = Clock::now();
+}
+
+// No worker can finish a record whose dead letter cannot be written. Kafka drops such a letter.
+void ShareMember::checkDeadLetters() try {
+  using Request = wire::ExplainRequest;
+  if (client_.versionOf(Request::kApiKey, Request::kVersionMin, Request::kVersionMax) < 0) return;
+  const auto response = client_.call(Request{.subject = "locks", .name = group_});
+  if (response.errorCode != Error::none) return;
+  const OutputJson answer = OutputJson::parse(asText(response.json.view()));
+  for (const OutputJson& lock : answer.at("locks")) {
+    const TopicPartition at{lock.at("topic").get<std::string>(), lock.at("partition").get<int32_t>()};
+    const auto offset = lock.at("first_offset").get<int64_t>();
+    const std::string problem = lock.value("dead_letter_problem", "");
+    if (problem.empty() || !spans_.contains(at) || offset >= spans_.at(at).to) continue;
+    return noteTrouble(
+        fmt::format("offset {} of {} is not finished, because group {} cannot write to its dead-letter topic: {}",
+                    offset, at, quoteShort(group_), problem));
+  }
+} catch (const OutputJson::exception& error) {
+  fail(exitFailed, "the broker's list of locks is not valid: {}", quoteShort(error.what(), 200));
 }
 
 bool ShareMember::leave() {
