@@ -97,7 +97,7 @@ class Groups final : public StateMachine {
   using FetchedGroup = wire::OffsetFetchResponse::OffsetFetchResponseGroup;
   // With `stable`, UNSTABLE_OFFSET_COMMIT for what an open transaction may yet change (KIP-447).
   void fetch(const FetchGroup& asked, bool stable, const Now& now, Answer<FetchedGroup> answer, Effects& effects);
-  // As fetch(), but the starts of a share group count as its offsets.
+  // As fetch(), but the starts of a share group count as its offsets. Named partitions get checkedStartOf().
   void fetchPositions(const FetchGroup& query, const Now& now, Answer<FetchedGroup> answer, Effects& effects);
   void deleteOffsets(const wire::OffsetDeleteRequest& asked, const Now& now, Answer<wire::OffsetDeleteResponse> answer,
                      Effects& effects);

@@ -132,7 +132,7 @@ void Groups::fetchPositions(const FetchGroup& query, const Now& now, Answer<Fetc
       fetched.topics.push_back({.name = named.name, .topicId = topic ? topic->id : TopicId()});
       auto& into = fetched.topics.back();
       for (const int32_t index : named.partitionIndexes)
-        into.partitions.push_back({index, group->share()->startOf({into.topicId, index}).value()});
+        into.partitions.push_back({index, group->share()->checkedStartOf({into.topicId, index}, now.image).value()});
     }
   } else {
     for (const auto& [name, positions] : group->share()->positions(now.image)) {

@@ -156,10 +156,14 @@ ShareProgress ShareGroup::progress() const {
   return all;
 }
 
-Offset ShareGroup::startOf(const TopicIdPartition& partition) const {
+Offset ShareGroup::checkedStartOf(const TopicIdPartition& partition, const metadata::Image& image) const {
+  const metadata::Partition* present = image.partition(partition);
+  if (present == nullptr) return Offset(-1);
   const auto found = states_.find(partition);
-  if (found != states_.end()) return found->second.state.start;
-  return Offset(states_.contains({partition.topic, 0}) ? 0 : -1);  // see addMissingStates()
+  if (found == states_.end()) return Offset(states_.contains({partition.topic, 0}) ? 0 : -1);  // see addMissingStates()
+  const ShareState& state = found->second.state;
+  const bool isReset = state.leaderEpoch == kNoLeaderEpoch;
+  return isReset || state.leaderEpoch == present->leaderEpoch ? state.start : Offset(-1);
 }
 
 std::map<std::string, std::vector<GroupPosition>> ShareGroup::positions(const metadata::Image& image) const {

@@ -30,8 +30,10 @@ class ShareGroup final : public ConsumerGroup {
   // Adds the records that delete the states of the chosen topics. Returns the topics that had states.
   std::set<TopicId> forgetTopics(const std::function<bool(const TopicId&)>& isChosen,
                                  std::vector<LogRecord>& records) const;
-  ShareProgress progress() const;                           // without the runs
-  Offset startOf(const TopicIdPartition& partition) const;  // -1: none
+  ShareProgress progress() const;  // without the runs
+  // For retention. -1: there is none, or the present leader has not yet compared it with its log. After an unclean
+  // election, that log can have undelivered records below the stored start.
+  Offset checkedStartOf(const TopicIdPartition& partition, const metadata::Image& image) const;
   // The partitions that have a start, by the name of their topic.
   std::map<std::string, std::vector<GroupPosition>> positions(const metadata::Image& image) const;
   WallMs storedAt() const { return storedAt_; }
