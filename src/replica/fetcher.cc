@@ -123,7 +123,7 @@ void Fetcher::sendReports(uint32_t shard) {
   for (const TopicIdPartition& id : std::exchange(line.durable, {})) {
     if (line.toName.contains(id)) continue;  // its place will say so
     Partition* partition = find_(id);
-    auto place = partition == nullptr ? std::nullopt : partition->followPlace();
+    auto place = partition == nullptr ? std::nullopt : partition->asFollower().followPlace();
     if (place) reports.push_back({id, place->leaderEpoch, place->durable, place->logStart, place->compacted});
   }
   if (line.session.get() == nullptr) return;
@@ -191,7 +191,7 @@ Co<void> Fetcher::serveLine(Line& line) {
 bool Fetcher::awaitsSync(const Line& line) const {
   return !line.toName.empty() && std::ranges::all_of(line.toName, [this](const TopicIdPartition& id) {
     const Partition* partition = find_(id);
-    const auto place = partition == nullptr ? std::nullopt : partition->followPlace();
+    const auto place = partition == nullptr ? std::nullopt : partition->asFollower().followPlace();
     return place && place->durable < place->from;
   });
 }
@@ -202,7 +202,7 @@ FollowRequest Fetcher::requestOf(Line& line) {
     line.durable.erase(id);
     Partition* partition = find_(id);
     if (partition == nullptr) continue;
-    if (auto place = partition->followPlace()) request.places.push_back(*place);
+    if (auto place = partition->asFollower().followPlace()) request.places.push_back(*place);
   }
   for (const TopicIdPartition& id : std::exchange(line.dropped, {})) request.dropped.push_back(id);
   if (request.places.empty()) request.idleAtMost = std::min(kIdleWaitMax, options_.lagMax);
@@ -223,14 +223,14 @@ Co<void> Fetcher::take(Line& line, FollowResponse response) {
     const uint64_t number = followed_[id];
     const Offset committed = news.highWatermark;
     if (!news.bytes.empty() && partition->logEnd() >= committed) isAwaited = true;
-    auto goOn = [this, id, number, committed, came](Partition::Next next) {
+    auto goOn = [this, id, number, committed, came](FollowerRole::Next next) {
       auto found = followed_.find(id);
-      if (found == followed_.end() || found->second != number || next == Partition::Next::stay) return;
-      if (next == Partition::Next::later) return nameLater(id);
-      const auto place = find_(id)->followPlace();
+      if (found == followed_.end() || found->second != number || next == FollowerRole::Next::stay) return;
+      if (next == FollowerRole::Next::later) return nameLater(id);
+      const auto place = find_(id)->asFollower().followPlace();
       if (!place || !catchUp_.holds(*place, committed, came)) nameWhenPaid(id);
     };
-    appends.push_back(partition->replicate(std::move(news), response.buffer).then(std::move(goOn)));
+    appends.push_back(partition->asFollower().replicate(std::move(news), response.buffer).then(std::move(goOn)));
   }
   if (isAwaited) options_.diskShare.noteProducer(came);
   auto all = kj::heapArrayBuilder<kj::Promise<void>>(appends.size());

@@ -4,7 +4,7 @@ namespace mq::replica {
 
 void Following::update(const Partition& partition, bool anew) {
   const TopicIdPartition& id = partition.id();
-  const auto place = partition.followPlace();
+  const auto place = partition.asFollower().followPlace();
   if (!place) return drop(id);
   const Followed next{partition.leader(), partition.leaderEpoch()};
   auto found = followed_.find(id);

@@ -85,9 +85,9 @@ void InSync::look(const TopicIdPartition& id) {
     const metadata::Broker* broker = image_->broker(node);
     return broker != nullptr && broker->incarnation == incarnation && broker->mayHold();
   };
-  auto wanted = partition->wantedInSync(options_.lagMax, mayEnter);
+  auto wanted = partition->asLeader().wantedInSync(options_.lagMax, mayEnter);
   if (!wanted) {
-    if (!partition->isInSyncWatched()) watched_.erase(id);
+    if (!partition->asLeader().isInSyncWatched()) watched_.erase(id);
     return;
   }
   const metadata::Broker* self = image_->broker(options_.self);
@@ -98,7 +98,7 @@ void InSync::look(const TopicIdPartition& id) {
     const metadata::Broker* broker = image_->broker(node);
     proposal.isr.push_back({node, broker == nullptr ? -1 : broker->epoch});
   }
-  partition->proposeInSync(*wanted);
+  partition->asLeader().proposeInSync(*wanted);
   request_.broker = options_.self;
   request_.brokerEpoch = self->epoch;
   request_.partitions.push_back(std::move(proposal));
@@ -111,7 +111,7 @@ Co<void> InSync::propose() {
   auto settleAll = [&](Outcome outcome) {
     for (const auto& each : asked.partitions) {
       if (Partition* partition = find_(each.id))
-        partition->inSyncAnswered(each.leaderEpoch, each.partitionEpoch, outcome, options_.backoff);
+        partition->asLeader().inSyncAnswered(each.leaderEpoch, each.partitionEpoch, outcome, options_.backoff);
     }
   };
   Result<controller::AlterPartitionsResponse> answer;
@@ -143,7 +143,8 @@ Co<void> InSync::propose() {
     }
     // A broker that came or went meanwhile explains a refusal, and producers may be waiting for the next proposal.
     const bool isExplained = outcome == Outcome::refused && isOvertaken_;
-    partition->inSyncAnswered(each.leaderEpoch, each.partitionEpoch, outcome, isExplained ? 0s : options_.backoff);
+    partition->asLeader().inSyncAnswered(each.leaderEpoch, each.partitionEpoch, outcome,
+                                         isExplained ? 0s : options_.backoff);
   }
 }
 

@@ -11,14 +11,14 @@
 
 namespace mq::replica {
 namespace {
-constexpr int64_t kNoCheck = -1;
+constexpr Duration kCutAgainAfter = 1s;
 
 Failure storageFailure(std::string reason) { return Failure(Error::kafkaStorageError, std::move(reason)); }
 }  // namespace
 
 Partition::Partition(Shard& shard, TopicIdPartition id, TopicPartition name, NodeId self, storage::Log& log,
                      Watcher& watcher)
-    : id_(id), name_(std::move(name)), shard_(shard), self_(self), log_(&log), watcher_(watcher), followers_(self) {
+    : id_(id), name_(std::move(name)), shard_(shard), self_(self), log_(&log), watcher_(watcher) {
   // If no other replica counts, setAssignment() raises it to all that is durable here.
   durableStart_ = log.start();
   highWatermark_ = std::max(log.start(), log.highWatermark());
@@ -31,10 +31,6 @@ Partition::Partition(Shard& shard, TopicIdPartition id, TopicPartition name, Nod
 Partition::~Partition() {
   if (log_) log_->observe(nullptr);
 }
-
-Offset Partition::logEnd() const { return log_ ? log_->end() : Offset{-1}; }
-Offset Partition::lastStableOffset() const { return log_ ? log_->lastStableOffset(highWatermark_) : Offset{-1}; }
-uint64_t Partition::sizeBytes() const { return log_ ? log_->sizeBytes() : 0; }
 
 const std::optional<std::string>& Partition::offlineReason() const {
   static const std::optional<std::string> none;
@@ -57,51 +53,45 @@ void Partition::setAssignment(const metadata::Partition& assignment) {
   leaderEpoch_ = assignment.leaderEpoch;
   replicas_ = assignment.replicas;
   adding_ = assignment.adding;
-  const std::vector<NodeId> wereEligible = std::exchange(verifiedEligible_, assignment.eligibleLeaders);
-  std::erase_if(verifiedEligible_, [&](NodeId node) { return std::ranges::count(assignment.unverified, node) > 0; });
-  const bool wasInSync = isInSync_;
   // A follower that is no longer in sync or eligible is checked for a missed recall at its next fetch.
-  auto leaves = [&](NodeId node) {
-    return std::ranges::count(assignment.isr, node) + std::ranges::count(verifiedEligible_, node) == 0;
-  };
-  const bool rechecks = wasLeader && tierHead()->sequence > 0 &&
-                        (std::ranges::any_of(followers_.inSync(), leaves) || std::ranges::any_of(wereEligible, leaves));
-  isInSync_ = std::ranges::count(assignment.isr, self_) > 0;
+  const bool rechecks = asLeader_.setEligible(assignment) && wasLeader && tierHead()->sequence > 0;
+  const bool wasInSync = std::exchange(isInSync_, std::ranges::count(assignment.isr, self_) > 0);
   isDiverged_ = std::ranges::count(assignment.diverged, self_) > 0;
   callHealer();
   if (isLeader()) {
-    if (isNews) {
-      beginLeading(assignment.isr, assignment.partitionEpoch);
-    } else {
-      const Instant now = shard_.now();
-      if (assignment.partitionEpoch > followers_.partitionEpoch()) proposeAfter_ = now;
-      followers_.commit(assignment.replicas, assignment.isr, assignment.partitionEpoch, now);
-    }
-    if (isNews) compareWithTier();
-    releaseDeletions();
-    advanceHighWatermark();
-    lookAtFollowers(true);
-    advanceCompacted();
-    // The high watermark stands still now, so the stored one decides what is readable after a crash.
-    if (followers_.inSync().size() < inSyncNeeded()) log_->storeOffsetsSoon();
-  } else {
-    if (wasLeader) {
-      ++reign_;
-      endWaits();
-    }
-    if (isNews) leaderHighWatermark_ = leaderStart_ = Offset(-1);
-    if (isNews) compareWithTier();
+    asLeader_.lead(assignment, isNews);
+  } else if (isNews) {
+    if (wasLeader) asLeader_.resign();
+    if (wasLeader) endWaits();
+    asFollower_.forgetLeader();
+    compareWithTier();
   }
   if (isNews) tierChanged();
   // A new replica that heard of it before us has named its place already, and waits for us.
   if (isNews || wasInSync != isInSync_ || ((hasOthers || rechecks) && isLeader())) watcher_.changed(*this);
 }
 
-void Partition::beginLeading(std::vector<NodeId> isr, int32_t partitionEpoch) {
-  epochStart_ = log_->end();
-  log_->setCompactedEverywhere(std::min(log_->compactedEverywhere(), epochStart_));
-  proposeAfter_ = shard_.now();
-  followers_.begin(replicas_, isr, partitionEpoch, epochStart_, proposeAfter_);
+void Partition::cutDone(const Result<void>& outcome) {
+  if (stopped_) return;
+  isCutting_ = false;
+  highWatermark_ = std::min(highWatermark_, log_->end());
+  readableBytes_ = log_->sizeBytes();
+  if (nextAssignment_) setAssignment(*std::exchange(nextAssignment_, std::nullopt));
+  if (outcome) return watcher_.followAnew(*this);
+  shard_.log().warning("truncation-failed", "{}: {}", name_, outcome.failure().message);
+  shard_.spawn(shard_.after(kCutAgainAfter).then([self = shared_from_this()] {
+    if (!self->stopped_) self->watcher_.followAnew(*self);
+  }));
+}
+
+// One that is in sync never is: acknowledgements would wait.
+bool Partition::isThrottled(NodeId replica) const {
+  if (replica == self_ ? isInSync_ : followers().isInSync(replica)) return false;
+  const auto& listed = replica == self_ ? settings_.followerThrottledReplicas : settings_.leaderThrottledReplicas;
+  auto namesUs = [us = fmt::format("{}:{}", name_.partition, self_)](const auto& item) {
+    return item == "*" || item == us;
+  };
+  return std::ranges::count(adding_, replica) > 0 || std::ranges::any_of(listed, namesUs);
 }
 
 void Partition::setSettings(const config::TopicSettings& settings) {
@@ -112,8 +102,21 @@ void Partition::setSettings(const config::TopicSettings& settings) {
   if (log_) log_->setSettings(settings);
   tierChanged();
   if (changesRecall && isFollower()) watcher_.followAnew(*this);
-  releaseDeletions();
-  advanceHighWatermark();
+  asLeader_.releaseDeletions();
+  asLeader_.advanceHighWatermark();
+}
+
+std::vector<storage::SegmentInfo> Partition::segments() const {
+  return log_ ? log_->segments() : std::vector<storage::SegmentInfo>();
+}
+
+// A follower has no decision of the policy, so it only follows the leader's log start.
+void Partition::setPolicyKeepFrom(Offset offset) {
+  policyKeepFrom_ = offset;
+  if (log_ == nullptr) return;
+  // Local retention of a tiered partition deletes only copies. There the policy limits the start of the tier.
+  log_->limitRetention(storage::RetentionOwner::policy,
+                       {.keepFrom = settings_.remoteStorage ? Offset(INT64_MAX) : retentionKeepFrom()});
 }
 
 void Partition::show(metrics::Registry& registry) {
@@ -137,16 +140,14 @@ void Partition::stop(const Failure& why) {
 
 void Partition::endWaits() {
   waits_.endAll();
-  for (Deletion& deletion : deletions_) deletion.passed->fulfill();
-  deletions_.clear();
+  asLeader_.endDeletions();
 }
 
 Error Partition::epochProblem(LeaderEpoch currentLeaderEpoch) const {
   if (stopped_) return stopped_->error;
-  if (currentLeaderEpoch.value() != kNoCheck) {
-    if (currentLeaderEpoch < leaderEpoch_) return Error::fencedLeaderEpoch;
-    if (currentLeaderEpoch > leaderEpoch_) return Error::unknownLeaderEpoch;
-  }
+  if (currentLeaderEpoch == kNoLeaderEpoch) return Error::none;
+  if (currentLeaderEpoch < leaderEpoch_) return Error::fencedLeaderEpoch;
+  if (currentLeaderEpoch > leaderEpoch_) return Error::unknownLeaderEpoch;
   return Error::none;
 }
 
@@ -160,30 +161,36 @@ Error Partition::unserved(LeaderEpoch currentLeaderEpoch) const {
 // Why something that was begun in that reign will not come to its end.
 std::optional<Failure> Partition::lost(uint64_t reign) const {
   if (stopped_) return stopped_;
-  if (reign != reign_) return failure(Error::notLeaderOrFollower, "{} has a new leader", name_);
+  if (reign != asLeader_.reign()) return failure(Error::notLeaderOrFollower, "{} has a new leader", name_);
   if (offlineReason()) return storageFailure(*offlineReason());
   return std::nullopt;
+}
+
+template <class T>
+kj::Promise<Result<T>> Partition::orFailure(kj::Promise<Result<T>> work) {
+  return work.catch_([self = shared_from_this()](kj::Exception&& why) -> Result<T> {
+    return self->stopped_ ? *self->stopped_ : storageFailure(why.getDescription().cStr());
+  });
 }
 
 Result<void> Partition::admitsAppend(Acks acks) const {
   const Error error = unserved(kNoLeaderEpoch);
   if (error == Error::kafkaStorageError) return storageFailure(offlineReason().value_or(""));
   if (error != Error::none) return error;
-  if (acks == Acks::all && followers_.inSync().size() < inSyncNeeded()) {
+  if (acks == Acks::all && followers().inSync().size() < inSyncNeeded()) {
     return failure(Error::notEnoughReplicas, "{}: {}, {} needed (min.insync.replicas)", name_,
-                   counted(followers_.inSync().size(), "in-sync replica"), inSyncNeeded());
+                   counted(followers().inSync().size(), "in-sync replica"), inSyncNeeded());
   }
   return {};
 }
 
 kj::Promise<Result<Produced>> Partition::append(MutableBytes batch, Acks acks, AppendOptions options) {
   // The coroutine outlives this replica's removal: it keeps the object, and after each wait looks at stopped_.
-  auto self = shared_from_this();
   auto run = [](std::shared_ptr<Partition> self, MutableBytes batch, Acks acks,
                 AppendOptions options) -> Co<Result<Produced>> {
     if (Result<void> admitted = self->admitsAppend(acks); !admitted) co_return admitted.failure();
-    auto inSync = [&] { return self->followers_.inSync().size(); };
-    const uint64_t reign = self->reign_;
+    auto inSync = [&] { return self->followers().inSync().size(); };
+    const uint64_t reign = self->asLeader_.reign();
     Result<storage::Appended> appended =
         co_await self->log_->append({.bytes = batch,
                                      .origin = options.origin,
@@ -212,7 +219,7 @@ kj::Promise<Result<Produced>> Partition::append(MutableBytes batch, Acks acks, A
       kj::Promise<void> committed = self->whenHighWatermark(appended->offsets.end, &timing);
       if (options.timeout) committed = committed.exclusiveJoin(self->shard_.after(*options.timeout));
       co_await committed;
-      if (self->highWatermark_ < appended->offsets.end) timing.lastFollower = self->followers_.slowest();
+      if (self->highWatermark_ < appended->offsets.end) timing.lastFollower = self->followers().slowest();
       if (options.received) self->countWait(timing, acks);
       if (!self->lost(reign) && self->highWatermark_ < appended->offsets.end) {
         co_return failure(Error::requestTimedOut, "{}: written, but not replicated within the request's timeout",
@@ -228,22 +235,11 @@ kj::Promise<Result<Produced>> Partition::append(MutableBytes batch, Acks acks, A
     co_return produced;
   };
   // A rejection is the log going away or offline under the wait: an answer, since the client can do something about it.
-  return run(self, batch, acks, options).catch_([self](kj::Exception&& exception) -> Result<Produced> {
-    if (self->stopped_) return *self->stopped_;
-    return storageFailure(std::string(exception.getDescription().cStr()));
-  });
-}
-
-uint64_t Partition::guardTransaction(ProducerId producer, int16_t epoch) {
-  return log_ ? log_->guardTransaction(producer, epoch) : 0;
+  return orFailure<Produced>(run(shared_from_this(), batch, acks, options));
 }
 
 void Partition::dropGuard(ProducerId producer, uint64_t guard) {
   if (log_) log_->dropGuard(producer, guard);
-}
-
-bool Partition::isInTransaction(ProducerId producer, int16_t epoch) const {
-  return log_ != nullptr && log_->isInTransaction(producer, epoch);
 }
 
 bool Partition::admitsTransaction(ProducerId producer, int16_t epoch, uint64_t guard) const {
@@ -257,7 +253,7 @@ Result<void> Partition::mayEnd(const storage::ProducerMarker& marker, bool stric
 
 kj::Promise<Result<void>> Partition::whenCommitted(Offset end) {
   if (Error error = unserved(kNoLeaderEpoch); error != Error::none) return Result<void>(error);
-  return whenHighWatermark(end).then([self = shared_from_this(), reign = reign_]() -> Result<void> {
+  return whenHighWatermark(end).then([self = shared_from_this(), reign = asLeader_.reign()]() -> Result<void> {
     if (auto why = self->lost(reign)) return std::move(*why);
     return {};
   });
@@ -271,28 +267,19 @@ kj::Promise<void> Partition::whenHighWatermark(Offset end, AppendTiming* timing)
   return waits_.add(end, isDurable, timing, shard_.now());
 }
 
-Duration Partition::stalledFor() const { return waits_.stalledFor(shard_.now()); }
-
 void Partition::noteActive() {
   if (!stopped_ && !std::exchange(isActive_, true)) watcher_.active(*this);
 }
 
 void Partition::countWait(const AppendTiming& timing, Acks acks) {
   if (!isLeader()) return;
-  traffic_.waited(timing, acks == Acks::all && !followers_.isAlone(), shard_.now());
+  traffic_.waited(timing, acks == Acks::all && !followers().isAlone(), shard_.now());
   noteActive();
 }
 
 bool Partition::isStillActive() {
   isActive_ = waits_.isWaiting() || !traffic_.isIdle(shard_.now());
   return isActive_;
-}
-
-void Partition::advanceHighWatermark(NodeId reporter) {
-  // While fewer are in sync than min.insync.replicas asks for, the high watermark stands still (KIP-966).
-  if (!log_ || !isLeader() || needsTierSeed_ || followers_.inSync().size() < inSyncNeeded()) return;
-  Offset next = followers_.durableEnd(log_->durableEnd());
-  if (next > highWatermark_) setHighWatermark(next, reporter);
 }
 
 void Partition::setHighWatermark(Offset next, NodeId reporter) {
@@ -305,33 +292,17 @@ void Partition::setHighWatermark(Offset next, NodeId reporter) {
   watcher_.readable(*this, more);
 }
 
-void Partition::written(Offset end) {
-  if (!isLeader() || followers_.isAlone()) return;
-  followers_.grown(end, shard_.now());
-  lookAtFollowers(false);
-  watcher_.written(*this);
-}
-
 void Partition::durable(Offset end) {
-  if (isLeader()) {
-    // Without followers the waits end now, so they need no second time.
-    if (!followers_.isAlone() && waits_.isWaiting()) waits_.durable(end, shard_.now());
-    advanceHighWatermark();
-  } else if (isFollower()) {
-    watcher_.durableHere(*this);
-  }
+  if (isFollower()) return watcher_.durableHere(*this);
+  // Without followers the waits end now, so they need no second time.
+  if (isLeader() && !followers().isAlone() && waits_.isWaiting()) waits_.durable(end, shard_.now());
+  asLeader_.advanceHighWatermark();
 }
 
 void Partition::compacted() {
-  if (isLeader()) {
-    advanceCompacted();
-  } else if (isFollower()) {
-    watcher_.durableHere(*this);
-  }
+  if (isFollower()) return watcher_.durableHere(*this);
+  if (isLeader()) asLeader_.advanceCompacted();
 }
-
-void Partition::readable() { watcher_.changed(*this); }
-void Partition::startMoved(Offset) { watcher_.startMoved(*this); }
 
 void Partition::wentOffline(const std::string&) {
   endWaits();
@@ -348,10 +319,9 @@ Fetched Partition::fetch(const Fetch& request) {
   fetched.leaderEpoch = leaderEpoch_;
   fetched.leader = leader_;
   // Who was sent here for its rack goes back when we fall behind.
-  const bool asFollower =
-      request.followerMayServe && isFollower() && !isCutting_ && (isInSync_ || request.rack.empty());
+  const bool follows = request.followerMayServe && isFollower() && !isCutting_ && (isInSync_ || request.rack.empty());
   fetched.error = epochProblem(request.currentLeaderEpoch);
-  if (fetched.error == Error::none && leader_ != self_ && !asFollower) fetched.error = Error::notLeaderOrFollower;
+  if (fetched.error == Error::none && leader_ != self_ && !follows) fetched.error = Error::notLeaderOrFollower;
   if (fetched.error == Error::none && needsTierSeed_) fetched.error = Error::notLeaderOrFollower;
   if (fetched.error == Error::none && log_->offlineReason()) fetched.error = Error::kafkaStorageError;
   if (fetched.error != Error::none) return fetched;
@@ -373,7 +343,7 @@ Fetched Partition::fetch(const Fetch& request) {
       return fetched;
     }
     // Of the records behind its end a follower knows nothing.
-    const bool isKnown = !asFollower || end.end < log_->end();
+    const bool isKnown = !follows || end.end < log_->end();
     if (isKnown && (end.epoch < request.lastFetchedEpoch || end.end < request.from)) {
       fetched.diverging = {end.epoch, end.end};
       return fetched;
@@ -381,18 +351,15 @@ Fetched Partition::fetch(const Fetch& request) {
   }
   if (request.from < fetched.logStart || request.from > log_->end()) {
     // The leader may have it, and the reader would begin anew somewhere else (KIP-392).
-    const bool isAhead = asFollower && request.from > log_->end();
+    const bool isAhead = follows && request.from > log_->end();
     fetched.error = isAhead ? Error::offsetNotAvailable : Error::offsetOutOfRange;
     // A follower may have begun after tiered records that its metadata does not show yet.
-    if (asFollower && !isAhead && settings_.remoteStorage && request.from >= tierHead()->start)
+    if (follows && !isAhead && settings_.remoteStorage && request.from >= tierHead()->start)
       fetched.error = Error::notLeaderOrFollower;
     return fetched;
   }
-  fetched.readFrom = nearerReplica(request);
-  if (fetched.readFrom != kNoNode) {
-    isReadElsewhere_ = true;
-    return fetched;
-  }
+  fetched.readFrom = asLeader_.redirect(request.rack, request.from);
+  if (fetched.readFrom != kNoNode) return fetched;
   Offset upTo = request.isolation == Isolation::readCommitted ? fetched.lastStableOffset : fetched.highWatermark;
   if (request.from >= upTo) return fetched;
   if (request.bytesMax == 0 && !request.firstBatchWhole) {
@@ -460,17 +427,16 @@ Result<std::vector<AbortedTransaction>> Partition::abortedIn(const storage::LogS
 Failure Partition::notYet() const {
   return failure(Error::offsetNotAvailable,
                  "{}: the high watermark {} has not reached {}, where the leader epoch began", name_, highWatermark_,
-                 epochStart_);
+                 asLeader_.epochStart());
 }
 
 kj::Promise<Result<FoundOffset>> Partition::findOffset(int64_t timestamp, Isolation isolation,
                                                        LeaderEpoch currentLeaderEpoch) {
   if (Error error = unserved(currentLeaderEpoch); error != Error::none) return Result<FoundOffset>(error);
   if (timestamp == static_cast<int64_t>(Position::latest)) {
-    if (highWatermark_ < epochStart_) return Result<FoundOffset>(notYet());
+    if (highWatermark_ < asLeader_.epochStart()) return Result<FoundOffset>(notYet());
     return Result<FoundOffset>(FoundOffset{readableEnd(isolation), kNoTimestamp, leaderEpoch_});
   }
-  auto self = shared_from_this();
   auto run = [](std::shared_ptr<Partition> self, int64_t timestamp, Isolation isolation) -> Co<Result<FoundOffset>> {
     Result<storage::TimestampedOffset> found = co_await self->offsetForTime(timestamp);
     if (self->stopped_) co_return *self->stopped_;
@@ -480,15 +446,12 @@ kj::Promise<Result<FoundOffset>> Partition::findOffset(int64_t timestamp, Isolat
                    timestamp == static_cast<int64_t>(Position::earliestLocal) ||
                    (timestamp == static_cast<int64_t>(Position::earliestPendingUpload) && found->offset.value() >= 0);
     if (found->offset.value() < 0 || (!special && found->offset >= self->readableEnd(isolation))) {
-      if (!special && self->highWatermark_ < self->epochStart_) co_return self->notYet();
+      if (!special && self->highWatermark_ < self->asLeader_.epochStart()) co_return self->notYet();
       co_return FoundOffset{};
     }
     co_return FoundOffset{found->offset, found->timestamp, found->epoch};
   };
-  return run(self, timestamp, isolation).catch_([self](kj::Exception&& exception) -> Result<FoundOffset> {
-    if (self->stopped_) return *self->stopped_;
-    return storageFailure(std::string(exception.getDescription().cStr()));
-  });
+  return orFailure<FoundOffset>(run(shared_from_this(), timestamp, isolation));
 }
 
 kj::Promise<Result<FoundOffset>> Partition::findReplicaOffset(int64_t timestamp, LeaderEpoch currentLeaderEpoch) {
@@ -511,13 +474,8 @@ kj::Promise<Result<FoundOffset>> Partition::findReplicaOffset(int64_t timestamp,
 
 Result<ReadableOffsets> Partition::readableOffsets() const {
   if (Error error = unserved(kNoLeaderEpoch); error != Error::none) return error;
-  if (highWatermark_ < epochStart_) return notYet();
+  if (highWatermark_ < asLeader_.epochStart()) return notYet();
   return ReadableOffsets{logStart(), lastStableOffset(), highWatermark_};
-}
-
-Result<Partition::EpochEnd> Partition::epochEnd(LeaderEpoch epoch, LeaderEpoch currentLeaderEpoch) {
-  if (Error error = unserved(currentLeaderEpoch); error != Error::none) return error;
-  return boundaryOf(epoch);
 }
 
 Partition::EpochEnd Partition::boundaryOf(LeaderEpoch epoch) const {
@@ -541,22 +499,18 @@ kj::Promise<Result<Offset>> Partition::deleteRecords(Offset before) {
                                   before, highWatermark_));
   }
   auto run = [](std::shared_ptr<Partition> self, Offset target) -> Co<Result<Offset>> {
-    const uint64_t reign = self->reign_;
+    const uint64_t reign = self->asLeader_.reign();
     const bool isTiered = self->settings_.remoteStorage;
     kj::Promise<Result<Offset>> moving =
         isTiered ? kj::Promise<Result<Offset>>(self->deleteTieredRecords(target)) : self->log_->deleteRecordsTo(target);
     Result<Offset> moved = co_await moving;
     if (!moved) co_return moved;
     if (!isTiered) self->durableStart_ = std::max(self->durableStart_, *moved);
-    co_await self->whenAllBeginAt(*moved);
+    co_await self->asLeader_.whenAllBeginAt(*moved);
     if (auto why = self->lost(reign)) co_return *why;
     co_return moved;
   };
-  auto self = shared_from_this();
-  return run(self, target).catch_([self](kj::Exception&& exception) -> Result<Offset> {
-    if (self->stopped_) return *self->stopped_;
-    return storageFailure(std::string(exception.getDescription().cStr()));
-  });
+  return orFailure<Offset>(run(shared_from_this(), target));
 }
 
 Result<std::vector<ActiveProducer>> Partition::producers() {

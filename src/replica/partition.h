@@ -29,9 +29,8 @@
 #include "metrics/registry.h"
 #include "record/validate.h"
 #include "replica/commit_waits.h"
-#include "replica/followers.h"
 #include "replica/repair_state.h"
-#include "replica/replication.h"
+#include "replica/roles.h"
 #include "replica/tier.h"
 #include "replica/tiered_range.h"
 #include "replica/traffic_meter.h"
@@ -171,32 +170,32 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   const TopicIdPartition& id() const { return id_; }
   bool isLeader() const { return leader_ == self_; }
   LeaderEpoch leaderEpoch() const { return leaderEpoch_; }
-  int32_t partitionEpoch() const { return followers_.partitionEpoch(); }
+  int32_t partitionEpoch() const { return followers().partitionEpoch(); }
   NodeId self() const { return self_; }
   NodeId leader() const { return leader_; }
   const std::vector<NodeId>& replicas() const { return replicas_; }
   size_t replicationFactor() const { return replicas_.size() - adding_.size(); }
   size_t inSyncNeeded() const { return config::inSyncNeeded(settings_, replicationFactor()); }
   const config::TopicSettings& settings() const { return settings_; }
-  bool hasSpace() const { return log_ != nullptr && log_->hasSpace(); }  // false at the free-disk floor
-  Offset logStart() const;    // what clients see; in a tiered partition it may be below the local start
-  Offset localStart() const;  // of the log on this node
-  Offset logEnd() const;
+  bool hasSpace() const { return log_ != nullptr && log_->hasSpace(); }            // false at the free-disk floor
+  Offset logStart() const { return log_ ? tiered_.logStart(*log_) : Offset{-1}; }  // what clients see, tier included
+  Offset localStart() const { return log_ ? log_->start() : Offset{-1}; }          // of the log on this node
+  Offset logEnd() const { return log_ ? log_->end() : Offset{-1}; }
   LeaderEpoch lastEpoch() const { return log_ ? log_->lastEpoch() : kNoLeaderEpoch; }  // of the last batch
   Offset lastEpochStart() const { return log_ ? log_->lastEpochStart() : Offset(-1); }
   std::vector<storage::EpochStart> localEpochs() const {
     return log_ ? log_->epochs() : std::vector<storage::EpochStart>();
   }
   Offset highWatermark() const { return highWatermark_; }
-  Offset lastStableOffset() const;
-  uint64_t sizeBytes() const;
+  Offset lastStableOffset() const { return log_ ? log_->lastStableOffset(highWatermark_) : Offset{-1}; }
+  uint64_t sizeBytes() const { return log_ ? log_->sizeBytes() : 0; }
   const Rate& bytesIn() const { return traffic_.bytesIn(); }    // from producers, as sent
   const Rate& bytesOut() const { return traffic_.bytesOut(); }  // to consumers, as stored
   // Whether it has had traffic or waiting producers lately. After false, the next activity calls Watcher::active().
   bool isStillActive();
   Activity takeActivity() { return traffic_.takeActivity(); }  // since the last call
   // For how long the high watermark has stood still under waiting producers; zero if none waits.
-  Duration stalledFor() const;
+  Duration stalledFor() const { return waits_.stalledFor(shard_.now()); }
   // Set: every call answers KAFKA_STORAGE_ERROR, for this reason.
   const std::optional<std::string>& offlineReason() const;
 
@@ -210,9 +209,9 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   Result<void> admitsAppend(Acks acks) const;  // the checks that append() makes before it looks at the batch
 
   // Before a producer's first batch of a transaction here; as those of storage::Log.
-  uint64_t guardTransaction(ProducerId producer, int16_t epoch);
+  uint64_t guardTransaction(ProducerId id, int16_t epoch) { return log_ ? log_->guardTransaction(id, epoch) : 0; }
   void dropGuard(ProducerId producer, uint64_t guard);
-  bool isInTransaction(ProducerId producer, int16_t epoch) const;
+  bool isInTransaction(ProducerId id, int16_t epoch) const { return log_ && log_->isInTransaction(id, epoch); }
   bool admitsTransaction(ProducerId producer, int16_t epoch, uint64_t guard) const;
   Result<void> mayEnd(const storage::ProducerMarker& marker, bool strict) const;
   // Resolves once the high watermark has reached `end`.
@@ -229,7 +228,6 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
     LeaderEpoch epoch = kNoLeaderEpoch;
     Offset end{-1};
   };
-  Result<EpochEnd> epochEnd(LeaderEpoch epoch, LeaderEpoch currentLeaderEpoch);
 
   // Moves the log start to `before` (-1: the high watermark). Resolves with the new log start once that is durable at
   // every in-sync replica: whoever leads next does not show the records again.
@@ -242,54 +240,24 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   std::vector<storage::SegmentInfo> segments() const;  // on this node's disk
   // Retention may delete nothing from this offset on. It is INT64_MAX without a policy, and 0 until the policy has
   // decided in this leader epoch.
-  Offset retentionKeepFrom() const;
+  Offset retentionKeepFrom() const { return settings_.retentionPolicy.empty() ? Offset(INT64_MAX) : policyKeepFrom_; }
   void setPolicyKeepFrom(Offset offset);
 
-  // --- a leader and its followers (sessions of Partitions)
+  // --- replication
 
-  // What the follower hears of the partition, from the place that it named: an error, a divergence, bytes up to the log
-  // end, or none of these. unknownLeaderEpoch: not yet, ask again when something has changed. `isNew`: the place was
-  // not looked at before; if it lies in our log it counts from now on.
-  Followed follow(const FollowerId& who, const FollowPlace& place, bool isNew, uint32_t bytesMax, bool firstBatchWhole,
-                  storage::Disk disk);
-  void report(const FollowerId& who, const DurableReport& report);
-  void followerGone(const FollowerId& who);
-  // Consumers were sent to a follower, so a new high watermark is worth an answer of its own.
-  bool isReadElsewhere() const { return isReadElsewhere_; }
-
+  LeaderRole& asLeader() { return asLeader_; }
+  FollowerRole& asFollower() { return asFollower_; }
+  const FollowerRole& asFollower() const { return asFollower_; }
+  const Followers& followers() const { return asLeader_.followers(); }
   // Whether the bytes for that replica, this one or one that it leads, count against this node's Throttle.
   bool isThrottled(NodeId replica) const;
-
-  // --- the in-sync replicas (InSync)
-
-  // As they should be, if that is worth a proposal now.
-  std::optional<std::vector<NodeId>> wantedInSync(
-      Duration lagMax, const std::function<bool(NodeId node, const Uuid& incarnation)>& mayEnter) const;
-  void proposeInSync(const std::vector<NodeId>& isr);
-  void inSyncAnswered(LeaderEpoch leaderEpoch, int32_t partitionEpoch, Followers::Outcome outcome, Duration backoff);
-  // Whether time may have something to say; false ends the watch that Watcher::lags() began.
-  bool isInSyncWatched();
-  const Followers& followers() const { return followers_; }
-
-  // --- a follower and its leader (Fetcher)
-
-  // Set: there is a leader to follow, and from where.
-  std::optional<FollowPlace> followPlace() const;
-  enum class Next : uint8_t {
-    ask,    // named anew: the place has moved
-    stay,   // as it is
-    later,  // named anew after a back-off
-  };
-  // Takes what the leader said to the place of that epoch. Resolves when the bytes are written. A log that has to be
-  // cut first says followAnew() when that is done.
-  kj::Promise<Next> replicate(Followed news, std::shared_ptr<void> buffer);
 
   // --- damage and lack of space (Healer)
 
   bool ails() const;  // in a way that other replicas can help with
   // As those of storage::Log.
   void suspect(Offset offset);
-  std::vector<OffsetRange> damage() const;
+  std::vector<OffsetRange> damage() const { return log_ ? log_->damage() : std::vector<OffsetRange>(); }
   bool isUnreadable() const { return log_ && log_->isUnreadable(); }
   kj::Promise<storage::Mended> mend(Offset first, Buffer copy);
   kj::Promise<Result<Buffer>> copy(Offset from);  // see CopyRequest
@@ -306,7 +274,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   // The log, for this turn. Null while it is offline, is being truncated or needs a seed.
   storage::Log* tieredLog();
   // The local records below this offset are in the store or deleted, so the local log does not need them.
-  Offset tieredEnd() const;
+  Offset tieredEnd() const { return log_ == nullptr || isCutting_ ? Offset(0) : tiered_.coveredEnd(*log_); }
   // This broker has seen the objects that hold its local records below this offset. A full disk deletes no others.
   Offset seenInStore() const { return tiered_.seenInStore(); }
   void setSeenInStore(Offset end);
@@ -337,22 +305,18 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   void stop(const Failure& why);
 
  private:
-  struct Deletion {
-    Offset end;
-    kj::Own<kj::PromiseFulfiller<void>> passed;  // or the wait is over for another reason
-  };
+  friend class LeaderRole;
+  friend class FollowerRole;
 
-  void written(Offset end) override;
-  void readable() override;
+  void written(Offset end) override { asLeader_.written(end); }
+  void readable() override { watcher_.changed(*this); }
   void durable(Offset end) override;
-  void startMoved(Offset start) override;
+  void startMoved(Offset) override { watcher_.startMoved(*this); }
   void wentOffline(const std::string& reason) override;
-  void foundDamage(OffsetRange batch) override;
+  void foundDamage(OffsetRange) override { callHealer(); }
   void compacted() override;
-  void advanceCompacted();
   void noteActive();
   void countWait(const AppendTiming& timing, Acks acks);
-  storage::Removed fateOf(Offset from);
 
   // none, or why a client cannot be served with its idea of the leader epoch (-1: it has none).
   Error unserved(LeaderEpoch currentLeaderEpoch) const;
@@ -361,24 +325,18 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   // Where the records of an epoch end here, of our leader epoch or an earlier one; -1: nothing is known of it.
   EpochEnd boundaryOf(LeaderEpoch epoch) const;
   bool isFollower() const { return !stopped_ && leader_ != self_ && leader_ != kNoNode; }
-  void beginLeading(std::vector<NodeId> isr, int32_t partitionEpoch);
   void endWaits();
   void callHealer();
   void appendFailed(const Failure& why);
-  NodeId nearerReplica(const Fetch& request) const;
-  void lookAtFollowers(bool mayEnter);
-  bool mayHaveMissedRecall(NodeId node) const;
-  OffsetRange wantedOfFollowers() const;
   void setHighWatermark(Offset next, NodeId reporter = kNoNode);
-  void followHighWatermark();
-  void followStart();
-  void cutTo(Offset end);
-  void beginAt(Offset start, storage::Removed removed = storage::Removed::discard);
+  template <class T>
+  static kj::Promise<Result<T>> orStorageError(kj::Promise<Result<T>> work) {
+    return work.catch_([](kj::Exception&& e) -> Result<T> { return Failure(Error::kafkaStorageError, describe(e)); });
+  }
+  template <class T>
+  kj::Promise<Result<T>> orFailure(kj::Promise<Result<T>> work);  // likewise, or why the partition has stopped
   void cutDone(const Result<void>& outcome);
-  void advanceHighWatermark(NodeId reporter = kNoNode);  // the follower whose news is the occasion
   kj::Promise<void> whenHighWatermark(Offset end, AppendTiming* timing = nullptr);
-  kj::Promise<void> whenAllBeginAt(Offset start);
-  void releaseDeletions();
   Failure notYet() const;
   Offset readableEnd(Isolation isolation) const;
   Result<std::vector<AbortedTransaction>> abortedIn(const storage::LogSlice& slice, Offset upTo);
@@ -406,7 +364,6 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   LeaderEpoch leaderEpoch_ = kNoLeaderEpoch;
   std::vector<NodeId> replicas_;
   std::vector<NodeId> adding_;
-  std::vector<NodeId> verifiedEligible_;  // the eligible leader replicas that are not unverified
   bool isInSync_ = false;
   bool isDiverged_ = false;  // see metadata::Partition::diverged
   config::TopicSettings settings_;
@@ -418,27 +375,17 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   bool needsTierSeed_ = false;
   uint32_t downloads_ = 0;
 
-  // As leader.
-  uint64_t reign_ = 0;    // grows when leadership is lost: what waited in an earlier one will not come to be
-  Offset epochStart_{0};  // our log's end when the leader epoch began
-  Followers followers_;
-  bool isWatched_ = false;
-  bool isReadElsewhere_ = false;
-  Instant proposeAfter_;
-  Offset policyKeepFrom_{0};
+  LeaderRole asLeader_{*this, shard_, self_};
+  FollowerRole asFollower_{*this, shard_};
 
-  // As follower.
-  Offset leaderHighWatermark_{-1};
-  Offset leaderStart_{-1};
+  Offset policyKeepFrom_{0};
   Offset durableStart_{0};  // of our log, at least
-  bool isMovingStart_ = false;
   bool isCutting_ = false;
   std::optional<metadata::Partition> nextAssignment_;  // that came meanwhile
 
   Offset highWatermark_{0};
   uint64_t readableBytes_ = 0;  // of the log when the high watermark last moved
   CommitWaits waits_;
-  std::vector<Deletion> deletions_;
   RepairState repair_;
   TrafficMeter traffic_;
   bool isActive_ = false;

@@ -1,11 +1,10 @@
-// Partition: the follower and its leader.
+// FollowerRole: the follower and its leader.
 #include "record/batch.h"
 #include "replica/partition.h"
 
 namespace mq::replica {
 namespace {
 
-constexpr Duration kCutAgainAfter = 1s;
 constexpr size_t kBacklogBytes = 512_KiB;  // in one answer
 
 // Bytes leave a leader's file some time after it has chosen them: by then it may follow another, and they may be that
@@ -21,89 +20,95 @@ bool hasLaterEpoch(Bytes batches, LeaderEpoch epoch) {
 
 }  // namespace
 
-std::optional<FollowPlace> Partition::followPlace() const {
-  if (!isFollower() || isCutting_ || repair_.isHeldBack() || needsTierSeed_ || log_->offlineReason())
-    return std::nullopt;
-  return FollowPlace{.id = id_,
-                     .leaderEpoch = leaderEpoch_,
-                     .from = log_->end(),
-                     .lastEpoch = log_->lastEpoch(),
-                     .durable = log_->durableEnd(),
-                     .logStart = std::min(durableStart_, log_->start()),
-                     .compacted = log_->compactedEnd(),
-                     .isRecalled = isRecalled()};
+storage::Log& FollowerRole::log() const { return *replica_.log_; }
+bool FollowerRole::mayCopy() const { return replica_.isFollower() && !replica_.isCutting_ && !replica_.needsTierSeed_; }
+
+std::optional<FollowPlace> FollowerRole::followPlace() const {
+  if (!mayCopy() || replica_.repair_.isHeldBack() || log().offlineReason()) return std::nullopt;
+  return FollowPlace{.id = replica_.id_,
+                     .leaderEpoch = replica_.leaderEpoch_,
+                     .from = log().end(),
+                     .lastEpoch = log().lastEpoch(),
+                     .durable = log().durableEnd(),
+                     .logStart = std::min(replica_.durableStart_, log().start()),
+                     .compacted = log().compactedEnd(),
+                     .isRecalled = replica_.isRecalled()};
 }
 
-kj::Promise<Partition::Next> Partition::replicate(Followed news, std::shared_ptr<void> buffer) {
-  if (!isFollower() || isCutting_ || needsTierSeed_) return Next::stay;
+kj::Promise<FollowerRole::Next> FollowerRole::replicate(Followed news, std::shared_ptr<void> buffer) {
+  if (!mayCopy()) return Next::stay;
   switch (news.error) {
     case Error::none:
     case Error::offsetOutOfRange: break;
     case Error::fencedLeaderEpoch: return Next::stay;  // the metadata with the new epoch is on its way to us
     default: return Next::later;
   }
-  if (news.leaderEpoch != leaderEpoch_) return Next::stay;
+  if (news.leaderEpoch != replica_.leaderEpoch_) return Next::stay;
   if (news.error == Error::offsetOutOfRange) {
     leaderStart_ = news.logStart;
-    const bool missedRecall = tierHead()->sequence > 0 && log_->start() > std::max(news.logStart, tierHead()->end);
-    if (missedRecall && log_->end() <= news.highWatermark) {
+    const bool missedRecall =
+        replica_.tierHead()->sequence > 0 && log().start() > std::max(news.logStart, replica_.tierHead()->end);
+    if (missedRecall && log().end() <= news.highWatermark) {
       beginAt(news.logStart);  // the leader has all records of this log, and older ones that the store lacks
       return Next::stay;
     }
-    if (tiered_.isBehind(*log_, news)) return Next::later;
-    if (!awaitsTierSeed(news.logStart)) beginAt(news.logStart, fateOf(news.logStart));
+    if (replica_.tiered_.isBehind(log(), news)) return Next::later;
+    if (!replica_.awaitsTierSeed(news.logStart)) beginAt(news.logStart, fateOf(news.logStart));
     return Next::stay;
   }
   if (news.diverging.end.value() >= 0) {
     // Our last records up to the leader's epoch may end before its do (KIP-279).
-    storage::EpochBoundary own = log_->epochEnd(news.diverging.epoch);
+    storage::EpochBoundary own = log().epochEnd(news.diverging.epoch);
     Offset cut = own.end.value() >= 0 ? std::min(news.diverging.end, own.end) : news.diverging.end;
-    if (cut >= log_->end() && log_->start() == log_->end() && log_->lastEpoch() != kNoLeaderEpoch) {
-      beginAt(log_->end());  // all that is left to differ in is the epoch of deleted records
+    if (cut >= log().end() && log().start() == log().end() && log().lastEpoch() != kNoLeaderEpoch) {
+      beginAt(log().end());  // all that is left to differ in is the epoch of deleted records
       return Next::stay;
     }
-    if (cut >= log_->end()) return Next::later;  // an answer that makes no sense must not be asked for again at once
+    if (cut >= log().end()) return Next::later;  // an answer that makes no sense must not be asked for again at once
     leaderStart_ = news.logStart;
     // A leader that copied a compacted log lacks the epochs whose records were all removed. That looks like a loss.
-    if (settings_.cleanup.compacts && cut < highWatermark_ && news.diverging.end >= highWatermark_) {
+    if (replica_.settings_.cleanup.compacts && cut < replica_.highWatermark_ &&
+        news.diverging.end >= replica_.highWatermark_) {
       shard_.log().warning("epoch-compacted",
                            "{}: leader {} has no records of leader epoch {}. Unless it was elected uncleanly, "
                            "compaction has removed them, and the truncation that follows loses nothing",
-                           name_, leader_, log_->lastEpoch());
+                           replica_.name_, replica_.leader_, log().lastEpoch());
     }
     cutTo(cut);
     return Next::stay;
   }
   // The other replicas may have dropped tombstones that this log has never seen: it comes from an old copy of the disk,
   // or the node was out of the assignment for a while. Copying on from its end would keep deleted keys alive.
-  if (log_->start() < log_->end() && news.compactedEverywhere > std::max(log_->end(), log_->compactedEverywhere())) {
+  if (log().start() < log().end() && news.compactedEverywhere > std::max(log().end(), log().compactedEverywhere())) {
     beginAt(news.logStart);
     return Next::stay;
   }
-  log_->setCompactedEverywhere(std::max(news.compactedEverywhere, std::min(log_->compactedEverywhere(), log_->end())));
+  log().setCompactedEverywhere(std::max(news.compactedEverywhere, std::min(log().compactedEverywhere(), log().end())));
   leaderHighWatermark_ = news.highWatermark;
   leaderStart_ = news.logStart;
   if (news.bytes.empty()) {
     followHighWatermark();
     return Next::stay;
   }
-  if (hasLaterEpoch(news.bytes, leaderEpoch_)) {
+  if (hasLaterEpoch(news.bytes, replica_.leaderEpoch_)) {
     shard_.log().warning("replication-failed",
                          "{}: node {} sent a batch with a later epoch than its leader epoch {}, at or after offset {}",
-                         name_, leader_, leaderEpoch_, log_->end());
+                         replica_.name_, replica_.leader_, replica_.leaderEpoch_, log().end());
     return Next::later;
   }
-  if (isInSync_) {
-    traffic_.copied(news.bytes.size());
-    noteActive();
+  if (replica_.isInSync_) {
+    replica_.traffic_.copied(news.bytes.size());
+    replica_.noteActive();
   }
   auto outcome = kj::newPromiseAndFulfiller<Next>();
-  auto done = [self = shared_from_this(), epoch = leaderEpoch_](const Result<storage::Appended>& appended) {
+  using Appended = Result<storage::Appended>;
+  const LeaderEpoch epoch = replica_.leaderEpoch_;
+  auto done = [self = replica_.shared_from_this(), epoch](const Appended& appended) {
     if (!self->isFollower() || self->leaderEpoch_ != epoch) return Next::stay;
     if (!appended) {
       // What an append that failed has left of an empty log may not take the leader's first batch.
       if (appended.failure().error == Error::offsetOutOfRange && self->log_->start() == self->log_->end()) {
-        self->beginAt(self->log_->start());
+        self->asFollower_.beginAt(self->log_->start());
         return Next::stay;
       }
       self->shard_.log().warning("replication-failed", "{}: {} {}", self->name_, appended.failure().error,
@@ -111,113 +116,83 @@ kj::Promise<Partition::Next> Partition::replicate(Followed news, std::shared_ptr
       self->appendFailed(appended.failure());
       return Next::later;
     }
-    self->followHighWatermark();
+    self->asFollower_.followHighWatermark();
     return Next::ask;
   };
   // A backlog must not push out of memory what consumers read.
-  const bool isCold = log_->end() < news.highWatermark && news.bytes.size() >= kBacklogBytes;
+  const bool isCold = log().end() < news.highWatermark && news.bytes.size() >= kBacklogBytes;
   // The shard keeps the bytes until they are written, whoever waits for that.
-  shard_.spawn(
-      log_->append(
-              {.bytes = news.bytes, .origin = storage::Origin::replica, .leaderEpoch = leaderEpoch_, .isCold = isCold})
-          .catch_([](kj::Exception&& exception) -> Result<storage::Appended> {
-            return Failure(Error::kafkaStorageError, describe(exception));
-          })
-          .then([done, to = kj::mv(outcome.fulfiller)](Result<storage::Appended>&& appended) mutable {
-            to->fulfill(done(appended));
-          })
-          .attach(std::move(buffer)));
+  auto writing = Partition::orStorageError(
+      log().append({.bytes = news.bytes, .origin = storage::Origin::replica, .leaderEpoch = epoch, .isCold = isCold}));
+  auto tell = [done, to = kj::mv(outcome.fulfiller)](Appended&& got) mutable { to->fulfill(done(got)); };
+  shard_.spawn(writing.then(kj::mv(tell)).attach(std::move(buffer)));
   return kj::mv(outcome.promise);
 }
 
-void Partition::followHighWatermark() {
-  Offset next = std::min(leaderHighWatermark_, log_->end());
-  if (next > highWatermark_) setHighWatermark(next);
+void FollowerRole::followHighWatermark() {
+  const Offset next = std::min(leaderHighWatermark_, log().end());
+  if (next > replica_.highWatermark_) replica_.setHighWatermark(next);
   followStart();
 }
 
 // The leader waits for it when records are deleted, so it hears of what is durable.
-void Partition::followStart() {
-  Offset start = std::min(leaderStart_, highWatermark_);
+void FollowerRole::followStart() {
+  Offset start = std::min(leaderStart_, replica_.highWatermark_);
   // The leader has not heard of local retention, which matters once the store no longer has those records.
-  start = std::max(start, std::min(log_->start(), tierHead()->discardedEnd));
-  if (start <= durableStart_ || isMovingStart_) return;
+  start = std::max(start, std::min(log().start(), replica_.tierHead()->discardedEnd));
+  if (start <= replica_.durableStart_ || isMovingStart_) return;
   isMovingStart_ = true;
-  shard_.spawn(log_->deleteRecordsTo(start)
-                   .then([self = shared_from_this()](Result<Offset>&& moved) {
-                     self->isMovingStart_ = false;
-                     if (!moved || self->stopped_) return;  // without space: again with the next news
-                     self->durableStart_ = std::max(self->durableStart_, *moved);
-                     if (!self->isFollower() || self->isCutting_) return;
-                     self->watcher_.durableHere(*self);
-                     self->followStart();  // it may have moved on meanwhile, and is not told twice
-                   })
-                   .catch_([self = shared_from_this()](kj::Exception&&) { self->isMovingStart_ = false; }));
+  const auto self = replica_.shared_from_this();
+  shard_.spawn(Partition::orStorageError(log().deleteRecordsTo(start)).then([self](Result<Offset>&& moved) {
+    self->asFollower_.isMovingStart_ = false;
+    if (!moved || self->stopped_) return;  // without space: again with the next news
+    self->durableStart_ = std::max(self->durableStart_, *moved);
+    if (!self->isFollower() || self->isCutting_) return;
+    self->watcher_.durableHere(*self);
+    self->asFollower_.followStart();  // it may have moved on meanwhile, and is not told twice
+  }));
 }
 
 // --- cuts: the log does them by itself, and is not touched until they are done
 
 // What becomes of the records from this offset on. Those that either replica has deleted are no loss.
-storage::Removed Partition::fateOf(Offset from) {
+storage::Removed FollowerRole::fateOf(Offset from) {
   // The leader of a diverged replica may have deleted other records with the same offsets.
-  from = isDiverged_ && from <= leaderStart_ ? log_->start() : std::max({from, leaderStart_, log_->start()});
+  from = replica_.isDiverged_ && from <= leaderStart_ ? log().start() : std::max({from, leaderStart_, log().start()});
   // The high watermark of a replica may lag. Only a leader with all committed records proves the rest uncommitted.
-  const Offset committedEnd = isDiverged_ ? log_->end() : highWatermark_;
+  const Offset committedEnd = replica_.isDiverged_ ? log().end() : replica_.highWatermark_;
   if (from >= committedEnd) return storage::Removed::discard;
   shard_.log().error(
       "committed-records-lost",
-      "{}: leader {} lacks the committed offsets [{}, {}). This replica keeps them aside and truncates its log", name_,
-      leader_, from, committedEnd);
+      "{}: leader {} lacks the committed offsets [{}, {}). This replica keeps them aside and truncates its log",
+      replica_.name_, replica_.leader_, from, committedEnd);
   return storage::Removed::setAside;
 }
 
-void Partition::cutTo(Offset end) {
+void FollowerRole::cutTo(Offset end) {
   // Logs may differ in records that both have deleted, which is no loss.
-  const bool isAll = end < log_->start();
+  const bool isAll = end < log().start();
   if (isAll) end = std::max(end, leaderStart_);
   const storage::Removed removed = fateOf(end);
-  shard_.log().info("truncated", "{}: truncating from offset {} to {} to follow node {} in epoch {}", name_,
-                    log_->end(), end, leader_, leaderEpoch_);
+  shard_.log().info("truncated", "{}: truncating from offset {} to {} to follow node {} in epoch {}", replica_.name_,
+                    log().end(), end, replica_.leader_, replica_.leaderEpoch_);
   if (isAll) return beginAt(end, removed);
-  isCutting_ = true;
-  shard_.spawn(log_->truncateTo(end, removed)
-                   .catch_([](kj::Exception&& exception) -> Result<void> {
-                     return Failure(Error::kafkaStorageError, describe(exception));
-                   })
-                   .then([self = shared_from_this()](Result<void>&& outcome) { self->cutDone(outcome); }));
+  replica_.isCutting_ = true;
+  auto done = [self = replica_.shared_from_this()](Result<void>&& outcome) { self->cutDone(outcome); };
+  shard_.spawn(Partition::orStorageError(log().truncateTo(end, removed)).then(kj::mv(done)));
 }
 
-void Partition::beginAt(Offset start, storage::Removed removed) {
-  if (awaitsTierSeed(start)) return;
+void FollowerRole::beginAt(Offset start, storage::Removed removed) {
+  if (replica_.awaitsTierSeed(start)) return;
   shard_.log().info("log-begins-anew",
-                    "{}: restarting the log at offset {} in place of [{}, {}), to follow node {} in epoch {}", name_,
-                    start, log_->start(), log_->end(), leader_, leaderEpoch_);
-  isCutting_ = true;
-  shard_.spawn(log_->restartAt(start, removed)
-                   .catch_([](kj::Exception&& exception) -> Result<void> {
-                     return Failure(Error::kafkaStorageError, describe(exception));
-                   })
-                   .then([self = shared_from_this(), start](Result<void>&& outcome) {
-                     if (outcome && !self->stopped_) self->highWatermark_ = self->durableStart_ = start;
-                     self->cutDone(outcome);
-                   }));
-}
-
-void Partition::cutDone(const Result<void>& outcome) {
-  if (stopped_) return;
-  isCutting_ = false;
-  highWatermark_ = std::min(highWatermark_, log_->end());
-  readableBytes_ = log_->sizeBytes();
-  if (nextAssignment_) {
-    metadata::Partition next = std::move(*nextAssignment_);
-    nextAssignment_.reset();
-    setAssignment(next);
-  }
-  if (outcome) return watcher_.followAnew(*this);
-  shard_.log().warning("truncation-failed", "{}: {}", name_, outcome.failure().message);
-  shard_.spawn(shard_.after(kCutAgainAfter).then([self = shared_from_this()] {
-    if (!self->stopped_) self->watcher_.followAnew(*self);
-  }));
+                    "{}: restarting the log at offset {} in place of [{}, {}), to follow node {} in epoch {}",
+                    replica_.name_, start, log().start(), log().end(), replica_.leader_, replica_.leaderEpoch_);
+  replica_.isCutting_ = true;
+  auto done = [self = replica_.shared_from_this(), start](Result<void>&& outcome) {
+    if (outcome && !self->stopped_) self->highWatermark_ = self->durableStart_ = start;
+    self->cutDone(outcome);
+  };
+  shard_.spawn(Partition::orStorageError(log().restartAt(start, removed)).then(kj::mv(done)));
 }
 
 }  // namespace mq::replica

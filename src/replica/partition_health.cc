@@ -29,10 +29,6 @@ void Partition::callHealer() {
   if (!stopped_ && ails()) watcher_.ails(*this);
 }
 
-void Partition::foundDamage(OffsetRange) { callHealer(); }
-
-std::vector<OffsetRange> Partition::damage() const { return log_ ? log_->damage() : std::vector<OffsetRange>(); }
-
 void Partition::suspect(Offset offset) {
   if (log_) log_->suspect(offset);
 }

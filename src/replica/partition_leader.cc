@@ -1,4 +1,4 @@
-// Partition: the leader and its followers.
+// LeaderRole: the leader and its followers.
 #include "replica/partition.h"
 
 namespace mq::replica {
@@ -33,54 +33,99 @@ Offset latestExplainedStart(Offset least, const std::vector<storage::SegmentInfo
 
 }  // namespace
 
-Followed Partition::follow(const FollowerId& who, const FollowPlace& place, bool isNew, uint32_t bytesMax,
-                           bool firstBatchWhole, storage::Disk disk) {
-  Followed news{.id = id_, .leaderEpoch = leaderEpoch_};
-  news.error = unserved(place.leaderEpoch);
+storage::Log& LeaderRole::log() const { return *replica_.log_; }
+bool LeaderRole::isActive() const { return !replica_.stopped_ && replica_.isLeader(); }
+
+bool LeaderRole::setEligible(const metadata::Partition& assignment) {
+  const std::vector<NodeId> wereEligible = std::exchange(verifiedEligible_, assignment.eligibleLeaders);
+  std::erase_if(verifiedEligible_, [&](NodeId node) { return std::ranges::count(assignment.unverified, node) > 0; });
+  auto leaves = [&](NodeId node) {
+    return std::ranges::count(assignment.isr, node) + std::ranges::count(verifiedEligible_, node) == 0;
+  };
+  return std::ranges::any_of(followers_.inSync(), leaves) || std::ranges::any_of(wereEligible, leaves);
+}
+
+void LeaderRole::lead(const metadata::Partition& assignment, bool isNewEpoch) {
+  if (isNewEpoch) {
+    beginEpoch(assignment.isr, assignment.partitionEpoch);
+    replica_.compareWithTier();
+  } else {
+    const Instant now = shard_.now();
+    if (assignment.partitionEpoch > followers_.partitionEpoch()) proposeAfter_ = now;
+    followers_.commit(assignment.replicas, assignment.isr, assignment.partitionEpoch, now);
+  }
+  releaseDeletions();
+  advanceHighWatermark();
+  lookAtFollowers(true);
+  advanceCompacted();
+  // The high watermark stands still now, so the stored one decides what is readable after a crash.
+  if (followers_.inSync().size() < replica_.inSyncNeeded()) log().storeOffsetsSoon();
+}
+
+void LeaderRole::beginEpoch(std::vector<NodeId> isr, int32_t partitionEpoch) {
+  epochStart_ = log().end();
+  log().setCompactedEverywhere(std::min(log().compactedEverywhere(), epochStart_));
+  proposeAfter_ = shard_.now();
+  followers_.begin(replica_.replicas_, isr, partitionEpoch, epochStart_, proposeAfter_);
+}
+
+void LeaderRole::advanceHighWatermark(NodeId reporter) {
+  // While fewer are in sync than min.insync.replicas asks for, the high watermark stands still (KIP-966).
+  if (!isActive() || replica_.needsTierSeed_ || followers_.inSync().size() < replica_.inSyncNeeded()) return;
+  const Offset next = followers_.durableEnd(log().durableEnd());
+  if (next > replica_.highWatermark_) replica_.setHighWatermark(next, reporter);
+}
+
+void LeaderRole::written(Offset end) {
+  if (!replica_.isLeader() || followers_.isAlone()) return;
+  followers_.grown(end, shard_.now());
+  lookAtFollowers(false);
+  replica_.watcher_.written(replica_);
+}
+
+Followed LeaderRole::follow(const FollowerId& who, const FollowPlace& place, bool isNew, uint32_t bytesMax,
+                            bool firstBatchWhole, storage::Disk disk) {
+  Followed news{.id = replica_.id_, .leaderEpoch = replica_.leaderEpoch_};
+  news.error = replica_.unserved(place.leaderEpoch);
   if (news.error != Error::none) return news;
   if (!followers_.isReplica(who.node)) {  // it is being added, and we have not heard of that yet
     news.error = Error::unknownLeaderEpoch;
     return news;
   }
-  news.highWatermark = highWatermark_;
-  news.logStart = logStart();
+  news.highWatermark = replica_.highWatermark_;
+  news.logStart = replica_.logStart();
   // Where the follower's last epoch ended earlier here, or never was, it has records that are not ours (KIP-101,
   // KIP-279). Only then is an end behind ours out of range: both say so together.
   bool isForeign = false;
-  const bool continuesTier =
-      !tierHead()->isEmpty() && place.from == tierHead()->end && place.lastEpoch == tierHead()->lastEpoch;
+  const bool continuesTier = !replica_.tierHead()->isEmpty() && place.from == replica_.tierHead()->end &&
+                             place.lastEpoch == replica_.tierHead()->lastEpoch;
   if (place.lastEpoch != kNoLeaderEpoch && !continuesTier) {
-    EpochEnd end = boundaryOf(place.lastEpoch);
+    const auto end = replica_.boundaryOf(place.lastEpoch);
     if (end.end.value() >= 0 && (end.epoch < place.lastEpoch || end.end < place.from)) {
       news.diverging = {end.epoch, end.end};
       return news;
     }
     // Epochs are forgotten with their records. A log that ends where ours starts, in an epoch of which we know nothing,
     // may have held other records, and would remember their producers: it begins anew, as a shorter one does.
-    const bool isKnown = end.end > log_->start() || place.lastEpoch == log_->lastEpoch();
-    isForeign = !isKnown && place.from == log_->start() && !followers_.isInSync(who.node);
+    const bool isKnown = end.end > log().start() || place.lastEpoch == log().lastEpoch();
+    isForeign = !isKnown && place.from == log().start() && !followers_.isInSync(who.node);
   }
   // A disk that was copied before a recall lacks records that have left the store. As leader it would delete them.
-  const bool missedRecall = mayHaveMissedRecall(who.node) &&
-                            place.logStart > std::max(news.logStart, tierHead()->end) &&
-                            !retentionExplains(place.logStart, segments(), settings_, shard_.wallNow());
-  if (isForeign || missedRecall || place.from < log_->start() || place.from > log_->end()) {
+  const bool missedRecall =
+      mayHaveMissedRecall(who.node) && place.logStart > std::max(news.logStart, replica_.tierHead()->end) &&
+      !retentionExplains(place.logStart, replica_.segments(), replica_.settings_, shard_.wallNow());
+  if (isForeign || missedRecall || place.from < log().start() || place.from > log().end()) {
     news.error = Error::offsetOutOfRange;
     return news;
   }
   if (isNew && followers_.placed(who, place.from, {place.logStart, place.durable}, shard_.now())) {
-    followers_.setCompacted(who.node, place.compacted);
     followers_.setRecalled(who.node, place.isRecalled);
-    alignStartsAfterDiscard();
-    advanceCompacted();
-    advanceHighWatermark(who.node);
-    releaseDeletions();
-    lookAtFollowers(true);
-    news.highWatermark = highWatermark_;
+    heardFrom(who.node, place.compacted);
+    news.highWatermark = replica_.highWatermark_;
   }
-  news.compactedEverywhere = log_->compactedEverywhere();
-  if (place.from >= log_->end() || (bytesMax == 0 && !firstBatchWhole)) return news;
-  Result<storage::LogSlice> slice = log_->read(place.from, bytesMax, log_->end(), firstBatchWhole, disk);
+  news.compactedEverywhere = log().compactedEverywhere();
+  if (place.from >= log().end() || (bytesMax == 0 && !firstBatchWhole)) return news;
+  Result<storage::LogSlice> slice = log().read(place.from, bytesMax, log().end(), firstBatchWhole, disk);
   if (!slice) {
     news.error = slice.errorCode();
     return news;
@@ -93,66 +138,62 @@ Followed Partition::follow(const FollowerId& who, const FollowPlace& place, bool
 }
 
 // A replica that the controller may elect without a comparison must never restart its log.
-bool Partition::mayHaveMissedRecall(NodeId node) const {
-  return tierHead()->sequence > 0 && !followers_.isInSync(node) && std::ranges::count(verifiedEligible_, node) == 0;
+bool LeaderRole::mayHaveMissedRecall(NodeId node) const {
+  return replica_.tierHead()->sequence > 0 && !followers_.isInSync(node) &&
+         std::ranges::count(verifiedEligible_, node) == 0;
 }
 
-void Partition::report(const FollowerId& who, const DurableReport& report) {
-  if (!isLeader() || stopped_ || report.leaderEpoch != leaderEpoch_) return;
-  if (!followers_.reported(who, {report.logStart, report.durable}, shard_.now())) return;
-  followers_.setCompacted(who.node, report.compacted);
-  alignStartsAfterDiscard();
+void LeaderRole::report(const FollowerId& who, const DurableReport& report) {
+  if (!isActive() || report.leaderEpoch != replica_.leaderEpoch_) return;
+  if (followers_.reported(who, {report.logStart, report.durable}, shard_.now())) heardFrom(who.node, report.compacted);
+}
+
+void LeaderRole::heardFrom(NodeId node, Offset compacted) {
+  followers_.setCompacted(node, compacted);
+  replica_.alignStartsAfterDiscard();
   advanceCompacted();
-  advanceHighWatermark(who.node);
+  advanceHighWatermark(node);
   releaseDeletions();
   lookAtFollowers(true);
 }
 
 // Once every replica has compacted past a tombstone or a marker, none holds the records that it cancels.
-void Partition::advanceCompacted() {
-  if (!settings_.cleanup.compacts) return;
-  const Offset end = followers_.compactedEnd(log_->compactedEnd());
-  if (end <= log_->compactedEverywhere()) return;
-  log_->setCompactedEverywhere(end);
-  watcher_.startMoved(*this);  // wakes the followers' sessions
+void LeaderRole::advanceCompacted() {
+  if (!replica_.settings_.cleanup.compacts) return;
+  const Offset end = followers_.compactedEnd(log().compactedEnd());
+  if (end <= log().compactedEverywhere()) return;
+  log().setCompactedEverywhere(end);
+  replica_.watcher_.startMoved(replica_);  // wakes the followers' sessions
 }
 
-void Partition::followerGone(const FollowerId& who) {
-  if (!isLeader() || stopped_) return;
+void LeaderRole::followerGone(const FollowerId& who) {
+  if (!isActive()) return;
   followers_.gone(who, shard_.now());
   lookAtFollowers(false);
 }
 
-// One that is in sync never is: acknowledgements would wait.
-bool Partition::isThrottled(NodeId replica) const {
-  if (replica == self_ ? isInSync_ : followers_.isInSync(replica)) return false;
-  const auto& listed = replica == self_ ? settings_.followerThrottledReplicas : settings_.leaderThrottledReplicas;
-  auto namesUs = [us = fmt::format("{}:{}", name_.partition, self_)](const auto& item) {
-    return item == "*" || item == us;
-  };
-  return std::ranges::count(adding_, replica) > 0 || std::ranges::any_of(listed, namesUs);
-}
-
-// KIP-392.
-NodeId Partition::nearerReplica(const Fetch& request) const {
-  if (request.rack.empty() || !isLeader() || watcher_.isInRack(self_, request.rack)) return kNoNode;
-  for (NodeId node : followers_.inSync())
-    if (watcher_.isInRack(node, request.rack) && followers_.serves(node, request.from)) return node;
+NodeId LeaderRole::redirect(const std::string& rack, Offset from) {
+  if (rack.empty() || !replica_.isLeader() || replica_.watcher_.isInRack(replica_.self_, rack)) return kNoNode;
+  for (NodeId node : followers_.inSync()) {
+    if (!replica_.watcher_.isInRack(node, rack) || !followers_.serves(node, from)) continue;
+    isReadElsewhere_ = true;
+    return node;
+  }
   return kNoNode;
 }
 
 // --- deletions: acknowledged when no in-sync replica would show the records again if it led
 
-kj::Promise<void> Partition::whenAllBeginAt(Offset start) {
-  if (!isLeader() || stopped_) return kj::READY_NOW;
+kj::Promise<void> LeaderRole::whenAllBeginAt(Offset start) {
+  if (!isActive()) return kj::READY_NOW;
   auto promise = kj::newPromiseAndFulfiller<void>();
   deletions_.push_back({start, kj::mv(promise.fulfiller)});
   releaseDeletions();
   return kj::mv(promise.promise);
 }
 
-void Partition::releaseDeletions() {
-  if (followers_.inSync().size() < inSyncNeeded()) return;  // an eligible replica may lead next
+void LeaderRole::releaseDeletions() {
+  if (followers_.inSync().size() < replica_.inSyncNeeded()) return;  // an eligible replica may lead next
   std::erase_if(deletions_, [&](Deletion& waiting) {
     if (!followers_.beginAt(waiting.end)) return false;
     waiting.passed->fulfill();
@@ -160,40 +201,46 @@ void Partition::releaseDeletions() {
   });
 }
 
+void LeaderRole::endDeletions() {
+  for (Deletion& deletion : deletions_) deletion.passed->fulfill();
+  deletions_.clear();
+}
+
 // --- the in-sync replicas
 
-void Partition::lookAtFollowers(bool mayEnter) {
+void LeaderRole::lookAtFollowers(bool mayEnter) {
   // Also a candidate that cannot be proposed just now: it may never say anything again.
-  if (!isWatched_ && isInSyncWatched()) watcher_.lags(*this);
+  if (!isWatched_ && isInSyncWatched()) replica_.watcher_.lags(replica_);
   if (mayEnter && followers_.mayPropose() && shard_.now() >= proposeAfter_ &&
       followers_.someoneMayEnter(wantedOfFollowers())) {
     isWatched_ = true;
-    watcher_.hasCandidate(*this);
+    replica_.watcher_.hasCandidate(replica_);
   }
 }
 
 // All that was committed, all that an earlier leader may have shown, and nothing that was deleted.
-OffsetRange Partition::wantedOfFollowers() const { return {logStart(), std::max(highWatermark_, epochStart_)}; }
+OffsetRange LeaderRole::wantedOfFollowers() const {
+  return {replica_.logStart(), std::max(replica_.highWatermark_, epochStart_)};
+}
 
-bool Partition::isInSyncWatched() {
-  isWatched_ =
-      !stopped_ && isLeader() &&
-      (followers_.isUndecided() || followers_.someoneLags() || followers_.someoneMayEnter(wantedOfFollowers()));
+bool LeaderRole::isInSyncWatched() {
+  isWatched_ = isActive() && (followers_.isUndecided() || followers_.someoneLags() ||
+                              followers_.someoneMayEnter(wantedOfFollowers()));
   return isWatched_;
 }
 
-std::optional<std::vector<NodeId>> Partition::wantedInSync(
+std::optional<std::vector<NodeId>> LeaderRole::wantedInSync(
     Duration lagMax, const std::function<bool(NodeId, const Uuid&)>& mayEnter) const {
   const Instant now = shard_.now();
-  if (stopped_ || !isLeader() || !followers_.mayPropose() || now < proposeAfter_) return std::nullopt;
-  if (offlineReason()) return std::nullopt;  // they seem to lag since we serve nothing, and one of them is to take over
-  if (needsTierSeed_) return std::nullopt;
+  if (!isActive() || !followers_.mayPropose() || now < proposeAfter_) return std::nullopt;
+  // The followers only seem to lag while this replica serves nothing, and one of them may have to take over.
+  if (replica_.offlineReason() || replica_.needsTierSeed_) return std::nullopt;
   // A restarted follower is in the ISR at first, so it may catch up before a fetch finds that it has missed a recall.
   auto isWelcome = [&](NodeId node, const Uuid& incarnation) {
     if (!mayEnter(node, incarnation)) return false;
     if (!mayHaveMissedRecall(node)) return true;
-    const Offset start =
-        latestExplainedStart(std::max(logStart(), tierHead()->end), segments(), settings_, shard_.wallNow());
+    const Offset start = latestExplainedStart(std::max(replica_.logStart(), replica_.tierHead()->end),
+                                              replica_.segments(), replica_.settings_, shard_.wallNow());
     return followers_.serves(node, std::min(start, wantedOfFollowers().end));
   };
   auto wanted = followers_.wanted(now, lagMax, wantedOfFollowers(), isWelcome);
@@ -202,11 +249,9 @@ std::optional<std::vector<NodeId>> Partition::wantedInSync(
   return wanted;
 }
 
-void Partition::proposeInSync(const std::vector<NodeId>& isr) { followers_.propose(isr); }
-
-void Partition::inSyncAnswered(LeaderEpoch leaderEpoch, int32_t partitionEpoch, Followers::Outcome outcome,
-                               Duration backoff) {
-  if (stopped_ || !isLeader() || leaderEpoch != leaderEpoch_ || partitionEpoch != followers_.partitionEpoch()) return;
+void LeaderRole::inSyncAnswered(LeaderEpoch leaderEpoch, int32_t partitionEpoch, Followers::Outcome outcome,
+                                Duration backoff) {
+  if (!isActive() || leaderEpoch != replica_.leaderEpoch_ || partitionEpoch != followers_.partitionEpoch()) return;
   followers_.answered(partitionEpoch, outcome);
   proposeAfter_ = shard_.now() + backoff;
   advanceHighWatermark();

@@ -7,10 +7,6 @@
 
 namespace mq::replica {
 
-Offset Partition::localStart() const { return log_ ? log_->start() : Offset{-1}; }
-
-Offset Partition::logStart() const { return log_ ? tiered_.logStart(*log_) : Offset{-1}; }
-
 void Partition::setTier(Tier* tier) {
   tier_ = tier;
   tierChanged();
@@ -40,8 +36,6 @@ storage::Log* Partition::tieredLog() {
   return log_ == nullptr || isCutting_ || needsTierSeed_ || log_->offlineReason() ? nullptr : log_;
 }
 
-Offset Partition::tieredEnd() const { return log_ == nullptr || isCutting_ ? Offset(0) : tiered_.coveredEnd(*log_); }
-
 void Partition::setSeenInStore(Offset end) {
   tiered_.setSeenInStore(end);
   limitLocalRetention();
@@ -61,11 +55,11 @@ void Partition::limitLocalRetention() {
 // instead would restart them, and leave the newest records on the leader alone.
 void Partition::alignStartsAfterDiscard() {
   if (tierHead()->discardedEnd <= tierHead()->start || isCutting_) return;
-  if (isFollower()) followStart();
+  if (isFollower()) asFollower_.followStart();
   if (!isLeader() || needsTierSeed_) return;
   Offset start = log_->start();
   for (const NodeId node : replicas_)
-    if (!mayHaveMissedRecall(node)) start = std::max(start, followers_.startOf(node));
+    if (!asLeader_.mayHaveMissedRecall(node)) start = std::max(start, followers().startOf(node));
   start = std::min({start, tierHead()->discardedEnd, log_->durableEnd()});
   if (start <= log_->start()) return;
   shard_.log().info("retention", "{}: log start moves from {} to {}, because the tiered records were deleted", name_,
@@ -115,20 +109,15 @@ kj::Promise<Result<void>> Partition::seedFromTier(TierSeed seed) {
   auto finish = [self = shared_from_this(), to = kj::mv(outcome.fulfiller)](Result<void>&& seeded) mutable {
     if (!self->stopped_) {
       self->needsTierSeed_ = !seeded;
-      if (seeded && self->isLeader()) self->beginLeading(self->followers_.inSync(), self->partitionEpoch());
+      if (seeded && self->isLeader()) self->asLeader_.beginEpoch(self->followers().inSync(), self->partitionEpoch());
       self->cutDone(seeded);
-      self->advanceHighWatermark();
+      self->asLeader_.advanceHighWatermark();
       self->tierChanged();
       self->watcher_.changed(*self);
     }
     to->fulfill(std::move(seeded));
   };
-  kj::Promise<Result<void>> seeding = applyTierSeed(std::move(seed));
-  shard_.spawn(seeding
-                   .catch_([](kj::Exception&& exception) -> Result<void> {
-                     return Failure(Error::kafkaStorageError, describe(exception));
-                   })
-                   .then(kj::mv(finish)));
+  shard_.spawn(orStorageError<void>(applyTierSeed(std::move(seed))).then(kj::mv(finish)));
   return kj::mv(outcome.promise);
 }
 

@@ -75,7 +75,7 @@ void Partitions::connect(Peers peers) {
   for (auto& [id, partition] : partitions_) {
     if (partition->ails()) ails(*partition);
     if (following_) following_->update(*partition, false);
-    if (partition->isInSyncWatched()) inSync_->watch(id);
+    if (partition->asLeader().isInSyncWatched()) inSync_->watch(id);
   }
   tasks_.add(endSilentSessions());
 }
@@ -505,7 +505,7 @@ void Partitions::readable(Partition& partition, uint64_t bytes) {
   if (onNews_) onNews_(partition.id());
   Audience* audience = audienceOf(partition.id());
   if (!audience) return;
-  tellFollowers(partition.id(), partition.isReadElsewhere());
+  tellFollowers(partition.id(), partition.asLeader().isReadElsewhere());
   for (uint64_t token : audience->readers) readers_.at(token).readable(partition.id(), bytes);
   std::vector<uint64_t> due;
   for (uint64_t token : audience->waits) {

@@ -22,7 +22,7 @@ void ServedFollower::end(const char* why) {
   ended_ = why;
   for (auto& [id, kept] : places_) {
     home.hearNoMore(id, *this);
-    if (Partition* partition = home.partitionOf(id)) partition->followerGone(who_);
+    if (Partition* partition = home.partitionOf(id)) partition->asLeader().followerGone(who_);
   }
   places_.clear();
   due_.clear();
@@ -66,7 +66,7 @@ void ServedFollower::take(const FollowRequest& request) {
     notDue(found->second);
     places_.erase(found);
     home_->hearNoMore(id, *this);
-    if (Partition* partition = home_->partitionOf(id)) partition->followerGone(who_);
+    if (Partition* partition = home_->partitionOf(id)) partition->asLeader().followerGone(who_);
   }
   for (const FollowPlace& place : request.places) {
     auto [found, isFirst] = places_.try_emplace(place.id);
@@ -111,7 +111,7 @@ void ServedFollower::report(const std::vector<DurableReport>& reports) {
       place.compacted = report.compacted;
       continue;
     }
-    if (Partition* partition = home_->partitionOf(report.id)) partition->report(who_, report);
+    if (Partition* partition = home_->partitionOf(report.id)) partition->asLeader().report(who_, report);
   }
 }
 
@@ -135,9 +135,9 @@ FollowResponse ServedFollower::look(uint32_t bytesMax) {
     Throttle* throttle = partition->isThrottled(who_.node) ? &home_->sendThrottle() : nullptr;
     if (throttle && heldFor_ == 0s) heldFor_ = throttle->delay(shard_.now());
     const bool isHeld = throttle && heldFor_ > 0s;
-    Followed news = partition->follow(who_, kept.place, kept.isNew, isHeld ? 0 : std::min(left, kPartitionBytesMax),
-                                      isFirst && !isHeld,
-                                      kept.loads < storage::kLoadsMax ? storage::Disk::avoid : storage::Disk::await);
+    Followed news = partition->asLeader().follow(
+        who_, kept.place, kept.isNew, isHeld ? 0 : std::min(left, kPartitionBytesMax), isFirst && !isHeld,
+        kept.loads < storage::kLoadsMax ? storage::Disk::avoid : storage::Disk::await);
     if (news.error == Error::unknownLeaderEpoch) {
       notDue(kept);
       continue;
@@ -162,7 +162,7 @@ FollowResponse ServedFollower::look(uint32_t bytesMax) {
         notDue(kept);
         continue;
       }
-      isNews_ |= partition->isReadElsewhere();
+      isNews_ |= partition->asLeader().isReadElsewhere();
       isNews_ |= kept.toldStart.value() >= 0 && news.logStart != kept.toldStart;  // somebody may wait for that
     } else {
       continue;  // there is more than fits, or it is not in memory yet

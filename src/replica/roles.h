@@ -1,0 +1,112 @@
+// The two roles of a Partition. Each owns the state that only it needs, and shares the partition's log, assignment and
+// high watermark. Both live as long as the partition, because a wait or a write may outlast a leader epoch.
+#pragma once
+#include <functional>
+
+#include "metadata/image.h"
+#include "replica/followers.h"
+#include "replica/replication.h"
+#include "runtime/shard.h"
+#include "storage/log.h"
+
+namespace mq::replica {
+
+class Partition;
+
+class LeaderRole {
+ public:
+  LeaderRole(Partition& replica, Shard& shard, NodeId self) : replica_(replica), shard_(shard), followers_(self) {}
+
+  // What the follower hears of the partition, from the place that it named: an error, a divergence, bytes up to the log
+  // end, or none of these. unknownLeaderEpoch: not yet, ask again when something has changed. `isNew`: the place was
+  // not looked at before; if it lies in our log it counts from now on.
+  Followed follow(const FollowerId& who, const FollowPlace& place, bool isNew, uint32_t bytesMax, bool firstBatchWhole,
+                  storage::Disk disk);
+  void report(const FollowerId& who, const DurableReport& report);
+  void followerGone(const FollowerId& who);
+  // Consumers were sent to a follower, so a new high watermark is worth an answer of its own.
+  bool isReadElsewhere() const { return isReadElsewhere_; }
+
+  // --- the in-sync replicas (InSync)
+  // As they should be, if that is worth a proposal now.
+  std::optional<std::vector<NodeId>> wantedInSync(
+      Duration lagMax, const std::function<bool(NodeId node, const Uuid& incarnation)>& mayEnter) const;
+  void proposeInSync(const std::vector<NodeId>& isr) { followers_.propose(isr); }
+  void inSyncAnswered(LeaderEpoch leaderEpoch, int32_t partitionEpoch, Followers::Outcome outcome, Duration backoff);
+  // Whether time may have something to say; false ends the watch that Watcher::lags() began.
+  bool isInSyncWatched();
+  const Followers& followers() const { return followers_; }
+
+  // --- for the partition
+  bool setEligible(const metadata::Partition& assignment);  // true: a replica is no longer in sync or eligible
+  void lead(const metadata::Partition& assignment, bool isNewEpoch);
+  void beginEpoch(std::vector<NodeId> isr, int32_t partitionEpoch);
+  void resign() { ++reign_; }
+  uint64_t reign() const { return reign_; }
+  Offset epochStart() const { return epochStart_; }
+  void written(Offset end);
+  NodeId redirect(const std::string& rack, Offset from);  // to a follower in the consumer's rack (KIP-392), or kNoNode
+  void advanceHighWatermark(NodeId reporter = kNoNode);   // the follower whose news is the occasion
+  void advanceCompacted();
+  bool mayHaveMissedRecall(NodeId node) const;
+  kj::Promise<void> whenAllBeginAt(Offset start);
+  void releaseDeletions();
+  void endDeletions();
+
+ private:
+  struct Deletion {
+    Offset end;
+    kj::Own<kj::PromiseFulfiller<void>> passed;  // or the wait is over for another reason
+  };
+
+  bool isActive() const;  // the partition leads and has not stopped
+  void heardFrom(NodeId node, Offset compacted);
+  void lookAtFollowers(bool mayEnter);
+  OffsetRange wantedOfFollowers() const;
+  storage::Log& log() const;  // not after the partition has stopped
+
+  Partition& replica_;
+  Shard& shard_;
+  uint64_t reign_ = 0;    // grows when leadership is lost: what waited in an earlier one will not come to be
+  Offset epochStart_{0};  // our log's end when the leader epoch began
+  Followers followers_;
+  std::vector<NodeId> verifiedEligible_;  // the eligible leader replicas that are not unverified
+  bool isWatched_ = false;
+  bool isReadElsewhere_ = false;
+  Instant proposeAfter_;
+  std::vector<Deletion> deletions_;
+};
+
+class FollowerRole {
+ public:
+  FollowerRole(Partition& replica, Shard& shard) : replica_(replica), shard_(shard) {}
+
+  // Set: there is a leader to follow, and from where.
+  std::optional<FollowPlace> followPlace() const;
+  enum class Next : uint8_t {
+    ask,    // named anew: the place has moved
+    stay,   // as it is
+    later,  // named anew after a back-off
+  };
+  // Takes what the leader said to the place of that epoch. Resolves when the bytes are written. A log that has to be
+  // cut first says followAnew() when that is done.
+  kj::Promise<Next> replicate(Followed news, std::shared_ptr<void> buffer);
+  void forgetLeader() { leaderHighWatermark_ = leaderStart_ = Offset(-1); }
+  void followStart();
+
+ private:
+  bool mayCopy() const;
+  void followHighWatermark();
+  storage::Removed fateOf(Offset from);
+  void cutTo(Offset end);
+  void beginAt(Offset start, storage::Removed removed = storage::Removed::discard);
+  storage::Log& log() const;  // not after the partition has stopped
+
+  Partition& replica_;
+  Shard& shard_;
+  Offset leaderHighWatermark_{-1};
+  Offset leaderStart_{-1};
+  bool isMovingStart_ = false;
+};
+
+}  // namespace mq::replica
