@@ -14,16 +14,22 @@ auto placeOf(Entries& entries, int32_t partition) {
 
 }  // namespace
 
-void CommittedOffsets::set(std::string_view name, const TopicId& id, int32_t partition, const CommittedOffset& offset) {
+int64_t CommittedOffsets::set(std::string_view name, const TopicId& id, int32_t partition,
+                              const CommittedOffset& offset) {
   auto found = topics_.find(name);
   if (found == topics_.end()) found = topics_.emplace(std::string(name), Topic{id, {}}).first;
   Topic& topic = found->second;
+  const int64_t before = std::ssize(topic.entries);
   if (!id.isZero() && id != topic.id) {
     if (!topic.id.isZero()) topic.entries.clear();
     topic.id = id;
   }
   auto at = placeOf(topic.entries, partition);
   const bool isNew = at == topic.entries.end() || at->partition != partition;
+  if (const size_t size = topic.entries.size(); isNew && size == topic.entries.capacity()) {
+    topic.entries.reserve(size + size / 8 + 1);  // doubling would leave up to half of the memory unused
+    at = placeOf(topic.entries, partition);
+  }
   if (isNew) at = topic.entries.insert(at, Entry{});
   if (isNew || at->offset != offset.offset) at->moved = offset.committed;
   lastCommit_ = std::max(lastCommit_, offset.committed);
@@ -33,6 +39,7 @@ void CommittedOffsets::set(std::string_view name, const TopicId& id, int32_t par
   at->committed = offset.committed;
   const bool isPlain = offset.metadata.empty() && offset.expires == kNoTimestamp;
   at->extra = isPlain ? nullptr : std::make_unique<const Extra>(Extra{offset.expires, offset.metadata});
+  return std::ssize(topic.entries) - before;
 }
 
 void CommittedOffsets::remove(std::string_view name, int32_t partition) {

@@ -44,7 +44,8 @@ class CommittedOffsets {
   };
   using Topics = std::map<std::string, Topic, std::less<>>;
 
-  void set(std::string_view topic, const TopicId& id, int32_t partition, const CommittedOffset& offset);
+  // Returns the change in the number of offsets.
+  int64_t set(std::string_view topic, const TopicId& id, int32_t partition, const CommittedOffset& offset);
   void remove(std::string_view topic, int32_t partition);
   const Entry* find(std::string_view topic, int32_t partition) const;  // null: none
   const Topics& topics() const { return topics_; }

@@ -470,8 +470,7 @@ void Groups::applyOffset(const OffsetKey& key, std::optional<Bytes> value, Revis
 void Groups::setOffset(const PendingOffsets::Place& place, const TopicId& topic, const CommittedOffset& offset,
                        Revision revision) {
   Group& group = findOrMake(place.group);
-  if (group.offsets.find(place.topic, place.partition) == nullptr) ++offsets_;
-  group.offsets.set(place.topic, topic, place.partition, offset);
+  offsets_ += group.offsets.set(place.topic, topic, place.partition, offset);
   group.written = revision;
 }
 
@@ -596,8 +595,7 @@ void Groups::sweep(const std::string& id, Group& group, const Now& now, Effects&
     for (const auto& entry : topic.entries) {
       WallMs from = isSimple || emptySince.value() < 0 ? entry.committed : emptySince;
       bool isOld = entry.expires().value() >= 0 ? now.wall >= entry.expires() : hasExpired(from);
-      bool isAwaited = pending_.has({id, name, entry.partition});
-      if (!isAwaited && (isGone || (group.isEmpty() && isOld))) {
+      if ((isGone || (isOld && group.isEmpty())) && !pending_.has({id, name, entry.partition})) {
         effects.records.push_back(offsetTombstone({id, name, entry.partition}));
         ++counters_.expired;
       } else {

@@ -126,7 +126,7 @@ class Groups final : public StateMachine {
   Result<GroupStatus> status(const std::string& id, const Now& now);
   const std::deque<Rebalance>* history(const std::string& group);  // null: no such group
   size_t groupCount() const { return groups_.size(); }
-  size_t offsetCount() const { return offsets_; }
+  size_t offsetCount() const { return static_cast<size_t>(offsets_); }
   size_t pendingCount() const { return pending_.size(); }
 
   void apply(Bytes key, std::optional<Bytes> value, Revision revision) override;
@@ -185,7 +185,7 @@ class Groups final : public StateMachine {
 
   const GroupSettings& settings_;
   Counters& counters_;
-  size_t offsets_ = 0;
+  int64_t offsets_ = 0;
   PendingOffsets pending_;
   TopicMatcher matcher_;  // outlives the groups
   std::map<std::string, Group> groups_;

@@ -23,8 +23,8 @@ FAULTS = {
     "a load ends one batch too early": (
         "src/coordinator/runtime.cc", "if (batch.nextOffset() > at) apply(", "if (batch.nextOffset() > at && batch.nextOffset() < end) apply("),
     "a load keeps the first value of a key": (
-        "src/coordinator/groups.cc", "  group.offsets.set(place.topic,",
-        "  if (isLoaded_ || group.offsets.find(place.topic, place.partition) == nullptr)\n    group.offsets.set(place.topic,"),
+        "src/coordinator/groups.cc", "  offsets_ += group.offsets.set(place.topic,",
+        "  if (isLoaded_ || group.offsets.find(place.topic, place.partition) == nullptr)\n    offsets_ += group.offsets.set(place.topic,"),
     "now and then a commit is not written": (
         "src/coordinator/offset_records.h", "      effects.records.push_back(offsetRecord(", "      if (now.random.chance(9, 10)) effects.records.push_back(offsetRecord("),
     "what is read need not be committed": (

@@ -65,7 +65,7 @@ TEST_CASE("CommittedOffsets: a commit without an id belongs to the topic that is
   offsets.set("t", {}, 2, {.offset = Offset(3)});
   CHECK(offsets.topics().at("t").id == idOf(1));
   CHECK(offsets.topics().at("t").entries.size() == 3);
-  offsets.set("t", idOf(2), 2, {.offset = Offset(4)});
+  CHECK(offsets.set("t", idOf(2), 2, {.offset = Offset(4)}) == -2);
   CHECK(offsets.topics().at("t").entries.size() == 1);
 }
 
