@@ -18,8 +18,13 @@ constexpr Duration kScrapeWait = 40ms;
 constexpr Duration kSampleTimeBudget = 1s, kClientTimeBudget = 100ms;
 constexpr size_t kAllPointsMax = 100'000, kGroupPointsMin = 16, kGroupPointsMax = 720;
 
-Duration samplePause(size_t offsets, Duration perOffset) {
-  return std::clamp(durationOf(static_cast<int64_t>(offsets), perOffset), kSampleEveryMin, kSampleEveryMax);
+// A large sample calls every leader, so chance keeps the coordinators apart. It only shortens a pause, because the
+// links to the leaders close when they are unused for longer than kSampleEveryMax.
+Duration samplePause(Shard& shard, size_t offsets, Duration perOffset) {
+  const Duration pause =
+      std::clamp(durationOf(static_cast<int64_t>(offsets), perOffset), kSampleEveryMin, kSampleEveryMax);
+  const auto spread = static_cast<uint64_t>((pause - kSampleEveryMin).count() / 3);
+  return spread == 0 ? pause : pause - Duration(shard.random().below(spread));
 }
 
 // A topic's series is the sum, or the oldest record, of those partitions whose lag is known.
@@ -75,10 +80,10 @@ Co<void> GroupWatch::sampleForever() {
     if (scrapes_.empty()) {
       auto woken = kj::newPromiseAndFulfiller<void>();
       wake_ = kj::mv(woken.fulfiller);
-      co_await woken.promise.exclusiveJoin(shard_.after(samplePause(activeOffsets_, kActivePausePerOffset)));
+      co_await woken.promise.exclusiveJoin(shard_.after(samplePause(shard_, activeOffsets_, kActivePausePerOffset)));
     }
     auto scrapes = std::exchange(scrapes_, {});
-    const bool areIdleDue = shard_.now() - watchedSampledAt_ >= samplePause(offsets_, kIdlePausePerOffset);
+    const bool areIdleDue = shard_.now() - watchedSampledAt_ >= samplePause(shard_, offsets_, kIdlePausePerOffset);
     try {
       co_await sample(!scrapes.empty() ? Scope::all : areIdleDue ? Scope::watched : Scope::active);
     } catch (...) {
