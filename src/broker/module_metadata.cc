@@ -101,7 +101,11 @@ class MetadataModule final : public Module {
 
   // The shards see the metadata only now, because a broker must register before it takes up any partition.
   Co<void> recover() override {
-    if (node_.neighbours) node_.neighbours->setCluster(node_.controller->image()->clusterId());
+    if (Neighbours* neighbours = node_.neighbours.get()) {
+      neighbours->setCluster(node_.controller->image()->clusterId());
+      node_.followMetadata(
+          [neighbours](const auto& image, const auto& delta) { neighbours->greetNewBrokers(*image, delta); });
+    }
     co_await node_.controller->publish();
   }
 

@@ -58,6 +58,16 @@ void Neighbours::setCluster(const Uuid& cluster) {
   tellShards();
 }
 
+void Neighbours::greetNewBrokers(const metadata::Image& image, const metadata::Delta& delta) {
+  const metadata::Broker* own = image.broker(self_.node);
+  if (!server_ || own == nullptr || own->incarnation != self_.incarnation || isIpAddress(own->peer.host)) return;
+  for (const NodeId node : delta.brokers) {
+    const metadata::Broker* broker = image.broker(node);
+    peer::Link* link = links_.control(node);
+    if (link != nullptr && broker != nullptr && broker->mayHold()) tasks_.add(link->open(0s));
+  }
+}
+
 void Neighbours::stop() {
   server_ = nullptr;
   links_.setPeers({});

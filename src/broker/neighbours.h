@@ -26,6 +26,8 @@ class Neighbours final : public controller::Peers, public coordinator::RemoteCoo
   // those of the other modules.
   void serve(kj::Own<Listener> socket, controller::Controller& controller, peer::Handlers handlers);
   void setCluster(const Uuid& cluster);
+  // A broker that has just started may be unable to resolve this broker's name. A greeting shows it the host.
+  void greetNewBrokers(const metadata::Image& image, const metadata::Delta& delta);
   void stop();  // answers nobody any more
 
   void setPeers(const std::map<NodeId, Address>& peers) override;

@@ -81,9 +81,10 @@ def stale_resolver(cluster):
     return ["env", f"LD_PRELOAD={library}", "ASAN_OPTIONS=verify_asan_link_order=0"]
 
 
-def test_brokers_replicate_from_a_new_one_whose_name_is_unknown():
+def test_brokers_replicate_from_earlier_and_later_ones_whose_names_are_unknown():
     with Quorum(1, brokers=1, start=False) as cluster:
         cluster[1].prefix = cluster[2].prefix = stale_resolver(cluster)
+        cluster[2].arguments += ["--set", f"peer.advertise=new.invalid:{cluster[2].peer_port}"]
         cluster.start(60)
         new = cluster.add(3, start=False)
         new.arguments += ["--set", f"peer.advertise=new.invalid:{new.peer_port}"]
