@@ -23,7 +23,7 @@ A record is wanted
 A broker is down or slow, or its disk fills up
 	mq explain broker ID
 
-Each answer says what was *checked*, and what is *unknown*. The sweep includes the findings of *mq doctor* and the conditions of *mq-health*(7), with their ids as causes. Only the command, and not the HTTP API, tries the advertised addresses.
+Each answer says what was *checked*, and what is *unknown*. The sweep includes the findings of *mq doctor* and the conditions of *mq-health*(7), with their ids as causes. Only the command tries the advertised addresses as a client would.
 
 Any broker answers for the whole cluster. The commands use the Kafka port with the usual profile and login, so they work without *http.listen*. They do not work with Apache Kafka. The HTTP API has the same answers under /explain, and so has the console.
 
@@ -61,9 +61,6 @@ A broker remembers 500 different incidents of clients, and 500 errors that clien
 
 *metadata-stale* (problem)
 	The answering broker has no controller quorum. Leaders, ISRs and the state of brokers are unknown.
-
-*broker-unreachable* (problem)
-	A broker that is not fenced does not answer the sweep, or the command cannot reach its advertised address.
 
 *controller-unstable* (warning)
 	The sweep found at least five controller elections in 10 minutes that no restart explains.
@@ -351,13 +348,13 @@ The leaders keep this evidence in memory, until an hour after the group's last s
 # CAUSES OF A CLIENT
 
 *access-denied* (problem or warning)
-	The principal lacks a permission. The evidence has the ACL that decided, and the next command allows the operation. A denial of DescribeConfigs is a warning, because some clients work without it.
+	The principal lacks a permission. The evidence has the ACL that decided, and the next command allows the operation. It is a problem for a minute after the last denial, and a warning for 15. A denial of DescribeConfigs is always a warning, because some clients work without it.
 
 *access-restored* (info)
 	The principal was denied, and the present ACLs allow the operation.
 
-*login-failed* (problem)
-	A login failed. The evidence has the reason, which the client itself is not told.
+*login-failed* (problem or warning)
+	A login failed. The evidence has the reason, which the client itself is not told. It is a problem for a minute after the last attempt, and a warning for 15.
 
 *login-restored* (info)
 	A login failed, and the same client has logged in since.

@@ -10,6 +10,8 @@ Each node keeps a list of its current conditions. 'mq cluster health' and 'mq do
 
 The commands cannot ask a dedicated controller, because it has no Kafka listener. The brokers report whether it can vote; scrape its metrics for the rest. With Apache Kafka, the commands check only the quorum, the brokers and the partitions.
 
+Health and 'mq doctor' show the same diagnosis, but answer different questions. The cluster is unhealthy while a node or a replica is not doing its work, which includes a follower that is catching up. A fenced broker without replicas or a vote leaves it healthy. 'mq doctor' also reports risks in the layout, disks and settings. With only one broker, 'mq cluster health' does not try the advertised address, so that it works inside a container.
+
 # TERMS
 
 _no-quorum_
@@ -52,7 +54,13 @@ _broker-fenced_
 	a registered broker has no session with the controller
 
 _broker-unreachable_
-	the command cannot reach the advertised address of a broker. Check that the broker runs, its advertised.listeners, and the firewall. In the HTTP API, the answering broker cannot reach its peer port
+	the command cannot reach the advertised address of a broker, or another broker answers there. Check that the broker runs, its advertised.listeners, and the firewall. In the HTTP API, the answering broker cannot reach its peer port
+
+_address-closed_
+	a broker advertises the host that it listens on, with a port that refuses its own connection. Correct advertised.listeners, then restart that broker. The HTTP API and 'mq explain' report it
+
+_address-unconfirmed_
+	a warning of /health and /doctor: another kind of advertised address refuses the broker's own connection. That is normal behind a port mapping. Run 'mq doctor' where the clients are
 
 _address-shared_
 	two running brokers advertise the same address, so clients cannot reach the partitions of one of them. Correct advertised.listeners, then restart that broker

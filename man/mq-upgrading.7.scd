@@ -43,7 +43,7 @@ Level 1 turns on two protections:
 
 Level 2 adds users, ACLs, quotas, tiered topics and *retention.policy*.
 
-An upgraded cluster has none of these until you raise the level.
+An upgraded cluster has none of these until you raise the level. *mq doctor* warns of the levels that are left to raise.
 
 Share groups and streams groups have features of their own, which are raised in the same way. *share.version* 1 turns on
 share groups, and 2 adds their dead letters. Neither feature can be lowered to 0 while a group of its type exists.

@@ -1,4 +1,4 @@
-// The facts about a cluster that any Kafka client can gather. health.h and monitor/rules/cluster.h judge them.
+// The facts about a cluster that any Kafka client can gather. monitor/rules/diagnosis.h judges them.
 #pragma once
 #include <cstdint>
 #include <map>
@@ -78,6 +78,8 @@ struct Facts {
   std::optional<QuorumFacts> quorum;
   std::optional<std::string> noQuorum;  // why there is none; neither is set if the brokers do not describe their quorum
   std::vector<TopicFacts> topics;
+  std::string clusterId = {};
+  std::optional<int32_t> gatheredBy = std::nullopt;  // a broker, which has tried the peer ports; nullopt: a client
 };
 
 inline constexpr std::string_view kNoQuorumCondition = "no-quorum";

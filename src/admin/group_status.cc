@@ -11,12 +11,8 @@ namespace mq::admin {
 using coordinator::GroupStatus;
 using coordinator::GroupSummary;
 
-namespace {
-
-template <class Group>
-Co<CoordinatedGroups<Group>> collectGroups(Context& context,
-                                           Result<std::vector<Group>> (coordinator::GroupCoordinator::*list)(int32_t)) {
-  CoordinatedGroups<Group> all;
+Co<GroupSizes> groupSizes(Context& context) {
+  GroupSizes all;
   const metadata::TopicRef topic = context.image().topic(coordinator::kOffsetsTopic);
   if (topic == nullptr) co_return std::move(all);
   for (int32_t index = 0; index < topic->partitionCount(); ++index) {
@@ -24,22 +20,15 @@ Co<CoordinatedGroups<Group>> collectGroups(Context& context,
     const uint32_t owner = context.shardOf({topic->id, index});
     // One partition at a time, so that no shard spends a long turn on all of its groups.
     auto groups = co_await context.shard().call(
-        owner, [&there = context.coordinatorOf(owner), index, list] { return (there.*list)(index); });
+        owner, [&there = context.coordinatorOf(owner), index] { return there.sizes(index); });
     if (groups)
       std::ranges::move(*groups, std::back_inserter(all.groups));
     else
       all.isComplete = false;
   }
-  std::ranges::sort(all.groups, {}, &Group::id);
+  std::ranges::sort(all.groups, {}, &coordinator::GroupSize::id);
   co_return std::move(all);
 }
-
-}  // namespace
-
-Co<GroupSummaries> summarizeGroups(Context& context) {
-  return collectGroups(context, &coordinator::GroupCoordinator::summaries);
-}
-Co<GroupSizes> groupSizes(Context& context) { return collectGroups(context, &coordinator::GroupCoordinator::sizes); }
 
 bool hideDeniedTopics(Context& context, const Principal& principal, GroupSummary& group) {
   const auto isDenied = [&](const auto& topic) {

@@ -9,15 +9,11 @@
 
 namespace mq::admin {
 
-template <class Group>
-struct CoordinatedGroups {
-  std::vector<Group> groups;  // sorted by id
-  bool isComplete = true;     // false: a partition of __consumer_offsets is still loading
+struct GroupSizes {
+  std::vector<coordinator::GroupSize> groups;  // sorted by id
+  bool isComplete = true;                      // false: a partition of __consumer_offsets is still loading
 };
-using GroupSummaries = CoordinatedGroups<coordinator::GroupSummary>;
-using GroupSizes = CoordinatedGroups<coordinator::GroupSize>;
-// These two check no access.
-Co<GroupSummaries> summarizeGroups(Context& context);
+// Checks no access.
 Co<GroupSizes> groupSizes(Context& context);
 
 // Removes the offsets of the topics that the principal may not describe. Returns whether there were any.

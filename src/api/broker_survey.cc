@@ -1,64 +1,101 @@
 #include "api/broker_survey.h"
 
-#include "admin/health.h"
 #include "admin/metadata_version.h"
 #include "admin/settings.h"
 #include "api/cluster_access.h"
 #include "api/routes/tables.h"
 #include "api/service.h"
+#include "api/typed_json.h"
+#include "config/http_api.h"
+#include "config/names.h"
 #include "controller/elections.h"
+#include "monitor/rules/diagnosis.h"
+#include "runtime/socket.h"
 
 namespace mq::api {
+
+using metrics::Condition;
+
+struct SurveyedDisk {
+  std::string path;
+  std::optional<uint64_t> total, free, replicas, offlineReplicas, logBytes;  // none if it cannot be measured
+};
+struct Survey {
+  std::string version;
+  std::map<std::string, std::pair<int16_t, int16_t>> features;
+  std::optional<std::map<std::string, std::string>> settings;
+  std::optional<std::vector<Condition>> conditions;
+  std::optional<SurveyedDisk> disk;
+};
+template <>
+inline constexpr auto kMembers<Condition> = std::tuple("name", &Condition::name, "is_problem", &Condition::isProblem,
+                                                       "summary", &Condition::summary, "items", &Condition::items);
+template <>
+inline constexpr auto kMembers<SurveyedDisk> = std::tuple(
+    "path", &SurveyedDisk::path, "total", &SurveyedDisk::total, "free", &SurveyedDisk::free, "replicas",
+    &SurveyedDisk::replicas, "offline_replicas", &SurveyedDisk::offlineReplicas, "log_bytes", &SurveyedDisk::logBytes);
+template <>
+inline constexpr auto kMembers<Survey> =
+    std::tuple("version", &Survey::version, "features", &Survey::features, "settings", &Survey::settings, "conditions",
+               &Survey::conditions, "disk", &Survey::disk);
+
 namespace {
 
 constexpr std::string_view kSurveyRoute = "brokers.survey";
 constexpr Duration kConditionsWithin = 5s;  // longer than a broker waits for its own shards
+constexpr Duration kConnectWithin = 300ms;
 
 // --- at the surveyed broker
 
-Json supportedFeatures() {
-  Json features = Json::object();
-  features[admin::kMetadataVersion] = Json::array({admin::kMetadataLevelMin, admin::kMetadataLevel});
-  for (const metadata::Feature& feature : metadata::kFeatures)
-    features[feature.name] = Json::array({0, feature.levelMax});
-  return features;
+// Only a refusal counts. A firewall or a name that works only outside says nothing about clients.
+Co<void> tryOwnAddress(Call& call, config::Endpoint bound, std::vector<Condition>& into) {
+  const metadata::Broker* self = call.context.image().broker(call.context.node());
+  const metadata::Listener* listener = self != nullptr ? self->listener(bound.listenerName()) : nullptr;
+  if (listener == nullptr || listener->host.empty() || self->fenced) co_return;
+  const Address advertised{listener->host, listener->port};
+  const bool isLoopback = config::isLoopback(advertised.host);
+  const bool isSameHost =
+      advertised.host == bound.address.host || (isLoopback && config::isLoopback(bound.address.host));
+  if (advertised.port == bound.address.port && (isSameHost || config::isWildcard(bound.address.host))) co_return;
+  // A container often has an extra listener for the loopback address of its host.
+  if (!isSameHost && (!call.flag("addresses") || (isLoopback && self->listeners.size() > 1))) co_return;
+  Shard& shard = call.context.shard();
+  auto connected = shard.within(kConnectWithin, shard.network().connect(advertised).ignoreResult());
+  const bool isClosed =
+      co_await connected.then([] { return false; }, [](kj::Exception&& why) { return isRefused(why); });
+  if (!isClosed) co_return;
+  into.push_back({isSameHost ? monitor::kAddressClosed : monitor::kAddressUnconfirmed,
+                  isSameHost,
+                  "brokers advertise an address that refuses their own connection",
+                  {fmt::format("broker {} advertises {}, and listens on {}", call.context.node(), advertised.toString(),
+                               bound.address.toString())}});
 }
 
-Co<Json> ownConditions(Call& call) {
-  std::vector<metrics::Condition> conditions(1, admin::deniedConditions());
-  if (isAllowedOnCluster(call, admin::Operation::describe)) {
-    auto listed = co_await admin::listConditions(call.context, call.principal);
-    if (listed) conditions = std::move(*listed);
-  }
-  Json rows = Json::array();
-  for (metrics::Condition& condition : conditions) {
-    Json& row = rows.emplace_back(Json::object());
-    row["name"] = condition.name;
-    row["is_problem"] = condition.isProblem;
-    row["summary"] = condition.summary;
-    row["items"] = std::move(condition.items);
-  }
-  co_return std::move(rows);
+Co<std::vector<Condition>> ownConditions(Call& call) {
+  if (!isAllowedOnCluster(call, admin::Operation::describe))
+    co_return std::vector<Condition>(1, monitor::deniedConditions());
+  std::vector<Condition> conditions = co_await call.context.conditions();
+  const std::vector<config::Endpoint> listeners = call.context.settings().listeners;
+  for (const config::Endpoint& bound : listeners) co_await tryOwnAddress(call, bound, conditions);
+  co_return conditions;
 }
 
-// Only the path, if the directory cannot be measured.
-Co<Json> ownDisk(Call& call) {
-  Json disk = Json::object();
-  disk["path"] = call.context.logDirectory();
+Co<SurveyedDisk> ownDisk(Call& call) {
+  const std::string path(call.context.logDirectory());
   const auto summary = co_await admin::summarizeDisk(call.context, call.principal).catch_([](kj::Exception&&) {
     return Result<admin::DiskSummary>(Error::kafkaStorageError);
   });
-  if (!summary) co_return std::move(disk);
-  disk["total"] = summary->space.total;
-  disk["free"] = summary->space.available;
-  disk["replicas"] = summary->replicas;
-  disk["offline_replicas"] = summary->offlineReplicas;
-  disk["log_bytes"] = summary->logBytes;
-  co_return std::move(disk);
+  if (!summary) co_return SurveyedDisk{path};
+  co_return SurveyedDisk{path,
+                         summary->space.total,
+                         summary->space.available,
+                         summary->replicas,
+                         summary->offlineReplicas,
+                         summary->logBytes};
 }
 
-Json ownComparedSettings(Call& call) {
-  Json settings = Json::object();
+std::map<std::string, std::string> ownComparedSettings(Call& call) {
+  std::map<std::string, std::string> settings;
   const metadata::ConfigResource self{metadata::ResourceType::broker, fmt::to_string(call.context.node())};
   const auto entries = admin::describeConfigs(call.context, call.principal, self);
   if (!entries) return settings;
@@ -70,55 +107,44 @@ Json ownComparedSettings(Call& call) {
 }
 
 Reply answerSurvey(Call& call) {
-  Json answer = Json::object();
-  answer["version"] = call.service.options().version;
-  answer["features"] = supportedFeatures();
+  Survey answer{.version = call.service.options().version};
+  answer.features[std::string(admin::kMetadataVersion)] = {admin::kMetadataLevelMin, admin::kMetadataLevel};
+  for (const metadata::Feature& feature : metadata::kFeatures)
+    answer.features[std::string(feature.name)] = {0, feature.levelMax};
   if (call.flag("settings") && isAllowedOnCluster(call, admin::Operation::describeConfigs))
-    answer["settings"] = ownComparedSettings(call);
-  if (call.flag("conditions")) {
-    Json conditions = co_await ownConditions(call);
-    answer["conditions"] = std::move(conditions);
-  }
-  if (call.flag("disk") && isAllowedOnCluster(call, admin::Operation::describe)) {
-    Json disk = co_await ownDisk(call);
-    answer["disk"] = std::move(disk);
-  }
-  co_return std::move(answer);
+    answer.settings = ownComparedSettings(call);
+  if (call.flag("conditions")) answer.conditions = co_await ownConditions(call);
+  if (call.flag("disk") && isAllowedOnCluster(call, admin::Operation::describe)) answer.disk = co_await ownDisk(call);
+  co_return encoded(answer);
 }
 
 constexpr Route kBrokerSurveyRoutes[] = {{.name = kSurveyRoute, .handle = answerSurvey}};
 
 // --- at the asking broker
 
-void takeDisk(const Json& disk, SurveyedBroker& broker) {
+void takeDisk(const SurveyedDisk& disk, SurveyedBroker& broker) {
   auto& directory = broker.facts.directories.emplace_back();
-  directory.path = disk.at("path").get<std::string>();
-  if (!disk.contains("total")) {
+  directory.path = disk.path;
+  if (!disk.total || !disk.free) {
     directory.error = Error::kafkaStorageError;
     return;
   }
-  const auto number = [&](const char* name) { return disk.at(name).get<uint64_t>(); };
-  broker.disk = {.space = {.total = number("total"), .available = number("free")},
-                 .replicas = number("replicas"),
-                 .offlineReplicas = number("offline_replicas"),
-                 .logBytes = number("log_bytes")};
+  broker.disk = {{.total = *disk.total, .available = *disk.free},
+                 disk.replicas.value_or(0),
+                 disk.offlineReplicas.value_or(0),
+                 disk.logBytes.value_or(0)};
   directory.totalBytes = static_cast<int64_t>(broker.disk->space.total);
   directory.usableBytes = static_cast<int64_t>(broker.disk->space.available);
 }
 
-void takeSurvey(const Json& answer, SurveyedBroker& broker) {
+void takeSurvey(Survey answer, SurveyedBroker& broker) {
   admin::NodeFacts& facts = broker.facts;
   broker.hasAnswered = true;
-  facts.version = answer.at("version").get<std::string>();
-  for (const auto& [name, range] : answer.at("features").get_ref<const Json::object_t&>())
-    facts.features[name] = {range.at(0).get<int16_t>(), range.at(1).get<int16_t>()};
-  if (answer.contains("settings")) answer.at("settings").get_to(facts.settings);
-  if (answer.contains("disk")) takeDisk(answer.at("disk"), broker);
-  if (!answer.contains("conditions")) return;
-  for (const Json& row : answer.at("conditions")) {
-    facts.conditions.push_back({row.at("name").get<std::string>(), row.at("is_problem").get<bool>(),
-                                row.at("summary").get<std::string>(), row.at("items").get<std::vector<std::string>>()});
-  }
+  facts.version = answer.version;
+  for (const auto& [name, range] : answer.features) facts.features[name] = {range.first, range.second};
+  if (answer.settings) facts.settings = *answer.settings;
+  if (answer.disk) takeDisk(*answer.disk, broker);
+  if (answer.conditions) facts.conditions = std::move(*answer.conditions);
 }
 
 admin::NodeFacts registeredFacts(Call& call, const metadata::Broker& broker) {
@@ -138,14 +164,14 @@ admin::NodeFacts registeredFacts(Call& call, const metadata::Broker& broker) {
 Co<SurveyedBroker> surveyBroker(Call& call, NodeId id, SurveyParts parts) {
   SurveyedBroker broker{.facts = registeredFacts(call, *call.context.image().broker(id))};
   if (broker.facts.unreachable) co_return std::move(broker);
-  Json arguments = Json::object();
-  arguments["conditions"] = parts.conditions;
-  arguments["disk"] = parts.disk;
-  arguments["settings"] = parts.settings;
+  Json arguments = {{"conditions", parts.conditions},
+                    {"disk", parts.disk},
+                    {"settings", parts.settings},
+                    {"addresses", parts.addresses}};
   const Duration limit = parts.conditions ? kConditionsWithin : kBrokerTimeout;
-  const Result<Json> answer = co_await call.askBroker(id, kSurveyRoute, std::move(arguments), limit);
+  auto answer = decoded<Survey>(co_await call.askBroker(id, kSurveyRoute, std::move(arguments), limit));
   if (answer)
-    takeSurvey(*answer, broker);
+    takeSurvey(std::move(*answer), broker);
   else if (answer.errorCode() == Error::unsupportedVersion)  // it runs, and the cluster is being upgraded
     broker.facts.version = "a version without the JSON API";
   else

@@ -13,7 +13,8 @@ namespace mq::api {
 struct SurveyParts {
   bool conditions = false;
   bool disk = false;
-  bool settings = false;  // those that `mq doctor` compares
+  bool settings = false;   // those that `mq doctor` compares
+  bool addresses = false;  // the conditions also cover advertised addresses that may work only from outside
 };
 
 struct SurveyedBroker {

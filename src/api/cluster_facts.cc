@@ -1,10 +1,10 @@
 #include "api/cluster_facts.h"
 
 #include "admin/enforced_configs.h"
-#include "admin/quorum_loss.h"
 #include "api/cluster_access.h"
 #include "api/topic_lookup.h"
 #include "metadata/reported_isr.h"
+#include "monitor/rules/diagnosis.h"
 #include "runtime/pace.h"
 
 namespace mq::api {
@@ -15,7 +15,7 @@ constexpr int32_t kQuorumProofWithinMs = 5000;  // longer than a controller elec
 // The active controller responds only after a majority has confirmed it, so this notices a loss that no broker knows
 // of.
 Co<void> addQuorumFacts(Call& call, admin::Facts& facts) {
-  facts.noQuorum = admin::reportedQuorumLoss(facts);
+  facts.noQuorum = monitor::reportedQuorumLoss(facts);
   if (facts.noQuorum) co_return;
   admin::QuorumFacts quorum{.asked = call.context.shard().wallNow().value()};
   const auto state = co_await admin::describeQuorum(call.context, call.principal, kQuorumProofWithinMs);
@@ -55,6 +55,7 @@ Co<ClusterFacts> gatherClusterFacts(Call& call, SurveyParts parts) {
   std::vector<SurveyedBroker> brokers = co_await surveyBrokers(call, parts);
   ClusterFacts gathered;
   admin::Facts& facts = gathered.facts;
+  facts.gatheredBy = call.context.node().value();
   for (SurveyedBroker& broker : brokers) {
     if (!broker.hasAnswered) gathered.unavailableBrokers.emplace_back(broker.facts.id);
     facts.nodes.push_back(std::move(broker.facts));

@@ -9,8 +9,6 @@ struct ClusterFacts {
   std::vector<NodeId> unavailableBrokers;
 };
 
-inline constexpr SurveyParts kAllSurveyParts{.conditions = true, .disk = true, .settings = true};
-
 Co<ClusterFacts> gatherClusterFacts(Call& call, SurveyParts parts);
 
 }  // namespace mq::api

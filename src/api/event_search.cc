@@ -3,6 +3,7 @@
 #include <map>
 
 #include "api/service.h"
+#include "api/typed_json.h"
 #include "monitor/history/event_store.h"
 
 namespace mq::api {
@@ -50,22 +51,17 @@ std::vector<Event> eventsIn(EventsByPlace& places) {
 }  // namespace
 
 Co<FoundEvents> findEvents(Call& call, EventQuery query) {
-  std::vector<BrokerReply> replies = co_await call.askBrokers("events.recorded", argumentsOfQuery(query));
+  const std::vector<BrokerReply> replies = co_await call.askBrokers("events.recorded", argumentsOfQuery(query));
   FoundEvents found;
   EventsByPlace changes;
   EventsByPlace others;
-  for (BrokerReply& reply : replies) {
-    if (!reply.result) {
-      found.unavailableBrokers.push_back(reply.broker);
-      continue;
-    }
-    for (Json& json : reply.result->at("events")) {
-      std::optional<Event> event = monitor::eventOf(std::move(json));
-      if (!event) continue;
-      // A broker that was cut off has applied a change late, so the earliest time is the best.
-      const auto [known, isNew] = (event->entry ? changes : others).try_emplace(event->place());
-      if (isNew || event->time < known->second.time) known->second = std::move(*event);
-    }
+  auto rows = joinedRows<Json>(replies, "events", found.unavailableBrokers);
+  for (Json& json : rows) {
+    std::optional<Event> event = monitor::eventOf(std::move(json));
+    if (!event) continue;
+    // A broker that was cut off has applied a change late, so the earliest time is the best.
+    const auto [known, isNew] = (event->entry ? changes : others).try_emplace(event->place());
+    if (isNew || event->time < known->second.time) known->second = std::move(*event);
   }
   found.events = mergeByTime(eventsIn(changes), eventsIn(others), query.limit);
   co_return std::move(found);

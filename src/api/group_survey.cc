@@ -29,11 +29,11 @@ Co<std::vector<int64_t>> highWatermarksOf(Service& service, std::vector<TopicPar
 
 Reply countGroupsHere(Call& call) {
   const int64_t led = coordinatorCounts(call.context.image())[call.context.node()];
-  const admin::GroupSummaries all = co_await admin::summarizeGroups(call.context);
+  const admin::GroupSizes all = co_await admin::groupSizes(call.context);
   if (!all.isComplete) co_return Error::coordinatorLoadInProgress;
   Json result = Json::object();
   result["partitions"] = led;
-  result["groups"] = std::ranges::count(all.groups, call.text("type"), &coordinator::GroupSummary::type);
+  result["groups"] = std::ranges::count(all.groups, call.text("type"), &coordinator::GroupSize::type);
   co_return result;
 }
 

@@ -7,6 +7,7 @@
 #include "admin/context.h"
 #include "api/routes/tables.h"
 #include "api/service.h"
+#include "api/typed_json.h"
 #include "runtime/pace.h"
 
 namespace mq::api {
@@ -104,10 +105,10 @@ Co<std::map<NodeId, LeaderQuestion>> questionsByLeader(admin::Context& context,
   co_return std::move(questions);
 }
 
-void takeAnswer(const Json& numbers, const std::vector<size_t>& positions, GatheredOffsets& into) {
+void takeAnswer(std::span<const int64_t> numbers, const std::vector<size_t>& positions, GatheredOffsets& into) {
   for (size_t i = 0; i < positions.size(); ++i) {
-    auto value = [&](size_t column) { return numbers.at(i * kNumbersPerPartition + column).get<int64_t>(); };
-    if (value(0) >= 0) into.partitions[positions[i]] = PartitionOffsets{value(0), value(1), value(2), value(3)};
+    const auto row = numbers.subspan(i * kNumbersPerPartition);
+    if (row[0] >= 0) into.partitions[positions[i]] = PartitionOffsets{row[0], row[1], row[2], row[3]};
   }
 }
 
@@ -128,11 +129,9 @@ Co<GatheredOffsets> gatherOffsets(Service& service, std::vector<TopicPartition> 
   gathered.partitions.resize(partitions.size());
   auto reply = pending.begin();
   for (const auto& asked : questions) {
-    const Result<Json> answer = co_await *reply++;
-    const bool isComplete = answer && answer->contains("offsets") &&
-                            answer->at("offsets").size() == asked.second.positions.size() * kNumbersPerPartition;
-    if (isComplete)
-      takeAnswer(answer->at("offsets"), asked.second.positions, gathered);
+    const auto numbers = decoded<std::vector<int64_t>>(co_await *reply++, "offsets");
+    if (numbers && numbers->size() == asked.second.positions.size() * kNumbersPerPartition)
+      takeAnswer(*numbers, asked.second.positions, gathered);
     else
       gathered.unavailableBrokers.push_back(asked.first);
   }

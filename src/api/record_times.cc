@@ -6,6 +6,7 @@
 #include "admin/context.h"
 #include "api/routes/tables.h"
 #include "api/service.h"
+#include "api/typed_json.h"
 #include "record/batch.h"
 #include "runtime/pace.h"
 #include "storage/cold_range.h"
@@ -87,10 +88,12 @@ Reply answerTimes(Call& call) {
   const Json& values = call.at("places");
   const size_t count = values.size() / kValuesPerPlace;
   std::map<uint32_t, PlaceGroup> byShard;
+  TopicIdPartition id;
   for (size_t i = 0; i < count; ++i) {
     const auto value = [&](size_t column) -> const Json& { return values.at(i * kValuesPerPlace + column); };
-    const TopicIdPartition id{Uuid::parse(value(0).get_ref<const std::string&>()).value_or(TopicId()),
-                              value(1).get<int32_t>()};
+    if (i == 0 || value(0) != values.at((i - 1) * kValuesPerPlace))
+      id.topic = Uuid::parse(value(0).get_ref<const std::string&>()).value_or(TopicId());
+    id.partition = value(1).get<int32_t>();
     PlaceGroup& group = byShard[call.context.shardOf(id)];
     group.places.push_back({id, value(2).get<int64_t>()});
     group.positions.push_back(i);
@@ -109,17 +112,18 @@ Reply answerTimes(Call& call) {
     const std::vector<int64_t> found = co_await *reply++;
     for (size_t i = 0; i < found.size(); ++i) times[owned.second.positions[i]] = found[i];
   }
-  Json result = Json::object();
-  result["times"] = times;
-  co_return std::move(result);
+  co_return Json{{"times", times}};
 }
 
 Json timesQuestion(const std::vector<RecordPlace>& places, Duration budget) {
   Json arguments = Json::object();
   arguments["budget_ms"] = budget / 1ms;
   Json& values = arguments["places"] = Json::array();
+  std::map<TopicId, std::string> texts;
   for (const RecordPlace& place : places) {
-    values.push_back(place.partition.topic.toString());
+    std::string& topic = texts[place.partition.topic];
+    if (topic.empty()) topic = place.partition.topic.toString();
+    values.push_back(topic);
     values.push_back(place.partition.partition);
     values.push_back(place.offset);
   }
@@ -148,12 +152,11 @@ Co<std::vector<admin::FirstTime>> gatherRecordTimes(Service& service, std::vecto
   std::vector<admin::FirstTime> times(places.size());
   auto reply = pending.begin();
   for (const auto& asked : byLeader) {
-    const Result<Json> answer = co_await *reply++;
+    const auto found = decoded<std::vector<int64_t>>(co_await *reply++, "times");
     const std::vector<size_t>& positions = asked.second.positions;
-    if (!answer || !answer->contains("times") || answer->at("times").size() != positions.size()) continue;
-    const Json& found = answer->at("times");
+    if (!found || found->size() != positions.size()) continue;
     for (size_t i = 0; i < positions.size(); ++i) {
-      const auto time = found.at(i).get<int64_t>();
+      const int64_t time = (*found)[i];
       times[positions[i]].nothingLeft = time == kOnlyMarkersLeft;
       if (time >= 0) times[positions[i]].ms = time;
     }

@@ -28,27 +28,14 @@ Error GroupCoordinator::whyNotServed(int32_t partition) const {
 
 namespace {
 
-void collectAssigned(const GroupStatus& status, GroupSummary& into) {
+void collectAssigned(GroupStatus& status) {
   if (status.type == "share") return;
   for (const MemberStatus& member : status.members)
     for (const auto& [topic, partitions] : member.assigned)
-      std::ranges::copy(partitions, std::back_inserter(into.assigned[topic]));
+      std::ranges::copy(partitions, std::back_inserter(status.assigned[topic]));
 }
 
 }  // namespace
-
-Result<std::vector<GroupSummary>> GroupCoordinator::summaries(int32_t partition) {
-  std::optional<std::vector<GroupSummary>> found;
-  led_.step<Groups>(partition, [&](Groups& groups, const Now& now, Effects&) {
-    groups.summarize(now.image, found.emplace());
-    for (GroupSummary& summary : *found) {
-      if (summary.memberCount == 0) continue;
-      if (const auto status = groups.status(summary.id, now)) collectAssigned(*status, summary);
-    }
-  });
-  if (!found) return whyNotServed(partition);
-  return std::move(*found);
-}
 
 Result<std::vector<GroupSize>> GroupCoordinator::sizes(int32_t partition) {
   std::optional<std::vector<GroupSize>> found;
@@ -61,7 +48,7 @@ Result<GroupStatus> GroupCoordinator::status(int32_t partition, const std::strin
   std::optional<Result<GroupStatus>> found;
   led_.step<Groups>(partition, [&](Groups& groups, const Now& now, Effects&) { found = groups.status(group, now); });
   if (!found) return whyNotServed(partition);
-  if (*found) collectAssigned(**found, **found);
+  if (*found) collectAssigned(**found);
   return std::move(*found);
 }
 

@@ -31,9 +31,8 @@ class GroupCoordinator {
     return led_.ask<Groups, Response>(partition, std::move(ask));
   }
 
-  // These three read the present state without waiting for its commit, so they also answer while followers stall.
+  // These two read the present state without waiting for its commit, so they also answer while followers stall.
   // They fail as ask() does.
-  Result<std::vector<GroupSummary>> summaries(int32_t partition);
   Result<std::vector<GroupSize>> sizes(int32_t partition);
   Result<GroupStatus> status(int32_t partition, const std::string& group);
   // The listener runs inside a step, so it must not call the coordinator. Null: nobody listens.

@@ -99,6 +99,7 @@ void ConsumerGroup::fillStatus(const Now& now, GroupStatus& status) {
   }
 }
 
+// The topics of committed offsets come without their positions.
 GroupSummary Groups::summaryOf(const std::string& id, const Group& group, const metadata::Image& image) {
   GroupSummary summary;
   summary.id = id;
@@ -116,29 +117,23 @@ GroupSummary Groups::summaryOf(const std::string& id, const Group& group, const 
   }
   for (const auto& [name, committed] : group.offsets.topics()) {
     const metadata::TopicRef topic = image.topic(name);
-    if (topic == nullptr || (!committed.id.isZero() && committed.id != topic->id)) continue;
-    std::vector<GroupPosition>& positions = summary.offsets[name];
-    positions.reserve(committed.entries.size());
-    for (const CommittedOffsets::Entry& entry : committed.entries) {
-      if (entry.offset.value() >= 0) positions.push_back({entry.partition, entry.offset, entry.committed, entry.moved});
-    }
+    if (topic != nullptr && (committed.id.isZero() || committed.id == topic->id)) summary.offsets.try_emplace(name);
   }
   return summary;
-}
-
-void Groups::summarize(const metadata::Image& image, std::vector<GroupSummary>& into) const {
-  for (const auto& [id, group] : groups_) into.push_back(summaryOf(id, group, image));
 }
 
 std::vector<GroupSize> Groups::sizes(const metadata::Image& image) const {
   std::vector<GroupSize> sizes;
   for (const auto& [id, group] : groups_) {
-    GroupSize& size = sizes.emplace_back(id, 0, !group.isEmpty(), group.offsets.lastCommit());
+    const GroupSummary summary = summaryOf(id, group, image);
+    GroupSize& size =
+        sizes.emplace_back(id, 0, !group.isEmpty(), group.offsets.lastCommit(), summary.state, summary.type);
     for (const auto& [name, topic] : group.offsets.topics()) size.offsets += topic.entries.size();
-    if (group.share() == nullptr) continue;
-    size.lastCommit = group.share()->storedAt();
-    const auto starts = group.share()->positions(image);
-    for (const auto& [name, positions] : starts) size.offsets += positions.size();
+    if (group.share() != nullptr) size.lastCommit = group.share()->storedAt();
+    for (const auto& [name, shareStarts] : summary.offsets) {
+      size.topics.push_back(name);
+      size.offsets += shareStarts.size();
+    }
   }
   return sizes;
 }
@@ -148,6 +143,13 @@ Result<GroupStatus> Groups::status(const std::string& id, const Now& now) {
   if (group == nullptr) return Error::groupIdNotFound;
   GroupStatus status;
   static_cast<GroupSummary&>(status) = summaryOf(id, *group, now.image);
+  for (const auto& [name, committed] : group->offsets.topics()) {
+    const auto topic = status.offsets.find(name);
+    if (topic == status.offsets.end()) continue;
+    for (const CommittedOffsets::Entry& entry : committed.entries)
+      if (entry.offset.value() >= 0)
+        topic->second.push_back({entry.partition, entry.offset, entry.committed, entry.moved});
+  }
   if (group->consumer)
     group->consumer->fillStatus(now, status);
   else if (group->classic)

@@ -30,12 +30,14 @@ struct GroupSummary {
   std::map<std::string, std::vector<int32_t>> assigned;       // to members that commit offsets
 };
 
-// Enough of a group to plan work on it without copying its offsets.
+// Enough of a group to select it and to plan work on it, without copying its offsets.
 struct GroupSize {
   std::string id;
   size_t offsets = 0;
   bool hasMembers = false;
   WallMs lastCommit = kNoTimestamp;
+  std::string_view state = {}, type = {};
+  std::vector<std::string> topics = {};  // that it has offsets for
 };
 
 struct MemberStatus : MemberProfile {

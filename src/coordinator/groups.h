@@ -122,7 +122,6 @@ class Groups final : public StateMachine {
   void sweepSoon(const Now& now) { nextSweep_ = now.instant; }
 
   std::vector<GroupSize> sizes(const metadata::Image& image) const;
-  void summarize(const metadata::Image& image, std::vector<GroupSummary>& into) const;
   Result<GroupStatus> status(const std::string& id, const Now& now);
   const std::deque<Rebalance>* history(const std::string& group);  // null: no such group
   size_t groupCount() const { return groups_.size(); }

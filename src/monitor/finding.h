@@ -40,6 +40,8 @@ struct Finding {
   int64_t weight = 0;  // the records or requests that are affected; ranks findings that are otherwise equal
   // What to do, in words. The findings of `mq doctor` have it; their summary is a clause, and their evidence is uncut.
   std::string advice = {};
+  bool failsHealth = false;    // a node or a replica is not doing its work now, so no other node may stop
+  std::string condition = {};  // its name in `mq cluster health`; empty: it is not listed there
 
   bool isProblem() const { return severity == Severity::problem; }
   bool isConcern() const { return severity != Severity::info; }

@@ -25,7 +25,7 @@ formats::Json jsonOf(const std::vector<Finding>& findings) {
       finding.summary += '.';
       finding.summary[0] = static_cast<char>(std::toupper(static_cast<unsigned char>(finding.summary[0])));
       cutEvidence(finding.evidence, kDiagnosedItemsShown);
-      finding.evidence.push_back("What to do: " + finding.advice);
+      finding.evidence.push_back(kAdviceLabel + finding.advice);
     }
     list.push_back({{"cause", finding.cause},
                     {"severity", kSeverityNames.at(static_cast<size_t>(finding.severity))},
@@ -40,9 +40,9 @@ formats::Json jsonOf(const std::vector<Finding>& findings) {
   return list;
 }
 
-std::vector<Finding> findingsIn(const formats::Json& answer) {
+std::vector<Finding> findingsOf(const formats::Json& list) {
   std::vector<Finding> findings;
-  for (const formats::Json& json : answer.at("findings")) {
+  for (const formats::Json& json : list) {
     findings.push_back({.cause = json.at("cause").get<std::string>(),
                         .severity = enumNamed(kSeverityNames, json.at("severity"), Severity::warning),
                         .summary = json.at("summary").get<std::string>(),

@@ -5,8 +5,12 @@
 
 namespace mq::monitor {
 
+// Begins the line of evidence that has the advice. A command at its end follows a colon.
+inline constexpr char kAdviceLabel[] = "What to do: ";
+
 formats::Json jsonOf(const std::vector<Finding>& findings);
+std::vector<Finding> findingsOf(const formats::Json& list);
 // Reads the member `findings`. Throws if the answer has another form.
-std::vector<Finding> findingsIn(const formats::Json& answer);
+inline std::vector<Finding> findingsIn(const formats::Json& answer) { return findingsOf(answer.at("findings")); }
 
 }  // namespace mq::monitor

@@ -23,8 +23,15 @@ monitor_sources = files(
   'rules/group_evidence.cc',
   'rules/group_lag.cc',
   'rules/group_rebalances.cc',
+  'rules/hot_keys.cc',
+  'rules/led_partitions.cc',
+  'rules/reassignments.cc',
+  'rules/records.cc',
+  'rules/replication.cc',
+  'rules/retention.cc',
   'rules/shares.cc',
   'rules/slow_produce.cc',
+  'rules/transactions.cc',
 )
 monitor_uses = [admin_dep, formats_dep, json_dep]
 # clang 19 warns of a deprecated call inside libstdc++ 12's stable_sort.

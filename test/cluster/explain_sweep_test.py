@@ -98,9 +98,28 @@ def test_transactions_of_producers_that_are_gone():
 
 
 def test_a_closed_advertised_port():
-    with Node("--advertise", f"127.0.0.1:{free_port()}") as node:
+    with api_node("--advertise", f"127.0.0.1:{free_port()}") as node:
         for subject in "", "broker 1":
             expect(node, subject, "broker-unreachable", "Connection refused")
+        assert eventually(lambda: not node.api.get("/health")["healthy"], 60)
+        assert eventually(lambda: "address-closed" in [one["check"] for one in node.api.get("/doctor")["findings"]], 60)
+
+
+def test_an_advertised_address_of_a_broker_in_another_cluster():
+    with Quorum(1, "--set", "shards=1") as cluster, Node("--node-id", "2") as stranger:
+        one = cluster[1]
+        cluster.add(2, "--advertise", stranger.address)
+        expect(one, "broker 2", "broker-unreachable", "leads to another broker")
+        for command in ("cluster", "health"), ("doctor",):
+            result = one.mq(*command, check=False)
+            assert result.returncode == 10 and "leads to another broker" in result.stdout, result
+
+
+def test_the_advice_of_the_sweep_can_be_pasted():
+    with Node() as node:
+        node.mq("cluster", "finalize", "share.version=1", "--downgrade")
+        command = f"mq cluster finalize share.version=2 -b {node.address}\n"
+        assert eventually(lambda: command in node.mq("explain", check=False).stdout, 60)
 
 
 def test_replicas_that_cannot_copy_and_a_lost_quorum():

@@ -3,7 +3,6 @@
 #include "admin/context.h"
 #include "api/event_search.h"
 #include "api/explain/client_activity.h"
-#include "api/explain/leader_report.h"
 #include "api/explain/rules.h"
 #include "api/routes/tables.h"
 #include "api/service.h"
@@ -32,7 +31,7 @@ Reply ownBrokerFindings(Call& call) {
     const bool isExplained = condition.name == "writes-refused" && forecast.fullInMs == 0;
     if (!isAboutOthers && !isExplained) findings.push_back(monitor::conditionFinding(call.context.node(), condition));
   }
-  co_return Json{{"findings", monitor::jsonOf(findings)}};
+  co_return encoded(LeaderReport{std::move(findings)});
 }
 
 Reply ownStorageFault(Call& call) {
@@ -61,10 +60,10 @@ Co<void> explainBroker(Call& call, NodeId broker, Explanation& into) {
   Co<std::vector<Finding>> askingLeaders = askLeadersAbout(call, broker);
   bool hasAnswered = false;
   if (registered->mayHold() || broker == call.context.node()) {
-    const Result<Json> own = co_await call.askBroker(broker, kOwnFindingsRoute, {}, kOwnFindingsTimeout);
+    const auto own = decoded<LeaderReport>(co_await call.askBroker(broker, kOwnFindingsRoute, {}, kOwnFindingsTimeout));
     hasAnswered = own || own.errorCode() == Error::unsupportedVersion;
     if (own)
-      into.add(monitor::findingsIn(*own));
+      into.add(own->findings);
     else
       into.unavailableBrokers.push_back(broker);
   }
@@ -75,14 +74,14 @@ Co<void> explainBroker(Call& call, NodeId broker, Explanation& into) {
   into.add(co_await askingLeaders);
 }
 
-Co<std::map<NodeId, std::string>> findStorageFaults(Call& call, std::set<NodeId> brokers) {
+Co<monitor::StorageFaults> findStorageFaults(Call& call, std::set<NodeId> brokers) {
   std::map<NodeId, kj::Promise<Result<Json>>> pending;
   for (const NodeId broker : brokers)
     if (isInService(call.context, broker)) pending.emplace(broker, call.askBroker(broker, kStorageFaultRoute, {}));
   std::map<NodeId, std::string> faults;
   for (auto& asked : pending) {
-    const Result<Json> answer = co_await asked.second;
-    if (answer && answer->contains("fault")) faults[asked.first] = answer->at("fault").get<std::string>();
+    const auto answer = decoded<std::map<std::string, std::string>>(co_await asked.second);
+    if (answer && answer->contains("fault")) faults[asked.first] = answer->at("fault");
   }
   co_return faults;
 }

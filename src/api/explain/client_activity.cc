@@ -2,9 +2,15 @@
 
 #include "admin/context.h"
 #include "api/explain/client_evidence.h"
+#include "api/typed_json.h"
 #include "runtime/pace.h"
 
 namespace mq::api {
+
+template <>
+inline constexpr auto kMembers<monitor::ClientActivity> = std::tuple(
+    "fetchers", &monitor::ClientActivity::fetchers, "producers", &monitor::ClientActivity::producerSilenceMs);
+
 namespace {
 
 constexpr Duration kFetchingWithin = 10s;
@@ -35,22 +41,20 @@ Reply ownClientActivity(Call& call) {
       if (const metadata::TopicRef topic = call.context.image().topic(id))
         activity.fetchers[topic->name].insert(each.principal.clientId);
   }
-  co_return Json{{"fetchers", activity.fetchers}, {"producers", activity.producerSilenceMs}};
+  co_return encoded(activity);
 }
 
 Co<monitor::ClientActivity> gatherClientActivity(Call& call) {
   const std::vector<BrokerReply> replies = co_await call.askBrokers("clients.activity", {});
   monitor::ClientActivity activity;
-  for (const auto& [broker, result] : replies) {
+  for (const auto& [broker, answer] : replies) {
+    auto result = decoded<monitor::ClientActivity>(answer);
     if (!result) {
       if (isInService(call.context, broker)) activity.isComplete = false;
       continue;
     }
-    const Json &fetchers = result->at("fetchers"), &producers = result->at("producers");
-    for (const auto& [topic, clients] : fetchers.get_ref<const Json::object_t&>())
-      for (const Json& client : clients) activity.fetchers[topic].insert(client.get<std::string>());
-    for (const auto& [id, silenceMs] : producers.get_ref<const Json::object_t&>())
-      addProducerSilence(activity, id, silenceMs.get<int64_t>());
+    for (auto& [topic, clients] : result->fetchers) activity.fetchers[topic].merge(clients);
+    for (const auto& [id, silenceMs] : result->producerSilenceMs) addProducerSilence(activity, id, silenceMs);
   }
   co_return std::move(activity);
 }

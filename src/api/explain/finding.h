@@ -1,7 +1,7 @@
 // What the checks of `mq explain` collect, and the schema of a finding.
 #pragma once
 #include "api/route.h"
-#include "monitor/finding_json.h"
+#include "api/typed_json.h"
 
 namespace mq::api {
 

@@ -11,6 +11,18 @@
 #include "monitor/rules/group_evidence.h"
 
 namespace mq::api {
+
+struct GroupAnswer {
+  std::vector<Finding> findings;
+  std::vector<NodeId> unavailableBrokers;
+  std::optional<std::string> type;
+  std::optional<std::set<std::string>> memberClients, memberTopics;
+};
+template <>
+inline constexpr auto kMembers<GroupAnswer> = std::tuple(
+    "findings", &GroupAnswer::findings, "unavailable_brokers", &GroupAnswer::unavailableBrokers, "type",
+    &GroupAnswer::type, "member_clients", &GroupAnswer::memberClients, "member_topics", &GroupAnswer::memberTopics);
+
 namespace {
 
 constexpr std::string_view kExplainGroupRoute = "groups.explain";
@@ -38,12 +50,7 @@ Reply explainAtCoordinator(Call& call) {
   }
   std::vector<NodeId> unavailable = group.history.unavailableBrokers;
   std::ranges::copy(group.view.reading.unavailableBrokers, std::back_inserter(unavailable));
-  Json result = {{"findings", monitor::jsonOf(findingsOf(group))},
-                 {"unavailable_brokers", nodeList(unavailable)},
-                 {"type", group.status().type},
-                 {"member_clients", clients},
-                 {"member_topics", topics}};
-  co_return std::move(result);
+  co_return encoded(GroupAnswer{findingsOf(group), unavailable, std::string(group.status().type), clients, topics});
 }
 
 constexpr Route kExplainGroupRoutes[] = {
@@ -54,12 +61,10 @@ constexpr Route kExplainGroupRoutes[] = {
 Co<void> explainGroup(Call& call, std::string group, Explanation& into) {
   Json arguments = Json::object();
   arguments["group"] = group;
-  const Result<Json> answer = co_await call.ask(kExplainGroupRoute, std::move(arguments));
+  const auto answer = decoded<GroupAnswer>(co_await call.ask(kExplainGroupRoute, std::move(arguments)));
   monitor::IncidentFilter filter{.group = group};
-  if (answer && answer->contains("member_clients")) {
-    answer->at("member_clients").get_to(filter.memberClients);
-    answer->at("member_topics").get_to(filter.memberTopics);
-  }
+  if (answer && answer->memberClients) filter.memberClients = *answer->memberClients;
+  if (answer && answer->memberTopics) filter.memberTopics = *answer->memberTopics;
   co_await explainClientErrors(call, std::move(filter), into);
   if (answer.errorCode() == Error::groupIdNotFound) co_return;
   if (!answer) {
@@ -73,10 +78,9 @@ Co<void> explainGroup(Call& call, std::string group, Explanation& into) {
          .next = "mq cluster health"});
     co_return;
   }
-  into.add(monitor::findingsIn(*answer));
-  for (const Json& broker : answer->at("unavailable_brokers"))
-    into.unavailableBrokers.emplace_back(broker.get<int32_t>());
-  if (answer->value("type", "") == "share") co_await explainShares(call, group, into);
+  into.add(answer->findings);
+  std::ranges::copy(answer->unavailableBrokers, std::back_inserter(into.unavailableBrokers));
+  if (answer->type == "share") co_await explainShares(call, group, into);
 }
 
 std::span<const Route> explainGroupRoutes() { return kExplainGroupRoutes; }

@@ -1,16 +1,8 @@
-#include "api/explain/leader_report.h"
-
-#include <numeric>
-#include <set>
-
-#include "admin/context.h"
+// Asks the leaders for what only they know about their partitions.
 #include "api/cluster_access.h"
+#include "api/explain/rules.h"
 #include "api/routes/tables.h"
 #include "api/service.h"
-#include "base/wording.h"
-#include "monitor/history/reasons.h"
-#include "monitor/rules/brokers.h"
-#include "monitor/rules/slow_produce.h"
 
 namespace mq::api {
 namespace {
@@ -19,153 +11,20 @@ constexpr std::string_view kLeaderReportRoute = "explain.own-partitions";
 constexpr std::string_view kAllLedRoute = "explain.all-own-partitions";  // without a topic
 constexpr Duration kLeaderReportTimeout = 4s;
 constexpr size_t kWaitsShown = 10;
-constexpr Duration kProduceStalledAfter = 3s;
-
-// One partition's view of a follower outside the ISR.
-struct FollowerLag {
-  int32_t partition = 0;
-  replica::Followers::Row row;
-  Offset leaderEnd;
-  Duration behindFor{0};
-};
-
-struct ProduceStall {
-  TopicPartition partition;
-  NodeId awaited = kNoNode;  // a follower, or the leader if its own sync is missing
-  Duration since{0};
-};
-
-struct LedPartitionsView {
-  std::vector<FollowerLag> lags;
-  std::vector<ProduceStall> stalls;
-};
-
-LedPartitionsView viewOfLed(replica::Partitions& partitions, const std::vector<TopicIdPartition>& ids, Instant now) {
-  LedPartitionsView view;
-  for (const TopicIdPartition& id : ids) {
-    const replica::Partition* partition = partitions.find(id);
-    if (partition == nullptr || !partition->isLeader()) continue;
-    NodeId awaited = partition->self();
-    for (const replica::Followers::Row& row : partition->followers().rows()) {
-      if (!row.isInSync)
-        view.lags.push_back({id.partition, row, partition->logEnd(), now - row.behindSince.value_or(now)});
-      else if (row.durable <= partition->highWatermark())
-        awaited = row.node;
-    }
-    // Below min.insync.replicas the high watermark stands still by design, which is another finding.
-    const bool mayAdvance = partition->followers().inSync().size() >= partition->inSyncNeeded();
-    if (mayAdvance && partition->stalledFor() >= kProduceStalledAfter)
-      view.stalls.push_back({partition->name(), awaited, partition->stalledFor()});
-  }
-  return view;
-}
-
-std::string lagSentence(const std::string& topic, NodeId leader, const FollowerLag& lag) {
-  const replica::Followers::Row& row = lag.row;
-  if (!row.isConnected)
-    return fmt::format("It has no replication session with broker {}, which leads {}:{}.", leader, topic,
-                       lag.partition);
-  return fmt::format("In {}:{} it has {} left to fetch and {} left to sync, and has been behind for {}.", topic,
-                     lag.partition, counted(static_cast<uint64_t>(lag.leaderEnd - row.position), "record"),
-                     row.position - row.durable, humanDuration(static_cast<uint64_t>(lag.behindFor / 1ms)));
-}
-
-// The worst partition of each follower.
-Json lagEvidence(const std::string& topic, NodeId leader, const std::vector<FollowerLag>& lags) {
-  std::map<NodeId, const FollowerLag*> worst;
-  for (const FollowerLag& lag : lags) {
-    const FollowerLag*& known = worst[lag.row.node];
-    if (known == nullptr || lag.behindFor > known->behindFor) known = &lag;
-  }
-  Json lines = Json::array();
-  for (const auto& [follower, lag] : worst)
-    lines.push_back({{"broker", follower.value()}, {"evidence", lagSentence(topic, leader, *lag)}});
-  return lines;
-}
-
-void addStalls(NodeId leader, const std::vector<ProduceStall>& stalls, std::vector<Finding>& findings) {
-  std::map<std::pair<NodeId, std::string>, std::pair<std::vector<int32_t>, Duration>> byAwaited;
-  for (const ProduceStall& stall : stalls) {
-    auto& [partitions, longest] = byAwaited[{stall.awaited, stall.partition.topic}];
-    partitions.push_back(stall.partition.partition);
-    longest = std::max(longest, stall.since);
-  }
-  for (const auto& [key, stalled] : byAwaited) {
-    const auto& [awaited, topic] = key;
-    const std::string what = awaited == leader ? "its own disk" : fmt::format("follower {}", awaited);
-    findings.push_back({.cause = "produce-stalled",
-                        .summary = fmt::format("Producers get no answer because broker {} waits for {}.", leader, what),
-                        .evidence = {fmt::format("The high watermark of {} has stood still for {} s.",
-                                                 monitor::partitionList(topic, stalled.first), stalled.second / 1s)},
-                        .next = fmt::format("mq explain broker {}", awaited),
-                        .subject = Subject::broker(awaited)});
-  }
-}
-
-// An item of a condition begins with its partition, as "orders-3", or with its topic.
-bool namesScope(std::string_view item, const TopicScope& scope) {
-  item = item.substr(0, item.find_first_of(": "));
-  if (scope.partition) return item == scope.topic || item == fmt::format("{}-{}", scope.topic, *scope.partition);
-  const size_t dash = item.find_last_not_of("0123456789");
-  return item == scope.topic || (dash != item.npos && item[dash] == '-' && item.substr(0, dash) == scope.topic);
-}
-
-// The leader's conditions that name the topic, or that affect all of its partitions.
-void addConditions(NodeId leader, const TopicScope& scope, std::vector<metrics::Condition> conditions,
-                   std::vector<Finding>& findings) {
-  for (metrics::Condition& condition : conditions) {
-    const std::string& name = condition.name;
-    if (name.starts_with("partitions-") || name == "high-watermark-stalled") continue;  // they have their own rules
-    if (name != "writes-refused" && name != "log-directory-failed" && name != "address-shared")
-      std::erase_if(condition.items, [&](const std::string& item) { return !namesScope(item, scope); });
-    if (!condition.items.empty()) findings.push_back(monitor::conditionFinding(leader, condition));
-  }
-}
 
 // Leaves the access check to its caller.
 Reply reportAsLeader(Call& call) {
   std::optional<TopicScope> scope;
   if (call.has("topic")) scope = {.topic = call.text("topic")};
   if (scope && call.has("partition")) scope->partition = call.integer32("partition");
-  std::map<uint32_t, std::vector<TopicIdPartition>> byShard;
-  for (const auto& [name, topic] : call.context.image().topics()) {
-    if (scope && scope->topic != name) continue;
-    const std::vector<int32_t> indexes = partitionsIn(*topic, scope.value_or(TopicScope()));
-    for (const int32_t index : indexes) byShard[call.context.shardOf({topic->id, index})].push_back({topic->id, index});
-  }
-  LedPartitionsView all;
-  for (auto& owned : byShard) {
-    auto look = [&partitions = call.context.partitionsOf(owned.first), ids = std::move(owned.second)](Shard& there) {
-      return viewOfLed(partitions, ids, there.now());
-    };
-    const LedPartitionsView view = co_await call.context.shard().call(owned.first, std::move(look));
-    all.lags.insert(all.lags.end(), view.lags.begin(), view.lags.end());
-    all.stalls.insert(all.stalls.end(), view.stalls.begin(), view.stalls.end());
-  }
-  std::vector<Finding> findings = co_await explainOwnProduce(call.context, call.service.sampler(), scope);
-  if (!all.stalls.empty()) std::erase_if(findings, [](const Finding& each) { return each.severity == Severity::info; });
-  addStalls(call.context.node(), all.stalls, findings);
-  if (scope && isAllowedOnCluster(call, admin::Operation::describe)) {
-    std::vector<metrics::Condition> conditions = co_await call.context.conditions();
-    addConditions(call.context.node(), *scope, std::move(conditions), findings);
-  }
-  Json result = {{"findings", monitor::jsonOf(findings)}};
-  if (scope) result["followers"] = lagEvidence(scope->topic, call.context.node(), all.lags);
-  co_return std::move(result);
+  const bool showsConditions = isAllowedOnCluster(call, admin::Operation::describe);
+  co_return encoded(co_await judgeLedPartitions(call.context, call.service.sampler(), scope, showsConditions));
 }
 
 constexpr Route kLeaderReportRoutes[] = {{.name = kLeaderReportRoute, .handle = reportAsLeader},
                                          {.name = kAllLedRoute, .handle = reportAsLeader}};
 
 }  // namespace
-
-std::vector<int32_t> partitionsIn(const metadata::Topic& topic, const TopicScope& scope) {
-  if (scope.partition)
-    return topic.partition(*scope.partition) ? std::vector{*scope.partition} : std::vector<int32_t>();
-  std::vector<int32_t> all(topic.partitions.size());
-  std::iota(all.begin(), all.end(), 0);
-  return all;
-}
 
 Co<FollowerEvidence> askLeaders(Call& call, metadata::TopicRef topic, TopicScope scope, Explanation& into) {
   std::set<NodeId> leaders;
@@ -179,14 +38,13 @@ Co<FollowerEvidence> askLeaders(Call& call, metadata::TopicRef topic, TopicScope
 
   FollowerEvidence evidence;
   for (auto& asked : pending) {
-    const Result<Json> report = co_await asked.second;
-    if (!report) {
+    const auto report = decoded<LeaderReport>(co_await asked.second);
+    if (!report || !report->followers) {
       into.unavailableBrokers.push_back(asked.first);
       continue;
     }
-    into.add(monitor::findingsIn(*report));
-    for (const Json& line : report->at("followers"))
-      evidence[NodeId(line.at("broker").get<int32_t>())].push_back(line.at("evidence").get<std::string>());
+    into.add(report->findings);
+    for (const auto& [follower, line] : *report->followers) evidence[follower].push_back(line);
   }
   co_return std::move(evidence);
 }
@@ -195,7 +53,8 @@ Co<std::vector<Finding>> askLeadersAbout(Call& call, NodeId broker) {
   const std::vector<BrokerReply> replies = co_await call.askBrokers(kAllLedRoute, {});
   std::vector<Finding> findings;
   for (const BrokerReply& reply : replies)
-    if (reply.result) std::ranges::move(monitor::findingsIn(*reply.result), std::back_inserter(findings));
+    if (auto report = decoded<LeaderReport>(reply.result))
+      std::ranges::move(report->findings, std::back_inserter(findings));
   std::erase_if(findings, [&](const Finding& finding) { return finding.subject != Subject::broker(broker); });
   monitor::rankConcerns(findings, kWaitsShown);
   for (Finding& finding : findings) {

@@ -1,6 +1,4 @@
-// Where a record is, and whether consumers can read it.
-#include <fmt/ranges.h>
-
+// Reads what the rules about one record need.
 #include "api/explain/rules.h"
 #include "api/records/page.h"
 #include "api/records/partitioner.h"
@@ -8,22 +6,21 @@
 #include "base/escape.h"
 #include "base/wording.h"
 #include "formats/record_matcher.h"
-#include "metadata/reported_isr.h"
+#include "monitor/rules/records.h"
 
 namespace mq::api {
+
+using monitor::AskedRecord, monitor::KeySearch, monitor::LogAtOffset, monitor::SegmentAtOffset;
+
+template <>
+inline constexpr auto kMembers<SegmentAtOffset> = std::tuple("start_offset", &SegmentAtOffset::start, "place",
+                                                             &SegmentAtOffset::place, "file", &SegmentAtOffset::file);
+template <>
+inline constexpr auto kMembers<LogAtOffset> = std::tuple(
+    "leader", &LogAtOffset::leader, "start_offset", &LogAtOffset::start, "last_stable_offset", &LogAtOffset::lastStable,
+    "high_watermark", &LogAtOffset::highWatermark, "end_offset", &LogAtOffset::end, "segment", &LogAtOffset::segment);
+
 namespace {
-
-struct RecordPlace {
-  metadata::TopicRef topic;
-  int32_t partition = 0;
-  int64_t offset = 0;
-
-  std::string name() const { return fmt::format("The offset {} of {}:{}", offset, topic->name, partition); }
-  std::string readCommand(std::string_view flags) const {
-    return fmt::format("mq consume {} -p {} -o {}:{} -J{}", shellWord(topic->name), partition, offset, offset + 1,
-                       flags);
-  }
-};
 
 Finding undecided(const std::string& topic, const Failure& why) {
   return {.cause = "record-unknown",
@@ -34,7 +31,7 @@ Finding undecided(const std::string& topic, const Failure& why) {
 }
 
 // The record or marker at the offset, without its contents. Null: there is none.
-Reply readAt(Call& call, RecordPlace place, bool isCommittedOnly) {
+Reply readAt(Call& call, AskedRecord place, bool isCommittedOnly) {
   TopicReader reader(call, place.topic, place.partition, isCommittedOnly);
   reader.scanArguments["markers"] = true;
   reader.scanArguments["cut_bytes"] = 0;
@@ -49,101 +46,24 @@ Reply readAt(Call& call, RecordPlace place, bool isCommittedOnly) {
   co_return Failure(Error::requestTimedOut, "The leader did not read the record within 5 s.");
 }
 
-std::vector<std::string> locationOf(const RecordPlace& place, const Json& log) {
-  std::vector<std::string> evidence{fmt::format(
-      "The partition has the offsets from {} up to {}. Its high watermark is {}, and its last stable offset is {}.",
-      log.at("start_offset").get<int64_t>(), log.at("end_offset").get<int64_t>(),
-      log.at("high_watermark").get<int64_t>(), log.at("last_stable_offset").get<int64_t>())};
-  const Json& segment = log.at("segment");
-  if (segment.is_null() || log.at("start_offset") > place.offset) return evidence;
-  if (!segment.at("file").is_null()) {
-    const metadata::Partition& partition = *place.topic->partition(place.partition);
-    evidence.push_back(fmt::format("The leader, broker {}, has the offset in the file {}.", log.at("leader").get<int>(),
-                                   segment.at("file").get<std::string>()));
-    evidence.push_back(fmt::format("The replicas are on the brokers {}, of which {} are in sync.",
-                                   fmt::join(partition.replicas, ", "), fmt::join(reportedIsr(partition), ", ")));
-  }
-  if (segment.at("place") != "local")
-    evidence.push_back(fmt::format("Tiered storage has it in the segment that begins at offset {}.",
-                                   segment.at("start_offset").get<int64_t>()));
-  return evidence;
-}
-
-// Fills the finding if the offsets of the partition tell the record's fate.
-bool judgeByOffsets(const RecordPlace& place, const Json& log, Finding& finding) {
-  finding.next = fmt::format("mq topic offsets {}", shellWord(place.topic->name));
-  if (log.at("start_offset") > place.offset) {
-    finding.cause = "record-deleted";
-    finding.summary = place.name() + " is below the log start. Retention or a DeleteRecords request has deleted it.";
-  } else if (log.at("end_offset") <= place.offset) {
-    finding.cause = "record-not-written";
-    finding.summary = place.name() + " is not written yet.";
-  } else if (log.at("high_watermark") <= place.offset) {
-    finding.cause = "record-not-replicated";
-    finding.severity = Severity::warning;
-    finding.summary = place.name() + " is not on enough replicas yet, so it is not committed and nobody can read it.";
-    finding.next = fmt::format("mq topic describe {}", shellWord(place.topic->name));
-  }
-  return !finding.cause.empty();
-}
-
-// `stored` is what read_uncommitted sees, and `isShown` tells whether read_committed sees it too.
-void judgeByRecord(const RecordPlace& place, const Json& log, const Json& stored, bool isShown, Finding& finding) {
-  if (stored.is_null()) {
-    finding.cause = "record-compacted";
-    finding.summary = place.name() + " has no record any more, because compaction has removed it.";
-  } else if (stored.contains("control")) {
-    finding.cause = "record-marker";
-    finding.summary = fmt::format("{} is the {} marker of a transaction. Consumers do not show it.", place.name(),
-                                  stored.at("control").get<std::string>());
-    finding.next = place.readCommand(" --control --read-uncommitted");
-  } else if (log.at("last_stable_offset") <= place.offset) {
-    finding.cause = "record-not-stable";
-    finding.severity = Severity::warning;
-    finding.summary = place.name() + " is in or after an open transaction, so read_committed consumers wait for it.";
-    finding.next = place.readCommand(" --read-uncommitted");
-  } else if (!isShown) {
-    finding.cause = "record-aborted";
-    finding.summary = place.name() + " belongs to an aborted transaction, so read_committed consumers skip it.";
-    finding.next = place.readCommand(" --read-uncommitted");
-  } else {
-    finding.cause = "record-found";
-    finding.summary = place.name() + " is committed and readable.";
-    finding.next = place.readCommand("");
-    if (stored.at("value").is_null()) finding.evidence.emplace_back("It is a tombstone: its value is null.");
-  }
-}
-
-Co<Finding> explainOffset(Call& call, RecordPlace place) {
+Co<Finding> explainOffset(Call& call, AskedRecord place) {
   const std::string& topic = place.topic->name;
-  Json arguments;
-  arguments["topic"] = topic;
-  arguments["partition"] = place.partition;
-  arguments["offset"] = place.offset;
-  const Result<Json> log = co_await call.ask(kFindSegmentRoute, std::move(arguments));
+  Json arguments = {{"topic", topic}, {"partition", place.partition}, {"offset", place.offset}};
+  const auto log = decoded<LogAtOffset>(co_await call.ask(kFindSegmentRoute, std::move(arguments)));
   if (!log) co_return undecided(topic, log.failure());
-  Finding finding{.severity = Severity::info, .evidence = locationOf(place, *log)};
-  if (judgeByOffsets(place, *log, finding)) co_return std::move(finding);
-  if (!call.context.allows(call.principal, security::onTopic(admin::Operation::read, topic))) {
-    finding.cause = "record-located";
-    finding.summary =
-        place.name() + " is in the log. Only Read on the topic shows whether it was aborted or compacted.";
-    co_return std::move(finding);
-  }
+  const bool mayRead = call.context.allows(call.principal, security::onTopic(admin::Operation::read, topic));
+  if (!mayRead || place.offset < log->start || place.offset >= log->highWatermark)
+    co_return judgeRecord(place, *log, std::nullopt);
   const Result<Json> stored = co_await readAt(call, place, false);
   if (!stored) co_return undecided(topic, stored.failure());
   Result<Json> shown;
-  if (log->at("last_stable_offset") > place.offset) shown = co_await readAt(call, place, true);
+  if (log->lastStable > place.offset) shown = co_await readAt(call, place, true);
   if (!shown) co_return undecided(topic, shown.failure());
-  judgeByRecord(place, *log, *stored, !shown->is_null(), finding);
-  co_return std::move(finding);
+  monitor::StoredRecord record{.exists = !stored->is_null(), .isShown = !shown->is_null()};
+  if (record.exists) record.marker = stored->value("control", "");
+  record.isTombstone = stored->contains("value") && stored->at("value").is_null();
+  co_return judgeRecord(place, *log, record);
 }
-
-struct KeySearch {
-  std::optional<RecordPlace> newest;
-  bool isComplete = true;  // it has read back to the log start
-  uint64_t scannedRecords = 0;
-};
 
 Co<Result<KeySearch>> findNewestOfKey(Call& call, metadata::TopicRef topic, std::optional<int32_t> partition,
                                       std::string key) {
@@ -159,20 +79,6 @@ Co<Result<KeySearch>> findNewestOfKey(Call& call, metadata::TopicRef topic, std:
     search.isComplete &= lane.position <= lane.start;
   }
   co_return std::move(search);
-}
-
-Finding keyNotFound(const TopicScope& scope, const std::string& key, const KeySearch& search) {
-  const std::string where = scope.partition ? fmt::format("{}:{}", scope.topic, *scope.partition) : scope.topic;
-  return {.cause = "key-not-found",
-          .severity = Severity::info,
-          .summary = fmt::format("No {}record of {} has the key {}.", search.isComplete ? "" : "recent ", where,
-                                 quoteShort(key)),
-          .evidence = {fmt::format("{} searched.", counted(search.scannedRecords, "record was", "records were")),
-                       search.isComplete ? "The key was never written, or retention or compaction has removed it."
-                                         : "The search has spent its budget before it reached the log start."},
-          .next = search.isComplete ? fmt::format("mq topic keys {} -o -10000", shellWord(scope.topic))
-                                    : fmt::format("mq consume {} -e -J --key {}", shellWord(scope.topic),
-                                                  shellWord(globOfLiteral(key)))};
 }
 
 Co<Finding> explainKey(Call& call, metadata::TopicRef topic, TopicScope scope, std::string key) {

@@ -1,4 +1,4 @@
-// The rules of `mq explain`. Each gathers its evidence from the brokers that have it, and adds its findings.
+// The checks of `mq explain`. Each gathers its evidence from the brokers, and adds the findings of monitor/rules/.
 //
 // The caller has checked that the subject exists and that the principal may describe it. A rule leaves out evidence
 // that needs more than that, such as a key for a principal without Read. A healthy subject has only `info` findings.
@@ -8,8 +8,19 @@
 
 #include "api/explain/finding.h"
 #include "monitor/rules/clients.h"
+#include "monitor/rules/led_partitions.h"
+#include "monitor/rules/topics.h"
 
 namespace mq::api {
+
+using monitor::FollowerEvidence, monitor::FollowerLine, monitor::LeaderReport;
+
+template <>
+inline constexpr auto kMembers<FollowerLine> =
+    std::tuple("broker", &FollowerLine::broker, "evidence", &FollowerLine::evidence);
+template <>
+inline constexpr auto kMembers<LeaderReport> =
+    std::tuple("findings", &LeaderReport::findings, "followers", &LeaderReport::followers);
 
 Co<void> explainGroup(Call& call, std::string group, Explanation& into);    // lagging, rebalancing, stuck
 Co<void> explainClient(Call& call, std::string client, Explanation& into);  // denied, throttled
@@ -26,8 +37,11 @@ Co<std::set<TopicPartition>> explainTransactions(Call& call, std::vector<TopicPa
 Co<void> explainReassignments(Call& call, std::optional<TopicScope> scope, Explanation& into);  // nullopt: all topics
 // The errors, denials and throttling that are a concern.
 Co<void> explainClientErrors(Call& call, monitor::IncidentFilter filter, Explanation& into);
-// Why these brokers cannot store records, if they know a reason: "its disk is full".
-Co<std::map<NodeId, std::string>> findStorageFaults(Call& call, std::set<NodeId> brokers);
+Co<monitor::StorageFaults> findStorageFaults(Call& call, std::set<NodeId> brokers);
+// Asks the leaders of the scope's partitions, and adds their findings.
+Co<FollowerEvidence> askLeaders(Call& call, metadata::TopicRef topic, TopicScope scope, Explanation& into);
+// The findings of all leaders whose producers wait for this broker. A slow follower does not notice that itself.
+Co<std::vector<Finding>> askLeadersAbout(Call& call, NodeId broker);
 
 inline constexpr size_t kFindingsMax = 100;  // of a list that grows with the cluster
 

@@ -15,6 +15,12 @@
 #include "monitor/rules/slow_produce.h"
 
 namespace mq::api {
+
+using monitor::GroupSweep;
+template <>
+inline constexpr auto kMembers<GroupSweep> =
+    std::tuple("findings", &GroupSweep::concerns, "omitted", &GroupSweep::omitted, "complete", &GroupSweep::isComplete);
+
 namespace {
 
 constexpr Duration kOwnSweepTimeout = 8s;  // the broker itself may wait twice for a silent one
@@ -44,39 +50,26 @@ Co<monitor::GroupSweep> ownConcerns(Call& call, const security::Principal* princ
 }  // namespace
 
 Co<void> sweepDiagnosis(Call& call, Explanation& into) {
-  ClusterFacts gathered = co_await gatherClusterFacts(call, kAllSurveyParts);
+  ClusterFacts gathered = co_await gatherClusterFacts(call, {.conditions = true, .disk = true, .settings = true});
   into.unavailableBrokers = std::move(gathered.unavailableBrokers);
-  // This broker has tried the peer port, so the diagnosis must not blame the advertised address.
-  std::vector<Finding> silent;
-  for (const admin::NodeFacts& node : gathered.facts.nodes) {
-    if (!node.unreachable || node.isFenced) continue;
-    Finding& finding = silent.emplace_back();
-    finding.cause = "broker-unreachable";
-    finding.summary = fmt::format("Broker {} does not answer broker {}.", node.id, call.context.node());
-    finding.evidence.push_back(*node.unreachable);
-    finding.next = Subject::broker(NodeId(node.id)).explainCommand();
-  }
-  auto judge = [facts = std::move(gathered.facts)] { return monitor::findingsOf(facts); };
-  std::vector<Finding> diagnosed = co_await call.context.shard().run(Pool::compute, std::move(judge));
-  for (Finding& finding : diagnosed)
-    if (finding.cause != "broker-unreachable") into.findings.push_back(std::move(finding));
-  into.add(std::move(silent));
+  auto judge = [facts = std::move(gathered.facts)] { return monitor::diagnose(facts).findings; };
+  into.add(co_await call.context.shard().run(Pool::compute, std::move(judge)));
   if (isAllowedOnCluster(call, admin::Operation::describe))
     into.add(explainElections(call.service.events().find(monitor::electionsQuery(call.context.shard().wallNow()))));
 }
 
 Co<void> sweepBrokers(Call& call, Explanation& into) {
   const std::vector<BrokerReply> replies = co_await call.askBrokers("explain.own-sweep", {}, kOwnSweepTimeout);
-  for (const auto& [broker, result] : replies) {
+  for (const auto& [broker, answer] : replies) {
+    const auto result = decoded<GroupSweep>(answer);
     if (result.errorCode() == Error::unsupportedVersion) {
       into.gaps.push_back(fmt::format("Broker {} runs a version that cannot check all of its groups at once.", broker));
     } else if (!result) {
       into.unavailableBrokers.push_back(broker);
     } else {
-      into.add(monitor::findingsIn(*result));
-      into.omitted += result->at("omitted").get<size_t>();
-      if (!result->at("complete").get<bool>())
-        into.gaps.push_back(fmt::format("Broker {} has not loaded all of its groups.", broker));
+      into.add(result->concerns);
+      into.omitted += result->omitted;
+      if (!result->isComplete) into.gaps.push_back(fmt::format("Broker {} has not loaded all of its groups.", broker));
     }
   }
   monitor::mergeShareFindings(into.findings);
@@ -93,8 +86,8 @@ Co<void> sweepTransactions(Call& call, Explanation& into) {
 
 Reply sweepOwnBroker(Call& call) {
   monitor::GroupSweep sweep = co_await ownConcerns(call, &call.principal);
-  const size_t omitted = rankConcerns(sweep.concerns, kFindingsMax);
-  co_return Json{{"findings", monitor::jsonOf(sweep.concerns)}, {"omitted", omitted}, {"complete", sweep.isComplete}};
+  sweep.omitted = rankConcerns(sweep.concerns, kFindingsMax);
+  co_return encoded(sweep);
 }
 
 Reply countOwnFindings(Call& call) {

@@ -16,7 +16,7 @@
 namespace mq::api {
 namespace {
 
-using coordinator::GroupSummary;
+using coordinator::GroupSize, coordinator::GroupSummary;
 using coordinator::MemberStatus;
 
 constexpr std::string_view kCoordinatedGroupsRoute = "groups.coordinated";
@@ -75,42 +75,47 @@ bool mayDescribeGroup(Call& call, const std::string& group) {
   return call.context.allows(call.principal, security::onGroup(admin::Operation::describe, group));
 }
 
-bool readsAskedTopic(Call& call, const GroupSummary& group) {
+bool readsAskedTopic(Call& call, const GroupSize& group) {
   if (!call.has("topic")) return true;
   const std::string& topic = call.text("topic");
-  return group.offsets.contains(topic) && mayDescribeGroup(call, group.id) &&
+  return std::ranges::count(group.topics, topic) > 0 && mayDescribeGroup(call, group.id) &&
          call.context.allows(call.principal, security::onTopic(admin::Operation::describe, topic));
+}
+
+Co<void> addListedGroups(Call& call, std::vector<coordinator::GroupStatus> groups, Json& items) {
+  std::vector<monitor::GroupLag> lags;
+  Pace pace(call.context.shard());
+  for (GroupSummary& group : groups) {
+    if (!mayDescribeGroup(call, group.id)) {
+      group.offsets.clear();
+      group.assigned.clear();
+    }
+    admin::hideDeniedTopics(call.context, call.principal, group);
+    lags.push_back(monitor::committedOf(group));
+    if (pace.isDue()) co_await pace.pause();
+  }
+  const monitor::LagReading reading = co_await call.service.groups().measure(std::move(lags));
+  for (size_t i = 0; i < groups.size(); ++i) {
+    items.push_back(groupHeadJson(groups[i], reading.groups[i].lags, call.context.node()));
+    if (!mayDescribeGroup(call, groups[i].id)) items.back()["member_count"] = nullptr;
+    if (pace.isDue()) co_await pace.pause();
+  }
 }
 
 // This broker's part of the list.
 Reply listCoordinatedGroups(Call& call) {
-  admin::GroupSummaries all = co_await admin::summarizeGroups(call.context);
+  admin::GroupSizes all = co_await admin::groupSizes(call.context);
   const bool seesAll = call.context.allows(call.principal, security::onCluster(admin::Operation::describe));
-  std::vector<GroupSummary*> listed;
-  for (GroupSummary& group : all.groups) {
-    if (!isListed(call, group.id) || (call.has("state") && group.state != call.text("state"))) continue;
-    if (readsAskedTopic(call, group) && (seesAll || mayDescribeGroup(call, group.id))) listed.push_back(&group);
-  }
+  std::erase_if(all.groups, [&](const GroupSize& group) {
+    return !isListed(call, group.id) || (call.has("state") && group.state != call.text("state")) ||
+           !readsAskedTopic(call, group) || !(seesAll || mayDescribeGroup(call, group.id));
+  });
   Json result = Json::object();
-  const auto page =
-      pageByName(call, listed, [](const GroupSummary* group) { return std::string_view(group->id); }, result);
-  std::vector<monitor::GroupLag> lags;
-  Pace pace(call.context.shard());
-  for (GroupSummary* group : page) {
-    if (!mayDescribeGroup(call, group->id)) {
-      group->offsets.clear();
-      group->assigned.clear();
-    }
-    admin::hideDeniedTopics(call.context, call.principal, *group);
-    lags.push_back(monitor::committedOf(*group));
-    if (pace.isDue()) co_await pace.pause();
-  }
-  const monitor::LagReading reading = co_await call.service.groups().measure(std::move(lags));
-  for (size_t i = 0; i < page.size(); ++i) {
-    Json item = groupHeadJson(*page[i], reading.groups[i].lags, call.context.node());
-    if (!mayDescribeGroup(call, page[i]->id)) item["member_count"] = nullptr;
-    result["items"].push_back(std::move(item));
-    if (pace.isDue()) co_await pace.pause();
+  const auto idOf = [](const GroupSize& group) { return std::string_view(group.id); };
+  const std::vector<monitor::GroupBatch> batches = monitor::batchesOf(pageByName(call, all.groups, idOf, result));
+  for (const monitor::GroupBatch batch : batches) {
+    auto statuses = co_await monitor::statusesOf(call.context, batch, nullptr, all.isComplete);
+    co_await addListedGroups(call, std::move(statuses), result["items"]);
   }
   result["complete"] = all.isComplete;
   co_return std::move(result);

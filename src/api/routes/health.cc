@@ -1,6 +1,4 @@
 // The verdict of `mq cluster health` and the findings of `mq doctor`, from the facts that this broker can gather.
-#include "admin/health.h"
-
 #include "api/cluster_access.h"
 #include "api/cluster_facts.h"
 #include "api/common_fields.h"
@@ -21,7 +19,7 @@ void addShortList(const std::vector<std::string>& items, Json& row) {
   row["total"] = items.size();
 }
 
-Json unhealthyRows(const std::vector<admin::UnhealthyPartition>& partitions) {
+Json unhealthyRows(const std::vector<monitor::UnhealthyPartition>& partitions) {
   Json rows = Json::array();
   for (size_t i = 0; i < std::min(partitions.size(), kHealthItemsMax); ++i) {
     Json& row = rows.emplace_back(Json::object());
@@ -32,7 +30,7 @@ Json unhealthyRows(const std::vector<admin::UnhealthyPartition>& partitions) {
 }
 
 Json healthVerdict(const admin::Facts& facts) {
-  const admin::ClusterHealth health = admin::healthOf(facts);
+  const monitor::Diagnosis health = monitor::diagnose(facts);
   Json result = Json::object();
   result["healthy"] = health.isHealthy();
   result["brokers_down"] = health.brokersDown;
@@ -41,7 +39,8 @@ Json healthVerdict(const admin::Facts& facts) {
   result["offline_partitions"] = unhealthyRows(health.offline);
   result["under_replicated_partitions"] = unhealthyRows(health.underReplicated);
   Json& rows = result["conditions"] = Json::array();
-  for (const metrics::Condition& condition : health.conditions) {
+  const auto conditions = health.conditions();
+  for (const metrics::Condition& condition : conditions) {
     Json& row = rows.emplace_back(Json::object());
     row["name"] = condition.name;
     row["level"] = condition.isProblem ? "problem" : "warning";
@@ -52,7 +51,7 @@ Json healthVerdict(const admin::Facts& facts) {
 }
 
 Json doctorFindings(const admin::Facts& facts, const std::vector<Finding>& sweep) {
-  std::vector<Finding> findings = monitor::findingsOf(facts);
+  std::vector<Finding> findings = monitor::diagnose(facts).findings;
   monitor::addSweep(sweep, "", findings);
   Json result = Json::object();
   Json& rows = result["findings"] = Json::array();
@@ -69,7 +68,7 @@ Json doctorFindings(const admin::Facts& facts, const std::vector<Finding>& sweep
 
 // The verdicts grow with the partitions, so they run on a pool.
 Reply getHealth(Call& call) {
-  ClusterFacts gathered = co_await gatherClusterFacts(call, {.conditions = true});
+  ClusterFacts gathered = co_await gatherClusterFacts(call, {.conditions = true, .addresses = true});
   auto judge = [facts = std::move(gathered.facts)] { return healthVerdict(facts); };
   Json result = co_await call.context.shard().run(Pool::compute, std::move(judge));
   result["unavailable_brokers"] = nodeList(gathered.unavailableBrokers);
@@ -78,7 +77,8 @@ Reply getHealth(Call& call) {
 
 Reply getDoctor(Call& call) {
   if (const auto allowed = authorizeOnCluster(call, admin::Operation::describe); !allowed) co_return allowed.failure();
-  ClusterFacts gathered = co_await gatherClusterFacts(call, kAllSurveyParts);
+  ClusterFacts gathered =
+      co_await gatherClusterFacts(call, {.conditions = true, .disk = true, .settings = true, .addresses = true});
   std::vector<Finding> sweep;
   if (monitor::canSweep(gathered.facts)) {
     const Result<Json> answer = co_await call.ask("explain.cluster", {});

@@ -6,10 +6,21 @@
 #include "api/common_fields.h"
 #include "api/routes/tables.h"
 #include "api/service.h"
+#include "api/typed_json.h"
 #include "monitor/history/sampler.h"
 #include "runtime/pace.h"
 
 namespace mq::api {
+
+struct HeatPart {
+  std::string topic;
+  int32_t partition = 0;
+  std::vector<uint64_t> cells;  // four numbers for each column with traffic
+};
+template <>
+inline constexpr auto kMembers<HeatPart> =
+    std::tuple("topic", &HeatPart::topic, "partition", &HeatPart::partition, "cells", &HeatPart::cells);
+
 namespace {
 
 constexpr Field kHeatMapArguments[] = {
@@ -54,7 +65,7 @@ std::vector<std::pair<TopicIdPartition, std::string>> busiestVisible(Call& call,
   return visible;
 }
 
-// One broker's part. Each row has four numbers for each column with traffic.
+// One broker's part.
 Reply ownHeat(Call& call) {
   co_await call.service.sampler().refresh();
   const monitor::Heat& heat = call.service.sampler().heat(call.integer("window_ms"));
@@ -74,19 +85,17 @@ Reply ownHeat(Call& call) {
   candidates.reserve(bytes.size());
   for (const auto& [id, sum] : bytes) candidates.push_back({sum, id});
 
-  Json rows = Json::array();
+  std::vector<HeatPart> rows;
   for (const auto& [id, topic] : busiestVisible(call, std::move(candidates))) {
-    Json cells = Json::array();
+    std::vector<uint64_t>& cells = rows.emplace_back(topic, id.partition).cells;
     for (const monitor::Heat::Column& column : columns) {
       const auto cell = std::ranges::lower_bound(column.cells, id, {}, &monitor::Heat::Cell::first);
       if (cell == column.cells.end() || cell->first != id) continue;
-      cells.push_back(column.startMs);
-      for (const uint64_t value : {cell->second.bytesIn, cell->second.recordsIn, cell->second.bytesOut})
-        cells.push_back(value);
+      const auto& [bytesIn, recordsIn, bytesOut] = cell->second;
+      cells.insert(cells.end(), {static_cast<uint64_t>(column.startMs), bytesIn, recordsIn, bytesOut});
     }
-    rows.push_back({{"topic", topic}, {"partition", id.partition}, {"cells", std::move(cells)}});
   }
-  co_return Json{{"rows", std::move(rows)}};
+  co_return Json{{"rows", encoded(rows)}};
 }
 
 struct HeatColumns {
@@ -106,17 +115,16 @@ struct HeatRow {
 };
 
 // A partition has parts on several brokers if its leader has moved, or if followers serve consumers.
-void addHeatRows(const Json& rows, const HeatColumns& columns, std::map<TopicPartition, HeatRow>& into) {
-  for (const Json& part : rows) {
-    const TopicPartition name{part.at("topic").get<std::string>(), part.at("partition").get<int32_t>()};
+void addHeatRows(const std::vector<HeatPart>& rows, const HeatColumns& columns,
+                 std::map<TopicPartition, HeatRow>& into) {
+  for (const auto& [topic, partition, cells] : rows) {
+    const TopicPartition name{topic, partition};
     HeatRow& row = into.try_emplace(name, name).first->second;
     row.cells.resize(columns.count());
-    const Json& cells = part.at("cells");
     for (size_t i = 0; i < cells.size(); i += 4) {
-      const int64_t startMs = cells.at(i).get<int64_t>();
+      const auto startMs = static_cast<int64_t>(cells[i]);
       if (startMs < columns.firstMs || startMs > columns.nowMs) continue;
-      const monitor::Traffic traffic{cells.at(i + 1).get<uint64_t>(), cells.at(i + 2).get<uint64_t>(),
-                                     cells.at(i + 3).get<uint64_t>()};
+      const monitor::Traffic traffic{cells.at(i + 1), cells.at(i + 2), cells.at(i + 3)};
       row.cells[static_cast<size_t>((startMs - columns.firstMs) / columns.stepMs)] += traffic;
       row.bytes += traffic.bytes();
     }
@@ -152,12 +160,7 @@ Reply showHeatMap(Call& call) {
 
   std::map<TopicPartition, HeatRow> byName;
   std::vector<NodeId> unavailable;
-  for (const BrokerReply& reply : replies) {
-    if (reply.result)
-      addHeatRows(reply.result->at("rows"), columns, byName);
-    else
-      unavailable.push_back(reply.broker);
-  }
+  addHeatRows(joinedRows<HeatPart>(replies, "rows", unavailable), columns, byName);
   std::vector<const HeatRow*> rows;
   for (const auto& [name, row] : byName)
     if (row.bytes > 0) rows.push_back(&row);

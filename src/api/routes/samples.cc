@@ -6,6 +6,7 @@
 #include "admin/context.h"
 #include "api/common_fields.h"
 #include "api/routes/tables.h"
+#include "api/typed_json.h"
 #include "monitor/history/disk_forecast.h"
 #include "monitor/history/sampler.h"
 
@@ -66,13 +67,13 @@ struct SampleSum {
   uint64_t freeBytes = 0;
 };
 
-Json sparseBuckets(const SampleSum::Buckets& buckets) {
-  Json numbers = Json::array();
-  for (size_t bucket = 0; bucket < buckets.size(); ++bucket) {
-    if (buckets[bucket] == 0) continue;
-    numbers.push_back(bucket);
-    numbers.push_back(buckets[bucket]);
-  }
+using SparseBuckets = std::vector<uint64_t>;  // each index is followed by its count
+using SampleRow = std::tuple<int64_t, int64_t, uint64_t, uint64_t, uint64_t, uint64_t, SparseBuckets, SparseBuckets>;
+
+SparseBuckets sparseBuckets(const SampleSum::Buckets& buckets) {
+  SparseBuckets numbers;
+  for (size_t bucket = 0; bucket < buckets.size(); ++bucket)
+    if (buckets[bucket] > 0) numbers.insert(numbers.end(), {bucket, buckets[bucket]});
   return numbers;
 }
 
@@ -93,9 +94,8 @@ Reply ownSamples(Call& call) {
   }
   Json rows = Json::array();
   for (const auto& [startMs, sum] : steps) {
-    rows.push_back(
-        Json::array({startMs, sum.coveredMs, sum.traffic.bytesIn, sum.traffic.recordsIn, sum.traffic.bytesOut,
-                     sum.freeBytes, sparseBuckets(sum.produce), sparseBuckets(sum.fetch)}));
+    rows.push_back(SampleRow{startMs, sum.coveredMs, sum.traffic.bytesIn, sum.traffic.recordsIn, sum.traffic.bytesOut,
+                             sum.freeBytes, sparseBuckets(sum.produce), sparseBuckets(sum.fetch)});
   }
   co_return Json{{"steps", std::move(rows)}};
 }
@@ -107,16 +107,16 @@ struct ChartPoint {
   Rates produce{}, fetch{};
   uint64_t freeBytes = UINT64_MAX;
 
-  // `row` is a step of ownSamples().
-  void add(const Json& row) {
-    const double seconds = static_cast<double>(std::max(row.at(1).get<int64_t>(), kCoveredMsMin)) / 1000;
-    bytesIn += row.at(2).get<double>() / seconds;
-    recordsIn += row.at(3).get<double>() / seconds;
-    bytesOut += row.at(4).get<double>() / seconds;
-    freeBytes = std::min(freeBytes, row.at(5).get<uint64_t>());
-    for (const auto& [rates, numbers] : {std::pair(&produce, &row.at(6)), std::pair(&fetch, &row.at(7))})
+  void add(const SampleRow& row) {
+    const auto& [startMs, coveredMs, appended, records, read, free, produces, fetches] = row;
+    const double seconds = static_cast<double>(std::max(coveredMs, kCoveredMsMin)) / 1000;
+    bytesIn += static_cast<double>(appended) / seconds;
+    recordsIn += static_cast<double>(records) / seconds;
+    bytesOut += static_cast<double>(read) / seconds;
+    freeBytes = std::min(freeBytes, free);
+    for (const auto& [rates, numbers] : {std::pair(&produce, &produces), std::pair(&fetch, &fetches)})
       for (size_t i = 0; i < numbers->size(); i += 2)
-        rates->at(numbers->at(i).get<size_t>()) += numbers->at(i + 1).get<double>() / seconds;
+        rates->at(numbers->at(i)) += static_cast<double>(numbers->at(i + 1)) / seconds;
   }
 };
 
@@ -173,13 +173,8 @@ Reply listSamples(Call& call) {
 
   std::map<int64_t, ChartPoint> points;
   std::vector<NodeId> unavailable;
-  for (const BrokerReply& reply : replies) {
-    if (!reply.result) {
-      unavailable.push_back(reply.broker);
-      continue;
-    }
-    for (const Json& row : reply.result->at("steps")) points[row.at(0).get<int64_t>()].add(row);
-  }
+  const auto rows = joinedRows<SampleRow>(replies, "steps", unavailable);
+  for (const SampleRow& row : rows) points[std::get<0>(row)].add(row);
   // Some brokers may have next to nothing of a step that has just begun.
   if (points.size() > 1 && nowMs - points.rbegin()->first < 2 * kCoveredMsMin) points.erase(points.rbegin()->first);
   Json listed = Json::array();

@@ -4,20 +4,12 @@
 #include <string>
 #include <vector>
 
-#include "admin/plans/hanging_transactions.h"
 #include "api/partition_offsets.h"
-#include "replica/partition.h"
+#include "monitor/rules/transactions.h"
 
 namespace mq::api {
 
-struct OpenTransaction {
-  using Fate = admin::TransactionFate;
-  TopicPartition partition;
-  replica::ActiveProducer producer;
-  Fate fate = Fate::unknown;
-  std::optional<admin::TransactionView> transaction = std::nullopt;  // of that producer, if a coordinator knows one
-  bool maySeeId = false;                                             // the principal may describe `transaction`
-};
+using monitor::BlockedPartition, monitor::OpenTransaction;
 
 struct OpenTransactions {
   std::vector<OpenTransaction> open;  // by partition and producer id
@@ -27,10 +19,6 @@ struct OpenTransactions {
 // `partitions` are sorted. Leaves out those that the principal may not read.
 Co<OpenTransactions> findOpenTransactions(Call& call, std::vector<TopicPartition> partitions);
 
-struct BlockedPartition {
-  TopicPartition partition;
-  PartitionOffsets offsets;
-};
 // Those of `partitions` whose last stable offset is below the high watermark. Adds the leaders that did not answer.
 Co<std::vector<BlockedPartition>> findBlockedPartitions(Call& call, std::vector<TopicPartition> partitions,
                                                         std::vector<NodeId>& unavailableBrokers);

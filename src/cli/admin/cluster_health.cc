@@ -3,52 +3,30 @@
 #include <chrono>
 #include <thread>
 
-#include "admin/health.h"
-#include "base/address.h"
 #include "cli/admin/survey.h"
 #include "cli/client/admin.h"
 #include "cli/commands.h"
 #include "cli/flag_values.h"
 #include "cli/json_output.h"
 #include "cli/output.h"
+#include "monitor/rules/diagnosis.h"
 
 namespace mq::cli {
 namespace {
 
 constexpr std::chrono::milliseconds kHealthPollInterval{200};
 
-using admin::ClusterHealth;
-using admin::UnhealthyPartition;
+using monitor::Diagnosis, monitor::UnhealthyPartition;
 
-ClusterHealth checkClusterHealth(const ClientOptions& options) {
-  // A new client each time: the broker of the previous check may be the one that is down.
-  Client client(options);
-  const auto metadata = client.metadata(nullptr);
-  Facts facts{.topics = topicFactsOf(metadata)};
-  for (const auto& broker : metadata.brokers) {
-    // The only broker is asked where it was reached: inside a container its advertised address may not work.
-    const Address advertised{broker.host, static_cast<uint16_t>(broker.port)};
-    facts.nodes.push_back(
-        {.id = broker.nodeId, .address = metadata.brokers.size() == 1 ? client.where() : advertised.toString()});
-  }
-  surveyBrokers(options, SurveyDepth::conditions, facts);
-  try {
-    surveyQuorum(options, facts);
-  } catch (const CommandError& error) {
-    if (error.exitCode != exitDenied) throw;  // this user may not describe the quorum; the rest is still checked
-  }
-  return admin::healthOf(facts);
-}
-
-std::string healthJson(const ClusterHealth& health) {
-  if (!health.unreachable.empty()) return jsonLine({{"healthy", false}, {"reachable", false}});
+std::string healthJson(const Diagnosis& health) {
   auto names = [](const std::vector<UnhealthyPartition>& partitions) {
     std::vector<std::string> list(partitions.size());
     std::ranges::transform(partitions, list.begin(), &UnhealthyPartition::name);
     return list;
   };
   OutputJson conditions = OutputJson::array();
-  for (const metrics::Condition& one : health.conditions)
+  const auto listed = health.conditions();
+  for (const metrics::Condition& one : listed)
     conditions.push_back({{"name", one.name},
                           {"level", one.isProblem ? "problem" : "warning"},
                           {"summary", one.summary},
@@ -63,11 +41,11 @@ std::string healthJson(const ClusterHealth& health) {
                    {"conditions", conditions}});
 }
 
-std::string healthText(const ClusterHealth& health) {
-  if (!health.unreachable.empty()) return oneLine(health.unreachable) + "\n";
+std::string healthText(const Diagnosis& health) {
   std::string text;
   if (health.isHealthy()) text = "healthy: every partition has a leader and all replicas are in sync\n";
-  for (const metrics::Condition& condition : health.conditions) {
+  const auto listed = health.conditions();
+  for (const metrics::Condition& condition : listed) {
     text +=
         oneLine(fmt::format("{}{} ({})", condition.isProblem ? "" : "warning: ", condition.summary, condition.name));
     text += "\n" + shortList(condition.items, 2);
@@ -99,21 +77,25 @@ int runClusterHealth(const Arguments& arguments) {
   if (limit) options.timeout = std::min(options.timeout, *limit + std::chrono::seconds(1));
   Output out;
   for (std::string shown;; std::this_thread::sleep_for(kHealthPollInterval)) {
-    ClusterHealth health;
+    std::string text;
+    bool isHealthy = false;
     try {
-      health = checkClusterHealth(options);
+      Client client(options);  // a new one each time: the broker of the previous check may be the one that is down
+      const Diagnosis health = monitor::diagnose(surveyCluster(client, options, SurveyDepth::conditions));
+      text = arguments.has("json") ? healthJson(health) : healthText(health);
+      isHealthy = health.isHealthy();
     } catch (const CommandError& error) {
       if (!waits || error.exitCode != exitFailed) throw;  // waiting does not fix a wrong password
-      health.unreachable = error.message;
+      text =
+          arguments.has("json") ? jsonLine({{"healthy", false}, {"reachable", false}}) : oneLine(error.message) + "\n";
     }
-    const bool ends = !waits || (health.isHealthy() && endsWhenHealthy) || Clock::now() >= deadline;
-    const std::string text = arguments.has("json") ? healthJson(health) : healthText(health);
+    const bool ends = !waits || (isHealthy && endsWhenHealthy) || Clock::now() >= deadline;
     if ((ends || watches) && text != shown) {
       shown = text;
       out.write(text);
       out.flush();
     }
-    if (ends) return health.isHealthy() ? exitDone : exitUnhealthy;
+    if (ends) return isHealthy ? exitDone : exitUnhealthy;
   }
 }
 

@@ -1,7 +1,6 @@
 // `mq doctor`: looks at a cluster from here, as a client would, and says what is wrong, where, and what to do.
 #include <algorithm>
 
-#include "base/address.h"
 #include "cli/admin/survey.h"
 #include "cli/client/cluster_admin.h"
 #include "cli/commands.h"
@@ -45,26 +44,14 @@ std::optional<std::vector<Finding>> requestSweep(Client& client) try {
 int runDoctor(const Arguments& arguments) {
   const ClientOptions options = clientOptions(arguments);
   Client client(options);
-  Facts facts;
-  facts.flags = options.flags();
-  const auto cluster = describeCluster(client);
-  for (const auto& broker : cluster.brokers) {
-    facts.nodes.push_back({.id = broker.brokerId,
-                           .address = Address{broker.host, static_cast<uint16_t>(broker.port)}.toString(),
-                           .isFenced = broker.isFenced});
-  }
-  surveyBrokers(options, SurveyDepth::everything, facts);
-  surveyQuorum(options, facts);
-  facts.topics = topicFactsOf(client.metadata(nullptr));
-  surveyTopicDetails(client, facts);
-
+  const Facts facts = surveyCluster(client, options, SurveyDepth::everything);
   Output out;
-  std::vector<Finding> findings = monitor::findingsOf(facts);
+  std::vector<Finding> findings = monitor::diagnose(facts).findings;
   const auto sweep = monitor::canSweep(facts) ? requestSweep(client) : std::nullopt;
   if (sweep) monitor::addSweep(*sweep, facts.flags, findings);
   const bool isJson = arguments.has("json");
   if (!isJson) {
-    out.line("cluster {}; {} advertises these brokers:", cluster.clusterId, client.where());
+    out.line("cluster {}; {} advertises these brokers:", facts.clusterId, client.where());
     for (const NodeFacts& node : facts.nodes)
       out.line("  broker {} at {}{}", node.id, node.address,
                node.isFenced      ? ": fenced, not advertised"

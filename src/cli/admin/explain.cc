@@ -84,7 +84,7 @@ Facts advertisedBrokers(const ClientOptions& options, const wire::ExplainRequest
     for (const auto& partition : topic.partitions)
       if (question.subject == "topic" || partition.partitionIndex == question.number) needed.insert(partition.leaderId);
   const auto silent = answer.at("unavailable_brokers").get<std::set<int32_t>>();
-  Facts facts;
+  Facts facts{.clusterId = metadata.clusterId.value_or("")};
   for (const auto& broker : metadata.brokers)
     if ((question.subject == "cluster" || needed.contains(broker.nodeId)) && !silent.contains(broker.nodeId))
       facts.nodes.push_back(
@@ -99,7 +99,7 @@ void tryAdvertisedAddresses(const ClientOptions& options, const wire::ExplainReq
   Facts facts = advertisedBrokers(options, question, answer);
   surveyBrokers(options, SurveyDepth::address, facts);
   std::erase_if(facts.nodes, [](const NodeFacts& node) { return !node.unreachable; });
-  const nlohmann::json added = monitor::jsonOf(monitor::findingsOf(facts));
+  const nlohmann::json added = monitor::jsonOf(monitor::diagnose(facts).findings);
   answer["findings"].insert(answer["findings"].begin(), added.begin(), added.end());
   answer["unknown"] = unknown;
   answer["checked"].push_back("the advertised addresses, from this machine");
@@ -123,7 +123,12 @@ void printExplanation(Output& out, const nlohmann::json& answer, const ClientOpt
   printLabeled(out, "checked", answer.value("checked", std::vector<std::string>()));
   printLabeled(out, "unknown", answer.value("unknown", std::vector<std::string>()));
   constexpr std::array<std::string_view, 3> kLabels = {"PROBLEM", "warning", "info"};
-  for (const monitor::Finding& finding : findings) {
+  for (monitor::Finding finding : findings) {
+    for (std::string& line : finding.evidence) {
+      const size_t colon = line.starts_with(monitor::kAdviceLabel) ? line.rfind(": mq") : line.npos;
+      if (colon != line.npos)
+        line = line.substr(0, colon + 2) + withConnectionFlags(line.substr(colon + 2), options.flags());
+    }
     out.write("\n");
     out.line("{:<7}  {}", kLabels.at(static_cast<size_t>(finding.severity)), finding.summary);
     if (subject == "cluster" && finding.subject) printLabeled(out, "subject", {finding.subject->toString()});

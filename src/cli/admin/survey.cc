@@ -4,13 +4,13 @@
 #include <chrono>
 #include <future>
 
-#include "admin/health.h"
-#include "admin/quorum_loss.h"
 #include "admin/topic_order.h"
+#include "base/address.h"
 #include "cli/client/cluster_admin.h"
 #include "cli/client/config_admin.h"
 #include "cli/flag_values.h"
 #include "cli/output.h"
+#include "monitor/rules/diagnosis.h"
 #include "wire/api_versions_request.h"
 #include "wire/api_versions_response.h"
 #include "wire/describe_cluster_request.h"
@@ -52,18 +52,23 @@ std::vector<metrics::Condition> requestConditions(Client& client) {
   std::vector<metrics::Condition> conditions;
   if (!isServedBy<wire::DescribeClusterRequest>(client)) return conditions;
   auto response = client.call(wire::DescribeClusterRequest{.includeConditions = true});
-  if (response.errorCode == Error::clusterAuthorizationFailed) conditions.push_back(admin::deniedConditions());
+  if (response.errorCode == Error::clusterAuthorizationFailed) conditions.push_back(monitor::deniedConditions());
   conditions.reserve(response.conditions.size());
   for (auto& told : response.conditions)
     conditions.push_back({std::move(told.name), told.isProblem, std::move(told.summary), std::move(told.items)});
   return conditions;
 }
 
-void requestVersions(Client& client, NodeFacts& node) {
+void requestVersions(Client& client, const std::string& clusterId, NodeFacts& node) {
   wire::ApiVersionsRequest request;
   request.clientSoftwareName = "mq";
   request.clientSoftwareVersion = "doctor";
+  if (!clusterId.empty()) {  // a broker that knows KIP-1242 checks both
+    request.clusterId = clusterId;
+    request.nodeId = node.id;
+  }
   auto response = client.call(request);
+  if (response.errorCode == Error::rebootstrapRequired) fail(exitFailed, "the address leads to another broker");
   for (const auto& api : response.apiKeys) node.apis[api.apiKey] = {api.minVersion, api.maxVersion};
   for (const auto& feature : response.supportedFeatures)
     node.features[feature.name] = {feature.minVersion, feature.maxVersion};
@@ -76,12 +81,12 @@ void requestSettingsToCompare(Client& client, NodeFacts& node) {
     if (!config.isSensitive) node.settings[config.name] = config.value.value_or("");
 }
 
-void surveyBroker(NodeFacts& node, ClientOptions options, SurveyDepth depth) {
+void surveyBroker(NodeFacts& node, const std::string& clusterId, ClientOptions options, SurveyDepth depth) {
   options.brokers = {node.address};
   Client client(std::move(options));
   node.unreachable = errorMessageOf([&] {
+    requestVersions(client, clusterId, node);
     if (depth != SurveyDepth::address) node.conditions = requestConditions(client);
-    if (depth != SurveyDepth::conditions) requestVersions(client, node);
   });
   if (node.unreachable) {
     // Keeps the reason alone: the report adds the address and its own advice.
@@ -140,19 +145,8 @@ void requestEligible(Client& client, TopicFacts& topic) {
   }
 }
 
-}  // namespace
-
-void surveyBrokers(const ClientOptions& options, SurveyDepth depth, Facts& facts) {
-  const ClientOptions limited = withSurveyTimeout(options);
-  std::vector<std::future<void>> running;
-  running.reserve(facts.nodes.size());
-  for (NodeFacts& node : facts.nodes)
-    running.push_back(std::async(std::launch::async, surveyBroker, std::ref(node), limited, depth));
-  for (auto& one : running) one.get();
-}
-
-void surveyQuorum(const ClientOptions& options, Facts& facts) try {
-  facts.noQuorum = admin::reportedQuorumLoss(facts);
+void surveyQuorum(const ClientOptions& options, SurveyDepth depth, Facts& facts) try {
+  facts.noQuorum = monitor::reportedQuorumLoss(facts);
   if (facts.noQuorum) return;
   // The active controller responds only after a majority has confirmed it, so this notices a loss that no broker knows
   // of yet. The client is its own, since the response may come late or never.
@@ -169,8 +163,8 @@ void surveyQuorum(const ClientOptions& options, Facts& facts) try {
   }
   facts.quorum = std::move(quorum);
 } catch (const CommandError& error) {
-  if (error.exitCode == exitDenied) throw;
-  facts.noQuorum = error.message;
+  if (error.exitCode == exitDenied && depth == SurveyDepth::everything) throw;
+  if (error.exitCode != exitDenied) facts.noQuorum = error.message;
 }
 
 std::vector<TopicFacts> topicFactsOf(const wire::MetadataResponse& metadata) {
@@ -200,6 +194,41 @@ void surveyTopicDetails(Client& client, Facts& facts) {
     // After one failure the other topics would fail or time out as well.
     if (isOffline && errorMessageOf([&] { requestEligible(client, topic); })) return;
   }
+}
+
+}  // namespace
+
+void surveyBrokers(const ClientOptions& options, SurveyDepth depth, Facts& facts) {
+  const ClientOptions limited = withSurveyTimeout(options);
+  std::vector<std::future<void>> running;
+  running.reserve(facts.nodes.size());
+  for (NodeFacts& node : facts.nodes)
+    running.push_back(std::async(std::launch::async, surveyBroker, std::ref(node), facts.clusterId, limited, depth));
+  for (auto& one : running) one.get();
+}
+
+Facts surveyCluster(Client& client, const ClientOptions& options, SurveyDepth depth) {
+  const auto metadata = client.metadata(nullptr);
+  Facts facts{.flags = options.flags(), .topics = topicFactsOf(metadata), .clusterId = metadata.clusterId.value_or("")};
+  const auto add = [&](int32_t id, const auto& broker, bool isFenced) {
+    facts.nodes.push_back({id, Address{broker.host, static_cast<uint16_t>(broker.port)}.toString(), isFenced});
+  };
+  const bool isDeep = depth == SurveyDepth::everything;
+  if (isDeep && isServedBy<wire::DescribeClusterRequest>(client)) {
+    const auto cluster = describeCluster(client);
+    for (const auto& broker : cluster.brokers) add(broker.brokerId, broker, broker.isFenced);
+  } else {
+    for (const auto& broker : metadata.brokers) add(broker.nodeId, broker, false);
+  }
+  // The only broker is asked where it was reached: inside a container its advertised address may not work.
+  if (!isDeep && facts.nodes.size() == 1) {
+    facts.nodes.front().address = client.where();
+    facts.clusterId.clear();  // a fenced broker may have answered there
+  }
+  surveyBrokers(options, depth, facts);
+  surveyQuorum(options, depth, facts);
+  if (isDeep) surveyTopicDetails(client, facts);
+  return facts;
 }
 
 }  // namespace mq::cli

@@ -50,7 +50,9 @@ Co<GroupSweep> sweepGroups(admin::Context& context, GroupWatch& watch, const Eve
       LagReading& own = group.view.reading;
       own.time = reading.time;
       own.groups.push_back(std::move(reading.groups[i]));
-      for (const auto& entry : group.view.lags()) own.offsets.insert(*reading.offsets.find(entry.first));
+      MapCursor offsets(reading.offsets);
+      for (const auto& entry : group.view.lags())
+        own.offsets.try_emplace(own.offsets.end(), entry.first, offsets.at(entry.first));
       std::ranges::copy_if(findingsOf(group), std::back_inserter(sweep.concerns), &Finding::isConcern);
       if (pace.isDue()) co_await pace.pause();
     }

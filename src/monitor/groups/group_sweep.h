@@ -9,6 +9,7 @@ namespace mq::monitor {
 struct GroupSweep {
   std::vector<Finding> concerns;
   bool isComplete = true;  // false: some groups are loading or have moved
+  size_t omitted = 0;
 };
 
 // Leaves out what `principal` may not describe; null stands for a scrape, which sees all that GroupWatch samples

@@ -13,7 +13,8 @@ std::map<TopicPartition, const coordinator::MemberStatus*> GroupView::owners() c
 std::map<TopicPartition, const coordinator::GroupPosition*> GroupView::positions() const {
   std::map<TopicPartition, const coordinator::GroupPosition*> all;
   for (const auto& [topic, positions] : status.offsets)
-    for (const coordinator::GroupPosition& position : positions) all[{topic, position.partition}] = &position;
+    for (const coordinator::GroupPosition& position : positions)
+      all.try_emplace(all.end(), {topic, position.partition}, &position);
   return all;
 }
 

@@ -18,7 +18,9 @@ Co<void> forEachGroup(Shard& shard, std::vector<GroupLag>& groups, Fn fn) {
 
 Co<void> readOffsets(admin::Context& context, const LeaderSource& leaders, LagReading& reading) {
   co_await forEachGroup(context.shard(), reading.groups, [&reading](const GroupLag& group) {
-    for (const auto& [partition, lag] : group.lags) reading.offsets.try_emplace(partition);
+    MapCursor known(reading.offsets);
+    for (const auto& [partition, lag] : group.lags)
+      if (known.find(partition) == nullptr) reading.offsets.try_emplace(partition);
   });
   std::vector<TopicPartition> partitions;
   partitions.reserve(reading.offsets.size());
@@ -46,20 +48,23 @@ struct MissingTimes {
 
 void countRecords(const metadata::Image& image, const LagReading& reading, GroupLag& group, MissingTimes& missing) {
   const auto earlier = std::exchange(group.firstUnread, {});
+  MapCursor earlierTimes(earlier);
+  MapCursor allOffsets(reading.offsets);
+  metadata::TopicRef topic;
   for (auto& [partition, lag] : group.lags) {
-    const std::optional<PartitionOffsets>& offsets = reading.offsets.at(partition);
+    const std::optional<PartitionOffsets>& offsets = allOffsets.at(partition);
     if (!offsets) {
       lag.problem = "the partition has no leader, or its leader did not answer";
       continue;
     }
     lag.end = offsets->highWatermark;
     const std::optional<int64_t> from = admin::countUnread(lag, offsets->start);
-    const metadata::TopicRef topic = from ? image.topic(partition.topic) : nullptr;
-    if (topic == nullptr) continue;
-    FirstUnread& first = group.firstUnread[partition];
+    if (topic == nullptr || topic->name != partition.topic) topic = image.topic(partition.topic);
+    if (!from || topic == nullptr) continue;
+    FirstUnread& first = group.firstUnread.try_emplace(group.firstUnread.end(), partition)->second;
     first = {.topic = topic->id, .offset = *from, .end = offsets->highWatermark, .time = {}};
-    if (const auto known = earlier.find(partition); known != earlier.end() && isStillValid(known->second, first)) {
-      first.time = known->second.time;
+    if (const FirstUnread* known = earlierTimes.find(partition); known != nullptr && isStillValid(*known, first)) {
+      first.time = known->time;
     } else {
       missing.places.push_back({{topic->id, partition.partition}, *from});
       missing.targets.push_back(&first);
@@ -68,8 +73,9 @@ void countRecords(const metadata::Image& image, const LagReading& reading, Group
 }
 
 void countTime(GroupLag& group, WallMs now) {
+  MapCursor lags(group.lags);
   for (const auto& [partition, first] : group.firstUnread) {
-    std::optional<int64_t>& ms = group.lags.at(partition).ms;
+    std::optional<int64_t>& ms = lags.at(partition).ms;
     if (first.time.nothingLeft) ms = 0;
     if (first.time.ms) ms = std::max<int64_t>(0, now.value() - *first.time.ms);
   }
@@ -82,8 +88,9 @@ GroupLag committedOf(const coordinator::GroupSummary& group) {
   lag.group = group.id;
   for (const auto& [topic, positions] : group.offsets)
     for (const coordinator::GroupPosition& position : positions)
-      lag.lags[{topic, position.partition}] = {.committed = position.offset.value(),
-                                               .finished = position.finishedCount};
+      lag.lags.insert_or_assign(
+          lag.lags.end(), {topic, position.partition},
+          admin::PartitionLag{.committed = position.offset.value(), .finished = position.finishedCount});
   for (const auto& [topic, partitions] : group.assigned)
     for (const int32_t partition : partitions) lag.lags.try_emplace({topic, partition});
   return lag;

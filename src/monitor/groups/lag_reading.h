@@ -8,6 +8,7 @@
 #include "admin/lag.h"
 #include "coordinator/group_status.h"
 #include "monitor/groups/leader_source.h"
+#include "monitor/groups/map_cursor.h"
 #include "runtime/coro.h"
 
 namespace mq::admin {

@@ -143,6 +143,8 @@ Finding findingOfTrouble(const ClientTrouble& trouble, WallMs now) {
   const security::IncidentTally& tally = trouble.tally;
   finding.subject = trouble.subject;
   finding.weight = static_cast<int64_t>(tally.count);
+  if (finding.isProblem() && now - tally.last >= security::quietAfter(ErrorWeight::always) / 1ms)
+    finding.severity = Severity::warning;
   if (!trouble.cure || now - tally.last >= kRecentIncidentMs) finding.severity = Severity::info;
   if (trouble.cure) finding.next = *trouble.cure;
   finding.evidence.push_back(

@@ -1,16 +1,12 @@
-// The findings about a whole cluster. findingsOf() judges what any Kafka client can see, and the other rules need the
-// brokers' history. `mq explain` and `mq doctor` each show both. Pure.
+// The findings about a whole cluster that need the brokers' history, and how they join the diagnosis. Pure.
 #pragma once
-#include "admin/diagnosis.h"
-#include "monitor/finding.h"
 #include "monitor/history/event.h"
+#include "monitor/rules/diagnosis.h"
 
 namespace mq::monitor {
 
 // A broker cannot know this. The command tries the addresses, and then removes the sentence from `unknown`.
 inline constexpr std::string_view kAddressesUntried = "Whether clients can reach the advertised addresses.";
-
-std::vector<Finding> findingsOf(const admin::Facts& facts);  // diagnosis.cc; problems first
 
 // Whether the brokers can sweep the cluster without waiting for one that is silent.
 bool canSweep(const admin::Facts& facts);

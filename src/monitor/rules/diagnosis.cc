@@ -1,4 +1,6 @@
 // The rules of `mq doctor`. A problem does not work, or would not survive a failure that it should survive.
+#include "monitor/rules/diagnosis.h"
+
 #include <algorithm>
 #include <ranges>
 #include <set>
@@ -6,11 +8,10 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "admin/health.h"
+#include "admin/topic_order.h"
 #include "base/escape.h"
 #include "base/text_file.h"
 #include "base/wording.h"
-#include "monitor/rules/cluster.h"
 
 namespace mq::monitor {
 namespace {
@@ -44,6 +45,8 @@ std::string_view adviceFor(std::string_view condition) {
       {"peer-port-open", "complete the remaining steps of the security guide"},
       {"security-incomplete", "complete the remaining steps of the security guide"},
       {"address-shared", "give each broker its own address in advertised.listeners, and restart the changed brokers"},
+      {kAddressClosed, "correct the port in advertised.listeners, and restart the broker"},
+      {kAddressUnconfirmed, "correct advertised.listeners, unless clients reach this address through a port mapping"},
       {"conditions-denied", "run the command as a user who has that permission"},
   };
   for (const auto& [name, advice] : kAdvice)
@@ -62,19 +65,55 @@ std::string comparableSetting(std::string_view key, std::string_view value) {
   return fmt::format("{}", fmt::join(users, ";"));
 }
 
+// Leaves out the conditions that repeat what Metadata shows.
+std::vector<metrics::Condition> mergedConditions(const Facts& facts) {
+  std::vector<metrics::Condition> merged;
+  std::set<std::pair<std::string_view, std::string_view>> seen;  // every broker repeats the cluster-wide items
+  for (const NodeFacts& node : facts.nodes) {
+    for (const metrics::Condition& condition : node.conditions) {
+      const std::string& name = condition.name;
+      if (name == "partitions-offline" || name == "partitions-under-min-isr" || name == "broker-fenced") continue;
+      auto into = std::ranges::find(merged, name, &metrics::Condition::name);
+      if (into == merged.end()) into = merged.insert(into, {name, condition.isProblem, condition.summary});
+      for (const std::string& item : condition.items)
+        if (seen.emplace(name, item).second) into->items.push_back(item);
+    }
+  }
+  for (metrics::Condition& condition : merged)
+    admin::moveInternalLast(condition.items, [](const std::string& item) { return item.starts_with("__"); });
+  return merged;
+}
+
+std::map<std::string, std::string> leaderlessReasons(const Facts& facts) {
+  std::map<std::string, std::string> reasons;
+  for (const NodeFacts& node : facts.nodes) {
+    auto offline = std::ranges::find(node.conditions, "partitions-offline", &metrics::Condition::name);
+    if (offline == node.conditions.end()) continue;
+    for (const std::string& item : offline->items)
+      if (size_t colon = item.find(": "); colon != item.npos)
+        reasons.emplace(item.substr(0, colon), item.substr(colon + 2));
+  }
+  return reasons;
+}
+
 class Doctor {
  public:
-  explicit Doctor(const Facts& facts) : facts_(facts) {
+  explicit Doctor(const Facts& facts) : facts_(facts), conditions_(mergedConditions(facts)) {
     for (const NodeFacts& node : facts.nodes)
       if (!node.isFenced) live_.insert(node.id);
+    for (const TopicFacts& topic : facts.topics)
+      for (const PartitionFacts& partition : topic.partitions)
+        for (int32_t node : partition.replicas)
+          if (!live_.contains(node)) result_.brokersDown.insert(node);
   }
 
-  std::vector<Finding> examine() {
+  Diagnosis examine() {
     quorum();
     conditions();
     nodes();
+    unreachable();
     versions();
-    clusterVersion();
+    features();
     settings();
     directories();
     partitions();
@@ -82,23 +121,31 @@ class Doctor {
     std::ranges::move(warnings_, std::back_inserter(problems_));
     for (Finding& finding : problems_) {
       if (!finding.cause.starts_with("partitions-") || finding.evidence.empty()) continue;
+      finding.failsHealth = true;
       const std::string& first = finding.evidence.front();  // "orders-3: ..."
       finding.next = Subject{Subject::Kind::topic, first.substr(0, first.rfind('-', first.find(':')))}.explainCommand();
     }
-    return std::move(problems_);
+    result_.findings = std::move(problems_);
+    return std::move(result_);
   }
 
  private:
-  void add(Severity severity, std::string check, std::string what, std::vector<std::string> items, std::string todo) {
+  Finding& add(Severity severity, std::string check, std::string what, std::vector<std::string>&& items,
+               std::string todo) {
     auto& into = severity == Severity::problem ? problems_ : warnings_;
     into.push_back({std::move(check), severity, std::move(what), std::move(items), "mq doctor", Subject()});
     into.back().advice = std::move(todo);
+    return into.back();
   }
-  void problem(std::string check, std::string what, std::vector<std::string> items, std::string todo) {
-    add(Severity::problem, std::move(check), std::move(what), std::move(items), std::move(todo));
+  Finding& problem(std::string check, std::string what, std::vector<std::string>&& items, std::string todo) {
+    return add(Severity::problem, std::move(check), std::move(what), std::move(items), std::move(todo));
   }
-  void warning(std::string check, std::string what, std::vector<std::string> items, std::string todo) {
+  void warning(std::string check, std::string what, std::vector<std::string>&& items, std::string todo) {
     add(Severity::warning, std::move(check), std::move(what), std::move(items), std::move(todo));
+  }
+  static void listAs(std::string_view condition, Finding& finding, bool failsHealth = true) {
+    finding.condition = condition;
+    finding.failsHealth = failsHealth;
   }
   std::string suggest(std::string_view words) const {
     return facts_.flags.empty() ? fmt::format("mq {}", words) : fmt::format("mq {} {}", words, facts_.flags);
@@ -107,25 +154,31 @@ class Doctor {
   // --- the quorum
 
   void quorum() {
-    if (facts_.noQuorum)
-      problem(
-          "quorum-lost", fmt::format("the cluster has no controller quorum: {}", *facts_.noQuorum), {},
+    if (facts_.noQuorum) {
+      const auto told = std::ranges::find(conditions_, kNoQuorumCondition, &metrics::Condition::name);
+      Finding& lost = problem(
+          "quorum-lost", "the cluster has no controller quorum",
+          told == conditions_.end() ? std::vector{*facts_.noQuorum} : told->items,
           "start a majority of the controllers; until then no topic can be created and no leader elected. If a "
           "majority is lost for good, run mq cluster recover offline on a surviving controller; see: mq help recovery");
+      listAs(kNoQuorumCondition, lost);
+    }
     if (!facts_.quorum) return;
     const QuorumFacts& quorum = *facts_.quorum;
     std::vector<std::string> away;
     std::string leave;
     for (const QuorumFacts::Voter& voter : quorum.voters) {
       if (voter.id == quorum.leader) continue;
-      if (quorum.isSilent(voter)) {
-        leave = fmt::format("start them; if node {} is permanently lost, remove it from the voters: {}", voter.id,
-                            suggest(fmt::format("cluster leave {}", voter.id)));
-        away.push_back(
-            voter.heardAt < 0
-                ? fmt::format("node {}: has never contacted the active controller, node {}", voter.id, quorum.leader)
-                : fmt::format("node {}: no contact for {}", voter.id,
-                              humanDuration(static_cast<uint64_t>(quorum.leaderNow - voter.heardAt))));
+      if (quorum.leaderNow >= 0 && quorum.isSilent(voter)) {
+        // The items have no duration, because `mq cluster health --watch` prints each change of them.
+        const std::string silence =
+            voter.heardAt < 0 ? ""
+                              : fmt::format(" (silent for {})",
+                                            humanDuration(static_cast<uint64_t>(quorum.leaderNow - voter.heardAt)));
+        leave = fmt::format("start them; if node {}{} is permanently lost, remove it from the voters: {}", voter.id,
+                            silence, suggest(fmt::format("cluster leave {}", voter.id)));
+        away.push_back(fmt::format("node {}: has {} the active controller, node {}", voter.id,
+                                   voter.heardAt < 0 ? "never contacted" : "lost contact with", quorum.leader));
       } else if (quorum.highWatermark - voter.logEnd > kLagEntries) {
         warning("voter-behind",
                 fmt::format("voter {} is {} entries behind in the metadata log", voter.id,
@@ -137,11 +190,9 @@ class Doctor {
     if (!away.empty()) {
       std::string what =
           fmt::format("{} of {} voters {} unreachable", away.size(), voters, away.size() == 1 ? "is" : "are");
-      if (present <= needed) {
-        problem("voters-away", what + "; with one more failure the quorum is lost", std::move(away), leave);
-      } else {
-        warning("voters-away", what, std::move(away), leave);
-      }
+      if (present <= needed) what += "; with one more failure the quorum is lost";
+      const Severity severity = present <= needed ? Severity::problem : Severity::warning;
+      listAs(kVoterCondition, add(severity, "voters-away", what, std::move(away), leave));
     }
     if (voters == 1 && facts_.nodes.size() > 1) {
       warning("voter-alone",
@@ -155,11 +206,11 @@ class Doctor {
       if (spare != live_.end())
         todo = fmt::format("if node {} has the controller role, make it a voter: {}", *spare,
                            suggest(fmt::format("cluster join {}", *spare)));
-      if (voters == 2)
-        problem("voters-even", "two voters cannot tolerate a failure", {}, todo);
-      else
-        warning("voters-even", fmt::format("{} voters tolerate no more failures than {}", voters, voters - 1), {},
-                todo);
+      // A cluster of two nodes has no third that could vote.
+      add(voters == 2 && spare != live_.end() ? Severity::problem : Severity::warning, "voters-even",
+          voters == 2 ? "two voters cannot tolerate a failure"
+                      : fmt::format("{} voters tolerate no more failures than {}", voters, voters - 1),
+          {}, todo);
     }
     if (quorum.leaderNow >= 0) {
       int64_t apart = quorum.leaderNow < quorum.asked      ? quorum.asked - quorum.leaderNow
@@ -179,15 +230,18 @@ class Doctor {
   // --- what the brokers report
 
   void conditions() {
-    for (metrics::Condition& condition : mergedConditions(facts_)) {
+    for (metrics::Condition& condition : conditions_) {
       if (condition.name == kNoQuorumCondition && facts_.noQuorum) continue;  // reported as quorum-lost
       const auto away = std::ranges::find(problems_, "voters-away", &Finding::cause);
       if (condition.name == kVoterCondition && away != problems_.end() &&
-          away->evidence.size() >= condition.items.size())
+          away->evidence.size() >= condition.items.size()) {
+        if (away->evidence.size() == condition.items.size()) away->evidence = condition.items;  // they say why
         continue;
+      }
       std::string todo = fmt::format("{}; see: mq help health", adviceFor(condition.name));
-      add(condition.isProblem ? Severity::problem : Severity::warning, std::move(condition.name),
-          std::move(condition.summary), std::move(condition.items), std::move(todo));
+      Finding& finding = add(condition.isProblem ? Severity::problem : Severity::warning, condition.name,
+                             std::move(condition.summary), std::move(condition.items), std::move(todo));
+      listAs(condition.name, finding, condition.isProblem);
     }
   }
 
@@ -205,19 +259,41 @@ class Doctor {
                 node.unreachable ? "start the broker, or check its log"
                                  : "check its log for the events peer-unreachable and not-registered-yet");
         problems_.back().next = Subject::broker(NodeId(node.id)).explainCommand();
-      } else if (node.unreachable) {
-        problem("broker-unreachable",
-                fmt::format("the advertised address {} of broker {} cannot be reached from here: {}", node.address,
-                            node.id, *node.unreachable),
-                {},
-                "check that the broker is running, that its advertised.listeners is correct, and that no firewall "
-                "blocks the address");
+        problems_.back().failsHealth = result_.brokersDown.contains(node.id);
       }
       if (node.isDrained)
         warning("broker-drained",
                 fmt::format("broker {} is drained: it leads a partition only if no other replica can", node.id), {},
                 "when its maintenance is finished, resume it: " + suggest(fmt::format("broker resume {}", node.id)));
     }
+    for (const int32_t id : result_.brokersDown) {
+      if (std::ranges::count(facts_.nodes, id, &NodeFacts::id) > 0) continue;
+      problem("broker-missing", fmt::format("broker {} has replicas, but clients get no address for it", id), {},
+              "start the broker; if it runs, give it a listener with the same name as on the other brokers");
+      problems_.back().failsHealth = true;
+    }
+  }
+
+  void unreachable() {
+    std::vector<int32_t> ids;
+    std::vector<std::string> items;
+    for (const NodeFacts& node : facts_.nodes) {
+      if (node.isFenced || !node.unreachable) continue;
+      ids.push_back(node.id);
+      items.push_back(
+          fmt::format("broker {} at {} cannot be reached from here: {}", node.id, node.address, *node.unreachable));
+    }
+    if (ids.empty()) return;
+    const std::string who = ids.size() == 1 ? "broker " + list(ids) + " does" : "brokers " + list(ids) + " do";
+    Finding& finding =
+        problem("broker-unreachable", who + " not answer at the advertised address", std::move(items),
+                "check that the broker is running, that its advertised.listeners is correct, and that no firewall "
+                "blocks the address");
+    listAs(finding.cause, finding);
+    if (!facts_.gatheredBy) return;
+    finding.summary = fmt::format("{} not answer broker {}", who, *facts_.gatheredBy);
+    finding.advice = "check that the broker is running, and that no firewall blocks its peer port";
+    finding.next = Subject::broker(NodeId(ids.front())).explainCommand();
   }
 
   void versions() {
@@ -238,23 +314,29 @@ class Doctor {
               "finish the upgrade; compare the supported levels: " + suggest("cluster features"));
   }
 
-  void clusterVersion() {
-    const std::string feature = "cluster.version";
-    int16_t supported = INT16_MAX, finalized = 0;
-    for (const NodeFacts& node : facts_.nodes) {
-      auto range = node.features.find(feature);
-      if (range == node.features.end()) return;  // not upgraded yet, unreachable, or not mq
-      supported = std::min(supported, range->second.high);
-      if (auto level = node.finalized.find(feature); level != node.finalized.end())
-        finalized = std::max(finalized, level->second);
+  // Only an operator's own choice leaves the other features below their highest level.
+  void features() {
+    constexpr std::pair<const char*, const char*> kRaisedAfterUpgrades[] = {
+        {"cluster.version", "protection against restored disks, cluster-wide safety settings, security and tiering"},
+        {"share.version", "share groups and their dead letters"},
+        {"streams.version", "streams groups"}};
+    std::vector<std::string> items;
+    std::string levels;
+    for (const auto& [feature, purpose] : kRaisedAfterUpgrades) {
+      int16_t supported = facts_.nodes.empty() ? 0 : INT16_MAX, finalized = 0;
+      for (const NodeFacts& node : facts_.nodes) {
+        if (!node.features.contains("cluster.version")) return;  // not upgraded yet, unreachable, or not mq
+        supported = std::min(supported, node.features.contains(feature) ? node.features.at(feature).high : int16_t{0});
+        if (node.finalized.contains(feature)) finalized = std::max(finalized, node.finalized.at(feature));
+      }
+      if (finalized >= supported) continue;
+      items.push_back(fmt::format("{} is at level {} of {}: it controls {}", feature, finalized, supported, purpose));
+      levels += fmt::format(" {}={}", feature, supported);
     }
-    if (facts_.nodes.empty() || finalized >= supported) return;
-    warning("upgrade-not-finalized",
-            fmt::format("every broker supports cluster.version {}, but level {} is finalized", supported, finalized),
-            {},
-            "protection against restored disks and cluster-wide safety settings need the new level; once the dedicated "
-            "controllers are upgraded too, and you will not roll back, finalize it: " +
-                suggest(fmt::format("cluster finalize cluster.version={}", supported)));
+    if (items.empty()) return;
+    warning("upgrade-not-finalized", "every broker supports feature levels that are not finalized", std::move(items),
+            "once the dedicated controllers are upgraded too, and you will not roll back, finalize them: " +
+                suggest(fmt::format("cluster finalize{}", levels)));
   }
 
   void directories() {
@@ -270,8 +352,7 @@ class Doctor {
                                          humanBytes(static_cast<uint64_t>(directory.usableBytes)),
                                          humanBytes(static_cast<uint64_t>(directory.totalBytes)));
           std::string todo = "add disk space, reassign partitions, or lower retention.ms; see: mq help topic alter";
-          isFull ? problem("disk-full", std::move(what), {}, std::move(todo))
-                 : warning("disk-full", std::move(what), {}, std::move(todo));
+          add(isFull ? Severity::problem : Severity::warning, "disk-full", std::move(what), {}, std::move(todo));
         }
       }
     }
@@ -300,6 +381,13 @@ class Doctor {
       for (const PartitionFacts& partition : topic.partitions) {
         std::string name = fmt::format("{}-{}", topic.name, partition.index);
         const size_t replicas = partition.replicas.size(), inSync = partition.inSync.size();
+        const auto reason = reasons.find(name);
+        if (partition.leader < 0 || inSync < replicas) {
+          std::string detail = fmt::format("replicas {}, in sync {}", list(partition.replicas),
+                                           inSync == 0 ? "none" : list(partition.inSync));
+          if (reason != reasons.end()) detail += "; " + reason->second;
+          (partition.leader < 0 ? result_.offline : result_.underReplicated).push_back({name, std::move(detail)});
+        }
         if (partition.leader < 0) {
           std::vector<int32_t> able = partition.inSync;
           for (int32_t node : partition.eligible)
@@ -310,10 +398,11 @@ class Doctor {
                                 ? fmt::format("no replica is known to hold all acknowledged records; replicas {}",
                                               list(partition.replicas))
                                 : fmt::format("all acknowledged records are on broker {} only", list(able));
-          if (auto reason = reasons.find(name); reason != reasons.end()) why = reason->second;
+          if (reason != reasons.end()) why = reason->second;
           offline.push_back(fmt::format("{}: {}", name, why));
           continue;
         }
+        if (replicas == 0) continue;
         isReplicaDown = isReplicaDown || !deadOf(partition.replicas).empty();
         canBalance = canBalance || (partition.leader != partition.replicas.front() &&
                                     has(partition.inSync, partition.replicas.front()));
@@ -396,7 +485,8 @@ class Doctor {
     const size_t brokers = facts_.nodes.size();
     for (const TopicFacts& topic : facts_.topics) {
       if (topic.partitions.empty()) continue;
-      const size_t replicas = topic.partitions.front().replicas.size();
+      size_t replicas = SIZE_MAX;  // a reassignment can give each partition another number
+      for (const PartitionFacts& partition : topic.partitions) replicas = std::min(replicas, partition.replicas.size());
       if (topic.isInternal) {
         if (replicas < std::min(brokers, kInternalReplicas)) {
           internal.push_back(
@@ -423,9 +513,10 @@ class Doctor {
               std::move(internal), "raise their replication factor: " + widen(internalNames));
     if (!single.empty())
       warning("single-replica",
-              fmt::format("{} only one replica, so a failed disk loses data",
+              fmt::format("{} partitions with only one replica, so a failed disk loses data",
                           counted(single.size(), "topic has", "topics have")),
-              single, "raise their replication factor, starting with the first: " + widen(" " + single.front()));
+              std::vector(single),
+              "raise their replication factor, starting with the first: " + widen(" " + single.front()));
     if (!strict.empty())
       warning("min-isr-is-all",
               fmt::format("{} acks=all as soon as one broker is down",
@@ -435,12 +526,44 @@ class Doctor {
   }
 
   const Facts& facts_;
+  std::vector<metrics::Condition> conditions_;
   std::set<int32_t> live_;
+  Diagnosis result_;
   std::vector<Finding> problems_, warnings_;
 };
 
 }  // namespace
 
-std::vector<Finding> findingsOf(const Facts& facts) { return Doctor(facts).examine(); }
+Diagnosis diagnose(const Facts& facts) { return Doctor(facts).examine(); }
+
+bool Diagnosis::isHealthy() const { return std::ranges::none_of(findings, &Finding::failsHealth); }
+
+std::vector<metrics::Condition> Diagnosis::conditions() const {
+  std::vector<metrics::Condition> listed;
+  for (const Finding& one : findings) {
+    if (one.condition.empty()) continue;
+    auto into = std::ranges::find(listed, one.condition, &metrics::Condition::name);
+    if (into == listed.end()) into = listed.insert(into, {one.condition, one.failsHealth, one.summary, {}});
+    std::ranges::copy(one.evidence, std::back_inserter(into->items));
+  }
+  return listed;
+}
+
+metrics::Condition deniedConditions() {
+  return {.name = "conditions-denied",
+          .isProblem = false,
+          .summary = "the brokers' own findings are not shown, because this user lacks Describe on the cluster"};
+}
+
+std::optional<std::string> reportedQuorumLoss(const Facts& facts) {
+  std::optional<std::string> reason;
+  for (const NodeFacts& node : facts.nodes) {
+    if (node.unreachable) continue;
+    auto lost = std::ranges::find(node.conditions, kNoQuorumCondition, &metrics::Condition::name);
+    if (lost == node.conditions.end() || lost->items.empty()) return std::nullopt;
+    if (!reason) reason = lost->items.front();
+  }
+  return reason;
+}
 
 }  // namespace mq::monitor

@@ -5,8 +5,9 @@ namespace mq::monitor {
 std::vector<TopicPartition> GroupEvidence::uncommitted() const {
   std::vector<TopicPartition> partitions;
   for (const auto& [partition, lag] : view.lags()) {
+    if (lag.committed) continue;
     const std::optional<PartitionOffsets>& offsets = view.reading.offsets.at(partition);
-    if (!lag.committed && offsets && offsets->highWatermark > offsets->start) partitions.push_back(partition);
+    if (offsets && offsets->highWatermark > offsets->start) partitions.push_back(partition);
   }
   return partitions;
 }

@@ -86,9 +86,9 @@ class LagRules {
     return group_.ageOf(since);
   }
 
-  const MemberStatus* ownerOf(const TopicPartition& partition) const {
-    const auto found = owners_.find(partition);
-    return found == owners_.end() ? nullptr : found->second;
+  const MemberStatus* ownerOf(const TopicPartition& partition) {
+    const auto* found = owner_.find(partition);
+    return found == nullptr ? nullptr : *found;
   }
 
   // A Fetch names no group, so the client id has to tell. Any client may be one that assigns partitions itself.
@@ -107,11 +107,12 @@ class LagRules {
       if (value && (!least || value < least)) least = value;
     };
     for (const auto& [partition, lag] : group_.view.lags()) {
-      Reader& reader = readers_[ownerOf(partition)];
-      reader.isFetching = reader.isFetching || mayFetch(ownerOf(partition), partition.topic);
-      if (lag.committed) lower(reader.movedAgoMs, group_.ageOf(positions_.at(partition)->moved));
-      if (const auto known = group_.progress.find(partition); known != group_.progress.end())
-        lower(reader.commitIntervalMs, known->second.commitIntervalMs());
+      const MemberStatus* owner = ownerOf(partition);
+      Reader& reader = readers_[owner];
+      reader.isFetching = reader.isFetching || mayFetch(owner, partition.topic);
+      if (lag.committed) lower(reader.movedAgoMs, group_.ageOf(position_.at(partition)->moved));
+      if (const PartitionProgress* known = progress_.find(partition))
+        lower(reader.commitIntervalMs, known->commitIntervalMs());
     }
   }
 
@@ -127,11 +128,11 @@ class LagRules {
   void findLagging() {
     for (const auto& [partition, first] : group_.view.reading.groups.front().firstUnread) {
       if (first.time.nothingLeft) continue;
-      const admin::PartitionLag& lag = group_.view.lags().at(partition);
-      const PartitionOffsets& offsets = *group_.view.reading.offsets.at(partition);
-      const auto known = group_.progress.find(partition);
+      const admin::PartitionLag& lag = lags_.at(partition);
+      const PartitionOffsets& offsets = *offsets_.at(partition);
+      const PartitionProgress* known = progress_.find(partition);
       const PartitionProgress progress =
-          known != group_.progress.end() ? known->second : PartitionProgress{.firstEnd = offsets.highWatermark};
+          known != nullptr ? *known : PartitionProgress{.firstEnd = offsets.highWatermark};
       // Without a commit, the consumer may have begun behind the records that are older than its assignment.
       const bool isFromFuture = first.time.ms > present_.timeMs + kPatienceMinMs;
       const int64_t ageMs = isFromFuture ? INT64_MAX : lag.ms.value_or(INT64_MAX);
@@ -144,7 +145,7 @@ class LagRules {
       const bool hasWaitedSinceAssignment = !lag.committed && countsAll && position < progress.firstEnd;
       const int64_t waitingMs =
           hasWaitedSinceAssignment ? ageMs : std::min(ageMs, present_.timeMs - progress.caughtUpMs);
-      const int64_t movedAgoMs = lag.committed ? group_.ageOf(positions_.at(partition)->moved) : INT64_MAX;
+      const int64_t movedAgoMs = lag.committed ? group_.ageOf(position_.at(partition)->moved) : INT64_MAX;
       (isBlocked ? blocked_ : lagging_)
           .push_back({.partition = &partition,
                       .lag = &lag,
@@ -221,7 +222,7 @@ class LagRules {
     std::vector<const TopicPartition*> unavailable;
     std::vector<std::string> outOfRange;
     for (const auto& [partition, lag] : group_.view.lags()) {
-      const std::optional<PartitionOffsets>& offsets = group_.view.reading.offsets.at(partition);
+      const std::optional<PartitionOffsets>& offsets = offsets_.at(partition);
       if (!offsets) unavailable.push_back(&partition);
       if (!offsets || !lag.committed || outOfRange.size() == kLaggingShown) continue;
       if (*lag.committed < offsets->start || *lag.committed > offsets->highWatermark)
@@ -501,6 +502,11 @@ class LagRules {
   std::vector<Finding>& into_;
   const std::map<TopicPartition, const MemberStatus*> owners_;
   const std::map<TopicPartition, const coordinator::GroupPosition*> positions_;
+  MapCursor<decltype(owners_)> owner_{owners_};
+  MapCursor<decltype(positions_)> position_{positions_};
+  MapCursor<const admin::Lags> lags_{group_.view.lags()};
+  MapCursor<const decltype(LagReading::offsets)> offsets_{group_.view.reading.offsets};
+  MapCursor<const GroupProgress> progress_{group_.progress};
   const LagPoint present_;
   const std::optional<LagRates> rates_;
   const int64_t patienceMs_;  // for how long a record may stay uncommitted while no consumer fetches

@@ -2,8 +2,11 @@
 #pragma once
 #include <algorithm>
 
-#include "admin/transaction_view.h"
+#include "admin/plans/hanging_transactions.h"
 #include "monitor/client_activity.h"
+#include "monitor/finding.h"
+#include "monitor/groups/leader_source.h"
+#include "replica/partition.h"
 #include "security/incident_log.h"
 
 namespace mq::monitor {
@@ -30,5 +33,25 @@ inline ProducerLiveness livenessOf(const admin::TransactionView& transaction, in
       isGone ? kReconnectMs : std::clamp(int64_t{transaction.timeoutMs} * 3 / 4, kReconnectMs, kSilentMaxMs);
   return {.silentMs = silentMs, .isGone = isGone, .isStalled = silentMs >= limitMs};
 }
+
+struct OpenTransaction {
+  using Fate = admin::TransactionFate;
+  TopicPartition partition;
+  replica::ActiveProducer producer;
+  Fate fate = Fate::unknown;
+  std::optional<admin::TransactionView> transaction = std::nullopt;  // of that producer, if a coordinator knows one
+  bool maySeeId = false;                                             // the principal may describe `transaction`
+};
+
+struct BlockedPartition {
+  TopicPartition partition;
+  PartitionOffsets offsets;
+};
+
+// `all` are sorted by partition. The worst finding comes first. Adds the partitions of the concerns to `stalled`.
+std::vector<Finding> judgeTransactions(const std::vector<BlockedPartition>& blocked,
+                                       const std::vector<OpenTransaction>& all, const ClientActivity& activity,
+                                       int64_t nowMs, std::set<TopicPartition>& stalled);
+Finding hiddenTransactionFinding(const BlockedPartition& blocked);  // for a principal without Read
 
 }  // namespace mq::monitor

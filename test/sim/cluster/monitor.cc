@@ -1,7 +1,7 @@
 #include "monitor.h"
 
-#include "admin/health.h"
 #include "cluster_client.h"
+#include "monitor/rules/diagnosis.h"
 #include "record/builder.h"
 #include "wire/add_raft_voter_request.h"
 #include "wire/add_raft_voter_response.h"
@@ -96,7 +96,7 @@ Co<bool> Monitor::isGreen() {
     for (const auto& one : response->conditions)
       node.conditions.push_back({one.name, one.isProblem, one.summary, one.items});
   }
-  co_return admin::healthOf(facts).isHealthy();
+  co_return monitor::diagnose(facts).isHealthy();
 }
 
 Co<bool> Monitor::isLive(Address http) {

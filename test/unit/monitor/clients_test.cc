@@ -55,6 +55,15 @@ TEST_CASE("errors: one lost batch is a problem, but a failover and a typing erro
   CHECK_FALSE(afterErrors("DescribeGroups", Error::groupIdNotFound, 30).front().isConcern());
 }
 
+TEST_CASE("errors: a denial or a failed login is a problem only while the client keeps trying") {
+  for (const auto kind : {security::Incident::Kind::denied, security::Incident::Kind::loginFailed}) {
+    BrokerIncident once{NodeId(1), {.kind = kind}, {.count = 1}, "mq acl list"};
+    once.tally.first = once.tally.last = WallMs(0);
+    CHECK(explainIncidents({once}, WallMs(1000)).front().severity == Severity::problem);
+    CHECK(explainIncidents({once}, WallMs(60'000)).front().severity == Severity::warning);
+  }
+}
+
 TEST_CASE("errors: a failover of many topics stays in bounds, and hides no refusal") {
   security::IncidentLog log;
   log.listen([] {});

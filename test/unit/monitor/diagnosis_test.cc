@@ -2,13 +2,15 @@
 
 #include <doctest/doctest.h>
 
-#include "monitor/rules/cluster.h"
+#include "monitor/rules/diagnosis.h"
 
 using namespace mq;
 using namespace mq::admin;
-using monitor::Finding, monitor::findingsOf;
+using monitor::diagnose, monitor::Finding;
 
 namespace {
+
+std::vector<Finding> findingsOf(const Facts& facts) { return diagnose(facts).findings; }
 
 NodeFacts node(int32_t id) {
   return {.id = id,
@@ -111,6 +113,9 @@ TEST_CASE("diagnosis: a quorum that is lost, alone or even") {
   facts.quorum->voters.resize(2);
   CHECK(checks(facts) == Names{"!voters-even"});
   CHECK(has(only(facts).advice, "mq cluster join 3"));
+  facts.nodes.pop_back();
+  facts.topics.clear();
+  CHECK(checks(facts) == Names{"voters-even"});
   facts = healthy();
   facts.quorum->highWatermark = 1'000'000;
   facts.quorum->voters[0].logEnd = facts.quorum->voters[1].logEnd = 1'000'000;
@@ -167,6 +172,8 @@ TEST_CASE("diagnosis: topics that would not survive a broker, or not without all
   Facts facts = healthy();
   for (auto& partition : facts.topics[0].partitions) partition.replicas = partition.inSync = {partition.leader};
   CHECK(checks(facts) == Names{"single-replica"});
+  facts.topics[0].partitions[0] = healthy().topics[0].partitions[0];
+  CHECK(checks(facts) == Names{"single-replica"});
   facts = healthy();
   facts.topics[1].partitions[0] = {.leader = 3, .replicas = {3}, .inSync = {3}};
   CHECK(checks(facts) == Names{"internal-replicas"});
@@ -175,4 +182,41 @@ TEST_CASE("diagnosis: topics that would not survive a broker, or not without all
   CHECK(checks(facts) == Names{"min-isr-is-all"});
   facts.topics[0].minInSync = 2;
   CHECK(checks(facts).empty());
+}
+
+TEST_CASE("diagnosis: health fails for a part that does not work, and not for a risk") {
+  const auto isHealthyAfter = [](void (*change)(Facts&)) {
+    Facts facts = healthy();
+    change(facts);
+    CHECK(checks(facts).size() == 1);
+    return diagnose(facts).isHealthy();
+  };
+  CHECK(isHealthyAfter([](Facts& facts) { facts.quorum->voters.pop_back(); }));
+  CHECK(isHealthyAfter([](Facts& facts) { facts.nodes.push_back({.id = 4, .isFenced = true}); }));
+  CHECK(isHealthyAfter([](Facts& facts) { facts.nodes[0].conditions = {monitor::deniedConditions()}; }));
+  CHECK_FALSE(isHealthyAfter([](Facts& facts) { facts.nodes[0].conditions = {{"new-kind", true, "it fails", {}}}; }));
+  CHECK_FALSE(isHealthyAfter([](Facts& facts) { facts.nodes.pop_back(); }));
+  CHECK_FALSE(isHealthyAfter([](Facts& facts) { facts.nodes[2].isFenced = true; }));
+  CHECK_FALSE(isHealthyAfter([](Facts& facts) { facts.nodes[2].unreachable = "no answer"; }));
+  CHECK_FALSE(isHealthyAfter([](Facts& facts) { facts.quorum->voters[2].heardAt = -1; }));
+  CHECK_FALSE(isHealthyAfter([](Facts& facts) { facts.topics[0].partitions[0].inSync = {1, 2}; }));
+}
+
+TEST_CASE("diagnosis: a silent peer port is not blamed on the advertised address") {
+  Facts facts = healthy();
+  facts.gatheredBy = 1;
+  facts.nodes[1].unreachable = "no answer";
+  CHECK(only(facts).summary == "broker 2 does not answer broker 1");
+  CHECK(has(only(facts).advice, "peer port"));
+}
+
+TEST_CASE("diagnosis: one command finalizes the features that all brokers of mq support") {
+  Facts facts = healthy();
+  for (NodeFacts& one : facts.nodes) one.features = {{"share.version", {0, 2}}, {"streams.version", {0, 1}}};
+  CHECK(checks(facts).empty());
+  for (NodeFacts& one : facts.nodes) one.features["cluster.version"] = {0, 2};
+  facts.nodes[1].finalized = {{"cluster.version", 2}, {"share.version", 1}};
+  CHECK(has(only(facts).advice, "mq cluster finalize share.version=2 streams.version=1 -b"));
+  facts.nodes[2].features = {{"cluster.version", {0, 2}}};
+  CHECK(checks(facts) == Names{"versions-mixed"});
 }

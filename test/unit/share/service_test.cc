@@ -22,7 +22,7 @@ Co<void> createGroup(Site& site) {
   const auto reset = [](coordinator::Groups& groups, const auto& now, auto answer, auto& effects) {
     groups.resetShareStarts("g", {{kJobs, Offset(-1)}}, now, std::move(answer), effects);
   };
-  co_await site.until([&] { return site.groups.summaries(0).has_value(); });
+  co_await site.until([&] { return site.groups.sizes(0).has_value(); });
   const auto done = co_await site.groups.ask<coordinator::Left>(0, reset);
   REQUIRE(done);
 }

@@ -28,6 +28,9 @@ function subjectLink(subject, next) {
   return kind && findingsLink(kind, name, `See ${kind} ${name}`);
 }
 
+/** @param {string} fact */
+const withBrokerInAdvice = (fact) => fact.replace(/^(What to do: .*: )(mq .*)$/, (_, advice, command) => advice + withBroker(command));
+
 /** @param {{finding: Fields, namesSubject?: boolean, isOpen?: boolean}} props */
 export function Finding({ finding: { severity, summary, cause, evidence, next, subject }, namesSubject, isOpen = severity !== "info" }) {
   const [tone, icon] = LOOKS[severity];
@@ -38,7 +41,7 @@ export function Finding({ finding: { severity, summary, cause, evidence, next, s
         <span>${summary} <${Badge} tone=${tone} title=${severity}>${cause}<//>${namesSubject && subjectLink(subject, next)}</span>
         <${Icon} shape=${ChevronDown} />
       </summary>
-      <ul class="evidence">${evidence.map((fact) => html`<li>${fact}</li>`)}</ul>
+      <ul class="evidence">${evidence.map((fact) => html`<li>${withBrokerInAdvice(fact)}</li>`)}</ul>
       ${next && html`<${Command} text=${withBroker(next)} />`}
     </details>
   </li>`;

@@ -1,14 +1,11 @@
 // Why a reassignment does not end: its target cannot copy, or its throttle is too low.
 #include <charconv>
 
-#include "admin/context.h"
-#include "api/explain/rules.h"
-#include "api/partition_offsets.h"
-#include "api/topic_lookup.h"
 #include "base/wording.h"
 #include "monitor/history/reasons.h"
+#include "monitor/rules/topics.h"
 
-namespace mq::api {
+namespace mq::monitor {
 namespace {
 
 // A lower throttle is probably a mistake in the unit, so it is a concern much sooner.
@@ -36,7 +33,7 @@ int64_t copyRateLimit(const metadata::Image& image, NodeId broker, const std::st
 
 Finding copyFinding(const std::string& topic, NodeId target, const PendingCopy& copy, std::string_view obstacle) {
   const std::string what =
-      fmt::format("The reassignment of {} to broker {}", monitor::partitionList(topic, copy.partitions), target);
+      fmt::format("The reassignment of {} to broker {}", partitionList(topic, copy.partitions), target);
   Finding finding{.cause = "reassignment-running",
                   .severity = Severity::info,
                   .summary = what + " is in progress.",
@@ -66,45 +63,32 @@ Finding copyFinding(const std::string& topic, NodeId target, const PendingCopy& 
 
 }  // namespace
 
-Co<void> explainReassignments(Call& call, std::optional<TopicScope> scope, Explanation& into) {
-  const metadata::ImageRef image = call.context.feed().image();
-  const auto topics = scope ? std::vector{image->topic(scope->topic)} : describableTopics(call);
-  std::vector<TopicPartition> moving;
-  std::set<NodeId> targets;
-  for (const metadata::TopicRef& topic : topics) {
-    for (int32_t index = 0; topic != nullptr && index < topic->partitionCount(); ++index) {
-      const std::vector<NodeId>& adding = topic->partition(index)->adding;
-      if (adding.empty() || (scope && scope->partition.value_or(index) != index)) continue;
-      moving.push_back({topic->name, index});
-      targets.insert(adding.begin(), adding.end());
-    }
-  }
-  auto faults = co_await findStorageFaults(call, std::move(targets));
-  const GatheredOffsets offsets = co_await gatherOffsets(call.service, moving);
-  const config::BrokerSettings& file = call.context.startConfig().settings();
-  const bool seesSizes = call.context.allows(call.principal, security::onCluster(admin::Operation::describe));
-
+std::vector<Finding> judgeReassignments(const metadata::Image& image, const std::vector<TopicPartition>& moving,
+                                        const GatheredOffsets& offsets, StorageFaults faults,
+                                        const config::BrokerSettings& file) {
   std::map<std::pair<std::string, NodeId>, PendingCopy> copies;
   for (size_t i = 0; i < moving.size(); ++i) {
     const std::string& topic = moving[i].topic;
-    const metadata::Partition partition = *image->topic(topic)->partition(moving[i].partition);
+    const metadata::Partition partition = *image.topic(topic)->partition(moving[i].partition);
     for (const NodeId target : partition.adding) {
       if (std::ranges::count(partition.isr, target) > 0) continue;
       PendingCopy& copy = copies[{topic, target}];
       copy.partitions.push_back(moving[i].partition);
       copy.lacksLeader |= partition.leader == kNoNode;
-      if (!seesSizes || !offsets.partitions[i]) continue;
+      if (offsets.partitions.empty() || !offsets.partitions[i]) continue;
       copy.bytes += offsets.partitions[i]->bytes;
-      copy.rate = std::min({copy.rate, copyRateLimit(*image, partition.leader, "leader", file.leaderThrottledRate),
-                            copyRateLimit(*image, target, "follower", file.followerThrottledRate)});
+      copy.rate = std::min({copy.rate, copyRateLimit(image, partition.leader, "leader", file.leaderThrottledRate),
+                            copyRateLimit(image, target, "follower", file.followerThrottledRate)});
     }
   }
+  std::vector<Finding> findings;
   for (const auto& [key, copy] : copies) {
-    const metadata::Broker* broker = image->broker(key.second);
+    const metadata::Broker* broker = image.broker(key.second);
     const bool isDown = broker == nullptr || !broker->mayHold();
-    into.findings.push_back(
+    findings.push_back(
         copyFinding(key.first, key.second, copy, isDown ? "that broker is down or stalled" : faults[key.second]));
   }
+  return findings;
 }
 
-}  // namespace mq::api
+}  // namespace mq::monitor

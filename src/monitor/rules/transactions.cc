@@ -1,18 +1,14 @@
 // What blocks the last stable offset: the oldest open transaction of each partition.
 #include <map>
 
-#include "admin/context.h"
-#include "api/explain/client_activity.h"
-#include "api/explain/rules.h"
-#include "api/transactions/open_transactions.h"
 #include "base/escape.h"
 #include "base/wording.h"
 #include "monitor/rules/transactions.h"
 
-namespace mq::api {
+namespace mq::monitor {
 namespace {
 
-constexpr size_t kBlockersShown = 10, kBlockedShown = 5;
+constexpr size_t kBlockedShown = 5;
 
 // A producer, and the partitions where its transaction is the oldest.
 struct Blocker {
@@ -57,7 +53,7 @@ Finding hangingFinding(const OpenTransaction& open, const std::string& who) {
                               operandWords({blockedName(open.partition)}))};
 }
 
-Finding openFinding(const OpenTransaction& open, const std::string& who, const monitor::ClientActivity& activity,
+Finding openFinding(const OpenTransaction& open, const std::string& who, const ClientActivity& activity,
                     int64_t nowMs) {
   Finding finding{.cause = "transaction-open",
                   .severity = Severity::warning,
@@ -70,8 +66,7 @@ Finding openFinding(const OpenTransaction& open, const std::string& who, const m
     return finding;
   }
   const admin::TransactionView& transaction = *open.transaction;
-  const monitor::ProducerLiveness producer =
-      livenessOf(transaction, open.producer.lastTimestamp.value(), activity, nowMs);
+  const ProducerLiveness producer = livenessOf(transaction, open.producer.lastTimestamp.value(), activity, nowMs);
   if (!producer.isStalled) finding.severity = Severity::info;
   finding.evidence.push_back(fmt::format("The producer last wrote {} ago{}.", spanUntil(0, producer.silentMs),
                                          producer.isGone ? ", and has no connection" : ""));
@@ -93,7 +88,7 @@ Finding openFinding(const OpenTransaction& open, const std::string& who, const m
   return finding;
 }
 
-Finding blockerFinding(const Blocker& blocker, const monitor::ClientActivity& activity, int64_t nowMs) {
+Finding blockerFinding(const Blocker& blocker, const ClientActivity& activity, int64_t nowMs) {
   const OpenTransaction& open = *blocker.first;
   std::string who = fmt::format("producer {}", open.producer.id);
   if (open.maySeeId) who = fmt::format("{} ({}, epoch {})", quoteShort(open.transaction->id), who, open.producer.epoch);
@@ -107,43 +102,22 @@ Finding blockerFinding(const Blocker& blocker, const monitor::ClientActivity& ac
   return finding;
 }
 
-std::vector<TopicPartition> scopePartitions(const metadata::Image& image, const TopicScope& scope) {
-  std::vector<TopicPartition> partitions;
-  const metadata::TopicRef topic = image.topic(scope.topic);
-  for (int32_t index = 0; topic != nullptr && index < topic->partitionCount(); ++index)
-    if (scope.partition.value_or(index) == index) partitions.push_back({scope.topic, index});
-  return partitions;
-}
-
 }  // namespace
 
-Co<void> explainStableOffset(Call& call, TopicScope scope, Explanation& into) {
-  co_await explainTransactions(call, scopePartitions(call.context.image(), scope), into);
+Finding hiddenTransactionFinding(const BlockedPartition& blocked) {
+  return {.cause = "transaction-open",
+          .severity = Severity::info,
+          .summary = "A transaction is open. Showing its producer needs Read on the topic.",
+          .evidence = blockedEvidence({&blocked}),
+          .next = producersCommand(blocked.partition)};
 }
 
-Co<std::set<TopicPartition>> explainTransactions(Call& call, std::vector<TopicPartition> partitions,
-                                                 Explanation& into) {
-  std::set<TopicPartition> stalled;
-  const auto blocked = co_await findBlockedPartitions(call, std::move(partitions), into.unavailableBrokers);
-  if (blocked.empty()) co_return stalled;
-  const auto mayRead = [&](const BlockedPartition& one) {
-    return call.context.allows(call.principal, security::onTopic(admin::Operation::read, one.partition.topic));
-  };
-  if (std::ranges::none_of(blocked, mayRead)) {
-    into.findings.push_back({.cause = "transaction-open",
-                             .severity = Severity::info,
-                             .summary = "A transaction is open. Showing its producer needs Read on the topic.",
-                             .evidence = blockedEvidence({&blocked.front()}),
-                             .next = producersCommand(blocked.front().partition)});
-    co_return stalled;
-  }
-  const monitor::ClientActivity activity = co_await gatherClientActivity(call);
-  const OpenTransactions found = co_await findOpenTransactions(call, partitionsOf(blocked));
-  std::ranges::copy(found.unavailableBrokers, std::back_inserter(into.unavailableBrokers));
-
+std::vector<Finding> judgeTransactions(const std::vector<BlockedPartition>& blocked,
+                                       const std::vector<OpenTransaction>& all, const ClientActivity& activity,
+                                       int64_t nowMs, std::set<TopicPartition>& stalled) {
   std::map<std::pair<OpenTransaction::Fate, ProducerId>, Blocker> blockers;
   for (const BlockedPartition& partition : blocked) {
-    const auto open = std::ranges::equal_range(found.open, partition.partition, {}, &OpenTransaction::partition);
+    const auto open = std::ranges::equal_range(all, partition.partition, {}, &OpenTransaction::partition);
     const auto oldest =
         std::ranges::min_element(open, {}, [](const OpenTransaction& one) { return one.producer.transactionStart; });
     // A transaction that has ended meanwhile blocks nothing.
@@ -155,15 +129,12 @@ Co<std::set<TopicPartition>> explainTransactions(Call& call, std::vector<TopicPa
   std::vector<Finding> findings;
   findings.reserve(blockers.size());
   for (const auto& [key, blocker] : blockers) {
-    findings.push_back(blockerFinding(blocker, activity, call.context.shard().wallNow().value()));
+    findings.push_back(blockerFinding(blocker, activity, nowMs));
     if (!findings.back().isConcern()) continue;
     for (const BlockedPartition* partition : blocker.partitions) stalled.insert(partition->partition);
   }
   std::ranges::stable_sort(findings, {}, &Finding::severity);
-  for (; findings.size() > kBlockersShown; findings.pop_back())
-    if (findings.back().isConcern()) ++into.omitted;
-  into.add(std::move(findings));
-  co_return stalled;
+  return findings;
 }
 
-}  // namespace mq::api
+}  // namespace mq::monitor

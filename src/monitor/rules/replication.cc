@@ -1,21 +1,18 @@
 // Explains the replication of a topic: partitions that are offline, why the ISR shrank, and who leads and why.
-#include <map>
+#include <numeric>
 
 #include <fmt/ranges.h>
 
-#include "admin/context.h"
-#include "api/event_search.h"
-#include "api/explain/leader_report.h"
 #include "base/wording.h"
 #include "controller/elections.h"
 #include "controller/outage.h"
 #include "metadata/reported_isr.h"
 #include "monitor/history/reasons.h"
+#include "monitor/rules/topics.h"
 
-namespace mq::api {
+namespace mq::monitor {
 namespace {
 
-constexpr size_t kTimelineEventsRead = 200;
 constexpr size_t kEvidenceLinesMax = 8;
 constexpr int64_t kRecentChangeMs = 86'400'000;
 
@@ -65,15 +62,15 @@ Finding leaderFinding(const metadata::Partition& partition, const Event* electio
 
 class ReplicationRules {
  public:
-  ReplicationRules(admin::Context& context, metadata::ImageRef image, metadata::TopicRef topic, const TopicScope& scope,
-                   Explanation& into)
-      : image_(std::move(image)),
-        topic_(std::move(topic)),
-        indexes_(partitionsIn(*topic_, scope)),
-        elections_(*image_, context.settings()),
-        now_(context.shard().wallNow()),
+  ReplicationRules(const ReplicationEvidence& evidence, const config::BrokerSettings& settings, WallMs now,
+                   std::vector<Finding>& into)
+      : image_(evidence.image),
+        topic_(image_->topic(evidence.scope.topic)),
+        indexes_(partitionsIn(*topic_, evidence.scope)),
+        elections_(*image_, settings),
+        now_(now),
         describe_("mq topic describe " + shellWord(topic_->name)),
-        findings_(into.findings) {}
+        findings_(into) {}
 
   void findOffline(const std::vector<Event>& elections) {
     std::map<std::string, PartitionNumbers> byReason;
@@ -108,18 +105,9 @@ class ReplicationRules {
          .next = nextForMissing(first)});
   }
 
-  std::map<NodeId, PartitionNumbers> outsideIsr() const {
-    std::map<NodeId, PartitionNumbers> outside;
-    for (const int32_t index : indexes_) {
-      for (const NodeId node : at(index).replicas)
-        if (!hasNode(reportedIsr(at(index)), node) && !hasNode(at(index).adding, node)) outside[node].push_back(index);
-    }
-    return outside;
-  }
-
-  void findFollowers(const std::vector<Event>& shrinks, const FollowerEvidence& fromLeaders,
-                     std::map<NodeId, std::string> storageFaults) {
-    const auto outside = outsideIsr();
+  void findFollowers(const TopicScope& scope, const std::vector<Event>& shrinks, const FollowerEvidence& fromLeaders,
+                     StorageFaults storageFaults) {
+    const auto outside = outsideIsr(*topic_, scope);
     for (const auto& [follower, missed] : outside) {
       const metadata::Broker* broker = image_->broker(follower);
       const Event* shrink = latestAbout(shrinks, missed.front(), follower);
@@ -147,7 +135,7 @@ class ReplicationRules {
     }
     if (evidence.empty()) return;
     const std::string times = counted(evidence.size(), "time");
-    monitor::cutEvidence(evidence, kEvidenceLinesMax);
+    cutEvidence(evidence, kEvidenceLinesMax);
     findings_.push_back(
         {.cause = "isr-shrank-earlier",
          .severity = Severity::info,
@@ -186,7 +174,7 @@ class ReplicationRules {
                                                : datedSentenceOf(elections[static_cast<size_t>(key.second)], now_);
         finding.evidence.push_back(fmt::format("Broker {} leads {}. {}", key.first, names(partitions), how));
       }
-      monitor::cutEvidence(finding.evidence, kEvidenceLinesMax);
+      cutEvidence(finding.evidence, kEvidenceLinesMax);
       if (led.all.size() == 1) finding.evidence.push_back(replicasOf(led.all.front()));
       finding.next = describe_;
       findings_.push_back(std::move(finding));
@@ -195,9 +183,7 @@ class ReplicationRules {
 
  private:
   const metadata::Partition& at(int32_t index) const { return *topic_->partition(index); }
-  std::string names(const PartitionNumbers& partitions) const {
-    return monitor::partitionList(topic_->name, partitions);
-  }
+  std::string names(const PartitionNumbers& partitions) const { return partitionList(topic_->name, partitions); }
 
   std::string replicasOf(int32_t index) const {
     const std::string inSync = fmt::format("{}", fmt::join(reportedIsr(at(index)), ","));
@@ -241,32 +227,36 @@ std::vector<Event> sinceCreation(std::vector<Event> events) {
 
 }  // namespace
 
-Co<void> explainReplication(Call& call, TopicScope scope, Explanation& into) {
-  const metadata::ImageRef image = call.context.feed().image();
-  const metadata::TopicRef topic = image->topic(scope.topic);
-  if (topic == nullptr) co_return;
-  EventQuery query{.kinds = monitor::kindsIn("leader-moved|leader-lost|unclean-election|topic-created"),
-                   .topic = scope.topic,
-                   .partition = scope.partition,
-                   .limit = kTimelineEventsRead,
-                   .changesBefore = {image->offset() + 1}};
-  Co<FoundEvents> findingElections = findEvents(call, query);
-  query.kinds = monitor::kindsIn("isr-shrunk|topic-created");
-  Co<FoundEvents> findingShrinks = findEvents(call, query);
-  const FollowerEvidence fromLeaders = co_await askLeaders(call, topic, scope, into);
-  const std::vector<Event> elections = sinceCreation((co_await findingElections).events);
-  const std::vector<Event> shrinks = sinceCreation((co_await findingShrinks).events);
-
-  ReplicationRules rules(call.context, image, topic, scope, into);
-  rules.findOffline(elections);
-  rules.findUnderMinInSync();
-  const auto outside = rules.outsideIsr();
-  std::set<NodeId> followers;
-  for (const auto& entry : outside) followers.insert(entry.first);
-  auto storageFaults = co_await findStorageFaults(call, std::move(followers));
-  rules.findFollowers(shrinks, fromLeaders, std::move(storageFaults));
-  rules.findLeaders(elections);
-  rules.findEarlierShrinks(shrinks);
+std::vector<int32_t> partitionsIn(const metadata::Topic& topic, const TopicScope& scope) {
+  if (scope.partition)
+    return topic.partition(*scope.partition) ? std::vector{*scope.partition} : std::vector<int32_t>();
+  std::vector<int32_t> all(topic.partitions.size());
+  std::iota(all.begin(), all.end(), 0);
+  return all;
 }
 
-}  // namespace mq::api
+std::map<NodeId, PartitionNumbers> outsideIsr(const metadata::Topic& topic, const TopicScope& scope) {
+  std::map<NodeId, PartitionNumbers> outside;
+  const PartitionNumbers indexes = partitionsIn(topic, scope);
+  for (const int32_t index : indexes) {
+    const metadata::Partition& partition = *topic.partition(index);
+    for (const NodeId node : partition.replicas)
+      if (!hasNode(reportedIsr(partition), node) && !hasNode(partition.adding, node)) outside[node].push_back(index);
+  }
+  return outside;
+}
+
+std::vector<Finding> judgeReplication(const ReplicationEvidence& evidence, const config::BrokerSettings& settings,
+                                      WallMs now) {
+  const std::vector<Event> elections = sinceCreation(evidence.elections), shrinks = sinceCreation(evidence.shrinks);
+  std::vector<Finding> findings;
+  ReplicationRules rules(evidence, settings, now, findings);
+  rules.findOffline(elections);
+  rules.findUnderMinInSync();
+  rules.findFollowers(evidence.scope, shrinks, evidence.fromLeaders, evidence.storageFaults);
+  rules.findLeaders(elections);
+  rules.findEarlierShrinks(shrinks);
+  return findings;
+}
+
+}  // namespace mq::monitor

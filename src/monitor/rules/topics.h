@@ -1,0 +1,73 @@
+// The rules about a topic: its replication, reassignments, hot keys and retention. Pure.
+#pragma once
+#include <map>
+#include <set>
+
+#include "config/broker_settings.h"
+#include "metadata/image.h"
+#include "monitor/finding.h"
+#include "monitor/groups/leader_source.h"
+#include "monitor/history/event.h"
+
+namespace mq::monitor {
+
+using StorageFaults = std::map<NodeId, std::string>;  // why brokers cannot store records: "its disk is full"
+using FollowerEvidence = std::map<NodeId, std::vector<std::string>>;  // what leaders say of those outside the ISR
+
+// --- replication.cc
+
+struct ReplicationEvidence {
+  metadata::ImageRef image;
+  TopicScope scope;                                 // the image has its topic
+  std::vector<Event> elections = {}, shrinks = {};  // the newest first
+  FollowerEvidence fromLeaders = {};
+  StorageFaults storageFaults = {};
+};
+std::vector<int32_t> partitionsIn(const metadata::Topic& topic, const TopicScope& scope);
+std::map<NodeId, std::vector<int32_t>> outsideIsr(const metadata::Topic& topic, const TopicScope& scope);
+std::vector<Finding> judgeReplication(const ReplicationEvidence& evidence, const config::BrokerSettings& settings,
+                                      WallMs now);
+
+// --- reassignments.cc
+
+// `offsets` belong to `moving`, or are empty. `file` has this broker's throttles.
+std::vector<Finding> judgeReassignments(const metadata::Image& image, const std::vector<TopicPartition>& moving,
+                                        const GatheredOffsets& offsets, StorageFaults faults,
+                                        const config::BrokerSettings& file);
+
+// --- hot_keys.cc
+
+struct HotPartition {
+  int32_t partition = 0;
+  int64_t records = 0;
+  double meanOfOthers = 0;
+};
+struct KeySample {
+  struct Key {
+    std::string quoted;
+    int64_t records = 0;
+    double share = 0;
+  };
+  uint64_t sampledRecords = 0, keylessRecords = 0;
+  std::vector<Key> keys;  // the most frequent first
+};
+// `recent` has the number of recent records of each partition where that is known. The hottest comes first.
+std::vector<HotPartition> hotPartitions(const std::map<int32_t, int64_t>& recent, std::optional<int32_t> only);
+Finding hotFinding(const std::string& topic, const HotPartition& hot, Duration within, const Result<KeySample>& sample);
+
+// --- retention.cc
+
+struct Deletion {  // as mq-api(7) describes it for the segments of a partition
+  std::string state, rule, summary;
+  std::optional<std::string> heldBy;
+  std::optional<int64_t> atMs, bytesUntil, limitMs, limitBytes;
+};
+struct PartitionRetention {
+  std::optional<Deletion> total, local;
+  int64_t compactedEnd = 0;
+  std::string tierProblem;
+};
+std::vector<Finding> judgeRetention(const std::string& topic, const std::vector<PartitionRetention>& partitions,
+                                    const config::TopicSettings& settings);
+
+}  // namespace mq::monitor
