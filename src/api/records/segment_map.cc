@@ -142,7 +142,7 @@ std::string whenDeleted(const SegmentMap& map, const NextDeletion& deletion) {
   return forecast.at ? fmt::format("{}, in about {}", growth, wait) : growth;
 }
 
-std::string summaryOf(const SegmentMap& map, const NextDeletion& deletion) {
+std::string deletionSentence(const SegmentMap& map, const NextDeletion& deletion) {
   const RetentionForecast& forecast = deletion.forecast;
   const std::string partition = fmt::format("{}:{}", map.name.topic, map.name.partition);
   if (forecast.state == DeletionState::never) return whyNothingIsDeleted(map, deletion, partition);
@@ -198,7 +198,7 @@ Json deletionJson(const SegmentMap& map, const NextDeletion& deletion) {
           {"bytes_until", orNull(forecast.bytesUntil)},
           {"limit_ms", limitOrNull(deletion.rules.ms)},
           {"limit_bytes", limitOrNull(deletion.rules.bytes)},
-          {"summary", summaryOf(map, deletion)}};
+          {"summary", deletionSentence(map, deletion)}};
 }
 
 }  // namespace mq::api
