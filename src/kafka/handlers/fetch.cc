@@ -399,15 +399,76 @@ config::CompressionType compressionOf(Server& server, const TopicId& id) {
   return config::resolveTopic(server.settings().topicDefaults, *server.image().topicConfigs(topic->name)).compression;
 }
 
+// The decompressions for one response. A few run at once, as long as the response has room for all that they may give.
+class Decompressions {
+ public:
+  // The response holds the decompressed bytes in memory. It passes the limit by one batch at most, so the first batch
+  // is always sent.
+  Decompressions(Server& server, uint64_t bytesMax)
+      : server_(server),
+        left_(std::clamp<uint64_t>(bytesMax, 1, std::max<uint64_t>(server.pool().options().bytesMax / 2, 1_MiB))) {}
+
+  bool isEmpty() const { return running_.empty(); }
+  bool mayStart(const Item& item) const {
+    uint64_t bytes = limitOf(item);
+    for (const Running& each : running_) bytes += limitOf(*each.item);
+    return isEmpty() || (running_.size() < kDecompressionsMax && bytes < left_);
+  }
+
+  void start(Item& item, StoredRange stored, bool runsHere) {
+    if (left_ == 0) return leaveOut(item);
+    const uint64_t bytesMax = std::min(left_, limitOf(item));
+    auto work = [batches = server_.options().plainBatches, stored = std::move(stored), bytesMax] {
+      size_t unlimited = SIZE_MAX;
+      return isSendableAsStored(stored, unlimited) ? PlainRange() : batches->read(stored, bytesMax);
+    };
+    if (runsHere) return keep(item, work(), bytesMax);
+    running_.push_back({&item, bytesMax, server_.shard().run(Pool::compute, std::move(work))});
+  }
+
+  Co<void> finishOldest() {
+    Running oldest = std::move(running_.front());
+    running_.erase(running_.begin());
+    PlainRange plain = co_await oldest.result;
+    keep(*oldest.item, std::move(plain), oldest.bytesMax);
+  }
+
+ private:
+  static constexpr size_t kDecompressionsMax = 4;
+
+  struct Running {
+    Item* item;
+    uint64_t bytesMax;
+    kj::Promise<PlainRange> result;
+  };
+
+  static uint64_t limitOf(const Item& item) { return static_cast<uint64_t>(std::max(item.asked().bytesMax, 0)); }
+
+  static void leaveOut(Item& item) {  // the client will ask again
+    item.found.length = 0;
+    item.found.file.reset();
+  }
+
+  void keep(Item& item, PlainRange plain, uint64_t bytesMax) {
+    if (plain.changed == 0 && (plain.bytes == 0 || plain.bytes == item.found.length)) return;
+    if (left_ == 0 || bytesMax > left_) return leaveOut(item);  // a large batch of another partition took its room
+    left_ -= std::min<uint64_t>(left_, plain.bytes);
+    server_.metrics().fetchDecompressed.add(plain.changed);
+    server_.metrics().fetchDecompressedSize.add(plain.bytes);
+    item.plain = std::make_shared<PlainRange>(std::move(plain));
+  }
+
+  Server& server_;
+  uint64_t left_;
+  std::vector<Running> running_;
+};
+
 // Makes what was found fit for a client that is old or of modest means.
 Co<void> adapt(Request& request, Plan& plan) {
   Server& server = request.server;
   bool plainOnly = !request.session.decodesLz4(server.settings().lz4Clients.items);
   if (!plainOnly && plan.version >= kZstdFrom) co_return;
-  // Of decompressed bytes, which the response holds in memory. Passed by one batch at most, so the first one is always
-  // sent.
-  const uint64_t memoryMax = std::max<uint64_t>(server.pool().options().bytesMax / 2, 1_MiB);
-  uint64_t left = std::clamp<uint64_t>(plan.bytesMax, 1, memoryMax);
+  Decompressions decompressions(server, plan.bytesMax);
   size_t readsLeft = kHeaderReadsHereMax;  // in this turn of the loop, over all partitions
   for (Item& item : plan.items) {
     if (item.found.error != Error::none || item.id.topic.isZero()) continue;
@@ -426,25 +487,16 @@ Co<void> adapt(Request& request, Plan& plan) {
     StoredRange stored{item.id, item.found.file, item.found.position, item.found.length,
                        compression == config::CompressionType::producer};
     if (isSendableAsStored(stored, readsLeft)) continue;
-    if (left == 0) {  // the client will ask again
-      item.found.length = 0;
-      item.found.file.reset();
-      continue;
-    }
-    auto bytesMax = std::min<uint64_t>(left, static_cast<uint64_t>(std::max(item.asked().bytesMax, 0)));
-    auto work = [batches = server.options().plainBatches, stored = std::move(stored), bytesMax] {
-      size_t unlimited = SIZE_MAX;
-      return isSendableAsStored(stored, unlimited) ? PlainRange() : batches->read(stored, bytesMax);
-    };
     const bool runsHere = readsLeft > 0 && item.found.length <= kDecompressHereMax;
-    PlainRange plain = runsHere ? work() : co_await server.shard().run(Pool::compute, std::move(work));
-    readsLeft = runsHere ? readsLeft - std::min<size_t>(readsLeft, item.found.length / 4_KiB) : kHeaderReadsHereMax;
-    if (plain.changed == 0 && (plain.bytes == 0 || plain.bytes == item.found.length)) continue;
-    left -= std::min<uint64_t>(left, plain.bytes);
-    server.metrics().fetchDecompressed.add(plain.changed);
-    server.metrics().fetchDecompressedSize.add(plain.bytes);
-    item.plain = std::make_shared<PlainRange>(std::move(plain));
+    if (runsHere) readsLeft -= std::min<size_t>(readsLeft, item.found.length / 4_KiB);
+    // Partitions get their room in the order of the request.
+    while (runsHere ? !decompressions.isEmpty() : !decompressions.mayStart(item)) {
+      co_await decompressions.finishOldest();
+      readsLeft = kHeaderReadsHereMax;
+    }
+    decompressions.start(item, std::move(stored), runsHere);
   }
+  while (!decompressions.isEmpty()) co_await decompressions.finishOldest();
 }
 
 wire::FetchResponse::PartitionData describe(const Plan& plan, Item& item) {
