@@ -35,6 +35,9 @@ class File {
   virtual void truncate(uint64_t size) = 0;  // cuts, or extends with zeros; gives back what reserve() set aside behind
   // Starts the write-back and promises nothing. Calling it on several files first makes their sync() calls cheaper.
   virtual void startSync() {}
+  // Writes [first, end) back and waits for the disk, but makes nothing durable. A failure counts as a failed sync,
+  // because the next sync() does not report it again.
+  virtual void writeBack(uint64_t /*first*/, uint64_t /*end*/) {}
   // Sets disk space aside up to `size` for appends to come, so that they cost less; size() stays, and nothing is read
   // there. A wish: false if the system cannot, and a lack of space is left for write() to tell.
   virtual bool reserve(uint64_t size) = 0;

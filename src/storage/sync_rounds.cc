@@ -1,6 +1,7 @@
 #include "storage/sync_rounds.h"
 
 #include <algorithm>
+#include <atomic>
 #include <deque>
 #include <optional>
 #include <ranges>
@@ -17,6 +18,16 @@ constexpr size_t kRoundLogsMax = 32;    // the first of them waits for the last
 constexpr uint64_t kWarmBytes = 2_MiB;  // an append to a page that has left would have to read it first
 constexpr size_t kLaterLogsMax = 16;
 constexpr uint64_t kLaterBytesMax = 8_MiB;
+constexpr uint64_t kStepsFromBytes = 1_MiB;
+constexpr uint64_t kStepBytes = 256_KiB;
+
+void writeBackInSteps(const Unsynced& what, const std::atomic<bool>& isHurried) {
+  for (const FileRef& file : what.files) {
+    const uint64_t size = file->size();
+    for (uint64_t at = size - std::min(size, what.bytes); at + kStepBytes < size && !isHurried; at += kStepBytes)
+      file->writeBack(at, at + kStepBytes);
+  }
+}
 
 // `done`: the directories that this round has synced. Every name that the round is to cover existed by then.
 void syncLog(FileSystem& files, const Unsynced& what, std::set<std::string>& done) {
@@ -38,10 +49,10 @@ struct SyncRounds::State {
 
   Shard& shard;
   uint32_t parallel;
-  std::deque<Syncable*> waiting;  // and in no round; the earliest first
-  size_t running = 0;             // rounds
-  std::deque<Syncable*> later;    // may hold logs that no longer wait
-  bool runsLater = false;
+  std::deque<Syncable*> waiting;      // and in no round; the earliest first
+  size_t running = 0;                 // rounds
+  std::deque<Syncable*> later;        // may hold logs that no longer wait
+  std::shared_ptr<Round> laterRound;  // the one that runs
   bool startPending = false;
   Figures figures;
   Tasks tasks;  // last: its tasks use what is above
@@ -56,6 +67,9 @@ struct SyncRounds::Round {
   std::vector<Member> members;
   Instant began;
   bool isLater = false;
+  std::atomic<bool> isHurried = false;
+
+  bool takesSteps(const Member& member) const { return isLater && member.what.bytes >= kStepsFromBytes; }
 };
 
 SyncRounds::SyncRounds(Shard& shard, uint32_t parallel) : state_(std::make_shared<State>(shard, parallel)) {
@@ -65,6 +79,7 @@ SyncRounds::SyncRounds(Shard& shard, uint32_t parallel) : state_(std::make_share
 SyncRounds::~SyncRounds() { state_->tasks.cancelAll(); }
 
 void SyncRounds::request(Syncable& who) {
+  if (state_->laterRound && std::ranges::count(state_->laterRound->members, &who, &Round::Member::who) > 0) hurry();
   if (std::exchange(who.waiting_, true) || who.round_) return;
   state_->waiting.push_back(&who);
   startSoon();
@@ -76,6 +91,10 @@ void SyncRounds::requestLater(Syncable& who) {
   startSoon();
 }
 
+void SyncRounds::hurry() {
+  if (state_->laterRound) state_->laterRound->isHurried = true;
+}
+
 void SyncRounds::forget(Syncable& who) {
   who.waitingLater_ = false;
   std::erase(state_->later, &who);
@@ -83,7 +102,7 @@ void SyncRounds::forget(Syncable& who) {
   if (auto place = std::exchange(who.round_, nullptr)) *place = nullptr;
 }
 
-bool SyncRounds::busy() const { return state_->running > 0 || state_->runsLater || !state_->waiting.empty(); }
+bool SyncRounds::busy() const { return state_->running > 0 || state_->laterRound || !state_->waiting.empty(); }
 const SyncRounds::Figures& SyncRounds::figures() const { return state_->figures; }
 
 // At the end of the turn, when it is known how many there are to share out.
@@ -100,7 +119,7 @@ void SyncRounds::start() {
   State& state = *state_;
   const size_t share = std::min((state.waiting.size() + state.parallel - 1) / state.parallel, kRoundLogsMax);
   while (state.running < state.parallel && !state.waiting.empty()) run(std::min(share, state.waiting.size()), false);
-  if (!state.runsLater && !state.later.empty()) run(kLaterLogsMax, true);
+  if (!state.laterRound && !state.later.empty()) run(kLaterLogsMax, true);
 }
 
 void SyncRounds::run(size_t logs, bool isLater) {
@@ -122,7 +141,7 @@ void SyncRounds::run(size_t logs, bool isLater) {
   if (round->members.empty()) return;
   ++state.figures.rounds;
   if (isLater) {
-    state.runsLater = true;
+    state.laterRound = round;
   } else {
     ++state.running;
   }
@@ -131,11 +150,13 @@ void SyncRounds::run(size_t logs, bool isLater) {
       [round, &files = state.shard.files()] {
         // With all writes under way, the file system commits its metadata once for the whole round.
         for (const Round::Member& member : round->members | std::views::drop(1)) {
+          if (round->takesSteps(member)) continue;
           for (const FileRef& file : member.what.files) file->startSync();
         }
         std::set<std::string> directories;
         for (Round::Member& member : round->members) {
           try {
+            if (round->takesSteps(member)) writeBackInSteps(member.what, round->isHurried);
             syncLog(files, member.what, directories);
           } catch (...) {
             member.failure.emplace(caughtException());
@@ -164,7 +185,7 @@ void SyncRounds::finish(Round& round) {
   }
   state.figures.time.observe(state.shard.now() - round.began);
   if (round.isLater) {
-    state.runsLater = false;
+    state.laterRound = nullptr;
   } else {
     --state.running;
   }

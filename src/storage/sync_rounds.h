@@ -7,7 +7,8 @@
 // durable end cannot skip a file, and a new segment's name is as safe as what is in it.
 //
 // Syncs that no acknowledgement waits for have a queue of their own (requestLater). One such round runs at a time, and
-// it is small, so that it takes little of the disk from the others.
+// it is small, so that it takes little of the disk from the others. It writes a large log back in steps, because a
+// sync puts all dirty pages into the disk's queue at once, and the journal's next frame would wait behind them.
 //
 // An error goes to the log concerned (it decides whether it matters: a partition that is being deleted does not care)
 // and nothing is retried. Belongs to its shard.
@@ -61,6 +62,7 @@ class SyncRounds {
 
   void request(Syncable& who);  // more than once does no harm
   void requestLater(Syncable& who);
+  void hurry();                // the running round of requestLater() takes no more steps, but syncs at once
   void forget(Syncable& who);  // it is going away: none of its methods is called any more
   bool busy() const;
   const Figures& figures() const;

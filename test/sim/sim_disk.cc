@@ -146,13 +146,18 @@ class SimFile final : public File {
     }
   }
 
-  void sync() override {
+  void writeBack(uint64_t, uint64_t) override {
     if (ignored()) return;
     if (int error = disk_.fault(DiskOperation::sync, path_)) {
       inode_->inDoubt.merge(inode_->dirty);
       inode_->dirty.clear();
       throw ioError("sync", path_, error);
     }
+  }
+
+  void sync() override {
+    if (ignored()) return;
+    writeBack(0, inode_->content.size());
     inode_->dirty.clear();
     inode_->durableSize = inode_->content.size();
   }

@@ -132,6 +132,13 @@ class RealFile final : public File {
   // sync() reports the errors of this write-back.
   void startSync() override { ::sync_file_range(descriptor_.get(), 0, 0, SYNC_FILE_RANGE_WRITE); }
 
+  void writeBack(uint64_t first, uint64_t end) override {
+    const int failed = ::sync_file_range(descriptor_.get(), static_cast<off_t>(first), static_cast<off_t>(end - first),
+                                         SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER);
+    // Some sandboxes lack the call. It has then done nothing, and sync() does all the work.
+    if (failed != 0 && errno != ENOSYS) throw ioError("sync", path_, errno);
+  }
+
   void truncate(uint64_t size) override {
     while (::ftruncate(descriptor_.get(), static_cast<off_t>(size)) != 0) {
       if (errno != EINTR) throw ioError("truncate", path_, errno);

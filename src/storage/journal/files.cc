@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
-#include <new>
 
 #include "base/check.h"
 #include "runtime/tasks.h"
@@ -15,10 +14,12 @@ namespace {
 static_assert(kFrameAlignment % kDirectAlignment == 0);
 
 // The first write to a block makes the file system commit its metadata, which a small frame should rarely wait for.
-// So such a frame is followed by zeros, up to as many as the file already holds. A large frame can afford the commit.
-constexpr size_t kZeroPieceBytes = 64_KiB;
+// So such a frame is followed by zeros, up to as many as the file already holds. Under load, frames are large, and the
+// zeros would take more time than the commits.
+constexpr uint64_t kZerosAheadMin = 64_KiB;
 constexpr uint64_t kZerosAheadMax = 1_MiB;
-constexpr size_t kLargeFrameBytes = 128_KiB;
+constexpr uint64_t kLargeFrameBytes = 32_KiB;
+constexpr uint64_t kFramesAveraged = 32;
 
 // A sync that fails for lack of space has failed like any other: it must not be tried again.
 void syncOrFail(File& file) {
@@ -39,14 +40,6 @@ bool refusesDirectIo(const kj::Exception& reason, Logger& log) {
 
 }  // namespace
 
-void FreeFrameMemory::operator()(uint8_t* memory) const {
-  ::operator delete(memory, std::align_val_t(kDirectAlignment));
-}
-
-FrameMemory allocateFrameMemory(size_t bytes) {
-  return FrameMemory(static_cast<uint8_t*>(::operator new(bytes, std::align_val_t(kDirectAlignment))));
-}
-
 JournalFiles::JournalFiles(FileSystem& system, Logger& log, std::shared_ptr<IdentityFile> identity,
                            std::string directory, const Uuid& id, uint64_t fileBytes)
     : system_(system),
@@ -63,15 +56,11 @@ void JournalFiles::write(uint64_t number, size_t file, uint64_t position, Bytes 
   if (file_ == nullptr || file != openFile_) open(file);
   std::vector<Bytes> pieces{frame};
   uint64_t end = position + frame.size();
-  if (end > allocated_[file] && frame.size() < kLargeFrameBytes) {
-    if (zeros_ == nullptr) {
-      zeros_ = allocateFrameMemory(kZeroPieceBytes);
-      std::memset(zeros_.get(), 0, kZeroPieceBytes);
-    }
-    const uint64_t ahead = std::clamp<uint64_t>(file * head_.fileBytes + end, kZeroPieceBytes, kZerosAheadMax);
-    for (const uint64_t until = std::min(end + ahead, head_.fileBytes); end < until; end += pieces.back().size()) {
-      pieces.emplace_back(zeros_.get(), std::min<uint64_t>(until - end, kZeroPieceBytes));
-    }
+  averageFrameBytes_ = (averageFrameBytes_ * (kFramesAveraged - 1) + frame.size()) / kFramesAveraged;
+  if (end > allocated_[file] && end < head_.fileBytes && !hasLargeFrames()) {
+    if (zeros_ == nullptr) zeros_ = allocateFrameMemory(kZerosAheadMax, Pages::huge);
+    const uint64_t ahead = std::clamp(file * head_.fileBytes + end, kZerosAheadMin, kZerosAheadMax);
+    end += pieces.emplace_back(zeros_.get(), std::min(ahead, head_.fileBytes - end)).size();
   }
   try {
     file_->write(position, pieces);
@@ -85,6 +74,8 @@ void JournalFiles::write(uint64_t number, size_t file, uint64_t position, Bytes 
   allocated_[file] = std::max(allocated_[file], end);
   head_.written = number;
 }
+
+bool JournalFiles::hasLargeFrames() const { return averageFrameBytes_ >= kLargeFrameBytes; }
 
 JournalFiles::Allocated JournalFiles::allocated() const {
   if (file_ == nullptr || !isDirect_) return {};

@@ -11,14 +11,9 @@
 #include "runtime/logger.h"
 #include "storage/identity_file.h"
 #include "storage/journal/format.h"
+#include "storage/journal/frame_memory.h"
 
 namespace mq::storage {
-
-struct FreeFrameMemory {
-  void operator()(uint8_t* memory) const;
-};
-using FrameMemory = std::unique_ptr<uint8_t, FreeFrameMemory>;
-FrameMemory allocateFrameMemory(size_t bytes);  // aligned for direct I/O, and not initialised
 
 class JournalFiles {
  public:
@@ -27,6 +22,7 @@ class JournalFiles {
 
   // Writes and syncs a padded frame. Files are first used in the order of their numbers, each from its beginning.
   void write(uint64_t number, size_t file, uint64_t position, Bytes frame);
+  bool hasLargeFrames() const;      // on average, which means load
   void storeFirst(uint64_t first);  // makes the frames below it void
   // Stores which frames were written, so that a replay can tell damage to the last one from a torn write.
   void storeWritten();
@@ -56,6 +52,7 @@ class JournalFiles {
   size_t openFile_ = 0;
   bool isDirect_ = true;
   std::vector<uint64_t> allocated_;  // of each file: how far it has been written
+  uint64_t averageFrameBytes_ = 0;
   FrameMemory zeros_;
 };
 

@@ -12,7 +12,7 @@ namespace {
 constexpr uint64_t kJournalBytesLeast = 64_KiB;
 constexpr size_t kEntryBytesMax = 2_MiB;
 constexpr size_t kWaitingFramesMax = 8;  // bounds the memory when the disk is slow
-constexpr size_t kSpareFramesMax = 2;
+constexpr size_t kSpareFramesMax = 3;
 // Larger frames mean load. The thread then goes from frame to frame without waiting for a busy shard.
 constexpr size_t kShardFrameBytesMax = 16_KiB;
 
@@ -59,7 +59,7 @@ std::optional<uint64_t> Journal::add(const JournalEntry& entry) {
 bool Journal::openFrame(size_t entryBytes) {
   closeFrame();
   if (position_ + kFrameHeaderBytes + entryBytes > fileBytes_ && !nextFile()) return false;
-  if (spare_.empty()) spare_.push_back(allocateFrameMemory(frameBytesMax_));
+  if (spare_.empty()) spare_.push_back(allocateFrameMemory(frameBytesMax_, pages_));
   frames_.push_back({.number = next_,
                      .file = file_,
                      .position = position_,
@@ -96,14 +96,18 @@ bool Journal::nextFile() {
 
 // --- state
 
+uint64_t Journal::capacity() const { return (mayGrow_ ? filesMax_ : lastFrames_.size()) * fileBytes_; }
+
 bool Journal::isUrgent() const {
-  const uint64_t capacity = (mayGrow_ ? filesMax_ : lastFrames_.size()) * fileBytes_;
-  return next_ > progress_.first && (wasRefused_ || isSuspended_ || liveBytes_ >= capacity / 2);
+  return next_ > progress_.first && (wasRefused_ || isSuspended_ || liveBytes_ >= capacity() / 2);
 }
 
 Journal::Status Journal::status() const {
   const std::scoped_lock lock(mutex_);
-  return {.progress = progress_, .isUrgent = isUrgent(), .isSuspended = isSuspended_};
+  return {.progress = progress_,
+          .isUrgent = isUrgent(),
+          .isNearlyFull = liveBytes_ >= capacity() / 8 * 7,
+          .isSuspended = isSuspended_};
 }
 
 JournalFigures Journal::figures() const {
@@ -154,7 +158,8 @@ void Journal::noteWritten(Frame frame) {
   progress_.written = frame.number;
   ++figures_.frames;
   figures_.writtenBytes += paddedFrameBytes(frame.bytes);
-  if (spare_.size() < kSpareFramesMax) spare_.push_back(std::move(frame.memory));
+  if (spare_.size() < kSpareFramesMax && frame.memory.get_deleter().pages == pages_)
+    spare_.push_back(std::move(frame.memory));
 }
 
 Journal::ThreadClaim Journal::newThreadClaim() {
@@ -256,6 +261,7 @@ void Journal::writeThrough(uint64_t last) {
         files.write(frame->number, frame->file, frame->position, seal(*frame));
         const std::scoped_lock lock(mutex_);
         allocated_ = files.allocated();
+        if (files.hasLargeFrames()) pages_ = Pages::huge;
         noteWritten(std::move(*frame));
       });
     } catch (const kj::Exception& reason) {
@@ -295,6 +301,7 @@ void Journal::rest() {
   useFiles([](JournalFiles& files) { files.storeWritten(); });
   const std::scoped_lock lock(mutex_);
   spare_.clear();
+  pages_ = Pages::small;
 }
 
 void Journal::close() {

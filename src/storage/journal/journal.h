@@ -31,7 +31,8 @@ class Journal : public std::enable_shared_from_this<Journal> {
   };
   struct Status {
     Progress progress;
-    bool isUrgent = false;     // a checkpoint is needed now
+    bool isUrgent = false;  // a checkpoint is needed now
+    bool isNearlyFull = false;
     bool isSuspended = false;  // a write found no space, and nothing is added before the next checkpoint
   };
 
@@ -95,6 +96,7 @@ class Journal : public std::enable_shared_from_this<Journal> {
   bool openFrame(size_t entryBytes);
   void closeFrame();
   bool nextFile();
+  uint64_t capacity() const;
   bool isUrgent() const;
   bool suitsShard() const;
   ThreadClaim newThreadClaim();
@@ -119,6 +121,7 @@ class Journal : public std::enable_shared_from_this<Journal> {
   std::deque<Frame> frames_;  // not yet taken by the journal's thread
   bool isOpen_ = false;       // the last of them takes more entries
   std::vector<FrameMemory> spare_;
+  Pages pages_ = Pages::small;        // of new frames; huge from the first load until the journal rests
   std::vector<uint64_t> lastFrames_;  // of each file
   size_t file_ = 0;                   // where the next frame goes
   uint64_t position_;

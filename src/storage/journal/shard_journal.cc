@@ -83,7 +83,9 @@ void ShardJournal::resume() {
 
 void ShardJournal::advance() {
   if (logs_.offline) return;
-  progress_ = journal_->status().progress;
+  const Journal::Status status = journal_->status();
+  progress_ = status.progress;
+  if (status.isNearlyFull) logs_.syncs.hurry();
   if (journal_->takeAlarm()) alarm_();
   // Observers of a log may add entries of any log. That leaves the iterator valid.
   for (auto at = waiting_.begin(); at != waiting_.end();) {

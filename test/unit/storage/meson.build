@@ -16,6 +16,7 @@ storage_test = executable('storage_test',
     'retention_test.cc',
     'segment_scan_test.cc',
     'segment_test.cc',
+    'write_back_test.cc',
   )),
   cpp_args: '-DMQ_GOLDEN_DIR="@0@"'.format(test_data),
   cpp_pch: '../precompiled.h', dependencies: [unit_dep, storage_dep, runtime_uv_dep, json_dep, sim_world_dep])
