@@ -1,5 +1,6 @@
 #include "catalog.h"
 
+#include <algorithm>
 #include <cstring>
 #include <filesystem>
 #include <fstream>
@@ -72,6 +73,10 @@ std::optional<std::string> Catalog::readFile(const std::string& name, size_t& by
   if (!error && !std::ifstream(path, std::ios::binary).read(text.data(), std::ssize(text)))
     error.assign(errno == 0 ? EIO : errno, std::generic_category());
   if (error) fail(MQ_TRY_AGAIN, "cannot read {} in schema.dir: {}", excerpt(name), error.message());
+  // The text of a JSON schema is not used.
+  if (text.contains('\0') && !name.ends_with(".json"))
+    fail(MQ_TRY_AGAIN, "{} in schema.dir is UTF-16 or is not text; save it as UTF-8", excerpt(name));
+  if (!text.contains('\n')) std::ranges::replace(text, '\r', '\n');  // or a comment would hide the rest of the file
   return text;
 }
 

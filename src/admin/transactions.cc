@@ -4,6 +4,7 @@
 
 #include "admin/coordinators.h"
 #include "admin/lookup.h"
+#include "admin/plans/hanging_transactions.h"
 #include "admin/transaction_abort.h"
 #include "base/escape.h"
 #include "coordinator/marker_writer.h"
@@ -144,7 +145,8 @@ Co<Result<void>> abortTransaction(Context& context, const Principal& principal, 
   if (error == Error::producerFenced) error = Error::invalidTxnState;
   if (error == Error::concurrentTransactions) {
     const auto after = co_await describeUnchecked(context, transaction.id);
-    error = after && after->transactionState.ends_with("Commit") ? Error::invalidTxnState : after.errorCode();
+    error =
+        after ? checkAbortGoesOn(transaction, viewOf(*after, transaction.coordinator)).errorCode() : after.errorCode();
   }
   context.audit().changed(principal, "InitProducerId", access.resource.toString(), error, "abort");
   if (error == Error::invalidTxnState)

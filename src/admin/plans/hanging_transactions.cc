@@ -36,4 +36,16 @@ Result<void> checkAbortByCoordinator(const TransactionView& transaction) {
                  quoteShort(transaction.id), transaction.state);
 }
 
+Result<void> checkAbortGoesOn(const TransactionView& shown, const TransactionView& now) {
+  // The end of a transaction can raise the epoch by one.
+  if (now.producerId != shown.producerId || now.startedMs != shown.startedMs ||
+      now.epoch > shown.epoch + (now.isOngoing() ? 0 : 1))
+    return failure(Error::invalidTxnState,
+                   "the transaction of {} has ended, and its id was used again; whether it was committed is unknown",
+                   quoteShort(shown.id));
+  if (!now.state.ends_with("Commit")) return {};
+  return failure(Error::invalidTxnState, "the transaction of {} was committed before it could be aborted",
+                 quoteShort(shown.id));
+}
+
 }  // namespace mq::admin

@@ -42,5 +42,7 @@ TransactionFate fateOf(const OpenProducer& open, const TransactionFacts& facts);
 // `id` is the transactional id, or empty if the user may not see it.
 Result<void> checkAbortByMarker(const TopicPartition& partition, TransactionFate fate, std::string_view id);
 Result<void> checkAbortByCoordinator(const TransactionView& transaction);
+// Refuses unless `now` is still the transaction `shown`, and is open or aborted.
+Result<void> checkAbortGoesOn(const TransactionView& shown, const TransactionView& now);
 
 }  // namespace mq::admin

@@ -70,11 +70,12 @@ Result<Trim> planTrim(const LogRanges& ranges, bool isCompactOnly, const OffsetP
   for (const auto& [name, range] : ranges) {
     if (ranges.size() == 1 && range.errorCode() == Error::kafkaStorageError) return planDamagedTrim(name, point);
     if (isInternal(name.topic))
-      return failure(Error::invalidTopicException, "the records of the internal topic {} cannot be deleted",
-                     name.topic);
-    if (isCompactOnly)
-      return failure(Error::policyViolation, "the records of {} cannot be deleted without cleanup.policy=delete",
-                     name.topic);
+      plan.policy =
+          failure(Error::invalidTopicException, "the records of the internal topic {} cannot be deleted", name.topic);
+    else if (isCompactOnly)
+      plan.policy = failure(Error::policyViolation, "the records of {} cannot be deleted without cleanup.policy=delete",
+                            name.topic);
+    if (!plan.policy && (!range || offsetAt(point, *range) > range->start)) return plan.policy.failure();
     if (!range) return unknownRange(name, range.failure());
     const int64_t start = std::max(offsetAt(point, *range), range->start);
     if (start > range->end && point.kind != PointKind::time)

@@ -44,6 +44,8 @@ struct Trim {
   std::map<int32_t, Starts> partitions;
   int64_t records = 0;
   bool isDamaged = false;  // then `before` is -1, and so is `after` if all records go
+  // Fails if the topic forbids trims, although this one deletes nothing. The API then refuses, and a command warns.
+  Result<void> policy = {};
 };
 // `isCompactOnly`: the topic is known to have neither cleanup.policy=delete nor tiering. Each leader checks that again.
 Result<Trim> planTrim(const LogRanges& ranges, bool isCompactOnly, const OffsetPoint& point);

@@ -216,6 +216,7 @@ Reply postTrim(Call& call) {
   const admin::LogRanges ranges = co_await gatherRanges(call, *chosen, point);
   auto plan = admin::planTrim(ranges, !settings.cleanup.deletes && !settings.remoteStorage, point);
   if (!plan) co_return plan.failure();
+  if (!plan->policy) co_return plan->policy.failure();
 
   PartitionValues moved;
   for (const auto& [index, starts] : plan->partitions)

@@ -3,6 +3,7 @@
 
 #include "cli/client/admin.h"
 #include "cli/client/cluster_admin.h"
+#include "cli/client/failover.h"
 #include "cli/client/partition_admin.h"
 #include "cli/commands.h"
 #include "cli/output.h"
@@ -116,7 +117,7 @@ int changeQuorum(const Arguments& arguments, bool joins) {
     request.voterId = id;
     request.voterDirectoryId = replica->replicaDirectoryId;
     request.timeoutMs = client.brokerTimeoutMs();
-    auto answer = client.call(request);
+    auto answer = callDuringFailover(client, request);
     if (answer.errorCode == Error::duplicateVoter) {  // a node with a new disk may have been quicker than this command
       printNote("{} is already a voter", what);
       return exitDone;

@@ -6,6 +6,7 @@
 
 #include "admin/diagnosis.h"
 #include "cli/client/admin.h"
+#include "cli/client/failover.h"
 #include "cli/commands.h"
 #include "cli/output.h"
 #include "wire/api_versions_request.h"
@@ -93,7 +94,8 @@ int runFinalize(const Arguments& arguments) {
     confirm(arguments, fmt::format("downgrade to {}? Metadata that needs the higher level will be lost.", wishes));
   Client client(clientOptions(arguments));
   request.timeoutMs = client.brokerTimeoutMs();
-  auto answer = client.call(request, Client::kController);
+  bool isRepeated = false;
+  auto answer = callController(client, request, isRepeated);
   Outcome outcome;
   outcome.add(wishes, answer.errorCode, answer.errorMessage);
   // Earlier brokers answer for each feature, and with the same.

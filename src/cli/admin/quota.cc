@@ -5,6 +5,7 @@
 
 #include "base/units.h"
 #include "cli/client/admin.h"
+#include "cli/client/failover.h"
 #include "cli/commands.h"
 #include "cli/flag_values.h"
 #include "cli/json_output.h"
@@ -95,7 +96,8 @@ int changeQuotas(const Arguments& arguments, Client& client, const metadata::Quo
   for (const auto& [key, value] : values)
     entry.ops.push_back({.key = key, .value = value.value_or(0), .remove = !value});
   const std::string name = security::entityName(entity);
-  for (const auto& result : client.call(request).entries) failOnError(name, result.errorCode, result.errorMessage);
+  for (const auto response = callDuringFailover(client, request); const auto& result : response.entries)
+    failOnError(name, result.errorCode, result.errorMessage);
   for (const auto& [key, value] : values) {
     printLine(value ? fmt::format("{}: {} {}={}", name, request.validateOnly ? "would set" : "set", key, *value)
                     : fmt::format("{}: {} {}", name, request.validateOnly ? "would delete" : "deleted", key));

@@ -49,7 +49,9 @@ int runReady(const Arguments& arguments) {
     if (page && *page == "ready\n")
       fail(exitFailed, "{}: this version of mq has no such check; upgrade the node", request.url);
     if (std::chrono::steady_clock::now() < deadline) continue;
-    if (!page) fail(exitFailed, "{}: {}; the node needs http.listen", request.url, page.failure().message);
+    if (!page)
+      fail(exitFailed, "{}: {}; the node needs http.listen{}", request.url, page.failure().message,
+           request.caFile.empty() ? "" : ", and --ca-file needs its authority in PEM");
     fail(exitUnhealthy, "not ready: {}", reasonsOfUnreadiness(request));
   }
 }

@@ -3,6 +3,7 @@
 
 #include "cli/client/admin.h"
 #include "cli/client/config_admin.h"
+#include "cli/client/failover.h"
 #include "cli/client/offset_range.h"
 #include "cli/client/topic_layout.h"
 #include "cli/commands.h"
@@ -12,8 +13,6 @@
 #include "config/setting.h"
 #include "wire/create_partitions_request.h"
 #include "wire/create_partitions_response.h"
-#include "wire/create_topics_request.h"
-#include "wire/create_topics_response.h"
 #include "wire/delete_topics_request.h"
 #include "wire/delete_topics_response.h"
 
@@ -40,8 +39,7 @@ int runCreate(const Arguments& arguments) {
     }
   }
   Client client(clientOptions(arguments));
-  request.timeoutMs = client.brokerTimeoutMs();
-  auto response = client.call(request, Client::kController);
+  auto response = createTopics(client, request);
   Outcome outcome;
   Output out;
   for (const auto& topic : response.topics) {
@@ -128,11 +126,27 @@ int runDescribe(const Arguments& arguments) {
   return outcome.exitCode();
 }
 
+int64_t partitionCount(Client& client, const std::string& topic) {  // 0: unknown
+  const std::vector<std::string> names = {topic};
+  return std::ssize(client.metadata(&names).topics.at(0).partitions);
+}
+
 void growTo(Client& client, const std::string& topic, int64_t count, bool isDryRun) {
   wire::CreatePartitionsRequest request{.timeoutMs = client.brokerTimeoutMs(), .validateOnly = isDryRun};
   request.topics.push_back({.name = topic, .count = static_cast<int32_t>(count), .assignments = std::nullopt});
-  const auto result = client.call(request, Client::kController).results.at(0);
-  failOnError(fmt::format("topic {}", quoteShort(topic)), result.errorCode, result.errorMessage);
+  const bool wasSmaller = partitionCount(client, topic) < count;
+  bool isRepeated = false;
+  const auto result = callController(client, request, isRepeated).results.at(0);
+  const std::string what = "topic " + quoteShort(topic);
+  if (isRepeated && wasSmaller && !isDryRun && result.errorCode == Error::invalidPartitions) {
+    // The request whose response was lost can have added the partitions. This broker may not know that yet.
+    retryDuringFailover(client, [&] {
+      if (partitionCount(client, topic) != count)
+        throw TransientError{{exitFailed, what + ": " + describeError(result.errorCode, result.errorMessage)}};
+    });
+  } else {
+    failOnError(what, result.errorCode, result.errorMessage);
+  }
   printChanges(topic, {{"partitions", std::to_string(count)}}, isDryRun);
 }
 
@@ -160,6 +174,25 @@ int runAddPartitions(const Arguments& arguments) {
   return exitDone;
 }
 
+// Deleting by id spares a topic that was created again, so only that is safe to repeat.
+wire::DeleteTopicsResponse deleteTopics(Client& client, const std::vector<std::pair<TopicId, std::string>>& names) {
+  constexpr int16_t kIdsFrom = 6;
+  wire::DeleteTopicsRequest request{.timeoutMs = client.brokerTimeoutMs()};
+  const std::map<TopicId, std::string> byId(names.begin(), names.end());
+  if (byId.contains(TopicId()) || client.versionOf<wire::DeleteTopicsRequest>() < kIdsFrom) {
+    for (const auto& [id, name] : names) request.topicNames.push_back(name);
+    return client.call(request, Client::kController, kIdsFrom - 1);
+  }
+  for (const auto& [id, name] : names) request.topics.push_back({.name = std::nullopt, .topicId = id});
+  bool isRepeated = false;
+  auto response = callController(client, request, isRepeated);
+  for (auto& result : response.responses) {
+    if (!result.name) result.name = byId.at(result.topicId);
+    if (isRepeated && result.errorCode == Error::unknownTopicId) result.errorCode = Error::none;
+  }
+  return response;
+}
+
 int runDelete(const Arguments& arguments) {
   Client client(clientOptions(arguments));
   const auto& names = arguments.positionals();
@@ -168,19 +201,12 @@ int runDelete(const Arguments& arguments) {
   Output out;
   auto metadata = client.metadata(&names);
   std::string list;
-  wire::DeleteTopicsRequest request;
-  request.timeoutMs = client.brokerTimeoutMs();
-  // By name up to version 5, by name or id from 6 on: both lists are filled, the codec takes the one of the version.
-  int16_t version = client.versionOf(wire::DeleteTopicsRequest::kApiKey, wire::DeleteTopicsRequest::kVersionMin,
-                                     wire::DeleteTopicsRequest::kVersionMax, Client::kController);
+  std::vector<std::pair<TopicId, std::string>> found;
   for (const auto& topic : metadata.topics) {
     std::string name = topic.name.value_or("");
     if (!isUsable(client, topic, outcome)) continue;
     list += fmt::format("{}{} ({})", list.empty() ? "" : ", ", name, counted(topic.partitions.size(), "partition"));
-    if (version >= 6)
-      request.topics.emplace_back().name = name;
-    else
-      request.topicNames.push_back(name);
+    found.emplace_back(topic.topicId, name);
   }
   if (list.empty()) return outcome.exitCode();
   if (arguments.has("dry-run")) {
@@ -189,7 +215,7 @@ int runDelete(const Arguments& arguments) {
     return outcome.exitCode();
   }
   confirm(arguments, fmt::format("delete {} and all records?", list));
-  auto response = client.call(request, Client::kController, version);
+  auto response = deleteTopics(client, found);
   for (const auto& result : response.responses) {
     outcome.add(fmt::format("topic {}", quoteShort(result.name.value_or(""))), result.errorCode, result.errorMessage);
     if (result.errorCode == Error::none) out.line("deleted {}", result.name.value_or(""));

@@ -96,6 +96,7 @@ int trim(const Arguments& arguments, const OffsetPoint& point) {
   // The plan is fixed before the question, so records that arrive meanwhile are kept.
   const admin::Trim plan = planOrFail(client, admin::planTrim(ranges, isCompactOnly(client, topic), point),
                                       {Error::offsetOutOfRange, exitNotFound, "topic offsets " + topic});
+  if (!plan.policy) printNote("warning: {}", plan.policy.failure().message);
   Offsets wanted;
   for (const auto& [partition, starts] : plan.partitions) wanted[partition] = starts.after;
   std::string what = fmt::format("up to {} of topic {}", counted(plan.records, "record"), quoteShort(topic));

@@ -1,7 +1,5 @@
 // `mq txn abort`: ending a transaction that nobody else ends.
 #include <algorithm>
-#include <chrono>
-#include <thread>
 
 #include "cli/client/failover.h"
 #include "cli/client/txn_admin.h"
@@ -15,28 +13,41 @@
 namespace mq::cli {
 namespace {
 
-using Clock = std::chrono::steady_clock;
-constexpr std::chrono::milliseconds kPause{50};
+// InitProducerId aborts what is open and raises the epoch. Naming the epoch spares a later producer of the same id.
+Error raiseEpoch(Client& client, const TransactionView& view) {
+  const wire::InitProducerIdRequest request{.transactionalId = view.id,
+                                            .transactionTimeoutMs = view.timeoutMs,
+                                            .producerId = view.producerId,
+                                            .producerEpoch = view.epoch};
+  return client.call(request, view.coordinator, 5).errorCode;
+}
 
-// Another InitProducerId of the id: the coordinator aborts what is open, and its producer is fenced.
-void fence(Client& client, const TransactionView& view, std::chrono::milliseconds timeout, Outcome& outcome) {
-  wire::InitProducerIdRequest request;
-  request.transactionalId = view.id;
-  request.transactionTimeoutMs = view.timeoutMs;
-  const Clock::time_point deadline = Clock::now() + timeout;
-  for (;;) {
-    auto answer = client.callCoordinator(
-        view.id, request, [](const auto& response) { return response.errorCode; }, 5, Client::Kind::transaction);
-    // Its markers are being written.
-    if (answer.errorCode != Error::concurrentTransactions || Clock::now() >= deadline)
-      return outcome.add(fmt::format("transactional id {}", quoteShort(view.id)), answer.errorCode, std::nullopt);
-    std::this_thread::sleep_for(kPause);
-  }
+// Raises the epoch twice: to abort, and then so that the producer cannot resume. The transaction is described before
+// each request, because it can end during the question or a failover.
+void fence(Client& client, const TransactionView& shown) {
+  bool isAborted = false;
+  const auto look = [&]() -> std::optional<TransactionView> {
+    TransactionView now = findTransaction(client, shown.id).value_or(TransactionView());
+    const Result<void> same = admin::checkAbortGoesOn(shown, now);
+    if (!same && isAborted) return std::nullopt;
+    planOrFail(client, same);
+    isAborted = now.state.ends_with("Abort");
+    return now;
+  };
+  retryDuringFailover(client, [&] {
+    const auto now = look();
+    if (!now) return;
+    const Error error = raiseEpoch(client, *now);
+    if (error == Error::none && isAborted) return;
+    const std::string what = "transactional id " + quoteShort(shown.id);
+    const bool isOutdated = error == Error::producerFenced || error == Error::invalidProducerEpoch;
+    if (!isOutdated && error != Error::concurrentTransactions && !isRetriable(error)) failOnError(what, error);
+    if (look()) throw TransientError{{exitFailed, what + ": " + describeError(error, std::nullopt)}};
+  });
 }
 
 int abortIds(const Arguments& arguments) {
-  const ClientOptions options = clientOptions(arguments);
-  Client client(options);
+  Client client(clientOptions(arguments));
   std::vector<TransactionView> views;
   std::string text;
   for (const std::string& id : arguments.positionals()) {
@@ -52,9 +63,16 @@ int abortIds(const Arguments& arguments) {
     return exitDone;
   }
   confirm(arguments, fmt::format("abort the transactions of {} and fence their producers?", text));
-  Outcome outcome;
-  for (const TransactionView& view : views) fence(client, view, options.timeout, outcome);
-  return outcome.exitCode();
+  int exitCode = exitDone;
+  for (const TransactionView& view : views) {
+    try {
+      fence(client, view);
+    } catch (const CommandError& error) {
+      complain(error.message);
+      if (exitCode == exitDone) exitCode = error.exitCode;
+    }
+  }
+  return exitCode;
 }
 
 void refuseUnlessHanging(Client& client, const std::vector<ProducerView>& open) {
@@ -127,7 +145,8 @@ std::vector<Command> txnChangeCommands() {
       {.path = "txn abort",
        .summary = "Abort an open transaction",
        .details = "With a transactional id, the coordinator aborts the transaction on all its partitions and fences "
-                  "the producer.\n\nWith --producer, the command bypasses the coordinator and writes abort markers to "
+                  "the producer. If the transaction ends first, the command leaves later ones alone and exits with "
+                  "6.\n\nWith --producer, the command bypasses the coordinator and writes abort markers to "
                   "the given partitions only. Use this for the transactions that 'mq txn hanging' finds.",
        .positionals = {{.name = "ID|TOPIC:N",
                         .help = "transactional ids; with --producer, partitions",

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "cli/client/admin.h"
+#include "cli/client/failover.h"
 #include "cli/commands.h"
 #include "cli/flag_values.h"
 #include "cli/output.h"
@@ -104,7 +105,9 @@ void changeCredential(Client& client, const std::string& user, int8_t mechanism,
   } else {
     request.deletions.push_back({.name = user, .mechanism = mechanism});
   }
-  for (const auto& result : client.call(request).results) {
+  // A repeated deletion could remove the credential of a user who was created again.
+  const auto response = password ? callDuringFailover(client, request) : client.call(request);
+  for (const auto& result : response.results) {
     failOnError(fmt::format("user {}, {}", quoteShort(user), scramName(mechanism)), result.errorCode,
                 result.errorMessage);
   }

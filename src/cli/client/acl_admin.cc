@@ -5,6 +5,7 @@
 #include <span>
 #include <tuple>
 
+#include "cli/client/failover.h"
 #include "wire/create_acls_request.h"
 #include "wire/create_acls_response.h"
 #include "wire/delete_acls_request.h"
@@ -90,7 +91,7 @@ AclList createAcls(Client& client, AclList acls, Outcome& outcome) {
                                                               .operation = static_cast<int8_t>(acl.operation),
                                                               .permissionType = static_cast<int8_t>(acl.permission)});
                                }
-                               return client.call(request).results;
+                               return callDuringFailover(client, request).results;
                              });
 }
 
@@ -102,7 +103,7 @@ AclList deleteAcls(Client& client, AclList acls, Outcome& outcome) {
           request.filters.push_back(aclFilterMessage<wire::DeleteAclsRequest::DeleteAclsFilter>(
               {acl.resource, acl.pattern, acl.name, acl.principal, acl.host, acl.operation, acl.permission}));
         }
-        return client.call(request).filterResults;
+        return callDuringFailover(client, request).filterResults;
       });
 }
 

@@ -65,6 +65,11 @@ class Client {
   // The version that call() would use; -1: the broker does not serve the request at all.
   int16_t versionOf(int16_t apiKey, int16_t min, int16_t max, int32_t broker = kAnyBroker);
 
+  template <class Request>
+  int16_t versionOf(int32_t broker = kAnyBroker) {
+    return versionOf(Request::kApiKey, Request::kVersionMin, Request::kVersionMax, broker);
+  }
+
   std::map<int16_t, wire::VersionRange> versions(int32_t broker = kAnyBroker);  // all that it serves, by API key
 
   // Metadata of all topics or of those named. Brokers and controller are remembered from it.

@@ -2,6 +2,7 @@
 #pragma once
 #include <chrono>
 #include <thread>
+#include <utility>
 
 #include "cli/client/client.h"
 #include "cli/client/kafka_client.h"
@@ -27,6 +28,23 @@ auto retryDuringFailover(const Client& client, Attempt attempt) {
 template <class Request>
 auto callDuringFailover(Client& client, const Request& request) {
   return retryDuringFailover(client, [&] { return client.call(request); });
+}
+
+// Sends a change to the controller. `isRepeated` tells that an earlier attempt got no response and may have been
+// applied.
+template <class Request>
+auto callController(Client& client, const Request& request, bool& isRepeated) {
+  bool wasSent = false;
+  client.brokers();  // unreachable bootstrap brokers fail at once
+  return retryDuringFailover(client, [&] {
+    try {
+      client.versions(Client::kController);  // connects
+    } catch (const TransientError&) {
+      client.brokers();  // a dead broker is named until it is fenced, but every broker forwards to the controller
+    }
+    isRepeated = std::exchange(wasSent, true);
+    return client.call(request);
+  });
 }
 
 inline bool isCausedByFailover(Error error) {

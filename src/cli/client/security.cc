@@ -82,6 +82,7 @@ void settleSecurity(Arguments& arguments, bool mayAsk) {
     const size_t colon = line.find(':');
     if (colon == 0 || colon == std::string::npos)
       fail(exitUsage, "MQ_LOGIN_FILE: the first line of {} is not USER:PASSWORD", path);
+    warnOfInvisibleEdge("the line in MQ_LOGIN_FILE", line);
     properties.push_back("sasl.username=" + line.substr(0, colon));
     properties.push_back("sasl.password=" + line.substr(colon + 1));
     return arguments.set("property", std::move(properties));

@@ -1,9 +1,8 @@
 #include "cli/client/topic_layout.h"
 
 #include "cli/client/admin.h"
+#include "cli/client/failover.h"
 #include "cli/output.h"
-#include "wire/create_topics_request.h"
-#include "wire/create_topics_response.h"
 #include "wire/describe_configs_request.h"
 #include "wire/describe_configs_response.h"
 
@@ -37,12 +36,50 @@ std::optional<TopicLayout> findLayout(Client& client, const std::string& topic) 
   return layout;
 }
 
+static bool existsAsRequested(Client& client, const wire::CreateTopicsRequest::CreatableTopic& wanted) {
+  TopicLayout layout = retryDuringFailover(client, [&] {
+    auto found = findLayout(client, wanted.name);
+    if (!found) failOrRetry("topic " + quoteShort(wanted.name), Error::leaderNotAvailable);
+    return *found;
+  });
+  return (wanted.numPartitions < 0 || wanted.numPartitions == layout.partitions) &&
+         (wanted.replicationFactor < 0 || wanted.replicationFactor == layout.replicas) &&
+         layout.ownSettings.size() == wanted.configs.size() &&
+         std::ranges::all_of(wanted.configs, [&](const auto& one) { return layout.settings[one.name] == one.value; });
+}
+
+wire::CreateTopicsResponse createTopics(Client& client, wire::CreateTopicsRequest request) {
+  // The trial tells which topics existed before. After a lost response, nothing else would.
+  const bool isDryRun = std::exchange(request.validateOnly, true);
+  request.timeoutMs = client.brokerTimeoutMs();
+  bool isRepeated = false;
+  auto response = callController(client, request, isRepeated);
+  std::map<std::string, wire::CreateTopicsResponse::CreatableTopicResult*> valid;
+  for (auto& result : response.topics)
+    if (result.errorCode == Error::none) valid[result.name] = &result;
+  if (isDryRun || valid.empty()) return response;
+
+  request.validateOnly = false;
+  std::erase_if(request.topics, [&](const auto& topic) { return !valid.contains(topic.name); });
+  for (auto created = callController(client, request, isRepeated); auto& result : created.topics) {
+    if (isRepeated && result.errorCode == Error::topicAlreadyExists) {
+      const auto isIt = [&](const auto& topic) {
+        return topic.name == result.name && existsAsRequested(client, topic);
+      };
+      if (std::ranges::any_of(request.topics, isIt)) continue;
+      result.errorMessage = "a response was lost; the topic now exists, but does not show the requested settings";
+    }
+    *valid.at(result.name) = result;
+  }
+  return response;
+}
+
 bool createTopic(Client& client, const std::string& topic, const TopicLayout& layout, bool isDryRun) {
-  wire::CreateTopicsRequest request{.timeoutMs = client.brokerTimeoutMs(), .validateOnly = isDryRun};
+  wire::CreateTopicsRequest request{.validateOnly = isDryRun};
   request.topics.push_back({.name = topic, .numPartitions = layout.partitions, .replicationFactor = layout.replicas});
   for (const std::string& name : layout.ownSettings)
     request.topics[0].configs.push_back({.name = name, .value = layout.settings.at(name)});
-  auto answers = client.call(request, Client::kController).topics;
+  auto answers = createTopics(client, request).topics;
   if (answers.empty()) fail(exitFailed, "topic {}: {} returned no result", quoteShort(topic), client.where());
   const Error error = answers[0].errorCode;
   if (error != Error::none && error != Error::topicAlreadyExists)

@@ -3,6 +3,8 @@
 #include <set>
 
 #include "cli/client/client.h"
+#include "wire/create_topics_request.h"
+#include "wire/create_topics_response.h"
 
 namespace mq::cli {
 
@@ -15,6 +17,8 @@ struct TopicLayout {
 };
 
 std::optional<TopicLayout> findLayout(Client& client, const std::string& topic);  // nullopt: no such topic
+// Survives the death of a broker: a topic that a request with a lost response has created counts as created.
+wire::CreateTopicsResponse createTopics(Client& client, wire::CreateTopicsRequest request);
 // False: it exists already.
 bool createTopic(Client& client, const std::string& topic, const TopicLayout& layout, bool isDryRun);
 // Exit code 5, with a similar name and the command that creates the topic.
