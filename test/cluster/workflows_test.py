@@ -13,7 +13,7 @@ from quorum import Quorum
 from tier_safety_test import tiered_topic
 from tier_test import Store
 from tiered import wait_tiered
-from transactional import Producer, forget_transactions
+from transactional import Producer, forget_transactions, visible
 from wire import eventually
 
 SMALL = flags({"offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1, "transaction.state.log.replication.factor": 1,
@@ -158,6 +158,8 @@ def test_offsets_and_traffic():
         for point, body, starts in ("-3", {"keep_records": 3}, [7, 0]), ("0", {"before_offset": 0}, [2, 0]), ("s@4500", {"before_ms": 4500}, [4, 0]):
             both_plan(node, f"topic trim t -J --before={point}", "/topics/t/trim", body, STARTS, starts)
         both_refuse(node, "topic trim t --before 5", "/topics/t/trim", {"before_offset": 5}, 5, 400, "t-1 ends at offset 0")
+        assert "warning" in run(node, "topic empty table").stderr  # there is nothing to delete
+        run(node, "produce table -K :", input="k:v\n")
         both_refuse(node, "topic empty table", "/topics/table/trim", {"keep_records": 0}, 1, 409, "cleanup.policy")
 
         run(node, "group seek g t=end")
@@ -258,12 +260,16 @@ def test_what_acls_hide_is_not_taken_for_absent():
 class Dying(Session):
     """Serves the first request of each kind in `doomed`, and hangs up in place of the response."""
     doomed = set()
+    meanwhile = []  # what happens before the command notices
 
     def answer(self, api, version, request):
         response = super().answer(api, version, request)
-        if api not in self.doomed:
+        is_trial = api == 19 and request[-2] == 1  # CreateTopics with validateOnly
+        if api not in self.doomed or is_trial:
             return response
         self.doomed.remove(api)
+        while self.meanwhile:
+            self.meanwhile.pop(0)()
         return None
 
 
@@ -274,17 +280,18 @@ def test_commands_repeat_a_request_whose_broker_dies():
         forget_transactions(node)
         for line, keys in [(abort(producer, "t")[0] + " --yes", {27, 61, 65, 66}), ("leader transfer t --to 1", {32, 43, 46}),
                            ("leader hot", {35}), ("group seek g t=end", {2, 8, 9}), ("topic empty t --yes", {2, 21, 32}),
-                           ("reassign move t --to 1 --throttle 1M", {44, 46})]:
+                           ("reassign move t --to 1 --throttle 1M", {44, 46}), ("quota set --user u producer_byte_rate=1M", {49}),
+                           ("user add u --generate", {51})]:
             Dying.doomed = keys
             node.mq(*line.split(), "-b", proxy.address)
             assert not keys, (line, keys)
         assert not rows(run(node, "txn producers --open -J"))
 
 
-def lose_response(node, proxy, line, key):
-    Dying.doomed = {key}
-    result = node.mq(*line.split(), "-b", proxy.address)
-    assert not Dying.doomed, line
+def lose_response(node, proxy, line, key, *meanwhile, code=0):
+    Dying.doomed, Dying.meanwhile = {key}, list(meanwhile)
+    result = node.mq(*line.split(), "-b", proxy.address, "--request-timeout", "60s", check=False)
+    assert not Dying.doomed and result.returncode == code, result
     return result.stdout
 
 
@@ -297,3 +304,37 @@ def test_a_repeated_removal_reports_its_success():
         assert "removed" in lose_response(node, proxy, f"group kick g {member.id} --yes", 13)
         assert lose_response(node, proxy, "group delete g --yes", 42) == "deleted g\n"
         assert lose_response(node, proxy, "group delete-offsets h t --yes", 47) == "deleted t 0 0\n"
+
+
+def test_a_repeated_topic_change_reports_what_happened():
+    with Node(*SMALL, start=False) as node, Proxy(node, Dying) as proxy:
+        def others(*lines):
+            return lambda: [run(node, line) for line in lines]
+        node.start()
+        assert lose_response(node, proxy, "topic create t -p 2 -c retention.ms=1d", 19) == "created t (2 partitions, 1 replica)\n"
+        assert lose_response(node, proxy, "topic create t u -p 2", 19, code=6) == "created u (2 partitions, 1 replica)\n"
+        assert not lose_response(node, proxy, "topic create v -p 2", 19, others("topic delete v --yes", "topic create v -p 5"), code=6)
+        assert lose_response(node, proxy, "topic partitions add t 1", 37) == "set t partitions=3\n"
+        assert not lose_response(node, proxy, "topic alter t -p 3", 37, code=1)
+        assert lose_response(node, proxy, "topic delete u v --yes", 20, others("topic create u -p 4")) == "deleted u\ndeleted v\n"
+        assert [(row["name"], row["partitions"]) for row in rows(run(node, "topic list -J"))] == [("t", 3), ("u", 4)]
+
+
+def test_a_topic_changes_while_metadata_names_a_dead_controller():
+    with Quorum(3, *SMALL) as cluster:
+        run(cluster[2], "topic create old -p 1 -r 3")
+        cluster[1].kill()
+        for line in "topic create t -p 1 -r 1", "topic alter t -p 2", "topic delete t --yes":
+            cluster[2].mq(*line.split(), "--request-timeout", "30s")
+
+
+def test_a_repeated_abort_spares_the_next_transaction():
+    with Node(*SMALL, start=False) as node, Proxy(node, Dying) as proxy:
+        run(node.start(), "topic create t -p 1")
+        first, later = begin(node, "t"), []
+        lose_response(node, proxy, "txn abort x --yes", 22)
+        assert first.end(True) != 0
+        begin(node, "t")
+        lose_response(node, proxy, "txn abort x --yes", 22, lambda: later.append(begin(node, "t")), code=6)
+        assert later[0].end(True) == 0
+        assert eventually(lambda: visible(node, "t", 0) == [b"open"], 30)
