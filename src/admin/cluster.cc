@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "admin/lookup.h"
 #include "admin/metadata_version.h"
 #include "admin/preview.h"
 #include "controller/live_majority.h"
@@ -173,10 +174,7 @@ Co<Result<LogDirectoryUsage>> describeLogDirectory(Context& context, const Princ
   if (auto allowed = context.authorize(principal, security::onCluster(Operation::describe)); !allowed)
     co_return allowed.failure();
   Shard& shard = context.shard();
-  std::vector<kj::Promise<std::vector<replica::Partitions::Usage>>> shards;
-  shards.reserve(shard.count());
-  for (uint32_t index = 0; index < shard.count(); ++index)
-    shards.push_back(shard.call(index, [&partitions = context.partitionsOf(index)] { return partitions.usage(); }));
+  auto shards = onEachShard(context, &Context::partitionsOf, [](auto& partitions) { return partitions.usage(); });
   const std::string& path = context.logDirectory();
   const auto space =
       co_await shard.run(Pool::background, [&files = shard.files(), path = path] { return files.space(path); });
@@ -197,10 +195,7 @@ Co<Result<DiskSummary>> summarizeDisk(Context& context, const Principal& princip
   if (auto allowed = context.authorize(principal, security::onCluster(Operation::describe)); !allowed)
     co_return allowed.failure();
   Shard& shard = context.shard();
-  std::vector<kj::Promise<replica::Partitions::Counts>> shards;
-  shards.reserve(shard.count());
-  for (uint32_t index = 0; index < shard.count(); ++index)
-    shards.push_back(shard.call(index, [&partitions = context.partitionsOf(index)] { return partitions.counts(); }));
+  auto shards = onEachShard(context, &Context::partitionsOf, [](auto& partitions) { return partitions.counts(); });
   // A compaction can occupy the background pool for minutes.
   auto measure = [&files = shard.files(), path = context.logDirectory()] { return files.space(path); };
   DiskSummary summary;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "admin/lookup.h"
 #include "controller/dynamic_config.h"
 #include "coordinator/group_coordinator.h"
 #include "coordinator/transaction_coordinator.h"
@@ -87,11 +88,7 @@ int32_t Context::brokersToBe() const {
 }
 
 Co<void> Context::whenOpened() {
-  std::vector<kj::Promise<void>> shards;
-  shards.reserve(shard_.count());
-  for (uint32_t shard = 0; shard < shard_.count(); ++shard) {
-    shards.push_back(shard_.call(shard, [&partitions = partitionsOf(shard)] { return partitions.whenOpened(); }));
-  }
+  auto shards = onEachShard(*this, &Context::partitionsOf, [](auto& partitions) { return partitions.whenOpened(); });
   kj::Promise<void> late = shard_.after(kOpenedWithin);
   auto deadline = late.fork();
   for (auto& opened : shards) co_await opened.exclusiveJoin(deadline.addBranch());

@@ -3,6 +3,7 @@
 // ask(machine, now, answer, effects) runs as one step of that partition. It may run on another shard, and after the
 // caller has gone, so it must own what it uses. The result is NOT_COORDINATOR if another node leads the partition.
 #pragma once
+#include <functional>
 #include <string_view>
 
 #include "admin/context.h"
@@ -34,6 +35,19 @@ template <class Answered, class Ask>
 kj::Promise<Result<Answered>> atTransaction(Context& context, std::string_view transactionalId, Ask ask) {
   return atKeyOwner<Answered>(context, coordinator::kTransactionsTopic, transactionalId, &Context::transactionsOf,
                               std::move(ask));
+}
+
+// Joins the lists that `ask` gets from the partitions that this shard's coordinator leads.
+template <class List, class Coordinator, class Ask>
+Co<Result<List>> listLed(Coordinator& there, Ask ask) {
+  List all;
+  for (const int32_t partition : there.led()) {
+    auto listed = co_await there.template ask<List>(partition, std::ref(ask));
+    if (!listed && listed.failure().error == Error::notCoordinator) continue;  // it has just moved
+    if (!listed) co_return listed.failure();
+    std::ranges::move(*listed, std::back_inserter(all));
+  }
+  co_return all;
 }
 
 }  // namespace mq::admin

@@ -16,19 +16,6 @@ constexpr int64_t kNoCommittedOffset = -1;
 using ListedGroups = std::vector<wire::ListGroupsResponse::ListedGroup>;
 using QueriedTopic = wire::OffsetFetchRequest::OffsetFetchRequestTopics;
 
-Co<Result<ListedGroups>> listGroupsOfShard(coordinator::GroupCoordinator& there, wire::ListGroupsRequest filter) {
-  ListedGroups all;
-  for (const int32_t partition : there.led()) {
-    auto listed = co_await there.ask<ListedGroups>(
-        partition, [&](coordinator::Groups& groups, const coordinator::Now&, coordinator::Answer<ListedGroups> answer,
-                       coordinator::Effects& effects) { groups.list(filter, std::move(answer), effects); });
-    if (!listed && listed.failure().error == Error::notCoordinator) continue;  // it has just moved
-    if (!listed) co_return listed.failure();
-    std::ranges::move(*listed, std::back_inserter(all));
-  }
-  co_return all;
-}
-
 // The refusal does not name the topic, which the principal may not see.
 Result<void> authorizeAssignedTopics(Context& context, const Principal& principal,
                                      const ConsumerGroupDescription& group) {
@@ -94,12 +81,11 @@ std::string topicNamesOf(const Request& request) {
 }  // namespace
 
 Co<wire::ListGroupsResponse> listGroups(Context& context, const Principal& principal, wire::ListGroupsRequest filter) {
-  std::vector<kj::Promise<Result<ListedGroups>>> shards;
-  shards.reserve(context.shard().count());
-  for (uint32_t shard = 0; shard < context.shard().count(); ++shard) {
-    shards.push_back(context.shard().call(
-        shard, [&there = context.coordinatorOf(shard), filter] { return listGroupsOfShard(there, filter); }));
-  }
+  const auto list = [filter](auto& groups, const auto&, auto answer, auto& effects) {
+    groups.list(filter, std::move(answer), effects);
+  };
+  auto shards =
+      onEachShard(context, &Context::coordinatorOf, [list](auto& there) { return listLed<ListedGroups>(there, list); });
   wire::ListGroupsResponse response;
   for (auto& shard : shards) {
     auto listed = co_await shard;

@@ -48,6 +48,18 @@ auto atOwner(Context& context, const TopicIdPartition& id, Fn fn) {
   return Promise(context.shard().call(owner, [&partitions, fn = std::move(fn)]() mutable { return fn(partitions); }));
 }
 
+// Starts fn(part) on each shard, with that shard's part of the node, and returns the promises.
+template <class Part, class Fn>
+auto onEachShard(Context& context, Part& (Context::*partOf)(uint32_t), Fn fn) {
+  const auto start = [&](uint32_t shard) {
+    return context.shard().call(shard, [&part = (context.*partOf)(shard), fn] { return fn(part); });
+  };
+  std::vector<decltype(start(0))> pending;
+  pending.reserve(context.shard().count());
+  for (uint32_t shard = 0; shard < context.shard().count(); ++shard) pending.push_back(start(shard));
+  return pending;
+}
+
 using metadata::isInternal;
 
 }  // namespace mq::admin

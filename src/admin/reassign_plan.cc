@@ -290,13 +290,11 @@ std::map<int32_t, PlannedLoad> loadsAfter(const Assignment& present, const Assig
 }
 
 void appendPlan(std::string& into, const Assignment& plan) {
-  into += "{\"version\":1,\"partitions\":[";
-  bool first = true;
-  for (const auto& [partition, replicas] : plan) {
-    into += first ? "\n{\"topic\":" : ",\n{\"topic\":";
-    first = false;
-    into += Json(partition.topic).dump(-1, ' ', false, Json::error_handler_t::replace);
-    into += fmt::format(",\"partition\":{},\"replicas\":[{}]}}", partition.partition, fmt::join(replicas, ","));
+  into += R"({"version":1,"partitions":[)";  // with one partition in each line, for editing
+  for (const char* separator = "\n"; const auto& [partition, replicas] : plan) {
+    const nlohmann::ordered_json row = {
+        {"topic", partition.topic}, {"partition", partition.partition}, {"replicas", replicas}};
+    into += std::exchange(separator, ",\n") + row.dump(-1, ' ', false, Json::error_handler_t::replace);
   }
   into += "\n]}\n";
 }

@@ -15,28 +15,12 @@ namespace {
 
 using ListedTransactions = coordinator::Transactions::Listed;
 
-Co<Result<ListedTransactions>> listTransactionsOfShard(coordinator::TransactionCoordinator& there,
-                                                       wire::ListTransactionsRequest filter) {
-  ListedTransactions all;
-  for (const int32_t partition : there.led()) {
-    auto listed = co_await there.ask<ListedTransactions>(
-        partition, [&](coordinator::Transactions& transactions, const coordinator::Now& now,
-                       coordinator::Answer<ListedTransactions> answer,
-                       coordinator::Effects& effects) { transactions.list(filter, now, std::move(answer), effects); });
-    if (!listed && listed.failure().error == Error::notCoordinator) continue;  // it has just moved
-    if (!listed) co_return listed.failure();
-    std::ranges::move(*listed, std::back_inserter(all));
-  }
-  co_return all;
-}
-
 Co<Result<ListedTransactions>> listTransactionsOfNode(Context& context, wire::ListTransactionsRequest filter) {
-  std::vector<kj::Promise<Result<ListedTransactions>>> shards;
-  shards.reserve(context.shard().count());
-  for (uint32_t shard = 0; shard < context.shard().count(); ++shard) {
-    shards.push_back(context.shard().call(
-        shard, [&there = context.transactionsOf(shard), filter] { return listTransactionsOfShard(there, filter); }));
-  }
+  const auto list = [filter](auto& transactions, const auto& now, auto answer, auto& effects) {
+    transactions.list(filter, now, std::move(answer), effects);
+  };
+  auto shards = onEachShard(context, &Context::transactionsOf,
+                            [list](auto& there) { return listLed<ListedTransactions>(there, list); });
   ListedTransactions all;
   for (auto& shard : shards) {
     auto listed = co_await shard;

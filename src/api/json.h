@@ -5,6 +5,6 @@
 namespace mq::api {
 
 using formats::Json, formats::JsonLimits, formats::jsonText, formats::parseJson;
-using formats::nodeList, formats::nodeOrNull, formats::orNull;
+using formats::nodeList, formats::nodeOrNull, formats::nullIfEmpty, formats::nullIfNegative, formats::orNull;
 
 }  // namespace mq::api

@@ -4,7 +4,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <charconv>
 #include <cstdio>
 
 #include <kj/exception.h>
@@ -142,9 +141,8 @@ std::string Arguments::text(std::string_view flag, std::string_view otherwise) c
 std::optional<int64_t> Arguments::number(std::string_view flag, int64_t low, int64_t high) const {
   auto given = text(flag);
   if (!given) return std::nullopt;
-  int64_t value = 0;
-  auto [end, error] = std::from_chars(given->data(), given->data() + given->size(), value);
-  if (error != std::errc() || end != given->data() + given->size() || value < low || value > high) {
+  const auto value = integerOf(*given);
+  if (!value || *value < low || *value > high) {
     fail(exitUsage, "--{} takes a whole number from {} to {}, not {}", flag, low, high, quoteShort(*given));
   }
   return value;

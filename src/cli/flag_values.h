@@ -4,6 +4,7 @@
 #include <charconv>
 #include <chrono>
 #include <initializer_list>
+#include <utility>
 
 #include "cli/command.h"
 
@@ -39,6 +40,13 @@ inline std::optional<int64_t> integerOf(std::string_view text) {
   int64_t value = 0;
   auto [end, error] = std::from_chars(text.begin(), text.end(), value);
   return error == std::errc() && end == text.end() ? std::optional(value) : std::nullopt;
+}
+
+// From 0 to the largest T.
+template <class T>
+std::optional<T> naturalOf(std::string_view text) {
+  const int64_t value = integerOf(text).value_or(-1);
+  return value >= 0 && std::in_range<T>(value) ? std::optional(static_cast<T>(value)) : std::nullopt;
 }
 
 }  // namespace mq::cli

@@ -62,6 +62,8 @@ class Table {
 std::vector<Flag> withTableFlags(std::vector<Flag> own);  // --format, -J, --no-headers
 void settleTableFlags(Arguments& arguments);              // checks them, and makes -J and --format json the same
 bool isForPeople(const Arguments& arguments);             // whether other lines may stand around the table
+inline std::string numberCell(int64_t number) { return number < 0 ? "-" : std::to_string(number); }
+std::string bytesCell(const Arguments& arguments, int64_t bytes);  // the same, but with a unit for people
 // The value of a flag that limits the rows. Without the flag only the text format is limited, to `textDefault`.
 size_t rowLimit(const Arguments& arguments, std::string_view flag, size_t textDefault);
 

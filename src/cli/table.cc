@@ -129,6 +129,10 @@ bool isForPeople(const Arguments& arguments) {
   return arguments.text("format") == "text" && !arguments.has("no-headers");
 }
 
+std::string bytesCell(const Arguments& arguments, int64_t bytes) {
+  return bytes >= 0 && isForPeople(arguments) ? humanBytes(static_cast<uint64_t>(bytes)) : numberCell(bytes);
+}
+
 size_t rowLimit(const Arguments& arguments, std::string_view flag, size_t textDefault) {
   if (auto given = arguments.number(flag, 1, INT32_MAX)) return static_cast<size_t>(*given);
   return arguments.text("format") == "text" ? textDefault : SIZE_MAX;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/wording.h"
 #include "coordinator/record_encoding.h"
 #include "wire/consumer_group_member_metadata_key.h"
 #include "wire/consumer_group_metadata_key.h"
@@ -98,7 +99,7 @@ LogRecord groupTombstone(std::string_view group) { return {groupKeyOf(group), st
 Result<GroupRecordKey> readGroupKey(Bytes key) {
   ByteReader reader(key);
   int16_t type = reader.int16();
-  if (!reader.ok()) return failure(Error::invalidRecord, "the record key has only {} bytes", key.size());
+  if (!reader.ok()) return failure(Error::invalidRecord, "the record key has only {}", counted(key.size(), "byte"));
   switch (type) {
     case wire::LegacyOffsetCommitKey::kRecordType:  // the same fields
     case wire::OffsetCommitKey::kRecordType: {

@@ -30,6 +30,8 @@ template <class T>
 Json orNull(const std::optional<T>& value) {
   return value ? Json(*value) : Json();
 }
+inline Json nullIfEmpty(std::string_view text) { return text.empty() ? Json() : Json(text); }
+inline Json nullIfNegative(int64_t number) { return number < 0 ? Json() : Json(number); }
 Json nodeOrNull(NodeId node);  // null for kNoNode
 Json nodeList(const std::vector<NodeId>& nodes);
 

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/wording.h"
 #include "record/records.h"
 #include "storage/batch_verdict.h"
 #include "storage/batch_walk.h"
@@ -88,7 +89,8 @@ LogFileSummary LogReader::readLog(const LogFileName& file, const std::function<v
     Bytes header = window.at(position, std::min<uint64_t>(Layout::kHeaderBytes, left), 64 << 10);
     Verdict verdict = judgeStart(header, left);
     if (!verdict) {
-      problem(file, position, fmt::format("{} bytes after the last complete batch: {}", left, verdict.problem));
+      problem(file, position,
+              fmt::format("{} after the last complete batch: {}", counted(left, "byte"), verdict.problem));
       summary.trailingBytes = left;
       break;
     }

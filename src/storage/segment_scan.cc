@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/crc32c.h"
+#include "base/wording.h"
 #include "record/records.h"
 #include "storage/batch_verdict.h"
 #include "storage/batch_walk.h"
@@ -158,7 +159,8 @@ IndexCounts complete(FileSystem& system, const std::string& directory, const Seg
 }  // namespace
 
 Verdict judgeStart(Bytes header, uint64_t left) {
-  if (allZero(header)) return {ScanStop::zeros, fmt::format("zeros instead of a batch, {} bytes to the end", left)};
+  if (allZero(header))
+    return {ScanStop::zeros, fmt::format("zeros instead of a batch, {} to the end", counted(left, "byte"))};
   auto next = record::peekBatch(header);
   switch (next.kind) {
     case record::NextBatch::Kind::whole:
@@ -167,7 +169,7 @@ Verdict judgeStart(Bytes header, uint64_t left) {
               fmt::format("a batch of {} bytes, of which only {} are present", next.sizeBytes, left)};
     case record::NextBatch::Kind::torn:
     case record::NextBatch::Kind::end:
-      return {ScanStop::tornTail, fmt::format("{} bytes are less than a batch header", left)};
+      return {ScanStop::tornTail, fmt::format("{} less than a batch header", counted(left, "byte is", "bytes are"))};
     case record::NextBatch::Kind::bad: break;
   }
   bool badMagic = header.size() > Layout::kMagic && static_cast<int8_t>(header[Layout::kMagic]) != record::kMagic;

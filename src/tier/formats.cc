@@ -4,6 +4,7 @@
 #include <map>
 
 #include "base/crc32c.h"
+#include "base/wording.h"
 #include "record/batch.h"
 
 namespace mq::tier {
@@ -159,7 +160,7 @@ Result<Bytes> openEnvelope(std::string_view magic, Bytes object) {
   const std::string_view found = in.text(magic.size());
   const int16_t version = in.int16();
   const uint32_t crc = in.uint32();
-  if (!in.ok()) return failure(Error::corruptMessage, "it has only {} bytes", object.size());
+  if (!in.ok()) return failure(Error::corruptMessage, "it has only {}", counted(object.size(), "byte"));
   if (found != magic) return failure(Error::corruptMessage, "it does not begin with {}", magic);
   if (version != kFormatVersion) {
     return failure(Error::unsupportedVersion, "it has format {}, and this mq reads format {}", version, kFormatVersion);

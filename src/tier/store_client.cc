@@ -4,6 +4,8 @@
 
 #include <kj/debug.h>
 
+#include "base/wording.h"
+
 namespace mq::tier {
 namespace {
 
@@ -109,7 +111,8 @@ Co<Result<Buffer>> StoreClient::get(std::string key, uint64_t position, size_t l
   if (!reply) co_return reply.failure();
   metrics_.tierDownloadedBytes.add(reply->bytes.size());
   if (reply->bytes.size() != length) {
-    co_return damaged(key, fmt::format("it has {} bytes, not {} or more", reply->objectSize, position + length));
+    co_return damaged(key,
+                      fmt::format("it has {}, not {} or more", counted(reply->objectSize, "byte"), position + length));
   }
   co_return std::move(reply->bytes);
 }

@@ -5,6 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "base/wording.h"
 #include "wire/codec.h"
 
 namespace mq::wire {
@@ -83,7 +84,7 @@ class Printer {
       case Type::records: {
         auto& blob = *static_cast<const Blob*>(value);
         if (blob.isExternal())
-          text(fmt::format("{} bytes", blob.size()));
+          text(counted(blob.size(), "byte"));
         else
           hex(blob.view());
         break;

@@ -1,6 +1,7 @@
 #include "wire/framing.h"
 
 #include "base/check.h"
+#include "base/wording.h"
 #include "wire/api.h"
 #include "wire/response_header.h"
 
@@ -11,7 +12,8 @@ Result<RequestHeader> decodeRequestHeader(ByteReader& from) {
   int16_t key = ahead.int16();
   int16_t version = ahead.int16();
   if (!ahead.ok())
-    return failure(Error::invalidRequest, "the request has only {} bytes, too few for a header", from.left());
+    return failure(Error::invalidRequest, "the request has only {}, too few for a header",
+                   counted(from.left(), "byte"));
   const Api* api = findApi(key);
   if (!api) return failure(Error::unsupportedVersion, "unknown API key {}", key);
   return decode<RequestHeader>(from, api->requestHeaderVersion(version));

@@ -2,6 +2,7 @@
 #include <cstring>
 #include <optional>
 
+#include "base/wording.h"
 #include "wire/codec.h"
 #include "wire/text.h"
 
@@ -107,7 +108,7 @@ Reader::Prefix Reader::prefix(const Field& field, bool compact, bool wide, size_
   }
   count = static_cast<size_t>(said);
   if (count > in_.left() / bytesEach) {
-    fail(fmt::format("the length is {}, but only {} bytes remain", count, in_.left()));
+    fail(fmt::format("the length is {}, but only {}", count, counted(in_.left(), "byte remains", "bytes remain")));
     return Prefix::bad;
   }
   return Prefix::present;
@@ -218,7 +219,8 @@ bool Reader::tags(const Structure& structure, uint8_t* object) {
     uint32_t size = in_.unsignedVarint();
     if (!in_.ok()) return fail("the message is truncated in its tagged fields");
     if (size > in_.left()) {
-      return fail(fmt::format("tag {} has length {}, but only {} bytes remain", tag, size, in_.left()));
+      return fail(fmt::format("tag {} has length {}, but only {}", tag, size,
+                              counted(in_.left(), "byte remains", "bytes remain")));
     }
     Bytes bytes = in_.bytes(size);
     const Field* known = nullptr;

@@ -54,7 +54,7 @@ Json listenerRows(const metadata::Broker& broker) {
     const auto protocol = static_cast<size_t>(listener.securityProtocol);
     Json& row = rows.emplace_back(Json::object());
     row["name"] = listener.name;
-    row["host"] = listener.host.empty() ? Json() : Json(listener.host);
+    row["host"] = nullIfEmpty(listener.host);
     row["port"] = listener.port;
     row["protocol"] = protocol < std::size(kProtocols) ? kProtocols[protocol] : "UNKNOWN";
   }

@@ -65,7 +65,7 @@ Json quorumMember(const controller::QuorumState& quorum, const controller::Quoru
   row["role"] = member.id == quorum.leader ? "leader" : role;
   row["lag"] = member.logEnd < 0 ? Json() : Json(std::max<int64_t>(0, quorum.highWatermark - member.logEnd));
   row["directory"] = member.directory.toString();
-  row["last_contact_ms"] = member.lastFetch.value() < 0 ? Json() : Json(member.lastFetch.value());
+  row["last_contact_ms"] = nullIfNegative(member.lastFetch.value());
   return row;
 }
 

@@ -129,7 +129,7 @@ Reply listGroupOffsets(Call& call) {
     item["topic"] = *topic;
     item["partition"] = stored->partitionIndex;
     item["offset"] = stored->committedOffset;
-    item["leader_epoch"] = stored->committedLeaderEpoch < 0 ? Json() : Json(stored->committedLeaderEpoch);
+    item["leader_epoch"] = nullIfNegative(stored->committedLeaderEpoch);
     item["metadata"] = stored->metadata.value_or("");
   }
   co_return std::move(result);

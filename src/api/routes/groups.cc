@@ -198,7 +198,7 @@ Reply describeOneGroup(Call& call) {
   if (!view) co_return view.failure();
   const coordinator::GroupStatus& status = view->status;
   Json result = groupHeadJson(status, view->lags(), call.context.node());
-  result["protocol"] = status.protocol.empty() ? Json() : Json(status.protocol);
+  result["protocol"] = nullIfEmpty(status.protocol);
   result["generation"] = status.generation;
   Json members = Json::array();
   for (const MemberStatus& member : status.members) members.push_back(groupMemberJson(member, status.now));
@@ -286,7 +286,7 @@ Reply listGroupLag(Call& call) {
     item["lag"] = orNull(lag.records);
     item["lag_seconds"] = secondsOrNull(lag.ms);
     item["member"] = owner == owners.end() ? Json() : Json(owner->second->instance.value_or(owner->second->id));
-    item["problem"] = lag.problem.empty() ? Json() : Json(lag.problem);
+    item["problem"] = nullIfEmpty(lag.problem);
   }
   result["unavailable_brokers"] = nodeList(view->reading.unavailableBrokers);
   co_return std::move(result);

@@ -1,4 +1,5 @@
 // Elects and moves the leaders of partitions, and lists the busiest ones.
+#include "admin/lookup.h"
 #include "admin/plans/hot_leaders.h"
 #include "admin/preview.h"
 #include "admin/reassignments.h"
@@ -93,12 +94,8 @@ Json trafficRows(const std::vector<admin::PartitionTraffic>& busy) {
 // Leaves the access check to its caller.
 Reply answerTraffic(Call& call) {
   using Usage = replica::Partitions::Usage;
-  Shard& shard = call.context.shard();
-  std::vector<kj::Promise<std::vector<Usage>>> pending;
-  pending.reserve(shard.count());
-  for (uint32_t index = 0; index < shard.count(); ++index)
-    pending.push_back(
-        shard.call(index, [&partitions = call.context.partitionsOf(index)] { return partitions.usage(); }));
+  auto pending = admin::onEachShard(call.context, &admin::Context::partitionsOf,
+                                    [](auto& partitions) { return partitions.usage(); });
   std::vector<admin::PartitionTraffic> busy;
   for (auto& ofShard : pending) {
     std::vector<Usage> replicas = co_await ofShard;

@@ -25,7 +25,7 @@ Reply answerPlugins(Call& call) {
     row["calls"] = info.stats.calls;
     row["failures"] = info.stats.failures;
     row["hung_calls"] = info.stats.hung;
-    row["last_error"] = info.stats.lastError.empty() ? Json() : Json(info.stats.lastError);
+    row["last_error"] = nullIfEmpty(info.stats.lastError);
   }
   co_return std::move(result);
 }

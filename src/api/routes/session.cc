@@ -56,7 +56,7 @@ Co<Json> sessionCluster(admin::Context& context) {
   const std::vector<metrics::Condition> conditions = co_await context.conditions();
   const std::string& name = context.settings().clusterName;
   co_return Json{{"id", context.image().clusterId().toString()},
-                 {"name", name.empty() ? Json() : Json(name)},
+                 {"name", nullIfEmpty(name)},
                  {"metadata_current", std::ranges::count(conditions, "no-quorum", &metrics::Condition::name) == 0}};
 }
 

@@ -62,7 +62,7 @@ Json settingLayers(const config::Entry& entry) {
     layer["key"] = synonym.name;
     layer["value"] = entry.secret ? Json() : Json(synonym.value);
     layer["source"] = config::nameOf(synonym.source);
-    layer["where"] = synonym.where.empty() ? Json() : Json(synonym.where);
+    layer["where"] = nullIfEmpty(synonym.where);
   }
   return layers;
 }

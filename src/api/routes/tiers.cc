@@ -28,9 +28,6 @@ Co<Result<wire::TierResponse>> tierAction(Call& call, tier::Action action, wire:
   return admin::performTierAction(call.context, call.principal, std::move(request));
 }
 
-Json unlessNegative(int64_t value) { return value < 0 ? Json() : Json(value); }
-Json unlessEmpty(const std::string& value) { return value.empty() ? Json() : Json(value); }
-
 // --- status
 
 // A blank sorts before every character of a topic's name.
@@ -85,16 +82,16 @@ Json tierStatusRow(const TierRow& status) {
   Json row = Json::object();
   row["topic"] = status.topic;
   row["partition"] = status.partition;
-  row["leader"] = unlessNegative(status.leader);
+  row["leader"] = nullIfNegative(status.leader);
   row["start"] = status.start;
   row["tiered_end"] = status.tieredEnd;
-  row["local_start"] = unlessNegative(status.localStart);
-  row["end"] = unlessNegative(status.end);
+  row["local_start"] = nullIfNegative(status.localStart);
+  row["end"] = nullIfNegative(status.end);
   row["tiered_bytes"] = status.tieredBytes;
-  row["local_bytes"] = unlessNegative(status.localBytes);
-  row["lag_bytes"] = unlessNegative(status.lagBytes);
+  row["local_bytes"] = nullIfNegative(status.localBytes);
+  row["lag_bytes"] = nullIfNegative(status.lagBytes);
   row["state"] = status.state;
-  row["problem"] = unlessEmpty(status.problem);
+  row["problem"] = nullIfEmpty(status.problem);
   return row;
 }
 
@@ -111,7 +108,7 @@ Reply getTiers(Call& call) {
   std::vector<TierRow> rows(page.begin(), page.end());
   Json unavailable = co_await addLeaderDetails(call, rows);
   for (const TierRow& row : rows) result["items"].push_back(tierStatusRow(row));
-  result["url"] = unlessEmpty(status->url);
+  result["url"] = nullIfEmpty(status->url);
   result["unavailable_brokers"] = std::move(unavailable);
   co_return std::move(result);
 }
@@ -121,10 +118,10 @@ Reply getTiers(Call& call) {
 Json tierObjectRow(const TierObject& object) {
   Json row = Json::object();
   row["key"] = object.key;
-  row["start"] = unlessNegative(object.firstOffset);
-  row["end"] = unlessNegative(object.endOffset);
+  row["start"] = nullIfNegative(object.firstOffset);
+  row["end"] = nullIfNegative(object.endOffset);
   row["bytes"] = object.bytes;
-  row["max_time_ms"] = unlessNegative(object.maxTimestamp);
+  row["max_time_ms"] = nullIfNegative(object.maxTimestamp);
   return row;
 }
 
@@ -151,9 +148,9 @@ Reply getTierVerification(Call& call) {
   for (const TierObject& object : step->objects) {
     Json& row = rows.emplace_back(tierObjectRow(object));
     row["state"] = object.state;
-    row["problem"] = unlessEmpty(object.problem);
+    row["problem"] = nullIfEmpty(object.problem);
   }
-  result["next_from"] = unlessNegative(step->nextOffset);
+  result["next_from"] = nullIfNegative(step->nextOffset);
   co_return std::move(result);
 }
 
@@ -208,7 +205,7 @@ Reply postRecall(Call& call) {
     if (const auto changed = co_await changeSettings(call, resource, changes); !changed) co_return changed.failure();
   }
   co_return Json{{"complete", plan.progress.empty()},
-                 {"progress", unlessEmpty(plan.progress)},
+                 {"progress", nullIfEmpty(plan.progress)},
                  {"tiered_bytes", plan.tieredBytes},
                  {"dry_run", call.isDryRun()}};
 }

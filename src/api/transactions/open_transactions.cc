@@ -14,8 +14,6 @@ namespace {
 constexpr std::string_view kOpenProducersRoute = "transactions.open-producers";
 constexpr std::string_view kOfProducersRoute = "transactions.of-producers";
 
-Json nullIfNegative(int64_t number) { return number < 0 ? Json() : Json(number); }
-
 int64_t minusOneIfNull(const Json& json, std::string_view name) {
   return json.at(name).is_null() ? -1 : json.at(name).get<int64_t>();
 }

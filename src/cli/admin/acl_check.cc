@@ -7,6 +7,7 @@
 #include "cli/client/acl_admin.h"
 #include "cli/client/config_admin.h"
 #include "cli/commands.h"
+#include "cli/flag_values.h"
 #include "cli/json_output.h"
 #include "cli/output.h"
 #include "security/acl/acl_advice.h"
@@ -25,11 +26,8 @@ void readAccessPolicy(Client& client, security::AccessPolicy& policy) try {
   if (brokers.empty()) fail(exitFailed, "no broker is online");
   const std::optional<std::string> superUsers = brokerSetting(client, brokers.front().nodeId, "super.users");
   if (!superUsers) printNote("the broker does not show super.users, so only ACLs are considered");
-  const std::string list = superUsers.value_or("");
-  for (size_t begin = 0, end = 0; begin < list.size(); begin = end + 1) {
-    end = std::min(list.find(';', begin), list.size());
-    policy.superUsers.emplace_back(trimBlanks(std::string_view(list).substr(begin, end - begin)));
-  }
+  for (const std::string& user : splitAt(superUsers.value_or(""), ';'))
+    policy.superUsers.emplace_back(trimBlanks(user));
   policy.allowEveryoneIfNoAcl =
       brokerSetting(client, brokers.front().nodeId, "allow.everyone.if.no.acl.found") == "true";
 } catch (const CommandError& error) {

@@ -98,9 +98,7 @@ int runDisks(const Arguments& arguments) {
     ids = {nodeIdOf(arguments)};
   else
     for (const auto& broker : client.brokers().brokers) ids.insert(broker.nodeId);
-  auto size = [&](int64_t bytes) {
-    return bytes < 0 ? "?" : isForPeople(arguments) ? humanBytes(static_cast<uint64_t>(bytes)) : std::to_string(bytes);
-  };
+  auto size = [&](int64_t bytes) { return bytes < 0 ? "?" : bytesCell(arguments, bytes); };
   Table table({"BROKER", "DIRECTORY", "STATE", "REPLICAS", "SIZE", "FREE", "TOTAL"},
               {true, false, false, true, true, true, true});
   for (int32_t id : ids) {

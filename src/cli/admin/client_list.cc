@@ -14,7 +14,7 @@ namespace {
 OutputJson pageOfClients(Client& client, const std::string& after) {
   using Request = wire::ExplainRequest;
   wire::ExplainResponse response{.errorCode = Error::invalidRequest};
-  if (client.versionOf(Request::kApiKey, Request::kVersionMin, Request::kVersionMax) >= 0)
+  if (client.versionOf<Request>() >= 0)
     response = callDuringFailover(client, Request{.subject = "clients", .name = after});
   if (response.errorCode == Error::invalidRequest)
     fail(exitFailed, "{} cannot list clients: it is another kind of broker, or an older version", client.where());

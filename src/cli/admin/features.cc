@@ -1,6 +1,5 @@
 // `mq cluster features`, `mq cluster finalize`: what the cluster may be told to do otherwise, which level of it is in
 // force, and which levels each broker knows.
-#include <charconv>
 #include <map>
 #include <set>
 
@@ -8,6 +7,7 @@
 #include "cli/client/admin.h"
 #include "cli/client/failover.h"
 #include "cli/commands.h"
+#include "cli/flag_values.h"
 #include "cli/output.h"
 #include "wire/api_versions_request.h"
 #include "wire/api_versions_response.h"
@@ -26,8 +26,7 @@ wire::ApiVersionsResponse versionsOf(Client& client, int32_t broker) {
   request.clientSoftwareName = "mq";
   request.clientSoftwareVersion = "features";
   auto answer = client.call(request, broker);
-  if (answer.errorCode != Error::none)
-    fail(exitCodeOf(answer.errorCode), "{}: {}", client.where(), describeError(answer.errorCode, std::nullopt));
+  failOnError(client.where(), answer.errorCode);
   return answer;
 }
 
@@ -51,7 +50,6 @@ int runFeatures(const Arguments& arguments) {
       silent.push_back(broker.nodeId);
     }
   }
-  Output out;
   Table table({"FEATURE", "LEVEL", "SUPPORTED"}, {false, true, false});
   for (const auto& [name, row] : rows) {
     std::map<std::pair<int16_t, int16_t>, std::string> ranges;  // with the brokers of each
@@ -66,8 +64,7 @@ int runFeatures(const Arguments& arguments) {
     }
     table.row({name, std::to_string(row.level), text.empty() ? "-" : text});
   }
-  table.print(out, arguments);
-  out.flush();
+  printTable(table, arguments);
   return silent.empty() ? exitDone : exitFailed;
 }
 
@@ -78,14 +75,13 @@ int runFinalize(const Arguments& arguments) {
   std::string wishes;
   for (const std::string& word : arguments.positionals()) {
     auto [name, text] = keyValue(word, "FEATURE=LEVEL");
-    int16_t level = -1;
-    auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), level);
-    if (error != std::errc() || end != text.data() + text.size() || level < 0)
+    const auto level = naturalOf<int16_t>(text);
+    if (!level)
       fail(exitUsage, "{}: invalid feature level {}; see: {}", name, quoteShort(text),
            Client(clientOptions(arguments)).suggest("cluster features"));
     auto& update = request.featureUpdates.emplace_back();
     update.feature = name;
-    update.maxVersionLevel = level;
+    update.maxVersionLevel = *level;
     update.upgradeType = !arguments.has("downgrade") ? kUpgrade : isUnsafe ? kUnsafeDowngrade : kSafeDowngrade;
     wishes += (wishes.empty() ? "" : ", ") + word;
   }

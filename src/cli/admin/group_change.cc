@@ -85,8 +85,7 @@ int runReset(const Arguments& arguments) {
   if (!found && before.empty()) noSuchGroup(client, name);
   if (selections.empty()) {
     for (const auto& [at, stored] : before) {
-      if (selections.empty() || selections.back().topic != at.topic) selections.push_back({at.topic, {}});
-      selections.back().partitions.push_back(at.partition);
+      topicEntry(selections, at.topic).partitions.push_back(at.partition);
     }
   }
   addResetOffsets(client, group, selections, point, wanted);
@@ -111,13 +110,10 @@ int runDelete(const Arguments& arguments) {
     list += fmt::format("{}{}", list.empty() ? "" : ", ", quoteShort(name));
     offsets += stored.size();
   }
+  const std::string what = fmt::format("{} with {}", list, counted(offsets, "offset"));
+  if (arguments.has("dry-run")) return printLine("would delete " + what);
+  confirm(arguments, fmt::format("delete {}?", what));
   Output out;
-  if (arguments.has("dry-run")) {
-    out.line("would delete {} with {}", list, counted(offsets, "offset"));
-    out.flush();
-    return exitDone;
-  }
-  confirm(arguments, fmt::format("delete {} with {}?", list, counted(offsets, "offset")));
   Outcome outcome;
   for (const std::string& name : arguments.positionals()) {
     auto response = client.callCoordinator(name, wire::DeleteGroupsRequest{.groupsNames = {name}}, [](auto& answer) {
@@ -180,8 +176,7 @@ int runDeleteOffsets(const Arguments& arguments) {
   wire::OffsetDeleteRequest request;
   request.groupId = words[0];
   for (const auto& [at, offset] : wanted) {
-    if (request.topics.empty() || request.topics.back().name != at.topic) request.topics.emplace_back().name = at.topic;
-    request.topics.back().partitions.emplace_back().partitionIndex = at.partition;
+    topicEntry(request.topics, at.topic).partitions.emplace_back().partitionIndex = at.partition;
   }
   auto response = client.callCoordinator(words[0], request, [](const auto& answer) { return answer.errorCode; });
   if (response.errorCode == Error::groupIdNotFound && storedOffsets(client, words[0]).empty()) {

@@ -93,9 +93,7 @@ int runHot(const Arguments& arguments) {
       addTraffic(client, broker.nodeId, all);
   });
   const int64_t sum = admin::keepBusiest(all, top);
-  auto rate = [&](int64_t bytes) {
-    return isForPeople(arguments) ? humanBytes(static_cast<uint64_t>(bytes)) + "/s" : std::to_string(bytes);
-  };
+  auto rate = [&](int64_t bytes) { return bytesCell(arguments, bytes) + (isForPeople(arguments) ? "/s" : ""); };
   Table table({"PARTITION", "BROKER", "IN", "OUT", "PERCENT"}, {false, true, true, true, true});
   for (const Traffic& one : all)
     table.row({fmt::to_string(one.name), std::to_string(one.broker), rate(one.in), rate(one.out),

@@ -179,7 +179,6 @@ int runStat(const Arguments& arguments) {
   auto files = realFileSystem();
   Table table({"PARTITION", "SEGMENTS", "BATCHES", "RECORDS", "SIZE", "START", "END", "NEWEST", "CODECS"},
               {false, true, true, true, true, true, true});
-  auto offset = [](int64_t value) { return value < 0 ? "-" : std::to_string(value); };
   bool damaged = false;
   for (const Place& place : allPlaces(*files, arguments.positionals())) {
     LogReader reader(*files, place.directory);
@@ -194,8 +193,8 @@ int runStat(const Arguments& arguments) {
     }
     damaged |= tellProblems(place, reader);
     table.row({place.name, std::to_string(sum.segments), std::to_string(sum.batches), std::to_string(sum.records),
-               isForPeople(arguments) ? humanBytes(sum.bytes) : std::to_string(sum.bytes), offset(sum.start),
-               offset(sum.end), isoTime(sum.newest), fmt::format("{}", fmt::join(sum.codecs, ","))});
+               bytesCell(arguments, sum.bytes), numberCell(sum.start), numberCell(sum.end), isoTime(sum.newest),
+               fmt::format("{}", fmt::join(sum.codecs, ","))});
   }
   printTable(table, arguments);
   return damaged ? exitUnhealthy : exitDone;

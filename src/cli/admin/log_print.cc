@@ -1,7 +1,6 @@
 #include "cli/admin/log_print.h"
 
-#include <charconv>
-
+#include "cli/flag_values.h"
 #include "cli/formats/json_record.h"
 #include "cli/output.h"
 #include "record/records.h"
@@ -19,11 +18,9 @@ constexpr size_t kFlushBytes = 64 << 10;
 std::optional<DirectoryName> partitionOf(std::string_view directory) {
   size_t dash = directory.rfind('-');
   if (dash == std::string_view::npos || dash == 0) return std::nullopt;
-  std::string_view digits = directory.substr(dash + 1);
-  int32_t partition = 0;
-  auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), partition);
-  if (error != std::errc() || end != digits.data() + digits.size() || partition < 0) return std::nullopt;
-  return DirectoryName{std::string(directory.substr(0, dash)), partition};
+  const auto partition = naturalOf<int32_t>(directory.substr(dash + 1));
+  if (!partition) return std::nullopt;
+  return DirectoryName{std::string(directory.substr(0, dash)), *partition};
 }
 
 std::string_view remedyFor(LogFileKind kind) {

@@ -129,7 +129,6 @@ int listKept(const Arguments& arguments, FileSystem& files) {
   if (!storage::IdentityFile(files, data).exists()) fail(exitNotFound, "{} is not a data directory of mq", data);
   Table table({"PATH", "KIND", "PARTITION", "RECORDS", "FIRST", "LAST", "SIZE"},
               {false, false, false, true, true, true, true});
-  auto offset = [](int64_t value) { return value < 0 ? "-" : std::to_string(value); };
   for (const QuarantineEntry& entry : storage::listQuarantine(files, data)) {
     const std::string path = std::filesystem::path(data) / storage::kQuarantineDirectory / entry.name;
     const bool isPartition = partitionOf(entry.partition).has_value();
@@ -137,8 +136,8 @@ int listKept(const Arguments& arguments, FileSystem& files) {
         isPartition ? KeptSegments(files, path).read(keptLogStart(files, path)) : KeptSegments::Summary();
     const uint64_t bytes = keptBytes(files, path);
     table.row({path, std::string(kKindNames[static_cast<size_t>(entry.kind)]), isPartition ? entry.partition : "-",
-               std::to_string(found.records + found.undecided), offset(found.first), offset(found.last),
-               isForPeople(arguments) ? humanBytes(bytes) : std::to_string(bytes)});
+               std::to_string(found.records + found.undecided), numberCell(found.first), numberCell(found.last),
+               bytesCell(arguments, bytes)});
   }
   return printTable(table, arguments);
 }

@@ -200,9 +200,6 @@ int runStatus(const Arguments& arguments) {
   ClusterView view = viewCluster(client);
   ReplicaSizes sizes(arguments);
   const auto list = [](const Replicas& brokers) { return fmt::format("{}", fmt::join(brokers, ",")); };
-  const auto cell = [&](int64_t bytes) {
-    return bytes < 0 ? "-" : isForPeople(arguments) ? humanBytes(bytes) : std::to_string(bytes);
-  };
   Table table({"PARTITION", "REPLICAS", "ADDING", "REMOVING", "COPIED", "SIZE", "PERCENT"},
               {false, false, false, false, true, true, true});
   for (const auto& topic : moves) {
@@ -211,7 +208,7 @@ int runStatus(const Arguments& arguments) {
       const int64_t copied = sizes.smallest(name, row.addingReplicas);
       const int64_t size = sizes.smallest(name, {view.partitions[name].leader});
       table.row({fmt::to_string(name), list(row.replicas), list(row.addingReplicas), list(row.removingReplicas),
-                 cell(copied), cell(size),
+                 bytesCell(arguments, copied), bytesCell(arguments, size),
                  copied < 0 || size <= 0 ? "-" : std::to_string(std::min(copied, size) * 100 / size)});
     }
   }

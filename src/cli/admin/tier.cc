@@ -18,11 +18,6 @@ using TierPartition = wire::TierResponse::TierPartition;
 
 constexpr std::chrono::milliseconds kRecallPollInterval{250};
 
-std::string tierNumber(int64_t value) { return value < 0 ? "-" : std::to_string(value); }
-std::string tierBytes(const Arguments& arguments, int64_t bytes) {
-  return bytes >= 0 && isForPeople(arguments) ? humanBytes(static_cast<uint64_t>(bytes)) : tierNumber(bytes);
-}
-
 // Every broker lists the tiered partitions, and adds the details of those that it leads. `topic`: empty for all.
 std::vector<TierPartition> tieredPartitions(Client& client, const std::string& topic) {
   const wire::TierRequest request{.action = std::to_underlying(tier::Action::status), .topic = topic};
@@ -84,10 +79,10 @@ int runTierStatus(const Arguments& arguments) {
   if (!isForPeople(arguments)) head.emplace_back("PROBLEM");
   Table table(head, {false, true, true, true, true, true, true, true, true, true});
   for (const TierPartition& row : rows) {
-    table.row({row.topic, std::to_string(row.partition), tierNumber(row.leader), tierNumber(row.start),
-               tierNumber(row.tieredEnd), tierNumber(row.localStart), tierNumber(row.end),
-               tierBytes(arguments, row.tieredBytes), tierBytes(arguments, row.localBytes),
-               tierBytes(arguments, row.lagBytes), row.state, row.problem});
+    table.row({row.topic, std::to_string(row.partition), numberCell(row.leader), numberCell(row.start),
+               numberCell(row.tieredEnd), numberCell(row.localStart), numberCell(row.end),
+               bytesCell(arguments, row.tieredBytes), bytesCell(arguments, row.localBytes),
+               bytesCell(arguments, row.lagBytes), row.state, row.problem});
   }
   if (rows.empty() && isForPeople(arguments)) {
     complain("no topic is tiered; see: mq help tiering");
@@ -112,8 +107,8 @@ int runTierList(const Arguments& arguments) {
     progress.show("listing " + name);
     const auto listed = tiers.require(tier::Action::list, {.topic = row.topic, .partition = row.partition}, name);
     for (const auto& object : listed.objects) {
-      table.row({row.topic, std::to_string(row.partition), tierNumber(object.firstOffset), tierNumber(object.endOffset),
-                 tierBytes(arguments, object.bytes), isoTime(object.maxTimestamp), object.key});
+      table.row({row.topic, std::to_string(row.partition), numberCell(object.firstOffset), numberCell(object.endOffset),
+                 bytesCell(arguments, object.bytes), isoTime(object.maxTimestamp), object.key});
     }
   }
   progress.clear();
@@ -151,7 +146,7 @@ int runTierVerify(const Arguments& arguments) {
     const auto count = [&](std::string_view state) {
       return std::to_string(std::ranges::count_if(states, [&](const auto& item) { return item.second == state; }));
     };
-    table.row({row.topic, std::to_string(row.partition), std::to_string(states.size()), tierBytes(arguments, bytes),
+    table.row({row.topic, std::to_string(row.partition), std::to_string(states.size()), bytesCell(arguments, bytes),
                count(tier::kObjectMissing), count(tier::kObjectDamaged)});
   }
   progress.clear();
@@ -193,7 +188,7 @@ int runTierGc(const Arguments& arguments) {
     printNote("deleted {} ({})", counted(objects.size(), "object"), bytesOf(objects));
   }
   Table table({"KEY", "BYTES", "REASON"}, {false, true});
-  for (const auto& object : objects) table.row({object.key, tierBytes(arguments, object.bytes), object.state});
+  for (const auto& object : objects) table.row({object.key, bytesCell(arguments, object.bytes), object.state});
   return objects.empty() && isForPeople(arguments) ? exitDone : printTable(table, arguments);
 }
 

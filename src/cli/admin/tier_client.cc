@@ -19,8 +19,7 @@ ClientOptions patientOptions(const Arguments& arguments) {
 }  // namespace
 
 void requireTierSupport(Client& client, int32_t broker) {
-  using Request = wire::TierRequest;
-  if (client.versionOf(Request::kApiKey, Request::kVersionMin, Request::kVersionMax, broker) >= 0) return;
+  if (client.versionOf<wire::TierRequest>(broker) >= 0) return;
   fail(exitFailed, "{} does not support mq tier: it is an older mq or another kind of broker", client.where());
 }
 

@@ -298,7 +298,7 @@ class Restore {
       for (const auto& row : topic.result.partitions) {
         const auto bytes = static_cast<uint64_t>(row.tieredBytes);
         table.row({row.topic, std::to_string(row.partition), std::to_string(row.start), std::to_string(row.tieredEnd),
-                   isForPeople(arguments_) ? humanBytes(bytes) : std::to_string(bytes), isoTime(row.maxTimestamp)});
+                   bytesCell(arguments_, bytes), isoTime(row.maxTimestamp)});
       }
     }
     printTable(table, arguments_);

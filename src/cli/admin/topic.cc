@@ -210,8 +210,7 @@ int runDelete(const Arguments& arguments) {
   }
   if (list.empty()) return outcome.exitCode();
   if (arguments.has("dry-run")) {
-    out.line("would delete {}", list);
-    out.flush();
+    printLine("would delete " + list);
     return outcome.exitCode();
   }
   confirm(arguments, fmt::format("delete {} and all records?", list));
@@ -238,16 +237,13 @@ int runOffsets(const Arguments& arguments) {
     head.push_back("AT");
   }
   Table table(head, {true, true, true, true, true});
-  Output out;
   for (int32_t partition : partitions) {
     std::vector<std::string> row = {std::to_string(partition), std::to_string(start[partition]),
                                     std::to_string(end[partition]), std::to_string(end[partition] - start[partition])};
     if (!at.empty()) row.push_back(std::to_string(at[partition].from));
     table.row(row);
   }
-  table.print(out, arguments);
-  out.flush();
-  return exitDone;
+  return printTable(table, arguments);
 }
 
 const Positional kTopic = {.name = "TOPIC", .help = "the topic name"};

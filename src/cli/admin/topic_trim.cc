@@ -109,10 +109,9 @@ int trim(const Arguments& arguments, const OffsetPoint& point) {
     confirm(arguments, fmt::format("permanently delete {}?", what));
     wanted = deleteRecords(client, topic, wanted, outcome);
   }
-  const auto cell = [](int64_t offset) { return offset < 0 ? "-" : std::to_string(offset); };
   Table table({"PARTITION", "OLD START", "NEW START"}, {true, true, true});
   for (auto [partition, start] : wanted)
-    table.row({cell(partition), cell(plan.partitions.at(partition).before), cell(start)});
+    table.row({numberCell(partition), numberCell(plan.partitions.at(partition).before), numberCell(start)});
   if (!wanted.empty()) printTable(table, arguments);
   return outcome.exitCode();
 }

@@ -15,8 +15,6 @@ std::string ageText(int64_t since, int64_t now) {
   return since < 0 ? "-" : humanDuration(static_cast<uint64_t>(std::max<int64_t>(now - since, 0)));
 }
 
-std::string orDash(int64_t number) { return number < 0 ? "-" : std::to_string(number); }
-
 std::vector<TopicSelection> selectionsOf(const Arguments& arguments) {
   std::vector<TopicSelection> selections;
   for (const std::string& word : arguments.positionals()) selections.push_back(parseSelection(word, "TOPIC"));
@@ -95,8 +93,8 @@ int runProducers(const Arguments& arguments) {
     const auto& state = producer.state;
     if (arguments.has("open") && !producer.isOpen()) continue;
     table.row({producer.at.topic, std::to_string(producer.at.partition), std::to_string(state.producerId),
-               std::to_string(state.producerEpoch), orDash(state.lastSequence), ageText(state.lastTimestamp, now),
-               orDash(state.currentTxnStartOffset)},
+               std::to_string(state.producerEpoch), numberCell(state.lastSequence), ageText(state.lastTimestamp, now),
+               numberCell(state.currentTxnStartOffset)},
               jsonLine(producerJson(producer, {{"lastSequence", nullIfNegative(state.lastSequence)},
                                                {"coordinatorEpoch", nullIfNegative(state.coordinatorEpoch)}})));
   }

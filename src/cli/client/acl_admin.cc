@@ -42,7 +42,8 @@ AclList changeAclsInBatches(AclList acls, metadata::AclPermission first, Outcome
     left = left.subspan(batch.size());
     const auto results = send(batch);
     if (results.size() != batch.size())
-      fail(exitFailed, "the broker returned {} results for {} ACLs", results.size(), batch.size());
+      fail(exitFailed, "the broker returned {} for {}", counted(results.size(), "result"),
+           counted(batch.size(), "ACL"));
     for (size_t i = 0; i < batch.size(); ++i) {
       const Error error = results[i].errorCode;
       if (error == Error::none) changed.push_back(batch[i]);

@@ -144,6 +144,19 @@ class Client {
   Connection* current_ = nullptr;
 };
 
+// The entry of a topic in a request that is filled in the order of its partitions. It is appended if it is new.
+template <class Topic>
+Topic& topicEntry(std::vector<Topic>& topics, const std::string& name) {
+  const auto nameIn = [](auto& entry) -> std::string& {
+    if constexpr (requires { entry.name; })
+      return entry.name;
+    else
+      return entry.topic;
+  };
+  if (topics.empty() || nameIn(topics.back()) != name) nameIn(topics.emplace_back()) = name;
+  return topics.back();
+}
+
 // The broker's words, or else ours, with Kafka's name and code.
 std::string describeError(Error error, const std::optional<std::string>& message);
 // Unless it is none: ends the command with "WHAT: " and that, and with the exit code of the error.

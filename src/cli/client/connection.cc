@@ -253,7 +253,7 @@ Bytes Connection::exchange(int16_t key, int16_t version, Bytes body) {
   header.correlationId = ++correlation_;
   header.clientId = options_.clientId;
   if (options_.showsRequests)
-    complain(fmt::format("{}: {} v{}, {} bytes", address_, wire::findApi(key)->name, version, body.size()));
+    complain(fmt::format("{}: {} v{}, {}", address_, wire::findApi(key)->name, version, counted(body.size(), "byte")));
   Buffer frame(4);
   auto encoded = wire::encodeRequestHeader(header, frame);
   if (!encoded) fail(exitFailed, "{}", encoded.failure().message);

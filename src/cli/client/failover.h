@@ -37,6 +37,7 @@ auto callController(Client& client, const Request& request, bool& isRepeated) {
   bool wasSent = false;
   client.brokers();  // unreachable bootstrap brokers fail at once
   return retryDuringFailover(client, [&] {
+    if (wasSent) client.brokers();  // another one may be the controller now
     try {
       client.versions(Client::kController);  // connects
     } catch (const TransientError&) {

@@ -1,12 +1,12 @@
 #include "cli/client/group_admin.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include "admin/group_members.h"
 #include "admin/plans/offsets.h"
 #include "base/escape.h"
 #include "cli/client/failover.h"
+#include "cli/flag_values.h"
 #include "cli/json_output.h"
 #include "formats/json_error.h"
 #include "wire/consumer_group_describe_request.h"
@@ -32,6 +32,8 @@ constexpr int16_t kNotFoundFrom = 6;           // DescribeGroups; before, a grou
 constexpr int16_t kFetchNamesLast = 9;         // OffsetFetch and OffsetCommit: from 10 on topics have ids
 constexpr int16_t kFetchGroupsFrom = 8;        // OffsetFetch
 constexpr size_t kCommitPartitionsMax = 5000;  // in one request
+
+constexpr auto kErrorOfGroup = [](auto& all) { return all.groups.empty() ? Error::none : all.groups[0].errorCode; };
 
 GroupView classicView(const std::string& name, wire::DescribeGroupsResponse::DescribedGroup&& told) {
   GroupView view{.name = name, .state = told.groupState, .type = "classic", .protocol = told.protocolData};
@@ -91,17 +93,13 @@ void addAssigned(Client& client, const wire::StreamsGroupDescribeResponse::Descr
 template <class Request>
 std::optional<GroupView> findGroupOfType(Client& client, const std::string& name, const char* type, bool withHistory) {
   int32_t coordinator = client.coordinatorOf(name);
-  if (client.versionOf(Request::kApiKey, Request::kVersionMin, Request::kVersionMax, coordinator) < 0)
-    return std::nullopt;
-  auto response = client.callCoordinator(
-      name, Request{.groupIds = {name}, .includeHistory = withHistory},
-      [](const auto& answer) { return answer.groups.empty() ? Error::none : answer.groups[0].errorCode; });
+  if (client.versionOf<Request>(coordinator) < 0) return std::nullopt;
+  auto response =
+      client.callCoordinator(name, Request{.groupIds = {name}, .includeHistory = withHistory}, kErrorOfGroup);
   if (response.groups.empty()) return std::nullopt;
   const auto& told = response.groups[0];
   if (told.errorCode == Error::groupIdNotFound || told.errorCode == Error::unsupportedVersion) return std::nullopt;
-  if (told.errorCode != Error::none)
-    fail(exitCodeOf(told.errorCode), "group {}: {}", quoteShort(name),
-         describeError(told.errorCode, told.errorMessage));
+  failOnError("group " + quoteShort(name), told.errorCode, told.errorMessage);
   GroupView view{
       .name = name, .state = told.groupState, .type = type, .protocol = std::optional(told.assignorName).value_or("")};
   view.coordinator = coordinator;
@@ -159,11 +157,9 @@ std::optional<GroupView> findGroup(Client& client, const std::string& name, bool
   using Request = wire::DescribeGroupsRequest;
   Request request{.groups = {name}};
   int32_t coordinator = client.coordinatorOf(name);
-  int16_t version = client.versionOf(Request::kApiKey, Request::kVersionMin, Request::kVersionMax, coordinator);
+  int16_t version = client.versionOf<Request>(coordinator);
   request.includeHistory = withHistory && version >= 5;
-  auto response = client.callCoordinator(name, request, [](const auto& answer) {
-    return answer.groups.empty() ? Error::none : answer.groups[0].errorCode;
-  });
+  auto response = client.callCoordinator(name, request, kErrorOfGroup);
   if (response.groups.empty()) return std::nullopt;
   auto& told = response.groups[0];
   bool isThere = version >= kNotFoundFrom ? told.errorCode != Error::groupIdNotFound : told.groupState != "Dead";
@@ -173,10 +169,8 @@ std::optional<GroupView> findGroup(Client& client, const std::string& name, bool
     if (!view) view = findGroupOfType<wire::StreamsGroupDescribeRequest>(client, name, "streams", withHistory);
     if (!view) view = findGroupOfType<wire::ShareGroupDescribeRequest>(client, name, "share", withHistory);
     if (!view) return std::nullopt;
-  } else if (told.errorCode != Error::none) {
-    fail(exitCodeOf(told.errorCode), "group {}: {}", quoteShort(name),
-         describeError(told.errorCode, told.errorMessage));
   } else {
+    failOnError("group " + quoteShort(name), told.errorCode, told.errorMessage);
     view = classicView(name, std::move(told));
     view->coordinator = client.coordinatorOf(name);
   }
@@ -216,17 +210,12 @@ StoredOffsets storedOffsets(Client& client, const std::string& group) {
   Error error = response.groups.empty() ? response.errorCode : response.groups[0].errorCode;
   StoredOffsets stored;
   if (error == Error::groupIdNotFound) return stored;
-  if (error != Error::none)
-    fail(exitCodeOf(error), "cannot fetch the offsets of group {}: {}", quoteShort(group),
-         describeError(error, std::nullopt));
+  failOnError("cannot fetch the offsets of group " + quoteShort(group), error);
   auto take = [&](const auto& topics) {
     for (const auto& topic : topics) {
       for (const auto& partition : topic.partitions) {
         TopicPartition at{topic.name, partition.partitionIndex};
-        if (partition.errorCode != Error::none) {
-          fail(exitCodeOf(partition.errorCode), "group {}, {}: {}", quoteShort(group), fmt::to_string(at),
-               describeError(partition.errorCode, std::nullopt));
-        }
+        failOnError(fmt::format("group {}, {}", quoteShort(group), at), partition.errorCode);
         if (partition.committedOffset < 0) continue;
         stored[at] = {.offset = partition.committedOffset,
                       .leaderEpoch = partition.committedLeaderEpoch,
@@ -244,9 +233,7 @@ StoredOffsets storeOffsets(Client& client, const std::string& group, const Store
     wire::OffsetCommitRequest request;
     request.groupId = group;
     for (size_t count = 0; at != offsets.end() && count < kCommitPartitionsMax; ++at, ++count) {
-      if (request.topics.empty() || request.topics.back().name != at->first.topic)
-        request.topics.emplace_back().name = at->first.topic;
-      auto& partition = request.topics.back().partitions.emplace_back();
+      auto& partition = topicEntry(request.topics, at->first.topic).partitions.emplace_back();
       partition.partitionIndex = at->first.partition;
       partition.committedOffset = at->second.offset;
       partition.committedLeaderEpoch = at->second.leaderEpoch;
@@ -285,15 +272,12 @@ TopicSelection parseSelection(std::string_view text, std::string_view where) {
   auto refuse = [&] { fail(exitUsage, "{} takes TOPIC or TOPIC:0,3, not {}", where, quoteShort(text)); };
   if (checkedTopicName(selection.topic).empty()) refuse();
   if (colon == std::string_view::npos) return selection;
-  for (std::string_view rest = text.substr(colon + 1);;) {
-    size_t comma = std::min(rest.find(','), rest.size());
-    int32_t partition = -1;
-    auto [end, error] = std::from_chars(rest.data(), rest.data() + comma, partition);
-    if (error != std::errc() || end != rest.data() + comma || partition < 0) refuse();
-    selection.partitions.push_back(partition);
-    if (comma == rest.size()) return selection;
-    rest.remove_prefix(comma + 1);
+  for (const std::string& word : splitAt(text.substr(colon + 1), ',')) {
+    const auto partition = naturalOf<int32_t>(word);
+    if (!partition) refuse();
+    selection.partitions.push_back(*partition);
   }
+  return selection;
 }
 
 std::pair<TopicSelection, std::string> parseTarget(std::string_view text) {

@@ -24,9 +24,7 @@ void listOffsetsOf(Client& client, const ByLeader& leaders, int64_t timestamp, T
     request.replicaId = -1;
     request.timeoutMs = 10'000;
     for (const TopicPartition& at : partitions) {
-      if (request.topics.empty() || request.topics.back().name != at.topic)
-        request.topics.emplace_back().name = at.topic;
-      auto& asked = request.topics.back().partitions.emplace_back();
+      auto& asked = topicEntry(request.topics, at.topic).partitions.emplace_back();
       asked.partitionIndex = at.partition;
       asked.timestamp = timestamp;
     }
@@ -52,9 +50,7 @@ std::vector<Wanted> fetchTimes(Client& client, int32_t leader, const std::vector
   request.minBytes = 0;
   request.maxBytes = 64 << 20;
   for (const Wanted& one : wanted) {
-    if (request.topics.empty() || request.topics.back().topic != one.at.topic)
-      request.topics.emplace_back().topic = one.at.topic;
-    auto& asked = request.topics.back().partitions.emplace_back();
+    auto& asked = topicEntry(request.topics, one.at.topic).partitions.emplace_back();
     asked.partition = one.at.partition;
     asked.fetchOffset = one.from;
     asked.partitionMaxBytes = kFetchBytes;

@@ -1,12 +1,12 @@
 #include "cli/client/partition_admin.h"
 
 #include <algorithm>
-#include <charconv>
 #include <thread>
 
 #include "admin/topic_order.h"
 #include "cli/client/config_admin.h"
 #include "cli/client/failover.h"
+#include "cli/flag_values.h"
 #include "cli/output.h"
 #include "wire/alter_partition_reassignments_request.h"
 #include "wire/alter_partition_reassignments_response.h"
@@ -68,23 +68,17 @@ std::vector<TopicPartition> partitionsOf(Client& client, const std::vector<std::
 
 int32_t nodeIdOf(const Arguments& arguments) {
   const std::string& word = arguments.positionals().at(0);
-  int32_t id = -1;
-  auto [end, error] = std::from_chars(word.data(), word.data() + word.size(), id);
-  if (error != std::errc() || end != word.data() + word.size() || id < 0)
-    fail(exitUsage, "invalid node id {}", quoteShort(word));
-  return id;
+  const auto id = naturalOf<int32_t>(word);
+  if (!id) fail(exitUsage, "invalid node id {}", quoteShort(word));
+  return *id;
 }
 
 std::vector<int32_t> brokerIds(const std::string& text, std::string_view flag) {
   std::vector<int32_t> ids;
-  for (size_t at = 0; at <= text.size();) {
-    size_t end = std::min(text.find(',', at), text.size());
-    int32_t id = -1;
-    auto [stop, error] = std::from_chars(text.data() + at, text.data() + end, id);
-    if (error != std::errc() || stop != text.data() + end || id < 0)
-      fail(exitUsage, "{} takes broker ids such as 1,2,3, not {}", flag, quoteShort(text));
-    ids.push_back(id);
-    at = end + 1;
+  for (const std::string& word : splitAt(text, ',')) {
+    const auto id = naturalOf<int32_t>(word);
+    if (!id) fail(exitUsage, "{} takes broker ids such as 1,2,3, not {}", flag, quoteShort(text));
+    ids.push_back(*id);
   }
   return ids;
 }
@@ -146,10 +140,9 @@ int startMoves(Client& client, const Assignment& moves) {
     request.timeoutMs = client.brokerTimeoutMs();
     for (size_t count = 0; count < kMovesAtOnce && move != moves.end(); ++count, ++move) {
       const auto& [name, replicas] = *move;
-      if (request.topics.empty() || request.topics.back().name != name.topic)
-        request.topics.push_back({.name = name.topic});
-      request.topics.back().partitions.push_back(
-          {.partitionIndex = name.partition, .replicas = replicas.empty() ? std::nullopt : std::optional(replicas)});
+      topicEntry(request.topics, name.topic)
+          .partitions.push_back({.partitionIndex = name.partition,
+                                 .replicas = replicas.empty() ? std::nullopt : std::optional(replicas)});
     }
     auto answer = callDuringFailover(client, request);
     if (answer.errorCode != Error::none) outcome.add("reassignment", answer.errorCode, answer.errorMessage);
@@ -200,11 +193,8 @@ int electLeaders(Client& client, Election type, const std::vector<TopicPartition
     request.topicPartitions.reset();
   } else {
     request.topicPartitions.emplace();
-    for (const TopicPartition& partition : partitions) {
-      auto& topics = *request.topicPartitions;
-      if (topics.empty() || topics.back().topic != partition.topic) topics.push_back({.topic = partition.topic});
-      topics.back().partitions.push_back(partition.partition);
-    }
+    for (const TopicPartition& partition : partitions)
+      topicEntry(*request.topicPartitions, partition.topic).partitions.push_back(partition.partition);
   }
   auto answer = callDuringFailover(client, request);
   failOnError("election", answer.errorCode);

@@ -12,15 +12,14 @@ std::optional<TopicLayout> findLayout(Client& client, const std::string& topic) 
   const std::vector<std::string> names = {topic};
   auto found = client.metadata(&names).topics;
   if (found.empty() || found[0].errorCode == Error::unknownTopicOrPartition) return std::nullopt;
-  if (Error error = found[0].errorCode; error != Error::none && !isRetriable(error))
-    fail(exitCodeOf(error), "topic {}: {}", quoteShort(topic), describeError(error, std::nullopt));
+  if (!isRetriable(found[0].errorCode)) failOnError("topic " + quoteShort(topic), found[0].errorCode);
   TopicLayout layout;
   if (const auto& partitions = found[0].partitions; !partitions.empty()) {
     layout.partitions = static_cast<int32_t>(partitions.size());
     layout.replicas = static_cast<int16_t>(partitions[0].replicaNodes.size());
   }
   using Request = wire::DescribeConfigsRequest;
-  if (client.versionOf(Request::kApiKey, Request::kVersionMin, Request::kVersionMax) < 0) return layout;
+  if (client.versionOf<Request>() < 0) return layout;
   Request request;
   request.resources.push_back(
       {.resourceType = kTopicResource, .resourceName = topic, .configurationKeys = std::nullopt});
@@ -82,9 +81,8 @@ bool createTopic(Client& client, const std::string& topic, const TopicLayout& la
   auto answers = createTopics(client, request).topics;
   if (answers.empty()) fail(exitFailed, "topic {}: {} returned no result", quoteShort(topic), client.where());
   const Error error = answers[0].errorCode;
-  if (error != Error::none && error != Error::topicAlreadyExists)
-    fail(exitCodeOf(error), "topic {} could not be created: {}", quoteShort(topic),
-         describeError(error, answers[0].errorMessage));
+  if (error != Error::topicAlreadyExists)
+    failOnError(fmt::format("topic {} could not be created", quoteShort(topic)), error, answers[0].errorMessage);
   return error == Error::none;
 }
 

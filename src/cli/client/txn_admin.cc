@@ -18,10 +18,9 @@ namespace {
 constexpr int16_t kDurationFrom = 1, kPatternFrom = 2;  // of ListTransactions
 
 std::vector<ListedTransaction> listTransactionsOnce(Client& client, const wire::ListTransactionsRequest& filter) {
-  using Request = wire::ListTransactionsRequest;
   std::vector<ListedTransaction> listed;
   for (const auto& broker : client.brokers().brokers) {
-    int16_t version = client.versionOf(Request::kApiKey, Request::kVersionMin, Request::kVersionMax, broker.nodeId);
+    int16_t version = client.versionOf<wire::ListTransactionsRequest>(broker.nodeId);
     if (version < 0) fail(exitFailed, "broker {} does not support ListTransactions", broker.nodeId);
     if ((filter.durationFilter >= 0 && version < kDurationFrom) ||
         (filter.transactionalIdPattern && version < kPatternFrom))
@@ -57,9 +56,7 @@ std::optional<TransactionView> findTransaction(Client& client, const std::string
   if (response.transactionStates.empty()) return std::nullopt;
   const auto& told = response.transactionStates[0];
   if (told.errorCode == Error::transactionalIdNotFound) return std::nullopt;
-  if (told.errorCode != Error::none)
-    fail(exitCodeOf(told.errorCode), "transactional id {}: {}", quoteShort(id),
-         describeError(told.errorCode, std::nullopt));
+  failOnError("transactional id " + quoteShort(id), told.errorCode);
   return admin::viewOf(told, client.coordinatorOf(id, Client::Kind::transaction));
 }
 
@@ -94,9 +91,7 @@ std::vector<ProducerView> listProducersOnce(Client& client, const std::vector<To
         failures.emplace(fmt::to_string(TopicPartition{name, partition.partitionIndex}), Error::leaderNotAvailable);
         continue;
       }
-      auto& topics = asked[partition.leaderId].topics;
-      if (topics.empty() || topics.back().name != name) topics.emplace_back().name = name;
-      topics.back().partitionIndexes.push_back(partition.partitionIndex);
+      topicEntry(asked[partition.leaderId].topics, name).partitionIndexes.push_back(partition.partitionIndex);
     }
     if (!wanted.empty())
       fail(exitNotFound, "topic {} has no partition {}; its partition count is {}", quoteShort(name), *wanted.begin(),
@@ -157,9 +152,7 @@ admin::TransactionFacts gatherTransactionFacts(Client& client, const std::vector
   std::vector<TopicSelection> selections;
   for (const ProducerView& producer : open) {
     filter.producerIdFilters.push_back(producer.state.producerId);
-    if (selections.empty() || selections.back().topic != producer.at.topic)
-      selections.push_back({producer.at.topic, {}});
-    selections.back().partitions.push_back(producer.at.partition);
+    topicEntry(selections, producer.at.topic).partitions.push_back(producer.at.partition);
   }
   admin::TransactionFacts facts{.before = transactionCoordinators(client)};
   for (const ListedTransaction& listed : listTransactionsOnce(client, filter))

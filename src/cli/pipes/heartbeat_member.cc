@@ -39,7 +39,7 @@ class HeartbeatMember final : public Member {
             {}) {
     std::random_device device;
     id_ = Prng(uint64_t{device()} << 32 | device()).uuid().toString();
-    if (client_->versionOf(Heartbeat::kApiKey, Heartbeat::kVersionMin, Heartbeat::kVersionMax) < 0)
+    if (client_->versionOf<Heartbeat>() < 0)
       fail(exitFailed, "{} does not support the consumer group protocol (KIP-848); use --protocol classic",
            client_->where());
     for (const std::string& topic : topics_)
@@ -251,9 +251,8 @@ class HeartbeatMember final : public Member {
     wire::OffsetCommitRequest request{.groupId = group_, .generationIdOrMemberEpoch = epoch_, .memberId = id_};
     for (const auto& [at, state] : owned_) {
       if (state.delivered == state.committed) continue;
-      if (request.topics.empty() || request.topics.back().name != at.topic)
-        request.topics.push_back({.name = at.topic});
-      request.topics.back().partitions.push_back({.partitionIndex = at.partition, .committedOffset = state.delivered});
+      topicEntry(request.topics, at.topic)
+          .partitions.push_back({.partitionIndex = at.partition, .committedOffset = state.delivered});
     }
     if (!isCommitting_ || request.topics.empty()) return true;
     auto errorOf = [](const wire::OffsetCommitResponse& response) {
@@ -266,7 +265,7 @@ class HeartbeatMember final : public Member {
     };
     bool isDone = tryClient([&](Client& client) {
       Error error = errorOf(client.callCoordinator(group_, request, errorOf, kLastCommitByName));
-      if (error != Error::none) fail(exitCodeOf(error), "{}: {}", client.where(), describeError(error, std::nullopt));
+      failOnError(client.where(), error);
       for (auto& [at, state] : owned_) state.committed = state.delivered;
     });
     commitDue_ = Clock::now() + 1s;  // a slow failure must leave time for records

@@ -286,8 +286,7 @@ class Production {
     }
     const bool tellsOfKeys = keyless_ > 0 && !arguments_.has("key");
     if (tellsOfKeys) {
-      line += fmt::format("; {} without the key delimiter {} got a null key (first: {})",
-                          keyless_ == 1 ? "1 line" : fmt::format("{} lines", keyless_),
+      line += fmt::format("; {} without the key delimiter {} got a null key (first: {})", counted(keyless_, "line"),
                           quoteShort(*options_.input.keyDelimiter), oneLine(placeOf(firstKeyless_)));
     }
     if (firstError_) line += "; first error: " + oneLine(firstError_->message);

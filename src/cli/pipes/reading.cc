@@ -150,8 +150,7 @@ int Reading::end() {
   progress_.clear();
   if (Interrupts::any()) return Interrupts::exitCode();
   if (isCounting_) fmt::print("{}\n", shown_);
-  if (skipped_ > 0)
-    fail(exitFailed, "{} skipped", skipped_ == 1 ? "1 record was" : fmt::format("{} records were", skipped_));
+  if (skipped_ > 0) fail(exitFailed, "{} skipped", counted(skipped_, "record was", "records were"));
   if (undecoded_ > 0) fail(exitFailed, "{} could not be decoded", counted(undecoded_, "record"));
   if (!timeout_.isOver && (shown_ > 0 || filter_.isEmpty())) return exitDone;
   if (isQuiet_) return exitNothing;

@@ -17,21 +17,15 @@ namespace {
 using Topic = wire::DescribeTopicPartitionsResponse::DescribeTopicPartitionsResponseTopic;
 using Partition = wire::DescribeTopicPartitionsResponse::DescribeTopicPartitionsResponsePartition;
 
-std::vector<int32_t> numbers(const std::vector<NodeId>& nodes) {
-  std::vector<int32_t> list;
-  for (NodeId node : nodes) list.push_back(node.value());
-  return list;
-}
-
 Partition describe(const metadata::Image& image, int32_t index, const metadata::Partition& partition) {
   Partition described;
   described.partitionIndex = index;
   described.leaderId = partition.leader.value();
   described.leaderEpoch = partition.leaderEpoch.value();
-  described.replicaNodes = numbers(partition.replicas);
-  described.isrNodes = numbers(reportedIsr(partition));
-  described.eligibleLeaderReplicas = numbers(partition.eligibleLeaders);
-  described.lastKnownElr = numbers(partition.lastKnownEligible);
+  described.replicaNodes = nodeNumbers(partition.replicas);
+  described.isrNodes = nodeNumbers(reportedIsr(partition));
+  described.eligibleLeaderReplicas = nodeNumbers(partition.eligibleLeaders);
+  described.lastKnownElr = nodeNumbers(partition.lastKnownEligible);
   for (NodeId node : partition.replicas) {
     const metadata::Broker* broker = image.broker(node);
     if (broker == nullptr || broker->fenced) described.offlineReplicas.push_back(node.value());

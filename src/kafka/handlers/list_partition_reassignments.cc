@@ -2,22 +2,13 @@
 // are not there, nothing is said, as Kafka does.
 #include "admin/reassignments.h"
 #include "kafka/handlers/handlers.h"
+#include "kafka/handlers/lookup.h"
 #include "kafka/handlers/partition_results.h"
 #include "kafka/server.h"
 #include "wire/list_partition_reassignments_request.h"
 #include "wire/list_partition_reassignments_response.h"
 
 namespace mq::kafka {
-
-namespace {
-
-std::vector<int32_t> numbers(const std::vector<NodeId>& nodes) {
-  std::vector<int32_t> list;
-  for (NodeId node : nodes) list.push_back(node.value());
-  return list;
-}
-
-}  // namespace
 
 Co<wire::ListPartitionReassignmentsResponse> listPartitionReassignments(Request& request,
                                                                         wire::ListPartitionReassignmentsRequest asked) {
@@ -38,9 +29,9 @@ Co<wire::ListPartitionReassignmentsResponse> listPartitionReassignments(Request&
     into.name = topic;
     for (const admin::Reassignment& one : of) {
       into.partitions.push_back({.partitionIndex = one.partition.partition,
-                                 .replicas = numbers(one.state->replicas),
-                                 .addingReplicas = numbers(one.state->adding),
-                                 .removingReplicas = numbers(one.state->removing)});
+                                 .replicas = nodeNumbers(one.state->replicas),
+                                 .addingReplicas = nodeNumbers(one.state->adding),
+                                 .removingReplicas = nodeNumbers(one.state->removing)});
     }
   });
   co_return response;

@@ -46,4 +46,11 @@ void addEndpoint(Request& request, int32_t leader, Endpoints& endpoints) {
     endpoints.push_back({.nodeId = leader, .host = at->host, .port = at->port, .rack = at->rack});
 }
 
+inline std::vector<int32_t> nodeNumbers(const std::vector<NodeId>& nodes) {
+  std::vector<int32_t> list;
+  list.reserve(nodes.size());
+  for (const NodeId node : nodes) list.push_back(node.value());
+  return list;
+}
+
 }  // namespace mq::kafka

@@ -20,13 +20,6 @@ using Asked = wire::MetadataRequest::MetadataRequestTopic;
 
 constexpr int16_t kLookUpByIdFrom = 12;  // ids are in the messages of 10 and 11, but for answers alone
 
-std::vector<int32_t> numbers(const std::vector<NodeId>& nodes) {
-  std::vector<int32_t> list;
-  list.reserve(nodes.size());
-  for (NodeId node : nodes) list.push_back(node.value());
-  return list;
-}
-
 bool isLive(const metadata::Image& image, NodeId node) {
   const metadata::Broker* broker = image.broker(node);
   return broker != nullptr && !broker->fenced;
@@ -45,8 +38,8 @@ void describe(const Request& request, const metadata::Topic& topic, bool operati
     described.partitionIndex = index;
     described.leaderId = partition.leader.value();
     described.leaderEpoch = partition.leaderEpoch.value();
-    described.replicaNodes = numbers(partition.replicas);
-    described.isrNodes = numbers(reportedIsr(partition));
+    described.replicaNodes = nodeNumbers(partition.replicas);
+    described.isrNodes = nodeNumbers(reportedIsr(partition));
     for (NodeId node : partition.replicas) {
       if (!isLive(image, node)) described.offlineReplicas.push_back(node.value());
     }
