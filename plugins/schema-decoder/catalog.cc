@@ -76,6 +76,7 @@ std::optional<std::string> Catalog::readFile(const std::string& name, size_t& by
   // The text of a JSON schema is not used.
   if (text.contains('\0') && !name.ends_with(".json"))
     fail(MQ_TRY_AGAIN, "{} in schema.dir is UTF-16 or is not text; save it as UTF-8", excerpt(name));
+  if (text.starts_with("\xEF\xBB\xBF")) text.erase(0, 3);            // a byte order mark
   if (!text.contains('\n')) std::ranges::replace(text, '\r', '\n');  // or a comment would hide the rest of the file
   return text;
 }

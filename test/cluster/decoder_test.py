@@ -61,7 +61,7 @@ def test_three_formats_decode_exactly_with_one_request_for_each_schema():
         files = folder_with({f"{values[0][4]}.avsc": ORDER, "shop.Customer.avsc": CUSTOMER, f"{values[2][4]}.json": {},
                              f"{values[1][4]}.proto": PROTOS["order.proto"], "customer.proto": PROTOS["customer.proto"]})
         assert values_of(consume(node, "t", f"schema.dir={files}")) == list(SHOWN.values()) * 200
-        (files / "customer.proto").write_text(("// a comment\n" + PROTOS["customer.proto"]).replace("\n", "\r"))
+        (files / "customer.proto").write_text(("// a comment\n" + PROTOS["customer.proto"]).replace("\n", "\r"), encoding="utf-8-sig")
         assert values_of(consume(node, "t", f"schema.dir={files}")) == list(SHOWN.values()) * 200
         (files / "customer.proto").write_text(PROTOS["customer.proto"], encoding="utf-16")
         assert "save it as UTF-8" in node.mq("consume", "t", "-n", "2", "-o", "start", "--decode", "schema", f"--set=schema.dir={files}", check=False).stderr
