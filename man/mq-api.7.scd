@@ -124,7 +124,7 @@ A request gets 403 if its Host header is foreign, or if its Origin header differ
 
 ## Shares
 
-A broker serves 256 requests at a time, of which 128 may be streams and 8 searches. It holds eight bodies of the largest size, and 64 MiB of responses. A user gets more of each only while it holds less than what is free, so one user gets half at most. One address gets three quarters, and up to seven eighths for its users that hold nothing. Clients without a login count as one user for each address.
+A broker serves 256 requests at a time, of which 128 may be streams and 8 searches. It holds eight bodies of the largest size, and 64 MiB of responses. The memory for measuring the lag of many groups counts as a response. A user gets more of each only while it holds less than what is free, so one user gets half at most. One address gets three quarters, and up to seven eighths for its users that hold nothing. Clients without a login count as one user for each address.
 
 A request beyond its share gets 429. A read waits for memory instead. While it waits, the broker closes responses whose clients have read nothing for 5 s, or that keep it waiting for 15 s. A stream continues from its last event id.
 

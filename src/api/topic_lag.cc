@@ -3,6 +3,7 @@
 #include <set>
 
 #include "admin/group_status.h"
+#include "api/lag_memory.h"
 #include "api/service.h"
 #include "base/escape.h"
 #include "monitor/groups/group_watch.h"
@@ -33,6 +34,7 @@ Reply answerTopicLags(Call& call) {
   admin::GroupSizes all = co_await admin::groupSizes(call.context);
   std::map<std::string, TopicLag> largest;
   const std::vector<monitor::GroupBatch> batches = monitor::batchesOf(all.groups);
+  co_await reserveLagMemory(call, batches);
   for (const monitor::GroupBatch batch : batches) {
     const auto statuses = co_await monitor::statusesOf(call.context, batch, nullptr, all.isComplete);
     std::vector<monitor::GroupLag> groups;

@@ -2,6 +2,8 @@
 import contextlib
 import socket
 import struct
+import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 from api import Api, api_node, assert_no_api_fault, with_api
 from api_http_test import JSON, head, problem, read_response
@@ -130,3 +132,17 @@ def test_odd_group_ids_break_neither_paging_nor_metrics():
         assert [item["group"][:4] for item in node.api.items("/groups", limit=1)] == ["g\ue000", "g\ufffde4", "g\ufffdf6", "long", "z"]
         page = eventually(lambda: "dropped_series 1" in (text := node.api.request("GET", "/metrics").body.decode()) and text, 60)
         assert "g\ufffde4" in page and "g\ufffdf6" in page and "longlong" not in page
+
+
+def test_requests_that_measure_all_groups_take_turns():
+    if is_sanitized():
+        raise unittest.SkipTest("a sanitizer keeps freed memory")
+    with api_node(*flags({"shards": 1, "durability": "page-cache", "offsets.topic.num.partitions": 1})) as node:
+        node.mq("topic", "create", "t", "-p", "200", "--request-timeout", "60s")
+        node.mq("group", "import", input="".join(f"g{group},t,{index},0\n" for group in range(100) for index in range(200)), timeout=120)
+        before = node.rss_kb()
+        with ThreadPoolExecutor(50) as pool:
+            for path in "/explain", "/groups", "/topics?sort=lag":
+                assert set(pool.map(lambda one: Api(node).request("GET", one).status, [path] * 50)) == {200}
+                assert node.rss_kb(peak=True) - before < 128 << 10, (path, node.rss_kb(peak=True))
+        assert eventually(lambda: node.api.get("/groups")["total"] == 100, 60)

@@ -1,9 +1,11 @@
 #include "api/explain/sweep.h"
 
+#include "admin/group_status.h"
 #include "api/cluster_access.h"
 #include "api/cluster_facts.h"
 #include "api/explain/client_activity.h"
 #include "api/explain/shares.h"
+#include "api/lag_memory.h"
 #include "api/service.h"
 #include "api/topic_lookup.h"
 #include "monitor/groups/group_sweep.h"
@@ -85,6 +87,8 @@ Co<void> sweepTransactions(Call& call, Explanation& into) {
 }
 
 Reply sweepOwnBroker(Call& call) {
+  const admin::GroupSizes all = co_await admin::groupSizes(call.context);
+  co_await reserveLagMemory(call, monitor::batchesOf(all.groups));
   monitor::GroupSweep sweep = co_await ownConcerns(call, &call.principal);
   sweep.omitted = rankConcerns(sweep.concerns, kFindingsMax);
   co_return encoded(sweep);

@@ -4,6 +4,7 @@
 #include "api/event_search.h"
 #include "api/group_survey.h"
 #include "api/joined_page.h"
+#include "api/lag_memory.h"
 #include "api/routes/tables.h"
 #include "api/service.h"
 #include "api/sorted_page.h"
@@ -113,6 +114,7 @@ Reply listCoordinatedGroups(Call& call) {
   Json result = Json::object();
   const auto idOf = [](const GroupSize& group) { return std::string_view(group.id); };
   const std::vector<monitor::GroupBatch> batches = monitor::batchesOf(pageByName(call, all.groups, idOf, result));
+  co_await reserveLagMemory(call, batches);
   for (const monitor::GroupBatch batch : batches) {
     auto statuses = co_await monitor::statusesOf(call.context, batch, nullptr, all.isComplete);
     co_await addListedGroups(call, std::move(statuses), result["items"]);
