@@ -208,8 +208,7 @@ void surveyBrokers(const ClientOptions& options, SurveyDepth depth, Facts& facts
 }
 
 Facts surveyCluster(Client& client, const ClientOptions& options, SurveyDepth depth) {
-  const auto metadata = client.metadata(nullptr);
-  Facts facts{.flags = options.flags(), .topics = topicFactsOf(metadata), .clusterId = metadata.clusterId.value_or("")};
+  Facts facts{.flags = options.flags()};
   const auto add = [&](int32_t id, const auto& broker, bool isFenced) {
     facts.nodes.push_back({id, Address{broker.host, static_cast<uint16_t>(broker.port)}.toString(), isFenced});
   };
@@ -217,9 +216,12 @@ Facts surveyCluster(Client& client, const ClientOptions& options, SurveyDepth de
   if (isDeep && isServedBy<wire::DescribeClusterRequest>(client)) {
     const auto cluster = describeCluster(client);
     for (const auto& broker : cluster.brokers) add(broker.brokerId, broker, broker.isFenced);
-  } else {
-    for (const auto& broker : metadata.brokers) add(broker.nodeId, broker, false);
   }
+  const auto metadata = client.metadata(nullptr);  // second, so that it shows what a fenced broker has caused
+  facts.topics = topicFactsOf(metadata);
+  facts.clusterId = metadata.clusterId.value_or("");
+  if (facts.nodes.empty())
+    for (const auto& broker : metadata.brokers) add(broker.nodeId, broker, false);
   // The only broker is asked where it was reached: inside a container its advertised address may not work.
   if (!isDeep && facts.nodes.size() == 1) {
     facts.nodes.front().address = client.where();

@@ -544,7 +544,8 @@ std::vector<metrics::Condition> Diagnosis::conditions() const {
     if (one.condition.empty()) continue;
     auto into = std::ranges::find(listed, one.condition, &metrics::Condition::name);
     if (into == listed.end()) into = listed.insert(into, {one.condition, one.failsHealth, one.summary, {}});
-    std::ranges::copy(one.evidence, std::back_inserter(into->items));
+    // DescribeQuorum and the brokers can both name a voter. The longer list stands for both.
+    if (one.evidence.size() > into->items.size()) *into = {one.condition, one.failsHealth, one.summary, one.evidence};
   }
   return listed;
 }

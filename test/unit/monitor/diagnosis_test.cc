@@ -220,3 +220,13 @@ TEST_CASE("diagnosis: one command finalizes the features that all brokers of mq 
   facts.nodes[2].features = {{"cluster.version", {0, 2}}};
   CHECK(checks(facts) == Names{"versions-mixed"});
 }
+
+TEST_CASE("diagnosis: health lists a silent voter of five once") {
+  Facts facts = healthy();
+  facts.quorum->voters.push_back({4, 100, 49'900});
+  facts.quorum->voters.push_back({5, 100, -1});
+  facts.nodes[0].conditions = {{std::string(kVoterCondition), true, "a voter is away", {"node 5: silent"}}};
+  const auto listed = diagnose(facts).conditions();
+  REQUIRE(listed.size() == 1);
+  CHECK(listed[0].items == Names{"node 5: silent"});
+}
