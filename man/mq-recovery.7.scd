@@ -92,7 +92,7 @@ mq consume orders -e | wc -l #=> 200
 
 The other nodes join as observers, with empty disks or with their old ones. The former voters regain their votes once there can be three voters; *mq cluster join* does not wait for that. A node that still has the former metadata log moves it to *quarantine/* as soon as it reaches the rebuilt quorum. If that node was already serving clients, it exits, and joins at its next start. Former voters that cannot reach the rebuilt quorum cannot learn of it, so keep them stopped until they can.
 
-Producer ids, leader epochs and broker epochs continue far above the former ones. A partition that the rebuilt metadata does not assign to its broker is set aside.
+Producer ids, leader epochs and broker epochs continue far above the former ones. A partition that the rebuilt metadata does not assign to its broker is set aside. If you add a lost partition to its topic again, it starts empty. A consumer group may still have an offset there: move it to the start with *mq group seek*. Share groups do that by themselves.
 
 If the chosen node was not a voter, add it to *controllers* on the other nodes before you start them. An only controller with an empty disk would otherwise found a new cluster. Once the controllers have joined, *mq cluster leave* takes the vote from the chosen node.
 

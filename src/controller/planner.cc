@@ -13,6 +13,7 @@
 #include "controller/dynamic_config.h"
 #include "controller/elections.h"
 #include "controller/placement.h"
+#include "controller/quorum_recovery.h"
 #include "controller/tier_rules.h"
 #include "telemetry/subscriptions.h"
 
@@ -380,7 +381,10 @@ Plan<CreatePartitionsResponse> Planner::createPartitions(Now now, const CreatePa
         if (!chosen) return chosen.failure();
         placed = std::move(*chosen);
       }
-      return records.add({partitionsRecord(now.image, topic->id, present, placed)}, true);
+      PartitionsRecord record = partitionsRecord(now.image, topic->id, present, placed);
+      for (auto& partition : record.partitions)
+        partition.leaderEpoch = firstEpochOfAddedPartition(now.image.epoch()).value();
+      return records.add({std::move(record)}, true);
     }();
     plan.response.topics.push_back({asked.topic, std::move(result)});
   }

@@ -118,6 +118,11 @@ bool isRecoveryTerm(int64_t term) { return term > 0 && term % kRecoveryTermStep 
 
 bool isRivalRecovery(int64_t own, int64_t other) { return recoveryRoundOf(other) >= recoveryRoundOf(own); }
 
+LeaderEpoch firstEpochOfAddedPartition(int64_t term) {
+  static_assert((kRoundsMax + 1) * kGenerationsPerRound * kSkippedEpochs < INT32_MAX / 2);
+  return LeaderEpoch(static_cast<int32_t>(raft::generationOf(term) * kSkippedEpochs));
+}
+
 QuorumRecovery planQuorumRecovery(const RaftLog& log, int64_t seenTerm, Prng& random) {
   const metadata::ImageRef image = imageOfWholeLog(log);
   if (image->clusterId().isZero()) cannotRecover("this node has never joined a cluster; choose another survivor");

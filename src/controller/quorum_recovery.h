@@ -39,6 +39,10 @@ bool isRecoveryTerm(int64_t term);
 // Whether the term `other` belongs to a recovery that the recovery of the term `own` did not know of.
 bool isRivalRecovery(int64_t own, int64_t other);
 
+// The first leader epoch of a partition that is added to a topic in `term`. The lost metadata may have had the same
+// partition, and replicas and groups tell its records from the new ones only by their epochs.
+LeaderEpoch firstEpochOfAddedPartition(int64_t term);
+
 // Moves a superseded metadata directory into quarantine/ beside it, and returns its new path. Blocks.
 std::string quarantineMetadata(FileSystem& files, const std::string& directory, int64_t term);
 

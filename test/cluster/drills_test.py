@@ -87,6 +87,35 @@ def test_metadata_from_before_a_reassignment_is_refused_and_deletes_nothing():
         assert_has(cluster, 60)
 
 
+def test_a_partition_that_is_added_again_is_not_taken_for_the_lost_one():
+    """Broker 4 and the share group still know the former partition."""
+    def add_and_work(jobs):
+        cluster.mq("topic", "alter", "t", "-p", "2")
+        brokers = [cluster[number] for number in cluster.serving if cluster[number].running()]
+        assert eventually(lambda: all(len(cluster.describe("t", node)) == 2 for node in brokers), 60)
+        cluster.mq("produce", "t", "-p", "1", input="".join(f"{n}\n" for n in jobs))
+        assert set(map(int, cluster.mq("consume", "t", "--share", "g", "-e").stdout.split())) == set(jobs)
+
+    with Quorum(1, "--set", "offsets.topic.num.partitions=1", brokers=3) as cluster:
+        cluster.create("t")
+        cluster.wait_in_sync("t")
+        cluster.mq("consume", "t", "--share", "g", "-e")
+        cluster.wait_in_sync("__consumer_offsets")
+        backup = cold_backup(cluster, 1)
+        add_and_work(range(20))
+        stop_all(cluster)
+        restore(cluster[1], backup)
+        cluster[1].mq("cluster", "recover", str(cluster[1].data), "--yes")
+        for number in (1, 2, 3):
+            cluster[number].start()
+        cluster.wait_in_sync("t", replicas=2)
+        later = range(20, 50)
+        add_and_work(later)
+        cluster.start().wait_in_sync("t")
+        cluster.wait_equal("t")
+        assert numbers(cluster) == list(later)
+
+
 def test_the_only_controller_loses_its_metadata_and_joins_the_quorum_of_a_broker():
     with Quorum(1, brokers=1) as cluster:
         cluster.create("t", replicas=1)
