@@ -88,7 +88,7 @@ A stopped cluster cannot object. A copy or an adopter that runs alone applies re
 
 The brokers also copy the cluster's topics, settings, ACLs, quotas and group offsets to the store. A change of the first four is copied within about a second. Offsets are copied every *remote.log.metadata.backup.interval.ms* and at a clean stop. Passwords, SCRAM credentials, secret settings and configuration files are never copied.
 
-After the loss of all disks, start a new cluster with empty data directories and the same URL. Then:
+After the loss of all disks, start a new cluster with empty data directories and the same URL. Keep the clients stopped until the restore has ended. Then:
 
 ```
 mq tier restore --cluster --dry-run
@@ -98,7 +98,8 @@ mq tier restore --cluster --adopt
 *mq tier restore TOPIC* restores one topic, with its settings and ACLs. No record is copied, so either takes seconds. Know what does not come back:
 
 - Records that were not uploaded are lost, and new records get their offsets. Committed offsets beyond the restored end are lowered to it.
-- A share group gets back only its start offsets. Records that it had finished above a start are delivered again.
+- A share group gets back only its start offsets. Records that it had finished above a start are delivered again. Only *--cluster* restores a group's settings, such as its dead-letter topic.
+- A Kafka Streams application gets back its offsets, but its changelog topics have only their tiered records. Reset the application to rebuild its state from the input.
 - A committed transaction may have lost its last records, or its records in other partitions. Aborted records stay hidden.
 - Topics that were not tiered come back empty. Topics get new ids, and the cluster has a new id, so restart the clients.
 - SCRAM users and secret settings must be created again.
@@ -110,6 +111,8 @@ Records that have expired since the loss are deleted. *--dry-run* names them, an
 A restore writes small objects, so first raise the quota of a full store. If the oldest objects are missing because they were trimmed while the store was full, add *--skip-missing*. The command waits 15 minutes for a listing; *--request-timeout* allows more.
 
 Repeat the command to finish an interrupted restore, or to add *--adopt* later. It keeps the topics, settings, quotas and offsets that the new cluster has by then, but it creates deleted ACLs again. It leaves out a dynamic default that could delete records of an existing topic.
+
+A group that runs before its offsets are restored may start at the end and skip records. The command names each group that is ahead of the store's offsets, and prints those as targets for *mq group seek*.
 
 If the old cluster enforced ACLs or required a login, the command refuses a broker that does not. It checks only the broker that it talks to, so give all brokers the same security settings. The command needs Alter on the cluster; use a super user, because the restored ACLs apply at once.
 

@@ -129,8 +129,23 @@ def test_a_restore_brings_back_the_starts():
             assert "restored 2 start offsets of 2 share groups" in restore(node, "--cluster")
             assert (progress(node, "behind"), progress(node, "ahead")) == ([(40, end - 40)], [(end, 0)])
             reset(node, "behind", 50)
-            restore(node, "--cluster")
+            told = restore(node, "--cluster")
+            assert "'behind' keeps the later offsets" in told and "t:0=40" in told and "'ahead'" not in told, told
             assert progress(node, "behind") == [(50, end - 50)]
+
+
+def test_a_refused_setting_does_not_cost_a_restored_group_the_others():
+    lock, letters = "share.record.lock.duration.ms=300000", "errors.deadletterqueue.topic.name"
+    with DirectoryStore() as store:
+        with lost_cluster(store, "--set", "group.share.max.record.lock.duration.ms=300000") as old:
+            old.mq("config", "set", "--group", "g", lock, f"{letters}=dlq.t")
+            reset(old, "g", 40)
+        with Node(*store.arguments) as node:
+            assert "only --cluster restores the settings" in restore(node, "t", "--group-offsets")
+            assert f"{lock} of group g is not restored" in restore(node, "--cluster", "--dry-run")
+            assert "dlq.t" not in node.mq("config", "get", "--group", "g", letters).stdout
+            restore(node, "--cluster")
+            assert "dlq.t" in node.mq("config", "get", "--group", "g", letters).stdout
 
 
 def test_a_partition_that_is_added_while_the_group_is_empty_starts_at_zero():

@@ -218,6 +218,22 @@ class Restore {
     }
   }
 
+  // What the group has committed in this cluster is newer. But a member that came before the offsets may have started
+  // at the end, and only the operator can tell.
+  static void keepPresentOffsets(const std::string& group, const StoredOffsets& present, StoredOffsets& copied) {
+    std::vector<std::string> passed;
+    for (const auto& [at, own] : present) {
+      const auto old = copied.extract(at);
+      if (old && old.mapped().offset < own.offset)
+        passed.push_back(fmt::format("{}:{}={}", at.topic, at.partition, old.mapped().offset));
+    }
+    if (passed.empty()) return;
+    printNote(
+        "warning: group {} keeps the later offsets that it has in this cluster. If it ran before its offsets were "
+        "restored, it may have skipped records. The store has: {}",
+        quoteShort(group), fmt::join(passed, " "));
+  }
+
   void restoreGroupOffsets() {
     const auto copied = tiers_.require(tier::Action::groupOffsets, requestOf(false), "cannot read the group offsets");
     for (const std::string& note : copied.notes) complain(note);
@@ -225,9 +241,9 @@ class Restore {
     size_t done = 0, stored = 0;
     for (auto& [group, offsets] : groups) {
       progress_.show(fmt::format("restoring the offsets of group {} of {}", ++done, groups.size()));
-      // What the group has committed in this cluster is newer.
-      for (const auto& present : storedOffsets(tiers_.client(), group)) offsets.erase(present.first);
+      const StoredOffsets present = storedOffsets(tiers_.client(), group);
       progress_.clear();
+      keepPresentOffsets(group, present, offsets);
       awaitTopics(group, offsets);
       stored += storeOffsets(tiers_.client(), group, offsets, outcome_).size();
     }
@@ -239,11 +255,14 @@ class Restore {
       startAddedPartitions(starts);
       awaitTopics(group, starts);
       const GroupView view{.name = group, .type = "share"};
-      for (const auto& present : positionsOf(tiers_.client(), view)) starts.erase(present.first);
+      keepPresentOffsets(group, positionsOf(tiers_.client(), view), starts);
       stored += storePositions(tiers_.client(), view, starts, outcome_).size();
     }
     if (!groups.empty())
       printNote("restored {} of {}", counted(stored, "start offset"), counted(groups.size(), "share group"));
+    if (stored > 0 && !isWholeCluster_)
+      complain(
+          "only --cluster restores the settings of share groups; check their dead-letter topics and isolation levels");
   }
 
   // A coordinator refuses offsets until its metadata has the new topics.

@@ -68,6 +68,32 @@ Co<Result<void>> restoreQuotas(RestoreContext& context, const MetadataCopy& copy
   co_return Result<void>();
 }
 
+// Finds the settings that this cluster accepts, so that one value beyond its bounds does not cost the others.
+Co<void> restoreAcceptedSettings(RestoreContext& context, controller::AlterConfigsRequest::Resource wanted,
+                                 bool validateOnly, std::vector<std::string>& notes) {
+  controller::AlterConfigsRequest request{.validateOnly = validateOnly};
+  request.resources.push_back({.resource = wanted.resource});
+  std::vector<config::Alteration>& accepted = request.resources[0].changes;
+  std::vector<std::string> refusals;
+  // A value may become valid together with a later one.
+  for (size_t before = SIZE_MAX; before != accepted.size();) {
+    before = accepted.size();
+    refusals.clear();
+    const std::vector<config::Alteration> open = std::exchange(wanted.changes, {});
+    for (const config::Alteration& change : open) {
+      accepted.push_back(change);
+      const controller::AlterConfigsResponse response = co_await context.controller.alterConfigs(request);
+      const Result<void>& result = response.resources.at(0).result;
+      if (result) continue;
+      accepted.pop_back();
+      wanted.changes.push_back(change);
+      refusals.push_back(fmt::format("{}={} of {} is not restored: {}", change.name, change.value.value_or(""),
+                                     ownerName(wanted.resource), result.failure().message));
+    }
+  }
+  notes.insert(notes.end(), refusals.begin(), refusals.end());
+}
+
 // Settings that this cluster refuses become notes, so that they do not keep the records from coming back.
 Co<void> restoreDynamicSettings(RestoreContext& context, const MetadataCopy& copy, bool validateOnly,
                                 std::vector<std::string>& notes) {
@@ -79,9 +105,17 @@ Co<void> restoreDynamicSettings(RestoreContext& context, const MetadataCopy& cop
     if (!changed.changes.empty()) request.resources.push_back(std::move(changed));
   }
   if (request.resources.empty()) co_return;
-  const controller::AlterConfigsResponse response = co_await context.controller.alterConfigs(std::move(request));
+  const controller::AlterConfigsResponse response = co_await context.controller.alterConfigs(request);
   for (const auto& [resource, result] : response.resources) {
     if (result) continue;
+    const auto wanted =
+        std::ranges::find(request.resources, resource, &controller::AlterConfigsRequest::Resource::resource);
+    // A group's settings decide whether it loses records, for example by its dead-letter topic.
+    if (resource.type == metadata::ResourceType::group && result.errorCode() == Error::invalidConfig &&
+        wanted != request.resources.end()) {
+      co_await restoreAcceptedSettings(context, *wanted, validateOnly, notes);
+      continue;
+    }
     notes.push_back(
         fmt::format("the settings of {} are not restored: {}", ownerName(resource), result.failure().message));
   }
