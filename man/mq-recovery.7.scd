@@ -94,6 +94,8 @@ The other nodes join as observers, with empty disks or with their old ones. The 
 
 Producer ids, leader epochs and broker epochs continue far above the former ones. A partition that the rebuilt metadata does not assign to its broker is set aside. If you add a lost partition to its topic again, it starts empty. A consumer group may still have an offset there: move it to the start with *mq group seek*. Share groups do that by themselves.
 
+A tiered partition cannot serve records that are only in the store if the rebuilt metadata lacks their upload. It keeps the objects and reports _tier-failing_. Restore its topic into a new cluster; see *mq-tiering*(7).
+
 If the chosen node was not a voter, add it to *controllers* on the other nodes before you start them. An only controller with an empty disk would otherwise found a new cluster. Once the controllers have joined, *mq cluster leave* takes the vote from the chosen node.
 
 A rebuilt quorum replaces the former one, even if that still works. If you have run the command by mistake, move that node's _metadata_ directory away before you start it.

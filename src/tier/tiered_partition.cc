@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 
 #include "base/check.h"
+#include "raft/types.h"
 #include "tier/compaction.h"
 #include "tier/read_back.h"
 #include "tier/recall.h"
@@ -17,6 +18,36 @@ namespace {
 constexpr Duration kWarnAgainAfter = 60s;
 constexpr Duration kProbeInterval = 60s;
 constexpr int kCommitsPerUpload = 20;  // then the objects themselves may be the cause
+
+// A manifest of the next sequence is usually an interrupted attempt. But a rebuilt quorum may have lost its commit,
+// after the replicas deleted their copies. So this fails if one from before the recovery has records that the log
+// lacks.
+Co<Result<void>> checkLostCommit(WorkContext& context, Folder folder, const replica::Partition& leader) {
+  constexpr int64_t kRecoveryEpochsMin = 1000;  // a recovery raises the leader epoch by at least this
+  if (raft::generationOf(context.image->epoch()) == 0) co_return Result<void>();
+  const Result<ListedKeys> keys = co_await listPartitionKeys(context.store, manifestPrefix(folder));
+  if (!keys) co_return keys.failure();
+  for (const ListedKey& key : *keys) {
+    const Attempt attempt = key.parsed.attempt;
+    if (key.parsed.kind != KeyKind::manifest || attempt.sequence != leader.tierHead()->sequence + 1 ||
+        attempt.epoch.value() + kRecoveryEpochsMin > leader.leaderEpoch().value())
+      continue;
+    const Result<ManifestRef> manifest = co_await loadManifest(context.store, key.key);
+    if (manifest.errorCode() == Error::kafkaStorageError) co_return manifest.failure();
+    if (!manifest || (*manifest)->objects.empty()) continue;
+    const metadata::TierHead head = *leader.tierHead();
+    const Offset first = std::max(std::max(head.start, head.end), (*manifest)->objects.front().offsets.first);
+    const Offset end = (*manifest)->objects.back().offsets.end;
+    const std::vector<storage::EpochStart> epochs = leader.localEpochs();
+    const bool isOtherLog = head.sequence == 0 && (epochs.empty() || epochs.front().epoch > attempt.epoch);
+    if (first >= end || (first >= leader.localStart() && !isOtherLog)) continue;
+    co_return failure(Error::kafkaStorageError,
+                      "{} in {} may have the only copy of offsets {} to {}, whose upload the rebuilt metadata lacks. "
+                      "Nothing is uploaded or deleted; restore the topic into a new cluster",
+                      folderPrefix(folder), context.store.url(), first, end - 1);
+  }
+  co_return Result<void>();
+}
 
 ObjectSizes objectSizesOf(const config::BrokerSettings& settings) {
   return {static_cast<uint64_t>(settings.remoteObjectBytes), static_cast<uint32_t>(settings.remoteChunkBytes)};
@@ -405,6 +436,9 @@ Co<Result<void>> TieredPartition::compact(Offset end) {
 
 Co<Result<void>> TieredPartition::sweep() {
   const kj::Own<Slots::Slot> slot = co_await context_.sweeps.take();
+  if (!isFolderChecked_) {
+    if (Result<void> known = co_await checkLostCommit(context_, folder(), *partition_); !known) co_return known;
+  }
   if (!hasManifest()) co_return Result<void>();
   const int64_t sequence = head().sequence;
   SweepRules rules{folder(), head(), manifest_, epoch_, unproposed_, isTrimFailing_};

@@ -5,6 +5,7 @@ import re
 import shutil
 
 import records
+import tiered
 import transactional
 from node import Node
 from quorum import Quorum
@@ -114,6 +115,30 @@ def test_a_partition_that_is_added_again_is_not_taken_for_the_lost_one():
         cluster.start().wait_in_sync("t")
         cluster.wait_equal("t")
         assert numbers(cluster) == list(later)
+
+
+def test_a_first_upload_that_the_rebuilt_metadata_lacks_is_kept():
+    """Partition 1 is lost with the metadata, and is added again."""
+    def failing():
+        return cluster.mq("tier", "status", "t", check=False).stderr.count("Nothing is uploaded or deleted")
+
+    with tiered.DirectoryStore(object_bytes=100_000) as store:
+        with Quorum(1, *store.arguments, brokers=1) as cluster:
+            tiered.create(cluster[2], "t", **tiered.TIERED)
+            backup = cold_backup(cluster, 1)
+            cluster.mq("topic", "alter", "t", "-p", "2")
+            for partition in (0, 1):
+                tiered.fill(cluster[2], "t", 0, 100, partition)
+            ends = [row["tieredEnd"] for row in tiered.wait_tiered(cluster[2], "t")]
+            stop_all(cluster)
+            restore(cluster[1], backup)
+            cluster[1].mq("cluster", "recover", str(cluster[1].data), "--yes")
+            cluster.start().mq("topic", "alter", "t", "-p", "2")
+            assert eventually(lambda: failing() == 2, 60, 0.2), cluster.logs()
+        with Node(*store.arguments) as node, tiered.Reader(node) as reader:
+            node.mq("tier", "restore", "t", "--yes")
+            for partition, end in enumerate(ends):
+                assert reader.values("t", 0, end, partition) == tiered.expected(0, end)
 
 
 def test_the_only_controller_loses_its_metadata_and_joins_the_quorum_of_a_broker():
