@@ -3,6 +3,7 @@ import contextlib
 import os
 import pathlib
 import subprocess
+import sys
 import tempfile
 import unittest
 import urllib.request
@@ -179,3 +180,33 @@ def test_both_ways_of_writing_frames_keep_what_was_acknowledged():
                 raise unittest.SkipTest("this system refuses io_uring")
             assert bool(rings[0]) == uses_ring
             assert node.start().mq("consume", "t", "-e").stdout.split() == ["synced", *values]
+
+
+# Runs its arguments as a container does whose seccomp profile does not list the call.
+WITHOUT_SYNC_FILE_RANGE = """
+import ctypes, errno, os, sys
+ALLOW, FAIL = 0x7FFF0000, 0x50000
+seccomp = ctypes.CDLL("libseccomp.so.2")
+seccomp.seccomp_init.restype = ctypes.c_void_p
+rules = ctypes.c_void_p(seccomp.seccomp_init(ALLOW))
+assert seccomp.seccomp_rule_add(rules, FAIL | errno.EPERM, seccomp.seccomp_syscall_resolve_name(b"sync_file_range"), 0) == 0
+assert seccomp.seccomp_load(rules) == 0
+os.execvp(sys.argv[1], sys.argv[1:])
+"""
+
+
+def test_checkpoints_work_where_a_sandbox_forbids_sync_file_range():
+    need_a_disk()
+    sandbox = [sys.executable, "-c", WITHOUT_SYNC_FILE_RANGE]
+    if subprocess.run([*sandbox, "true"], capture_output=True, check=False).returncode != 0:
+        raise unittest.SkipTest("this system has no seccomp filters")
+    with Node("--set", "log.journal.bytes=8388608", start=False) as node:
+        node.prefix = sandbox
+        node.start()
+        with Client(node.port) as client:
+            assert client.create_topic("t", 1, compression_type="producer") == 0
+        send(node, ["first"])
+        listed = node.data / "partitions"
+        assert eventually(lambda: listed.exists() and "\nt 0 " in listed.read_text(), 60)
+        send(node, ["x" * 50_000] * 200)
+        assert node.stop() == 0, node.log()

@@ -135,8 +135,11 @@ class RealFile final : public File {
   void writeBack(uint64_t first, uint64_t end) override {
     const int failed = ::sync_file_range(descriptor_.get(), static_cast<off_t>(first), static_cast<off_t>(end - first),
                                          SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER);
-    // Some sandboxes lack the call. It has then done nothing, and sync() does all the work.
-    if (failed != 0 && errno != ENOSYS) throw ioError("sync", path_, errno);
+    if (failed == 0) return;
+    const int error = errno;
+    // Without flags the call touches no disk. If even that fails, a sandbox refuses it, and sync() does all the work.
+    const bool isRefused = error != EIO && ::sync_file_range(descriptor_.get(), 0, 0, 0) != 0;
+    if (error != ENOSYS && !isRefused) throw ioError("sync", path_, error);
   }
 
   void truncate(uint64_t size) override {
