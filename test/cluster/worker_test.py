@@ -137,13 +137,14 @@ def test_a_run_to_the_end_reports_dead_letters_that_cannot_be_written():
         sh("mq topic create dlq.$T -c errors.deadletterqueue.group.enable=true; $W -e")
 
 
-def test_redrive_takes_a_record_that_was_stamped_ahead():
+def test_redrive_takes_a_record_that_was_stamped_ahead_only_by_force():
     with queue() as sh:
         sh("""set -e
             mq topic create dlq.$T -p 1 -c errors.deadletterqueue.group.enable=true
             mq config set --group $G errors.deadletterqueue.topic.name=dlq.$T
             printf '{"value": "job", "timestamp": %s000}' $(date -d 30min +%s) | mq produce $T -J; $W -e --exec false""")
-        assert "later timestamp" in sh.run("mq share redrive $G")[1] and sh("$W -e") == "job\n"
+        assert "--force" in sh.run("mq share redrive $G", 1)[1] and sh("$W -e") == ""
+        assert sh("mq share redrive $G --offset : --force >&2; $W -e") == "job\n"
 
 
 def test_the_group_commands_take_a_share_group():

@@ -28,7 +28,11 @@ std::string letterHeader(const Record& letter, std::string_view name) {
   return found;
 }
 
-bool isCopyOf(const Record& letter, const Record& record) {
+// An offset belongs to another record after an unclean election, or when the topic is deleted and created again.
+bool isOriginalOf(const Record& letter, const Record& record) {
+  constexpr int64_t kClockSkewMsMax = 60'000;
+  if (!letter.key && !letter.value)
+    return std::max<int64_t>(record.timestamp.value_or(0), 0) - kClockSkewMsMax <= letter.timestamp.value_or(INT64_MAX);
   return std::ranges::equal(record.key.value_or(Bytes()), letter.key.value_or(Bytes())) &&
          std::ranges::equal(record.value.value_or(Bytes()), letter.value.value_or(Bytes()));
 }
@@ -149,12 +153,15 @@ class Redrive {
     const bool isCopy = letter.key || letter.value;
     // Kafka's copies lack the record's own headers.
     const Record* original = isCopy && !record.headers.empty() ? nullptr : originals_.find(source, offset);
-    if (original != nullptr && (isCopy ? isCopyOf(letter, *original) : mayBeOriginalOf(letter, *original))) {
+    if (original != nullptr && (isOriginalOf(letter, *original) || (!isCopy && arguments_.has("force")))) {
       record = *original;
-    } else if (!isCopy) {
+    } else if (!isCopy && original == nullptr) {
       return skip(letter,
-                  fmt::format("it has no copy, and {} {} offset {}", fmt::to_string(source),
-                              original == nullptr ? "no longer has" : "has a record newer than the letter at", offset));
+                  fmt::format("it has no copy, and {} no longer has offset {}", fmt::to_string(source), offset));
+    } else if (!isCopy) {
+      return skip(letter, fmt::format("it has no copy, and {} has a record newer than the letter at offset {}; if its "
+                                      "producer stamped it ahead of time, add --force",
+                                      fmt::to_string(source), offset));
     }
     // A leader that crashes may write a letter twice.
     if (!seen_.emplace(source, offset, contentHashOf(record)).second) return;
@@ -165,29 +172,6 @@ class Redrive {
     ++redriven_;
   }
 
-  // An offset belongs to another record after an unclean election, or when the topic is deleted and created again.
-  // Such a record is newer than the letter. But the topic also lets a producer stamp its records ahead of time.
-  bool mayBeOriginalOf(const Record& letter, const Record& record) {
-    constexpr int64_t kClockSkewMsMax = 60'000, kDefaultAheadMsMax = 3'600'000;
-    const int64_t aheadMs =
-        std::max<int64_t>(record.timestamp.value_or(0), 0) - std::max<int64_t>(letter.timestamp.value_or(INT64_MAX), 0);
-    if (aheadMs <= kClockSkewMsMax) return true;
-    const auto allowedMs = settingOf(std::string(record.topic), "message.timestamp.after.max.ms");
-    if (record.logAppendTime || aheadMs - kClockSkewMsMax > allowedMs.value_or(kDefaultAheadMsMax)) return false;
-    printNote(
-        "warning: {} has a later timestamp than its dead letter; it is another record if the topic was created again "
-        "or has lost records",
-        whereIs(record));
-    return true;
-  }
-
-  std::optional<int64_t> settingOf(const std::string& topic, const std::string& name) {
-    std::optional<TopicLayout>& layout = layouts_[topic];
-    if (!layout) layout = findLayout(client_, topic);
-    if (!layout) failUnknownTopic(client_, topic);
-    return integerOf(layout->settings[name]);
-  }
-
   void skip(const Record& letter, std::string_view why) {
     printNote("skipped the dead letter at {}: {}", whereIs(letter), why);
     ++skipped_;
@@ -195,7 +179,9 @@ class Redrive {
 
   Producer& producerFor(const std::string& topic) {
     if (auto found = producers_.find(topic); found != producers_.end()) return found->second;
-    const Properties properties = producerProperties(settingOf(topic, "max.message.bytes").value_or(1_MiB));
+    auto layout = findLayout(client_, topic);
+    if (!layout) failUnknownTopic(client_, topic);
+    const Properties properties = producerProperties(integerOf(layout->settings["max.message.bytes"]).value_or(1_MiB));
     auto delivered = [this, topic](const Delivery& delivery) {
       if (delivery.error && !problem_) problem_ = producers_.at(topic).explain(delivery);
     };
@@ -224,34 +210,36 @@ class Redrive {
   std::set<std::tuple<TopicPartition, int64_t, size_t>> seen_;  // since the last checkpoint
   size_t redriven_ = 0, skipped_ = 0;
   std::optional<CommandError> problem_;
-  std::map<std::string, std::optional<TopicLayout>> layouts_;
   std::map<std::string, Producer> producers_;
 };
 
 }  // namespace
 
 Command shareRedriveCommand() {
-  return {.path = "share redrive",
-          .summary = "Produce the dead letters of a share group to their source again",
-          .details =
-              "Appends each dead letter of the group to the partition that it came from, as a new record with the same "
-              "key, value and headers. Every other reader of that topic sees the new record too. If the letter has no "
-              "copy of the record, the command reads the original. If that is deleted as well, or the record at its "
-              "offset is further ahead of the letter than the topic's message.timestamp.after.max.ms allows, the "
-              "command names the letter, goes on, and exits with 1.\n\n"
-              "The letters stay in their topic. The share group GROUP.redrive remembers which ones are done, so the "
-              "next run takes only new ones. A run that is killed, or two runs at once, may produce a record twice.",
-          .positionals = {{.name = "GROUP", .help = "the share group whose records failed"}},
-          .flags = withKafkaFlags(
-              {{.name = "from",
-                .value = "TOPIC",
-                .help = "the dead-letter topic (default: the group's errors.deadletterqueue.topic.name)"},
-               {.name = "offset",
-                .shortNames = "o",
-                .value = "RANGE",
-                .help = "take this range of that topic, done or not, and remember nothing (mq help offsets)"},
-               kDryRun}),
-          .run = [](const Arguments& arguments) { return Redrive(arguments).run(); }};
+  return {
+      .path = "share redrive",
+      .summary = "Produce the dead letters of a share group to their source again",
+      .details =
+          "Appends each dead letter of the group to the partition that it came from, as a new record with the same "
+          "key, value and headers. Every other reader of that topic sees the new record too. If the letter has no "
+          "copy of the record, the command reads the original. If that is deleted as well, or the record at its "
+          "offset is over a minute newer than the letter, the command names the letter, goes on, and exits with 1.\n\n"
+          "The letters stay in their topic. The share group GROUP.redrive remembers which ones are done, so the "
+          "next run takes only new ones. A run that is killed, or two runs at once, may produce a record twice.",
+      .positionals = {{.name = "GROUP", .help = "the share group whose records failed"}},
+      .flags = withKafkaFlags(
+          {{.name = "from",
+            .value = "TOPIC",
+            .help = "the dead-letter topic (default: the group's errors.deadletterqueue.topic.name)"},
+           {.name = "offset",
+            .shortNames = "o",
+            .value = "RANGE",
+            .help = "take this range of that topic, done or not, and remember nothing (mq help offsets)"},
+           {.name = "force",
+            .help =
+                "take an original that is newer than its letter; it is another record if the topic was created again"},
+           kDryRun}),
+      .run = [](const Arguments& arguments) { return Redrive(arguments).run(); }};
 }
 
 }  // namespace mq::cli
