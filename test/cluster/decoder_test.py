@@ -64,7 +64,8 @@ def test_three_formats_decode_exactly_with_one_request_for_each_schema():
         (files / "customer.proto").write_text(("// a comment\n" + PROTOS["customer.proto"]).replace("\n", "\r"), encoding="utf-8-sig")
         assert values_of(consume(node, "t", f"schema.dir={files}")) == list(SHOWN.values()) * 200
         (files / "customer.proto").write_text(PROTOS["customer.proto"], encoding="utf-16")
-        assert "save it as UTF-8" in node.mq("consume", "t", "-n", "2", "-o", "start", "--decode", "schema", f"--set=schema.dir={files}", check=False).stderr
+        refused = node.mq("consume", "t", "-n", "2", "-o", "start", "--decode", "schema", f"--set=schema.dir={files}", check=False, text=False)
+        assert b"save it as UTF-8" in refused.stderr, refused
         (files / "sample").write_bytes(values[0])
         run(MQ, "plugin", "check", "schema-decoder", f"--set=schema.dir={files}", "--sample", files / "sample")
         run(MQ, "plugin", "check", "schema-decoder", "--sample", files / "sample", code=1)
