@@ -120,7 +120,7 @@ def test_a_partition_that_is_added_again_is_not_taken_for_the_lost_one():
 def test_a_first_upload_that_the_rebuilt_metadata_lacks_is_kept():
     """Partition 1 is lost with the metadata, and is added again."""
     def failing():
-        return cluster.mq("tier", "status", "t", check=False).stderr.count("Nothing is uploaded or deleted")
+        return len(re.findall(r"t-[01]: \S+ in .* Nothing is uploaded or deleted", cluster.mq("cluster", "health", check=False).stdout))
 
     with tiered.DirectoryStore(object_bytes=100_000) as store:
         with Quorum(1, *store.arguments, brokers=1) as cluster:
