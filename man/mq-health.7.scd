@@ -56,6 +56,9 @@ _broker-fenced_
 _broker-unreachable_
 	the command cannot reach the advertised address of a broker, or another broker answers there. Check that the broker runs, its advertised.listeners, and the firewall. In the HTTP API, the answering broker cannot reach its peer port
 
+_broker-missing_
+	a broker has replicas, but Metadata gives clients no address for it. It is down, or lacks a listener of the name that the command uses. Health counts it as down
+
 _address-closed_
 	a broker advertises the host that it listens on, with a port that refuses its own connection. Correct advertised.listeners, then restart that broker. The HTTP API and 'mq explain' report it
 

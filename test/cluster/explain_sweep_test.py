@@ -115,6 +115,19 @@ def test_an_advertised_address_of_a_broker_in_another_cluster():
             assert result.returncode == 10 and "leads to another broker" in result.stdout, result
 
 
+def test_a_leader_whose_listener_has_another_name():
+    with Quorum(1, "--set", "shards=1") as cluster:
+        one, two = cluster[1], cluster.add(2)
+        place(one, "far", [2])
+        two.stop()
+        renamed = [f"OTHER={word}" if word == two.address else word for word in two.command()]
+        two.command = lambda: renamed
+        two.start()
+        for subject in "", "topic far", "broker 2":
+            expect(one, subject, "broker-missing", "Broker 2")
+        assert eventually(lambda: "broker-missing" in one.mq("doctor", "-J", check=False).stdout, 60)
+
+
 def test_the_advice_of_the_sweep_can_be_pasted():
     with Node() as node:
         node.mq("cluster", "finalize", "share.version=1", "--downgrade")

@@ -75,18 +75,24 @@ std::string askQuestion(const ClientOptions& options, bool hasOwnTimeout, const 
 // The brokers that clients need for this subject. Those that did not answer their peers have a finding already.
 Facts advertisedBrokers(const ClientOptions& options, const wire::ExplainRequest& question,
                         const nlohmann::json& answer) {
-  std::vector<std::string> topics;
-  if (!question.name.empty()) topics.push_back(question.name);
-  const auto metadata = Client(options).metadata(&topics);
-  std::set<int32_t> needed;
-  if (question.subject == "broker") needed.insert(question.number);
+  const std::vector<std::string> topics = {question.name};
+  const auto metadata = Client(options).metadata(question.name.empty() ? nullptr : &topics);
+  const auto silent = answer.at("unavailable_brokers").get<std::set<int32_t>>();
+  const auto isAsked = [&](int32_t id) {
+    return id >= 0 && !silent.contains(id) && (question.subject != "broker" || id == question.number);
+  };
+  std::set<int32_t> leaders;
   for (const auto& topic : metadata.topics)
     for (const auto& partition : topic.partitions)
-      if (question.subject == "topic" || partition.partitionIndex == question.number) needed.insert(partition.leaderId);
-  const auto silent = answer.at("unavailable_brokers").get<std::set<int32_t>>();
-  Facts facts{.clusterId = metadata.clusterId.value_or("")};
+      if (isAsked(partition.leaderId) &&
+          (question.subject != "partition" || partition.partitionIndex == question.number))
+        leaders.insert(partition.leaderId);
+  // The brokers have judged the partitions. One stands for all of a leader, which may have no address on this listener.
+  Facts facts{.topics = {TopicFacts()}, .clusterId = metadata.clusterId.value_or("")};
+  for (const int32_t id : leaders)
+    facts.topics.front().partitions.push_back({.leader = id, .replicas = {id}, .inSync = {id}});
   for (const auto& broker : metadata.brokers)
-    if ((question.subject == "cluster" || needed.contains(broker.nodeId)) && !silent.contains(broker.nodeId))
+    if (question.name.empty() ? isAsked(broker.nodeId) : leaders.contains(broker.nodeId))
       facts.nodes.push_back(
           {.id = broker.nodeId, .address = Address{broker.host, static_cast<uint16_t>(broker.port)}.toString()});
   return facts;
@@ -98,8 +104,9 @@ void tryAdvertisedAddresses(const ClientOptions& options, const wire::ExplainReq
   if (std::erase(unknown, monitor::kAddressesUntried) == 0) return;
   Facts facts = advertisedBrokers(options, question, answer);
   surveyBrokers(options, SurveyDepth::address, facts);
-  std::erase_if(facts.nodes, [](const NodeFacts& node) { return !node.unreachable; });
-  const nlohmann::json added = monitor::jsonOf(monitor::diagnose(facts).findings);
+  std::vector<monitor::Finding> found = monitor::diagnose(facts).findings;
+  std::erase_if(found, [](const monitor::Finding& finding) { return !finding.failsHealth; });
+  const nlohmann::json added = monitor::jsonOf(found);
   answer["findings"].insert(answer["findings"].begin(), added.begin(), added.end());
   answer["unknown"] = unknown;
   answer["checked"].push_back("the advertised addresses, from this machine");
