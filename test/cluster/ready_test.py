@@ -81,19 +81,27 @@ def stale_resolver(cluster):
     return ["env", f"LD_PRELOAD={library}", "ASAN_OPTIONS=verify_asan_link_order=0"]
 
 
-def test_brokers_replicate_from_earlier_and_later_ones_whose_names_are_unknown():
+def replicate_with_one_unknown_name(unknown):
     with Quorum(1, brokers=1, start=False) as cluster:
-        cluster[1].prefix = cluster[2].prefix = stale_resolver(cluster)
-        cluster[2].arguments += ["--set", f"peer.advertise=new.invalid:{cluster[2].peer_port}"]
-        cluster.start(60)
-        new = cluster.add(3, start=False)
-        new.arguments += ["--set", f"peer.advertise=new.invalid:{new.peer_port}"]
-        new.prefix = cluster[1].prefix
-        cluster.start(60)
+        cluster[1].prefix = stale_resolver(cluster)
+        for number in 2, 3:
+            node = cluster.nodes.get(number) or cluster.add(number, start=False)
+            node.prefix = cluster[1].prefix
+            if number == unknown:
+                node.arguments += ["--set", f"peer.advertise=new.invalid:{node.peer_port}"]
+            cluster.start(60)
         cluster.create("t", partitions=2, replicas=2, min_insync_replicas=2)
         cluster.wait_in_sync("t", replicas=2)
         for partition in "01":
             cluster.mq("produce", "t", "-p", partition, input="replicated\n")
+
+
+def test_brokers_replicate_from_a_new_one_whose_name_is_unknown():
+    replicate_with_one_unknown_name(3)
+
+
+def test_a_new_broker_replicates_from_a_running_one_whose_name_is_unknown():
+    replicate_with_one_unknown_name(2)
 
 
 def test_nodes_join_although_their_names_are_stale_or_unknown():
