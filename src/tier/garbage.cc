@@ -1,6 +1,7 @@
 #include "tier/garbage.h"
 
 #include "tier/in_parallel.h"
+#include "tier/lost_commit.h"
 #include "tier/store_guard.h"
 
 namespace mq::tier {
@@ -75,6 +76,9 @@ Co<Result<void>> learnPartition(WorkContext& context, Inventory& inventory, Topi
   };
   const Result<void> owned = checkSequence(context.store.url(), head, inventory.manifests[folder]);
   if (!owned) co_return skip(owned.failure().message);
+  const auto lost = co_await findLostCommits(context.store, inventory.image, folder, head);
+  if (!lost) co_return lost.failure();
+  if (!lost->empty()) co_return skip(lostCommitFailure(context.store, head, *lost->back()).message);
   if (head.manifest.empty()) co_return Result<void>();
   const Result<ManifestRef> manifest = co_await loadManifest(context.store, head.manifest);
   if (manifest.errorCode() == Error::kafkaStorageError) co_return manifest.failure();

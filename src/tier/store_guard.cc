@@ -36,7 +36,8 @@ struct TakeOver {
   std::set<std::string> notes;
 };
 
-TakeOver planTakeOver(const Uuid& self, const std::vector<plugin::ObjectInfo>& listing) {
+TakeOver planTakeOver(const metadata::Image& image, const std::vector<plugin::ObjectInfo>& listing) {
+  const Uuid self = image.clusterId();
   std::vector<Mark> marks;
   std::map<Folder, int64_t> newest;
   std::set<Folder> adopted;
@@ -67,6 +68,16 @@ TakeOver planTakeOver(const Uuid& self, const std::vector<plugin::ObjectInfo>& l
       overrule(mark, cluster);
       plan.added.push_back({MarkKind::adopted, mark.folder, self, newest[mark.folder]});
     }
+  }
+  const metadata::StoreClaim own = metadata::storeClaimOf(image);
+  if (std::ranges::none_of(plan.own, [&](const Mark& mark) { return isForeignClaim(mark, own); })) return plan;
+  for (const auto& [folder, sequence] : newest) {
+    const metadata::TopicRef topic = folder.cluster == self ? image.topic(folder.topic) : nullptr;
+    if (!topic || sequence != image.tierHead({folder.topic, folder.partition})->sequence + 1) continue;
+    plan.notes.insert(
+        fmt::format("topic {} has an upload that this cluster's metadata lacks, which may be deleted. To keep its "
+                    "records, see: mq help tiering",
+                    topic->name));
   }
   return plan;
 }
@@ -271,7 +282,7 @@ Co<Result<std::vector<std::string>>> StoreGuard::takeOver(bool validateOnly) {
     co_return std::vector<std::string>();
   auto listing = co_await store_.list("");
   if (!listing) co_return listing.failure();
-  auto job = [self = context_.image->clusterId(), all = std::move(*listing)] { return planTakeOver(self, all); };
+  auto job = [image = context_.image, all = std::move(*listing)] { return planTakeOver(*image, all); };
   TakeOver plan = co_await store_.shard().run(Pool::compute, std::move(job));
   const Result<void> identified = co_await checkIdentity(store_, context_.image);
   if (identified.errorCode() == Error::kafkaStorageError) co_return identified.failure();

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "tier/lost_commit.h"
 #include "tier/store_guard.h"
 
 namespace mq::tier {
@@ -232,7 +233,13 @@ Co<Result<bool>> purgeTopic(WorkContext& context, TopicId topic, metadata::TierP
   for (const auto& [folder, listed] : folders) {
     metadata::TierHead head = purgeRules(folder, purge).head;
     if (marker->empty()) head = lastHead(head.sequence, listed);  // else this purge has deleted the manifest
-    const Result<void> owned = checkSequence(store.url(), head, listed);
+    Result<void> owned = checkSequence(store.url(), head, listed);
+    if (owned && marker->empty()) {
+      head.end = Offset(0);  // the metadata has kept only the sequence
+      const auto lost = co_await findLostCommits(store, context.image, folder, head);
+      if (!lost) co_return lost.failure();
+      if (!lost->empty()) owned = lostCommitFailure(store, head, *lost->back());
+    }
     if (owned) continue;
     store.shard().log().warning("tier-failed", "the objects of the deleted topic {} stay in the store: {}", purge.name,
                                 owned.failure().message);

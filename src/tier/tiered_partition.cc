@@ -5,8 +5,8 @@
 #include <fmt/ranges.h>
 
 #include "base/check.h"
-#include "raft/types.h"
 #include "tier/compaction.h"
+#include "tier/lost_commit.h"
 #include "tier/read_back.h"
 #include "tier/recall.h"
 #include "tier/store_guard.h"
@@ -19,32 +19,17 @@ constexpr Duration kWarnAgainAfter = 60s;
 constexpr Duration kProbeInterval = 60s;
 constexpr int kCommitsPerUpload = 20;  // then the objects themselves may be the cause
 
-// A manifest of the next sequence is usually an interrupted attempt. But a rebuilt quorum may have lost its commit,
-// after the replicas deleted their copies. So this fails if one from before the recovery has records that the log
-// lacks.
+// Fails if a lost commit has records that the leader's log lacks, unless the operator has discarded the tiered records.
 Co<Result<void>> checkLostCommit(WorkContext& context, Folder folder, const replica::Partition& leader) {
-  constexpr int64_t kRecoveryEpochsMin = 1000;  // a recovery raises the leader epoch by at least this
-  if (raft::generationOf(context.image->epoch()) == 0) co_return Result<void>();
-  const Result<ListedKeys> keys = co_await listPartitionKeys(context.store, manifestPrefix(folder));
-  if (!keys) co_return keys.failure();
-  for (const ListedKey& key : *keys) {
-    const Attempt attempt = key.parsed.attempt;
-    if (key.parsed.kind != KeyKind::manifest || attempt.sequence != leader.tierHead()->sequence + 1 ||
-        attempt.epoch.value() + kRecoveryEpochsMin > leader.leaderEpoch().value())
-      continue;
-    const Result<ManifestRef> manifest = co_await loadManifest(context.store, key.key);
-    if (manifest.errorCode() == Error::kafkaStorageError) co_return manifest.failure();
-    if (!manifest || (*manifest)->objects.empty()) continue;
-    const metadata::TierHead head = *leader.tierHead();
-    const Offset first = std::max(std::max(head.start, head.end), (*manifest)->objects.front().offsets.first);
-    const Offset end = (*manifest)->objects.back().offsets.end;
-    const std::vector<storage::EpochStart> epochs = leader.localEpochs();
-    const bool isOtherLog = head.sequence == 0 && (epochs.empty() || epochs.front().epoch > attempt.epoch);
-    if (first >= end || (first >= leader.localStart() && !isOtherLog)) continue;
-    co_return failure(Error::kafkaStorageError,
-                      "{} in {} may have the only copy of offsets {} to {}, whose upload the rebuilt metadata lacks. "
-                      "Nothing is uploaded or deleted; restore the topic into a new cluster",
-                      folderPrefix(folder), context.store.url(), first, end - 1);
+  if (!leader.settings().remoteStorage && leader.settings().remoteDeleteOnDisable) co_return Result<void>();
+  const metadata::TierHead head = *leader.tierHead();
+  const auto lost = co_await findLostCommits(context.store, context.image, folder, head);
+  if (!lost) co_return lost.failure();
+  for (const ManifestRef& manifest : *lost) {
+    const OffsetRange offsets = offsetsBeyond(head, *manifest);
+    if (offsets.first < leader.localStart() || offsets.end > leader.logEnd() ||
+        storage::epochAt(leader.localEpochs(), offsets.end - 1) > manifest->attempt.epoch)
+      co_return lostCommitFailure(context.store, head, *manifest);
   }
   co_return Result<void>();
 }
@@ -436,11 +421,11 @@ Co<Result<void>> TieredPartition::compact(Offset end) {
 
 Co<Result<void>> TieredPartition::sweep() {
   const kj::Own<Slots::Slot> slot = co_await context_.sweeps.take();
+  const int64_t sequence = head().sequence;
   if (!isFolderChecked_) {
     if (Result<void> known = co_await checkLostCommit(context_, folder(), *partition_); !known) co_return known;
   }
-  if (!hasManifest()) co_return Result<void>();
-  const int64_t sequence = head().sequence;
+  if (!hasManifest() || head().sequence != sequence) co_return Result<void>();
   SweepRules rules{folder(), head(), manifest_, epoch_, unproposed_, isTrimFailing_};
   if (uploaded_) rules.abandoned.erase(uploaded_->manifest.attempt);
   const Result<Swept> swept = co_await sweepFolder(context_, std::move(rules));

@@ -177,8 +177,10 @@ Co<Result<PartitionPlan>> planPartition(StoreClient& store, TopicListings& listi
   for (const std::string& key : keys) {
     const Attempt attempt = parseKey(key).value_or(ParsedKey()).attempt;
     highestEpoch = std::max(highestEpoch, attempt.epoch);
-    // An older manifest than an empty head lists deleted records.
-    if (chosen || (wasEmpty && attempt.sequence <= source.copied.sequence)) continue;
+    // An older manifest than an empty head lists deleted records, unless a rebuilt quorum has lost its commit.
+    constexpr int64_t kRecoveryEpochs = 1'000'000;  // each round of recovery skips more
+    const bool mayBeLost = attempt.epoch.value() + kRecoveryEpochs <= source.copied.leaderEpoch;
+    if (chosen || (wasEmpty && !mayBeLost && attempt.sequence <= source.copied.sequence)) continue;
     const Result<ManifestRef> manifest = co_await loadManifest(store, key);
     if (manifest.errorCode() == Error::kafkaStorageError) co_return manifest.failure();
     if (!manifest) {

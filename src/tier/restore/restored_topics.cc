@@ -1,6 +1,7 @@
 #include "tier/restore/restored_topics.h"
 
 #include "tier/in_parallel.h"
+#include "tier/lost_commit.h"
 
 namespace mq::tier {
 namespace {
@@ -29,6 +30,10 @@ Co<Result<void>> proposeAdoption(RestoreContext& context, TopicIdPartition id, c
   for (const Folder& folder : folders)
     if (std::ranges::count(next.adopted, folder) == 0) next.adopted.push_back(folder);
   if (next.adopted == (*present)->adopted) co_return Result<void>();
+  // The next sequence would turn a lost commit into garbage.
+  const auto lost = co_await findLostCommits(context.store, image, next.folder, head);
+  if (!lost) co_return lost.failure();
+  if (!lost->empty()) co_return lostCommitFailure(context.store, head, *lost->back());
 
   next.attempt = {++head.sequence, partition->leaderEpoch, context.store.shard().random().next()};
   head.manifest = next.key();
