@@ -85,6 +85,14 @@ PartitionsRecord partitionsRecord(const Image& image, const TopicId& topic, int3
   return record;
 }
 
+// The lost metadata may have had this added partition. A broker that is down has not set that one's records aside yet.
+void continueAfterRecovery(PartitionsRecord::Partition& added, int64_t term) {
+  if (raft::generationOf(term) == 0) return;
+  added.leaderEpoch = firstEpochOfAddedPartition(term).value();
+  for (const int32_t node : added.replicas)
+    if (std::ranges::count(added.isr, node) == 0) added.diverged.push_back(node);
+}
+
 ConfigRecord configRecord(const ConfigResource& resource, std::string name, std::optional<std::string> value) {
   ConfigRecord record;
   record.resourceType = static_cast<int8_t>(resource.type);
@@ -382,8 +390,7 @@ Plan<CreatePartitionsResponse> Planner::createPartitions(Now now, const CreatePa
         placed = std::move(*chosen);
       }
       PartitionsRecord record = partitionsRecord(now.image, topic->id, present, placed);
-      for (auto& partition : record.partitions)
-        partition.leaderEpoch = firstEpochOfAddedPartition(now.image.epoch()).value();
+      for (auto& partition : record.partitions) continueAfterRecovery(partition, now.image.epoch());
       return records.add({std::move(record)}, true);
     }();
     plan.response.topics.push_back({asked.topic, std::move(result)});
