@@ -37,7 +37,8 @@ kj::Promise<Result<GroupOffsets>> groupOffsetsHere(Shard& from, const std::vecto
     if (!group) return group.failure();
     if (group->errorCode != Error::none) return group->errorCode;
     GroupOffsets offsets;
-    for (const auto& partition : group->topics.front().partitions) offsets.emplace_back(partition.committedOffset);
+    for (const auto& partition : group->topics.front().partitions)
+      offsets.push_back({Offset(partition.committedOffset), LeaderEpoch(partition.committedLeaderEpoch)});
     return offsets;
   });
 }

@@ -27,6 +27,11 @@ bool contains(const std::vector<std::string>& list, std::string_view word) {
   return std::any_of(list.begin(), list.end(), [&](const std::string& item) { return sameState(item, word); });
 }
 
+// Whether a rebuilt quorum has lost the partition. If it is added again, other records get its offsets.
+bool isPartitionLost(const metadata::Image& image, const TopicIdPartition& id) {
+  return image.partition(id) == nullptr && image.topic(id.topic) != nullptr;
+}
+
 }  // namespace
 
 Groups::Group* Groups::find(const std::string& id) {
@@ -525,6 +530,7 @@ void Groups::loaded(const Now& now) {
   for (const auto& [id, group] : groups_) {
     for (const auto& [name, topic] : group.offsets.topics()) {
       if (!topic.id.isZero() && now.image.wasDeleted(topic.id)) nextSweep_ = now.instant;
+      if (isPartitionLost(now.image, {topic.id, topic.entries.back().partition})) nextSweep_ = now.instant;
     }
   }
 }
@@ -595,7 +601,9 @@ void Groups::sweep(const std::string& id, Group& group, const Now& now, Effects&
     for (const auto& entry : topic.entries) {
       WallMs from = isSimple || emptySince.value() < 0 ? entry.committed : emptySince;
       bool isOld = entry.expires().value() >= 0 ? now.wall >= entry.expires() : hasExpired(from);
-      if ((isGone || (isOld && group.isEmpty())) && !pending_.has({id, name, entry.partition})) {
+      // A commit after the load may have been checked by a shard with newer metadata.
+      const bool isLost = entry.committed < loadedAt_ && isPartitionLost(now.image, {topic.id, entry.partition});
+      if ((isGone || isLost || (isOld && group.isEmpty())) && !pending_.has({id, name, entry.partition})) {
         effects.records.push_back(offsetTombstone({id, name, entry.partition}));
         ++counters_.expired;
       } else {

@@ -23,6 +23,33 @@ kj::Promise<Result<T>> policyWait(Shard& shard, kj::Promise<Result<T>> promise) 
   });
 }
 
+using EpochEnds = std::map<LeaderEpoch, Offset>;
+using ConsumedByGroup = std::vector<std::pair<std::string, ConsumedOffset>>;
+
+// Where the committed leader epochs end in the leader's log. An epoch that the log lacks has no entry.
+Co<EpochEnds> findCommittedEpochEnds(Shard& shard, std::shared_ptr<replica::Partition> leader, ConsumedByGroup groups) {
+  EpochEnds ends;
+  for (const auto& group : groups) {
+    const LeaderEpoch epoch = group.second.leaderEpoch;
+    if (epoch <= kNoLeaderEpoch || ends.contains(epoch)) continue;
+    const auto found = co_await policyWait(shard, leader->findEpochEnd(epoch, kNoLeaderEpoch));
+    if (found && found->epoch == epoch) ends[epoch] = found->end;
+  }
+  co_return ends;
+}
+
+// After an unclean election, the offsets beyond the end of a committed epoch hold records that the group has not read.
+std::vector<plugin::GroupOffset> limitToEpochEnds(const ConsumedByGroup& groups, const EpochEnds& ends) {
+  std::vector<plugin::GroupOffset> limited;
+  limited.reserve(groups.size());
+  for (const auto& [group, consumed] : groups) {
+    const auto end = ends.find(consumed.leaderEpoch);
+    const Offset proven = end == ends.end() ? Offset(-1) : std::min(consumed.offset, end->second);
+    limited.push_back({group, consumed.leaderEpoch <= kNoLeaderEpoch ? consumed.offset : proven});
+  }
+  return limited;
+}
+
 }  // namespace
 
 PolicyRetention::PolicyRetention(Shard& shard, replica::Partitions& partitions, controller::MetadataFeed& feed,
@@ -138,10 +165,11 @@ Co<void> PolicyRetention::applyToTopic(TopicRef topic, std::vector<TopicIdPartit
     state.groups.clear();
     for (const auto& [group, offsets] : *groups) {
       // An offset beyond the end proves no consumption, even after the log has grown past it.
-      const Offset offset = id.partition < std::ssize(offsets) ? offsets[id.partition] : Offset(-1);
+      const ConsumedOffset consumed = id.partition < std::ssize(offsets) ? offsets[id.partition] : ConsumedOffset();
+      const Offset offset = consumed.offset;
       const bool isBeyondEnd = offset > partition->logEnd() || (before.contains(group) && before.at(group) == offset);
       if (isBeyondEnd) state.beyondEnd[group] = offset;
-      state.groups.push_back({group, isBeyondEnd ? Offset(-1) : offset});
+      state.groups.emplace_back(group, isBeyondEnd ? ConsumedOffset() : consumed);
     }
     if (!state.isBusy) tasks_.add(applyToPartition(topic, id));
   }
@@ -197,20 +225,23 @@ Co<void> PolicyRetention::applyToPartition(TopicRef topic, TopicIdPartition id) 
   PartitionState& state = topic->partitions[id.partition];
   state.isBusy = true;
   KJ_DEFER(state.isBusy = false);
-  Turn turn = co_await takeTurn(*topic, state);
   replica::Partition* partition = findLed(id, topic->setting);
   if (partition == nullptr) co_return;
+  const LeaderEpoch epoch = partition->leaderEpoch();
+  const EpochEnds ends = co_await findCommittedEpochEnds(shard_, partition->shared_from_this(), state.groups);
+  Turn turn = co_await takeTurn(*topic, state);
+  partition = findLed(id, topic->setting);
+  if (partition == nullptr || partition->leaderEpoch() != epoch) co_return;
   std::optional<Segments> segments = segmentsOf(*partition);
   if (!segments || !topic->problem.empty()) co_return keepAll(id);  // tiered storage reports its own failures
 
-  const LeaderEpoch epoch = partition->leaderEpoch();
   const Offset stable = partition->lastStableOffset();
   plugin::PartitionInfo info{.name = partition->name(),
                              .argument = topic->argument,
                              .now = clock_.now(),
                              .offsets = {partition->logStart(), stable},
                              .segments = std::move(*segments),
-                             .groups = state.groups};
+                             .groups = limitToEpochEnds(state.groups, ends)};
   auto job = [policy = topic->policy, call = plugin::Call{options_.callTimeout}, info = std::move(info)]() mutable {
     return policy->decide(call, std::move(info));
   };

@@ -60,7 +60,7 @@ class PolicyRetention {
     std::string problem;
   };
   struct PartitionState : TaskState {
-    std::vector<plugin::GroupOffset> groups;
+    std::vector<std::pair<std::string, ConsumedOffset>> groups;
     std::map<std::string, Offset> beyondEnd;  // by group: a committed offset that the log had not reached
   };
   // For one value of a topic's retention.policy.

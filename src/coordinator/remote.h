@@ -39,7 +39,11 @@ struct GroupOffsetsRequest {
   std::string group;
   TopicId topic;
 };
-using GroupOffsets = std::vector<Offset>;  // by partition; -1: none is committed
+struct ConsumedOffset {
+  Offset offset{-1};                         // -1: none is committed
+  LeaderEpoch leaderEpoch = kNoLeaderEpoch;  // of the record before it, if the client has committed that
+};
+using GroupOffsets = std::vector<ConsumedOffset>;  // by partition
 
 // One per node, on shard 0. Never rejected: what cannot be delivered, or is not answered within the limit, fails with
 // an error on which the caller tries again, and may have been done all the same. Requests to one node arrive in the

@@ -187,7 +187,10 @@ class Link::Impl {
       auto answer = co_await answerOf(limit, call.send());
       if (auto status = readStatus(answer.getStatus()); !status) co_return status.failure();
       coordinator::GroupOffsets offsets;
-      for (int64_t offset : answer.getOffsets()) offsets.emplace_back(offset);
+      for (int64_t offset : answer.getOffsets()) offsets.push_back({.offset = Offset(offset)});
+      const auto epochs = answer.getLeaderEpochs();  // an older node sends none
+      for (uint32_t i = 0; i < epochs.size() && i < offsets.size(); ++i)
+        offsets[i].leaderEpoch = LeaderEpoch(epochs[i]);
       co_return offsets;
     } catch (...) {
       co_return Failure(Error::coordinatorNotAvailable, describe(caughtException()));

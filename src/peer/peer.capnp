@@ -42,7 +42,7 @@ interface Services {
   writeMarker @5 (request :Coordinator.MarkerRequest) -> (status :Controller.Status);
   mayEnter @6 (request :Coordinator.EntryRequest) -> (status :Controller.Status);
   copy @7 (request :CopyRequest) -> (status :Controller.Status, batches :Data);
-  groupOffsets @8 (request :Coordinator.GroupOffsetsRequest) -> (status :Controller.Status, offsets :List(Int64));
+  groupOffsets @8 (request :Coordinator.GroupOffsetsRequest) -> (status :Controller.Status, offsets :List(Int64), leaderEpochs :List(Int32));
   # A route of the JSON API. `arguments` and `result` are JSON text.
   callApi @9 (route :Text, principal :Data, host :Text, arguments :Data, principalAlias :Data) -> (status :Controller.Status, result :Data);
   # As ask, with a controller::Ticket. It is a method of its own, because an older node would ignore new parameters.

@@ -151,8 +151,13 @@ class ServicesOf final : public schema::Services::Server {
     tasks_.add(settle(handlers_.groupOffsets(read(context.getParams().getRequest())), kj::mv(found.fulfiller)));
     return found.promise.then([context](Result<coordinator::GroupOffsets>&& offsets) mutable {
       if (!offsets) return writeStatus(context.initResults().initStatus(), offsets.failure());
-      auto list = context.initResults().initOffsets(offsets->size());
-      for (uint32_t i = 0; i < list.size(); ++i) list.set(i, (*offsets)[i].value());
+      auto results = context.initResults();
+      auto list = results.initOffsets(offsets->size());
+      auto epochs = results.initLeaderEpochs(offsets->size());
+      for (uint32_t i = 0; i < list.size(); ++i) {
+        list.set(i, (*offsets)[i].offset.value());
+        epochs.set(i, (*offsets)[i].leaderEpoch.value());
+      }
     });
   }
 
