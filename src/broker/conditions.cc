@@ -39,6 +39,7 @@ constexpr std::array<ConditionRow, static_cast<size_t>(ConditionId::count)> kCon
     {"retention-policy-failed", "retention deletes nothing from topics whose retention.policy is missing or fails"},
     {"plugin-failing", "calls into a plugin fail", false, false},
     {"settings-disagree", "nodes are configured with different safety settings", true, false},
+    {"cleanup-paused", "retention and compaction are paused, so disk usage grows", true, false},
     {"certificate-reload-failed", "new key or certificate files cannot be used", false, false},
     {"certificate-expiring", "certificates expire within 30 days", false, false},
     {"peer-port-open", "peer ports still accept plaintext, so anyone who reaches them has full access", false, false},

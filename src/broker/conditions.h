@@ -43,6 +43,7 @@ enum class ConditionId : uint8_t {
   retentionPolicyFailed,
   pluginFailing,
   settingsDisagree,
+  cleanupPaused,
   certificateReloadFailed,
   certificateExpiring,
   peerPortOpen,

@@ -36,7 +36,12 @@ class StorageModule final : public Module {
   using Module::Module;
 
   Co<void> build() override {
-    co_await node_.buildOnShards(node_.logs, [&directory = node_.directory()](Shard& shard, ShardBase& base) {
+    co_await node_.buildOnShards(node_.logs, [this, &directory = node_.directory()](Shard& shard, ShardBase& base) {
+      if (shard.index() == 0) {
+        base.conditions.add([this](ConditionReport& report) {
+          if (isCleanupPaused_) report.add(ConditionId::cleanupPaused, "broker {}", node_.id);
+        });
+      }
       auto logs = std::make_unique<storage::LogShard>(shard, directory);
       base.gauges.add([&logs = *logs](auto& shown, auto& ofDirectory) { showLogs(logs, shown, ofDirectory); });
       return logs;
@@ -46,10 +51,13 @@ class StorageModule final : public Module {
   Co<void> join() override {
     guard_ = std::make_unique<RollbackGuard>(node_.first, *node_.controller, node_.id, node_.options.dataDirectory,
                                              node_.directory().directoryId());
+    isCleanupPaused_ =
+        controller::configOf(node_.id, node_.options.config, *node_.controller->image()).settings().cleanupPaused;
     node_.followMetadata([this](const metadata::ImageRef& image, const metadata::Delta& delta) {
       guard_->metadataChanged();
       if (!controller::changesConfigOf(node_.id, delta)) return;
       const config::BrokerConfig config = controller::configOf(node_.id, node_.options.config, *image);
+      isCleanupPaused_ = config.settings().cleanupPaused;
       node_.directory().tune(storageTuning(config.settings(), node_.first.count()));
     });
     if (guard_->isContinued() || node_.directory().isNew()) co_await guard_->follow();
@@ -74,6 +82,7 @@ class StorageModule final : public Module {
 
  private:
   std::unique_ptr<RollbackGuard> guard_;
+  bool isCleanupPaused_ = false;
 };
 
 }  // namespace

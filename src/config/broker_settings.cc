@@ -166,6 +166,11 @@ constexpr Setting kLog[] = {
      .min = 1,
      .sim = {100, 60000},
      .doc = "Interval at which the broker looks for segments that retention allows it to delete."},
+    {.name = "log.cleanup.paused",
+     .field = &kField<&B::cleanupPaused>,
+     .change = Change::live,
+     .doc = "Whether retention and compaction are paused, except in internal topics. A rebuilt quorum sets it for all "
+            "brokers, because it may have lost changes of their settings."},
     {.name = "log.flush.offset.checkpoint.interval.ms",
      .field = &kField<&B::durableMarkMs>,
      .min = 0,

@@ -97,6 +97,7 @@ struct BrokerSettings {
 
   // The log.
   int64_t retentionCheckMs = 300000;
+  bool cleanupPaused = false;
   int32_t durableMarkMs = 5000;  // log.flush.offset.checkpoint.interval.ms
   int32_t recoveryThreads = 2;
   int32_t syncThreads = 4;

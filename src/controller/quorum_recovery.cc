@@ -142,6 +142,12 @@ QuorumRecovery planQuorumRecovery(const RaftLog& log, int64_t seenTerm, Prng& ra
   const auto generations = static_cast<int32_t>(raft::generationOf(term) - raft::generationOf(log.lastTerm()));
   std::vector<metadata::Record> changes = withoutLeaders(*image, generations * kSkippedEpochs, recovery);
   forgetOtherSettings(*image, log.node(), changes);
+  // A lost change may have raised a retention. Below this level, a node may not know the setting.
+  recovery.pausesCleanup = image->level(metadata::kClusterVersion) >= metadata::kClusterVersionSecurityAndTiers;
+  if (recovery.pausesCleanup) {
+    changes.emplace_back(metadata::ConfigRecord{
+        static_cast<int8_t>(metadata::ResourceType::broker), "", "log.cleanup.paused", "true", {}});
+  }
   // The former voters regain their votes when they return. A single one would only make a quorum of two.
   if (recovery.formerVoters.size() > 1)
     for (NodeId voter : recovery.formerVoters)

@@ -23,6 +23,7 @@ struct QuorumRecovery {
   size_t topics = 0;
   std::vector<NodeId> formerVoters;
   bool wasVoter = false;
+  bool pausesCleanup = false;
   std::vector<TopicPartition> atRisk;   // a former voter held a replica, and is no longer counted on
   std::vector<TopicPartition> offline;  // only former voters hold all committed records
   Snapshot snapshot;

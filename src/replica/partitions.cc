@@ -9,6 +9,15 @@
 
 namespace mq::replica {
 
+// cleanup.policy stays, because it also decides which records and trims are accepted.
+static void pauseCleanup(config::TopicSettings& settings) {
+  // The local retention of a tiered topic goes on: it deletes only copies.
+  if (settings.localRetentionMs < -1) settings.localRetentionMs = settings.retentionMs;
+  if (settings.localRetentionBytes < -1) settings.localRetentionBytes = settings.retentionBytes;
+  settings.retentionMs = settings.retentionBytes = -1;
+  settings.minCompactionLagMs = settings.maxCompactionLagMs = config::TopicSettings::kUnlimited;
+}
+
 uint32_t shardOf(const TopicIdPartition& id, uint32_t shards) {
   uint64_t topic = 0;
   for (uint8_t byte : id.topic.bytes) topic = topic * 31 + byte;
@@ -157,6 +166,7 @@ config::TopicSettings Partitions::settingsOf(std::string_view topic) const {
     shard_.log().warning("topic-config-ignored",
                          "{}: {} is not supported by this version; the broker's default applies", topic, name);
   }
+  if (config_.settings().cleanupPaused && !metadata::isInternal(topic)) pauseCleanup(settings);
   return settings;
 }
 
@@ -192,6 +202,7 @@ void Partitions::take(const metadata::Topic& topic, int32_t index) {
 
 std::vector<TopicIdPartition> Partitions::ledWithRetentionPolicy() const {
   std::vector<TopicIdPartition> ids;
+  if (config_.settings().cleanupPaused) return ids;
   for (const auto& [id, partition] : partitions_) {
     const config::TopicSettings& settings = partition->settings();
     if (partition->isLeader() && settings.cleanup.deletes && !settings.retentionPolicy.empty()) ids.push_back(id);

@@ -39,6 +39,7 @@ std::string_view adviceFor(std::string_view condition) {
       {"committed-records-set-aside",
        "on that node, restore the records if you need them, then delete the kept files; see: mq help quarantine"},
       {"settings-disagree", "set the same value in the configuration of every node and restart the changed nodes"},
+      {"cleanup-paused", "check the retention and cleanup.policy of each topic, then unset log.cleanup.paused"},
       {"certificate-expired", "renew the certificates; the security guide shows how"},
       {"certificate-expiring", "renew the certificates; the security guide shows how"},
       {"certificate-reload-failed", "repair the named files before the node restarts"},
