@@ -80,9 +80,19 @@ To take back an adoption, start the old cluster and wait until both report _tier
 
 To keep a copy of a cluster, give it its own URL and a copy of the objects from the same moment, and run *mq tier claim* there.
 
-A partition whose objects are newer than the cluster's metadata neither uploads nor deletes, also after *mq tier claim*. Restore its topic into a new cluster.
-
 A stopped cluster cannot object. A copy or an adopter that runs alone applies retention and deletions as the only owner. A cluster that was restored without *--adopt* does not object either.
+
+# UPLOADS THAT THE METADATA LACKS
+
+After a rollback of the metadata, a partition's objects may be newer than the cluster knows. The partition then reports _tier-failing_ and neither uploads nor deletes, also after *mq tier claim*. Its consumers skip the records that are only in those objects. To get all records back:
+
+. Start a new cluster with the same URL. Run *mq tier restore TOPIC* there, without *--adopt*, and then *mq tier recall TOPIC*.
+. Stop the producers. The old cluster has the records from the restored END on; copy them with *mq consume* and *mq produce*. A partition that was lost and added again has only new records, so copy all of it.
+. Run *mq topic delete TOPIC* in the old cluster, which ends the partition's failure. The objects may stay in the store. If the brokers still report a copy of the cluster, run *mq tier claim*.
+
+If all nodes were restored from backups, run *mq cluster recover* before you start them; see *mq-recovery*(7). Otherwise a single upload after the backup looks like an interrupted one, and may be deleted. *mq tier claim --dry-run* names such topics if the brokers have noticed the rollback.
+
+If the rollback has turned a topic's tiering off, its objects stay, but nothing reports them until you enable it again. If it has lost the whole topic, *mq tier restore TOPIC* works in the same cluster. If it has lost a recall, repeat *mq tier recall*.
 
 # RESTORING
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "raft/types.h"
 #include "tier/lost_commit.h"
 #include "tier/store_guard.h"
 
@@ -155,6 +156,18 @@ Co<Result<void>> sweepListed(WorkContext& context, const SweepRules& rules, List
   co_return co_await removeGarbage(context, rules, std::move(folders), std::move(garbage), swept);
 }
 
+// A rebuilt quorum may have lost the deletion of the topic. Its marker would hide all later uploads from a restore.
+Co<Result<void>> removeStaleMarker(WorkContext& context, Folder folder, Swept& swept) {
+  if (raft::generationOf(context.image->epoch()) == 0) co_return Result<void>();
+  const std::string key = deletedKey(folder.cluster, folder.topic);
+  const auto marker = co_await context.store.list(key);
+  if (!marker) co_return marker.failure();
+  if (marker->empty() || !context.image->topic(folder.topic)) co_return Result<void>();
+  if (context.store.mayRemove()) co_return co_await context.store.remove(key);
+  swept.isComplete = false;
+  co_return Result<void>();
+}
+
 ListedKeys replacedKeys(const Manifest& before, const Manifest& after) {
   const std::set<std::string> named = after.keys();
   ListedKeys replaced;
@@ -214,6 +227,7 @@ Co<Result<Swept>> sweepFolder(WorkContext& context, SweepRules rules) {
   if (!keys) co_return keys.failure();
   Swept swept{.owned = checkSequence(context.store.url(), rules.head, *keys)};
   if (swept.owned) swept.removed = co_await sweepListed(context, rules, std::move(*keys), swept);
+  if (swept.owned && swept.removed) swept.removed = co_await removeStaleMarker(context, rules.folder, swept);
   co_return swept;
 }
 
