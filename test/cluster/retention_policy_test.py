@@ -225,6 +225,44 @@ def test_partitions_whose_policy_hangs_or_fails_delay_no_other():
         assert node.stop() == 0
 
 
+def test_an_offset_releases_no_records_that_an_unclean_leader_wrote_in_its_place():
+    """The coordinator is on another broker than the leader."""
+    def commit_with_epoch(offset, epoch):
+        request = string("g") + struct.pack(">ihi", -1, 0, 1) + string("t") + struct.pack(">iiqih", 1, 0, offset, epoch, -1)
+        with Client(cluster[2].port) as client:
+            assert eventually(lambda: client.ask(8, 6, request).endswith(b"\0\0"), 60)
+
+    def last_epoch():
+        return struct.unpack_from(">i", max((cluster.leader("t").data / "t-0").glob("*.log")).read_bytes(), 12)[0]
+
+    def write(count):
+        cluster.mq("produce", "t", "-X", "batch.num.messages=10", input="x\n" * count)
+
+    with Quorum(1, *QUICK, brokers=1) as cluster:
+        cluster.create("t", replicas=1, internal_segment_bytes=200)
+        commit(cluster, "g", "t", 0)
+        for number in 3, 4:
+            cluster.add(number)
+        for topic, brokers in ("__consumer_offsets", "2"), ("t", "3,4"):
+            assert eventually(lambda: cluster.mq("reassign", "move", topic, "--to", brokers, "--wait", "60", check=False).returncode == 0, 30)
+        write(20)
+        leader = cluster.leader("t")
+        follower = cluster[4] if leader is cluster[3] else cluster[3]
+        follower.stop()
+        write(30)
+        commit_with_epoch(50, last_epoch())
+        leader.stop()
+        follower.start()
+        cluster.mq("config", "set", "--topic", "t", "unclean.leader.election.enable=true")
+        assert eventually(lambda: cluster.leader("t") is follower, 60)
+        write(40)
+        cluster.mq("config", "set", "--topic", "t", "retention.policy=consumed:g")
+        assert eventually(lambda: starts(cluster, "t") != [0], 60, 0.1)
+        assert starts(cluster, "t") == [20], starts(cluster, "t")
+        commit_with_epoch(55, last_epoch())
+        wait_for_starts(cluster, "t", [55])
+
+
 def test_an_offset_beyond_the_end_releases_nothing_even_after_the_log_has_passed_it():
     with Node(*QUICK) as node, Client(node.port) as client:
         fill(node, "t", "retention.policy=consumed:g")
