@@ -2153,6 +2153,7 @@ This part is generated from the table that also gives /openapi.json.
 	- *held\_ms* (integer): For how long it has held the lock, with renewals.
 	- *open\_ms* (integer): The time since this leader first delivered or loaded the records.
 	- *due\_ms* (integer or null): The time until the lock or the back-off ends.
+	- *dead\_letter\_problem* (string, optional): Why the last attempt to write the dead letters failed, or empty.
 
 *Subject*
 	- *kind* (cluster|broker|topic|group|client): The kind of the subject.

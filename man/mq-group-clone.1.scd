@@ -8,6 +8,10 @@ mq-group-clone - create a group with the offsets of another group
 
 *mq group clone* \[options] _GROUP_ _NAME_
 
+# DESCRIPTION
+
+The clone of a share group is a share group with the same start offsets. It gets every record from there on, also those that the first group has finished. Settings are not copied.
+
 # ARGUMENTS
 
 _GROUP_

@@ -12,6 +12,8 @@ mq-group-delete-offsets - delete the committed offsets of a group for some topic
 
 Offsets cannot be deleted for a topic that an active member subscribes to.
 
+A share group must have no members, and loses its state in whole topics. It then starts there by share.auto.offset.reset: by default after the present records.
+
 # ARGUMENTS
 
 _GROUP_

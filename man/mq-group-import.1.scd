@@ -12,7 +12,7 @@ mq-group-import - commit offsets from a JSON lines or CSV file
 
 Reads the output of 'mq group export', or the CSV of kafka-consumer-groups --reset-offsets --export. The CSV columns are GROUP,TOPIC,PARTITION,OFFSET; without the GROUP column, pass --group. A header line may name the columns in another order.
 
-The whole input is validated before any offset is committed: its topics, its partitions and the right to commit. If several lines name one partition, the last one wins. If any group is active, nothing is imported.
+The whole input is validated before any offset is committed: its topics, its partitions and the right to commit. If several lines name one partition, the last one wins. If any group is active, nothing is imported. An existing share group gets new start offsets, and forgets its acknowledgements and delivery counts.
 
 # ARGUMENTS
 

@@ -10,7 +10,7 @@ mq-group-kick - remove a member from a group without waiting for its session tim
 
 # DESCRIPTION
 
-The member's partitions are assigned to the other members. A member that is still running will rejoin.
+The member's partitions are assigned to the other members. A member that is still running will rejoin. A member of a share group keeps its locks until they expire or its connections close.
 
 # ARGUMENTS
 

@@ -86,6 +86,9 @@ _plugin-failing_
 _settings-disagree_
 	a warning: nodes are configured with different values of min.insync.replicas, durability or unclean.leader.election.enable. The cluster enforces the safest value
 
+_cleanup-paused_
+	a warning: log.cleanup.paused is set, as it is after the quorum was rebuilt. Retention and compaction delete nothing, so disk usage grows. Check the settings of the topics, then unset it as 'mq help recovery' describes
+
 _certificate-expired_
 	the certificate of a port has expired or is not valid yet, so new connections fail. Renew it as 'mq help security' describes
 

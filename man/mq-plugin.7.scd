@@ -94,7 +94,7 @@ The policy gets the partition's offsets and segments, and the committed offsets 
 
 While a policy is missing or fails, or a group's coordinator cannot be reached, retention deletes nothing from the partition.
 
-retention.policy=consumed:billing,audit deletes the records that both groups have committed. A group without an offset in a partition has consumed nothing there. The offset of a share group is its lowest unfinished record; after a change of leader, it counts again once the group has fetched from the new one. Do not combine this with unclean elections: the old offset counts for a moment, until the new leader has stored the corrected one. The plugin has two settings in [plugins.retention-consumed]:
+retention.policy=consumed:billing,audit deletes the records that both groups have committed. A group without an offset in a partition has consumed nothing there. An offset that was committed with a leader epoch counts only up to the end of that epoch in the leader's log, because an unclean election gives later offsets to other records. An offset without an epoch, as mq's own commands commit it, has no such protection. The offset of a share group is its lowest unfinished record; after a change of leader, it counts again once the group has fetched from the new one. Do not combine this with unclean elections: the old offset counts for a moment, until the new leader has stored the corrected one. The plugin has two settings in [plugins.retention-consumed]:
 
 _groups_
 	the groups for topics that have retention.policy=consumed without an argument

@@ -92,7 +92,18 @@ mq consume orders -e | wc -l #=> 200
 
 The other nodes join as observers, with empty disks or with their old ones. The former voters regain their votes once there can be three voters; *mq cluster join* does not wait for that. A node that still has the former metadata log moves it to *quarantine/* as soon as it reaches the rebuilt quorum. If that node was already serving clients, it exits, and joins at its next start. Former voters that cannot reach the rebuilt quorum cannot learn of it, so keep them stopped until they can.
 
-Producer ids, leader epochs and broker epochs continue far above the former ones. A partition that the rebuilt metadata does not assign to its broker is set aside. If you add a lost partition to its topic again, it starts empty. A consumer group may still have an offset there: move it to the start with *mq group seek*. Share groups do that by themselves.
+The rebuilt metadata may lack a raised retention or a changed *cleanup.policy*. So the command pauses retention and compaction, and health warns with _cleanup-paused_. Below *cluster.version* 2, start the brokers with *log.cleanup.paused=true* yourself. A broker that is set to trim logs on a full disk still does so. Repeat the lost changes of settings, then end the pause:
+
+```
+mq config unset --all-brokers log.cleanup.paused
+```
+
+Producer ids, leader epochs and broker epochs continue far above the former ones. Other lost changes have these effects:
+
+- *A new topic, an added partition or a reassignment.* A broker sets aside each partition that the rebuilt metadata does not assign to it. Repeating the change does not bring those records back; restore them as described below.
+- *Offsets in a lost partition.* A coordinator deletes them when it has loaded its groups, so add the partition again only when the cluster is healthy. Otherwise move each consumer group to its start with *mq group seek*. Share groups do that by themselves.
+- *A deleted topic* returns, without the records that brokers have already deleted.
+- *Users, ACLs, quotas and feature levels* have their former values. Revoke access again before clients connect.
 
 A tiered partition cannot serve records that are only in the store if the rebuilt metadata lacks their upload. It keeps the objects and reports _tier-failing_. Restore its topic into a new cluster; see *mq-tiering*(7).
 

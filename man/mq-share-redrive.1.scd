@@ -27,6 +27,9 @@ _GROUP_
 *-o*, *--offset* RANGE
 	take this range of that topic, done or not, and remember nothing (mq help offsets)
 
+*--force*
+	take an original that is newer than its letter; it is another record if the topic was created again
+
 *--dry-run*
 	show what would happen without changing anything
 

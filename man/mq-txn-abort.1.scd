@@ -10,7 +10,7 @@ mq-txn-abort - abort an open transaction
 
 # DESCRIPTION
 
-With a transactional id, the coordinator aborts the transaction on all its partitions and fences the producer.
+With a transactional id, the coordinator aborts the transaction on all its partitions and fences the producer. If the transaction ends first, the command leaves later ones alone and exits with 6.
 
 With --producer, the command bypasses the coordinator and writes abort markers to the given partitions only. Use this for the transactions that 'mq txn hanging' finds.
 

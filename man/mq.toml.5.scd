@@ -529,6 +529,12 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 
 	Allowed: a number of milliseconds, at least 1. Default: 300000.
 
+*log.cleanup.paused*
+	Whether retention and compaction are paused, except in internal topics. A rebuilt quorum sets it for
+	all brokers, because it may have lost changes of their settings.
+
+	Allowed: true or false. Default: false. Live.
+
 *log.flush.offset.checkpoint.interval.ms*
 	Interval at which the recovery point of each log is stored. After a crash, recovery reads the log
 	from that point.
