@@ -398,6 +398,7 @@ def test_pointers_to_the_help_in_messages_about_damaged_nodes():
              "diagnosis.cc", "elections.cc", "planner.cc", "controller.cc", "raft_driver.cc", "follower.cc", "rollback.cc", "log_truncate.cc",
              "settings.cc", "tier.cc", "first_admin.cc", "token_source.cc", "planner_tier.cc", "policy_retention.cc", "loader.cc",
              "plugin_set.h", "cluster_copy.cc", "garbage.cc", "ownership.cc", "restore.cc", "tiered_partition.cc", "upload.cc",
+             "lost_commit.cc", "store_guard.cc",
              "group_types.cc"}
     with Reader() as sh:
         for path, source in sources().items():
