@@ -20,7 +20,8 @@ FAULTS = {
     "an adopter ignores its predecessor": ("src/tier/ownership.cc", "if (*runs || newest > adoptedAt)", "if (adoptedAt < 0)"),
     "a lost marker identifies its transaction": (
         "src/tier/compaction.cc", "byStart[{aborted.first, aborted.producer}] = aborted", "byStart.insert({{aborted.last, {}}, aborted})"),
-    "the local cleaner drops tombstones of tiered keys": ("src/storage/log_clean.cc", "plan.isTail = isCleaningTail_", "plan.expiresBelow = range.uncleanable;\n  isCleaningTail_"),
+    "the local cleaner drops tombstones of tiered keys": (
+        "src/storage/log_clean.cc", "  plan.deleteRetentionMs =", "  plan.isTail = false;\n  plan.expiresBelow = range.uncleanable;\n  plan.deleteRetentionMs ="),
     "replicas start apart when tiering is off": ("src/controller/planner_tier.cc", "head.isEmpty() ? head.discardedEnd : head.end", "head.start"),
     "freeing space needs a write": (PARTITION, "isTrimFailing_ = !changed;", ""),
     "the sweep deletes attempts that may still be committed": (SWEEP, "attempt.epoch >= rules.epoch &&", "attempt.epoch < LeaderEpoch(0) &&"),
