@@ -12,6 +12,8 @@
 #include "wire/alter_partition_reassignments_response.h"
 #include "wire/elect_leaders_request.h"
 #include "wire/elect_leaders_response.h"
+#include "wire/incremental_alter_configs_request.h"
+#include "wire/incremental_alter_configs_response.h"
 
 namespace mq::sim {
 namespace {
@@ -90,6 +92,7 @@ class RecoveryRun {
       co_await fleet_.sleepMs(1000, 3000);
       co_await (this->*kEpisodes[random_.below(kEpisodes.size())])();
       co_await bringBack();
+      co_await attempted(resumeCleanup());
       co_await ledger_->check();
     }
   }
@@ -211,6 +214,15 @@ class RecoveryRun {
         *files, shard_->log(), {.directory = kMetadataDirectory, .node = broker.id(), .mustExist = true});
     const auto seen = controller::readMetadataPosition(*files, "/data");
     controller::applyQuorumRecovery(*log, controller::planQuorumRecovery(*log, seen ? seen->term : 0, random_));
+  }
+
+  // The manual's last step after a recovery.
+  Co<void> resumeCleanup() {
+    ClusterClient client(*shard_, addresses_);
+    wire::IncrementalAlterConfigsRequest request;
+    request.resources = {{.resourceType = 4, .configs = {{.name = "log.cleanup.paused", .configOperation = 1}}}};
+    const auto reply = co_await client.call(std::move(request), 1, kPatience);
+    if (reply.message.responses.at(0).errorCode == Error::none) ++fleet_.marks["cleanup-resumed"];
   }
 
   Co<void> moveSingles() {
