@@ -52,6 +52,8 @@ std::string_view likelyJsonMistake(std::string_view before, std::string_view res
 }  // namespace
 
 std::optional<JsonError> findJsonError(std::string_view text) {
+  if (text.empty())
+    return JsonError{1, 1, 1, "unexpected end of input"};  // the library's releases word this differently
   JsonErrorFinder finder;
   if (const size_t nul = text.find('\0'); nul != text.npos)  // the library takes it for the end of the text
     finder.found = {.byte = nul + 1, .cause = "it contains a NUL"};

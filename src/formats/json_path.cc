@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "formats/record_json.h"
+#include "formats/simdjson_errors.h"
 
 namespace mq {
 
@@ -25,7 +26,7 @@ JsonPath::JsonPath(std::string_view path) : parser_(std::make_shared<Parser>()) 
 std::optional<std::string> JsonPath::in(std::string_view json) const {
   if (json.empty()) return std::nullopt;
   auto parsed = parser_->parse(json.data(), json.size());
-  if (parsed.error() == simdjson::NUMBER_ERROR) parsed = parser_->parse(withHugeNumbersRounded(json));
+  if (isNumberError(parsed.error())) parsed = parser_->parse(withHugeNumbersRounded(json));
   simdjson::dom::element found;
   if (parsed.at_pointer(pointer_).get(found)) return std::nullopt;
   if (std::string_view text; !found.get(text)) return std::string(text);

@@ -9,6 +9,7 @@
 #include "base/escape.h"
 #include "formats/base64.h"
 #include "formats/json_error.h"
+#include "formats/simdjson_errors.h"
 
 namespace mq {
 namespace {
@@ -165,7 +166,7 @@ Result<void> RecordJson::parse(std::string_view line, JsonRecord& record) {
   auto error = line.empty() ? simdjson::EMPTY : parser.parse(line.data(), line.size()).get(json);
   if (error == simdjson::DEPTH_ERROR && !parser.allocate(line.size(), line.size() / 2 + 2))
     error = parser.parse(line.data(), line.size()).get(json);
-  if (error == simdjson::NUMBER_ERROR) error = parser.parse(withHugeNumbersRounded(line)).get(json);
+  if (isNumberError(error)) error = parser.parse(withHugeNumbersRounded(line)).get(json);
   if (error == simdjson::UTF8_ERROR)
     return Failure(Error::invalidRecord,
                    R"(not valid JSON: the line is not UTF-8; write binary data as {"base64":"..."})");

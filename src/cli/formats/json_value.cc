@@ -9,6 +9,7 @@
 #include "cli/output.h"
 #include "formats/json_error.h"
 #include "formats/record_json.h"
+#include "formats/simdjson_errors.h"
 
 namespace mq::cli {
 namespace {
@@ -17,7 +18,7 @@ simdjson::simdjson_result<simdjson::dom::element> parse(std::string_view json) {
   thread_local simdjson::dom::parser parser;
   if (json.empty()) return simdjson::EMPTY;
   auto parsed = parser.parse(json.data(), json.size());
-  return parsed.error() == simdjson::NUMBER_ERROR ? parser.parse(withHugeNumbersRounded(json)) : parsed;
+  return isNumberError(parsed.error()) ? parser.parse(withHugeNumbersRounded(json)) : parsed;
 }
 }  // namespace
 
