@@ -446,12 +446,17 @@ class Controller::Impl final : public StateMachine {
   // the voters are: they need not be those that it was given.
   Co<void> stayMember() {
     NodeId named = contact_;  // as leader, by another node
-    while (!local_.isStopping()) {
+    for (bool isFirst = true; !local_.isStopping(); isFirst = false) {
       const raft::Core& core = local_.core();
       if (const NodeId witness = replacedAt(core, named, *peers_); witness != kNoNode && isStarted_)
         co_return failAsReplaced(fmt::format("node {} is connected to it", witness));
       const bool isInTouch = core.leader() == options_.node || peers_->directoryOf(core.leader()).has_value();
       if (isInTouch) named = kNoNode;
+      // The rebuilt quorum that this node found may give way to a rival before it has sent its log.
+      if (!isFirst && contact_ != kNoNode && core.membership().voterCount() == 0) {
+        const NodeId leader = co_await awaitRebuiltQuorum(shard_, *peers_, addresses_.all());
+        if (leader != kNoNode) named = leader;
+      }
       if (!core.membership().has(self()) || !isInTouch) {
         for (NodeId node : whomToJoin(core, named, settings_.controllers)) {
           if (node == options_.node) continue;
