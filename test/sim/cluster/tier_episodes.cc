@@ -122,9 +122,10 @@ class TierEpisodes {
     co_await expect("an upload", [&] { return head().end > end; });
   }
 
-  Co<void> expectEmptyStore() {
-    const auto holdsRecords = [own = tier::clusterPrefix(image().clusterId())](const auto& object) {
-      return object.first.starts_with(own) && object.first.ends_with(".log");
+  Co<void> expectEmptyStore(std::set<std::string> but = {}) {
+    const auto holdsRecords = [own = tier::clusterPrefix(image().clusterId()),
+                               but = std::move(but)](const auto& object) {
+      return object.first.starts_with(own) && object.first.ends_with(".log") && !but.contains(object.first);
     };
     return expect("a store without records",
                   [=, this] { return std::ranges::none_of(store_.objects(), holdsRecords); });
@@ -140,9 +141,20 @@ class TierEpisodes {
   Co<void> fillStore() {
     store_.faults.isFull = true;
     co_await tables_->write();
-    if (random_.chance(1, 2)) co_await restart(leader());
+    // A leader that restarts within its epoch cannot know whether it has proposed its last upload. That upload stays
+    // until the next commit.
+    std::set<std::string> undecided;
+    if (random_.chance(1, 2)) {
+      co_await restart(leader());
+      for (const auto& object : store_.objects()) {
+        const auto key = tier::parseKey(object.first);
+        if (key && key->attempt.sequence > head().sequence &&
+            key->attempt.epoch == image().partition(id())->leaderEpoch)
+          undecided.insert(object.first);
+      }
+    }
     co_await tables_->clear();
-    co_await expectEmptyStore();
+    co_await expectEmptyStore(std::move(undecided));
     store_.faults.isFull = false;
   }
 

@@ -277,6 +277,7 @@ class Producer {
 
   // Another process takes over in the middle of a transaction, and this one goes on for a moment.
   Co<void> beReplaced() {
+    if (!producerId_) co_return;
     auto transaction = history_.begin(name_);
     added_.clear();
     (void)co_await send(transaction);
