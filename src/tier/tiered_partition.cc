@@ -323,6 +323,7 @@ Co<Result<void>> TieredPartition::changeHead() {
   Result<void> changed;
   if (needsTrim()) changed = co_await commit(nextManifest());  // before the upload, which may need the space
   isTrimFailing_ = !changed;
+  if (!changed) uploaded_.reset();  // the trim takes its sequence, so the sweep may free its objects
   if (changed && needsUpload()) changed = co_await context_.store.awaitPermit(&StoreAccess::write);
   if (changed && needsUpload() && hasManifest()) changed = co_await upload();
   co_return changed;
