@@ -176,7 +176,9 @@ void LogPrinter::printBatch(const LogFileName& file, const storage::LogReader::D
     out_ +=
         fmt::format("  producer {} epoch {} from {}", batch.producerId(), batch.producerEpoch(), batch.baseSequence());
   if (batch.isTransactional()) out_ += "  transactional";
-  if (batch.isControl()) {
+  if (batch.isControl() && !dumped.good) {
+    out_ += "  control";  // only the header of a damaged batch is in memory
+  } else if (batch.isControl()) {
     auto control = record::readControlRecord(batch, workspace_);
     if (!control) {
       out_ += "  control";
