@@ -172,13 +172,14 @@ def rings_of(node):
 
 def test_both_ways_of_writing_frames_keep_what_was_acknowledged():
     need_a_disk()
+    rings = []
     for uses_ring in False, True:
         with Node("--set", f"io.uring.enable={str(uses_ring).lower()}") as node:
-            values, rings = [str(number) for number in range(100)], []
-            crash_with_records_only_in_the_journal(node, values, lambda node=node, rings=rings: rings.append(rings_of(node)))
+            values = [str(number) for number in range(100)]
+            crash_with_records_only_in_the_journal(node, values, lambda node=node: rings.append(rings_of(node)))
             if uses_ring and "io-uring-off" in node.log():
                 raise unittest.SkipTest("this system refuses io_uring")
-            assert bool(rings[0]) == uses_ring
+            assert not uses_ring or rings[1] > rings[0], rings  # libuv 1.45 and later has rings of its own
             assert node.start().mq("consume", "t", "-e").stdout.split() == ["synced", *values]
 
 

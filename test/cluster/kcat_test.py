@@ -9,6 +9,11 @@ from node import MQ, Node, free_port
 from wire import eventually
 
 
+def complaints(ran):
+    """Without the random instance id, which librdkafka 2.5 and later logs for a broker that offers telemetry."""
+    return re.sub(rb"%6\|[\d.]+\|GETSUBSCRIPTIONS\|.*\n", b"", ran.stderr)
+
+
 class Pair(Node):
     """{} in a command line is "real" for the one and "ours" for the other."""
 
@@ -49,8 +54,8 @@ def test_consuming():
                       r"-f '%t %p %o %T %K %k %S %R %s{hex} %h %%\r\n'", r"-Z -f '%k %s %h\x41\n'", r"-f '\q\\n%o'", "-K: -f %o",
                       "-c1 -s '>hH i$'", "-c1 -K: -s 'key=<I' -s value=cbBs", "-c1 -s value=q", "-c1 -s '<Q'", "-c2 -Z -s i", "-c1 -J -s i"):
             pair.same(f"-C -t t -e {flags}")
-        pair.same("-Ce -t t -p 0", seen=lambda who, ran: ran.stderr)
-        pair.same("-Cqe -t t", seen=lambda who, ran: ran.stderr)
+        pair.same("-Ce -t t -p 0", seen=lambda who, ran: complaints(ran))
+        pair.same("-Cqe -t t", seen=lambda who, ran: complaints(ran))
         for flags in ("-s i", "-s 'b$'", "-s z", "-f %z", "-f %", "-p 7", "-t nowhere", "word", "-X no=such", "-F missing", "-s avro"):
             pair.same(f"-C -t t -e {flags}", code=1)
 
@@ -107,4 +112,4 @@ def test_the_faults_of_kcat_are_left_out():
         assert json.loads(pair.run("ours", "-C -t t -c1 -J").stdout)["payload"] == {"base64": "/w=="}
         for program in (f"{MQ} kcat", pair.base / "kafkacat"):
             ran = subprocess.run(["bash", "-o", "pipefail", "-c", f"{program} -F - -b {pair.address} -C -t t | head -1"], capture_output=True, timeout=60)
-            assert (ran.returncode, ran.stdout, ran.stderr) == (141, b"\xff\n", b""), ran
+            assert (ran.returncode, ran.stdout, complaints(ran)) == (141, b"\xff\n", b""), ran
