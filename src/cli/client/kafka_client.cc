@@ -127,14 +127,8 @@ Handle openHandle(rd_kafka_type_t type, Conf conf) {
   Handle handle(rd_kafka_new(type, conf.get(), error, sizeof error));
   if (!handle) fail(exitUsage, "{}", error);
   conf.release();  // the handle has it now
-  if (!hasTokenCallback) return handle;
   // On librdkafka's own thread, because not every command polls while it waits for a broker.
-  rd_kafka_error_destroy(rd_kafka_sasl_background_callbacks_enable(handle.get()));
-  // librdkafka 2.8 does not wake that thread for the first token.
-  if (rd_kafka_queue_t* background = rd_kafka_queue_get_background(handle.get())) {
-    rd_kafka_queue_yield(background);
-    rd_kafka_queue_destroy(background);
-  }
+  if (hasTokenCallback) rd_kafka_error_destroy(rd_kafka_sasl_background_callbacks_enable(handle.get()));
   return handle;
 }
 

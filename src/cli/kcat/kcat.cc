@@ -57,7 +57,9 @@ char parseWords(std::vector<std::string> words, Kcat& kcat) {
 void set(Kcat& kcat, const std::string& key, const std::string& value) {
   constexpr std::string_view kPrefix = "topic.";  // optional before properties of topics, and part of some other names
   kcat.security.take(key, value);
-  if (rd_kafka_conf_set(kcat.conf.get(), key.c_str(), value.c_str(), nullptr, 0) != RD_KAFKA_CONF_OK)
+  // A librdkafka with OIDC accepts the properties of a token, but mq fetches the token.
+  if (isTokenProperty(key) ||
+      rd_kafka_conf_set(kcat.conf.get(), key.c_str(), value.c_str(), nullptr, 0) != RD_KAFKA_CONF_OK)
     setProperty(kcat.conf.get(), key.starts_with(kPrefix) ? key.substr(kPrefix.size()) : key, value);
 }
 
