@@ -42,17 +42,21 @@ struct SteppedLog final : Syncable {
   std::string outcomes;
 };
 
-std::string syncLater(const std::function<void(SyncRounds&, SteppedLog&)>& inFirstStep) {
+using InFirstStep = std::function<void(SyncRounds&, SteppedLog&)>;
+
+Co<void> runLaterRound(Shard& shard, SteppedLog& log, InFirstStep inFirstStep) {
+  SyncRounds rounds(shard, 2);
+  rounds.requestLater(log);
+  while (log.file->steps == 0 && log.outcomes.empty()) co_await shard.after(1ms);
+  inFirstStep(rounds, log);
+  log.file->gate.release();
+  while (rounds.busy()) co_await shard.after(1ms);
+}
+
+std::string syncLater(const InFirstStep& inFirstStep) {
   const TestDirectory temp;
   SteppedLog log;
-  live(temp / "data", End::close, keep([&](Life& life) -> Co<void> {
-         SyncRounds rounds(life.shard, 2);
-         rounds.requestLater(log);
-         while (log.file->steps == 0 && log.outcomes.empty()) co_await life.shard.after(1ms);
-         inFirstStep(rounds, log);
-         log.file->gate.release();
-         while (rounds.busy()) co_await life.shard.after(1ms);
-       }));
+  live(temp / "data", End::close, keep([&](Life& life) { return runLaterRound(life.shard, log, inFirstStep); }));
   return fmt::format("{}steps={} syncs={}", log.outcomes, log.file->steps.load(), log.file->syncs);
 }
 
