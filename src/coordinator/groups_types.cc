@@ -131,8 +131,11 @@ void Groups::fetchPositions(const FetchGroup& query, const Now& now, Answer<Fetc
       const metadata::TopicRef topic = now.image.topic(named.name);
       fetched.topics.push_back({.name = named.name, .topicId = topic ? topic->id : TopicId()});
       auto& into = fetched.topics.back();
-      for (const int32_t index : named.partitionIndexes)
-        into.partitions.push_back({index, group->share()->checkedStartOf({into.topicId, index}, now.image).value()});
+      for (const int32_t index : named.partitionIndexes) {
+        const auto [start, epoch] = group->share()->checkedStartOf({into.topicId, index});
+        into.partitions.push_back(
+            {.partitionIndex = index, .committedOffset = start.value(), .committedLeaderEpoch = epoch.value()});
+      }
     }
   } else {
     for (const auto& [name, positions] : group->share()->positions(now.image)) {

@@ -156,14 +156,10 @@ ShareProgress ShareGroup::progress() const {
   return all;
 }
 
-Offset ShareGroup::checkedStartOf(const TopicIdPartition& partition, const metadata::Image& image) const {
-  const metadata::Partition* present = image.partition(partition);
-  if (present == nullptr) return Offset(-1);
-  const auto found = states_.find(partition);
-  if (found == states_.end()) return Offset(states_.contains({partition.topic, 0}) ? 0 : -1);  // see addMissingStates()
-  const ShareState& state = found->second.state;
-  const bool isReset = state.leaderEpoch == kNoLeaderEpoch;
-  return isReset || state.leaderEpoch == present->leaderEpoch ? state.start : Offset(-1);
+std::pair<Offset, LeaderEpoch> ShareGroup::checkedStartOf(const TopicIdPartition& partition) const {
+  if (const auto found = states_.find(partition); found != states_.end())
+    return {found->second.state.start, found->second.state.batchEpoch};
+  return {Offset(states_.contains({partition.topic, 0}) ? 0 : -1), kNoLeaderEpoch};  // see addMissingStates()
 }
 
 std::map<std::string, std::vector<GroupPosition>> ShareGroup::positions(const metadata::Image& image) const {

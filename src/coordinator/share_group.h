@@ -31,9 +31,9 @@ class ShareGroup final : public ConsumerGroup {
   std::set<TopicId> forgetTopics(const std::function<bool(const TopicId&)>& isChosen,
                                  std::vector<LogRecord>& records) const;
   ShareProgress progress() const;  // without the runs
-  // For retention. -1: there is none, or the present leader has not yet compared it with its log. After an unclean
-  // election, that log can have undelivered records below the stored start.
-  Offset checkedStartOf(const TopicIdPartition& partition, const metadata::Image& image) const;
+  // For retention: the start, or -1, and the leader epoch to check it against. After an unclean election, the offsets
+  // beyond the end of that epoch have undelivered records.
+  std::pair<Offset, LeaderEpoch> checkedStartOf(const TopicIdPartition& partition) const;
   // The partitions that have a start, by the name of their topic.
   std::map<std::string, std::vector<GroupPosition>> positions(const metadata::Image& image) const;
   WallMs storedAt() const { return storedAt_; }

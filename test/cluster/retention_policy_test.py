@@ -226,6 +226,14 @@ def test_partitions_whose_policy_hangs_or_fails_delay_no_other():
 
 
 def test_an_offset_releases_no_records_that_an_unclean_leader_wrote_in_its_place():
+    check_unclean_election("g")
+
+
+def test_a_share_start_releases_no_records_that_an_unclean_leader_wrote_in_its_place():
+    check_unclean_election("workers")
+
+
+def check_unclean_election(group):
     """The coordinator is on another broker than the leader."""
     def commit_with_epoch(offset, epoch):
         request = string("g") + struct.pack(">ihi", -1, 0, 1) + string("t") + struct.pack(">iiqih", 1, 0, offset, epoch, -1)
@@ -251,14 +259,16 @@ def test_an_offset_releases_no_records_that_an_unclean_leader_wrote_in_its_place
         follower.stop()
         write(30)
         commit_with_epoch(50, last_epoch())
+        cluster.mq("consume", "t", "--share", "workers", "-e")
         leader.stop()
         follower.start()
         cluster.mq("config", "set", "--topic", "t", "unclean.leader.election.enable=true")
         assert eventually(lambda: cluster.leader("t") is follower, 60)
         write(40)
-        cluster.mq("config", "set", "--topic", "t", "retention.policy=consumed:g")
+        cluster.mq("config", "set", "--topic", "t", f"retention.policy=consumed:{group}")
         assert eventually(lambda: starts(cluster, "t") != [0], 60, 0.1)
         assert starts(cluster, "t") == [20], starts(cluster, "t")
+        cluster.mq("consume", "t", "--share", "workers", "-n", "35")
         commit_with_epoch(55, last_epoch())
         wait_for_starts(cluster, "t", [55])
 

@@ -185,7 +185,10 @@ class World {
       const auto [topic, index] = partitionOf(command.word(1));
       Groups::FetchGroup query{.groupId = id};
       query.topics.emplace().push_back({.name = image_->topic(topic)->name, .partitionIndexes = {index}});
-      auto text = [](const auto& group) { return std::to_string(group.topics.at(0).partitions.at(0).committedOffset); };
+      auto text = [](const auto& group) {
+        const auto& at = group.topics.at(0).partitions.at(0);
+        return fmt::format("{} in epoch {}", at.committedOffset, at.committedLeaderEpoch);
+      };
       return groups_->fetchPositions(query, now(), shown<Groups::FetchedGroup>(text), effects);
     }
     if (verb == "classic") {
@@ -243,6 +246,7 @@ class World {
       call.kind = ShareStateCall::Kind::store;
       call.state.sequence = number(command.word(3));
       call.state.start = Offset(number(command.word(4)));
+      call.state.batchEpoch = call.state.leaderEpoch;
       call.state.runs = command.word(5);
     }
     auto text = [this, isStore, &effects](const ShareStateResults& results) {
