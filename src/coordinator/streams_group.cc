@@ -89,7 +89,12 @@ Result<StreamsHeartbeat> StreamsGroup::streamsHeartbeat(const Caller& caller, co
   }
   response.endpointInformationEpoch = endpointEpoch_;
   if (request.memberEpoch == 0 || request.endpointInformationEpoch != endpointEpoch_) addEndpoints(response);
-  return StreamsHeartbeat{std::move(response), resolved_.missingTopics, own_.heartbeatMs};
+  std::vector<std::string> named;
+  if (topology_ && (resolved_.problem || response.partitionsByUserEndpoint)) {
+    for (const Topology::Subtopology& part : topology_->subtopologies)
+      std::ranges::move(allTopicsOf(part), std::back_inserter(named));
+  }
+  return StreamsHeartbeat{std::move(response), resolved_.missingTopics, own_.heartbeatMs, std::move(named)};
 }
 
 // A member that has missed a promotion still reports the standby task, and must not be fenced for it.

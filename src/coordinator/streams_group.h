@@ -16,6 +16,7 @@ struct StreamsHeartbeat {
   wire::StreamsGroupHeartbeatResponse response;
   std::vector<Topology::TopicInfo> missingTopics = {};  // the caller creates them as the member
   int32_t retryIntervalMs = 0;                          // the heartbeat interval if that fails
+  std::vector<std::string> namedTopics = {};  // those that the response may name; the caller checks Describe on them
 };
 
 class StreamsGroup final : public ConsumerGroup {

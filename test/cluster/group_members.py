@@ -149,9 +149,9 @@ class ShareAdmin(Outsider):
 
 
 class StreamsMember(Outsider):
-    def join(self, changelog):
+    def join(self, changelog, topology_epoch=0):
         """Joins, or joins again, with one stateful subtopology. Returns the error and the whole response."""
         part = compact("0") + b"\2" + compact(self.topic) + b"\1\2" + compact(changelog) + bytes(6) + b"\1\0" + b"\1\1\1\0"
-        body = compact(self.group) + compact("member") + bytes(10) + struct.pack(">ibi", LONG_MS, 1, 0) + b"\2" + part + b"\0"
+        body = compact(self.group) + compact("member") + bytes(10) + struct.pack(">ibi", LONG_MS, 1, topology_epoch) + b"\2" + part + b"\0"
         answer = self.ask_past_throttle(88, 1, body + b"\1\1\1" + compact("process") + b"\xff\0\0\0\0")
         return struct.unpack_from(">h", answer)[0], answer

@@ -74,6 +74,15 @@ def test_explain_says_why_a_streams_group_is_not_ready():
         assert eventually(lambda: member.join("store")[0] == 0 and "became ready" in node.mq("group", "history", "app").stdout, 60)
 
 
+def test_a_member_with_an_older_topology_needs_describe_on_the_topics_of_the_group():
+    with Node(*SETTINGS, *ACLS) as node, StreamsMember(node, "app", "secret") as new, StreamsMember(node, "app", "t") as old:
+        assert until_ready(lambda: new.join("store", topology_epoch=1)[0]) == 0
+        assert b"secret" in old.join("store")[1]
+        with denied(node, "describe", "secret"):
+            error, response = old.join("store")
+            assert error == TOPIC_DENIED and b"secret" not in response, response
+
+
 def test_each_request_checks_its_topics():
     with Node(*SETTINGS, *ACLS) as node, ShareAdmin(node, "g", "t") as admin, StreamsMember(node, "app", "t") as member:
         fill(node, "t")

@@ -98,6 +98,10 @@ Co<wire::StreamsGroupHeartbeatResponse> streamsGroupHeartbeat(Request& request,
   };
   auto result = co_await atCoordinator<coordinator::StreamsHeartbeat>(request.server, group, std::move(step));
   if (!result) co_return admin::withError(Heartbeat(), result.failure());
+  // The group's topology can have other topics than the request. The refusal must not name them either.
+  if (const Result<void> allowed = admitHeartbeat(request, group, result->namedTopics, metadata::kStreamsVersion);
+      !allowed)
+    co_return admin::withError(Heartbeat(), Failure(allowed.errorCode()));
   if (!result->missingTopics.empty()) co_await createStreamsTopics(request, *result);
   co_return std::move(result->response);
 }
