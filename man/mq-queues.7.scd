@@ -31,7 +31,7 @@ mq consume jobs --share workers --exec 'cat >> done' --jobs 8 -e
 wc -l < done  #=> 20
 ```
 
-The worker runs the command once for each record, with the value on stdin and with MQ\_TOPIC, MQ\_PARTITION, MQ\_OFFSET, MQ\_KEY and MQ\_DELIVERY\_COUNT set. It renews the lock while the command runs, so put *timeout*(1) before a command that may hang. The exit code decides:
+The worker runs the command once for each record, with the value on stdin and with MQ\_TOPIC, MQ\_PARTITION, MQ\_OFFSET, MQ\_KEY and MQ\_DELIVERY\_COUNT set. It renews the lock while the command runs, so give a command that may hang a limit: *--exec 'timeout -s KILL 600 ./job'*. Without *-s KILL*, *timeout*(1) exits with 124, which rejects the record. The exit code decides:
 
 _0_
 	accepts the record
@@ -47,9 +47,9 @@ _any other_
 
 Without *--exec*, a record is accepted once it is written to stdout. A record that a filter such as *--grep* leaves out is accepted too, so no other worker gets it. One that *--on-error skip* skips is rejected.
 
-*-e* stops when the group has finished all records that existed at the start, also those of other workers. A record whose dead letter cannot be written is not finished: the worker prints the reason, and exits with 1 after three times *--request-timeout*. *--idle-timeout* and *--timeout* count from the first fetch of the assigned partitions, which fixes the group's start there. After SIGTERM or Ctrl-C, the worker takes no more records and waits for its commands. Those that fail then are released.
+*-e* stops when the group has finished all records that existed at the start, also those of other workers. A record whose dead letter cannot be written is not finished: the worker prints the reason, and exits with 1 after three times *--request-timeout*. *--idle-timeout* and *--timeout* count from the first fetch of the assigned partitions. After SIGTERM or Ctrl-C, the worker takes no more records and waits for its commands. Those that fail then are released.
 
-A group that *mq consume* creates starts at the earliest records, unless it has its own *share.auto.offset.reset*. Other clients, and topics that the group reads only later, start by that setting, whose default is _latest_. So set it to _earliest_ before a group reads a second topic, or one that was deleted and created again. A worker needs Read on the group and the topic.
+A group that *mq consume* creates starts at the earliest records, unless it has its own *share.auto.offset.reset*. Other clients, and topics that the group reads only later, start by that setting, whose default is _latest_. So set it to _earliest_ before a group reads a second topic, or one that was deleted and created again. A worker fixes such a start before it takes a record or ends. If a leader needs over 3 seconds for that, the worker says so and goes on. A worker needs Read on the group and the topic.
 
 # RETRIES AND DEAD LETTERS
 
@@ -70,6 +70,10 @@ The headers of a dead letter name the topic, partition, offset, group, delivery 
 mq share redrive workers
 mq consume jobs --share workers -e  #=> broken
 ```
+
+# RETENTION
+
+Retention deletes unfinished records and dead letters like any others, by default after 7 days. *mq explain group* reports the lost jobs. To keep every job until it is finished and to delete it then, give the topic *retention.ms=-1* and *retention.policy=consumed:workers*; see *mq-plugin*(7). A rejected record counts as finished, so turn on the copy first.
 
 # WHEN A QUEUE IS STUCK
 

@@ -124,6 +124,39 @@ def test_a_timeout_waits_for_the_assignment_and_the_first_fetch():
         assert sh("echo job | mq produce more; mq consume more --share $G -e") == "job\n"
 
 
+def test_the_starts_on_all_leaders_are_fixed_before_the_first_job():
+    with Quorum(1, *SETTINGS, brokers=2) as cluster, Shell(cluster.brokers) as sh:
+        for topic in "old", "new":
+            cluster.create(topic, partitions=2, replicas=1)
+            cluster.wait_in_sync(topic, replicas=1)
+        sh("set -e; mq consume old --share g -e; for p in 0 1; do echo job | mq produce old -p $p; done")
+        _, err = sh.run("mq consume old new --share g -n 1 --exec 'for p in 0 1; do echo $p | mq produce new -p $p; done'")
+        assert sorted(sh("mq consume new --share g -e").split()) == ["0", "1"] or "no start yet" in err  # on a stalled machine
+
+
+def test_a_signal_before_the_assignment_does_not_skip_records_silently():
+    with queue() as sh:
+        sh("mq topic create more -p 1; mq config set --group $G share.assignment.interval.ms=2000")
+        sh.start("echo job | mq produce $T; exec $W --exec 'cat > done'")
+        assert eventually(lambda: lines(sh, "done"), 60)
+        worker = sh.start("exec mq consume more --share $G")
+        assert eventually(lambda: len(sh("mq group members $G").splitlines()) == 3, 60)
+        worker.terminate()
+        err = worker.communicate(timeout=60)[1]
+        assert sh("echo job | mq produce more; mq consume more --share $G -e") == "job\n" or "no start yet" in err
+
+
+def test_a_running_job_keeps_its_lock_when_the_lock_duration_changes():
+    with queue() as sh:
+        sh("echo job | mq produce $T")
+        for group, before, after, jobs in ("raised", 4000, 60000, 2), ("lowered", 20000, 4000, 1):
+            sh(f"rm -f started; mq config set --group {group} share.record.lock.duration.ms={before}")
+            sh.start(f"exec mq consume $T --share {group} --jobs {jobs} {GATED} 2>> complaints")
+            assert eventually(lambda: lines(sh, "started"), 60)
+            sh(f"mq config set --group {group} share.record.lock.duration.ms={after}")
+        assert (sh("mq consume $T --share lowered --idle-timeout 10s"), sh("cat complaints")) == ("", "")
+
+
 def test_a_run_to_the_end_fits_the_start_to_the_log():
     with queue() as sh:
         sh("set -e; $W -e; seq 3 | mq produce $T; mq topic empty $T --yes; $W -e")

@@ -35,7 +35,10 @@ class ShareWorker {
   // Whatever ends the reading, running commands finish and their verdicts are sent.
   void run() {
     Interrupts interrupts;
-    keepFirstError([&] { reading_.run(member_, [&](const Record& record) { take(record); }, [&] { idle(); }); });
+    keepFirstError([&] {
+      member_.fixStarts();
+      reading_.run(member_, [&](const Record& record) { take(record); }, [&] { idle(); });
+    });
     keepFirstError([&] { flush(); });
     while (!jobs_.empty()) keepFirstError([&] { waitForJobs(); });
     keepFirstError([&] {

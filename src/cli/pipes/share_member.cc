@@ -60,8 +60,12 @@ void ShareMember::prepareGroup() {
     failOnShareError(group_, found.errorCode, found.errorMessage);
     return false;
   });
-  if (reset || isCreated || !attempt([&] { starts = shareStarts(client_, group_); })) return;
+  if (resetsToEarliest_ || isCreated || !attempt([&] { starts = shareStarts(client_, group_); })) return;
   std::erase_if(starts, [](const auto& entry) { return entry.second < 0; });
+  // Kafka stores no start before the first acknowledgement.
+  lacksStarts_ =
+      talksToMq() && std::ranges::any_of(spans_, [&](const auto& entry) { return !starts.contains(entry.first); });
+  if (reset) return;
   for (const auto& [at, bounds] : spans_) {
     const auto known = starts.lower_bound({at.topic, 0});
     if (bounds.from == bounds.to || (known != starts.end() && known->first.topic == at.topic)) continue;
@@ -70,6 +74,30 @@ void ShareMember::prepareGroup() {
         "the present records",
         quoteShort(group_), quoteShort(at.topic));
   }
+}
+
+// A start at `latest` skips what is produced before the first fetch. A long command, -n or a signal would put off that
+// fetch, so it comes first and asks for no records. A leader that is down delays the worker only briefly.
+void ShareMember::fixStarts() {
+  while (lacksStarts_) {
+    const Clock::time_point since = Interrupts::any() ? createdAt_ : assignedAt_.value_or(createdAt_ + kAssignedWithin);
+    if (Clock::now() > since + kSettlingTime)
+      return printNote("group {} has no start yet in some partitions, and may skip the records produced until it has",
+                       quoteShort(group_));
+    serve();
+    if (Clock::now() >= leadersDue_) findLeaders();
+    fetch(0, kShortWait);
+    ShareStarts starts;
+    if (assigned_.empty() || !attempt([&] { starts = shareStarts(client_, group_); })) continue;
+    lacksStarts_ = std::ranges::any_of(assigned_, [&](const TopicIdPartition& at) {
+      return starts.try_emplace({names_[at.topic], at.partition}, -1).first->second < 0;
+    });
+  }
+}
+
+bool ShareMember::talksToMq() {
+  using Request = wire::ExplainRequest;
+  return client_.versionOf(Request::kApiKey, Request::kVersionMin, Request::kVersionMax) >= 0;
 }
 
 const Record* ShareMember::next(std::chrono::milliseconds wait) {
@@ -81,7 +109,7 @@ const Record* ShareMember::next(std::chrono::milliseconds wait) {
     inEachSession(&ShareSession::acknowledge);
     if (isBounded_ && hasBegun_ && Clock::now() >= endCheckDue_) checkEnd();
     inEachSession(&ShareSession::acknowledge);
-    if (!isDone_ && !Interrupts::any()) fetch(std::min(wait, options_.timeout / 2));
+    if (!isDone_ && !Interrupts::any() && room_() > 0) fetch(room_(), std::min(wait, options_.timeout / 2));
     if (trouble_ && Clock::now() - trouble_->latest > options_.timeout + kSettlingTime) trouble_.reset();
     if (trouble_ && mayGiveUp() && !wasBusy_ && trouble_->latest - trouble_->since >= 3 * options_.timeout)
       fail(exitFailed, "{}", trouble_->message);
@@ -152,7 +180,7 @@ void ShareMember::findLeaders() {
 }
 
 // Leaders take turns, so that a busy one does not starve the others.
-void ShareMember::fetch(std::chrono::milliseconds wait) {
+void ShareMember::fetch(size_t count, std::chrono::milliseconds wait) {
   const Clock::time_point deadline = Clock::now() + wait;
   std::map<std::string, std::set<TopicIdPartition>> byLeader;
   for (const TopicIdPartition& at : assigned_) {
@@ -163,8 +191,6 @@ void ShareMember::fetch(std::chrono::milliseconds wait) {
   }
   std::erase_if(sessions_,
                 [&](auto& entry) { return !byLeader.contains(entry.first) && !entry.second.holdsRecords(); });
-  const size_t count = room_();
-  if (count == 0) return;
   for (size_t i = 0; i < byLeader.size() && acquired_.empty(); ++i) {
     auto turn = byLeader.upper_bound(lastLeader_);
     if (turn == byLeader.end()) turn = byLeader.begin();
@@ -174,7 +200,7 @@ void ShareMember::fetch(std::chrono::milliseconds wait) {
       if (auto trouble =
               session.fetch(turn->second, count, wasBusy_ ? kNoWait : wait / std::ssize(byLeader), acquired_))
         noteTrouble(std::move(*trouble));
-      else if (!hasBegun_)
+      else if (!hasBegun_ && count > 0)
         fetched_.insert(turn->second.begin(), turn->second.end());
     });
   }
@@ -211,9 +237,8 @@ void ShareMember::checkEnd() {
 
 // No worker can finish a record whose dead letter cannot be written. Kafka drops such a letter.
 void ShareMember::checkDeadLetters() try {
-  using Request = wire::ExplainRequest;
-  if (client_.versionOf(Request::kApiKey, Request::kVersionMin, Request::kVersionMax) < 0) return;
-  const auto response = client_.call(Request{.subject = "locks", .name = group_});
+  if (!talksToMq()) return;
+  const auto response = client_.call(wire::ExplainRequest{.subject = "locks", .name = group_});
   if (response.errorCode != Error::none) return;
   const OutputJson answer = OutputJson::parse(asText(response.json.view()));
   for (const OutputJson& lock : answer.at("locks")) {

@@ -16,6 +16,7 @@ class ShareMember final : public RecordSource {
   // `room` says how many records may be acquired now. A record that is acquired in vain uses up a delivery attempt.
   ShareMember(const Arguments& arguments, const std::set<std::string>& topics, std::function<size_t()> room);
 
+  void fixStarts();  // before the first next()
   const Record* next(std::chrono::milliseconds wait) override;
   const LeaseRef& lease() const { return current_; }  // of the record that next() returned
   bool isDone() const override { return isDone_ && acquired_.empty(); }
@@ -30,10 +31,11 @@ class ShareMember final : public RecordSource {
   void prepareGroup();
   void heartbeat();
   void findLeaders();
-  void fetch(std::chrono::milliseconds wait);
+  void fetch(size_t count, std::chrono::milliseconds wait);
   void checkEnd();
   void checkDeadLetters();
   bool isIdle() const;
+  bool talksToMq();
   bool mayGiveUp() const { return isBounded_ || (hasTimeout_ && !hasBegun_); }
   bool attempt(const std::function<void()>& step);  // false: it failed in a way that may pass
   void inSession(const std::string& address, const std::function<void(ShareSession&)>& step);
@@ -60,7 +62,7 @@ class ShareMember final : public RecordSource {
   bool wasBusy_ = true, isConfirmed_ = true;
 
   Spans spans_;  // of the topics at the start
-  bool resetsToEarliest_ = false, hasBegun_ = false, isDone_ = false;
+  bool resetsToEarliest_ = false, lacksStarts_ = false, hasBegun_ = false, isDone_ = false;
   std::optional<Clock::time_point> assignedAt_, missingSince_;
   Clock::time_point heartbeatDue_, leadersDue_, endCheckDue_;
   Clock::time_point createdAt_ = Clock::now(), lettersCheckedAt_ = createdAt_;

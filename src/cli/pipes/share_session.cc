@@ -19,6 +19,12 @@ auto& entryOfTopic(auto& topics, const TopicId& id) {
   return topics.back();
 }
 
+std::optional<std::chrono::milliseconds> renewalIntervalOf(const auto& response) {
+  constexpr int kRenewalsPerLock = 4;
+  if (response.acquisitionLockTimeoutMs <= 0) return std::nullopt;
+  return std::chrono::milliseconds(response.acquisitionLockTimeoutMs) / kRenewalsPerLock;
+}
+
 void copyIntoLease(const record::BatchView& batch, const record::RecordView& view, Lease& lease) {
   size_t size = view.key.value_or(Bytes()).size() + view.value.value_or(Bytes()).size();
   for (record::HeaderView header : view.headers) size += header.key.size() + header.value.value_or(Bytes()).size();
@@ -75,7 +81,6 @@ int32_t ShareSession::nextEpoch() { return std::exchange(epoch_, epoch_ == INT32
 std::optional<std::string> ShareSession::fetch(const std::set<TopicIdPartition>& partitions, size_t count,
                                                std::chrono::milliseconds wait, std::deque<LeaseRef>& into) {
   constexpr int8_t kRecordLimitMode = 1;
-  constexpr int kRenewalsPerLock = 4;
   wire::ShareFetchRequest request{.groupId = group_,
                                   .memberId = member_,
                                   .shareSessionEpoch = nextEpoch(),
@@ -94,8 +99,9 @@ std::optional<std::string> ShareSession::fetch(const std::set<TopicIdPartition>&
   if (leases_.empty()) renewedAt_ = Clock::now();
   const auto response = client_.call(request);
   failOnShareError(group_, response.errorCode, response.errorMessage);
-  if (response.acquisitionLockTimeoutMs > 0)
-    renewEvery_ = std::chrono::milliseconds(response.acquisitionLockTimeoutMs) / kRenewalsPerLock;
+  // A lock keeps its duration until it is renewed, also if the group's setting is raised.
+  if (const auto every = renewalIntervalOf(response); every && (leases_.empty() || *every < renewEvery_))
+    renewEvery_ = *every;
 
   std::optional<std::string> trouble;
   for (const auto& topic : response.responses) {
@@ -186,6 +192,7 @@ void ShareSession::send(const std::vector<LeaseRef>& leases, bool isRenewal) {
   }
   const auto response = client_.call(request);
   failOnShareError(group_, response.errorCode, response.errorMessage);
+  if (isRenewal) renewEvery_ = renewalIntervalOf(response).value_or(renewEvery_);
   for (const auto& topic : response.responses) {
     for (const auto& data : topic.partitions)
       if (auto entry = sent.extract({topic.topicId, data.partitionIndex}))
