@@ -29,6 +29,7 @@ Co<void> runConsumerMember(BoundaryClient& client, Names& names);
 Co<void> runProducer(BoundaryClient& client, Names& names);
 Co<void> runAdministrator(BoundaryClient& client, Names& names);
 Co<void> runShareWorker(BoundaryClient& client, Names& names);
+Co<void> runTelemetryClient(BoundaryClient& client, Names& names);
 
 // Commits offsets to a group of its own, inside and outside transactions, and checks that it reads back exactly what
 // was committed. The topic must exist and must not be deleted.

@@ -165,9 +165,10 @@ class RequestRun {
       BoundaryClient auditor(shard, target_, random_.fork(), BoundaryClient::Mutation::never);
       std::deque<BoundaryClient> clients;
       kj::Promise<void> all = shard.after(kBusyFor).exclusiveJoin(runAuditor(auditor, "audited"));
-      for (auto* actor : {runClassicMember, runClassicMember, runClassicMember, runClassicMember, runConsumerMember,
-                          runConsumerMember, runConsumerMember, runShareHeartbeats, runStreamsMember, runStreamsMember,
-                          runProducer, runProducer, runShareWorker, runShareWorker, runAdministrator}) {
+      for (auto* actor :
+           {runClassicMember, runClassicMember, runClassicMember, runClassicMember, runConsumerMember,
+            runConsumerMember, runConsumerMember, runShareHeartbeats, runStreamsMember, runStreamsMember, runProducer,
+            runProducer, runShareWorker, runShareWorker, runTelemetryClient, runAdministrator}) {
         clients.emplace_back(shard, target_, random_.fork(), BoundaryClient::Mutation::sometimes);
         all = all.exclusiveJoin(actor(clients.back(), names_));
       }

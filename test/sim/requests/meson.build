@@ -1,5 +1,6 @@
 mq_requests = executable('mq_requests',
-  custom_target(kwargs: joined, input: files('actors.cc', 'audit.cc', 'boundary_client.cc', 'main.cc', 'share_worker.cc')),
+  custom_target(kwargs: joined, input: files('actors.cc', 'audit.cc', 'boundary_client.cc', 'main.cc', 'share_worker.cc',
+    'telemetry_client.cc')),
   override_options: cold_options,
   cpp_pch: '../../../src/runtime/precompiled.h', dependencies: [sim_world_dep, broker_dep, wire_dep, record_dep])
 test('sim requests', mq_requests, args: ['--runs', '12'], suite: 'sim', timeout: 300)
