@@ -92,7 +92,7 @@ mq consume orders -e | wc -l #=> 200
 
 The other nodes join as observers, with empty disks or with their old ones. The former voters regain their votes once there can be three voters; *mq cluster join* does not wait for that. A node that still has the former metadata log moves it to *quarantine/* as soon as it reaches the rebuilt quorum. If that node was already serving clients, it exits, and joins at its next start. Former voters that cannot reach the rebuilt quorum cannot learn of it, so keep them stopped until they can.
 
-The rebuilt metadata may lack a raised retention or a changed *cleanup.policy*. So the command pauses retention and compaction, and health warns with _cleanup-paused_. Below *cluster.version* 2, start the brokers with *log.cleanup.paused=true* yourself. A broker that is set to trim logs on a full disk still does so. Repeat the lost changes of settings, then end the pause:
+The rebuilt metadata may lack a raised retention or a changed *cleanup.policy*. So the command pauses retention and compaction, and health warns with _cleanup-paused_. Below *cluster.version* 2, start the brokers with *log.cleanup.paused=true* yourself. The pause includes *retention.disk.trim*, so a full disk refuses writes. Repeat the lost changes of settings, then end the pause:
 
 ```
 mq config unset --all-brokers log.cleanup.paused
@@ -105,7 +105,7 @@ Producer ids, leader epochs and broker epochs continue far above the former ones
 - *A deleted topic* returns, without the records that brokers have already deleted.
 - *Users, ACLs, quotas and feature levels* have their former values. Revoke access again before clients connect.
 
-A tiered partition cannot serve records that are only in the store if the rebuilt metadata lacks their upload. It keeps the objects and reports _tier-failing_. Restore its topic into a new cluster; see *mq-tiering*(7).
+A tiered partition cannot serve records that are only in the store if the rebuilt metadata lacks their upload. It keeps the objects and reports _tier-failing_. *mq tier claim* takes them back; see *mq-tiering*(7).
 
 If the chosen node was not a voter, add it to *controllers* on the other nodes before you start them. An only controller with an empty disk would otherwise found a new cluster. Once the controllers have joined, *mq cluster leave* takes the vote from the chosen node.
 

@@ -84,15 +84,23 @@ A stopped cluster cannot object. A copy or an adopter that runs alone applies re
 
 # UPLOADS THAT THE METADATA LACKS
 
-After a rollback of the metadata, a partition's objects may be newer than the cluster knows. The partition then reports _tier-failing_ and neither uploads nor deletes, also after *mq tier claim*. Its consumers skip the records that are only in those objects. To get all records back:
+After a rollback of the metadata, a partition's objects may be newer than the cluster knows. The partition then reports _tier-failing_ and neither uploads nor deletes. A consumer that needs records between the tiered and the local ones gets KAFKA_STORAGE_ERROR. Share groups skip those records, so stop them. To take the uploads back:
 
-. Start a new cluster with the same URL. Run *mq tier restore TOPIC* there, without *--adopt*, and then *mq tier recall TOPIC*.
-. Stop the producers. The old cluster has the records from the restored END on; copy them with *mq consume* and *mq produce*. A partition that was lost and added again has only new records, so copy all of it.
-. Run *mq topic delete TOPIC* in the old cluster, which ends the partition's failure. The objects may stay in the store. If the brokers still report a copy of the cluster, run *mq tier claim*.
+```
+mq tier claim
+```
 
-If all nodes were restored from backups, run *mq cluster recover* before you start them; see *mq-recovery*(7). Otherwise a single upload after the backup looks like an interrupted one, and may be deleted. *mq tier claim --dry-run* names such topics if the brokers have noticed the rollback.
+If the brokers were restored from backups too, run *mq cluster recover* before you start them; see *mq-recovery*(7). Keep the producers stopped until *mq tier status* shows no failure, because new records would take the offsets of the uploaded ones. If the cluster has started already, stop it, recover it and claim again. Until the recovery or the claim, the brokers only report a copy of the cluster.
 
-If the rollback has turned a topic's tiering off, its objects stay, but nothing reports them until you enable it again. If it has lost the whole topic, *mq tier restore TOPIC* works in the same cluster. If it has lost a recall, repeat *mq tier recall*.
+If the rollback has turned a topic's tiering off, health names the topic; enable tiering again. If it has lost the whole topic, *mq tier restore TOPIC* works in the same cluster. If it has lost a recall, repeat *mq tier recall*.
+
+Uploads cannot be taken back if the partition has other records at their offsets, or would lose local records. It then stays stopped, and *mq tier status* gives the reason. No trim, retention or setting deletes those uploads. To keep their records, start a new cluster with the same URL, and run *mq tier restore TOPIC* and *mq tier recall TOPIC* there, without *--adopt*. To delete them, so that the partition uploads again:
+
+```
+mq tier discard orders
+```
+
+The partition keeps the tiered records that its metadata knows. If the lost uploads have replaced its manifest, it can start a new replica only after its next upload. If retention or compaction has changed those records too, the command may refuse, and names the offset for *mq topic trim*.
 
 # RESTORING
 

@@ -4,6 +4,7 @@
 #include "tier/garbage.h"
 #include "tier/inspect.h"
 #include "tier/restore/restore.h"
+#include "tier/rollback.h"
 #include "tier/tiering.h"
 
 namespace mq::admin {
@@ -89,6 +90,22 @@ Co<TierResult> claimStore(tier::Tiering& tiering, bool validateOnly) {
   co_return response;
 }
 
+Co<TierResult> discardUploads(Context& context, const Principal& principal, tier::Tiering& tiering,
+                              const wire::TierRequest& request) {
+  const Result<void> allowed = context.authorize(principal, security::onTopic(Operation::delete_, request.topic));
+  if (!allowed) co_return allowed.failure();
+  const auto led = co_await ledTierStatus(context);
+  const metadata::TopicRef topic = context.image().topic(request.topic);
+  const auto status = topic ? led.find({topic->id, request.partition}) : led.end();
+  if (status == led.end()) co_return failure(Error::notLeaderOrFollower, "its leader has changed; try again");
+  if (!status->second.problem.starts_with(tier::kCannotTakeBack))
+    co_return failure(Error::policyViolation, "it has no uploads that cannot be taken back");
+  if (request.validateOnly) co_return wire::TierResponse();
+  const Result<void> discarded = co_await tier::discardLostUploads(tiering.context(), status->first);
+  if (!discarded) co_return discarded.failure();
+  co_return wire::TierResponse();
+}
+
 kj::Promise<TierResult> dispatchTierAction(Context& context, const Principal& principal, tier::Tiering& tiering,
                                            const wire::TierRequest& request) {
   const tier::RestoreContext restore{tiering.store(),      tiering.restoreSource(),          context.feed(),
@@ -105,6 +122,7 @@ kj::Promise<TierResult> dispatchTierAction(Context& context, const Principal& pr
     case tier::Action::restoreTopic: return tier::restoreTopic(restore, request);
     case tier::Action::groupOffsets: return tier::readGroupOffsets(restore, request);
     case tier::Action::claim: return claimStore(tiering, request.validateOnly);
+    case tier::Action::discard: return discardUploads(context, principal, tiering, request);
   }
   return TierResult(failure(Error::invalidRequest, "this broker does not know action {}; upgrade it", request.action));
 }
@@ -116,6 +134,8 @@ void auditTierAction(Context& context, const Principal& principal, const wire::T
   const std::string source = fmt::format("from cluster {}{}", request.sourceCluster, request.adopt ? ", adopted" : "");
   if (action == tier::Action::collectGarbage) context.audit().changed(principal, "TierGc", cluster, outcome);
   if (action == tier::Action::claim) context.audit().changed(principal, "TierClaim", cluster, outcome);
+  if (action == tier::Action::discard)
+    context.audit().changed(principal, "TierDiscard", security::Resource::topic(request.topic).toString(), outcome);
   if (action == tier::Action::restoreSettings)
     context.audit().changed(principal, "TierRestore", cluster, outcome, source);
   if (action == tier::Action::restoreTopic) {

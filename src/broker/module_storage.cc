@@ -51,14 +51,10 @@ class StorageModule final : public Module {
   Co<void> join() override {
     guard_ = std::make_unique<RollbackGuard>(node_.first, *node_.controller, node_.id, node_.options.dataDirectory,
                                              node_.directory().directoryId());
-    isCleanupPaused_ =
-        controller::configOf(node_.id, node_.options.config, *node_.controller->image()).settings().cleanupPaused;
+    applySettings(*node_.controller->image());
     node_.followMetadata([this](const metadata::ImageRef& image, const metadata::Delta& delta) {
       guard_->metadataChanged();
-      if (!controller::changesConfigOf(node_.id, delta)) return;
-      const config::BrokerConfig config = controller::configOf(node_.id, node_.options.config, *image);
-      isCleanupPaused_ = config.settings().cleanupPaused;
-      node_.directory().tune(storageTuning(config.settings(), node_.first.count()));
+      if (controller::changesConfigOf(node_.id, delta)) applySettings(*image);
     });
     if (guard_->isContinued() || node_.directory().isNew()) co_await guard_->follow();
   }
@@ -81,6 +77,12 @@ class StorageModule final : public Module {
   }
 
  private:
+  void applySettings(const metadata::Image& image) {
+    const config::BrokerConfig config = controller::configOf(node_.id, node_.options.config, image);
+    isCleanupPaused_ = config.settings().cleanupPaused;
+    node_.directory().tune(storageTuning(config.settings(), node_.first.count()));
+  }
+
   std::unique_ptr<RollbackGuard> guard_;
   bool isCleanupPaused_ = false;
 };

@@ -169,8 +169,9 @@ constexpr Setting kLog[] = {
     {.name = "log.cleanup.paused",
      .field = &kField<&B::cleanupPaused>,
      .change = Change::live,
-     .doc = "Whether retention and compaction are paused, except in internal topics. A rebuilt quorum sets it for all "
-            "brokers, because it may have lost changes of their settings."},
+     .doc = "Whether retention and compaction are paused, except in internal topics. It also pauses "
+            "retention.disk.trim. A rebuilt quorum sets it for all brokers, because it may have lost changes of their "
+            "settings."},
     {.name = "log.flush.offset.checkpoint.interval.ms",
      .field = &kField<&B::durableMarkMs>,
      .min = 0,

@@ -37,7 +37,7 @@ Result<metadata::TierHead> nextTierHead(const metadata::Image& image, NodeId bro
   metadata::TierHead next = asked.movesStartOnly ? present : asked.head;
   next.start = std::max(present.start, asked.head.start);
   if (asked.movesStartOnly) return next;
-  if (next.sequence != present.sequence + 1)
+  if (next.sequence <= present.sequence)
     return failure(Error::invalidUpdateVersion, "the head has sequence {}", present.sequence);
   if (next.manifest.empty() && !next.isEmpty())
     return failure(Error::invalidRequest, "a head with the offsets [{}, {}) needs a manifest", next.start, next.end);
@@ -133,6 +133,13 @@ Plan<AlterPartitionsResponse> Planner::alterTier(Now now, const AlterTierRequest
     if (*next == *now.image.tierHead(asked.id)) return {};
     if (now.space == Space::none) return noSpace();
     plan.records.push_back(metadata::recordOf(asked.id, *next));
+    if (next->sequence <= now.image.tierHead(asked.id)->sequence + 1) return {};
+    // The leader takes back uploads that a rollback has lost. In a new epoch, each replica compares its log with them.
+    metadata::Partition partition = *now.image.partition(asked.id);
+    partition.leaderEpoch = partition.leaderEpoch + 1;
+    ++partition.partitionEpoch;
+    plan.records.emplace_back(
+        metadata::PartitionsRecord{asked.id.topic, asked.id.partition, {metadata::recordOf(partition)}, {}});
     return {};
   };
   for (const auto& asked : request.partitions) plan.response.partitions.push_back({asked.id, decide(asked)});

@@ -356,6 +356,9 @@ Fetched Partition::fetch(const Fetch& request) {
     // A follower may have begun after tiered records that its metadata does not show yet.
     if (follows && !isAhead && settings_.remoteStorage && request.from >= tierHead()->start)
       fetched.error = Error::notLeaderOrFollower;
+    if (tier_ != nullptr && request.from < fetched.logStart && request.from >= tierHead()->start &&
+        request.from >= tier_->lostStart(*this).value_or(settings_.remoteStorage ? Offset(0) : kNothingLost))
+      fetched.error = Error::kafkaStorageError;
     return fetched;
   }
   fetched.readFrom = asLeader_.redirect(request.rack, request.from);

@@ -91,6 +91,10 @@ kj::Promise<Result<Partition::EpochEnd>> Partition::findEpochEnd(LeaderEpoch epo
 
 // As storage::Log::offsetForTime(), over the tiered and the local records. The caller keeps the partition alive.
 kj::Promise<Result<TimestampedOffset>> Partition::offsetForTime(int64_t timestamp) {
+  if (timestamp == storage::kEarliestTimestamp && tier_ != nullptr) {
+    const Offset lost = std::max(tierHead()->start, tier_->lostStart(*this).value_or(kNothingLost));
+    if (lost < logStart()) return Result<TimestampedOffset>(TimestampedOffset{.offset = lost});
+  }
   if (!settings_.remoteStorage && logStart() == localStart()) return log_->offsetForTime(timestamp);
   const metadata::TierHead& head = *tierHead();
   const auto atOffset = [this](Offset offset) -> kj::Promise<Result<TimestampedOffset>> {

@@ -29,7 +29,7 @@ void Partition::tierChanged() {
   // A follower whose log ends below that offset must restart it, or it keeps deleted keys.
   if (isLeader() && tieredLog() != nullptr && tierHead()->compactedEnd > log_->compactedEverywhere())
     log_->setCompactedEverywhere(std::min(tierHead()->compactedEnd, log_->end()));
-  if (tier_ != nullptr && (settings_.remoteStorage || tierHead()->sequence > 0)) tier_->changed(*this);
+  if (tier_ != nullptr) tier_->changed(*this);
 }
 
 storage::Log* Partition::tieredLog() {

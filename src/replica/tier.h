@@ -1,5 +1,6 @@
 // Tier: the part of tiered storage that a partition calls to change it. tier/ implements it, once for each shard.
 #pragma once
+#include <optional>
 #include <vector>
 
 #include <kj/async.h>
@@ -20,16 +21,21 @@ struct TierSeed {
   std::vector<ProducerId> aborted;  // of the transactions that are open at `end`; the others were committed
 };
 
+inline constexpr Offset kNothingLost{INT64_MAX};
+
 class Tier {
  public:
   virtual ~Tier() noexcept(false) {}
 
-  // The role, settings or head of a partition that is or was tiered have changed, or it has stopped, or it needs a
+  // The role, settings or head of a partition have changed, or it has stopped, or it needs a
   // TierSeed. The tier must not call back within this call.
   virtual void changed(Partition& partition) = 0;
   // Commits a new start in the partition's head. It needs the controller but not the store.
   // Without cleanup.policy=delete it asks the store, because it may only give up records that end with a lost object.
   virtual kj::Promise<Result<void>> moveStart(Partition& partition, Offset start) = 0;
+  // Where the records begin that only the store has, and whose upload a rollback of the metadata has lost. Consumers
+  // must not skip them. nullopt: the leader has yet to look.
+  virtual std::optional<Offset> lostStart(const Partition& partition) const = 0;
 };
 
 }  // namespace mq::replica

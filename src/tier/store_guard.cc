@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "tier/lost_commit.h"
+
 namespace mq::tier {
 namespace {
 
@@ -39,12 +41,12 @@ struct TakeOver {
 TakeOver planTakeOver(const metadata::Image& image, const std::vector<plugin::ObjectInfo>& listing) {
   const Uuid self = image.clusterId();
   std::vector<Mark> marks;
-  std::map<Folder, int64_t> newest;
+  std::map<Folder, Attempt> newest;
   std::set<Folder> adopted;
   std::set<Uuid> predecessors;
   for (const plugin::ObjectInfo& object : listing) {
     if (const auto key = parseKey(object.key); key && key->kind == KeyKind::manifest)
-      newest[key->folder] = key->attempt.sequence;
+      newest[key->folder] = key->attempt;
     const std::optional<Mark> mark = parseMark(object.key);
     if (mark) marks.push_back(*mark);
     if (!mark || mark->kind != MarkKind::adopted || mark->id != self) continue;
@@ -64,19 +66,23 @@ TakeOver planTakeOver(const metadata::Image& image, const std::vector<plugin::Ob
     if (mark.kind == MarkKind::running && predecessors.contains(cluster)) overrule(mark, cluster);
     if (mark.kind != MarkKind::adopted) continue;
     if (mark.id != self && (cluster == self || adopted.contains(mark.folder))) overrule(mark, mark.id);
-    if (mark.id == self && mark.number < newest[mark.folder]) {
+    if (mark.id == self && mark.number < newest[mark.folder].sequence) {
       overrule(mark, cluster);
-      plan.added.push_back({MarkKind::adopted, mark.folder, self, newest[mark.folder]});
+      plan.added.push_back({MarkKind::adopted, mark.folder, self, newest[mark.folder].sequence});
     }
   }
   const metadata::StoreClaim own = metadata::storeClaimOf(image);
-  if (std::ranges::none_of(plan.own, [&](const Mark& mark) { return isForeignClaim(mark, own); })) return plan;
-  for (const auto& [folder, sequence] : newest) {
+  const bool isCopy = std::ranges::any_of(plan.own, [&](const Mark& mark) { return isForeignClaim(mark, own); });
+  const Era era = Era::of(image);
+  for (const auto& [folder, attempt] : newest) {
     const metadata::TopicRef topic = folder.cluster == self ? image.topic(folder.topic) : nullptr;
-    if (!topic || sequence != image.tierHead({folder.topic, folder.partition})->sequence + 1) continue;
+    if (!topic) continue;
+    const metadata::TierHead& head = *image.tierHead({folder.topic, folder.partition});
+    const bool mayBeLost = isCopy || era.mayHaveLost(attempt) || attempt.sequence > head.sequence + 1;
+    if (!mayBeLost || !isBeyond(head, attempt)) continue;
     plan.notes.insert(
-        fmt::format("topic {} has an upload that this cluster's metadata lacks, which may be deleted. To keep its "
-                    "records, see: mq help tiering",
+        fmt::format("topic {} has uploads that this cluster's metadata lacks. They are taken back if they fit its "
+                    "records, and kept otherwise; see: mq help tiering",
                     topic->name));
   }
   return plan;
@@ -111,8 +117,23 @@ Co<Result<void>> reportOtherWriter(WorkContext& context, Folder folder) {
   if (!current || !context.image->topic(folder.topic)) co_return current;
   if (checkSequence(store.url(), *context.image->tierHead({folder.topic, folder.partition}), *manifests))
     co_return Result<void>();
+  if (context.era.isClaimedSince(manifests->back().parsed.attempt)) co_return Result<void>();
   const Mark copied{MarkKind::copied, {.cluster = folder.cluster}};
   co_return co_await putMark(store, copied);
+}
+
+Co<Result<void>> renewClaim(WorkContext& context, int64_t generation) {
+  metadata::StoreClaim own = metadata::storeClaimOf(*context.image);
+  if (own.store.isZero() || own.generation != generation) co_return Result<void>();
+  if (Result<void> same = co_await checkIdentity(context.store, context.image); !same) co_return same;
+  const Result<bool> isOwner = co_await isUndisputed(context);
+  if (!isOwner) co_return isOwner.failure();
+  if (!*isOwner) co_return Result<void>();  // a copy must not outbid the cluster that was there first
+  own = {own.store, generation + 1, context.store.shard().random().uuid()};
+  const Result<void> proposed = co_await context.proposer.proposeClaim(own);
+  if (!proposed || metadata::storeClaimOf(*context.image) != own) co_return proposed;
+  const Mark latest{MarkKind::claim, {.cluster = context.image->clusterId()}, own.token, own.generation};
+  co_return co_await putMark(context.store, latest);
 }
 
 Mark StoreGuard::mark(MarkKind kind, Uuid id, int64_t number) const {
@@ -254,12 +275,16 @@ Co<Result<void>> StoreGuard::claim(Uuid store, int64_t generation) {
 Co<Result<void>> StoreGuard::publishClaim(std::vector<Mark> marks) {
   const metadata::StoreClaim own = recorded();
   const Mark latest = mark(MarkKind::claim, own.token, own.generation);
-  if (own.generation == 0 || hasMark(marks, latest)) co_return Result<void>();
-  if (Result<void> stored = co_await putMark(store_, latest); !stored) co_return stored;
+  if (own.generation == 0) co_return Result<void>();
+  const bool isNew = !hasMark(marks, latest);
+  if (isNew) {
+    if (Result<void> stored = co_await putMark(store_, latest); !stored) co_return stored;
+  }
   // The previous claim stays, so that a concurrent listing cannot miss both.
   std::erase_if(marks,
                 [&](const Mark& old) { return old.kind != MarkKind::claim || old.number + 1 >= own.generation; });
-  co_return co_await removeMarks(store_, std::move(marks));
+  const Result<void> removed = co_await removeMarks(store_, std::move(marks));
+  co_return isNew ? removed : Result<void>();  // a store that refuses deletions is reported once for each claim
 }
 
 // Keeps the mark `running` for as long as another cluster has adopted objects. Returns that problem, or nothing.
@@ -297,7 +322,7 @@ Co<Result<std::vector<std::string>>> StoreGuard::takeOver(bool validateOnly) {
   std::vector<std::string> notes(plan.notes.begin(), plan.notes.end());
   if (validateOnly) co_return notes;
 
-  const int64_t generation = (foreign ? foreign->number : recorded().generation) + 1;
+  const int64_t generation = ((foreign ? foreign->number : recorded().generation) / kClaimsPerEra + 1) * kClaimsPerEra;
   Result<void> done = co_await (isNewStore ? giveIdentity(generation) : claim(recorded().store, generation));
   if (done && (foreignClaim(plan.own) || (isNewStore && !wasAccepted_)))
     done = failure(Error::kafkaStorageError, "the controller has not recorded the claim; upgrade it, or try again");

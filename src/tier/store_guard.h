@@ -20,6 +20,8 @@ Co<Result<void>> checkIdentity(StoreClient& store, metadata::ImageRef image);
 Co<Result<bool>> isUndisputed(WorkContext& context);
 // Leaves the mark `copied` if another writer is ahead in the folder: it may need the other folders too.
 Co<Result<void>> reportOtherWriter(WorkContext& context, Folder folder);
+// Makes a new claim, unless there has been one since `generation`. A backup from before it then counts as a copy.
+Co<Result<void>> renewClaim(WorkContext& context, int64_t generation);
 
 class StoreGuard {
  public:

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "raft/types.h"
 #include "tier/lost_commit.h"
 #include "tier/store_guard.h"
 
@@ -11,24 +10,6 @@ namespace mq::tier {
 namespace {
 
 constexpr size_t kRemovalsAtOnce = 4;
-
-// Manifests go first, so that a restore never finds one whose objects are missing.
-Co<Result<void>> removeKeys(StoreClient& store, ListedKeys keys) {
-  const auto others =
-      std::ranges::partition(keys, [](const ListedKey& key) { return key.parsed.kind == KeyKind::manifest; });
-  for (std::span<ListedKey> left : {std::span(keys.begin(), others.begin()), std::span(others.begin(), keys.end())}) {
-    while (!left.empty()) {
-      std::vector<kj::Promise<Result<void>>> removals;
-      for (; !left.empty() && removals.size() < kRemovalsAtOnce; left = left.subspan(1))
-        removals.push_back(store.remove(left.front().key));
-      for (kj::Promise<Result<void>>& removal : removals) {
-        const Result<void> removed = co_await removal;
-        if (!removed) co_return removed;
-      }
-    }
-  }
-  co_return Result<void>();
-}
 
 // The folders that the listed manifests have adopted. It is asked when no head names a manifest any more.
 Co<Result<std::set<Folder>>> adoptedBy(StoreClient& store, const ListedKeys& keys) {
@@ -83,6 +64,7 @@ Co<Result<void>> removeGarbage(WorkContext& context, const SweepRules& rules, st
     if (!isOwner) co_return isOwner.failure();
     if (!*isOwner) co_return Result<void>();  // the guard reports it
   }
+  if (rules.era && rules.era != context.era) co_return Result<void>();
 
   ListedKeys own, adopted;
   for (ListedKey& key : garbage) {
@@ -156,9 +138,9 @@ Co<Result<void>> sweepListed(WorkContext& context, const SweepRules& rules, List
   co_return co_await removeGarbage(context, rules, std::move(folders), std::move(garbage), swept);
 }
 
-// A rebuilt quorum may have lost the deletion of the topic. Its marker would hide all later uploads from a restore.
+// A rollback may have lost the deletion of the topic. Its marker would hide all later uploads from a restore.
 Co<Result<void>> removeStaleMarker(WorkContext& context, Folder folder, Swept& swept) {
-  if (raft::generationOf(context.image->epoch()) == 0) co_return Result<void>();
+  if (context.era.isFirst()) co_return Result<void>();
   const std::string key = deletedKey(folder.cluster, folder.topic);
   const auto marker = co_await context.store.list(key);
   if (!marker) co_return marker.failure();
@@ -199,6 +181,23 @@ metadata::TierHead lastHead(int64_t sequence, const ListedKeys& keys) {
 }
 
 }  // namespace
+
+Co<Result<void>> removeKeys(StoreClient& store, ListedKeys keys) {
+  const auto others =
+      std::ranges::partition(keys, [](const ListedKey& key) { return key.parsed.kind == KeyKind::manifest; });
+  for (std::span<ListedKey> left : {std::span(keys.begin(), others.begin()), std::span(others.begin(), keys.end())}) {
+    while (!left.empty()) {
+      std::vector<kj::Promise<Result<void>>> removals;
+      for (; !left.empty() && removals.size() < kRemovalsAtOnce; left = left.subspan(1))
+        removals.push_back(store.remove(left.front().key));
+      for (kj::Promise<Result<void>>& removal : removals) {
+        const Result<void> removed = co_await removal;
+        if (!removed) co_return removed;
+      }
+    }
+  }
+  co_return Result<void>();
+}
 
 Co<Result<Swept>> removeReplaced(WorkContext& context, SweepRules rules, ManifestRef before) {
   StoreClient& store = context.store;

@@ -13,7 +13,8 @@ struct SweepRules {
   // Attempts of the next sequence that can never be committed: those of earlier leader epochs, and the abandoned ones.
   LeaderEpoch epoch{0};
   std::set<Attempt> abandoned = {};
-  bool dropsExpired = false;  // also deletes the objects below the head's start that the manifest still names
+  bool dropsExpired = false;    // also deletes the objects below the head's start that the manifest still names
+  std::optional<Era> era = {};  // in which the caller has looked for lost commits; nothing is deleted in another
 };
 
 struct Swept {
@@ -26,6 +27,8 @@ struct Swept {
   size_t abandonedUploads = 0;  // that had left records
 };
 
+// Manifests go first, so that a restore never finds one whose objects are missing.
+Co<Result<void>> removeKeys(StoreClient& store, ListedKeys keys);
 // Deletes what `before` needed and the head's manifest does not, without listing the whole folder.
 Co<Result<Swept>> removeReplaced(WorkContext& context, SweepRules rules, ManifestRef before);
 // Lists the partition's folder and those that it has adopted, and deletes their garbage. It fails only if it cannot

@@ -9,6 +9,7 @@
 #include "tier/lost_commit.h"
 #include "tier/read_back.h"
 #include "tier/recall.h"
+#include "tier/rollback.h"
 #include "tier/store_guard.h"
 #include "tier/upload.h"
 
@@ -18,21 +19,6 @@ namespace {
 constexpr Duration kWarnAgainAfter = 60s;
 constexpr Duration kProbeInterval = 60s;
 constexpr int kCommitsPerUpload = 20;  // then the objects themselves may be the cause
-
-// Fails if a lost commit has records that the leader's log lacks, unless the operator has discarded the tiered records.
-Co<Result<void>> checkLostCommit(WorkContext& context, Folder folder, const replica::Partition& leader) {
-  if (!leader.settings().remoteStorage && leader.settings().remoteDeleteOnDisable) co_return Result<void>();
-  const metadata::TierHead head = *leader.tierHead();
-  const auto lost = co_await findLostCommits(context.store, context.image, folder, head);
-  if (!lost) co_return lost.failure();
-  for (const ManifestRef& manifest : *lost) {
-    const OffsetRange offsets = offsetsBeyond(head, *manifest);
-    if (offsets.first < leader.localStart() || offsets.end > leader.logEnd() ||
-        storage::epochAt(leader.localEpochs(), offsets.end - 1) > manifest->attempt.epoch)
-      co_return lostCommitFailure(context.store, head, *manifest);
-  }
-  co_return Result<void>();
-}
 
 ObjectSizes objectSizesOf(const config::BrokerSettings& settings) {
   return {static_cast<uint64_t>(settings.remoteObjectBytes), static_cast<uint32_t>(settings.remoteChunkBytes)};
@@ -78,6 +64,11 @@ void TieredPartition::tick() {
   if (head().isEmpty()) patrolProblem_.reset();
   if (isLeading() && !head().isEmpty() && hasManifest() && shard_.now() >= patrolAt_ && !isPatrolling_)
     tasks_.add(patrol());
+  if (!isWorking_ && std::exchange(era_, context_.era) != context_.era) {
+    isFolderChecked_ = false;
+    retryAt_ = shard_.now();
+    backoff_ = context_.backoff();
+  }
   if (isWorking_ || shard_.now() < retryAt_) return;
   if (!hasWork()) {
     problem_.reset();
@@ -100,6 +91,7 @@ void TieredPartition::followEpoch() {
   unproposed_.clear();
   uploaded_.reset();
   adoptionProblem_.clear();
+  lostStart_.reset();
   if (!partition_->isLeader()) manifest_ = nullptr;
   sweptSequence_ = -1;
   retryAt_ = shard_.now();
@@ -219,7 +211,8 @@ bool TieredPartition::hasWork() const {
 
 Co<void> TieredPartition::runJob() {
   Result<void> outcome;
-  while (outcome && !partition_->isStopped() && partition_->leaderEpoch() == epoch_ && hasWork()) {
+  while (outcome && !partition_->isStopped() && partition_->leaderEpoch() == epoch_ && era_ == context_.era &&
+         hasWork()) {
     try {
       outcome = co_await work();
     } catch (...) {
@@ -240,7 +233,7 @@ Co<void> TieredPartition::runJob() {
 }
 
 void TieredPartition::noteFailure(const Failure& why) {
-  if (partition_->isStopped() || partition_->leaderEpoch() != epoch_) return;
+  if (partition_->isStopped() || partition_->leaderEpoch() != epoch_ || era_ != context_.era) return;
   context_.store.metrics().tierUploadErrors.add();
   problem_ = why.message.empty() ? fmt::format("{}", why.error) : why.message;
   if (warnedAt_ && shard_.now() - *warnedAt_ < kWarnAgainAfter) return;
@@ -261,6 +254,9 @@ Co<Result<void>> TieredPartition::work() {
 }
 
 Co<Result<void>> TieredPartition::lead() {
+  if (!isFolderChecked_ && !era_.isFirst()) {
+    if (Result<void> known = co_await checkLostCommits(); !known || !isLeading()) co_return known;
+  }
   kj::Own<Slots::Slot> slot = co_await context_.transfers.take();
   if (Result<void> loaded = co_await loadHeadManifest(); !loaded)
     co_return co_await leadWithoutManifest(loaded.failure());
@@ -303,7 +299,30 @@ Co<Result<void>> TieredPartition::leadWithoutManifest(Failure why) {
                     head().end);
 }
 
+Co<Result<void>> TieredPartition::checkLostCommits() {
+  const kj::Own<Slots::Slot> slot = co_await context_.sweeps.take();
+  const Result<ManifestRef> lost = co_await findOnlyCopy(context_, folder(), *partition_);
+  if (!lost) co_return lost.failure();
+  lostStart_ = *lost ? (*lost)->start : replica::kNothingLost;
+  if (!*lost) co_return Result<void>();
+  const Result<void> loaded = co_await loadHeadManifest();
+  if (loaded.errorCode() == Error::kafkaStorageError) co_return loaded;
+  co_return co_await stopAtOtherWriter(lostCommitFailure(context_.store, head(), **lost));
+}
+
+// The other writer is a copy of this cluster, or this cluster before a rollback. Taking its uploads back ends the
+// epoch.
 Co<Result<void>> TieredPartition::stopAtOtherWriter(Failure why) {
+  const ManifestRef present = hasManifest() ? manifest_ : nullptr;
+  const Result<TakeBack> plan = co_await planTakeBack(context_, folder(), *partition_, present);
+  if (!plan) co_return plan.failure();
+  if (plan->manifest) {
+    HeadProposer::Change change{partition_->id(), epoch_, headNaming(*plan->manifest), false};
+    change.head.sequence = plan->sequence;
+    shard_.log().info("tier-recovered", "{}: taking back the uploads up to offset {}, which the metadata lacks",
+                      partition_->name(), change.head.end);
+    co_return co_await context_.proposer.propose(std::move(change));
+  }
   if (!isOtherWriterReported_ && context_.store.access().write != Permit::refused)
     isOtherWriterReported_ = (co_await reportOtherWriter(context_, folder())).has_value();
   co_return why;
@@ -385,14 +404,22 @@ Co<Result<void>> TieredPartition::upload() {
       co_return Result<void>();
     }
     MQ_CHECK(pinned->segments.back().offsets.end <= partition_->lastStableOffset(), partition_->name());
+    const int64_t claim = metadata::storeClaimOf(*context_.image).generation;
     Result<Manifest> manifest = co_await uploadSegments(context_.store, *partition_, std::move(*pinned), nextManifest(),
                                                         objectSizesOf(context_.settings));
     if (!manifest) co_return manifest.failure();
-    uploaded_ = Uploaded{std::move(*manifest), count, 0};
+    uploaded_ = Uploaded{std::move(*manifest), count, 0, claim};
   }
   Uploaded uploaded = std::move(*uploaded_);
   uploaded_.reset();
-  const Result<void> committed = co_await commit(uploaded.manifest);
+  Result<void> committed;
+  // A restored backup notices a later upload by the deletion of its head's manifest, and the first one by the claim.
+  if (head().isEmpty()) committed = co_await renewClaim(context_, uploaded.claim);
+  if (committed.errorCode() == Error::requestTimedOut) {
+    uploaded_ = std::move(uploaded);
+    co_return committed;
+  }
+  if (committed) committed = co_await commit(uploaded.manifest);
   if (committed) context_.store.metrics().tierUploadedSegments.add(uploaded.segments);
   if (committed.errorCode() == Error::kafkaStorageError && ++uploaded.commits < kCommitsPerUpload)
     uploaded_ = std::move(uploaded);
@@ -423,11 +450,8 @@ Co<Result<void>> TieredPartition::compact(Offset end) {
 Co<Result<void>> TieredPartition::sweep() {
   const kj::Own<Slots::Slot> slot = co_await context_.sweeps.take();
   const int64_t sequence = head().sequence;
-  if (!isFolderChecked_) {
-    if (Result<void> known = co_await checkLostCommit(context_, folder(), *partition_); !known) co_return known;
-  }
-  if (!hasManifest() || head().sequence != sequence) co_return Result<void>();
-  SweepRules rules{folder(), head(), manifest_, epoch_, unproposed_, isTrimFailing_};
+  if (!hasManifest()) co_return Result<void>();
+  SweepRules rules{folder(), head(), manifest_, epoch_, unproposed_, isTrimFailing_, era_};
   if (uploaded_) rules.abandoned.erase(uploaded_->manifest.attempt);
   const Result<Swept> swept = co_await sweepFolder(context_, std::move(rules));
   if (!swept) co_return swept.failure();
@@ -458,7 +482,7 @@ Manifest TieredPartition::nextManifest() {
   Manifest next = manifest_ ? *manifest_ : Manifest();
   if (next.folder != folder() || isManifestLost_) next.pages.clear();
   next.folder = folder();
-  next.attempt = {head().sequence + 1, epoch_, shard_.random().next()};
+  next.attempt = {head().sequence + 1, epoch_, era_.stamp(shard_.random().next())};
   unproposed_.insert(next.attempt);
   next.topicName = partition_->name().topic;
   if (const metadata::TopicRef topic = context_.image->topic(next.folder.topic))
@@ -512,6 +536,7 @@ Co<Result<void>> TieredPartition::commitWithoutManifest() {
 
 // Proposes the same head until its outcome is known. A new attempt would upload everything again.
 Co<Result<void>> TieredPartition::commitHead(metadata::TierHead next) {
+  if (era_ != context_.era) co_return failure(Error::kafkaStorageError, "the folder must be checked again");
   const HeadProposer::Change change{partition_->id(), epoch_, next, false};
   for (Backoff backoff = context_.backoff();;) {
     const Result<void> outcome = co_await context_.proposer.propose(change);
@@ -523,6 +548,10 @@ Co<Result<void>> TieredPartition::commitHead(metadata::TierHead next) {
 }
 
 // --- status
+
+std::optional<Offset> TieredPartition::lostStart() const {
+  return era_.isFirst() || !partition_->isLeader() ? replica::kNothingLost : lostStart_;
+}
 
 PartitionStatus TieredPartition::status() const {
   PartitionStatus status{

@@ -38,6 +38,7 @@ class TieredPartition {
   const replica::Partition& partition() const { return *partition_; }
   void tick();
   PartitionStatus status() const;
+  std::optional<Offset> lostStart() const;  // as replica::Tier has it
 
   // What retention works with.
   bool hasManifest() const;                      // that of the head
@@ -71,6 +72,7 @@ class TieredPartition {
   Co<Result<void>> loadHeadManifest();
   Co<Result<void>> leadWithoutManifest(Failure why);
   Co<Result<void>> changeHead();
+  Co<Result<void>> checkLostCommits();
   Co<Result<void>> stopAtOtherWriter(Failure why);
   Result<void> admitAttempt();
   Co<Result<void>> seed();
@@ -89,16 +91,19 @@ class TieredPartition {
   Shard& shard_;
   const std::shared_ptr<replica::Partition> partition_;
   LocalRetention local_;
+  Era era_ = context_.era;              // of the job
   LeaderEpoch epoch_ = kNoLeaderEpoch;  // all that follows belongs to this epoch
   ManifestRef manifest_;                // null: none, or not loaded
   bool isFolderChecked_ = false;        // no other cluster writes there
   int64_t sweptSequence_ = -1;          // no garbage is known up to this sequence
   Instant sweepAt_;
+  std::optional<Offset> lostStart_;
   std::set<Attempt> unproposed_;  // of the next sequence; the controller has never heard of them
   struct Uploaded {               // objects whose commit has failed, so that a retry need not upload them again
     Manifest manifest;
     size_t segments = 0;
     int commits = 0;
+    int64_t claim = 0;  // its generation when the upload began
   };
   std::optional<Uploaded> uploaded_;
   size_t undeletedUploads_ = 0;  // abandoned ones that the last sweep has left

@@ -53,6 +53,10 @@ void Tiering::stop() {
 
 void Tiering::follow(const metadata::ImageRef& image, const metadata::Delta& delta) {
   context_.image = image;
+  if (const Era era = Era::of(*image); std::exchange(context_.era, era) != era) {
+    searched_.clear();
+    partitions_.setTier(this);  // reports every partition as changed
+  }
   if (controller::changesConfigOf(options_.node, delta)) {
     context_.settings = controller::configOf(options_.node, options_.config, *image).settings();
     applySettings();
@@ -74,8 +78,40 @@ void Tiering::applySettings() {
 
 void Tiering::changed(replica::Partition& partition) {
   if (isStopped_) return;
+  const TopicIdPartition id = partition.id();
+  if (partition.settings().remoteStorage || partition.tierHead()->sequence > 0 || tiered_.contains(id))
+    return noteChange(id);
+  if (partition.isStopped()) {
+    searched_.erase(id);
+  } else if (!context_.era.isFirst() && partition.isLeader() && searched_.insert(id).second) {
+    if (unsearched_.empty()) tasks_.add(kj::evalLater([this]() -> kj::Promise<void> { return searchUntiered(); }));
+    unsearched_.insert(id);
+  }
+}
+
+void Tiering::noteChange(const TopicIdPartition& id) {
   if (changed_.empty()) tasks_.add(kj::evalLater([this] { takeChanges(); }));
-  changed_.insert(partition.id());
+  changed_.insert(id);
+}
+
+// A rollback may have lost the setting that turned tiering on. A partition with manifests counts as once tiered.
+Co<void> Tiering::searchUntiered() {
+  for (Backoff backoff = context_.backoff(); !unsearched_.empty();) {
+    const TopicIdPartition id = *unsearched_.begin();
+    const Folder folder{context_.image->clusterId(), id.topic, id.partition};
+    const Result<ListedKeys> manifests = co_await listPartitionKeys(store_, manifestPrefix(folder));
+    if (!manifests) {
+      co_await shard_.after(backoff.next(shard_.random()));  // the guard reports a failing store
+      continue;
+    }
+    if (!manifests->empty()) noteChange(id);
+    unsearched_.erase(id);
+  }
+}
+
+std::optional<Offset> Tiering::lostStart(const replica::Partition& partition) const {
+  const TieredPartition* tiered = find(partition.id());
+  return tiered != nullptr ? tiered->lostStart() : replica::kNothingLost;
 }
 
 void Tiering::takeChanges() {

@@ -55,10 +55,13 @@ class Tiering final : private replica::Tier {
  private:
   void changed(replica::Partition& partition) override;
   kj::Promise<Result<void>> moveStart(replica::Partition& partition, Offset start) override;
+  std::optional<Offset> lostStart(const replica::Partition& partition) const override;
 
   void follow(const metadata::ImageRef& image, const metadata::Delta& delta);
   Co<Result<void>> proposeStart(std::shared_ptr<replica::Partition> partition, Offset start);
   void applySettings();
+  void noteChange(const TopicIdPartition& id);
+  Co<void> searchUntiered();
   void takeChanges();
   Co<void> tickAll();
   bool isPurger() const;
@@ -77,6 +80,7 @@ class Tiering final : private replica::Tier {
   StoreGuard guard_{context_, guardStore_, options_.node};
   std::map<TopicIdPartition, std::unique_ptr<TieredPartition>> tiered_;
   std::set<TopicIdPartition> changed_;
+  std::set<TopicIdPartition> unsearched_, searched_;  // by searchUntiered()
   bool isTicking_ = false;
   bool isPurging_ = false;
   bool isStopped_ = false;

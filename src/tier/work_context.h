@@ -4,6 +4,7 @@
 #include "config/broker_settings.h"
 #include "runtime/slots.h"
 #include "storage/age_clock.h"
+#include "tier/era.h"
 #include "tier/head_proposer.h"
 #include "tier/ownership.h"
 
@@ -14,6 +15,7 @@ struct WorkContext {
   HeadProposer& proposer;
   config::BrokerSettings settings;  // with the dynamic values
   metadata::ImageRef image;
+  Era era = Era::of(*image);
   storage::AgeClock wall{store.shard()};  // for ages, so that a wrong clock deletes nothing
   Slots transfers{4};                     // uploads and recalls
   Slots compactions{1};

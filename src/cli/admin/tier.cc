@@ -1,4 +1,4 @@
-// `mq tier status|list|verify|gc|recall`.
+// `mq tier status|list|verify|gc|claim|discard|recall`.
 #include <algorithm>
 #include <set>
 #include <thread>
@@ -203,6 +203,29 @@ int runTierClaim(const Arguments& arguments) {
   return printLine(fmt::format("claimed {}", found.url));
 }
 
+int runTierDiscard(const Arguments& arguments) {
+  TierClient tiers(arguments);
+  std::vector<TierPartition> stopped = selectedTiers(tiers.client(), arguments);
+  if (std::ranges::none_of(stopped, [](const TierPartition& row) { return row.state == "failing" || row.end < 0; }))
+    return printLine("no partition is stopped, so there is nothing to discard");
+  std::erase_if(stopped, [](const TierPartition& row) { return !row.problem.starts_with(tier::kCannotTakeBack); });
+  if (stopped.empty()) {
+    fail(exitFailed,
+         "no leader reports uploads that cannot be taken back. Claim the store first; see: mq help tiering");
+  }
+  for (const TierPartition& row : stopped) complain(fmt::format("{}-{}: {}", row.topic, row.partition, row.problem));
+  const std::string what = fmt::format("the lost uploads of {}", counted(stopped.size(), "partition"));
+  if (arguments.has("dry-run")) return printLine(fmt::format("would delete {} (--dry-run)", what));
+  confirm(arguments, fmt::format("delete {}, which may be the only copy of their records?", what));
+  for (const TierPartition& row : stopped) {
+    const wire::TierResponse response =
+        tiers.send(tier::Action::discard, {.topic = row.topic, .partition = row.partition}, row.leader);
+    failOnError(fmt::format("cannot discard the uploads of {}-{}", row.topic, row.partition), response.errorCode,
+                response.errorMessage);
+  }
+  return printLine(fmt::format("deleted {}", what));
+}
+
 int runTierRecall(const Arguments& arguments) {
   const auto began = std::chrono::steady_clock::now();
   const std::optional<std::chrono::milliseconds> wait = secondsFlag(arguments, "wait");
@@ -285,11 +308,22 @@ std::vector<Command> tierCommands() {
        .summary = "Make this cluster the only owner of its objects",
        .details = "Brokers delete nothing in the store after a copy of the cluster has used it, or while two clusters "
                   "need the same adopted objects. Run this command on the cluster that stays, once the other one is "
-                  "gone for good. It also accepts a new, empty store in place of a lost one. The command itself "
+                  "gone for good. It also accepts a new, empty store in place of a lost one. After a rollback of the "
+                  "metadata, it lets the partitions take back the uploads that were lost. The command itself "
                   "deletes no records, but retention and deletions resume within seconds.",
        .flags = withBrokerFlags({kYes, kDryRun}),
        .examples = {{"mq tier claim --dry-run", "show which clusters would be overruled"}},
        .run = runTierClaim},
+      {.path = "tier discard",
+       .summary = "Delete the uploads that a rollback has lost",
+       .details =
+           "After a rollback of the metadata and a claim of the store, a partition stays stopped if the store has "
+           "uploads that it cannot take back. This command deletes them, and the partition uploads again. "
+           "To keep their records, first restore the topic into another cluster and recall it there.",
+       .positionals = {{.name = "TOPIC[:PARTITIONS]", .help = "a tiered topic, or some of its partitions"}},
+       .flags = withBrokerFlags({kYes, kDryRun}),
+       .examples = {{"mq tier discard orders --dry-run", "show the stopped partitions and the reasons"}},
+       .run = runTierDiscard},
       {.path = "tier recall",
        .summary = "Copy a topic's records back to the brokers and stop tiering it",
        .details =

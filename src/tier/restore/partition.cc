@@ -188,8 +188,9 @@ Co<Result<PartitionPlan>> planPartition(StoreClient& store, TopicListings& listi
       continue;
     }
     nextProducerId = std::max(nextProducerId, (*manifest)->nextProducerId);
-    Result<CheckedManifest> checked =
-        co_await checkManifest(store, listings, *manifest, knownStart, source.skipMissing);
+    // The start of a partition that was lost and added again has passed other records.
+    const Offset start = mayBeLost && source.copied.sequence == 0 ? Offset(0) : knownStart;
+    Result<CheckedManifest> checked = co_await checkManifest(store, listings, *manifest, start, source.skipMissing);
     if (!checked) co_return checked.failure();
     if (!checked->defect || source.skipMissing) {
       chosen = std::move(checked->plan);

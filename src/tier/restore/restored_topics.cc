@@ -1,5 +1,6 @@
 #include "tier/restore/restored_topics.h"
 
+#include "tier/era.h"
 #include "tier/in_parallel.h"
 #include "tier/lost_commit.h"
 
@@ -35,7 +36,8 @@ Co<Result<void>> proposeAdoption(RestoreContext& context, TopicIdPartition id, c
   if (!lost) co_return lost.failure();
   if (!lost->empty()) co_return lostCommitFailure(context.store, head, *lost->back());
 
-  next.attempt = {++head.sequence, partition->leaderEpoch, context.store.shard().random().next()};
+  next.attempt = {++head.sequence, partition->leaderEpoch,
+                  Era::of(*image).stamp(context.store.shard().random().next())};
   head.manifest = next.key();
   const Result<ManifestRef> stored = co_await putManifest(context.store, std::move(next));
   if (!stored) co_return stored.failure();

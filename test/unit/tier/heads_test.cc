@@ -60,12 +60,18 @@ TEST_CASE("tier heads: only the present leader changes a head, one sequence at a
   TieredCluster cluster;
   CHECK(cluster.propose(headOf(1, 0, 100), false, 1) == Error::fencedLeaderEpoch);
   CHECK(cluster.propose(headOf(1, 0, 100), false, 0, 2) == Error::fencedLeaderEpoch);
-  CHECK(cluster.propose(headOf(2, 0, 100)) == Error::invalidUpdateVersion);
   CHECK(cluster.image->tierHeads().empty());
   CHECK(cluster.propose(headOf(1, 0, 100)) == Error::none);
   CHECK(cluster.propose(headOf(1, 0, 200)) == Error::invalidUpdateVersion);
   CHECK(cluster.propose(headOf(2, 0, 99)) == Error::invalidRequest);
   CHECK(*cluster.image->tierHead(cluster.id) == headOf(1, 0, 100));
+}
+
+TEST_CASE("tier heads: a head that skips sequences ends the leader epoch") {
+  TieredCluster cluster;
+  CHECK(cluster.propose(headOf(5, 0, 100)) == Error::none);
+  CHECK(cluster.propose(headOf(6, 0, 200)) == Error::fencedLeaderEpoch);
+  CHECK(cluster.propose(headOf(6, 0, 200), false, 1) == Error::none);
 }
 
 TEST_CASE("tier heads: an upload that began before DeleteRecords does not bring the records back") {
