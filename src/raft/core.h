@@ -160,7 +160,8 @@ class Core {
   void askForVotes(bool isPreVote, bool isTransfer);
   void count();
   void setElectionTimer();
-  Duration leaderTimeout() const { return std::max(options_.leaderTimeout, options_.electionTimeout); }
+  Duration leaderTimeout() const { return std::max(options_.leaderTimeout, options_.electionTimeout) + leeway_; }
+  void noteSilence(Duration silence);  // between a leader and a voter; it has just ended
   bool hasLiveLeader() const;
   void tellIfRemoved(const Replica& replica);
   void on(const Message& message, VoteRequest& request);
@@ -232,9 +233,11 @@ class Core {
   Instant electionAt_;
   Instant graceEnd_ = Instant::min();  // after resumed()
   Duration electionBackoff_{0};        // doubles with each term without a leader
-  std::map<NodeId, bool> votes_;       // of this (pre-)election
-  std::set<NodeId> discounted_;        // granted their vote, but have an older copy of their log
-  int64_t removedAt_ = -1;             // somebody said that the membership committed there does not have us
+  Duration leeway_{0};                 // added to the leader timeout under load
+  Instant leewayEnd_;
+  std::map<NodeId, bool> votes_;  // of this (pre-)election
+  std::set<NodeId> discounted_;   // granted their vote, but have an older copy of their log
+  int64_t removedAt_ = -1;        // somebody said that the membership committed there does not have us
 
   LogView log_;
   MembershipHistory members_;

@@ -5,12 +5,24 @@
 namespace mq::raft {
 namespace {
 constexpr uint64_t kTermsSkippedMax = 65'536;  // DescribeQuorum has 31 bits for the term
+constexpr Duration kLeewayLasts = 30s;
 }  // namespace
 
 void Core::setElectionTimer() {
   const Duration round = std::max(options_.electionTimeout, electionBackoff_);
   const Duration least = leader_.id == kNoNode ? round : leaderTimeout();
   electionAt_ = now_ + least + Duration(random_.below(static_cast<uint64_t>(round.count())));
+}
+
+// A long silence that ends in time is a sign of load, and the next one may be longer. An election would add to the
+// load.
+void Core::noteSilence(Duration silence) {
+  if (silence > options_.electionTimeout && silence < leaderTimeout()) {
+    leeway_ = std::clamp(2 * silence, leeway_, 3 * options_.leaderTimeout);
+    leewayEnd_ = now_ + kLeewayLasts;
+  } else if (now_ >= leewayEnd_) {
+    leeway_ = 0s;
+  }
 }
 
 // A process that is always late gets no endless grace, because it would never notice a failure.

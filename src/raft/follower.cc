@@ -11,6 +11,7 @@ bool Core::follow(const Replica& leader) {
       fail(fmt::format("both node {} and node {} lead in term {}", leader_.id, leader.id, hard_.term));
     return false;
   }
+  if (leader_ == leader) noteSilence(isVoter() ? now_ - heardAt_ : 0s);
   becomeFollower(hard_.term, leader);
   return true;
 }

@@ -110,8 +110,10 @@ void Core::replicate(Progress& progress, Ready& ready) {
     if (!log_.termAt(progress.next - 1)) {
       MQ_CHECK(snapshot_.id.index >= log_.start().index, snapshot_.id.index, log_.start().index);
       progress.beginSnapshot(snapshot_);
-    } else if (log_.isInMemory(progress.next)) {
-      sendEntries(progress, log_.slice(progress.next, log_.lastIndex() + 1, options_.batchBytesMax));
+    } else if (log_.isInMemory(progress.next) && (!isProbe || log_.costAt(progress.next) <= options_.probeBytesMax)) {
+      const size_t bytesMax =
+          isProbe ? std::min(options_.probeBytesMax, options_.batchBytesMax) : options_.batchBytesMax;
+      sendEntries(progress, log_.slice(progress.next, log_.lastIndex() + 1, bytesMax));
     } else if (isProbe) {
       sendEntries(progress, {});
     } else {
@@ -183,6 +185,7 @@ Progress* Core::reader(NodeId id, uint64_t number) {
 Progress* Core::answering(const Message& message) {
   auto found = followers_.find(message.from.id);
   if (state_ != State::leader || found == followers_.end() || found->second.replica != message.from) return nullptr;
+  if (members_.latest().isVoter(message.from)) noteSilence(now_ - found->second.heardAt);
   found->second.heardAt = now_;
   return &found->second;
 }

@@ -50,6 +50,7 @@ class LogView {
   bool isInMemory(int64_t index) const {
     return !tail_.empty() && index >= tail_.front().index && index <= last_.index;
   }
+  size_t costAt(int64_t index) const { return costOf(inTail(index)); }  // of an entry in memory
   // [from, end) up to about `bytesMax` of cost, at least one; all in memory.
   std::vector<Entry> slice(int64_t from, int64_t end, size_t bytesMax) const;
 

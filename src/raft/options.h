@@ -22,6 +22,7 @@ struct Options {
 
   size_t entryBytesMax = 16_MiB;        // of data in one entry
   size_t batchBytesMax = 1_MiB;         // cost of the entries of one message, unless a single one is larger
+  size_t probeBytesMax = 4_KiB;         // the same of a probe, which a slow follower gets many times; never larger
   size_t windowBytesMax = 8_MiB;        // sent to one follower and not acknowledged
   size_t windowMessagesMax = 32;        //   the same in messages
   size_t uncommittedBytesMax = 32_MiB;  // proposed here and not committed; propose() refuses beyond

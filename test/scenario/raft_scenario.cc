@@ -168,6 +168,7 @@ class RaftWorld {
     int64_t patienceMs = 0;
     number("patience", patienceMs);
     options_.leaderTimeout = patienceMs * 1ms;
+    number("probe", options_.probeBytesMax);
     number("chunk", options_.snapshotChunkBytes);
     options_.entryBytesMax = std::min(options_.entryBytesMax, options_.uncommittedBytesMax - kEntryOverheadBytes);
     Membership membership;

@@ -74,7 +74,7 @@ UvNode::UvNode(UvNodeOptions options, Logger& log) : options_(options), log_(log
   pool(Pool::sync, "mq-sync", options.syncThreads);
   pool(Pool::read, "mq-read", options.readThreads);
   pool(Pool::compute, "mq-compute", options.computeThreads == 0 ? usableProcessors() : options.computeThreads);
-  pool(Pool::background, "mq-background", options.backgroundThreads);
+  pool(Pool::background, "mq-background", options.backgroundThreads, 5);
   pool(Pool::journal, "mq-journal", 1);
   pool(Pool::upload, "mq-upload", options.uploadThreads);
   pool(Pool::download, "mq-download", options.downloadThreads);
