@@ -1,5 +1,7 @@
 """A rebuilt quorum has lost a change of the metadata. The operator repeats it, and each test counts the records."""
+import tiered
 from drills_test import SMALL_SEGMENTS, get_back, kept, stop_all
+from node import Node
 from quorum import Quorum
 from restore_test import assert_has, cold_backup, produce, restore
 from retention_policy_test import QUICK, starts, wait_for_more_calls, wait_for_starts
@@ -128,3 +130,19 @@ def test_an_offset_in_the_lost_partition_releases_nothing_of_the_new_one():
         wait_for_more_calls(cluster, "retention-consumed")
         assert starts(cluster, "t") == [0, 0], starts(cluster, "t")
         assert len(cluster.mq("consume", "t", "-g", "g", "-e").stdout.split()) == 30
+
+
+def test_a_full_disk_trims_nothing_while_cleanup_is_paused():
+    with Node("--set", "retention.disk.trim=true") as node:
+        tiered.create(node, "t", **tiered.LOCAL)
+        tiered.fill(node, "t", 0, 200)
+        node.mq("config", "set", "--all-brokers", "log.cleanup.paused=true")
+        node.stop()
+        node.start()
+        node.mq("config", "set", "--all-brokers", f"disk.free.min.bytes={1 << 60}", "disk.free.min.percent=99")
+        assert eventually(lambda: "disk-full" in node.log(), 60), node.log()
+        with tiered.Reader(node) as reader:
+            assert reader.values("t", 0, 200) == tiered.expected(0, 200)
+        assert "disk-trim" not in node.log()
+        node.mq("config", "unset", "--all-brokers", "log.cleanup.paused")
+        assert eventually(lambda: "disk-trim" in node.log(), 60), node.log()

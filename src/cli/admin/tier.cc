@@ -320,7 +320,7 @@ std::vector<Command> tierCommands() {
            "After a rollback of the metadata and a claim of the store, a partition stays stopped if the store has "
            "uploads that it cannot take back. This command deletes them, and the partition uploads again. "
            "To keep their records, first restore the topic into another cluster and recall it there.",
-       .positionals = {{.name = "TOPIC[:PARTITIONS]", .help = "a tiered topic, or some of its partitions"}},
+       .positionals = {{.name = "TOPIC", .help = "a tiered topic, or TOPIC:PARTITION"}},
        .flags = withBrokerFlags({kYes, kDryRun}),
        .examples = {{"mq tier discard orders --dry-run", "show the stopped partitions and the reasons"}},
        .run = runTierDiscard},
