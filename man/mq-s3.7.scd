@@ -49,7 +49,7 @@ region = "eu-central-1"
 *storage.class*
 	The storage class of new records, such as STANDARD_IA. Manifests and other small objects get the default class. A node refuses to start with GLACIER or DEEP_ARCHIVE, because their objects cannot be read.
 
-Requests use the proxy in https_proxy or http_proxy, except for the hosts in no_proxy. mq follows the redirects 307 and 308 to the host that the store names, but never from HTTPS to HTTP. A 301 means that the region or the endpoint is wrong. If the store rejects the time of a request, mq uses the store's clock and logs a warning. An upload counts only if its response has an ETag.
+Requests use the proxy in https_proxy or http_proxy, except for the hosts in no_proxy. mq follows the redirects 307 and 308 to the host that the store names, but never from HTTPS to HTTP. A 301 means that the region or the endpoint is wrong. If the store rejects the time of a request, mq uses the store's clock and logs a warning. An upload counts only if its response has an ETag. If that looks like the MD5 of other data, mq downloads the object and compares it. After one equal download it no longer compares ETags.
 
 # CREDENTIALS
 

@@ -47,6 +47,20 @@ std::string readableClass(std::string name) {
   return name;
 }
 
+// Empty if the ETag cannot be the MD5 of the object.
+std::string md5InEtag(const HttpResponse& response) {
+  constexpr size_t kDigits = 32;
+  if (response.header("x-amz-server-side-encryption").starts_with("aws:kms")) return "";
+  std::string etag = lowerCase(response.header("etag"));
+  std::erase(etag, '"');
+  return etag.size() == kDigits && etag.find_first_not_of("0123456789abcdef") == std::string::npos ? etag : "";
+}
+
+[[noreturn]] void failChanged() {
+  fail(MQ_TRY_AGAIN,
+       "the stored object differs from the data that was sent; check the store and the proxies before it");
+}
+
 class S3Store final : public Store {
  public:
   S3Store(std::string_view url, const AwsConfig& config, const Warn& warn)
@@ -61,13 +75,19 @@ class S3Store final : public Store {
   void put(Deadline deadline, const std::string& key, const Content& content) override {
     if (content.size > kPutBytesMax) fail(MQ_REFUSED, "an object may have at most {} bytes", kPutBytesMax);
     S3Request request{.method = "PUT", .key = key, .content = &content};
-    request.headers = {{"content-md5", contentMd5(deadline, content)}, {"content-type", "application/octet-stream"}};
+    const Md5 md5 = contentMd5(deadline, content);
+    request.headers = {{"content-md5", md5.base64}, {"content-type", "application/octet-stream"}};
     // Only records get the class. The other objects are small or soon replaced, and cheaper classes bill minimums.
     if (!storageClass_.empty() && key.ends_with(".log")) request.headers["x-amz-storage-class"] = storageClass_;
     // A web server that answers everything with 200 must not pass for a store, or mq would delete its local copy.
     const HttpResponse response = send(deadline, request);
     if (response.header("etag").empty())
       fail(MQ_REFUSED, "the response to the put has no ETag; check that the endpoint is an S3 service");
+    if (const std::string stored = md5InEtag(response); !stored.empty() && stored != md5.hex && !hasOpaqueEtags_) {
+      // Either the store has ignored Content-MD5, or its ETags only look like an MD5.
+      if (md5OfObject(deadline, key, content.size) != md5.hex) failChanged();
+      hasOpaqueEtags_ = true;
+    }
     if (!response.header("x-amz-expiration").empty() && !hasWarnedOfExpiry_.exchange(true))
       warn_(
           fmt::format("a lifecycle rule of bucket {} will delete objects that mq may still need ({}); remove the rule",
@@ -127,6 +147,13 @@ class S3Store final : public Store {
   }
 
  private:
+  std::string md5OfObject(Deadline deadline, const std::string& key, uint64_t size) {
+    const auto download = [&](uint64_t offset, std::span<char> buffer) {
+      if (get(deadline, key, offset, buffer).objectSize != size) failChanged();
+    };
+    return contentMd5(deadline, {size, download}).hex;
+  }
+
   // mq retries a listing from its beginning, so a long one might never end on a busy store. Later pages retry here.
   ListPage listPage(Deadline deadline, const Query& query) {
     for (int attempt = 1;; ++attempt) {
@@ -202,7 +229,7 @@ class S3Store final : public Store {
   const Warn warn_;
   HttpClient http_;
   CredentialCache credentials_;
-  std::atomic<bool> hasWarnedOfVersions_ = false, hasWarnedOfExpiry_ = false;
+  std::atomic<bool> hasWarnedOfVersions_ = false, hasWarnedOfExpiry_ = false, hasOpaqueEtags_ = false;
   std::atomic<std::chrono::seconds> skew_ = 0s;  // the store's clock minus this host's
 };
 

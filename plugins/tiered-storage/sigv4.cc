@@ -19,7 +19,7 @@ void requireDigest(bool isComputed, std::string_view algorithm) {
   if (!isComputed) fail(MQ_REFUSED, "OpenSSL cannot compute {}; enable it in the OpenSSL configuration", algorithm);
 }
 
-std::string hexOf(const Sha256& digest) { return fmt::format("{:02x}", fmt::join(digest, "")); }
+std::string hexOf(std::span<const uint8_t> digest) { return fmt::format("{:02x}", fmt::join(digest, "")); }
 
 Sha256 sha256(std::string_view text) {
   Sha256 digest{};
@@ -78,7 +78,7 @@ Headers sign(const RequestToSign& request, const AccessKey& key, std::string_vie
   return headers;
 }
 
-std::string contentMd5(Deadline deadline, const Content& content) {
+Md5 contentMd5(Deadline deadline, const Content& content) {
   const std::unique_ptr<EVP_MD_CTX, void (*)(EVP_MD_CTX*)> state(EVP_MD_CTX_new(), EVP_MD_CTX_free);
   requireDigest(state && EVP_DigestInit_ex(state.get(), EVP_md5(), nullptr) == 1, "MD5");
   std::vector<char> buffer(std::min<uint64_t>(content.size, kDigestReadBytes));
@@ -92,7 +92,7 @@ std::string contentMd5(Deadline deadline, const Content& content) {
   requireDigest(EVP_DigestFinal_ex(state.get(), digest.data(), nullptr) == 1, "MD5");
   std::array<uint8_t, 25> base64{};
   const int length = EVP_EncodeBlock(base64.data(), digest.data(), digest.size());
-  return {base64.begin(), base64.begin() + length};
+  return {std::string(base64.begin(), base64.begin() + length), hexOf(digest)};
 }
 
 }  // namespace mq::stores

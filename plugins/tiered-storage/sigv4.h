@@ -37,7 +37,10 @@ std::string encodeQuery(const Query& query);
 // Returns the request's headers, with the x-amz-* headers of the signature and `authorization`. All are signed.
 Headers sign(const RequestToSign& request, const AccessKey& key, std::string_view region, Time now);
 
+struct Md5 {
+  std::string base64, hex;
+};
 // Reads the whole content.
-std::string contentMd5(Deadline deadline, const Content& content);
+Md5 contentMd5(Deadline deadline, const Content& content);
 
 }  // namespace mq::stores

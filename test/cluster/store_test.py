@@ -194,6 +194,27 @@ def test_s3_errors_say_what_to_do():
         assert bucket.keys() == {}
 
 
+def test_s3_downloads_an_object_whose_etag_is_not_its_md5():
+    def store_as(data):
+        def respond(request):
+            if request.method != "PUT":
+                return None
+            bucket.put("k", data)
+            return Response(headers={"etag": f'"{"5" * 32}"'})
+        bucket.fault = respond
+
+    with Bucket() as bucket, Store(bucket.url, bucket.environment) as store:
+        for changed in (b"abd", b"abcd"):
+            store_as(changed)
+            with fails(TRY_AGAIN, "differs"):
+                store.put("k", b"abc")
+        store_as(b"abc")
+        bucket.requests.clear()
+        store.put("k", b"abc")
+        store.put("k", b"abc")
+        assert [request.method for request in bucket.requests] == ["PUT", "GET", "PUT"]
+
+
 def test_s3_returns_no_bytes_but_the_requested_ones():
     with Bucket() as bucket, Store(bucket.url, bucket.environment) as store:
         store.put("k", DATA[:100])
