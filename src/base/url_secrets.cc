@@ -4,6 +4,8 @@
 #include <ranges>
 #include <vector>
 
+#include <kj/encoding.h>
+
 namespace mq {
 namespace {
 
@@ -31,6 +33,16 @@ void replaceQuoted(std::string& text, std::string_view secret, std::string_view 
     text.replace(at, secret.size(), mask);
 }
 
+// The value of each parameter or login, as it is written and decoded.
+void addValuesOf(std::string_view part, char separator, std::vector<std::string>& values) {
+  for (const auto range : std::views::split(part, separator)) {
+    const std::string_view pair(range.begin(), range.end());
+    const std::string_view value = pair.substr(pair.find_first_of(":=") + 1);
+    values.emplace_back(value);
+    values.emplace_back(kj::decodeUriComponent(kj::arrayPtr(value.data(), value.size())).cStr());
+  }
+}
+
 }  // namespace
 
 std::string maskedUrl(std::string_view url) {
@@ -46,10 +58,10 @@ std::string maskUrlSecrets(std::string text, std::string_view url) {
   replaceQuoted(text, url, maskedUrl(url));
   for (const std::string_view part : secretPartsOf(url)) {
     replaceQuoted(text, part, kUrlMask);
-    for (const auto range : std::views::split(part, '&')) {
-      const std::string_view pair(range.begin(), range.end());
-      replaceQuoted(text, pair.substr(pair.find_first_of(":=") + 1), kUrlMask);
-    }
+    std::vector<std::string> values;
+    for (const char separator : {'&', ';'}) addValuesOf(part, separator, values);
+    std::ranges::sort(values, [](const auto& a, const auto& b) { return a.size() > b.size(); });
+    for (const std::string& value : values) replaceQuoted(text, value, kUrlMask);
   }
   return text;
 }

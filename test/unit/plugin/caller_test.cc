@@ -136,6 +136,7 @@ TEST_CASE("caller: a plugin's messages do not show the secrets of its URL") {
                                                    {"file:///srv/a@b", "file:///srv/a@b"}};
   for (const auto& [url, masked] : urls) CHECK(shown(url.c_str(), url.c_str()) == masked);
   CHECK(shown("x://me:horse@host?v=1&sig=abcd", "horse and abcd: 1 error") == "(secret) and (secret): 1 error");
+  CHECK(shown("x://me:hor%2Fse@host;v=1;sig=abcd", "hor/se and abcd") == "(secret) and (secret)");
 }
 
 }  // namespace
